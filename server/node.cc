@@ -31,6 +31,7 @@
 #include "server/admin/admin_front.h"
 #include "server/admin/admin_handler.h"
 #include "server/admin/accounts/buckets_api.h"
+#include "server/admin/accounts/people_api.h"
 #include "server/admin/disks/disk_call.h"
 #include "server/admin/health/doctor_api.h"
 #include "server/admin/traffic/trace_api.h"
@@ -41,6 +42,7 @@
 #include "server/config/http_options.h"
 #include "server/config/local_server.h"
 #include "server/config/variables.h"
+#include "server/console_url.h"
 #include "server/disk_quotas.h"
 #include "server/early_ports.h"
 #include "server/guarded_key.h"
@@ -48,6 +50,7 @@
 #include "server/node_backup.h"
 #include "server/node_console.h"
 #include "server/node_import.h"
+#include "server/node_ldap.h"
 #include "server/node_links.h"
 #include "server/node_replication.h"
 #include "server/node_reports.h"
@@ -116,7 +119,9 @@ class Front {
   gateway::iam::api::NetworkFetch web_;
   gateway::iam::api::IdentityProviders providers_;
   std::optional<gateway::audit::Refusals> refusals_;  // nullopt: there is no audit log
+  NodeLdap ldap_;
   const gateway::iam::api::Backend backend_;
+  PeopleApi people_api_{backend_};
   std::unique_ptr<NodeReports> reports_;
   gateway::objects::ChangeWatcher watcher_;
   std::optional<TraceApi> trace_api_;
@@ -148,6 +153,7 @@ class Front {
   std::unique_ptr<RedirectHandler> redirect_;
   std::unique_ptr<gateway::http::HttpServer> s3_server_, admin_server_, web_server_, redirect_server_;
   std::uint16_t port_ = 0, admin_port_ = 0, web_port_ = 0, redirect_port_ = 0;
+  std::atomic<std::uint16_t> console_port_{0};
 };
 
 Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& clock, Rng& rng, MetricsRegistry& registry,
@@ -155,7 +161,9 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
     : config_(config), storage_(storage), clock_(clock), rng_(rng), registry_(registry), bundle_(bundle),
       body_memory_(storage.memory(), clock, std::chrono::seconds(config.memory_wait_seconds)), threads_(threads),
       sessions_(storage.secrets().master_key, storage.tenancy().directory(), rng), web_(clock), providers_(web_, clock),
-      backend_{storage.tenancy().directory(), storage.tenancy().accounts(), sessions_, providers_, clock, rng},
+      ldap_(storage, clock, rng),
+      backend_{storage.tenancy().directory(), storage.tenancy().accounts(), sessions_, providers_, clock, rng, &ldap_.service(),
+               [this](std::string_view origin) { return console_url(config_, console_port_, origin); }},
       watcher_(storage.metadata(), clock),
       admin_(registry, [this] { return serving_ && storage_.ready(); }, &storage.administration(), [this] { return failure(); }),
       console_admin_(storage.admin_api(), sessions_, config.region, clock, storage.audit()) {
@@ -192,6 +200,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   companions.watcher = &watcher_;
   companions.trace = &trace_api_.emplace(storage.metadata(), storage.self(), storage.ask_other_node(), clock).trace();
   storage.add_admin_part(*trace_api_);
+  storage.add_admin_part(people_api_);
   companions.level = [this] { return storage_.level(); };
   companions.access_log = &reports_->access_log();
   if (config.usage_durable == "yes") companions.settle_usage = [this] { return storage_.tenancy().bookkeeper().settle(); };
@@ -262,6 +271,7 @@ Result<void> Front::start(const Certificates& certificates) {
   import_->start();
   backup_->start();
   restore_->start();
+  ldap_.start(threads_.executors().front());
   serving_ = true;
   return {};
 }
@@ -284,6 +294,7 @@ Result<void> Front::start_ports(const Certificates& certificates) {
                                                options_of(HttpPort::web, web_address, tls), web_metrics_);
     TRY(web_port_, web_server_->start());
   }
+  console_port_ = web_port_ != 0 ? web_port_ : admin_port_;
   return start_redirect(certificates);
 }
 
@@ -375,6 +386,7 @@ void Front::stop(Duration grace) {
   const Executor executor = threads_.executors().front();
   block_on(executor, watcher_.stop());
   links_->previews().stop();
+  block_on(executor, ldap_.stop());
   if (port_ != 0) block_on(executor, s3_server_->stop(grace));
   if (web_port_ != 0) block_on(executor, web_server_->stop(grace));
   block_on(executor, links_->stop());

@@ -20,6 +20,7 @@ Result<gateway::console::OpenId::Settings> openid_settings(const Config& config)
   out.client_secret = *std::move(secret);
   out.tenant = config.openid_tenant;
   out.user_claim = config.openid_user_claim;
+  out.create_users = config.openid_create_users;
   out.name = config.openid_name.empty() ? issuer.host : config.openid_name;
   return out;
 }

@@ -11,9 +11,13 @@
 #include "gateway/console/files.h"
 #include "gateway/console/forms.h"
 #include "gateway/console/inert_exchange.h"
+#include "gateway/console/own_account.h"
 #include "gateway/console/relay.h"
 #include "gateway/console/rights.h"
+#include "gateway/console/vouched_user.h"
 #include "gateway/http/parsed_body.h"
+#include "gateway/iam/provisioning.h"
+#include "gateway/iam_api/password_links.h"
 
 namespace gabion::gateway::console {
 namespace {
@@ -65,7 +69,10 @@ struct Console::Visit {
     if (alias) co_return form;
     co_return co_await read_json_body(exchange, kAnonymousBodyMax);
   }
-  bool changes_session() const { return is("POST", "session") || is("DELETE", "session") || is("POST", "password"); }
+  bool changes_credentials() const {
+    return is("POST", "session") || is("DELETE", "session") || is("POST", "password") || is("POST", "password-link/redeem") ||
+           (head.method == "POST" && find_own_route(head.method, route) != nullptr);
+  }
 
   http::Exchange& exchange;
   const http::RequestHead& head;
@@ -113,6 +120,7 @@ task<void> Console::serve_api(http::Exchange& exchange) {
   }
   if (visit.change == Visit::Change::ended) exchange.set_header("Set-Cookie", set_cookie(visit.head, ""));
   if (visit.change == Visit::Change::began && result) {
+    if (options_.rights_level_reached()) co_await note_session(backend_, exchange, *visit.visitor);
     exchange.set_header("Set-Cookie", set_cookie(visit.head, visit.visitor->cookie()));
     (*result)["key"] = visit.visitor->key();
   }
@@ -146,7 +154,7 @@ task<Outcome<>> Console::admit(Visit& visit) const {
     break;
   }
   const bool cannot_record = options_.audit != nullptr && options_.audit->is_strict() && !options_.audit->works();
-  if (visit.changes_session() && cannot_record) {
+  if (visit.changes_credentials() && cannot_record) {
     co_return Failure(s3::kServiceUnavailable, "The audit log of this server cannot be written.");
   }
   co_return Outcome<>();
@@ -171,6 +179,7 @@ task<Outcome<json::object>> Console::answer(Visit& visit) const {
     OpenId::Flow flow = openid_flow(visit.head, body);
     co_return co_await options_.openid->begin(std::move(flow));
   }
+  if (visit.is("POST", "password-link") || visit.is("POST", "password-link/redeem")) co_return co_await use_password_link(visit);
   if (!visit.visitor) co_return Failure(kNotSignedIn);
   if (visit.is("POST", "password")) {
     CO_TRY(json::object body, co_await visit.fields());
@@ -178,6 +187,15 @@ task<Outcome<json::object>> Console::answer(Visit& visit) const {
     co_return state(visit);
   }
   if (visit.visitor->must_change_password) co_return Failure(kPasswordChangeRequired);
+  if (const OwnRoute* const route = find_own_route(visit.head.method, visit.route)) {
+    OwnCall call{backend_, visit.exchange, *visit.visitor, {}};
+    if (route->method == "POST") {
+      CO_TRY(call.body, co_await visit.fields());
+    }
+    auto done = co_await route->run(std::move(call));
+    if (!done) co_return account_failure(done.error());
+    co_return *std::move(done);
+  }
   if (visit.is("POST", "presign") && visit.s3_port) {
     CO_TRY(const json::object body, co_await read_json_body(visit.exchange, kPresignBodyMax));
     const Signer signer(*visit.visitor, options_.region, iam::Service::s3, backend_.clock.wall());
@@ -236,14 +254,16 @@ task<Outcome<Visitor>> Console::authenticate(Visit& visit, json::object body) co
   } else if (body.contains("openid_code") && options_.openid != nullptr) {
     OpenId::Flow flow = openid_flow(visit.head, body);
     std::string code = text_in(body, "openid_code");
-    CO_TRY(form.user, co_await options_.openid->finish(std::move(flow), std::move(code)));
+    CO_TRY(const OpenId::Person person, co_await options_.openid->finish(std::move(flow), std::move(code)));
     form.tenant = options_.openid->settings().tenant;
-    visit.claimed = form.tenant + "/" + form.user;
-    visitor = co_await sign_in_.as_vouched_user(ctx, form.tenant, form.user);
+    visit.claimed = form.tenant + "/" + person.name;
+    const auto id = co_await find_vouched_user(backend_, ctx, options_.openid->settings(), person);
+    visitor = id ? sign_in_.as_vouched_user(form.tenant, *id) : id.error();
   } else {
     visitor = co_await sign_in_.with_password(ctx, std::move(form));
   }
   if (visitor) co_return *std::move(visitor);
+  if (visitor.error().message == iam::directory_down().message) co_return Failure(kDirectoryDown, visitor.error().message);
   const bool is_unexplained = visitor.error().message == iam::api::sign_in_failed().message;
   co_return is_unexplained ? Failure(kSignInFailed, visitor.error().message) : account_failure(visitor.error());
 }
@@ -279,12 +299,36 @@ task<Outcome<>> Console::change_password(Visit& visit, json::object body) const 
   co_return Outcome<>();
 }
 
+// A link sets the password and begins no session, so it does not get past a second factor.
+task<Outcome<json::object>> Console::use_password_link(Visit& visit) const {
+  visit.visitor.reset();
+  CO_TRY(const json::object body, co_await visit.fields());
+  const iam::api::SignInAttempt attempt(backend_, visit.head.peer);
+  if (attempt.is_over_limit()) co_return too_many_sign_ins();
+  const Context ctx = visit.exchange.context();
+  const std::string token = text_in(body, "token"), password = text_in(body, "password");
+  const auto owner = co_await iam::api::find_password_link(backend_, ctx, token);
+  if (!owner) co_return account_failure(owner.error());
+  visit.claimed = owner->identity->tenant + "/" + owner->identity->name;
+  if (visit.changes_credentials()) {
+    const auto redeemed = co_await iam::api::redeem_password_link(backend_, ctx, *owner, token, password);
+    if (!redeemed) co_return account_failure(redeemed.error());
+  }
+  json::object out;
+  out["tenant"] = owner->identity->tenant;
+  out["user"] = owner->identity->name;
+  out["reset"] = owner->has_password;
+  out["second_factor"] = owner->has_second_factor;
+  co_return out;
+}
+
 json::object Console::state(const Visit& visit) const {
   const bool is_secure = iam::api::may_carry_password(visit.head);
   json::object server;
   server["version"] = visit.visitor ? options_.version : "";
   server["region"] = options_.region;
   server["s3_url"] = visit.s3_port ? fmt::format("{}://{}", visit.s3_port->scheme, visit.s3_port->authority) : "";
+  server["web_url"] = options_.s3_location.one_address;
   server["disks"] = options_.disk != nullptr;
   server["links"] = options_.links;
   server["sign_in"] = is_secure || options_.plain_http;
@@ -300,7 +344,8 @@ json::object Console::state(const Visit& visit) const {
 
 // The APIs record the requests that are passed on to them, and the uses of presigned URLs.
 task<bool> Console::record(const Visit& visit, const s3::ErrorCode* failure) const {
-  if (options_.audit == nullptr || (failure == nullptr && !(visit.changes_session() && visit.visitor))) co_return true;
+  const bool has_changed = visit.changes_credentials() && (visit.visitor || !visit.claimed.empty());
+  if (options_.audit == nullptr || (failure == nullptr && !has_changed)) co_return true;
   audit::Event event;
   event.type = "console";
   event.request_id = visit.exchange.request_id();

@@ -56,6 +56,7 @@ class Console final : public http::Route {
   task<Outcome<>> enter(Visit& visit, json::object body) const;
   task<Outcome<>> leave(Visit& visit) const;
   task<Outcome<>> change_password(Visit& visit, json::object body) const;
+  task<Outcome<json::object>> use_password_link(Visit& visit) const;
   json::object state(const Visit& visit) const;
   // False if the response must not be sent, because its record is not durable.
   task<bool> record(const Visit& visit, const s3::ErrorCode* failure) const;

@@ -139,7 +139,7 @@ task<Result<json::object>> OpenId::claims_for(Flow flow, std::string code) const
   co_return claims;
 }
 
-task<Outcome<std::string>> OpenId::finish(Flow flow, std::string code) const {
+task<Outcome<OpenId::Person>> OpenId::finish(Flow flow, std::string code) const {
   CO_CHECK(check_secret(flow.secret));
   const auto claims = co_await claims_for(std::move(flow), std::move(code));
   if (!claims) co_return provider_failure(claims.error());
@@ -150,7 +150,7 @@ task<Outcome<std::string>> OpenId::finish(Flow flow, std::string code) const {
   if (settings_.user_claim == "email" && !has_verified_email(*claims)) {
     co_return Failure(s3::kAccessDenied, "The identity provider has not verified your email address.");
   }
-  co_return name;
+  co_return Person{std::move(name), text_in(*claims, "sub")};
 }
 
 }  // namespace gabion::gateway::console

@@ -21,8 +21,12 @@ class OpenId {
     std::string issuer, client_id;
     std::string client_secret;  // empty for a public client
     std::string tenant;
-    std::string user_claim;  // its value is the name of a user of the tenant
-    std::string name;        // shown on the sign-in page
+    std::string user_claim;    // its value is the name of a user of the tenant
+    std::string name;          // shown on the sign-in page
+    std::string create_users;  // at their first sign-in: "yes", "no", or "@DOMAIN" for the names that end so
+  };
+  struct Person {
+    std::string name, subject;
   };
   struct Flow {
     std::string secret, redirect_uri;
@@ -35,8 +39,8 @@ class OpenId {
 
   // {"url", "state"}: where the browser goes, and what it must come back with.
   task<Outcome<json::object>> begin(Flow flow) const;
-  // Redeems the code that the browser came back with, and returns the name of the user.
-  task<Outcome<std::string>> finish(Flow flow, std::string code) const;
+  // Redeems the code that the browser came back with.
+  task<Outcome<Person>> finish(Flow flow, std::string code) const;
 
  private:
   task<Result<json::object>> ask(std::string url, curl::Request request) const;

@@ -31,6 +31,7 @@ task<Result<Visitor>> SignIn::with_password(Context ctx, iam::api::SignInForm fo
   CO_TRY(const auto user, co_await iam::api::check_sign_in(backend_, ctx, std::move(form)));
   SessionClaims claims;
   claims.set_mfa_us(user.mfa_us);
+  if (user.by_directory) claims.set_proof(SessionClaims::LDAP);
   co_return issue(user.tenant, *user.identity, std::move(claims));
 }
 
@@ -53,15 +54,13 @@ task<Result<Visitor>> SignIn::with_root_key(Context ctx, std::string access_key,
   co_return issue(backend_.directory.tenant(who.tenant), who, std::move(claims));
 }
 
-task<Result<Visitor>> SignIn::as_vouched_user(Context ctx, std::string tenant_name, std::string user_name) const {
-  CO_CHECK(co_await backend_.directory.catch_up(ctx));
+Result<Visitor> SignIn::as_vouched_user(std::string_view tenant_name, std::string_view user_id) const {
   const iam::TenantPtr tenant = backend_.directory.tenant(tenant_name);
-  const iam::User* const user = tenant ? tenant->data().users.find(user_name) : nullptr;
-  const iam::IdentityPtr who = user != nullptr ? tenant->identity(user->id()) : nullptr;
-  if (!who) co_return Error(Errc::denied, fmt::format("There is no active user '{}'. Please ask an administrator.", user_name));
+  const iam::IdentityPtr who = tenant ? tenant->identity(user_id) : nullptr;
+  if (!who) return sign_in_failed();
   SessionClaims claims;
   claims.set_proof(SessionClaims::OPENID);
-  co_return issue(tenant, *who, std::move(claims));
+  return issue(tenant, *who, std::move(claims));
 }
 
 Result<Visitor> SignIn::issue(const iam::TenantPtr& tenant, const iam::Identity& who, SessionClaims claims) const {

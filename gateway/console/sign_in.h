@@ -1,6 +1,6 @@
 // The sessions of the console. They are STS sessions (iam::api::Sessions) whose secret never leaves the server, and no node
-// stores them. A browser holds one in two halves, and needs both: a cookie that scripts cannot read, and a key that the other
-// ports of the host never receive. Thread-safe; the backend must outlive it.
+// stores their tokens. A browser holds one in two halves, and needs both: a cookie that scripts cannot read, and a key that the
+// other ports of the host never receive. Thread-safe; the backend must outlive it.
 #pragma once
 
 #include <string>
@@ -33,7 +33,7 @@ class SignIn {
   // For a tenant's root, which has no password.
   task<Result<Visitor>> with_root_key(Context ctx, std::string access_key, std::string secret_key) const;
   // For a user whom the identity provider has vouched for.
-  task<Result<Visitor>> as_vouched_user(Context ctx, std::string tenant_name, std::string user_name) const;
+  Result<Visitor> as_vouched_user(std::string_view tenant_name, std::string_view user_id) const;
 
   // denied if the halves are not those of one session, or the session has ended.
   Result<Visitor> find(std::string_view cookie, std::string_view key) const;

@@ -1,11 +1,13 @@
-// The routes that trade a password for a device key, and that list and revoke a user's devices.
+// The routes that trade a password or an approval for a device key, and that list and revoke a user's devices.
 #include <fmt/format.h>
 
+#include "common/crypto/digest.h"
+#include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/disk/routes.h"
 #include "gateway/iam/names.h"
-#include "gateway/iam_api/authorize.h"
-#include "gateway/iam_api/facts.h"
+#include "gateway/iam/provisioning.h"
+#include "gateway/iam_api/device_approvals.h"
 #include "gateway/iam_api/password_sign_in.h"
 
 namespace gabion::gateway::disk {
@@ -20,6 +22,7 @@ constexpr s3::ErrorCode kTooManyDevices{"TooManyDevices", 409, "The user has too
 constexpr s3::ErrorCode kNoSuchDevice{"NoSuchDevice", 404, "The user has no such device."};
 
 Failure account_failure(const Request& request, const Error& error) {
+  if (error.message == iam::directory_down().message) return {s3::kServiceUnavailable, error.message};
   switch (error.code) {
     case Errc::denied: return {s3::kAccessDenied, error.message};
     case Errc::exhausted: return {s3::kSlowDown, error.message};
@@ -64,16 +67,46 @@ task<Outcome<iam::api::SignedInUser>> check_login(const iam::api::Backend& accou
   co_return *std::move(user);
 }
 
-// A device needs no permission, but a policy that explicitly denies the user new access keys denies it devices too.
-Outcome<> check_device_allowed(const Request& request, WallMicros now) {
-  constexpr std::string_view kAction = "iam:CreateAccessKey";
-  const iam::Identity& user = *request.identity;
-  const iam::api::RequestFacts facts(request.head, &user, {}, now);
-  const policy::Caller caller = iam::api::caller_of(user);
-  const policy::Question question{kAction, user.arn, caller, facts};
-  if (policy::decide(question, iam::api::rights_of(user), nullptr, policy::Side::own_account) != policy::Decision::denied)
-    return {};
-  return Failure(s3::kAccessDenied, fmt::format("A policy denies {} to {}, and a device is an access key.", kAction, user.arn));
+task<Outcome<>> issue_device_key(const Service& service, Request& request, iam::api::DeviceGrant grant) {
+  const iam::api::Backend& accounts = service.accounts;
+  request.identity = grant.user;
+  const auto allowed = iam::api::check_device_allowed(request.head, *grant.user, accounts.clock.wall());
+  if (!allowed) co_return account_failure(request, allowed.error());
+  // The key comes last, so that a failure leaves none behind.
+  CO_CHECK(co_await service.layer.disks.sign_in(request));
+  const auto key = co_await accounts.accounts.create_device(request.context, grant.user, grant.name, grant.password_us);
+  if (!key) co_return account_failure(request, key.error());
+
+  request.detail = key->id;
+  json::object out;
+  out["tenant"] = grant.user->tenant;
+  out["user"] = grant.user->name;
+  out["access_key"] = key->id;
+  out["secret_key"] = key->secret;
+  out["device"] = grant.name;
+  co_return co_await request.respond(std::move(out));
+}
+
+// Until the user has approved the secret, the response says where and with which code to do that.
+task<Outcome<>> log_in_by_approval(const Service& service, Request& request, json::object body) {
+  constexpr std::size_t kSecretBytes = 32;
+  const Fields fields(body);
+  CO_CHECK(fields.allow_only({"secret", "device"}));
+  CO_TRY(const std::string secret, fields.required_text("secret"));
+  CO_TRY(const std::string device, fields.required_text("device"));
+  if (hex_decode(secret).value_or("").size() != kSecretBytes) co_return invalid("'secret' must have 64 hexadecimal digits.");
+  if (const auto named = iam::check_device_name(device); !named) co_return invalid(named.error().message);
+  const std::string digest = sha256(as_bytes(secret));
+  const auto grant = co_await iam::api::take_approval(service.accounts, request.context, digest);
+  if (!grant) co_return account_failure(request, grant.error());
+  if (*grant) co_return co_await issue_device_key(service, request, **grant);
+
+  const std::string origin = fmt::format("{}://{}", request.head.encrypted ? "https" : "http", request.head.get("host"));
+  json::object out;
+  out["url"] = fmt::format("{}#/device/{}/{}", service.accounts.console_url(origin), hex_encode(as_bytes(digest)),
+                           percent_encode(device, Slash::encode));
+  out["code"] = iam::api::approval_code(digest);
+  co_return co_await request.respond(std::move(out), 202);
 }
 
 // Admits a user's own credentials or one of its devices, and returns the user's newest record.
@@ -96,6 +129,7 @@ task<Outcome<>> log_in(const Service& service, Request& request) {
   const iam::api::Backend& accounts = service.accounts;
   if (!iam::api::may_carry_password(request.head)) co_return Failure(kTlsRequired);
   CO_TRY(const json::object body, co_await request.read_json(kLoginBodyMax));
+  if (body.contains("secret")) co_return co_await log_in_by_approval(service, request, body);
   CO_TRY(LoginBody login, parse_login(body));
   request.detail = iam::api::claimed_user(accounts, login.form);
   CO_TRY(const iam::api::SignedInUser user, co_await check_login(accounts, request, std::move(login.form)));
@@ -105,21 +139,11 @@ task<Outcome<>> log_in(const Service& service, Request& request) {
   request.identity = identity;
   const WallMicros now = accounts.clock.wall();
   const iam::Password& password = user.tenant->user(identity->id)->password();
-  if (iam::api::must_change_password(user.tenant->data().tenant, password, now)) co_return Failure(kPasswordChangeRequired);
-  CO_CHECK(check_device_allowed(request, now));
-  // The key comes last, so that a failure leaves none behind.
-  CO_CHECK(co_await service.layer.disks.sign_in(request));
-  const auto key = co_await accounts.accounts.create_device(request.context, identity, login.device, password.changed_us());
-  if (!key) co_return account_failure(request, key.error());
-
-  request.detail = key->id;
-  json::object out;
-  out["tenant"] = identity->tenant;
-  out["user"] = identity->name;
-  out["access_key"] = key->id;
-  out["secret_key"] = key->secret;
-  out["device"] = login.device;
-  co_return co_await request.respond(std::move(out));
+  if (!user.by_directory && iam::api::must_change_password(user.tenant->data().tenant, password, now)) {
+    co_return Failure(kPasswordChangeRequired);
+  }
+  iam::api::DeviceGrant grant{identity, login.device, password.changed_us()};
+  co_return co_await issue_device_key(service, request, std::move(grant));
 }
 
 task<Outcome<>> list_devices(const Service& service, Request& request) {

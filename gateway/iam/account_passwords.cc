@@ -3,7 +3,9 @@
 
 #include "gateway/iam/account_edits.h"
 #include "gateway/iam/accounts.h"
+#include "gateway/iam/one_time.h"
 #include "gateway/iam/passwords.h"
+#include "gateway/iam/provisioning.h"
 
 namespace gabion::gateway::iam {
 namespace {
@@ -21,6 +23,12 @@ Result<void> check_profile(const User& user, NewPassword::Is wanted) {
   return {};
 }
 
+// Drops what ends with the user's password.
+void retire_password(User& user) {
+  user.clear_password_link();
+  erase_where(*user.mutable_sessions(), [](const SessionNote& note) { return note.by_password(); });
+}
+
 }  // namespace
 
 task<Result<void>> Accounts::set_password(Context ctx, Actor actor, std::string user, NewPassword wanted) {
@@ -33,6 +41,10 @@ task<Result<void>> Accounts::set_password(Context ctx, Actor actor, std::string 
   const Edit edit = [&](TenantData& data) -> Result<void> {
     TRY(const User* const known, find(data.users, "user", user));
     TRY_OK(check_profile(*known, wanted.is));
+    TRY_OK(check_local_password(data.tenant, *known));
+    if (!wanted.link_digest.empty() && wanted.link_digest != known->password_link().digest()) {
+      return Error(Errc::denied, "The link was used or replaced in the meantime.");
+    }
     if (wanted.replaces != 0 && wanted.replaces != known->password().changed_us()) return wrong_old_password();
     if (!verifier.empty()) TRY_OK(check_password(data.tenant, known->name(), wanted.text));
     User& changed = *data.users.edit(user);
@@ -41,6 +53,7 @@ task<Result<void>> Accounts::set_password(Context ctx, Actor actor, std::string 
     if (!verifier.empty()) {
       password.set_verifier(options_.directory->secrets().seal(verifier, changed.id(), *options_.rng));
       password.set_changed_us(std::max<WallMicros>(now, password.changed_us() + 1));  // sessions know it by this
+      retire_password(changed);
     }
     if (wanted.must_change) password.set_must_change(*wanted.must_change);
     return {};
@@ -79,7 +92,9 @@ task<Result<void>> Accounts::delete_password(Context ctx, Actor actor, std::stri
   const Edit edit = [&](TenantData& data) -> Result<void> {
     TRY(const User* const known, find(data.users, "user", user));
     TRY_OK(check_profile(*known, NewPassword::Is::next));
-    data.users.edit(user)->clear_password();
+    User& changed = *data.users.edit(user);
+    changed.clear_password();
+    retire_password(changed);
     return {};
   };
   co_return co_await change(ctx, actor, edit);

@@ -36,6 +36,10 @@ task<Result<void>> check_level(metadata::Metadata& metadata, Context ctx, metada
   co_return Error(Errc::conflict, fmt::format("{} needs a finished upgrade: run `gabion admin upgrade finish`", what));
 }
 
+task<Result<void>> Accounts::check_rights_level(Context ctx, std::string what) {
+  co_return co_await check_level(*options_.metadata, ctx, metadata::kLevelRights, what);
+}
+
 task<Result<void>> Accounts::check_upgraded(Context ctx, std::string what) {
   co_return co_await check_level(*options_.metadata, ctx, metadata::kLevelClients, what);
 }

@@ -65,7 +65,11 @@ task<Result<void>> Accounts::rename_user(Context ctx, Actor actor, std::string n
 task<Result<void>> Accounts::enable_user(Context ctx, Actor actor, std::string name, bool enabled) {
   co_return co_await change(ctx, actor, [&](TenantData& data) -> Result<void> {
     TRY(const User* const user, find(data.users, "user", name));
-    if (user->disabled() == enabled) data.users.edit(name)->set_disabled(!enabled);
+    if (user->disabled() != enabled && !user->disabled_by_directory()) return {};
+    User& changed = *data.users.edit(name);
+    changed.set_disabled(!enabled);
+    changed.clear_disabled_by_directory();
+    changed.clear_password_link();
     return {};
   });
 }

@@ -81,6 +81,7 @@ struct NewPassword {
   std::optional<bool> must_change = std::nullopt;  // at the next sign-in; nullopt: as it was
   enum class Is { first, next, either } is = Is::either;  // already_exists, not_found: he has one, or none
   WallMicros replaces = 0;  // denied unless this is Password.changed_us of the present one; 0: whichever it is
+  std::string link_digest;  // denied unless this is the digest of User.password_link; empty: no link is used
 };
 
 // What has limits.
@@ -115,6 +116,8 @@ class Accounts {
 
   // conflict, naming `what` and `upgrade finish`, while nodes of release 0.1.0 may be in the cluster.
   task<Result<void>> check_upgraded(Context ctx, std::string what);
+  // The same for nodes of release 0.2.0.
+  task<Result<void>> check_rights_level(Context ctx, std::string what);
 
   // --- Tenants: for those who operate the cluster ---
   // With a key of its root.

@@ -33,14 +33,23 @@ void end_stay(User& user, const std::string& group, std::uint64_t change) {
   stays.Add(std::move(ended));
 }
 
+// A directory can change a user's name and groups at once.
+const User* renamed_user(const TenantData& data, const std::string& id) {
+  for (const auto& [name, user] : data.users.all()) {
+    if (user->id() == id) return user.get();
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 bool record_group_changes(const TenantData& before, TenantData& after) {
   const std::uint64_t change = before.tenant.group_changes() + 1;
   std::vector<User> changed;
   for (const auto& [name, user] : after.users.all()) {
-    const User* const old = before.users.find(name);
-    if (old == nullptr || old == user.get() || old->id() != user->id()) continue;
+    const User* old = before.users.find(name);
+    if (old == nullptr || old->id() != user->id()) old = renamed_user(before, user->id());
+    if (old == nullptr || old == user.get()) continue;
     const std::set<std::string> had = group_ids_of(before, *old), has = group_ids_of(after, *user);
     if (had == has) continue;
     User& edited = changed.emplace_back(*user);

@@ -9,6 +9,7 @@ namespace gabion::gateway::iam {
 
 inline std::string swift_owner(const Tenant& tenant) { return "swift/" + tenant.id(); }
 inline std::string document_key_owner(const Tenant& tenant) { return "documents/" + tenant.id(); }
+inline std::string ldap_owner(const Tenant& tenant) { return "ldap/" + tenant.id(); }
 
 // Calls visit(secret, owner) for each sealed field that is set. Master key rotation and backups rely on this list being complete.
 template <class Visit>
@@ -16,6 +17,7 @@ void for_each_secret(Tenant& tenant, const Visit& visit) {
   for (AccessKey& key : *tenant.mutable_keys()) visit(*key.mutable_secret(), key.id());
   if (!tenant.swift().empty()) visit(*tenant.mutable_swift(), swift_owner(tenant));
   if (!tenant.document_key().empty()) visit(*tenant.mutable_document_key(), document_key_owner(tenant));
+  if (tenant.has_ldap()) visit(*tenant.mutable_ldap()->mutable_password(), ldap_owner(tenant));
 }
 
 template <class Visit>

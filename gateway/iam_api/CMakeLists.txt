@@ -2,4 +2,5 @@
 gabion_protobuf(iam_session_records SOURCES session.proto)
 
 gabion_component(gateway_iam_api
-  LINK common net curl_transport gateway_http gateway_iam gateway_policy gateway_audit gateway_aws iam_session_records Boost::json)
+  LINK common net curl_transport gateway_http gateway_iam gateway_ldap gateway_policy gateway_audit gateway_aws
+  iam_session_records Boost::json)

@@ -2,6 +2,7 @@
 
 #include "common/encoding.h"
 #include "gateway/iam/names.h"
+#include "gateway/iam/provisioning.h"
 
 namespace gabion::gateway::iam::api {
 namespace {
@@ -42,6 +43,8 @@ void write_fields(s3::XmlWriter& out, const TenantView& tenant, const User& user
   out.date("CreateDate", user.created_us());
   write_boundary(out, user.boundary());
   write_tags(out, user.tags());
+  if (user.disabled()) out.text("Status", "Inactive");
+  if (is_directory_user(tenant.data().tenant, user)) out.boolean("FromDirectory", true);
 }
 
 void write_fields(s3::XmlWriter& out, const TenantView& tenant, const Group& group) {

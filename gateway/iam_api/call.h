@@ -19,6 +19,10 @@
 #include "gateway/iam_api/sessions.h"
 #include "gateway/policy/question.h"
 
+namespace gabion::gateway::ldap {
+class Service;
+}
+
 namespace gabion::gateway::iam::api {
 
 struct Backend {
@@ -28,6 +32,9 @@ struct Backend {
   IdentityProviders& providers;
   Clock& clock;
   Rng& rng;
+  ldap::Service* ldap = nullptr;  // nullptr: only local users sign in
+  // The URL of the web application, ending in a slash, for a client that has reached the S3 port at this origin, if at any.
+  std::function<std::string(std::string_view s3_origin)> console_url = nullptr;
 };
 
 // What an action is about, which decides what it takes to be allowed, and whose parameters count.

@@ -115,6 +115,7 @@ task<ApiResult<>> deactivate_mfa_device(const Backend& backend, Call& call) {
     MfaDevice& free = *data.devices.edit(device->name());
     free.clear_user();
     free.clear_enabled_us();
+    if (user->recovery_codes_size() != 0 && !has_second_factor(data, user->id())) data.users.edit(name)->clear_recovery_codes();
     return {};
   };
   co_return for_api(co_await backend.accounts.change(call.context, call.actor(), edit));

@@ -1,7 +1,10 @@
 #include "gateway/iam_api/password_sign_in.h"
 
 #include "common/text.h"
+#include "gateway/iam/provisioning.h"
+#include "gateway/iam_api/recovery_codes.h"
 #include "gateway/iam_api/second_factor.h"
+#include "gateway/ldap/service.h"
 
 namespace gabion::gateway::iam::api {
 namespace {
@@ -11,11 +14,24 @@ constexpr WallMicros kPasswordDay = 86'400'000'000;
 
 task<Result<bool>> check_sign_in_code(const Backend& backend, Context ctx, IdentityPtr who, const TenantView& tenant,
                                       std::string code) {
+  if (is_recovery_code(code)) co_return co_await take_recovery_code(backend, ctx, std::move(who), std::move(code));
   if (!code.empty()) co_return co_await take_second_factor(backend, ctx, std::move(who), std::nullopt, std::move(code));
-  for (const auto& [name, device] : tenant.data().devices.all()) {
-    if (device->user() == who->id && device->enabled_us() != 0) co_return false;
-  }
-  co_return true;
+  co_return !has_second_factor(tenant.data(), who->id);
+}
+
+// A local user hides an entry of the same name in the directory.
+bool asks_directory(const TenantPtr& tenant, const std::string& name) {
+  if (!tenant || !tenant->data().tenant.has_ldap() || tenant->data().tenant.suspended()) return false;
+  const User* const user = tenant->data().users.find(name);
+  return user == nullptr || is_directory_user(tenant->data().tenant, *user);
+}
+
+// The id of the user, if the password is right.
+task<Result<std::optional<std::string>>> check_local_user(const Backend& backend, TenantPtr tenant, SignInForm form) {
+  CO_TRY(const bool is_right, co_await backend.accounts.is_password_of(form.tenant, form.user, std::move(form.password)));
+  const TenantPtr now = backend.directory.tenant(form.tenant);
+  const User* const user = is_right && tenant && now ? now->data().users.find(form.user) : nullptr;
+  co_return user != nullptr && tenant->user(user->id()) != nullptr ? std::optional(user->id()) : std::nullopt;
 }
 
 }  // namespace
@@ -44,15 +60,17 @@ task<Result<SignedInUser>> check_sign_in(const Backend& backend, Context ctx, Si
   CO_CHECK(co_await backend.directory.catch_up(ctx));
   SignedInUser out;
   out.tenant = backend.directory.tenant(form.tenant);
-  CO_TRY(const bool known, co_await backend.accounts.is_password_of(form.tenant, form.user, std::move(form.password)));
-  if (!known) co_return sign_in_failed();
+  out.by_directory = backend.ldap != nullptr && asks_directory(out.tenant, form.user);
+  auto check = out.by_directory ? backend.ldap->sign_in(ctx, out.tenant, form.user, form.password)
+                                : check_local_user(backend, out.tenant, form);
+  CO_TRY(const auto id, co_await std::move(check));
   const TenantPtr tenant = backend.directory.tenant(form.tenant);
-  const User* const user = tenant ? tenant->data().users.find(form.user) : nullptr;
-  out.identity = user != nullptr ? tenant->identity(user->id()) : nullptr;
+  if (out.by_directory) out.tenant = tenant;  // the user may be new
+  out.identity = id && tenant ? tenant->identity(*id) : nullptr;
   if (!out.identity) co_return sign_in_failed();
   const bool has_code = !form.code.empty();
   CO_TRY(const bool good, co_await check_sign_in_code(backend, ctx, out.identity, *tenant, std::move(form.code)));
-  if (!good || !out.tenant || out.tenant->user(out.identity->id) == nullptr) co_return sign_in_failed();
+  if (!good) co_return sign_in_failed();
   if (has_code) out.mfa_us = backend.clock.wall();
   co_return out;
 }

@@ -43,6 +43,7 @@ struct SignedInUser {
   IdentityPtr identity;
   TenantPtr tenant;       // as it was before the password was checked, which may have changed since
   WallMicros mfa_us = 0;  // 0: without a second factor
+  bool by_directory = false;
 };
 
 // sign_in_failed() if anything is wrong. exhausted: too many attempts.

@@ -4,6 +4,7 @@
 
 #include "gateway/iam/passwords.h"
 #include "gateway/iam_api/operations.h"
+#include "gateway/iam_api/password_links.h"
 
 namespace gabion::gateway::iam::api {
 namespace {
@@ -31,11 +32,22 @@ ApiResult<const User*> user_with_password(const TenantView& tenant, const std::s
   return ApiError(kNoSuchEntity, fmt::format("Login Profile for User {} cannot be found.", name));
 }
 
+// An extension. It is a parameter and no action of its own, so that policies on passwords cover it.
+task<ApiResult<>> answer_with_link(const Backend& backend, Call& call, std::string user, LinkPurpose purpose) {
+  if (call.parameters.find("Password") != nullptr) co_return ApiError(kValidationError, "Give either Password or Link.");
+  CO_TRY(const auto link, for_api(co_await create_password_link(backend, call.context, call.actor(), std::move(user), purpose)));
+  call.out.text("LinkToken", link.token);
+  call.out.date("Expiration", link.expires_us);
+  co_return ApiResult<>();
+}
+
 }  // namespace
 
 task<ApiResult<>> create_login_profile(const Backend& backend, Call& call) {
   CO_TRY(const std::string name, call.user());
   if (name.empty()) co_return ApiError(kValidationError, "The root user has no password.");
+  CO_TRY(const bool by_link, call.boolean("Link"));
+  if (by_link) co_return co_await answer_with_link(backend, call, name, LinkPurpose::first_password);
   NewPassword password;
   CO_TRY(password.text, call.require("Password"));
   CO_TRY(password.must_change, call.boolean("PasswordResetRequired"));
@@ -56,6 +68,8 @@ task<ApiResult<>> get_login_profile(const Backend&, Call& call) {
 
 task<ApiResult<>> update_login_profile(const Backend& backend, Call& call) {
   CO_TRY(std::string name, call.require("UserName"));
+  CO_TRY(const bool by_link, call.boolean("Link"));
+  if (by_link) co_return co_await answer_with_link(backend, call, name, LinkPurpose::reset);
   NewPassword password;
   password.text = call.get("Password");
   if (call.parameters.find("PasswordResetRequired") != nullptr) {

@@ -56,6 +56,13 @@ const MfaDevice* find_device(const TenantData& data, std::string_view serial) {
   return device != nullptr && device_arn(data.tenant.name(), *device) == serial ? device : nullptr;
 }
 
+bool has_second_factor(const TenantData& data, std::string_view user_id) {
+  for (const auto& [name, device] : data.devices.all()) {
+    if (device->user() == user_id && device->enabled_us() != 0) return true;
+  }
+  return false;
+}
+
 task<Result<bool>> take_second_factor(const Backend& backend, Context ctx, IdentityPtr who, std::optional<std::string> serial,
                                       std::string code) {
   const WallMicros now = backend.clock.wall();

@@ -13,6 +13,7 @@ inline std::string device_arn(std::string_view tenant, const MfaDevice& device) 
 }
 // nullptr: there is none of that ARN in the tenant.
 const MfaDevice* find_device(const TenantData& data, std::string_view serial);
+bool has_second_factor(const TenantData& data, std::string_view user_id);
 
 // Whether `code` is what the device shows now, and was not used yet. It has to be the sender's own, but for the root of a
 // tenant, who has none: any device counts that one of the tenant's users has enabled. Without `serial`, all of these are asked.

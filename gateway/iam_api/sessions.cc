@@ -81,7 +81,8 @@ IdentityPtr Sessions::signed_in_as(const SessionClaims& claims, const TenantView
     return holds ? tenant.identity(user->id()) : nullptr;
   }
   if (claims.sign_outs() != sign_outs_of(tenant, claims.principal())) return nullptr;
-  if (claims.proof() == SessionClaims::OPENID) return tenant.identity(claims.principal());
+  if (claims.proof() == SessionClaims::OPENID || claims.proof() == SessionClaims::LDAP)
+    return tenant.identity(claims.principal());
   const auto parent = directory_.find(claims.parent_key(), {});
   const bool holds = parent && parent->identity->id == claims.principal() &&
                      equal_in_constant_time(sha256(as_bytes(parent->secret_key)), claims.parent_digest());

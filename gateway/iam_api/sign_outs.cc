@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "gateway/iam/one_time.h"
+
 namespace gabion::gateway::iam::api {
 namespace {
 
@@ -56,8 +58,14 @@ Result<void> count_sign_out(TenantData& data, const Identity& who, const Session
   const User* const known = data.users.find(who.name);
   if (known == nullptr || known->id() != who.id) return Error(Errc::not_found, "The user no longer exists.");
   User& user = *data.users.edit(who.name);
-  if (add_sign_out(user, session, now) && user.has_password())
-    user.mutable_password()->set_sign_outs(user.password().sign_outs() + 1);
+  if (!add_sign_out(user, session, now)) {
+    erase_where(*user.mutable_sessions(), [session](const SessionNote& note) { return note.id() == session->access_key(); });
+    return {};
+  }
+  user.clear_sessions();
+  erase_where(*data.tenant.mutable_device_approvals(),
+              [&who](const DeviceApproval& approval) { return approval.secret().creator() == who.id; });
+  if (user.has_password()) user.mutable_password()->set_sign_outs(user.password().sign_outs() + 1);
   return {};
 }
 

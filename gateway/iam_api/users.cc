@@ -17,6 +17,15 @@ void write_root(s3::XmlWriter& out, const TenantView& tenant) {
   out.close("User");
 }
 
+// An extension of UpdateUser: AWS cannot disable a user.
+task<ApiResult<>> set_user_status(const Backend& backend, Call& call, std::string name) {
+  const std::string status = call.get("Status");
+  if ((status != "Active" && status != "Inactive") || !call.get("NewUserName").empty() || !call.get("NewPath").empty()) {
+    co_return ApiError(kValidationError, "Status must be Active or Inactive, and cannot be combined with a new name or path.");
+  }
+  co_return for_api(co_await backend.accounts.enable_user(call.context, call.actor(), std::move(name), status == "Active"));
+}
+
 }  // namespace
 
 task<ApiResult<>> create_user(const Backend& backend, Call& call) {
@@ -51,6 +60,7 @@ task<ApiResult<>> list_users(const Backend&, Call& call) {
 
 task<ApiResult<>> update_user(const Backend& backend, Call& call) {
   CO_TRY(std::string name, call.require("UserName"));
+  if (call.parameters.find("Status") != nullptr) co_return co_await set_user_status(backend, call, name);
   co_return for_api(co_await backend.accounts.rename_user(call.context, call.actor(), std::move(name), call.get("NewUserName"),
                                                           call.get("NewPath")));
 }

@@ -56,7 +56,7 @@ constexpr std::string_view kRecorded[] = {
     "remote", "type", "followSeconds", "read", "skipAttributes", "disabled",
     "directory", "keep", "order", "readPercent",
     "historyDays", "id", "all", "access", "expires", "maxDownloads", "maxFiles", "maxBytes",
-    "creators", "codeRequired", "maxDays", "uploads"};
+    "creators", "codeRequired", "maxDays", "uploads", "bindDn", "base", "userFilter", "confirm"};
 
 void add_recorded_part(const boost::json::object& body, boost::json::object& out) {
   for (const std::string_view name : kRecorded) {

@@ -7,6 +7,7 @@
 #include "common/text.h"
 #include "server/admin/accounts/accounts_api.h"
 #include "server/admin/accounts/buckets_api.h"
+#include "server/admin/accounts/people_api.h"
 #include "server/admin/accounts/usage_api.h"
 #include "server/admin/backup/backups_api.h"
 #include "server/admin/backup/imports_api.h"
@@ -48,8 +49,8 @@ std::vector<AdminOperation> all_admin_operations() {
   for (const auto& part : {operations_of(cluster_routes()), TrafficApi::operations(), UpgradeApi::operations(),
                            BucketsApi::operations(), TraceApi::operations(), ImportsApi::operations(), RemotesApi::operations(),
                            ReplicationApi::operations(), BackupsApi::operations(), RestoreApi::operations(),
-                           AccountsApi::operations(), DisksApi::operations(), KeysApi::operations(), UsageApi::operations(),
-                           DoctorApi::operations(), ClockApi::operations(), CompactApi::operations()}) {
+                           AccountsApi::operations(), PeopleApi::operations(), DisksApi::operations(), KeysApi::operations(),
+                           UsageApi::operations(), DoctorApi::operations(), ClockApi::operations(), CompactApi::operations()}) {
     all.insert(all.end(), part.begin(), part.end());
   }
   return all;

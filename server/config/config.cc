@@ -91,6 +91,8 @@ const std::array kOptions = {
            &Config::openid_tenant},
     Option{"openid.user_claim", "--openid-user-claim", "GABION_OPENID_USER_CLAIM",
            "claim that holds the name of the user; users must not be able to choose its value", &Config::openid_user_claim},
+    Option{"openid.create_users", "--openid-create-users", "GABION_OPENID_CREATE_USERS",
+           "create users at their first sign-in: no, yes, or @DOMAIN for the names that end so", &Config::openid_create_users},
     Option{"openid.name", "--openid-name", "GABION_OPENID_NAME", "name of the provider on the sign-in page; empty: its host",
            &Config::openid_name},
     Option{"swift.api", "--swift", "GABION_SWIFT", "serve the Swift API on the S3 port: on or off", &Config::swift_api},

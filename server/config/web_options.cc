@@ -13,6 +13,11 @@ Result<void> check_openid(const Config& config) {
   if (config.openid_issuer.empty() != config.openid_client_id.empty()) {
     return Error(Errc::invalid, "openid.issuer and openid.client_id must be given together");
   }
+  const std::string& creates = config.openid_create_users;
+  if (creates != "no" && creates != "yes" &&
+      (!creates.starts_with('@') || creates.find_first_of("@, ", 1) != std::string::npos)) {
+    return Error(Errc::invalid, "openid.create_users must be no, yes, or one domain such as @example.com");
+  }
   if (config.openid_issuer.empty()) return {};
   TRY(const auto issuer, parse_base_url("openid.issuer", config.openid_issuer));
   if (!issuer.secure && !issuer.is_loopback()) return Error(Errc::invalid, "openid.issuer must use https");

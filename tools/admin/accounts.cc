@@ -34,6 +34,14 @@ int show_key(Session& session, const Answer& answer) {
   return show_lines(session, answer);
 }
 
+int show_password_link(Session& session, const Answer& answer) {
+  if (answer.exit != Exit::ok) return session.fail(answer);
+  session.warn_of_notes(answer.body);
+  session.note(fmt::format("send this link to {}; it works once, until {}\n", text_of(answer.body, "user"),
+                           text_of(answer.body, "expires")));
+  return session.show(answer, [](const boost::json::object& body) { return text_of(body, "url") + "\n"; });
+}
+
 int remove(Session& session, const std::string& path, const std::string& what) {
   if (!session.options.yes && !session.terminal.confirm(fmt::format("Delete {}? This cannot be undone.", what))) {
     return session.fail(Exit::no_change, "nothing was deleted; pass --yes to confirm without a terminal");
@@ -112,6 +120,7 @@ int user_show(Session& session, const std::string& tenant, const std::string& na
 int user_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action) {
   const std::string path = account_path(tenant, "users", name, action);
   if (action == "delete") return remove(session, path, fmt::format("user {} with all access keys", name));
+  if (action == "invite" || action == "reset") return show_password_link(session, session.client.post(path, {}));
   if (action == "passwd") session.note("the password is shown only once\n");
   return show_lines(session, session.client.post(path, {}));
 }

@@ -510,6 +510,7 @@ void Builder::build() {
     return verb(parent, name, help, std::move(command), false);
   });
   add_account_commands(app_, given_->options, add_verb);
+  add_ldap_commands(app_, given_->options, add_verb);
   add_query_commands(app_, given_->options, add_verb);
   add_disk_commands(app_, add_verb);
   limits("quota", "Manage storage quotas of tenants, users and buckets", LimitNoun::quota);

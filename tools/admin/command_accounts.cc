@@ -63,6 +63,8 @@ void AccountNouns::user() {
       return user_act(session, given.tenant, given.name, action);
     });
   };
+  act("invite", "Create a user, and print a one-time link at which the user chooses a password");
+  act("reset", "Print a one-time link at which a user replaces a forgotten password");
   act("enable", "Enable a user");
   act("disable", "Disable a user and reject the user's access keys");
   act("passwd", "Reset a user's console password; prints a temporary password once");

@@ -43,6 +43,17 @@ struct Account::Parts {
     return for_command(caller.attempt_for_json(request));
   }
 
+  Result<json::object> post_login(const json::object& body) const {
+    Server server = upstream.server;
+    server.access_key.clear();
+    if (!server.origin.starts_with("https://")) {
+      if (!is_loopback(server.origin))
+        return Error(Errc::denied, "A password is not sent over plain HTTP. Use an https:// address.");
+      server.proxy = "none";
+    }
+    return Parts(std::move(server), upstream.clock).post(api_path({}, "login"), Access::none, body);
+  }
+
   Result<> run(const std::string& disk, json::object operation) {
     json::object body;
     body["operations"].emplace_array().push_back(std::move(operation));
@@ -79,19 +90,22 @@ Account::Account(Server server, const Clock& clock) : parts_(std::make_unique<Pa
 Account::~Account() = default;
 
 Result<DeviceKey> Account::log_in(const Login& login) {
-  Server server = parts_->upstream.server;
-  server.access_key.clear();
-  if (!server.origin.starts_with("https://")) {
-    if (!is_loopback(server.origin))
-      return Error(Errc::denied, "A password is not sent over plain HTTP. Use an https:// address.");
-    server.proxy = "none";
-  }
   json::object body{{"user", login.user}, {"password", login.password}, {"device", login.device}};
   if (!login.tenant.empty()) body["tenant"] = login.tenant;
   if (!login.code.empty()) body["code"] = login.code;
-  Parts anonymous(std::move(server), parts_->upstream.clock);
-  TRY(const json::object document, anonymous.post(api_path({}, "login"), Access::none, body));
+  TRY(const json::object document, parts_->post_login(body));
   return for_command(read_device_key(document));
+}
+
+Result<std::variant<Approval, DeviceKey>> Account::log_in_with_secret(const std::string& secret, const std::string& device) {
+  TRY(const json::object document, parts_->post_login({{"secret", secret}, {"device", device}}));
+  std::variant<Approval, DeviceKey> out;
+  if (document.contains("url")) {
+    TRY(out, for_command(read_approval(document)));
+  } else {
+    TRY(out, for_command(read_device_key(document)));
+  }
+  return out;
 }
 
 Result<> Account::revoke_device() {

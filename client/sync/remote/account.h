@@ -9,6 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "client/sync/node.h"
@@ -30,6 +31,12 @@ struct DeviceKey {
   std::string user;
   std::string access_key;
   std::string secret_key;
+};
+
+// Where the user approves a sign-in, and with which code.
+struct Approval {
+  std::string url;
+  std::string code;
 };
 
 struct DiskInfo {
@@ -70,6 +77,8 @@ class Account {
 
   // Needs no key. Refuses to send the password over plain HTTP, except to this computer.
   Result<DeviceKey> log_in(const Login& login);
+  // Likewise. Gives the key, once, after the user has approved the secret in a browser.
+  Result<std::variant<Approval, DeviceKey>> log_in_with_secret(const std::string& secret, const std::string& device);
   // Revokes the key in use, which must be one of log_in().
   Result<> revoke_device();
   Result<std::vector<DiskInfo>> list_disks();

@@ -251,6 +251,11 @@ Outcome<Link> read_link(const json::object& document) {
   return Link{std::string(url), parse_iso_date(text_in(document, "expires"))};
 }
 
+Outcome<Approval> read_approval(const json::object& document) {
+  TRY(Link page, read_link(document));
+  return Approval{std::move(page.url), printable(text_in(document, "code"))};
+}
+
 Outcome<DiskEntry> read_entry(const json::object& document) {
   DiskEntry entry;
   TRY(entry.node, read_node(document));

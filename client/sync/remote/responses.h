@@ -39,6 +39,7 @@ std::vector<std::optional<std::string>> read_contents(const json::object& docume
 std::vector<std::string> read_approvals(const json::object& document);
 Outcome<std::vector<Outline::Piece>> read_pieces(const json::object& document);
 
+Outcome<Approval> read_approval(const json::object& document);
 Outcome<DeviceKey> read_device_key(const json::object& document);
 Outcome<std::vector<DiskInfo>> read_disks(const json::object& document);
 Outcome<Link> read_link(const json::object& document);

@@ -8,11 +8,21 @@
 namespace gabion::backup::restore {
 namespace {
 
+// A restore must not bring back a one-time secret that was used after the backup.
+void drop_transient(gateway::iam::Tenant& tenant) { tenant.clear_device_approvals(); }
+void drop_transient(gateway::iam::User& user) {
+  user.clear_password_link();
+  user.clear_recovery_codes();
+  user.clear_sessions();
+}
+void drop_transient(gateway::iam::MfaDevice&) {}
+
 template <class Entity>
 Result<void> convert_entity(metadata::Record& record, const Convert& convert) {
   Entity entity;
   if (!entity.ParseFromString(record.value())) return Error(Errc::corrupt, "cannot decode the record " + record.key());
   gateway::iam::for_each_secret(entity, convert);
+  drop_transient(entity);
   record.set_value(entity.SerializeAsString());
   return {};
 }

@@ -67,8 +67,9 @@ struct User {
   std::vector<std::string> groups, policies, inline_policies;
   std::optional<std::string> boundary;
   int keys = 0;
+  std::optional<std::string> source;  // ldap or openid
 };
-BOOST_DESCRIBE_STRUCT(User, (), (name, id, arn, state, created, groups, policies, inline_policies, boundary, keys))
+BOOST_DESCRIBE_STRUCT(User, (), (name, id, arn, state, created, groups, policies, inline_policies, boundary, keys, source))
 
 struct UserList {
   std::vector<User> items;

@@ -6,6 +6,7 @@
 #include "common/text.h"
 #include "gateway/iam/builtin_policies.h"
 #include "gateway/iam/names.h"
+#include "gateway/iam/provisioning.h"
 
 namespace gabion::serve {
 namespace {
@@ -74,6 +75,7 @@ doc::User user_json(const iam::TenantView& tenant, const iam::User& user) {
   out.inline_policies = inline_policies_of(user);
   if (!user.boundary().empty()) out.boundary = user.boundary();
   out.keys = user.keys_size();
+  out.source = doc::text_if_set(iam::source_of(user));
   return out;
 }
 

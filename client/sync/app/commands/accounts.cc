@@ -5,6 +5,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
+#include "client/sync/app/commands/browser_login.h"
 #include "client/sync/app/commands/commands.h"
 #include "client/sync/app/commands/lookup.h"
 #include "client/sync/app/terminal.h"
@@ -33,6 +34,13 @@ Result<remote::Login> read_login(const Arguments& arguments) {
   TRY(const std::string code, read_answer("Code of the second factor (Enter if you have none): ", Echo::on));
   login.code = trim(code);
   return login;
+}
+
+Result<remote::DeviceKey> obtain_key(remote::Account account, const Arguments& arguments, const std::string& device) {
+  if (arguments.browser) return log_in_with_browser(account, device);
+  TRY(remote::Login login, read_login(arguments));
+  login.device = device;
+  return account.log_in(login);
 }
 
 json::array disks_json(const std::string& origin, const std::vector<remote::DiskInfo>& disks) {
@@ -67,11 +75,10 @@ Result<> revoke(const Settings& settings, const AccessKey& key) {
 Result<Exit> log_in(const Profile& profile, const Arguments& arguments) {
   TRY(const Settings settings, profile.load());
   TRY(const remote::Address address, find_server(settings, arguments.url));
-  TRY(remote::Login login, read_login(arguments));
-  login.device = device_name(settings);
+  const std::string device = device_name(settings);
   AccessKey key;
   key.origin = address.origin;
-  TRY(const remote::DeviceKey made, account_at(settings.server(key)).log_in(login));
+  TRY(const remote::DeviceKey made, obtain_key(account_at(settings.server(key)), arguments, device));
   key.user = fmt::format("{}/{}", made.tenant, made.user);
   key.access_key = made.access_key;
   key.secret_key = made.secret_key;
@@ -93,7 +100,7 @@ Result<Exit> log_in(const Profile& profile, const Arguments& arguments) {
         {"server", key.origin}, {"user", made.user}, {"tenant", made.tenant}, {"disks", disks_json(key.origin, disks)}});
     return Exit::done;
   }
-  print_line(fmt::format("Logged in as {}, with the device name \"{}\".", key.user, login.device));
+  print_line(fmt::format("Logged in as {}, with the device name \"{}\".", key.user, device));
   print_disks(key.origin, disks);
   return Exit::done;
 }

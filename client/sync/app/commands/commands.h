@@ -27,6 +27,7 @@ struct Arguments {
   std::string expires;
   std::string version;
   std::optional<Flow> flow;
+  bool browser = false;
   bool create = false;
   bool json = false;
   bool once = false;

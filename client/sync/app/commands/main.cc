@@ -95,6 +95,8 @@ class CommandLine {
     login.add_option("URL", arguments_.url, "The server's S3 address")->required();
     login.add_option("-u,--user", arguments_.user, "USER or TENANT/USER");
     login.add_option("--tenant", arguments_.tenant, "The user's tenant, unless it is the default one");
+    login.add_flag("--browser", arguments_.browser, "Sign in at the web application, without typing a password here")
+        ->excludes("--user", "--tenant");
     login.footer("From a pipe, it reads a line each: the user (without --user), the password, and the second factor's code.");
     add_json_flag(login);
     add("logout", log_out, "Revoke this device's key").add_option("URL", arguments_.url, "The server, if there are several");

@@ -1,0 +1,73 @@
+#include "gateway/iam_api/password_links.h"
+
+#include <fmt/format.h>
+
+#include "common/crypto/digest.h"
+#include "gateway/iam/names.h"
+#include "gateway/iam/one_time.h"
+#include "gateway/iam/provisioning.h"
+#include "gateway/iam_api/second_factor.h"
+
+namespace gabion::gateway::iam::api {
+namespace {
+
+constexpr std::chrono::days kInvitationLifetime(7), kResetLifetime(1);
+
+Result<void> check_link_purpose(const Tenant& tenant, const User& user, LinkPurpose purpose) {
+  TRY_OK(check_local_password(tenant, user));
+  if (user.disabled()) return Error(Errc::invalid, fmt::format("{} is disabled; enable the user first", user.name()));
+  if (user.has_password() == (purpose == LinkPurpose::reset)) return {};
+  if (user.has_password())
+    return Error(Errc::already_exists, fmt::format("{} has a password already; reset it instead", user.name()));
+  return Error(Errc::not_found, fmt::format("{} has no password yet; invite the user instead", user.name()));
+}
+
+}  // namespace
+
+task<Result<PasswordLink>> create_password_link(const Backend& backend, Context ctx, Actor actor, std::string user,
+                                                LinkPurpose purpose) {
+  CO_CHECK(co_await backend.accounts.check_rights_level(ctx, "a one-time link"));
+  PasswordLink link{actor.tenant + "." + make_secret(backend.rng)};
+  const Accounts::Edit edit = [&](TenantData& data) -> Result<void> {
+    if (purpose == LinkPurpose::invite && data.users.find(user) == nullptr) {
+      TRY_OK(provision_user(data, user, "", backend.clock.wall(), backend.rng));
+    }
+    User* const owner = data.users.edit(user);
+    if (owner == nullptr) return Error(Errc::not_found, fmt::format("there is no user named '{}'", user));
+    TRY_OK(check_link_purpose(data.tenant, *owner, purpose));
+    const Identity& by = *actor.by;
+    std::string creator = by.kind == Identity::Kind::root ? data.tenant.id() : by.id.substr(0, by.id.find(':'));
+    const auto lifetime = purpose == LinkPurpose::reset ? kResetLifetime : kInvitationLifetime;
+    *owner->mutable_password_link() = make_one_time(sha256(as_bytes(link.token)), std::move(creator), lifetime, backend.clock);
+    link.expires_us = owner->password_link().expires_us();
+    return {};
+  };
+  CO_CHECK(co_await backend.accounts.change(ctx, actor, edit));
+  co_return link;
+}
+
+task<Result<LinkOwner>> find_password_link(const Backend& backend, Context ctx, std::string token) {
+  CO_CHECK(co_await backend.directory.catch_up(ctx));
+  if (const TenantPtr tenant = backend.directory.tenant(token.substr(0, token.find('.')))) {
+    const std::string digest = sha256(as_bytes(token));
+    for (const auto& [name, user] : tenant->data().users.all()) {
+      if (!is_redeemable(user->password_link(), digest, *tenant, backend.clock)) continue;
+      const LinkOwner owner{tenant->identity(user->id()), user->has_password(), has_second_factor(tenant->data(), user->id())};
+      if (owner.identity) co_return owner;
+    }
+  }
+  co_return Error(Errc::denied, "This link has expired or was already used. Ask your administrator for a new one.");
+}
+
+task<Result<void>> redeem_password_link(const Backend& backend, Context ctx, LinkOwner owner, std::string token,
+                                        std::string password) {
+  if (password.empty()) co_return Error(Errc::invalid, "The password must not be empty.");
+  NewPassword wanted;
+  wanted.text = std::move(password);
+  wanted.must_change = false;
+  wanted.link_digest = sha256(as_bytes(token));
+  const Actor root(root_of(owner.identity->tenant, owner.identity->account));
+  co_return co_await backend.accounts.set_password(ctx, root, owner.identity->name, std::move(wanted));
+}
+
+}  // namespace gabion::gateway::iam::api

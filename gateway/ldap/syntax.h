@@ -1,0 +1,26 @@
+// The texts that configure a directory: its URL, the filter for users, and distinguished names. Pure.
+// Sources: RFC 4514 (names), RFC 4515 (filters).
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "common/result.h"
+#include "gateway/http/address.h"
+
+namespace gabion::gateway::ldap {
+
+// "ldaps://HOST[:PORT]" or "ldap://HOST[:PORT]".
+Result<http::Address> parse_url(std::string_view url);
+
+// Text that a filter matches literally.
+std::string escape_value(std::string_view text);
+// Replaces each %s.
+std::string fill_filter(std::string_view filter, std::string_view value);
+// The attribute in the filter's first "(ATTRIBUTE=%s)", which holds the names of users.
+Result<std::string> name_attribute(std::string_view filter);
+
+// The nearest entry that has both at or below it. Both are spelled as the server spells them.
+std::string_view common_ancestor(std::string_view first, std::string_view second);
+
+}  // namespace gabion::gateway::ldap

@@ -1,0 +1,120 @@
+#include "server/admin/accounts/ldap_json.h"
+
+#include <fmt/format.h>
+
+#include "gateway/iam/names.h"
+#include "gateway/iam/tenant_secrets.h"
+#include "gateway/ldap/syntax.h"
+#include "server/admin/json_texts.h"
+
+namespace gabion::serve {
+namespace {
+
+namespace iam = gateway::iam;
+namespace ldap = gateway::ldap;
+
+constexpr std::size_t kLdapTextMax = 1024, kLdapCaMax = 32 * KiB, kLdapMappingsMax = 100;
+constexpr std::uint64_t kLdapInterval = 900, kLdapIntervalMax = 86'400;
+
+Result<std::string> ldap_text(std::string_view text, std::string_view name) {
+  if (!text.empty() && text.size() <= kLdapTextMax && text.find('\0') == std::string_view::npos) return std::string(text);
+  return Error(Errc::invalid, fmt::format("\"{}\" must be a text of 1 to {} bytes", name, kLdapTextMax));
+}
+
+Result<iam::LdapSettings::Mapping> map_ldap_group(const boost::json::value& given, const iam::api::Backend& backend,
+                                                  iam::TenantData& data) {
+  TRY(const std::string text, ldap_text(given.is_string() ? std::string_view(given.get_string()) : "", "groups"));
+  const std::size_t equals = text.rfind('=');
+  // In a DN alone, the last sign belongs to its last component.
+  const std::string_view dn = trim(std::string_view(text).substr(0, equals));
+  if (dn.find('=', dn.rfind(',') + 1) == std::string_view::npos) {
+    return Error(Errc::invalid, fmt::format("'{}' is not DN=GROUP, such as cn=staff,dc=example,dc=com=staff", text));
+  }
+  const std::string name(trim(std::string_view(text).substr(equals + 1)));
+  TRY_OK(iam::check_name(name, iam::kGroupNameMax, "the name of a group"));
+  if (data.groups.find(name) == nullptr) {
+    if (data.groups.size() >= iam::kEntitiesMax) return Error(Errc::too_large, "the tenant has too many groups");
+    iam::Group group;
+    group.set_id(iam::make_id("AGPA", backend.rng));
+    group.set_name(name);
+    group.set_path("/");
+    group.set_created_us(backend.clock.wall());
+    data.groups.put(std::move(group));
+  }
+  iam::LdapSettings::Mapping out;
+  out.set_dn(std::string(dn));
+  out.set_group(data.groups.find(name)->id());
+  return out;
+}
+
+doc::LdapAction ldap_action(ldap::Change::Kind kind) {
+  switch (kind) {
+    case ldap::Change::Kind::disable: return doc::LdapAction::disable;
+    case ldap::Change::Kind::enable: return doc::LdapAction::enable;
+    case ldap::Change::Kind::rename: return doc::LdapAction::rename;
+    case ldap::Change::Kind::join: return doc::LdapAction::join;
+    case ldap::Change::Kind::leave: break;
+  }
+  return doc::LdapAction::leave;
+}
+
+}  // namespace
+
+Result<void> put_ldap_settings(const boost::json::object& body, const iam::api::Backend& backend, iam::TenantData& data) {
+  const auto required = [&body](std::string_view name) { return ldap_text(trim(text_or_none(body, name)), name); };
+  iam::LdapSettings settings;
+  TRY(*settings.mutable_url(), required("url"));
+  TRY_OK(ldap::parse_url(settings.url()));
+  TRY(*settings.mutable_bind_dn(), required("bindDn"));
+  TRY(*settings.mutable_base(), required("base"));
+  TRY(*settings.mutable_user_filter(), required("userFilter"));
+  TRY_OK(ldap::name_attribute(settings.user_filter()));
+  TRY(const std::string password, ldap_text(text_or_none(body, "password"), "password"));
+  settings.set_password(backend.directory.secrets().seal(password, iam::ldap_owner(data.tenant), backend.rng));
+  TRY(*settings.mutable_ca(), text_in(body, "ca"));
+  if (body.contains("ca") &&
+      (settings.ca().size() > kLdapCaMax || settings.ca().find("BEGIN CERTIFICATE") == std::string::npos)) {
+    return Error(Errc::invalid, "the CA must be certificates in PEM format, of at most 32 KiB");
+  }
+  TRY(const std::uint64_t interval, unsigned_in(body, "intervalSeconds", kLdapInterval));
+  if (interval == 0 || interval > kLdapIntervalMax)
+    return Error(Errc::invalid, "the interval must be between a second and a day");
+  settings.set_interval_seconds(static_cast<std::uint32_t>(interval));
+  if (const boost::json::value* const groups = body.if_contains("groups")) {
+    if (!groups->is_array() || groups->get_array().size() > kLdapMappingsMax) {
+      return Error(Errc::invalid, fmt::format("\"groups\" must be a list of at most {}", kLdapMappingsMax));
+    }
+    for (const boost::json::value& group : groups->get_array()) {
+      TRY(*settings.add_groups(), map_ldap_group(group, backend, data));
+    }
+  }
+  *data.tenant.mutable_ldap() = std::move(settings);
+  return {};
+}
+
+doc::Ldap ldap_json(const iam::TenantData& data) {
+  const iam::LdapSettings& settings = data.tenant.ldap();
+  doc::Ldap out;
+  out.url = settings.url();
+  out.bind_dn = settings.bind_dn();
+  out.base = settings.base();
+  out.user_filter = settings.user_filter();
+  auto names = ldap::mapped_groups(data, settings);
+  for (const iam::LdapSettings::Mapping& mapping : settings.groups())
+    out.groups.push_back(mapping.dn() + "=" + names[mapping.group()]);
+  out.private_ca = !settings.ca().empty();
+  out.interval_seconds = settings.interval_seconds();
+  out.problem = doc::text_if_set(data.tenant.ldap_problem());
+  return out;
+}
+
+doc::LdapSync ldap_sync_json(const ldap::SyncReport& report) {
+  doc::LdapSync out;
+  for (const ldap::Change& change : report.changes)
+    out.items.push_back({change.user, ldap_action(change.kind), doc::text_if_set(change.detail)});
+  for (const std::string& user : report.held) out.items.push_back({user, doc::LdapAction::hold, std::nullopt});
+  out.problem = doc::text_if_set(report.problem);
+  return out;
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,67 @@
+// The documents of PeopleApi: see described.h.
+#pragma once
+
+#include "server/admin/described.h"
+
+namespace gabion::serve::doc {
+
+struct PasswordLink {
+  std::string user, url;
+  Time expires;
+  std::vector<std::string> notes;
+};
+BOOST_DESCRIBE_STRUCT(PasswordLink, (), (user, url, expires, notes))
+
+// A group is written as DN=GROUP.
+struct LdapRequest {
+  std::string url, bind_dn, password, base, user_filter;
+  std::optional<std::vector<std::string>> groups;
+  std::optional<std::string> ca;
+  std::optional<std::uint64_t> interval_seconds;
+};
+BOOST_DESCRIBE_STRUCT(LdapRequest, (), (url, bind_dn, password, base, user_filter, groups, ca, interval_seconds))
+
+struct Ldap {
+  std::string url, bind_dn, base, user_filter;
+  std::vector<std::string> groups;
+  bool private_ca = false;
+  std::uint64_t interval_seconds = 0;
+  std::optional<std::string> problem;
+};
+BOOST_DESCRIBE_STRUCT(Ldap, (), (url, bind_dn, base, user_filter, groups, private_ca, interval_seconds, problem))
+
+struct LdapCheckRequest {
+  std::optional<std::string> user;
+};
+BOOST_DESCRIBE_STRUCT(LdapCheckRequest, (), (user))
+
+// Either `entries`, or the rest for one user.
+struct LdapCheck {
+  std::optional<std::uint64_t> entries;
+  std::optional<std::string> user, dn;
+  std::optional<std::vector<std::string>> groups;
+};
+BOOST_DESCRIBE_STRUCT(LdapCheck, (), (entries, user, dn, groups))
+
+struct LdapSyncRequest {
+  std::optional<bool> dry_run, confirm;
+};
+BOOST_DESCRIBE_STRUCT(LdapSyncRequest, (), (dry_run, confirm))
+
+enum class LdapAction { disable, enable, rename, join, leave, hold };
+BOOST_DESCRIBE_ENUM(LdapAction, disable, enable, rename, join, leave, hold)
+
+struct LdapChange {
+  std::string user;
+  LdapAction action{};
+  std::optional<std::string> detail;
+};
+BOOST_DESCRIBE_STRUCT(LdapChange, (), (user, action, detail))
+
+struct LdapSync {
+  std::vector<LdapChange> items;
+  std::optional<std::string> problem;
+};
+BOOST_DESCRIBE_STRUCT(LdapSync, (), (items, problem))
+
+}  // namespace gabion::serve::doc

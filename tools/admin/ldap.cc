@@ -1,0 +1,103 @@
+// `gabion admin ldap`: the directory whose users sign in to a tenant.
+#include <fmt/format.h>
+
+#include <memory>
+
+#include "common/encoding.h"
+#include "common/text_file.h"
+#include "tools/admin/command_line.h"
+#include "tools/admin/secret_input.h"
+
+namespace gabion::admin {
+namespace {
+
+struct LdapWords {
+  std::string tenant = "default", url, bind_dn, password_file = "-", base, user_filter = "(uid=%s)", ca_file, user;
+  std::vector<std::string> groups;
+  std::uint64_t interval = 900;
+
+  std::string path(std::string_view verb = "") const {
+    return fmt::format("tenants/{}/ldap{}", percent_encode(tenant, Slash::encode), verb);
+  }
+};
+
+int ldap_set(Session& session, const LdapWords& given) {
+  const auto password = read_secret_input(session, given.password_file, "Password of the service account");
+  if (!password) return session.fail(Exit::usage, password.error().message);
+  boost::json::object body{{"url", given.url}, {"bindDn", given.bind_dn}, {"password", *password}, {"base", given.base}};
+  body["userFilter"] = given.user_filter;
+  body["groups"] = boost::json::array(given.groups.begin(), given.groups.end());
+  body["intervalSeconds"] = given.interval;
+  if (!given.ca_file.empty()) {
+    const auto ca = read_text_file(given.ca_file, 32 * KiB);
+    if (!ca) return session.fail(Exit::usage, ca.error().message);
+    body["ca"] = *ca;
+  }
+  if (!session.client.is_private())
+    return session.fail(Exit::usage, "the password needs an https endpoint, or one on this machine");
+  return session.show(session.client.post(given.path(), body), lines_of);
+}
+
+int ldap_show(Session& session, const LdapWords& given) { return session.show(session.client.get(given.path()), lines_of); }
+
+int ldap_check(Session& session, const LdapWords& given) {
+  return session.show(session.client.post(given.path("/check"), {{"user", given.user}}), lines_of);
+}
+
+int ldap_sync(Session& session, const LdapWords& given) {
+  const Answer answer =
+      session.client.post(given.path("/sync"), {{"dryRun", session.options.dry_run}, {"confirm", session.options.yes}});
+  const int shown = session.show_table(answer, [](const boost::json::object& body) {
+    Table table({"USER", "ACTION", "DETAIL"});
+    for (const auto& item : list_of(body, "items")) {
+      if (const auto* change = item.if_object())
+        table.add({text_of(*change, "user"), text_of(*change, "action"), or_dash(text_of(*change, "detail"))});
+    }
+    return table;
+  });
+  const std::string problem = text_of(answer.body, "problem");
+  if (problem.empty()) return shown;
+  session.terminal.err(problem + "\n");
+  return static_cast<int>(Exit::partial);
+}
+
+int ldap_remove(Session& session, const LdapWords& given) {
+  if (!session.options.yes &&
+      !session.terminal.confirm("The directory's users will be unable to sign in, and keep their devices and keys. Continue?")) {
+    return session.fail(Exit::no_change, "nothing was removed; pass --yes to confirm without a terminal");
+  }
+  return session.show(session.client.post(given.path("/delete"), {}), [](const boost::json::object&) { return std::string(); });
+}
+
+}  // namespace
+
+void add_ldap_commands(CLI::App& app, Options& options, const AddVerb& verb) {
+  const auto given = std::make_shared<LdapWords>();
+  CLI::App* const noun = app.add_subcommand("ldap", "Sign users in through LDAP or Active Directory")->require_subcommand(1);
+  noun->fallthrough()->add_option("--tenant", given->tenant, "tenant name")->capture_default_str();
+  const auto add = [&](const char* name, const char* help, int (*command)(Session&, const LdapWords&)) {
+    return verb(noun, name, help, [given, command](Session& session) { return command(session, *given); });
+  };
+  CLI::App* const set = add("set", "Test and store the directory's settings, replacing all earlier ones", ldap_set);
+  set->add_option("URL", given->url, "ldaps://HOST[:PORT], or ldap://HOST[:PORT] for StartTLS")->required();
+  set->add_option("--bind-dn", given->bind_dn, "service account that searches the directory")->required();
+  set->add_option("--password-file", given->password_file, "file with its password; default: standard input");
+  set->add_option("--base", given->base, "DN below which users are searched")->required();
+  set->add_option("--user-filter", given->user_filter, "filter in which %s is the user's name")->capture_default_str();
+  set->add_option("--group", given->groups, "DN=GROUP: members of the directory's group are in this group; repeatable")
+      ->allow_extra_args(false);
+  set->add_option("--ldap-ca-file", given->ca_file, "PEM file with the CA of the directory; default: the system's CAs");
+  set->add_option("--interval", given->interval, "time between synchronizations, in seconds or as in 15m")
+      ->transform(typed_seconds())
+      ->capture_default_str();
+  add("show", "Show the directory's settings", ldap_show);
+  add("check", "Test the directory, or whether a user could sign in", ldap_check)
+      ->add_option("USER", given->user, "name as typed at a sign-in");
+  CLI::App* const sync = add("sync", "Update names and groups, and disable users who have left", ldap_sync);
+  sync->add_flag("--dry-run", options.dry_run, "show the changes and make none");
+  sync->add_flag("-y,--yes", options.yes, "disable users even if they are more than a tenth");
+  add("rm", "Stop using the directory; its users stay", ldap_remove)
+      ->add_flag("-y,--yes", options.yes, "do not ask for confirmation");
+}
+
+}  // namespace gabion::admin
