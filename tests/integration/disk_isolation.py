@@ -74,6 +74,7 @@ def by_id(disk, it):
         yield f"copying a {kind}", batch(disk, op="copy", node=node, path="public/loot")
         yield f"copying a {kind} from its disk", batch(disk, op="copy", node=node, disk=DISK, path="public/loot")
         yield f"deleting a {kind}", batch(disk, op="delete", node=node, if_revision="*", recursive=True)
+        yield f"a favorite {kind}", disk.call("PUT", "favorites", node=node)
         yield f"a link to a {kind}", disk.call("POST", "links", {"node": node, "access": "download"})
     yield "a put into the folder", batch(disk, **put_operation(b"x", parent=it.folder_id, name="planted"))
     yield "a move into the folder", batch(disk, op="move", parent=it.folder_id, name="planted", **mine)

@@ -246,6 +246,9 @@ def space_and_sync(_tenant, disk):
     check_equal(pieces, [{"length": 1, "fingerprint": digest(b"2")[:32]}], "the outline")
     disk.must("POST", "approvals", {"approval": "AAAAAAAA"})
     check_equal(disk.must("GET", "approvals"), {"approvals": ["AAAAAAAA"]}, "the approvals")
+    disk.must("PUT", "favorites", path="a")
+    check_equal(disk.must("GET", "favorites"), {"entries": [disk.entry("a")]}, "the favorites")
+    disk.must("DELETE", "favorites", node=disk.entry("a")["id"])
 
 
 def thumbnails(_tenant, disk):
@@ -264,6 +267,8 @@ def links(_tenant, disk):
     ]
     made = [disk.must("POST", "links", body)["id"] for body in bodies]
     check_equal(sorted(link["id"] for link in disk.pages("links", "links", limit=1)), sorted(made), "links in pages")
+    changed = disk.must("PUT", "link", {"expires": None, "code": None}, id=made[0])
+    check_equal(disk.must("GET", "link", id=made[0]).keys() - changed.keys(), {"url"}, "what only GET shows of a link")
     disk.must("DELETE", "links", id=made[0])
     disk.delete("inbox")
     check_equal(sorted(link["id"] for link in disk.pages("links", "links")), sorted(made[1:]), "the links that are left")

@@ -298,6 +298,15 @@ def search(_tenant, disk):
         "报告": {"年度报告.doc"},
         "%_*": {"100%_*.txt"},
         " final ": {decomposed},
+        "FINAL  resume": {decomposed},
+        "报告\u3000年度": {"年度报告.doc"},
+        "年??告*.d?c": {"年度报告.doc"},
+        "年?告": set(),
+        "*.do": set(),
+        "告*年": set(),
+        "*.doc|strasse|": {"年度报告.doc", "Straße"},
+        "r */": {"Reports/"},
+        "|": set(),
         "nothing": set(),
     }
     for text, paths in cases.items():

@@ -193,6 +193,7 @@ class Everything:
         self.link = urllib.parse.urlsplit(link["url"]).path + "/content"
         disk.must("PUT", "link-rules", {"creators": "readers", "max_days": 400, "uploads": False})
         of_ann = DiskApi.of(server, self.ann).disk("team")
+        of_ann.must("PUT", "favorites", path="papers/plan.txt")
         of_ann.must("POST", "links", {"path": "papers", "access": "view"})
         for action in ("RemoveUserFromGroup", "AddUserToGroup"):  # ends that link for good
             self.tenant.iam(action, GroupName="staff", UserName="ann")
@@ -222,6 +223,8 @@ class Everything:
         seen["link"] = swift_api.send(server, "GET", self.link).body
         team = DiskApi.of(server, self.tenant.root).disk("team")
         seen["links"] = team.must("GET", "link-rules"), {each["id"]: each.get("dead") for each in team.pages("links", "links")}
+        favorites = DiskApi.of(server, self.ann).disk("team").must("GET", "favorites")["entries"]
+        seen["favorites"] = [each["path"] for each in favorites]
         seen["ann"] = [client(server, self.ann).get("plain", key).status for key in ("named", "coded")]
         seen["operator"] = client(server, self.operator).request("GET", "/").error_code()
         seen["password"] = Console(server.admin_port).sign_in(tenant="acme", user="ann", password=PASSWORD).status

@@ -36,6 +36,8 @@ def body(directory):
         console = Console(server.admin_port)
         succeeds(console.sign_in(tenant="acme", user="ann", password=PASSWORD))
         waiting = [lambda: disk.call("PUT", "link-rules", {"max_days": None}),
+                   lambda: bob.call("PUT", "favorites", path="a"),
+                   lambda: bob.call("PUT", "link", {"max_downloads": 9}, id=links[1].link["id"]),
                    lambda: console.send("POST", "disk/team/links", {"path": "", "access": "view"})]
         for refused in (request() for request in waiting):
             check(failure(refused) == (409, "UpgradeNeeded") and b"upgrade finish" in refused.body, f"at level 1: {refused}")
@@ -47,6 +49,7 @@ def body(directory):
         check_equal(ann.must("GET", "link-rules"),
                     {"creators": "readers", "code_required": False, "max_days": None, "uploads": True, "may_create": True},
                     "the rules of an old disk")
+        check_equal([bob.must("GET", "link", id=each.link["id"]).get("url") for each in links[1:]], [None] * 2, "old links' URLs")
         disk.share("editor", user="ann")
         check_equal([death_of(disk, each) for each in links], [None] * 3, "old links after the upgrade")
         disk.must("DELETE", "members", user="ann")
