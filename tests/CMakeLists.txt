@@ -15,7 +15,7 @@ set(slow_scripts fault.restore_faults integration.restore_scopes fault.recorded_
   fault.backup_kills integration.containers integration.lintian integration.monitoring integration.previews_more web.gallery_more
   compat.aws-sdk-go compat.minio-go compat.aws-sdk-java compat.aws-sdk-rust integration.hashicorp_vault
   compat.mc compat.terraform compat.pyarrow compat.deltalake compat.hadoop-s3a compat.pgbackrest compat.docker-registry
-  integration.import_minio integration.replication_minio compat.keystone web.files_more
+  integration.import_minio integration.replication_minio compat.keystone web.files_more web.everyday_more
   fault.link_upgrade integration.haproxy integration.install compat.s3cmd compat.duplicity compat.s3fs
   integration.sync_programs)
 set(central_cluster_scripts fault.cluster_faults fault.cluster_linear integration.cluster_from_one fault.disk_model

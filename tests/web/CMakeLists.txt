@@ -14,4 +14,6 @@ gabion_script_test(web.files_more integration ${CMAKE_CURRENT_SOURCE_DIR}/files.
 gabion_web(gallery)
 gabion_script_test(web.gallery_more integration ${CMAKE_CURRENT_SOURCE_DIR}/gallery.py more)
 gabion_web(uploads)
+gabion_web(everyday)
+gabion_script_test(web.everyday_more integration ${CMAKE_CURRENT_SOURCE_DIR}/everyday.py more)
 gabion_web(sharing)

@@ -4,6 +4,7 @@ import {
   Archive,
   Building2,
   ChartColumn,
+  Clock,
   Cloud,
   Cylinder,
   Folder,
@@ -18,8 +19,10 @@ import {
   Receipt,
   Repeat,
   ScrollText,
+  Search,
   Server as ServerIcon,
   ShieldCheck,
+  Star,
   Trash2,
   User,
   Users,
@@ -33,6 +36,7 @@ import { t } from "./texts";
 export type AreaLoader = () => Promise<{ default: ComponentType }>;
 
 const loadFiles = () => import("../files/index");
+const loadFinding = () => import("../finding/index");
 const loadBackup = () => import("../backup/index");
 
 /** By the first segment of a route. Each is a chunk that loads when it is first shown. */
@@ -42,6 +46,10 @@ export const AREAS = new Map<string, AreaLoader>([
   ["disks", loadFiles],
   ["buckets", loadFiles],
   ["trash", loadFiles],
+  ["search", loadFinding],
+  ["recent", loadFinding],
+  ["favorites", loadFinding],
+  ["edit", () => import("../editor/index")],
   ["links", () => import("../sharing/index")],
   ["account", () => import("../account/index")],
   ["tenant", () => import("../tenant/index")],
@@ -76,6 +84,9 @@ export function sectionsFor(server: Server, session: Session): Section[] {
       disks && ["shared", t("shared"), UsersRound],
       disks && ["disks", t("disks"), HardDrive],
       buckets && ["buckets", t("bucketFiles"), FolderSearch],
+      disks && ["search", t("search"), Search],
+      disks && ["recent", t("recent"), Clock],
+      disks && ["favorites", t("favorites"), Star],
       disks && server.links && ["links", t("links"), Link],
       disks && ["trash", t("trash"), Trash2],
     ]),

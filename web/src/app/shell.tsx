@@ -1,12 +1,14 @@
 import { LogOut, Menu as MenuIcon } from "lucide";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type Server, type Session, signOut } from "../api/session";
-import { Button, closeDialogs, confirm, Icon, Logo, Name, navigate, NotFound, Preferences, route } from "../kit";
+import { forgetDraft, listDrafts } from "../editor/drafts";
+import { Button, closeDialogs, confirm, formatName, Icon, Logo, Name, navigate, NotFound, Preferences, route } from "../kit";
 import { dockedPanel } from "../kit/dock";
 import { clear, unsentCount } from "../upload/queue";
 import { Area } from "./area";
 import { AREAS, type Section, sectionsFor } from "./navigation";
 import { OutageBanner } from "./outage";
+import { Quota } from "./quota";
 import { t } from "./texts";
 
 function Navigation({ sections }: { sections: Section[] }) {
@@ -38,6 +40,10 @@ async function confirmSignOut() {
   const count = unsentCount();
   const question = { title: t("signOutTitle"), body: t("signOutUnsent", { count }), submit: t("signOut"), danger: true };
   if (count > 0 && !(await confirm(question))) return;
+  const drafts = listDrafts();
+  const body = t("signOutDrafts", { names: drafts.map(({ name }) => formatName(name)).join(", ") });
+  if (drafts.length > 0 && !(await confirm({ ...question, title: t("signOutDraftsTitle"), body }))) return;
+  drafts.forEach(forgetDraft);
   clear();
   await signOut();
 }
@@ -85,6 +91,7 @@ export function Shell({ server, session }: { server: Server; session: Session })
           <Preferences />
         </div>
         <Navigation sections={sections} />
+        {server.disks && server.s3_url && <Quota root={session.root} />}
         <footer>
           <a href="#/account" aria-current={area === "account" ? "page" : undefined} title={t("account")}>
             <span class="avatar" aria-hidden="true">

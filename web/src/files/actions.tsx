@@ -1,11 +1,27 @@
 // What a user can do with files and folders.
-import { Copy, Download, Eye, FolderInput, FolderOpen, History, Link, Pencil, Rewind as RewindIcon, Trash2, Users } from "lucide";
+import {
+  Activity as ActivityIcon,
+  Copy,
+  Download,
+  Eye,
+  FilePen,
+  FolderInput,
+  FolderOpen,
+  History,
+  Link,
+  Pencil,
+  Rewind as RewindIcon,
+  Trash2,
+  Users,
+} from "lucide";
 import { server } from "../api/session";
+import { editorOf } from "../editor/opening";
 import { common, confirm, href, type MenuItems, navigate, openDialog } from "../kit";
 import { Destination } from "./destination";
 import { DiskStore } from "./disk_store";
 import { download } from "./download";
 import { rethrow } from "./errors";
+import { favoriteAction } from "./favorites";
 import type { Action } from "./list";
 import { askForName } from "./name_dialog";
 import { openPreview } from "./preview_address";
@@ -90,6 +106,16 @@ export class Actions {
     return { label: t("share"), icon: Link, prominent: true, run };
   }
 
+  private activity(folder: Item): Action | undefined {
+    const { disk } = this;
+    if (!disk || !folder.folder) return undefined;
+    const run = async () => {
+      const { Activity } = await import("../finding/activity");
+      void openDialog((close) => <Activity {...{ disk, folder }} onClose={close} />);
+    };
+    return { label: t("activity"), icon: ActivityIcon, run };
+  }
+
   private rewind(folder: Item): Action | undefined {
     const store = this.disk;
     if (!store?.writable || store.share) return undefined;
@@ -103,17 +129,21 @@ export class Actions {
     const writable = mayArrange(store);
     const one = items.length === 1 ? items[0] : undefined;
     const file = one?.folder ? undefined : one;
+    const editor = file && editorOf(store, file);
     const versions = () => void openDialog((close) => <Versions store={store} file={file!} onClose={close} />).then(this.changed);
     return [
       one && { label: t("open"), icon: Eye, run: () => this.open(one) },
+      !!editor && { label: common("edit"), icon: FilePen, run: () => navigate(editor) },
       found &&
         one && { label: t("showInFolder"), icon: FolderOpen, run: () => navigate(store.href({ path: parentPath(one.path) })) },
       { label: t(file ? "download" : "downloadZip"), icon: Download, prominent: true, run: () => download(store, items) },
       one && this.shareWithPeople(one),
       one && this.share(one),
+      this.disk && favoriteAction(this.disk, items, this.changed),
       writable && one && { label: t("rename"), icon: Pencil, key: "F2", separated: true, run: () => this.rename(one) },
       writable && { label: t("move"), icon: FolderInput, prominent: true, run: () => this.transfer("move", items) },
       { label: t("copy"), icon: Copy, run: () => this.transfer("copy", items) },
+      one && this.activity(one),
       file ? { label: t("versions"), icon: History, run: versions } : one && this.rewind(one),
       writable && {
         label: common("delete"),
@@ -134,6 +164,7 @@ export class Actions {
       { label: t("downloadZip"), icon: Download, run: () => download(store, [{ ...folder, name: folder.name || store.name }]) },
       this.shareWithPeople(folder),
       this.share(folder),
+      this.activity(folder),
       this.rewind(folder),
       disk?.managed && { label: t("members"), icon: Users, separated: true, run: () => openMembers(disk) },
       disk?.managed && !disk.mine && { label: t("renameDisk"), icon: Pencil, run: () => renameDisk(disk) },

@@ -1,48 +1,22 @@
 // The page of one folder of a disk or bucket, and of a search in it.
-import { CloudUpload, FolderOpen, FolderPlus, SearchX } from "lucide";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { Button, Empty, formatName, href, Menu, navigate, Page, route, TextField } from "../kit";
+import { CloudUpload, FilePlus, FolderOpen, FolderPlus, Search } from "lucide";
+import { useEffect, useMemo, useRef } from "preact/hooks";
+import { createFile, editorHref, editorOf } from "../editor/opening";
+import { Button, common, Empty, href, Menu, navigate, Page, route, useLoad } from "../kit";
+import { uploadPhotos } from "../upload/photos";
 import { DropZone, type Picked } from "../upload/picking";
 import { drained } from "../upload/queue";
 import { startUploads, UploadMenu } from "../upload/start";
 import { Actions } from "./actions";
 import type { DiskStore } from "./disk_store";
 import { contentOf } from "./download";
+import { isFavorite, loadFavorites } from "./favorites";
 import { FileList } from "./list";
 import { useListing } from "./listing";
-import { search } from "./search";
+import { askForName } from "./name_dialog";
+import { NoResults, searched, SearchField, searchQuery } from "./search_field";
 import { ancestorsOf, baseName, type Item, mayArrange, parentPath, type Store } from "./store";
 import { t } from "./texts";
-
-const TYPING_MS = 300;
-
-/** The text is kept in the address, so that the Back button returns to the results. */
-function SearchField({ store, text }: { store: Store; text: string }) {
-  const [typed, setTyped] = useState(text);
-  const box = useRef<HTMLDivElement>(null);
-  useEffect(() => setTyped((before) => (before.trim() === text ? before : text)), [text]);
-  useEffect(() => {
-    if (typed.trim() === text) return;
-    const { path, query } = route.value;
-    const timer = setTimeout(() => navigate(href(path, { ...Object.fromEntries(query), q: typed.trim() }), !!text), TYPING_MS);
-    return () => clearTimeout(timer);
-  }, [typed]);
-  useEffect(() => {
-    const onKeyDown = (event: KeyboardEvent) => {
-      if (event.key !== "/" || (event.target as Element).closest("input, textarea, select, dialog")) return;
-      event.preventDefault();
-      box.current!.querySelector("input")!.focus();
-    };
-    addEventListener("keydown", onKeyDown);
-    return () => removeEventListener("keydown", onKeyDown);
-  }, []);
-  const label = t("searchIn", { name: store.title });
-  return (
-    <div ref={box} class="row grow" role="search">
-      <TextField type="search" label={label} hideLabel placeholder={label} value={typed} onChange={setTyped} />
-    </div>
-  );
-}
 
 /** For a folder that is not open. It is listed first, to find the names that are taken. */
 async function uploadInto(store: Store, folder: Item, picked: Picked[]) {
@@ -51,20 +25,28 @@ async function uploadInto(store: Store, folder: Item, picked: Picked[]) {
   await startUploads(store, folder.path, pages.flat(), picked);
 }
 
+function makeTextFile(disk: DiskStore, folder: Item) {
+  const action = async (name: string) =>
+    navigate(editorHref(disk.name, await createFile(disk, folder.id, name.includes(".") ? name : `${name}.md`)));
+  void askForName({ title: t("newText"), hint: t("newTextHint"), submit: common("create"), action });
+}
+
 export function Browser({ store, disks }: { store: Store; disks: DiskStore[] }) {
   const { query } = route.value;
   const where = { path: query.get("path") ?? "", id: query.get("folder") ?? undefined };
-  const text = query.get("q")?.trim() ?? "";
+  const text = searchQuery();
+  const disk = disks.find((one) => one === store);
   const live = store.kind === "disk" && !text;
   const subject = JSON.stringify([store.name, text || where]);
-  const listing = useListing((signal) => (text ? search(store, text, signal) : store.watch(where, signal)), [subject], live);
+  const listing = useListing((signal) => (text ? store.search(text, signal) : store.watch(where, signal)), [subject], live);
   const { folder, items = [] } = listing;
+  useLoad(async (signal) => disk && loadFavorites(disk, signal), [disk]);
 
   // A disk's folder follows the change feed. Everything else is listed again.
   const changed = useRef(listing.reload);
   changed.current = live ? () => undefined : listing.reload;
   const actions = useMemo(() => new Actions(store, disks, () => changed.current()), [store]);
-  const content = useMemo(() => contentOf(store), [store]);
+  const content = useMemo(() => ({ ...contentOf(store), editor: (item: Item) => editorOf(store, item) }), [store]);
   useEffect(() => {
     const before = drained.peek();
     return drained.subscribe((now) => now !== before && changed.current());
@@ -84,28 +66,42 @@ export function Browser({ store, disks }: { store: Store; disks: DiskStore[] }) 
     ...(disks.some((one) => one === store && one.mine) ? [] : [top]),
     ...ancestorsOf(path).map((above) => ({ label: titleOf(above), href: store.href({ path: above }) })),
   ];
+  const searchAll = text && disk && (
+    <Button icon={Search} href={href(["search"], searched())}>
+      {t("searchAll")}
+    </Button>
+  );
   const buttons = folder && (
     <>
-      {receive && <UploadMenu receive={receive} />}
+      {receive && <UploadMenu receive={receive} receivePhotos={disk && ((picked) => uploadPhotos(disk, folder, picked))} />}
       {receive && (
         <Button icon={FolderPlus} label={t("newFolder")} onClick={() => actions.makeFolder(folder)}>
           {t("newFolder")}
+        </Button>
+      )}
+      {receive && disk && (
+        <Button icon={FilePlus} label={t("newText")} onClick={() => makeTextFile(disk, folder)}>
+          {t("newText")}
         </Button>
       )}
       <Menu label={t("folderActions")} items={actions.forFolder(folder)} />
     </>
   );
   const empty = text ? (
-    <Empty icon={SearchX} title={t("noResults", { text: formatName(text) })}>
-      {t("noResultsHint")}
-    </Empty>
+    <NoResults />
   ) : (
     <Empty icon={receive ? CloudUpload : FolderOpen} title={t("emptyFolder")}>
       {receive && t("emptyHint")}
     </Empty>
   );
   return (
-    <Page fill title={titleOf(path)} subtitle={!store.writable && t("readOnly")} breadcrumb={breadcrumb} actions={buttons}>
+    <Page
+      fill
+      title={titleOf(path)}
+      subtitle={!store.writable && t("readOnly")}
+      breadcrumb={breadcrumb}
+      actions={searchAll || buttons}
+    >
       <FileList
         {...{ listing, subject, content, empty }}
         actions={(chosen) => actions.forItems(chosen, !!text)}
@@ -114,7 +110,8 @@ export function Browser({ store, disks }: { store: Store; disks: DiskStore[] }) 
         onMove={store.writable ? (chosen, into) => actions.moveInto(chosen, into) : undefined}
         takesFiles={!!receive}
         withPaths={!!text}
-        tools={<SearchField {...{ store, text }} />}
+        isStarred={(item) => isFavorite(store, item)}
+        tools={<SearchField label={t("searchIn", { name: store.title })} />}
       />
       {receive && <DropZone name={titleOf(path)} onDrop={receive} targetAt={folderAt} />}
     </Page>

@@ -4,6 +4,7 @@ import { xmlAll, xmlText } from "../api/xml";
 import { href } from "../kit";
 import { inParallel } from "../kit/concurrency";
 import { explained, failure, rethrow } from "./errors";
+import { matcherFor } from "./search";
 import {
   baseName,
   type Batch,
@@ -88,9 +89,9 @@ export class BucketStore implements Store {
   }
 
   async *search(text: string, signal: AbortSignal): AsyncGenerator<Batch> {
-    const fold = (name: string) => name.normalize().toLowerCase();
+    const matches = matcherFor(text);
     for await (const { items, more } of this.objects("", signal)) {
-      yield { items: items.filter((item) => fold(item.name).includes(fold(text))), more };
+      yield { items: items.filter(({ name, folder }) => matches(name, folder)), more };
     }
   }
 

@@ -12,6 +12,7 @@ import { t } from "./texts";
 const FIRST_PAGE = 500;
 const LATER_PAGES = 5000;
 const OPERATIONS_MAX = 1000;
+const QUERY_BYTES_MAX = 255;
 const WAIT_SECONDS = 25;
 const RELIST_MS = 3000;
 
@@ -28,7 +29,7 @@ function itemOf(node: Disk.Node, path: string): Item {
   };
 }
 
-const entryItem = (entry: Disk.Entry) => itemOf(entry, entry.path);
+export const entryItem = (entry: Disk.Entry) => itemOf(entry, entry.path);
 
 /** The disk that the root user gets in place of a home. */
 export const ROOT_DISK = "my-files";
@@ -140,6 +141,7 @@ export class DiskStore implements Store {
   }
 
   async *search(q: string, signal: AbortSignal): AsyncGenerator<Batch> {
+    if (new Blob([q]).size > QUERY_BYTES_MAX) throw new Error(t("searchTooLong"));
     for await (const page of this.pages<{ entries: Disk.Entry[]; next?: string }>("search", { q }, signal)) {
       yield { items: page.entries.map(entryItem), more: !!page.next };
     }
@@ -188,7 +190,7 @@ export class DiskStore implements Store {
     return errors;
   }
 
-  private async runOne(operation: Disk.Operation): Promise<void> {
+  async runOne(operation: Disk.Operation): Promise<void> {
     const [error] = await this.run([operation]);
     if (error) rethrow(error);
   }

@@ -1,5 +1,5 @@
 // The list and the grid of files. Only the rows in view are rendered.
-import { ArrowDown, ArrowUp, Ellipsis, LayoutGrid, List, X } from "lucide";
+import { ArrowDown, ArrowUp, Ellipsis, LayoutGrid, List, Star, X } from "lucide";
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import {
@@ -53,6 +53,7 @@ interface ListProps {
   content?: Content;
   /** Shows each item's folder below its name. */
   withPaths?: boolean;
+  isStarred?: (item: Item) => boolean;
   /** The title of the date column. With it, the newest item comes first. */
   dateTitle?: string;
   /** At the start of the bar above the list, while nothing is selected. */
@@ -190,12 +191,17 @@ function Rows(props: RowsProps) {
           <span class="label">
             <Name>{item.name}</Name>
             {withPaths ? (
-              <small class="muted">{`/${formatName(parentPath(item.path))}`}</small>
+              <small class="muted">{formatName(`${item.place ?? ""}/${parentPath(item.path)}`)}</small>
             ) : (
               !tiles &&
               !item.folder && <small class="muted on-phone">{`${formatBytes(item.size)} · ${formatDate(item.modified)}`}</small>
             )}
           </span>
+          {props.isStarred?.(item) && (
+            <span class="starred" role="img" aria-label={t("favorite")}>
+              <Icon of={Star} />
+            </span>
+          )}
         </div>
         {!tiles && (
           <>

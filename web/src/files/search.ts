@@ -1,30 +1,45 @@
-// Searches with several words and wildcards. A store finds only one literal text, so the browser filters its results.
-import type { Batch, Store } from "./store";
+// Search queries. The server matches the names of a disk. For a bucket the browser does, by the same rules.
 
-const fold = (text: string) => text.normalize("NFKC").toUpperCase();
+const endings = (extensions: string) => extensions.replace(/\w+/g, "*.$&").replaceAll(" ", "|");
 
-/** `*` stands for any text. A word that ends like `*.pdf` must match the end of the name. */
-function matches(name: string, word: string): boolean {
-  const pieces = word.split("*");
-  const last = pieces.at(-1)!;
-  if (pieces.length > 1 && /^\..*[^.]$/.test(last) && !name.endsWith(last)) return false;
-  let from = 0;
-  return pieces.every((piece) => {
-    const at = name.indexOf(piece, from);
-    from = at + piece.length;
-    return at >= 0;
+/** A kind is one more word of the query. */
+export const SEARCH_KINDS = {
+  folders: "*/",
+  documents: endings("pdf doc docx xls xlsx ppt pptx odt ods odp rtf txt md csv"),
+  pictures: endings("jpg jpeg png gif webp avif heic heif bmp tif tiff svg dng"),
+  videos: endings("mp4 m4v mov webm mkv avi wmv mpg 3gp"),
+  audio: endings("mp3 m4a aac flac ogg opus wav wma"),
+  archives: endings("zip 7z rar tar tgz gz bz2 xz zst"),
+};
+export type SearchKind = keyof typeof SEARCH_KINDS;
+
+const fold = (text: string) => text.normalize("NFKD").replace(/\p{M}/gu, "").normalize().toUpperCase();
+
+type Test = (name: string, folder: boolean) => boolean;
+
+// One expression for each piece: a single one with several `.*` could backtrack for minutes.
+function patternTest(pattern: string): Test {
+  const texts = pattern.replace(/\/$/, "").split("*");
+  const pieces = texts.map((text, index) => {
+    const endsName = index > 0 && index === texts.length - 1 && /^\..*[^.]$/.test(text);
+    return new RegExp(text.replace(/[\\^$.+()[\]{}]/g, "\\$&").replaceAll("?", ".") + (endsName ? "$" : ""), "gsu");
   });
+  return (name, folder) =>
+    (folder || !pattern.endsWith("/")) &&
+    pieces.every((piece, index) => {
+      piece.lastIndex = pieces[index - 1]?.lastIndex ?? 0;
+      return piece.test(name);
+    });
 }
 
-/** The items whose names match every word of `text`, in any order. */
-export async function* search(store: Store, text: string, signal: AbortSignal): AsyncGenerator<Batch> {
-  const longest = text.split(/[\s*]+/).reduce((a, b) => (b.length > a.length ? b : a));
-  if (!longest || longest === text) {
-    yield* store.search(text, signal);
-    return;
-  }
-  const words = fold(text).split(/\s+/);
-  for await (const batch of store.search(longest, signal)) {
-    yield { ...batch, items: batch.items.filter(({ name }) => words.every((word) => matches(fold(name), word))) };
-  }
+export function matcherFor(query: string): Test {
+  const whole = fold(query);
+  const words = whole
+    .split(" ")
+    .map((word) => word.split("|").filter(Boolean).map(patternTest))
+    .filter(({ length }) => length > 0);
+  return (name, folder) => {
+    const folded = fold(name);
+    return folded.includes(whole) || (words.length > 0 && words.every((word) => word.some((test) => test(folded, folder))));
+  };
 }

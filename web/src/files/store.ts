@@ -17,6 +17,8 @@ export interface Item {
   revision: string;
   /** The S3 version id of an earlier version. */
   version?: string;
+  /** The title of its disk, in a list of several. */
+  place?: string;
 }
 
 export interface Version extends Item {

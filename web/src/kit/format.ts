@@ -79,3 +79,5 @@ export function messageOf(error: unknown): string {
   if (error instanceof Error && "code" in error && error.code === "NetworkError") return t("unreachable");
   return error instanceof Error ? error.message : String(error);
 }
+
+export const formatHex = (bytes: Uint8Array) => [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");

@@ -23,6 +23,8 @@ export interface Content {
   counted?: () => void;
   /** Absent if downloads are not offered. */
   download?: (item: Item) => unknown;
+  /** The address of the page that edits the file, if there is one. */
+  editor?: (item: Item) => string | undefined;
 }
 
 export interface Shown {

@@ -1,8 +1,8 @@
-import { ChevronLeft, ChevronRight, Download } from "lucide";
+import { ChevronLeft, ChevronRight, Download, FilePen } from "lucide";
 import type { FunctionComponent } from "preact";
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import type { Item } from "../files/store";
-import { Button, Dialog, Empty, formatBytes, Loaded, Notice, Select, useLoad } from "../kit";
+import { Button, common, Dialog, Empty, formatBytes, Loaded, Notice, Select, useLoad } from "../kit";
 import type { Shown } from "./content";
 import { type Kind, KIND_ICONS, kindOf } from "./kinds";
 import { CsvTable } from "./csv";
@@ -104,6 +104,7 @@ interface ViewerProps extends Shown {
 /** A preview that fills the window. */
 export function Viewer({ item, title = item.name, files = [item], content, onStep, onClose }: ViewerProps) {
   const { download } = content;
+  const editor = content.editor?.(item);
   const index = files.indexOf(item);
   const neighbor = (by: number) => files[(index + by + files.length) % files.length]!;
   const step = (by: number) => onStep?.(neighbor(by));
@@ -126,6 +127,7 @@ export function Viewer({ item, title = item.name, files = [item], content, onSte
       {files.length > 1 && <Button kind="quiet" icon={ChevronLeft} label={t("previous")} onClick={() => step(-1)} />}
       {files.length > 1 && <span class="preview-position nowrap">{`${index + 1} / ${files.length}`}</span>}
       {files.length > 1 && <Button kind="quiet" icon={ChevronRight} label={t("next")} onClick={() => step(1)} />}
+      {editor && <Button kind="quiet" icon={FilePen} label={common("edit")} href={editor} />}
       {download && <Button kind="quiet" icon={Download} label={t("download")} onClick={() => download(item)} />}
     </>
   );

@@ -1,5 +1,5 @@
 // The route links: the share links of one disk.
-import { Link as LinkIcon, ShieldCheck } from "lucide";
+import { Eye, Link as LinkIcon, Pencil, ShieldCheck } from "lucide";
 import { useState } from "preact/hooks";
 import { session } from "../api/session";
 import { chosenDisk, DiskChoice } from "../files/disk_choice";
@@ -23,6 +23,7 @@ import {
   useLoad,
 } from "../kit";
 import { KindIcon } from "../preview/thumbnail";
+import { EditLink, ShowLink } from "./link_dialogs";
 import { RulesDialog } from "./rules";
 import { t } from "./texts";
 import "./sharing.css";
@@ -86,6 +87,19 @@ function LinksOf({ disk, changes }: { disk: DiskStore; changes: number }) {
       </Button>
     );
   };
+  const buttons = (link: Disk.Link) => {
+    const props = { disk, link, title: t("linkTo", { name: nameOf(link) }) };
+    const show = () => void openDialog((close) => <ShowLink {...props} onClose={close} />);
+    const edit = () => void openDialog((close) => <EditLink {...props} onClose={close} />).then(links.reload);
+    const isOwn = link.path !== undefined && (!disk.managed || link.creator === session.value?.user);
+    return (
+      <span class="link-buttons">
+        {isOwn && <Button kind="quiet" small icon={Eye} label={t("show")} onClick={show} />}
+        {isOwn && <Button kind="quiet" small icon={Pencil} label={common("edit")} onClick={edit} />}
+        {revocation(link)}
+      </span>
+    );
+  };
   return (
     <Loaded of={links}>
       {(rows) => (
@@ -101,7 +115,7 @@ function LinksOf({ disk, changes }: { disk: DiskStore; changes: number }) {
             { title: t("used"), cell: usage, optional: true },
             { title: t("expires"), cell: expiry, optional: true },
             disk.managed && { title: t("creator"), cell: ({ creator }) => <Name>{creator}</Name>, optional: true },
-            { title: common("actions"), kind: "actions", cell: revocation },
+            { title: common("actions"), kind: "actions", cell: buttons },
           ]}
         />
       )}

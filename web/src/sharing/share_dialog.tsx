@@ -23,7 +23,8 @@ import {
 import { type Rules, WithRules } from "./rules";
 import { t } from "./texts";
 
-const DAYS = [1, 7, 30, 365];
+export const DAY_MS = 86_400_000;
+export const DAYS = [1, 7, 30, 365];
 
 /** Without characters that are easily confused. There are 32, so each is equally likely. */
 const CODE_ALPHABET = "abcdefghijkmnpqrstuvwxyz23456789";
@@ -46,7 +47,7 @@ async function isUnreachable(url: string, signal: AbortSignal): Promise<boolean>
   );
 }
 
-function Result({ url, code, byAddress, onClose }: Created & { onClose: () => void }) {
+export function Result({ url, code, byAddress, onClose }: Created & { onClose: () => void }) {
   const unreachable = useLoad((signal) => isUnreachable(url, signal), [url]).data;
   return (
     <>
@@ -60,7 +61,7 @@ function Result({ url, code, byAddress, onClose }: Created & { onClose: () => vo
           <Copyable text={code} />
         </div>
       )}
-      <Notice>{t("shownOnce")}</Notice>
+      {code && <Notice>{t("shownOnce")}</Notice>}
       {unreachable && <Notice tone="warning">{t("unreachable", { host: new URL(url).host })}</Notice>}
       {byAddress && <Notice tone="warning">{t("byAddressHint")}</Notice>}
       <div class="row buttons">
@@ -114,7 +115,7 @@ function ShareForm({ disk, item, onClose, title, rules, reload }: Props & { titl
       node: item.id,
       access,
       code,
-      expires: days ? new Date(Date.now() + Number(days) * 86_400_000).toISOString() : null,
+      expires: days ? new Date(Date.now() + Number(days) * DAY_MS).toISOString() : null,
       ...(access === "download" && downloads && { max_downloads: Number(downloads) }),
       ...(access === "upload" && { max_files: Number(files), max_bytes: parseLimit(bytes) }),
     };

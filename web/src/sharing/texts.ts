@@ -20,8 +20,26 @@ export const t = defineTexts({
   createLink: ["Create link", "创建链接"],
   link: ["Link", "链接"],
   shownOnce: [
-    "Copy the link now. The server does not keep it, so it cannot be shown again.",
-    "请立即复制链接。服务器不保存链接，之后无法再次查看。",
+    "Copy the code now. The Links page can show the link again, but not the code.",
+    "请立即复制提取码。之后可在“分享链接”页再次查看链接，但无法查看提取码。",
+  ],
+  show: ["Show", "查看"],
+  linkTo: ["Link to {name}", "{name} 的链接"],
+  codeNotKept: [
+    "Its access code cannot be shown. Edit the link to set a new one.",
+    "提取码无法再次查看，可编辑链接以设置新的提取码。",
+  ],
+  urlNotKept: [
+    "This link was made by an earlier version of the server, which did not keep its address. Make a new link.",
+    "此链接由旧版服务器创建，其地址未被保存。请重新创建链接。",
+  ],
+  unchanged: ["{value} (unchanged)", "{value}（不变）"],
+  inDays: ["In {count} day|In {count} days", "{count} 天后"],
+  countedSoFar: ["Includes the {count} so far.", "包含已下载的 {count} 次。"],
+  newCode: ["New access code", "新提取码"],
+  newCodeHint: [
+    "Leave it empty to keep the code. A new one has at least 6 characters, and every visitor must enter it.",
+    "留空则保持不变。新提取码至少 6 个字符，所有访客都需重新输入。",
   ],
   copyLink: ["Copy link", "复制链接"],
   copyBoth: ["Copy link and code", "复制链接和提取码"],

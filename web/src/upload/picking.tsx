@@ -18,11 +18,12 @@ function checkCount(count: number) {
 }
 
 /** `receive` is not called if the user cancels. */
-export function pick(what: "file" | "files" | "folder", receive: (picked: Picked[]) => unknown) {
+export function pick(what: "file" | "files" | "folder" | "photos", receive: (picked: Picked[]) => unknown) {
   const input = Object.assign(document.createElement("input"), {
     type: "file",
     hidden: true,
-    multiple: what === "files",
+    multiple: what === "files" || what === "photos",
+    accept: what === "photos" ? "image/*,video/*,.heic,.heif,.dng" : "",
     webkitdirectory: what === "folder",
   });
   input.addEventListener("cancel", () => input.remove());

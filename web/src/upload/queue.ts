@@ -7,8 +7,8 @@ export type Clash = "fail" | "replace" | "skip";
 
 export interface Upload {
   readonly target: Target;
-  /** Ends with "/" for an empty folder. */
-  readonly path: string;
+  /** Ends with "/" for an empty folder. Its target may choose a free name. */
+  path: string;
   readonly file: File;
   /** Identifies it, also to the server, which then recognizes a repeated request. */
   readonly token: string;
@@ -28,6 +28,9 @@ export interface Target {
   /** Removes what a cancelled upload has left on the server. */
   discard?: (upload: Upload) => Promise<void>;
 }
+
+/** Thrown by a target that has the content of an upload already. */
+export const ALREADY_THERE = new Error("already there");
 
 const REQUESTS_AT_ONCE = 3;
 const BATCH = { fileBytes: 256 << 10, bytes: 2 << 20, files: 200 };
@@ -89,7 +92,7 @@ function settle(upload: Upload, error: unknown, aborted: boolean) {
   else if (upload.state !== "running") return;
   else if (aborted)
     upload.state = "waiting"; // another upload of its batch was stopped
-  else if (upload.clash === "skip" && hasCode(error, "NameTaken")) upload.state = "skipped";
+  else if (error === ALREADY_THERE || (upload.clash === "skip" && hasCode(error, "NameTaken"))) upload.state = "skipped";
   else if (hasCode(error, "NetworkError")) {
     offline = true;
     pause(uploads);

@@ -1,6 +1,6 @@
 // Uploads of a signed-in user: what happens between choosing files and the queue.
 import { computed } from "@preact/signals";
-import { FileUp, FolderUp, Upload as UploadIcon, X } from "lucide";
+import { FileUp, FolderUp, ImageUp, Upload as UploadIcon, X } from "lucide";
 import { session } from "../api/session";
 import { baseName, claimName, type Item, type Store } from "../files/store";
 import { Button, Dialog, formatName, Menu, Name, openDialog, route, toastError } from "../kit";
@@ -68,10 +68,13 @@ export async function startUploads(store: Pick<Store, "name" | "kind">, folder: 
   enqueue(targetFor(store.name, store.kind === "disk"), files);
 }
 
-export function UploadMenu({ receive }: { receive: (picked: Picked[]) => unknown }) {
+type Receiver = (picked: Picked[]) => unknown;
+
+export function UploadMenu({ receive, receivePhotos }: { receive: Receiver; receivePhotos?: Receiver }) {
   const items = [
     { label: t("uploadFiles"), icon: FileUp, run: () => pick("files", receive) },
     { label: t("uploadFolder"), icon: FolderUp, run: () => pick("folder", receive) },
+    receivePhotos && { label: t("uploadPhotos"), icon: ImageUp, run: () => pick("photos", receivePhotos) },
   ];
   return (
     <Menu label={t("upload")} kind="primary" icon={UploadIcon} items={items}>

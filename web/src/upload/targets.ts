@@ -8,7 +8,7 @@ import type { Target, Upload } from "./queue";
 import { t } from "./texts";
 import { isTransient, put, retrying } from "./transfer";
 
-function base64Of(file: File): Promise<string> {
+export function base64Of(file: Blob): Promise<string> {
   return new Promise((resolve, reject) => {
     const reader = new FileReader();
     reader.onload = () => resolve((reader.result as string).split(",")[1] ?? "");

@@ -44,6 +44,8 @@ export const t = defineTexts({
   upload: ["Upload", "上传"],
   uploadFiles: ["Upload files", "上传文件"],
   uploadFolder: ["Upload a folder", "上传文件夹"],
+  uploadPhotos: ["Upload new photos and videos", "上传新的照片和视频"],
+  skippedCount: ["{count} was there already|{count} were there already", "其中 {count} 个已存在，已跳过"],
   dropHere: ["Drop to upload to {name}", "松开即可上传到 {name}"],
   otherUser: [
     "Another user signed in, so {count} upload was cancelled.|Another user signed in, so {count} uploads were cancelled.",

@@ -129,6 +129,7 @@ export function Tray({ interrupted = [] }: { interrupted?: ComponentChildren[] }
       <header>
         <div class="grow">
           <strong aria-live={open ? "off" : "polite"}>{title}</strong>
+          {!open && by.skipped.length > 0 && <small class="muted">{t("skippedCount", { count: by.skipped.length })}</small>}
           {open && (
             <small class="muted">
               {offline ? t("offline") : t("progress", { sent: formatBytes(sent), size: formatBytes(size) })}
