@@ -1,7 +1,10 @@
+import { Plus } from "lucide";
 import { disk } from "../api/disk";
-import type { Server, Session } from "../api/session";
+import type { Server } from "../api/session";
 import type * as Disk from "../generated/disk";
 import { Button, Card, common, confirm, Copyable, formatDate, formatRelative, type Load, Loaded, Name, Table } from "../kit";
+import { openDialog } from "../kit";
+import { NewDevice } from "./new_device";
 import { t } from "./texts";
 
 type Listing = Disk.Operations["ListDevices"]["response"];
@@ -16,7 +19,7 @@ export async function revokeAllDevices(): Promise<void> {
   if (errors.length > 0) throw errors[0];
 }
 
-export function Devices({ server, session, list }: { server: Server; session: Session; list: Load<Listing["devices"]> }) {
+export function Devices({ server, list }: { server: Server; list: Load<Listing["devices"]> }) {
   const askToRevoke = (id: string, name: string) =>
     void confirm({
       title: t("revokeDevice", { name }),
@@ -25,14 +28,23 @@ export function Devices({ server, session, list }: { server: Server; session: Se
       danger: true,
       action: () => disk("DELETE", "devices", { query: { id } }).finally(list.reload),
     });
+  const create = () => void openDialog((close) => <NewDevice server={server} onClose={close} />).then(list.reload);
   const empty = (
     <div class="stack tight">
       <p>{t("noDevices")}</p>
-      <Copyable text={`gabion-sync login ${server.s3_url} --tenant ${session.tenant} --user ${session.user}`} />
+      <Copyable text={`gabion-sync login ${server.s3_url} --browser`} />
     </div>
   );
   return (
-    <Card title={t("devices")} subtitle={t("devicesHint")}>
+    <Card
+      title={t("devices")}
+      subtitle={t("devicesHint")}
+      actions={
+        <Button icon={Plus} onClick={create}>
+          {t("createDevice")}
+        </Button>
+      }
+    >
       <Loaded of={list}>
         {(devices) => (
           <Table

@@ -5,6 +5,7 @@ import { AccessKeys } from "./access_keys";
 import "./account.css";
 import { Devices, listDevices } from "./devices";
 import { SecondFactor } from "./second_factor";
+import { Sessions } from "./sessions";
 import { Storage } from "./storage";
 import { t } from "./texts";
 
@@ -53,8 +54,9 @@ function Account({ server, session }: { server: Server; session: Session }) {
         <Profile server={server} session={session} onChanged={devices.reload} />
         {server.disks && <Storage />}
       </div>
-      {session.method === "password" && <SecondFactor session={session} />}
-      {hasDevices && <Devices server={server} session={session} list={devices} />}
+      {(session.method === "password" || session.method === "ldap") && <SecondFactor session={session} />}
+      {hasDevices && <Devices server={server} list={devices} />}
+      {!session.root && <Sessions renewed={session.expires} />}
       {(deviceIds || !!devices.error) && (
         <AccessKeys key={deviceIds?.join()} user={session.root ? undefined : session.user} except={deviceIds} />
       )}

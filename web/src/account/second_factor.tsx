@@ -8,6 +8,7 @@ import { xmlText } from "../api/xml";
 import { Button, Card, common, confirm, Copyable, formatDateTime, FormDialog, openDialog, Table } from "../kit";
 import { TextField, toast, useLoad } from "../kit";
 import { isDenied, Permitted } from "./permitted";
+import { createRecoveryCodes, RecoveryCodes } from "./recovery_codes";
 import { t } from "./texts";
 
 /** Black on white in both themes, as scanners expect. */
@@ -51,7 +52,7 @@ function Enrolment({ session, seed, enable, onClose }: EnrolmentProps) {
   );
 }
 
-async function enrol(session: Session): Promise<void> {
+async function enrol(session: Session, isFirst: boolean): Promise<void> {
   // selfServicePolicy() grants the devices below this path. The name must be unique in the tenant.
   const name = `app-${crypto.getRandomValues(new Uint32Array(1))[0]!.toString(36)}`;
   const device = await iam("CreateVirtualMFADevice", { Path: `/${session.user}/`, VirtualMFADeviceName: name });
@@ -65,6 +66,7 @@ async function enrol(session: Session): Promise<void> {
   };
   await openDialog((close) => <Enrolment {...{ session, seed, enable }} onClose={close} />);
   if (!enabled) await iam("DeleteVirtualMFADevice", { SerialNumber });
+  else if (isFirst) await createRecoveryCodes();
 }
 
 async function remove({ user }: Session, SerialNumber: string): Promise<void> {
@@ -89,7 +91,7 @@ export function SecondFactor({ session }: { session: Session }) {
       action: () => remove(session, serial).finally(devices.reload),
     });
   const add = devices.data && (
-    <Button icon={Plus} onClick={() => enrol(session).finally(devices.reload)}>
+    <Button icon={Plus} onClick={() => enrol(session, !devices.data?.length).finally(devices.reload)}>
       {t("addAuthenticator")}
     </Button>
   );
@@ -118,6 +120,7 @@ export function SecondFactor({ session }: { session: Session }) {
           />
         )}
       </Permitted>
+      {!!devices.data?.length && <RecoveryCodes />}
     </Card>
   );
 }

@@ -10,6 +10,7 @@ export const t = defineTexts({
   passwordAndCode: ["Password and one-time code", "密码和动态验证码"],
   key: ["Access key", "访问密钥"],
   openid: ["Identity provider", "身份提供商"],
+  ldap: ["Directory password", "目录服务密码"],
   expires: ["Session ends", "会话到期时间"],
   version: ["Server version", "服务器版本"],
   changePassword: ["Change password", "修改密码"],
@@ -51,6 +52,15 @@ export const t = defineTexts({
   authenticatorAdded: ["The second factor is on.", "两步验证已启用。"],
   removeAuthenticator: ["Remove this authenticator?", "移除此验证器？"],
   removeAuthenticatorHint: ["Its codes will stop working.", "它生成的验证码将失效。"],
+  recoveryCodes: ["Recovery codes", "恢复码"],
+  recoveryCodesHint: [
+    "Keep these in a safe place; they are shown only once. If you lose your authenticator, each lets you sign in one time.",
+    "请妥善保存，它们只显示这一次。验证器丢失时，每个恢复码可用于登录一次。",
+  ],
+  copyCodes: ["Copy all", "全部复制"],
+  unusedCodes: ["{count} recovery code left|{count} recovery codes left", "还剩 {count} 个恢复码"],
+  newCodes: ["New recovery codes", "生成新恢复码"],
+  newCodesHint: ["Your earlier codes will stop working.", "之前的恢复码将失效。"],
 
   keys: ["Access keys", "访问密钥"],
   keysHint: [
@@ -82,9 +92,32 @@ export const t = defineTexts({
   deleteKeyHint: ["Programs that use it lose access at once.", "使用此密钥的程序将立即失去访问权限。"],
 
   devices: ["Devices", "设备"],
-  devicesHint: ["Computers that keep your disks in sync.", "与你的网盘保持同步的电脑。"],
+  devicesHint: ["Computers that sync your disks, and apps that use WebDAV.", "同步网盘的电脑，以及使用 WebDAV 的应用。"],
   noDevices: ["No computer is signed in. Install the sync client, and run:", "还没有电脑登录。请安装同步客户端，然后运行："],
   revoke: ["Sign out", "退出登录"],
   revokeDevice: ["Sign out {name}?", "让 {name} 退出登录？"],
   revokeDeviceHint: ["It stops syncing. The files on it stay there.", "该设备将停止同步，设备上的文件会保留。"],
+  createDevice: ["Create a device", "创建设备"],
+  createDeviceHint: [
+    "Gives a file manager or a phone app its own WebDAV password, which reaches only your disks.",
+    "为文件管理器或手机应用生成专用的 WebDAV 密码，它只能访问你的网盘。",
+  ],
+  davTitle: ["Enter this in the app", "请在应用中填写"],
+  davShownOnce: ["The password is shown only once.", "密码只显示这一次。"],
+  davAddress: ["WebDAV address", "WebDAV 地址"],
+  davUser: ["User name", "用户名"],
+
+  sessions: ["Sessions", "会话"],
+  sessionsHint: ["The browsers in which you are signed in.", "你已登录的浏览器。"],
+  browser: ["Browser", "浏览器"],
+  unknownBrowser: ["Unknown program", "未知程序"],
+  signedIn: ["Since", "登录时间"],
+  thisBrowser: ["Current", "当前"],
+  endSession: ["End", "结束"],
+  endAll: ["End all sessions", "结束所有会话"],
+  endAllQuestion: ["End all sessions?", "结束所有会话？"],
+  endAllHint: [
+    "Every browser is signed out, including this one. Devices and access keys keep working.",
+    "所有浏览器（包括当前这个）都将退出登录。设备和访问密钥不受影响。",
+  ],
 });

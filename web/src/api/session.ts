@@ -11,7 +11,7 @@ export interface Session {
   root: boolean;
   /** Whether the whole admin API is available. Never on the public port. */
   operator: boolean;
-  method: "password" | "key" | "openid";
+  method: "password" | "key" | "openid" | "ldap";
   second_factor: boolean;
   /** Until the password is changed, every other request is refused. */
   must_change_password: boolean;
@@ -26,6 +26,8 @@ export interface Server {
   region: string;
   /** The base URL of the S3 port; empty on a node that is no gateway. */
   s3_url: string;
+  /** The setting web.url; may be empty. */
+  web_url: string;
   /** Whether the disk API is served. */
   disks: boolean;
   links: boolean;
@@ -69,7 +71,7 @@ export function signIn(credentials: Credentials): Promise<void> {
   return exchange("POST", "session", credentials);
 }
 
-/** Ends the user's sessions in every browser. If that fails, this browser is still signed out. */
+/** Ends this session. If that fails, this browser is still signed out. */
 export async function signOut(): Promise<void> {
   try {
     await exchange("DELETE", "session");

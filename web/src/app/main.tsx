@@ -1,6 +1,6 @@
 import { render } from "preact";
 import { loadSession, server, session } from "../api/session";
-import { Loaded, Overlays, useLoad } from "../kit";
+import { Loaded, Overlays, route, useLoad } from "../kit";
 import { Area } from "./area";
 import { Shell } from "./shell";
 import "./shell.css";
@@ -9,7 +9,8 @@ const loadSignIn = () => import("../signin/index");
 
 function Entrance() {
   const user = session.value;
-  if (!user || !server.value || user.must_change_password) return <Area load={loadSignIn} />;
+  const standsAlone = ["welcome", "device"].includes(route.value.path[0] ?? "");
+  if (standsAlone || !user || !server.value || user.must_change_password) return <Area load={loadSignIn} />;
   return <Shell key={user.arn} server={server.value} session={user} />;
 }
 

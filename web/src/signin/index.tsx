@@ -1,59 +1,24 @@
-// What a browser shows until it has a usable session.
-import type { ComponentChildren } from "preact";
+// What a browser shows until it has a usable session, and the pages that stand outside of the application.
 import { useEffect, useState } from "preact/hooks";
-import { ApiError } from "../api/http";
-import { type Server, server, session, signIn, signOut } from "../api/session";
-import { Button, Copyable, Form, Loading, Logo, messageOf, Notice, Preferences, TextField } from "../kit";
+import { type Server, server, session, signOut } from "../api/session";
+import { Button, Copyable, Form, Loading, messageOf, Notice, route, TextField } from "../kit";
 import { unsentCount } from "../upload/queue";
+import { DeviceApproval } from "./device";
+import { Frame } from "./frame";
 import { finishWithProvider, isBackFromProvider, leaveForProvider } from "./openid";
+import { lastTenant, signInWithPassword } from "./password";
 import { PasswordForm } from "./password_form";
-import "./signin.css";
 import { t } from "./texts";
-
-const TENANT_ITEM = "gabion.tenant";
-
-function Frame({ title, children }: { title: string; children: ComponentChildren }) {
-  useEffect(() => void (document.title = `${title} · Gabion`), [title]);
-  return (
-    <main class="signin">
-      <div class="row">
-        <span class="row grow">
-          <Logo />
-        </span>
-        <Preferences />
-      </div>
-      <div class="card">
-        <h1>{title}</h1>
-        {children}
-      </div>
-      <a class="muted small" href="licenses.txt">
-        {t("licenses")}
-      </a>
-    </main>
-  );
-}
-
-function translated(error: unknown): unknown {
-  if (!(error instanceof ApiError)) return error;
-  if (error.code === "SignInFailed") return new Error(t("failed"));
-  return error.code === "SlowDown" ? new Error(t("tooMany")) : error;
-}
+import { Welcome } from "./welcome";
 
 function PasswordSignIn() {
-  const [tenant, setTenant] = useState(() => localStorage.getItem(TENANT_ITEM) ?? "");
+  const [tenant, setTenant] = useState(lastTenant);
   const [user, setUser] = useState("");
   const [password, setPassword] = useState("");
   const [code, setCode] = useState("");
-  const submit = async () => {
-    try {
-      await signIn({ tenant, user, password, code: code.normalize("NFKC") });
-    } catch (error) {
-      throw translated(error);
-    }
-    localStorage.setItem(TENANT_ITEM, tenant.trim());
-  };
+  const [recovers, setRecovers] = useState(false);
   return (
-    <Form submit={t("signIn")} onSubmit={submit}>
+    <Form submit={t("signIn")} onSubmit={() => signInWithPassword(tenant, user, password, code)}>
       <TextField label={t("user")} autocomplete="username" required autofocus value={user} onChange={setUser} />
       <TextField
         label={t("password")}
@@ -66,14 +31,19 @@ function PasswordSignIn() {
       <div class="signin-pair">
         <TextField label={t("tenant")} placeholder="default" value={tenant} onChange={setTenant} />
         <TextField
-          label={t("code")}
-          placeholder={t("codeHint")}
+          label={t(recovers ? "recoveryCode" : "code")}
+          placeholder={recovers ? "xxxx-xxxx-…" : t("codeHint")}
           autocomplete="one-time-code"
-          inputMode="numeric"
+          {...(!recovers && { inputMode: "numeric" })}
           value={code}
           onChange={setCode}
         />
       </div>
+      {!recovers && (
+        <button type="button" class="signin-link small" onClick={() => setRecovers(true)}>
+          {t("useRecoveryCode")}
+        </button>
+      )}
     </Form>
   );
 }
@@ -112,6 +82,8 @@ function SignIn({ insecure, openid }: Server) {
 }
 
 export default function Entrance() {
+  const [page, secret = "", device = ""] = route.value.path;
+  if (page === "welcome" && server.value?.sign_in) return <Welcome key={secret} token={secret} />;
   if (session.value?.must_change_password) {
     return (
       <Frame title={t("choosePassword")}>
@@ -128,8 +100,11 @@ export default function Entrance() {
       </Frame>
     );
   }
+  if (page === "device" && session.value)
+    return <DeviceApproval key={secret} session={session.value} digest={secret} suggested={device} />;
   return (
     <Frame title={t("signIn")}>
+      {page === "device" && <p class="muted">{t("signInForDevice")}</p>}
       <SignIn {...server.value} />
     </Frame>
   );

@@ -62,4 +62,37 @@ export const t = defineTexts({
     "The password is changed, but not every device was signed out. Do that under My account. {reason}",
     "密码已修改，但部分设备未能退出登录，请在“我的账户”中处理。{reason}",
   ],
+  directoryDown: [
+    "Your organization's directory cannot be reached. Try again later.",
+    "暂时无法连接单位的目录服务，请稍后再试。",
+  ],
+  useRecoveryCode: ["Use a recovery code", "使用恢复码"],
+  recoveryCode: ["Recovery code", "恢复码"],
+  orRecoveryCode: ["From your authenticator app, or a recovery code.", "输入验证器应用中的验证码，或一个恢复码。"],
+
+  welcome: ["Welcome", "欢迎"],
+  welcomeHint: ["Choose the password for this account.", "请为此账户设置密码。"],
+  setAndSignIn: ["Set password and sign in", "设置密码并登录"],
+  passwordSet: ["Your password is set.", "密码已设置。"],
+  linkGone: ["This link no longer works", "此链接已失效"],
+  linkGoneHint: [
+    "It has expired or was already used. Ask your administrator for a new one.",
+    "链接已过期或已被使用。请向管理员索取新链接。",
+  ],
+
+  signInForDevice: ["Sign in to connect your device.", "登录后即可连接你的设备。"],
+  connectDevice: ["Connect a device", "连接设备"],
+  deviceGets: ["The device will be able to read and change the files of {user}.", "该设备将可以读取和修改 {user} 的文件。"],
+  rootHasNoDevices: ["You are signed in as root. Devices belong to users.", "你当前以 root 身份登录，而设备只能属于用户。"],
+  deviceWarning: [
+    "Enter only a code that your own device shows. A code from somebody else gives that person your files.",
+    "只输入你自己的设备上显示的代码。输入他人提供的代码，对方就能访问你的文件。",
+  ],
+  deviceCode: ["Code on the device", "设备上的代码"],
+  deviceName: ["Name of the device", "设备名称"],
+  approve: ["Connect", "连接"],
+  otherUser: ["Switch user", "切换用户"],
+  approved: ["The device is approved", "设备已获批准"],
+  approvedHint: ["It finishes signing in by itself. You can close this page.", "设备会自动完成登录，你可以关闭此页面。"],
+  toAccount: ["My account", "我的账户"],
 });

@@ -29,6 +29,8 @@ function entityOf(kind: Kind, from: Element) {
     name: xmlText(from, `${kind}Name`),
     arn: xmlText(from, "Arn"),
     created: xmlText(from, "CreateDate"),
+    disabled: xmlText(from, "Status") === "Inactive",
+    fromDirectory: xmlText(from, "FromDirectory") === "true",
     description: xmlText(from, "Description"),
     boundary: xmlText(from, "PermissionsBoundary/PermissionsBoundaryArn"),
     trust: documentAt(from, "AssumeRolePolicyDocument"),

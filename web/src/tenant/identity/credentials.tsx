@@ -20,6 +20,7 @@ import {
 import { common, confirm, openDialog, useDraft, useLoad } from "../../kit";
 import { caller, orElse } from "../shared";
 import { removeSecondFactors, secondFactorsOf } from "./accounts";
+import { createPasswordLink, isLoopback, usersAddress } from "./password_link";
 import { t } from "./texts";
 
 /** Has every class of characters that a password policy can demand, and none that look alike. */
@@ -34,9 +35,10 @@ export function randomPassword(): string {
 }
 
 export function showSignIn(user: string, password: string) {
-  const isLoopback = /^(127(\.\d+){3}|\[::1\]|0\.0\.0\.0|(.*\.)?localhost)$/.test(location.hostname);
+  const address = usersAddress();
+  const isLocal = isLoopback(address.hostname);
   const facts = [
-    ...(isLoopback ? [] : [[t("address"), location.origin + location.pathname] as const]),
+    ...(isLocal ? [] : [[t("address"), address.href] as const]),
     [t("tenant"), caller().tenant],
     [t("User"), user],
     [t("password"), password],
@@ -45,7 +47,7 @@ export function showSignIn(user: string, password: string) {
     <Dialog title={t("signInDetails", { name: user })} onClose={close}>
       <Notice tone="warning">{t("shownOnce")}</Notice>
       <Facts facts={facts.map(([label, text]) => [label, <Copyable text={text} />])} />
-      {isLoopback && <Notice>{t("loopback", { host: location.host })}</Notice>}
+      {isLocal && <Notice>{t("loopback", { host: address.host })}</Notice>}
       <div class="row buttons">
         <Button kind="primary" onClick={close}>
           {common("done")}
@@ -100,6 +102,7 @@ function Password({ user }: { user: string }) {
             <span class="grow">
               <Badge tone={state === "hasPassword" ? "good" : exists ? "warning" : undefined}>{t(state)}</Badge>
             </span>
+            <Button onClick={() => createPasswordLink(user, exists)}>{t(exists ? "resetLink" : "invitationLink")}</Button>
             <Button onClick={set}>{t(exists ? "resetPassword" : "setPassword")}</Button>
             {exists && <Button icon={Trash2} label={t("removePassword")} onClick={remove} />}
           </div>
@@ -133,11 +136,17 @@ function SecondFactor({ user }: { user: string }) {
   );
 }
 
-export function Credentials({ user }: { user: string }) {
+export function Credentials({ user, fromDirectory }: { user: string; fromDirectory: boolean }) {
   return (
     <>
       <div class="columns">
-        <Password user={user} />
+        {fromDirectory ? (
+          <Card title={t("password")}>
+            <p class="muted">{t("directoryPassword")}</p>
+          </Card>
+        ) : (
+          <Password user={user} />
+        )}
         <SecondFactor user={user} />
       </div>
       <AccessKeys user={user} />

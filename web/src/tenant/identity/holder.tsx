@@ -8,6 +8,7 @@ import { LinkTo, Listing, caller, createdColumn, pageOf } from "../shared";
 import { t as shared } from "../texts";
 import { type Entity, type Holder, type Kind, PART, deleteHolder, getEntity, listDetails } from "./accounts";
 import { t } from "./texts";
+import { DisableButton, UserBadges } from "./user_state";
 
 const NAMES_SHOWN = 3;
 
@@ -46,7 +47,11 @@ export function HolderList({
     >
       <Listing
         label={t(part)}
-        link={({ name }) => <LinkTo part={part} name={name} />}
+        link={(holder) => (
+          <>
+            <LinkTo part={part} name={holder.name} /> <UserBadges user={holder} />
+          </>
+        )}
         of={holders}
         columns={columns}
         empty={
@@ -109,12 +114,21 @@ export function HolderPage({
   const entity = loaded.data;
   // Callers cannot delete themselves, as the first step would end their session.
   const actions = entity && entity.arn !== caller().arn && (
-    <DeleteButton part={part} name={entity.name} body={t(`delete${kind}`)} action={() => deleteHolder(entity)} />
+    <>
+      {kind === "User" && <DisableButton user={entity} reload={loaded.reload} />}
+      <DeleteButton part={part} name={entity.name} body={t(`delete${kind}`)} action={() => deleteHolder(entity)} />
+    </>
   );
   return (
     <Page
       title={entity?.name ?? name}
-      subtitle={entity && <Arn arn={entity.arn} />}
+      subtitle={
+        entity && (
+          <>
+            <Arn arn={entity.arn} /> <UserBadges user={entity} />
+          </>
+        )
+      }
       breadcrumb={[{ label: t(part), href: pageOf(part) }]}
       actions={actions}
     >

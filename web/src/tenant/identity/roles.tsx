@@ -41,7 +41,7 @@ function SettingsDialog({ role, onClose }: { role: Entity; onClose: () => void }
   const lengths = [...new Set([Number(role.sessionSeconds), ...SESSION_HOURS.map((hours) => hours * 3600)])].sort(
     (a, b) => a - b,
   );
-  const ifEdited = (key: keyof Entity) => (draft[key] === role[key] ? undefined : draft[key].trim());
+  const ifEdited = (key: "description" | "sessionSeconds") => (draft[key] === role[key] ? undefined : draft[key].trim());
   const save = () =>
     iam("UpdateRole", { ...named(role), Description: ifEdited("description"), MaxSessionDuration: ifEdited("sessionSeconds") });
   return (

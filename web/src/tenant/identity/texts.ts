@@ -65,8 +65,8 @@ export const t = defineTexts({
   signInDetails: ["Sign-in details for {name}", "{name} 的登录信息"],
   shownOnce: ["Copy this before you close the dialog. It is not shown again.", "请在关闭对话框前复制，此后不会再显示。"],
   loopback: [
-    "Also give the user the server's address: {host} works only on this computer. --web-listen opens a port for users.",
-    "请另行告知用户服务器的地址。你使用的 {host} 只能在本机访问。运维人员可用 --web-listen 为用户开放端口。",
+    "Also give the user the server's address: {host} works only on this computer. The operator sets it as web.url.",
+    "请另行告知用户服务器的地址。你使用的 {host} 只能在本机访问。运维人员可通过 web.url 设置该地址。",
   ],
   address: ["Address", "地址"],
   tenant: ["Tenant", "租户"],
@@ -169,4 +169,26 @@ export const t = defineTexts({
   becauseAllowed: ["A policy allows it, and none denies it.", "有策略允许，且没有策略拒绝。"],
   becauseDenied: ["A policy denies it explicitly.", "有策略明确拒绝。"],
   becauseNothing: ["No policy allows it, or the boundary does not.", "没有策略允许，或超出了权限边界。"],
+
+  invites: ["Invite with a one-time link", "通过一次性链接邀请"],
+  invitationLink: ["Invitation link", "邀请链接"],
+  resetLink: ["Reset link", "重置链接"],
+  linkFor: ["Link for {name}", "给 {name} 的链接"],
+  linkHint: [
+    "Send this to {name} alone. It sets the password once, until {time}, and replaces earlier links.",
+    "请只发给 {name} 本人。在 {time} 之前可用它设置一次密码，之前的链接随即失效。",
+  ],
+  linkLoopback: [
+    "This address works only on this computer. The operator can set web.url to the address that users open.",
+    "此地址只能在本机访问。运维人员可将 web.url 设为用户访问的地址。",
+  ],
+  directoryPassword: ["The LDAP directory keeps this user's password.", "该用户的密码由 LDAP 目录管理。"],
+  disabled: ["Disabled", "已停用"],
+  disable: ["Disable", "停用"],
+  enable: ["Enable", "启用"],
+  disableNamed: ["Disable {name}?", "停用 {name}？"],
+  disableHint: [
+    "The user's sessions, devices, keys and share links stop working until you enable the user again. The files stay.",
+    "在重新启用之前，该用户的会话、设备、密钥和分享链接都将无法使用。文件会保留。",
+  ],
 });

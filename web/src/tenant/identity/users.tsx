@@ -7,6 +7,7 @@ import { Sections, caller, mayViewUsage, pageOf } from "../shared";
 import { BUILTIN_PREFIX, checkedName, create } from "./accounts";
 import { Credentials, randomPassword, setPassword, showSignIn } from "./credentials";
 import { HolderList, HolderPage } from "./holder";
+import { createPasswordLink } from "./password_link";
 import { Boundary, Memberships, Policies, putInline } from "./permissions";
 import { Tester } from "./tester";
 import { t } from "./texts";
@@ -18,6 +19,7 @@ function NewUser({ onClose }: { onClose: () => void }) {
     name: "",
     level: "",
     signsIn: true,
+    invites: true,
     password: randomPassword(),
     mustChange: true,
     selfService: true,
@@ -25,22 +27,24 @@ function NewUser({ onClose }: { onClose: () => void }) {
   // It takes several requests. After a refused password, for example, the next attempt continues with the same user.
   const [done, setDone] = useState({ user: false, password: false });
   const submit = async () => {
-    const { level, signsIn, password } = draft;
+    const { level, signsIn, invites, password } = draft;
     const name = checkedName(draft.name);
     if (!done.user) await create("User", name);
     setDone({ ...done, user: true });
     try {
-      if (signsIn) {
+      if (signsIn && !invites) {
         await setPassword(done.password, name, password, draft.mustChange);
         setDone({ user: true, password: true });
-        if (draft.selfService) await putInline({ kind: "User", name }, "SelfService", selfServicePolicy(caller().tenant));
       }
+      if (signsIn && draft.selfService)
+        await putInline({ kind: "User", name }, "SelfService", selfServicePolicy(caller().tenant));
       if (level) await iam("AttachUserPolicy", { UserName: name, PolicyArn: BUILTIN_PREFIX + level });
+      if (signsIn && invites) await createPasswordLink(name, done.password);
     } catch (error) {
       throw new Error(t("partlyCreated", { name, reason: messageOf(error) }));
     }
-    if (signsIn) void showSignIn(name, password);
-    else navigate(pageOf("users", name, "credentials"));
+    if (!signsIn) navigate(pageOf("users", name, "credentials"));
+    else if (!invites) void showSignIn(name, password);
   };
   return (
     <FormDialog title={t("createUser")} submit={common(done.user ? "save" : "create")} onSubmit={submit} onClose={onClose}>
@@ -53,8 +57,9 @@ function NewUser({ onClose }: { onClose: () => void }) {
       <Checkbox label={t("signsIn")} hint={!draft.signsIn && t("signsInHint")} disabled={done.password} {...bind("signsIn")} />
       {draft.signsIn && (
         <>
-          <TextField label={t("password")} required {...bind("password")} />
-          <Checkbox label={t("mustChange")} {...bind("mustChange")} />
+          <Checkbox label={t("invites")} {...bind("invites")} />
+          {!draft.invites && <TextField label={t("password")} required {...bind("password")} />}
+          {!draft.invites && <Checkbox label={t("mustChange")} {...bind("mustChange")} />}
           <Checkbox label={t("selfService")} {...bind("selfService")} />
         </>
       )}
@@ -75,7 +80,7 @@ export function UserPage({ name }: { name: string }) {
               t("permissions"),
               [<Policies holder={user} />, <Memberships holder={user} />, <Boundary entity={user} reload={reload} />],
             ],
-            ["credentials", t("credentials"), <Credentials user={user.name} />],
+            ["credentials", t("credentials"), <Credentials user={user.name} fromDirectory={user.fromDirectory} />],
             mayViewUsage() && ["quota", t("quota"), <LimitsCard of="user" name={user.name} />],
             ["tester", t("tester"), <Tester arn={user.arn} />],
           ]}

@@ -1,0 +1,44 @@
+// The page that `gabion-sync login --browser` opens.
+import { useState } from "preact/hooks";
+import { sendJson } from "../api/http";
+import { type Session, signOut } from "../api/session";
+import { Button, Form, navigate, Notice, TextField, useDraft } from "../kit";
+import { Frame } from "./frame";
+import { t } from "./texts";
+
+async function switchUser() {
+  const here = location.hash;
+  await signOut().finally(() => navigate(here, true));
+}
+
+export function DeviceApproval({ session, digest, suggested }: { session: Session; digest: string; suggested: string }) {
+  const [{ code, name }, bind] = useDraft({ code: "", name: suggested });
+  const [isApproved, setIsApproved] = useState(false);
+  if (isApproved) {
+    return (
+      <Frame title={t("approved")}>
+        <p>{t("approvedHint")}</p>
+        <Button href="#/account">{t("toAccount")}</Button>
+      </Frame>
+    );
+  }
+  const submit = async () => {
+    await sendJson("POST", "devices/approve", { body: { digest, name, code: code.normalize("NFKC") } });
+    setIsApproved(true);
+  };
+  return (
+    <Frame title={t("connectDevice")}>
+      <p>{session.root ? t("rootHasNoDevices") : t("deviceGets", { user: session.user })}</p>
+      <Notice tone="warning">{t("deviceWarning")}</Notice>
+      <Form
+        submit={t("approve")}
+        disabled={session.root}
+        onSubmit={submit}
+        buttons={<Button onClick={switchUser}>{t("otherUser")}</Button>}
+      >
+        <TextField label={t("deviceCode")} placeholder="xxxx-xxxx" required autofocus {...bind("code")} />
+        <TextField label={t("deviceName")} required {...bind("name")} />
+      </Form>
+    </Frame>
+  );
+}

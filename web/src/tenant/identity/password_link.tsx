@@ -1,0 +1,25 @@
+import { showOnce } from "../../account/shown_once";
+import { iam } from "../../api/iam";
+import { server } from "../../api/session";
+import { xmlText } from "../../api/xml";
+import { Copyable, formatDateTime, Notice } from "../../kit";
+import { t } from "./texts";
+
+/** Where users open the application. An administrator may have come another way. */
+export const usersAddress = () => new URL("/console/", server.value?.web_url || location.origin);
+
+export const isLoopback = (host: string) => /^(127(\.\d+){3}|\[::1\]|0\.0\.0\.0|(.*\.)?localhost)$/.test(host);
+
+/** Creates and shows an invitation, or a reset link for a user who has a password. */
+export async function createPasswordLink(name: string, hasPassword: boolean): Promise<void> {
+  const link = await iam(hasPassword ? "UpdateLoginProfile" : "CreateLoginProfile", { UserName: name, Link: true });
+  const url = new URL(`#/welcome/${xmlText(link, "LinkToken")}`, usersAddress());
+  void showOnce(
+    t("linkFor", { name }),
+    t("linkHint", { name, time: formatDateTime(xmlText(link, "Expiration")) }),
+    <>
+      <Copyable text={url.href} />
+      {isLoopback(url.hostname) && <Notice>{t("linkLoopback")}</Notice>}
+    </>,
+  );
+}
