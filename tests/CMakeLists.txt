@@ -12,7 +12,7 @@ add_dependencies(script_tests gabion gabion-sync)
 # Scripts that only tools/test --full runs, as they are slow or need toolchains that Debian does not have. So do all scripts with
 # ".cluster" in their name, except the central ones.
 set(slow_scripts fault.restore_faults integration.restore_scopes fault.recorded_drives_more fault.released_sync
-  fault.backup_kills integration.containers integration.lintian integration.monitoring integration.previews_more web.gallery_more
+  fault.backup_kills integration.containers integration.lintian integration.monitoring integration.active_directory integration.previews_more web.gallery_more
   compat.aws-sdk-go compat.minio-go compat.aws-sdk-java compat.aws-sdk-rust integration.hashicorp_vault
   compat.mc compat.terraform compat.pyarrow compat.deltalake compat.hadoop-s3a compat.pgbackrest compat.docker-registry
   integration.import_minio integration.replication_minio compat.keystone web.files_more web.everyday_more

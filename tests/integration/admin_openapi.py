@@ -14,6 +14,7 @@ from outcome import check, check_equal, run_test, say, wait_until
 from replication import put_rules, rule, versioned_bucket
 from s3 import S3, Credentials
 from server import ROOT, Server, free_port
+from slapd import PEOPLE, SERVICE, SERVICE_PASSWORD, Slapd, group_dn, password_of, user_dn
 from tls import make_certificate
 
 COPY = Path(__file__).resolve().parents[2] / "docs/reference/admin-openapi.json"
@@ -116,10 +117,24 @@ def accounts(api, _tenant):
         api("DetachPolicy", "acme", "all", **holder)
         api("DeleteInlinePolicy", "acme", "own", **holder)
     api("RemoveFromGroup", "acme", "bob", "team")
-    for name in ("GetUser", "DisableUser", "EnableUser", "ResetPassword", "DeleteUser"):
+    for name in ("GetUser", "DisableUser", "EnableUser", "InviteUser", "ResetPassword", "CreateResetLink", "DeleteUser"):
         api(name, "acme", "bob")
     for name, entity in (("DeleteGroup", "team"), ("DeleteRole", "robot"), ("DeletePolicy", "all")):
         api(name, "acme", entity)
+
+
+def directories(api, tenant):
+    ldap = Slapd(tenant.server.directory / "slapd")
+    ldap.add_users("lee")
+    ldap.add_group("staff", user_dn("lee"))
+    stored = api("SetLdap", "default", url=ldap.url, bindDn=SERVICE, password=SERVICE_PASSWORD, base=PEOPLE, userFilter="(uid=%s)",
+                 groups=[group_dn("staff") + "=staff"], ca=ldap.ca.read_text(), intervalSeconds=600)
+    check_equal((api("GetLdap", "default"), api("CheckLdap", "default", user="lee")["groups"]), (stored, ["staff"]), "the directory")
+    tenant.api.log_in("lee", password_of("lee"), "laptop")
+    check_equal(api("GetUser", "default", "lee")["source"], "ldap", "the user's source")
+    ldap.delete(user_dn("lee"))
+    api("SyncLdap", "default", dryRun=True, confirm=True)
+    api("DeleteLdap", "default")
 
 
 def limits(api, tenant):
@@ -381,6 +396,7 @@ def body(directory):
             say(case.__name__)
             case(api, tenant)
         replication(api, server)
+        directories(api, tenant)
         grow(api, directory)
         check_equal(sorted(api.described() - api.exercised), sorted(NEED_MORE), "what is described but was never used")
 

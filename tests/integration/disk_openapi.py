@@ -94,6 +94,8 @@ def accounts(tenant, disk):
     tenant.set_password("ann", PASSWORD)
     wrong = {"tenant": tenant.name, "user": "ann", "password": "wrong", "device": "laptop"}
     check_equal(tenant.api.request("POST", "login", wrong, signed=False).status, 403, "a wrong password")
+    pending = tenant.api.request("POST", "login", {"secret": "5" * 64, "device": "laptop"}, signed=False)
+    check_equal(pending.status, 202, "a secret that nobody has approved")
     key = tenant.api.log_in("ann", PASSWORD, "laptop", tenant=tenant.name)
     laptop = CheckedApi.of(tenant.server, key)
     check_equal(laptop.disks(), [{"name": "home-ann", "role": "editor", "home": True}], "the disks of a device")

@@ -97,14 +97,32 @@ def lockouts(tenant):
     check_equal(sign_in(server, "acme:bob", new.secret_key).status, 200, "Swift with a new access key")
 
 
+def vouched_user(server, **claims):
+    """The name of the user whom an ID token with these claims signs in, or None."""
+    console, flow = Console(server.admin_port), {"openid_secret": "5" * 64}
+    query = urllib.parse.urlsplit(console.must("POST", "openid", flow)["url"]).query
+    Provider.claims = {"nonce": urllib.parse.parse_qs(query)["nonce"][0], "aud": "gabion", **claims}
+    return console.session()["user"] if console.sign_in(openid_code="code", **flow).ok else None
+
+
+def created_users(tenant):
+    def user_of(subject, email, **claims):
+        return vouched_user(tenant.server, sub=subject, email=email, **claims)
+
+    check_equal([user_of("2", "bob@notexample.com"), user_of("2", "bob@example.com", email_verified=False)], [None, None], "strangers")
+    check_equal([user_of("2", "bob@example.com"), user_of("2", "robert@example.com")], ["bob@example.com"] * 2, "a changed address")
+    check_equal(user_of("3", "bob@example.com"), None, "another person with the address")
+    Admin(tenant.server).run("user", "disable", "bob@example.com")
+    check_equal(user_of("2", "robert@example.com"), None, "a disabled user")
+    Admin(tenant.server).run("user", "delete", "bob@example.com", "--yes")
+    check_equal(user_of("3", "bob@example.com"), "bob@example.com", "the address once its user is deleted")
+
+
 def audiences(tenant):
     Admin(tenant.server).run("user", "create", "ann@example.com")
 
     def is_accepted(**claims):
-        console, flow = Console(tenant.server.admin_port), {"openid_secret": "5" * 64}
-        query = urllib.parse.urlsplit(console.must("POST", "openid", flow)["url"]).query
-        Provider.claims = {"nonce": urllib.parse.parse_qs(query)["nonce"][0], **claims}
-        return console.sign_in(openid_code="code", **flow).ok
+        return vouched_user(tenant.server, **claims) is not None
 
     check_equal([is_accepted(aud="gabion"), is_accepted(aud=["other", "gabion"], azp="gabion"), is_accepted(aud="other", azp="gabion"),
                  is_accepted(aud="gabion", azp="other")], [True, True, False, False], "ID tokens")
@@ -116,10 +134,11 @@ def body(directory):
     with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Provider) as provider:
         threading.Thread(target=provider.serve_forever, daemon=True).start()
         Provider.issuer = f"http://127.0.0.1:{provider.server_port}"
-        arguments = ["--openid-issuer", Provider.issuer, "--openid-client-id", "gabion", "--log-level", "debug"]
+        arguments = ["--openid-issuer", Provider.issuer, "--openid-client-id", "gabion", "--log-level", "debug",
+                     "--openid-create-users", "@example.com"]
         with Server(directory / "server", drives=1, arguments=arguments) as server:
             tenant = Tenant(server, "acme")
-            for case in (secrets_in_the_user_field, lockouts, audiences):
+            for case in (secrets_in_the_user_field, lockouts, audiences, created_users):
                 say(case.__name__)
                 case(tenant)
         provider.shutdown()

@@ -1,9 +1,9 @@
 // Signing in and My account.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { createHmac } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { client, eventually, given, go, HOSTILE_NAMES, inspect, open, run } from "./harness.mjs";
+import { currentStep, oneTimeCode } from "./totp.mjs";
 
 const button = (page, name) => page.getByRole("button", { name, exact: true });
 const heading = (page, name) => page.getByRole("heading", { name, exact: true }).waitFor();
@@ -21,15 +21,6 @@ async function changePassword(page, ...values) {
     await page.getByLabel(label, { exact: true }).fill(values[index]);
   }
   await page.keyboard.press("Enter");
-}
-
-const currentStep = () => Math.floor(Date.now() / 30_000);
-
-function oneTimeCode(base32, step) {
-  const bits = [...base32].map((one) => "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".indexOf(one).toString(2).padStart(5, "0")).join("");
-  const seed = Buffer.from(bits.match(/.{8}/g).map((byte) => parseInt(byte, 2)));
-  const digest = createHmac("sha1", seed).update(step.toString(16).padStart(16, "0"), "hex").digest();
-  return String((digest.readUInt32BE(digest.at(-1) & 15) & 0x7fffffff) % 1e6).padStart(6, "0");
 }
 
 async function root() {
@@ -97,6 +88,7 @@ async function selfService() {
   const step = currentStep();
   await enter(oneTimeCode(seed, step - 1).replace(/.../, "$& "), oneTimeCode(seed, step));
   await page.getByText("The second factor is on").waitFor();
+  await button(page, "Done").click(); // the recovery codes
 
   await button(page, "Change password").click();
   await changePassword(page, given.ann.password, "Battery-staple-9", "Battery-staple-9");

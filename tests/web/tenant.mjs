@@ -214,6 +214,7 @@ async function usersAreCreatedAndDeleted() {
   await refused(page, "A name has only");
   await fill(page, { Name: "auditor" });
   await refused(page, "already taken");
+  await field(page, "Invite with a one-time link").uncheck();
   const password = await field(page, "Password").inputValue();
   await field(page, "Access").selectOption("AmazonS3ReadOnlyAccess");
   await field(page, "Must change it at the next sign-in").uncheck();

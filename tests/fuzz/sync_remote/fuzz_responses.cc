@@ -42,6 +42,7 @@ void check_json(std::string_view text) {
   GABION_CHECK(read_contents(*document).empty() || document->contains("results"), "contents come from results");
   if (const auto key = read_device_key(*document)) check_token(key->access_key);
   if (const auto link = read_link(*document)) GABION_CHECK(link->url.starts_with("http"), "a link is a web address");
+  if (const auto approval = read_approval(*document)) check_shown(approval->code);
   if (const auto etag = read_etag(*document)) check_token(*etag);
   (void)read_approvals(*document);
   (void)read_pieces(*document);
