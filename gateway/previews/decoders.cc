@@ -61,15 +61,24 @@ Program vips_program(Kind kind, Rendition wanted) {
   const std::string options =
       kind == Kind::pdf ? fmt::format("--crop {} --option-string page={}", is_tile ? "low" : "none", wanted.page - 1)
                         : fmt::format("--crop {} --size down --option-string fail_on=truncated", is_tile ? "centre" : "none");
-  Program program = program_of(
-      kind,
-      fmt::format("thumbnail_source [descriptor=0] .jpg[Q={},strip,optimize_coding,background=255] {} --export-profile srgb {}",
-                  is_tile ? 70 : 82, wanted.side, options));
+  Program program =
+      program_of(kind, fmt::format("thumbnail_source [descriptor=0] .jpg[Q={},strip,optimize_coding,background=255] {} {}",
+                                   is_tile ? 70 : 82, wanted.side, options));
   program.variables.emplace_back("VIPS_CONCURRENCY=1");
   program.variables.emplace_back("VIPS_DISC_THRESHOLD=1g");  // it has no folder for temporary files
   // libvips counts its PDF loader as untrusted.
   if (kind != Kind::pdf) program.variables.emplace_back("VIPS_BLOCK_UNTRUSTED=1");
   return program;
+}
+
+// Without an import profile, libvips 8.14 shifts the colors of untagged pictures. With one, it fails on gray pictures.
+Result<Finished> run_to_srgb(const Sandbox& sandbox, const Program& vips, const Descriptor& input) {
+  Program converting = vips;
+  converting.arguments.insert(converting.arguments.end(), {"--import-profile=srgb", "--export-profile=srgb"});
+  TRY(Finished finished, run_logged(sandbox, converting, input));
+  if (finished.exit_code == 0 || finished.messages.find("profile") == std::string::npos) return finished;
+  ::lseek(input.number(), 0, SEEK_SET);
+  return run_logged(sandbox, vips, input);
 }
 
 // Opened by its path, the input is seekable. Cameras write a video's index at its end.
@@ -143,7 +152,7 @@ Result<std::string> decode(const Sandbox& sandbox, const FileType& type, Renditi
   TRY(const std::string start, input.read_start(kPdfStart.size()));
   if (type.kind == Kind::pdf && start != kPdfStart) return undecodable();
   const Program program = type.kind == Kind::video ? ffmpeg_program(wanted) : vips_program(type.kind, wanted);
-  TRY(Finished finished, run_logged(sandbox, program, input));
+  TRY(Finished finished, type.kind == Kind::picture ? run_to_srgb(sandbox, program, input) : run_logged(sandbox, program, input));
   if (finished.exit_code != 0 || !finished.output.starts_with(kJpegStart) || !finished.output.ends_with(kJpegEnd)) {
     return undecodable();
   }

@@ -47,6 +47,14 @@ def formats(_tenant, disk):
     check_equal(failure(thumbnail(disk, "a.pdf", page=3)), NO_PREVIEW, "a page after the last")
     upright = thumbnail(disk, "upright.jpg", size=1600)
     check_equal((shown(upright), CAMERA_NOTE in upright.body), ((480, 640, RED), False), "a rotated photo and its metadata")
+    green, gray = (90, 195, 60), (120, 120, 120)
+    for name, color, data in (
+        ("untagged.png", green, png(green)),
+        ("wide-gamut.jpg", green, converted(png(green), ".jpg", "icc_transform", "p3", "--input-profile=srgb")),
+        ("gray.jpg", gray, converted(png(gray), ".jpg", "colourspace", "b-w")),
+    ):
+        disk.put(name, data)
+        check_equal(shown(thumbnail(disk, name))[2], color, name)
     for query in ({"size": 361}, {"size": "x"}, {"page": 0}, {"page": 2**32 + 1}, {"path": ""}):
         check_equal(failure(thumbnail(disk, **{"path": "a.pdf", **query})), (400, "InvalidArgument"), f"{query}")
 

@@ -32,9 +32,9 @@ def noise(width, height):
     return png_of(width, height, [random.Random(row).randbytes(3 * width) for row in range(height)])
 
 
-def converted(picture, suffix):
+def converted(picture, suffix, operation="copy", *arguments):
     need("vips")
-    return subprocess.run(["vips", "copy", "stdin", suffix], input=picture, capture_output=True, check=True).stdout
+    return subprocess.check_output(["vips", operation, "stdin", suffix, *arguments], input=picture)
 
 
 def held_upright(jpeg):
@@ -57,9 +57,9 @@ def pdf(*colors, coats=1):
 
 
 def shown(response):
-    """The width, the height, and the nearest pure color of the middle of a thumbnail."""
+    """The width, the height, and the color of the middle of a thumbnail, rounded to multiples of 15."""
     check_equal((response.status, response.headers["content-type"]), (200, "image/jpeg"), f"a thumbnail: {response}")
     _, size, _, pixels = converted(response.body, ".ppm[strip]").split(b"\n", 3)
     width, height = map(int, size.split())
     middle = 3 * (height // 2 * width + width // 2)
-    return width, height, tuple(255 * (part > 127) for part in pixels[middle : middle + 3])
+    return width, height, tuple(15 * round(part / 15) for part in pixels[middle : middle + 3])
