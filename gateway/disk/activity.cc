@@ -4,6 +4,7 @@
 #include "gateway/disk/routes.h"
 #include "gateway/iam/directory.h"
 #include "gateway/links/links.h"
+#include "gateway/links/service.h"
 
 namespace gabion::gateway::disk {
 namespace {
