@@ -225,7 +225,9 @@ void Worker::follow(const std::vector<metadata::Bucket>& existing) {
     const auto [entry, added] = buckets_.try_emplace(record.id());
     Followed& bucket = entry->second;
     *bucket.info.mutable_bucket() = record;
-    if (!added) continue;
+    if (!added && bucket.info.deleted_us() == 0) continue;
+    // A cluster that was put back gives the number of a lost bucket to a new one, perhaps before that one's last pass.
+    bucket.info.clear_deleted_us();
     bucket.info.set_cluster(cluster_);
     bucket.info.set_disk(metadata::is_disk(record.id()));
     bucket.reached = mark_;
@@ -323,7 +325,7 @@ task<void> Worker::pass(metadata::BucketId id) {
   if ((order.thorough && passed->caught_up) || (has_unreadable && !had_unreadable)) {
     bucket.idle_until = work_.clock.now() + (has_unreadable ? kUnreadablePass : kIdlePass);
   }
-  if (!passed->caught_up) {
+  if (!passed->caught_up || (order.info.deleted_us() != 0 && bucket.info.deleted_us() == 0)) {
     enqueue(id);
   } else if (order.info.deleted_us() != 0) {
     std::erase(queue_, id);

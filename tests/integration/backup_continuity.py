@@ -1,14 +1,18 @@
 """The repository or the server is put back, the target is away, and the clock jumps. A backup that is current has everything."""
 
 import os
+import re
 import shutil
+import sys
+import threading
 import time
 
 from backups import points, saved, wait_problem
 from disaster import Repository, flush, moment
+from meddler import Meddler
 from operator_cli import admin, problems, wait_code_gone, wait_status
 from outcome import check, check_equal, run_test, say
-from replication import must
+from replication import add_remote, must
 from server import Server, pause
 from shifted import DAY, SharedShift
 from swift_api import Account
@@ -140,6 +144,42 @@ def numbers_given_again(server, repository, _, directory):
     check(all(point["from"] > before for point in points(server) if point["bucket"] in made), "a new bucket has a lost one's points")
 
 
+def number_given_before_last_pass(_server, repository, _, directory):
+    """The repository has not yet been told that the lost buckets are gone when new ones get their numbers."""
+    is_held, may_pass = threading.Event(), threading.Event()
+
+    def hold_heads(exchange):
+        if exchange.command == "PUT" and re.search(r"/heads/\w+-\w+/", exchange.target):
+            is_held.set()
+            may_pass.wait(60)
+        exchange.forward()
+
+    def make_buckets(stem, count):
+        for number in range(count):
+            must(server.s3().create_bucket(f"{stem}-{number}"))
+        return {f"{stem}-{number}" for number in range(count)}
+
+    with Server(directory / "far", drives=1) as far, Meddler(far.port) as proxy, Server(directory / "near", drives=1) as server:
+        must(far.s3().create_bucket("offsite"))
+        add_remote(server, "far", proxy.url)
+        admin(server, "backup", "add", "main", "far/offsite", "--passphrase-file", str(repository.passphrase))
+        flush(server)
+        server.stop()
+        snapshot = Snapshot(server.drives, directory / "snapshot")
+        server.start()
+        make_buckets("lost", 40)
+        flush(server)
+        server.stop()
+        snapshot.put_back()
+        proxy.rule = hold_heads
+        server.start()
+        check(is_held.wait(60), "no lost bucket gets its last pass")
+        made = make_buckets("made", 8)
+        threading.Timer(3, may_pass.set).start()
+        flush(server)
+        check_equal({point["bucket"] for point in points(server) if not point["deleted"]}, made, "the buckets that are backed up")
+
+
 def target_away(server, repository, _, directory):
     away = repository.path.rename(directory.with_name("unmounted"))
     must(server.s3().create_bucket("made-in-the-outage"))
@@ -194,7 +234,10 @@ def main(directory):
         put(server, objects, "docs", "monday")
         repository.add(server)
         for case in (disks_in_rotation, folders_are_gone, server_put_back, target_away, mistaken_expiry, damaged_pack, clock_ahead,
-                     cloned_server, copy_lacks_newest_head, passphrase_outlives_snapshot, numbers_given_again):  # fmt: skip
+                     cloned_server, copy_lacks_newest_head, passphrase_outlives_snapshot, numbers_given_again,
+                     number_given_before_last_pass):  # fmt: skip
+            if sys.argv[1:] and case.__name__ not in sys.argv[1:]:
+                continue
             say(case.__name__)
             case(server, repository, objects, directory / case.__name__)
 
