@@ -26,7 +26,8 @@ def check_claim(server, ledger, lost, when):
     server.stop()
     for drive in lost:
         drive.rename(drive.with_suffix(".away"))
-    check_sweep(ledger, server.start().s3(), when)
+    check("health\tok" not in admin(server.start(), "status", code=None).stdout, f"{when}: the first status hides lost drives")
+    check_sweep(ledger, server.s3(), when)
     server.stop()
     for drive in lost:
         drive.with_suffix(".away").rename(drive)

@@ -92,6 +92,12 @@ task<void> leave_out_internal(metadata::Metadata& metadata, Context ctx, metadat
 // --- Looking ---
 
 task<Result<ClusterView>> NodeClusterControl::view(Context ctx) {
+  // A new leader counts nodes and their drives as up until their first heartbeat.
+  const auto is_awaited = [](const NodeReport& node) { return node.up && !node.heard && node.silent_for < kHeartbeatWait; };
+  const TimePoint latest = options_.clock->now() + kHeartbeatWait;
+  while (std::ranges::any_of(options_.reports(), is_awaited) && options_.clock->now() < latest) {
+    co_await options_.clock->sleep(kHeartbeatPoll);
+  }
   CO_TRY(const auto state, co_await options_.metadata->cluster_state(ctx));
   auto groups = group_views(state.state);
   metadata::Statistics all;

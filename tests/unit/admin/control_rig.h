@@ -65,7 +65,7 @@ class ControlRig {
       }
       serve::NodeReport report;
       report.node = NodeId{n};
-      report.up = true;
+      report.up = report.heard = true;
       for (std::uint32_t d = 1; d <= 2; ++d) {
         serve::DriveReport heard;
         heard.id = drive_id(n, d);
