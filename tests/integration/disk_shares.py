@@ -1,4 +1,4 @@
-"""A folder or file that is shared with a colleague: it works in every protocol, follows moves, and shows nothing else of its disk.
+"""A shared folder or file works in every protocol, follows moves, and shows nothing else of its disk.
 Every name and content outside a share has the word "secret", which no response to a member may have. Arguments choose cases."""
 
 import json
@@ -12,7 +12,6 @@ from disk_api import digest, failure
 from disk_dav import Dav
 from disk_schema import CheckedApi
 from disk_tenant import Tenant, allow, succeeds
-from operator_cli import admin
 from outcome import check, check_equal, run_test
 from s3 import S3, object_path, xml_text
 from server import Server
@@ -234,7 +233,7 @@ def display_name(scene):
         return next(each for each in scene.tenant.api.disks() if each["name"] == scene.disk.name).get("title")
 
     scene.tenant.admin("disk", "set", scene.disk.name, "--title", " 家庭相册 ")
-    check(title() == "家庭相册" and "家庭相册" in admin(scene.server, "disk", "ls", "--tenant", scene.tenant.name).stdout, "no title")
+    check(title() == "家庭相册" and "家庭相册" in scene.tenant.admin("disk", "ls"), "no title")
     for bad in ("two\nlines", "名" * 86):
         check_equal(scene.disk.call("PUT", "settings", {"title": bad}).status, 400, "a bad title")
     scene.disk.must("PUT", "settings", {"title": ""})
