@@ -23,6 +23,7 @@ std::vector<ClassView> class_views(const metadata::ClusterState& state, const ga
   for (const auto& [name, profile] : metadata::cluster::classes_of(state)) add(name, profile);
   for (const auto& bucket : stock.buckets()) {
     for (const auto& stored : bucket.classes()) {
+      if (stored.objects() == 0 && stored.bytes() == 0) continue;
       const std::string_view name = class_text(stored.name());
       const auto known = std::find_if(out.begin(), out.end(), [&](const ClassView& view) { return view.name == name; });
       // One that was removed while something came into it is as STANDARD.
