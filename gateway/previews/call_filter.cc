@@ -49,6 +49,7 @@ std::vector<CallRule> call_rules() {
       // Threads share the limits of their process, and end with it.
       {SCMP_ACT_ALLOW, "clone", {argument_is(0, CLONE_THREAD, CLONE_THREAD)}},
       {SCMP_ACT_ALLOW, "prlimit64", {argument_is(0, 0)}},
+      {SCMP_ACT_ALLOW, "fallocate", {argument_is(1, 0)}},  // other modes can ignore the limit on a file's size
       {SCMP_ACT_ALLOW, "socket", {argument_is(0, AF_UNIX), argument_is(1, SOCK_STREAM, ~SOCK_CLOEXEC & UINT32_MAX)}},
   };
   // Not F_SETOWN, which directs signals to another process.

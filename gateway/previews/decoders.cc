@@ -65,6 +65,7 @@ Program vips_program(Kind kind, Rendition wanted) {
       program_of(kind, fmt::format("thumbnail_source [descriptor=0] .jpg[Q={},strip,optimize_coding,background=255] {} {}",
                                    is_tile ? 70 : 82, wanted.side, options));
   program.variables.emplace_back("VIPS_CONCURRENCY=1");
+  program.variables.emplace_back("VIPS_NOVECTOR=1");         // its JIT compiler crashes under MemoryDenyWriteExecute=
   program.variables.emplace_back("VIPS_DISC_THRESHOLD=1g");  // it has no folder for temporary files
   // libvips counts its PDF loader as untrusted.
   if (kind != Kind::pdf) program.variables.emplace_back("VIPS_BLOCK_UNTRUSTED=1");
@@ -97,6 +98,8 @@ Program office_program(const std::string& folder, const std::string& name) {
   program.arguments.insert(program.arguments.end(), {folder, profile, folder + "/" + name});
   program.variables.insert(program.variables.end(), {"HOME=" + folder, "TMPDIR=" + folder, "LANG=C.UTF-8", "MAX_CONCURRENCY=1"});
   program.scratch = folder;
+  // Under MemoryDenyWriteExecute= it maps a file in HOME, which it uses only if it can look up its user.
+  program.readable = {"/etc/passwd"};
   program.memory_bytes = 2 * GiB;
   program.file_bytes = 128 * MiB;
   program.processor_time = std::chrono::seconds(30);

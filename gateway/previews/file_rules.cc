@@ -64,7 +64,8 @@ bool is_readable_in_sandbox(const std::string& path) {
   });
 }
 
-Result<Descriptor> make_file_rules(const std::string& program, const std::string& scratch) {
+Result<Descriptor> make_file_rules(const std::string& program, const std::vector<std::string>& readable,
+                                   const std::string& scratch) {
   TRY(const long version, landlock_version());
   const std::uint64_t moving = version >= 2 ? LANDLOCK_ACCESS_FS_REFER : 0;  // between folders
   landlock_ruleset_attr handled{};
@@ -73,6 +74,7 @@ Result<Descriptor> make_file_rules(const std::string& program, const std::string
   TRY(Descriptor rules, Descriptor::adopt(created, "landlock_create_ruleset"));
   for (const char* folder : kSystemFolders) TRY_OK(allow_if_present(rules, folder, kRunRights | LANDLOCK_ACCESS_FS_READ_DIR));
   for (const char* file : kSystemFiles) TRY_OK(allow_if_present(rules, file, LANDLOCK_ACCESS_FS_READ_FILE));
+  for (const std::string& file : readable) TRY_OK(allow_if_present(rules, file.c_str(), LANDLOCK_ACCESS_FS_READ_FILE));
   TRY_OK(allow_if_present(rules, program.c_str(), kRunRights));
   if (!scratch.empty()) TRY_OK(allow_if_present(rules, scratch.c_str(), kScratchRights | moving));
   return rules;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "gateway/previews/descriptor.h"
 
@@ -14,7 +15,8 @@ Result<long> landlock_version();
 // Whether the path is in one of the system's folders of libraries and fonts, which every sandboxed program may read.
 bool is_readable_in_sandbox(const std::string& path);
 
-// Allows those folders and `program` for reading, and `scratch` for writing unless it is empty.
-Result<Descriptor> make_file_rules(const std::string& program, const std::string& scratch);
+// Allows those folders, `program` and `readable` for reading, and `scratch` for writing unless it is empty.
+Result<Descriptor> make_file_rules(const std::string& program, const std::vector<std::string>& readable,
+                                   const std::string& scratch);
 
 }  // namespace gabion::gateway::previews

@@ -23,7 +23,6 @@ namespace gabion::gateway::previews {
 namespace {
 
 constexpr int kNotStarted = 126;  // an exit code
-constexpr int kSandboxNiceness = 5;
 constexpr rlim_t kSandboxOpenFiles = 256;
 constexpr std::size_t kMessageBytes = 400;
 constexpr int kStopPollMillis = 100;
@@ -77,7 +76,6 @@ void confine_and_execute(const Launch& launch) {
   require_step(::prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && ::getppid() == launch.parent, "PR_SET_PDEATHSIG");
   require_step(::syscall(SYS_landlock_restrict_self, launch.file_rules, 0) == 0, "landlock_restrict_self");
   require_step(::syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0) == 0, "close_range");
-  ::setpriority(PRIO_PROCESS, 0, std::max(kSandboxNiceness, ::getpriority(PRIO_PROCESS, 0)));
   for (const auto& [resource, limit] : launch.limits) require_step(::setrlimit(resource, &limit) == 0, "setrlimit");
   require_step(::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &launch.filter) == 0, "PR_SET_SECCOMP");
   require_step(::execve(launch.arguments[0], launch.arguments.data(), launch.variables.data()) == 0, "execve");
@@ -147,7 +145,7 @@ Result<Finished> Sandbox::run(const Program& program, const Descriptor& input) c
   TRY_OK(check());
   TRY(const Descriptor output, Descriptor::in_memory());
   TRY(const Descriptor messages, Descriptor::in_memory());
-  TRY(const Descriptor file_rules, make_file_rules(program.arguments[0], program.scratch));
+  TRY(const Descriptor file_rules, make_file_rules(program.arguments[0], program.readable, program.scratch));
   Launch launch;
   launch.arguments = null_terminated(program.arguments);
   launch.variables = null_terminated(program.variables);

@@ -19,6 +19,7 @@ namespace gabion::gateway::previews {
 struct Program {
   std::vector<std::string> arguments;    // the first is its absolute path
   std::vector<std::string> variables;    // NAME=VALUE
+  std::vector<std::string> readable;     // files, besides the system's libraries and fonts
   std::string scratch;                   // the only folder that it may write to; empty: none
   std::uint64_t memory_bytes = 1 * GiB;  // of address space
   std::uint64_t file_bytes = 4 * MiB;    // of its output, and of each file that it writes

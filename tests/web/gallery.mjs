@@ -129,7 +129,8 @@ async function postersAndDocuments() {
     await entry(page, "1 beach.jpg").locator("img").click();
     await showsWidth(dialog(page), 1600);
     await page.keyboard.press("ArrowLeft");
-    await eventually(() => page.frames().some((frame) => frame.url().startsWith("chrome-extension:")));
+    const reader = () => page.frames().find((frame) => frame.url().startsWith("chrome-extension:"));
+    await eventually(() => reader().locator("#pagelength").innerText(), "1");
     await inspect(page, "gallery-office");
   }
   const options = { phone: true, language: "zh-CN" };
