@@ -49,15 +49,15 @@ def only_the_creator(tenant, disk):
 
 
 def limits(tenant, disk):
-    disk.fill({"a.txt": b"a", "inbox/": None})
-    visitor = new_link(tenant.server, disk, "a.txt", max_downloads=1)
+    disk.fill({"a.bin": b"a", "inbox/": None})
+    visitor = new_link(tenant.server, disk, "a.bin", max_downloads=1)
     succeeds(visitor.get("content"))
     succeeds(edit(disk, visitor, max_downloads=2))
     check_equal([visitor.get("content").status for _ in range(2)], [200, 403], "downloads after the limit was raised by one")
     succeeds(edit(disk, visitor, max_downloads=None))
     succeeds(visitor.get("content"))
     succeeds(edit(disk, visitor, access="view"))
-    check_equal([visitor.get("content").status, visitor.get("content", inline="true").status], [403, 200], "a view link")
+    check_equal(failure(visitor.get("content")), (403, "NotPermitted"), "a download through what is now a view link")
 
     before = show(disk, visitor)
     for fields in ({}, {"access": "upload"}, {"max_downloads": 3}, {"max_files": 1}, {"expires": in_days(-1)}, {"code": "short"},

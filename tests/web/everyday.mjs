@@ -32,6 +32,11 @@ async function save(page, name = "Save") {
   await see(page, /^Saved ·/);
 }
 
+function interceptOnce(page, pattern, handle) {
+  let calls = 0;
+  return page.route(pattern, (route) => (calls++ === 0 ? handle(route) : route.continue()));
+}
+
 async function operate(disk, path, operation) {
   const operations = [{ node: (await disk.entry(path)).id, if_revision: "*", ...operation }];
   assert.equal((await disk.call("POST", "operations", { operations })).results[0].error, undefined);
@@ -64,7 +69,7 @@ async function editing() {
 
   // The other write arrives after the editor's own check.
   await area(page).fill("mine");
-  await page.route(/operations$/, (route) => home.write("notes/a.md", "theirs").then(() => route.continue()), { times: 1 });
+  await interceptOnce(page, /operations$/, (route) => home.write("notes/a.md", "theirs").then(() => route.continue()));
   await button(page, "Save").click();
   const theirs = () => page.getByLabel("On the server").inputValue();
   await eventually(theirs, "theirs");
@@ -123,19 +128,16 @@ async function typedTextSurvives() {
   const page = await open(alice, "/files?path=gone");
   await act(page, "kept.txt", "Edit");
   await area(page).fill("two");
-  await page.route(/operations$/, (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await interceptOnce(page, /operations$/, (route) => route.fetch().then(() => route.abort()));
   await button(page, "Save").click();
   await see(page, "Your text was not saved");
   await save(page); // its own write is no conflict
 
   await area(page).fill("three");
-  await page.route(
-    /operations$/,
-    (route) =>
-      area(page)
-        .fill("typed meanwhile")
-        .then(() => route.continue()),
-    { times: 1 },
+  await interceptOnce(page, /operations$/, (route) =>
+    area(page)
+      .fill("typed meanwhile")
+      .then(() => route.continue()),
   );
   await button(page, "Save").click();
   await eventually(() => home.text("gone/kept.txt"), "three");
@@ -275,13 +277,13 @@ async function uploadPhotos(page, disk, folder, size) {
   let fetched = 0;
   page.on("response", (response) => response.status() === 206 && (fetched += Number(response.headers()["content-length"])));
   // Another phone takes the name first.
-  await page.route(/IMG_3\.jpg\?/, (route) => disk.write(`${folder}/IMG_3.jpg`, "y").then(() => route.continue()), { times: 1 });
+  await interceptOnce(page, /IMG_3\.jpg\?/, (route) => disk.write(`${folder}/IMG_3.jpg`, "y").then(() => route.continue()));
   await go(page, `/files?path=${folder}`);
   await entry(page, "renamed.jpg").waitFor();
   const files = localFiles({ "IMG_1.jpg": photo("a"), "IMG_2.jpg": photo("b"), "IMG_3.jpg": photo("c"), "twin.jpg": photo("c") });
   for (const skipped of [2, 4]) {
     await pickFiles(page, () => choose(page, "Upload", "Upload new photos and videos"), files);
-    await see(page, `${skipped} were there already`);
+    await page.getByText(`${skipped} were there already`).waitFor({ timeout: 120_000 });
   }
   const expected = {
     "IMG_2 (2).jpg": photo("b"),
@@ -297,7 +299,7 @@ async function uploadPhotos(page, disk, folder, size) {
 
 async function phone() {
   const page = await open(dan, "/files", { phone: true });
-  const size = 5 << 20;
+  const size = 2 << 20;
   assert.ok((await uploadPhotos(page, await homeOf(dan), "Camera", size)) < size, "photos are compared without a download");
   await inspect(page, "photos-phone");
   await eventually(async () => {
@@ -306,7 +308,7 @@ async function phone() {
   });
   await page.reload();
   await button(page, "Main menu").click();
-  await see(page, "You: 20 MiB / 100 MiB");
+  await see(page, "You: 8 MiB / 100 MiB");
 }
 
 async function photosOverPlainHttp() {

@@ -99,7 +99,7 @@ function Editor({ disk, home, opened }: { disk: DiskStore; home: DiskStore; open
     const onKeyDown = (event: KeyboardEvent) => {
       if (event.key !== "s" || !(event.ctrlKey || event.metaKey) || event.altKey) return;
       event.preventDefault();
-      void saveOver(latest.current.base);
+      if (unsaved) void saveOver(latest.current.base);
     };
     addEventListener("keydown", onKeyDown, { signal: abort.signal });
     addEventListener("beforeunload", (event) => unsaved && event.preventDefault(), { signal: abort.signal });

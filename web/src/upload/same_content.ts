@@ -13,7 +13,10 @@ const RANGE_BYTES = 8 << 20;
 const localBytes = async (file: File, offset: number, length: number) =>
   new Uint8Array(await readBytes(file.slice(offset, offset + length)));
 
-const areEqual = (a: Uint8Array, b: Uint8Array) => a.length === b.length && a.every((byte, index) => byte === b[index]);
+function areEqual(a: Uint8Array, b: Uint8Array): boolean {
+  for (let index = 0; index < a.length; index++) if (a[index] !== b[index]) return false;
+  return a.length === b.length;
+}
 
 export class Comparer {
   /** The first bytes, by path. Raw photos often all have one size, and each is then compared with all the others. */
