@@ -34,9 +34,9 @@ def route_of(path, disk):
 
 def description(tenant, disk):
     check_equal(parsed(tenant.api.request("GET", "openapi.json", signed=False)), DESCRIPTION, "the served description")
-    table = re.findall(r'\{(open|caller|disk),\s+"(\w+)",\s+"([\w.-]+)",\s+"(\w+)",\s+"([\w ]*)"', ROUTES.read_text())
+    table = re.findall(r'\{(open|caller|disk|whole_disk),\s+"(\w+)",\s+"([\w.-]+)",\s+"(\w+)",\s+"([\w ]*)"', ROUTES.read_text())
     routes = {
-        (method, f"{PREFIX}/{'{disk}/' if scope == 'disk' else ''}{name}", operation, scope == "open", *sorted(names.split()))
+        (method, f"{PREFIX}/{'{disk}/' if 'disk' in scope else ''}{name}", operation, scope == "open", *sorted(names.split()))
         for scope, method, name, operation, names in table
     }
     in_description = {
