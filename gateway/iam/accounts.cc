@@ -4,6 +4,7 @@
 
 #include "common/log.h"
 #include "gateway/iam/authority.h"
+#include "gateway/iam/changed_entities.h"
 #include "gateway/iam/group_history.h"
 #include "gateway/iam/names.h"
 #include "gateway/iam/record_names.h"
@@ -31,11 +32,9 @@ void erase_record(metadata::ChangeRecords& change, std::string key) {
 template <class T>
 void add_changes(metadata::ChangeRecords& change, std::string_view kind, const std::string& tenant, const Named<T>& before,
                  const Named<T>& after) {
-  for (const auto& [name, entity] : before.all()) {
-    if (!after.all().contains(name)) erase_record(change, entity_record(kind, tenant, name));
-  }
-  for (const auto& [name, entity] : after.all()) {
-    if (before.find(name) != entity.get()) add_record(change, entity_record(kind, tenant, name), *entity);
+  for (const auto& [name, old, entity] : changed_entities(before, after)) {
+    if (entity == nullptr) erase_record(change, entity_record(kind, tenant, name));
+    else add_record(change, entity_record(kind, tenant, name), *entity);
   }
 }
 
@@ -43,8 +42,8 @@ void add_changes(metadata::ChangeRecords& change, std::string_view kind, const s
 std::set<std::string> changed_keys(const TenantData& data, const TenantData& than) {
   std::set<std::string> ids;
   for (const AccessKey& key : data.tenant.keys()) ids.insert(key.id());
-  for (const auto& [name, user] : data.users.all()) {
-    if (than.users.find(name) == user.get()) continue;
+  for (const auto& [name, other, user] : changed_entities(than.users, data.users)) {
+    if (user == nullptr) continue;
     for (const AccessKey& key : user->keys()) ids.insert(key.id());
   }
   return ids;

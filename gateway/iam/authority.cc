@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "gateway/iam/changed_entities.h"
 #include "gateway/iam/names.h"
 
 namespace gabion::gateway::iam {
@@ -18,13 +19,7 @@ bool contains(const Repeated& list, const std::string& text) {
 // Calls `check` for each name whose entity is another one in `after`, or in one of them alone; nullptr stands for none.
 template <class T, class Check>
 Result<void> for_each_changed(const Named<T>& before, const Named<T>& after, Check check) {
-  for (const auto& [name, old] : before.all()) {
-    const T* const now = after.find(name);
-    if (now != old.get()) TRY_OK(check(old.get(), now));
-  }
-  for (const auto& [name, now] : after.all()) {
-    if (before.find(name) == nullptr) TRY_OK(check(static_cast<const T*>(nullptr), now.get()));
-  }
+  for (const auto& [name, old, now] : changed_entities(before, after)) TRY_OK(check(old, now));
   return {};
 }
 

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "gateway/iam/changed_entities.h"
+
 namespace gabion::gateway::iam {
 namespace {
 
@@ -46,10 +48,11 @@ const User* renamed_user(const TenantData& data, const std::string& id) {
 bool record_group_changes(const TenantData& before, TenantData& after) {
   const std::uint64_t change = before.tenant.group_changes() + 1;
   std::vector<User> changed;
-  for (const auto& [name, user] : after.users.all()) {
-    const User* old = before.users.find(name);
+  for (const auto& [name, namesake, user] : changed_entities(before.users, after.users)) {
+    if (user == nullptr) continue;
+    const User* old = namesake;
     if (old == nullptr || old->id() != user->id()) old = renamed_user(before, user->id());
-    if (old == nullptr || old == user.get()) continue;
+    if (old == nullptr) continue;
     const std::set<std::string> had = group_ids_of(before, *old), has = group_ids_of(after, *user);
     if (had == has) continue;
     User& edited = changed.emplace_back(*user);
