@@ -210,10 +210,15 @@ async function sharedFolder() {
   await page.reload();
   await see(page, "From alice · Editor");
   await inspect(page, "share-with-me");
+  const phone = await open(alice, "/files?path=Work/Trip 旅行/", { language: "zh-CN", phone: true });
+  await choose(phone, "此文件夹的操作", "与他人共享");
+  await see(dialog(phone), "bob");
+  await inspect(phone, "share-people-phone");
+  await inspect(await open(bob, "/shared", { language: "zh-CN", phone: true }), "share-with-me-phone");
   await page.getByRole("link", { name: "Trip 旅行" }).click();
   await act(page, "route.txt", "Delete");
   await eventually(async () => (await home.names("Work/Trip 旅行")).length, 1);
-  await inspect(page, "share-folder");
+  await button(page, "Actions for route.txt").waitFor({ state: "detached" });
   const { id } = await home.call("GET", `node?path=${encodeURIComponent("Work/Trip 旅行/Old")}`);
   await home.call("POST", "operations", { operations: [{ op: "move", node: id, if_revision: "*", path: "Work/Old" }] });
   await button(page, "Actions for Old").waitFor({ state: "detached" });

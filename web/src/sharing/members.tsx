@@ -45,6 +45,7 @@ export function Members({ disk, onClose }: { disk: DiskStore; onClose: () => voi
   const props = { disk, changed: members.reload };
   return (
     <Dialog title={t("membersTitle", { name: disk.title })} size="wide" onClose={onClose}>
+      <p>{t("wholeDisk")}</p>
       <AddMember {...props} />
       <Loaded of={members}>
         {(body) => (

@@ -117,6 +117,10 @@ export const t = defineTexts({
   roleOf: ["Role of {name}", "{name} 的角色"],
   removeMember: ["Remove {name}", "移除 {name}"],
   addMember: ["Add member", "添加成员"],
+  wholeDisk: [
+    "People who are added here see the whole disk. For one folder or file, choose “Share with people” in its menu.",
+    "在此添加的成员可以看到整个网盘。如只需共享一个文件夹或文件，请在其菜单中选择“与他人共享”。",
+  ],
   personName: ["Name of a user or group", "用户或用户组的名称"],
   nobodyNamed: ["No user or group is named “{name}”.", "没有名为“{name}”的用户或用户组。"],
   shareRolesHint: [
