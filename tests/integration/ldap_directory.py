@@ -167,7 +167,7 @@ def restore(office, _ldap):
     repository = Repository(old.directory / "backup")
     repository.add(old, "--tenant", office.name)
     with Server(old.directory / "new", drives=1) as office.server:
-        repository.restore(office.server, "--wait")
+        repository.restore(office.server, "--yes", "--wait")
         check_equal(home(office.device("ann", password_of("ann"))).read("diary"), b"kept", "the restored user's file")
     office.server = old
 

@@ -165,7 +165,7 @@ def sync_client(office):
     opener, opened = computer.home / "xdg-open", computer.home / "opened"
     opener.write_text(f'#!/bin/sh\necho "$1" > {opened}\n')
     opener.chmod(0o755)
-    login = computer.spawn("login", "--browser", office.server.endpoint, environment={"DISPLAY": "none", "PATH": str(computer.home)},
+    login = computer.spawn("login", "--browser", office.server.endpoint, environment={"DISPLAY": "none", "PATH": f"{computer.home}:/usr/bin"},
                            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     at_end.append(login.kill)
     _, url, code = (login.stderr.readline().split()[-1] for _ in range(3))
@@ -180,7 +180,7 @@ def restore(office):
     repository.add(office.server, "--tenant", office.name)
     redeem(office, token)
     with Server(office.server.directory / "new", drives=1) as office.server:
-        repository.restore(office.server, "--wait")
+        repository.restore(office.server, "--yes", "--wait")
         check_equal((office.states(), redeem(office, token)), ({"ann": "enabled"}, DENIED), "a used link after a restore")
 
 

@@ -63,7 +63,7 @@ async function employee() {
   await page.getByRole("link", { name: "My account" }).click();
   await press(page, "Add authenticator");
   const [seed, step] = [await page.getByRole("dialog").locator("code").innerText(), currentStep()];
-  await submit(page, { "First code": oneTimeCode(seed, step - 1), "Next code": oneTimeCode(seed, step) });
+  await submit(page, { "First code": oneTimeCode(seed, step), "Next code": oneTimeCode(seed, step + 1) });
   const codes = await takeSecrets(page, "Recovery codes", "recovery-codes");
 
   // The phone is lost, with the authenticator.
@@ -94,7 +94,7 @@ async function contractor() {
   const guest = await open(null, invitation, CHINESE_PHONE);
   const choose = async (password) => {
     await submit(guest, { 新密码: password, 再次输入新密码: password });
-    await guest.waitForURL(/home-wei/);
+    await guest.getByRole("button", { name: "上传", exact: true }).waitFor(); // of the home disk
   };
   await inspect(guest, "welcome-phone");
   await choose("Correct-horse-1");
