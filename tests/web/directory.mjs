@@ -33,7 +33,7 @@ async function connectLaptop({ user, password }) {
     const page = await open(null, /http\S+/.exec(said)[0]);
     await submit(page, { "User name": user, Password: password });
     await submit(page, { "Code on the device": "0000", "Name of the device": "Ann's laptop" });
-    await page.getByText("not the code").waitFor();
+    await page.getByText("This code differs").waitFor();
     await inspect(page, "device-approval");
     await submit(page, { "Code on the device": /code (\S+)/.exec(said)[1] });
     await eventually(() => /\/team +editor/.test(said));
@@ -111,6 +111,8 @@ async function contractor() {
   await press(admin.getByRole("dialog"), "Disable");
   await admin.getByText("Disabled", { exact: true }).waitFor();
   await inspect(admin, "disabled-user");
+  await admin.setViewportSize({ width: 375, height: 740 });
+  await inspect(admin, "disabled-user-phone");
   await guest.reload();
   await heading(guest, "登录");
 }

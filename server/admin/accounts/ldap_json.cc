@@ -101,7 +101,7 @@ doc::Ldap ldap_json(const iam::TenantData& data) {
   out.user_filter = settings.user_filter();
   auto names = ldap::mapped_groups(data, settings);
   for (const iam::LdapSettings::Mapping& mapping : settings.groups())
-    out.groups.push_back(mapping.dn() + "=" + names[mapping.group()]);
+    out.groups.push_back(fmt::format("{}={}", mapping.dn(), names[mapping.group()]));
   out.private_ca = !settings.ca().empty();
   out.interval_seconds = settings.interval_seconds();
   out.problem = doc::text_if_set(data.tenant.ldap_problem());

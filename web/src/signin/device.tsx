@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { sendJson } from "../api/http";
 import { type Session, signOut } from "../api/session";
-import { Button, Form, navigate, Notice, TextField, useDraft } from "../kit";
+import { Button, Form, messageOf, navigate, Notice, TextField, useDraft } from "../kit";
 import { Frame } from "./frame";
 import { t } from "./texts";
 
@@ -23,7 +23,11 @@ export function DeviceApproval({ session, digest, suggested }: { session: Sessio
     );
   }
   const submit = async () => {
-    await sendJson("POST", "devices/approve", { body: { digest, name, code: code.normalize("NFKC") } });
+    await sendJson("POST", "devices/approve", { body: { digest, name, code: code.normalize("NFKC") } }).catch(
+      (error: unknown) => {
+        throw messageOf(error).includes("not the code") ? new Error(t("wrongDeviceCode")) : error;
+      },
+    );
     setIsApproved(true);
   };
   return (

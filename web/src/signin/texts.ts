@@ -89,6 +89,7 @@ export const t = defineTexts({
     "只输入你自己的设备上显示的代码。输入他人提供的代码，对方就能访问你的文件。",
   ],
   deviceCode: ["Code on the device", "设备上的代码"],
+  wrongDeviceCode: ["This code differs from the one on the device.", "此代码与设备上显示的不一致。"],
   deviceName: ["Name of the device", "设备名称"],
   approve: ["Connect", "连接"],
   otherUser: ["Switch user", "切换用户"],
