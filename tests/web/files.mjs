@@ -260,7 +260,9 @@ async function previews() {
   await next();
   await viewer.getByRole("heading", { name: "Title" }).waitFor();
   await see(viewer, `${script} & [bad]`);
-  assert.deepEqual(await viewer.locator("a, img").evaluateAll((all) => all.map((one) => one.href)), ["https://example.com/"]);
+  assert.deepEqual(await viewer.locator(".preview :is(a, img)").evaluateAll((all) => all.map((one) => one.href)), [
+    "https://example.com/",
+  ]);
   assert.deepEqual(await viewer.getByRole("checkbox").evaluateAll((all) => all.map((one) => one.checked)), [true, false]);
   await inspect(page, "files-markdown");
   for (const text of ["中文文件", "Größe für Müller", script, svg, "no preview"]) {
@@ -445,7 +447,11 @@ async function phoneInChinese() {
   await inspect(page, "files-phone-menu-zh");
   assert.deepEqual(await page.getByRole("navigation", { name: "主菜单" }).getByRole("link").allTextContents(), [
     "我的文件",
+    "与我共享",
     "共享网盘",
+    "搜索",
+    "最近",
+    "收藏",
     "分享链接",
     "回收站",
   ]);

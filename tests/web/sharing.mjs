@@ -174,7 +174,7 @@ async function members() {
   await page.getByRole("link", { name: "team" }).waitFor();
   await inspect(page, "share-disks");
   await page.getByRole("link", { name: "team" }).click();
-  assert.deepEqual(await offered(), ["Open", "Download", "Share", "Copy", "Versions"]);
+  assert.deepEqual(await offered(), ["Open", "Download", "Share", "Add to favorites", "Copy", "Versions"]);
   assert.equal(await button(page, "Upload").count(), 0);
 
   await owner.getByLabel("Role of bob").selectOption("Editor");
