@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -163,12 +164,15 @@ Result<Finished> Sandbox::run(const Program& program, const Descriptor& input) c
   if (!exited) ::kill(process, SIGKILL);
   int status = 0;
   rusage used{};
-  if (TEMP_FAILURE_RETRY(::wait4(process, &status, 0, &used)) < 0) return errno_error(errno, "wait4");
+  while (::wait4(process, &status, 0, &used) < 0) {
+    if (errno != EINTR) return errno_error(errno, "wait4");
+  }
   TRY_OK(exited);
 
   Finished finished;
   TRY(finished.exit_code, exit_code_of(status, used, program));
   TRY(finished.messages, messages.read_start(kMessageBytes));
+  std::ranges::replace_if(finished.messages, [](char c) { return c < ' ' || c > '~'; }, ' ');
   if (finished.exit_code == kNotStarted) {
     return Error(Errc::denied, fmt::format("{} cannot be confined: {} failed", program.arguments[0], finished.messages));
   }
