@@ -8,8 +8,7 @@ namespace gabion::gateway::console {
 namespace {
 
 // Parts of the types that browsers accept for code despite nosniff. The parts of a multipart document have types of their own.
-constexpr std::string_view kActiveTypes[] = {"javascript", "ecmascript",      "jscript",        "livescript",
-                                             "text/css",   "x-mixed-replace", "multipart/mixed"};
+constexpr std::string_view kActiveTypes[] = {"javascript", "ecmascript", "jscript", "livescript", "text/css", "multipart/"};
 
 // Searches the whole value, because browsers take the last type of a list.
 bool is_active_type(std::string_view type) {
@@ -39,7 +38,9 @@ void SandboxedExchange::finish_headers(std::string& type) {
   inner_.set_header("X-Content-Type-Options", "nosniff");
   if (is_link_page_) return;
   inner_.set_header("Content-Security-Policy", "sandbox");  // browsers enforce it beside any other policy
-  const bool is_active = is_active_type(type);
+  const bool has_ranges = type.starts_with("multipart/byteranges") && type.find(',') == std::string::npos &&
+                          head().get("range").find(',') != std::string_view::npos;
+  const bool is_active = !has_ranges && is_active_type(type);
   // A cache must not give a client's response to a page, nor an object of a bucket named "console" for a file of the application.
   if (is_active || head().target.starts_with("/console/")) inner_.set_header("Vary", "Authorization, X-Auth-Token");
   if (is_active && !is_from_api_client(head())) type = "text/plain; charset=utf-8";

@@ -152,12 +152,18 @@ def cluster(directory):
     check("n1, n2, n3" in expect(third, "master-key", "MASTER_KEY_ON_DRIVES"), "not every node was asked")
 
     second.stop()
-    for name in ("master-key", "tls", "clocks", "open-files"):
+    for name in ("master-key", "tls", "web-url", "clocks", "open-files"):
         check(f"unchecked\t{name}\tNODE_SILENT\tn2 " in doctor(first, code=UNCHECKED).stdout, f"{name} passes over n2")
     expect(first, "voters", "METADATA_DEGRADED")
     check("DEVICE_UNKNOWN\tno device is reported for n2/" in doctor(first).stdout, "the drive of n2 counts as checked")
     second.environment.clear()
+    second.arguments += ["--web-url", "http://files.test"]
     second.start()
+    check("but not on n1, n3" in expect(first, "web-url", "WEB_URL_DIFFERS"), "the nodes without web.url are not named")
+    for node in (first, third):
+        node.arguments += ["--web-url", "http://files.test/"]
+        node.restart()
+    expect(first, "web-url")
     expect(first, "clocks")
     expect(first, "voters")
 

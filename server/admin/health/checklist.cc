@@ -127,9 +127,10 @@ std::string check_tls(const ClusterSurvey& survey, doc::Check& check) {
 
 // A gateway without the setting serves users' pages unsandboxed, also if it is reached at the application's address.
 std::string check_web_address(const ClusterSurvey& survey, doc::Check& check) {
+  add_nodes_without_setup(survey, check);
   const auto url_of = [](const SurveyedNode& node) { return node.setup ? node.setup->web_url.value_or("") : std::string(); };
   const auto first = std::ranges::find_if(survey.nodes, [&](const SurveyedNode& node) { return !url_of(node).empty(); });
-  if (first == survey.nodes.end()) return "no node reports a web.url";
+  if (first == survey.nodes.end()) return "web.url is not set, so the S3 port does not serve the web application";
   const std::string url = url_of(*first);
   const std::string others = nodes_with_setup(survey, [&](const doc::NodeSetup& setup) { return setup.web_url != url; });
   if (!others.empty()) {
@@ -138,7 +139,6 @@ std::string check_web_address(const ClusterSurvey& survey, doc::Check& check) {
                             to_string(first->id), others),
                 "set the same web.url on every node and restart; if that address never leads to them, pass --ignore web-url");
   }
-  add_nodes_without_setup(survey, check);
   return "every node has the web.url " + url;
 }
 
