@@ -56,6 +56,10 @@ export const t = defineTexts({
   traffic: ["Traffic", "流量"],
   jobs: ["Jobs", "任务"],
   tenants: ["Tenants", "租户管理"],
+  classes: ["Storage classes", "存储类别"],
+  keys: ["Encryption keys", "加密密钥"],
+  upgrade: ["Upgrade", "升级"],
+  doctor: ["Doctor", "体检"],
   audit: ["Audit log", "审计日志"],
 
   backupAndTransfer: ["Backup and transfer", "备份与迁移"],

@@ -8,13 +8,14 @@ import { commandLine, ServerText } from "./action";
 import { post } from "./api";
 import { t } from "./texts";
 
-export type Change = Admin.Change & { kind: Exclude<Admin.ChangeKind, "set-class" | "remove-class"> };
+export type Change = Admin.Change;
 
 const needsPath = ({ kind }: Change) => kind === "add-drive" || kind === "replace-drive";
-const titleOf = ({ kind, node, drive }: Change) =>
-  t("changeOf", { change: t(kind), subject: drive ?? node ?? t("wholeCluster") });
+const titleOf = ({ kind, node, drive, class: name }: Change) =>
+  t("changeOf", { change: t(kind), subject: name ?? drive ?? node ?? t("wholeCluster") });
 
-function commandOf({ kind, node, drive, path, allowFewerVoters }: Change): string {
+function commandOf({ kind, node, drive, path, allowFewerVoters, class: name, code }: Change): string {
+  if (name) return commandLine("class", kind === "set-class" ? "set" : "rm", name, code);
   if (kind === "rebalance") return commandLine("ring", "rebalance");
   const at = kind.lastIndexOf("-");
   const words = [kind.slice(at + 1), kind.slice(0, at), drive ?? node];
@@ -53,7 +54,7 @@ function PlanView({ plan }: { plan: Admin.Plan }) {
   );
 }
 
-function PlanDialog({ wanted, onClose }: { wanted: Change; onClose: () => void }) {
+export function PlanDialog({ wanted, onClose }: { wanted: Change; onClose: () => void }) {
   const [change, setChange] = useState(wanted);
   const [round, setRound] = useState(0);
   const plan = useLoad(() => post("plans", { change }), [change, round]);

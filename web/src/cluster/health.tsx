@@ -23,7 +23,7 @@ function safety({ known, readable, survivesNodes, survivesDrives, lostObjects }:
   return t("survivesNodes", { subject, drives, nodes: t("nodeCount", { count: survivesNodes }) });
 }
 
-function Verdict({ health, title, children }: { health: Admin.Health; title: string; children: string }) {
+export function Verdict({ health, title, children }: { health: Admin.Health; title: string; children: string }) {
   const [tone, icon] = LOOKS[health];
   return (
     <section class={`cluster-verdict ${tone}`} role="status">

@@ -1,12 +1,16 @@
 import type { ComponentType } from "preact";
 import { NotFound, route } from "../kit";
 import { AuditPage } from "./audit";
+import { ClassesPage } from "./classes";
 import "./cluster.css";
+import { DoctorPage } from "./doctor";
 import { HealthPage } from "./health";
 import { JobsPage } from "./jobs";
+import { KeysPage } from "./keys";
 import { NodesPage } from "./nodes";
 import { TenantsPage } from "./tenants";
 import { TrafficPage } from "./traffic";
+import { UpgradePage } from "./upgrade";
 
 const PAGES = new Map<string, ComponentType>([
   ["", HealthPage],
@@ -15,6 +19,10 @@ const PAGES = new Map<string, ComponentType>([
   ["jobs", JobsPage],
   ["tenants", TenantsPage],
   ["audit", AuditPage],
+  ["classes", ClassesPage],
+  ["keys", KeysPage],
+  ["upgrade", UpgradePage],
+  ["doctor", DoctorPage],
 ]);
 
 export default function Cluster() {

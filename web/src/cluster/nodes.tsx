@@ -16,7 +16,7 @@ const CHANGES: Record<Admin.Presence, Change["kind"][]> = {
   out: ["remove-node"],
 };
 
-function StopDialog({ node, onClose }: { node: string; onClose: () => void }) {
+export function StopDialog({ node, onClose }: { node: string; onClose: () => void }) {
   const check = useLoad(() => post("nodes/ok-to-stop", { nodes: [node] }), [node]);
   return (
     <Dialog title={t("mayStopTitle", { node })} onClose={onClose}>

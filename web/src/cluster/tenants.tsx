@@ -21,6 +21,7 @@ import {
 import { common, formatBytes, formatDate, formatNumber, href, navigate, openDialog, parseLimit, useLoad } from "../kit";
 import { commandLine, confirmAction } from "./action";
 import { get, post } from "./api";
+import { DefaultClassDialog } from "./classes";
 import { sizeArgument, sizeText } from "./sizes";
 import { t } from "./texts";
 
@@ -92,7 +93,8 @@ function QuotaDialog({ name, limits, onClose }: { name: string; limits?: Admin.L
   );
 }
 
-function TenantMenu({ tenant: { name, state }, reload }: { tenant: Admin.Tenant; reload: () => void }) {
+function TenantMenu({ tenant, reload }: { tenant: Admin.Tenant; reload: () => void }) {
+  const { name, state } = tenant;
   const act = (verb: "suspend" | "resume" | "delete") => ({
     label: t(`${verb}Tenant`),
     danger: verb === "delete",
@@ -112,11 +114,13 @@ function TenantMenu({ tenant: { name, state }, reload }: { tenant: Admin.Tenant;
     const limits = (await get("tenants/{tenant}/limits", name)).items.find((one) => one.of === "tenant");
     await openDialog((close) => <QuotaDialog name={name} limits={limits} onClose={close} />);
   };
+  const editClass = () => openDialog((close) => <DefaultClassDialog tenant={tenant} onClose={close} />).then(reload);
   const items = [
     { label: t("usage"), run: () => navigate(href(["tenant", "usage"], { tenant: name })) },
     { label: t("bill"), run: () => navigate(href(["tenant", "bill"], { tenant: name })) },
     { label: t("auditLog"), run: () => navigate(href(["cluster", "audit"], { tenant: name })) },
     { label: t("quota"), run: editQuota },
+    { label: t("defaultClass"), run: editClass },
     ...(name === DEFAULT_TENANT ? [] : [act(state === "active" ? "suspend" : "resume"), act("delete")]),
   ];
   return <Menu label={common("actionsFor", { name })} items={items} />;

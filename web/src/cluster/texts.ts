@@ -348,4 +348,72 @@ export const t = defineTexts({
     "Only the newest {most} matches are shown. The command below exports all records.",
     "仅显示最新的 {most} 条匹配记录。可用下方命令导出全部记录。",
   ],
+
+  // Storage classes
+  classes: ["Storage classes", "存储类别"],
+  classesHint: [
+    "A class names an erasure code: data shards + parity shards. All classes share the same drives.",
+    "每个类别对应一种纠删码：数据分片数 + 校验分片数。所有类别共用同一组硬盘。",
+  ],
+  erasureCode: ["Code", "纠删码"],
+  classObjects: ["Objects", "对象数"],
+  classBytes: ["Stored", "已存储"],
+  classRoom: ["Room for", "还可存储"],
+  changeCode: ["Change the code", "更改纠删码"],
+  dataShards: ["Data shards", "数据分片数"],
+  parityShards: ["Parity shards", "校验分片数"],
+  codeEffect: [
+    "Data survives the loss of {drives}, and takes {factor} times its size.",
+    "数据可承受损失 {drives}，占用空间为自身大小的 {factor} 倍。",
+  ],
+  "set-class": ["Define a class", "定义类别"],
+  "set-class hint": [
+    "New data of the class gets this code at once. Existing data is re-encoded if the code is safer than its own.",
+    "该类别的新数据将立即使用此纠删码。如果新的纠删码更安全，现有数据会被重新编码。",
+  ],
+  "remove-class": ["Remove the class", "移除类别"],
+  "remove-class hint": [
+    "Only an empty class can be removed. REDUCED_REDUNDANCY stays, and gets its automatic code again.",
+    "只能移除没有数据的类别。REDUCED_REDUNDANCY 会保留，并恢复为自动选择的纠删码。",
+  ],
+  defaultClass: ["Default class", "默认类别"],
+  defaultClassHint: ["For new objects that name no class.", "用于未指定类别的新对象。"],
+
+  // Upgrade
+  upgrade: ["Upgrade", "升级"],
+  noUpgrade: ["No upgrade is in progress", "没有正在进行的升级"],
+  upgradeReady: ["The upgrade can be finished", "可以完成升级"],
+  programsDiffer: ["Some nodes are down or run another version", "部分节点离线或运行着其他版本"],
+  levelIs: ["The cluster is at feature level {level}.", "集群的功能级别为 {level}。"],
+  levelCanRise: [
+    "The cluster is at feature level {level}, and all nodes support level {newestLevel}.",
+    "集群的功能级别为 {level}，所有节点均已支持级别 {newestLevel}。",
+  ],
+  program: ["Version", "版本"],
+  levelMax: ["Highest level", "最高级别"],
+  finishUpgrade: ["Finish the upgrade", "完成升级"],
+  finishUpgradeHint: [
+    "This turns on the new features and formats. Afterwards you cannot go back to the old version.",
+    "此操作将启用新功能和新格式，之后无法再回退到旧版本。",
+  ],
+  howToUpgrade: ["How to upgrade", "如何升级"],
+  upgradeSteps: [
+    "For one node at a time, choose “{check}”, install the new version on it, and restart it. A single node is simply restarted. Then finish the upgrade on this page. Until then, you can go back in the same way.",
+    "逐个节点操作：选择“{check}”，安装新版本并重启。只有一个节点时直接重启即可。最后在此页面完成升级；在此之前，可用同样的方法回退。",
+  ],
+
+  // Doctor
+  doctor: ["Doctor", "体检"],
+  doctorHint: [
+    "The checklist for production. It examines every node and changes nothing.",
+    "生产环境检查清单：检查每个节点，不做任何更改。",
+  ],
+  checkAgain: ["Check again", "重新检查"],
+  checksPassed: ["All checks passed", "所有检查均已通过"],
+  checksOpen: ["{count} check needs attention|{count} checks need attention", "{count} 项检查需要关注"],
+  checkedAt: ["Checked on {time}, by the cluster's clock.", "检查时间：{time}（集群时钟）。"],
+  "check ok": ["Passed", "通过"],
+  "check warn": ["Warning", "警告"],
+  "check unchecked": ["Not fully checked", "未能完整检查"],
+  openPage: ["Open its page", "前往处理"],
 });
