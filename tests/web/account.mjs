@@ -174,6 +174,7 @@ async function plainHttp() {
   await page.setExtraHTTPHeaders({ "X-Forwarded-For": "192.0.2.7", "X-Forwarded-Proto": "http" }); // a browser elsewhere
   await page.reload();
   await heading(page, "This address is not encrypted");
+  await page.getByText("trusted_proxies").waitFor();
   await inspect(page, "needs-tls");
 }
 

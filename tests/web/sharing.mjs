@@ -33,6 +33,7 @@ async function linkWithCode() {
   await inspect(owner, "share-dialog");
   await button(owner, "Create link").click();
   await button(owner, "Copy link and code").waitFor();
+  await see(owner, "only on this computer. The operator can set web.url");
   await inspect(owner, "share-created");
   assert.equal(await owner.getByText("may not work").count(), 0);
   const [url, code] = await dialog(owner).locator("code").allTextContents();

@@ -42,8 +42,8 @@ export const t = defineTexts({
   downloadRefused: ["The download did not start. {reason}", "下载未能开始。{reason}"],
   tryAgain: ["Try again.", "请重试。"],
   s3Unreachable: [
-    "This browser cannot get files from {host}. Check your connection, or ask the operator about that address.",
-    "浏览器无法从 {host} 获取文件。请检查网络，或请运维人员检查该地址。",
+    "This browser cannot get files from {host}. Check your connection, or ask the operator to set web.url or web.s3_url.",
+    "浏览器无法从 {host} 获取文件。请检查网络，或请运维人员设置 web.url 或 web.s3_url。",
   ],
   zipping: ["Preparing the zip. Keep this page open.", "正在打包，请不要关闭此页面。"],
   zipTooLarge: [

@@ -1,6 +1,7 @@
 import { useState } from "preact/hooks";
 import { disk as callDisk } from "../api/disk";
 import { ApiError } from "../api/http";
+import { isLoopback } from "../api/loopback";
 import { server } from "../api/session";
 import type { DiskStore } from "../files/disk_store";
 import { explained, hasCode } from "../files/errors";
@@ -63,6 +64,7 @@ export function Result({ url, code, byAddress, onClose }: Created & { onClose: (
       )}
       {code && <Notice>{t("shownOnce")}</Notice>}
       {unreachable && <Notice tone="warning">{t("unreachable", { host: new URL(url).host })}</Notice>}
+      {isLoopback(new URL(url).hostname) && <Notice>{t("onlyHere")}</Notice>}
       {byAddress && <Notice tone="warning">{t("byAddressHint")}</Notice>}
       <div class="row buttons">
         <CopyButton kind="primary" text={code ? t("linkAndCode", { url, code }) : url}>

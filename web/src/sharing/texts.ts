@@ -142,8 +142,12 @@ export const t = defineTexts({
     "Older versions are thinned, and erased when the quota is full. Leave it empty to keep them all.",
     "更早的版本会被精简，并在配额用尽时被清除。留空则全部保留。",
   ],
+  onlyHere: [
+    "This link works only on this computer. The operator can set web.url to the address that others open.",
+    "此链接只能在本机打开。运维人员可将 web.url 设为其他人访问的地址。",
+  ],
   unreachable: [
-    "This browser cannot reach {host}, so the link may not work. Behind a proxy, the operator must set --web-s3-url.",
-    "浏览器无法连接 {host}，其他人可能也无法打开此链接。使用反向代理时，运维人员需设置 --web-s3-url。",
+    "This browser cannot reach {host}, so the link may not work. Behind a proxy, the operator must set web.url or web.s3_url.",
+    "浏览器无法连接 {host}，其他人可能也无法打开此链接。使用反向代理时，运维人员需设置 web.url 或 web.s3_url。",
   ],
 });

@@ -97,6 +97,7 @@ export default function Entrance() {
       <Frame title={t("needsTls")}>
         <p>{t("needsTlsHint")}</p>
         <Copyable text="--web-plain-http yes" />
+        <p>{t("howToEncrypt")}</p>
       </Frame>
     );
   }

@@ -24,6 +24,10 @@ export const t = defineTexts({
     "此次登录不是从当前标签页发起的。请重新登录。",
   ],
   needsTls: ["This address is not encrypted", "此地址未加密"],
+  howToEncrypt: [
+    "For HTTPS, the operator sets tls.certificate and tls.key, or trusted_proxies if a proxy has the certificate.",
+    "要使用 HTTPS，运维人员需设置 tls.certificate 和 tls.key；如果证书在代理上，则需设置 trusted_proxies。",
+  ],
   needsTlsHint: [
     "Passwords are accepted only over HTTPS, or from the server itself. In a trusted network, the operator can allow plain HTTP with:",
     "服务器只接受通过 HTTPS 或从本机提交的密码。在可信网络中，运维人员可用以下参数允许 HTTP：",

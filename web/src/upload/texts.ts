@@ -33,7 +33,10 @@ export const t = defineTexts({
   otherFile: ["This is not the same file as before, or it was changed.", "这不是之前的那个文件，或文件已被修改。"],
   unreadable: ["The file was changed or removed on this computer. Add it again.", "该文件在本机已被修改或删除，请重新添加。"],
   cannotRead: ["{name} cannot be read, so nothing was uploaded.", "无法读取 {name}，未上传任何文件。"],
-  noConnection: ["The connection to {host} failed.", "无法连接 {host}。"],
+  noConnection: [
+    "The connection to {host} failed. If that address is wrong, the operator must set web.url or web.s3_url.",
+    "无法连接 {host}。如果该地址有误，运维人员需设置 web.url 或 web.s3_url。",
+  ],
   tooLarge: ["A file can have at most {size}.", "单个文件最大 {size}。"],
   tooMany: ["At most {max} files can be added at once.", "一次最多添加 {max} 个文件。"],
   clashTitle: ["This name exists here already|{count} names exist here already", "此处已有 {count} 个同名项目"],

@@ -2,6 +2,7 @@
 import { Trash2 } from "lucide";
 import { AccessKeys } from "../../account/access_keys";
 import { iam } from "../../api/iam";
+import { isLoopback } from "../../api/loopback";
 import { xmlText } from "../../api/xml";
 import {
   Badge,
@@ -20,7 +21,7 @@ import {
 import { common, confirm, openDialog, useDraft, useLoad } from "../../kit";
 import { caller, orElse } from "../shared";
 import { removeSecondFactors, secondFactorsOf } from "./accounts";
-import { createPasswordLink, isLoopback, usersAddress } from "./password_link";
+import { createPasswordLink, usersAddress } from "./password_link";
 import { t } from "./texts";
 
 /** Has every class of characters that a password policy can demand, and none that look alike. */

@@ -1,5 +1,6 @@
 import { showOnce } from "../../account/shown_once";
 import { iam } from "../../api/iam";
+import { isLoopback } from "../../api/loopback";
 import { server } from "../../api/session";
 import { xmlText } from "../../api/xml";
 import { Copyable, formatDateTime, Notice } from "../../kit";
@@ -7,8 +8,6 @@ import { t } from "./texts";
 
 /** Where users open the application. An administrator may have come another way. */
 export const usersAddress = () => new URL("/console/", server.value?.web_url || location.origin);
-
-export const isLoopback = (host: string) => /^(127(\.\d+){3}|\[::1\]|0\.0\.0\.0|(.*\.)?localhost)$/.test(host);
 
 /** Creates and shows an invitation, or a reset link for a user who has a password. */
 export async function createPasswordLink(name: string, hasPassword: boolean): Promise<void> {
