@@ -4,8 +4,9 @@ and still serves, until HAProxy has stopped sending to it."""
 import signal
 import subprocess
 
+from nginx import SHIPPED
 from outcome import at_end, check, check_equal, need, run_test, say, wait_until
-from reverse_proxy import (BUCKET, CLIENT, PROXY, SHIPPED, Client, check_console, check_policies, check_transparency, fill,
+from reverse_proxy import (BUCKET, CLIENT, PROXY, Client, check_console, check_policies, check_transparency, fill,
                            make_certificate)  # fmt: skip
 from server import Server, free_port, port_answers
 

@@ -5,17 +5,15 @@ addresses."""
 import http.client
 import json
 import socket
-import subprocess
 import urllib.parse
-from pathlib import Path
 
 from console_api import Console
-from outcome import at_end, check, check_equal, need, run_test, say, wait_until
+from nginx import make_certificate, start_nginx, start_shipped_nginx
+from outcome import check, check_equal, need, run_test, say, wait_until
 from s3 import S3, sign, unverified_tls, xml_text
-from server import ROOT, Server, free_port, port_answers
+from server import ROOT, Server, free_port
 from tenancy import Admin
 
-SHIPPED = Path(__file__).resolve().parents[2] / "conf" / "nginx.conf"
 PROXY, CLIENT, OTHER = "127.0.0.1", "127.0.0.7", "127.0.0.8"
 BUCKET = "proxied"
 WARNING = "add it to --trusted-proxies"
@@ -35,45 +33,6 @@ class Client(S3):
 
     def anonymous(self, headers=None, path=f"/{BUCKET}/key"):
         return self.send("GET", path, {"host": f"{self.host}:{self.port}", **(headers or {})})
-
-
-def make_certificate(directory):
-    chain, key = directory / "chain.pem", directory / "key.pem"
-    subject = ["-subj", "/CN=proxy", "-addext", "subjectAltName=IP:127.0.0.1"]
-    curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256"]
-    command = ["openssl", "req", "-x509", *curve, "-nodes", "-days", "2", *subject, "-keyout", key, "-out", chain]
-    subprocess.run(command, check=True, capture_output=True)
-    return chain, key
-
-
-def start_nginx(directory, configuration, port):
-    directory.mkdir()
-    path = directory / "nginx.conf"
-    path.write_text(f"daemon off; master_process off; pid {directory}/pid;\n{configuration}")
-    process = subprocess.Popen(["/usr/sbin/nginx", "-e", "stderr", "-p", directory, "-c", path], stdin=subprocess.DEVNULL)
-    at_end.extend([process.kill, process.wait])
-
-    def listening():
-        check(process.poll() is None, "nginx rejected its configuration")
-        return port_answers(port)
-
-    wait_until(listening, 30, "nginx listens")
-
-
-def start_shipped_nginx(directory, server, s3_port, console_port):
-    """Runs conf/nginx.conf with only its addresses and certificate changed."""
-    site = SHIPPED.read_text()
-    for shipped, here in (
-        ("listen 443", f"listen 127.0.0.1:{s3_port}"),
-        ("listen 8443", f"listen 127.0.0.1:{console_port}"),
-        ("server 127.0.0.1:9000", f"server 127.0.0.1:{server.port}"),
-        ("server 127.0.0.1:9001", f"server 127.0.0.1:{server.admin_port}"),
-        ("/etc/gabion/tls", str(directory)),
-    ):
-        check(shipped in site, f"conf/nginx.conf has no {shipped!r}")
-        site = site.replace(shipped, here)
-    temporary = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
-    start_nginx(directory / "nginx", f"events {{}} http {{ access_log off; {temporary}\n{site}\n}}", s3_port)
 
 
 def conditional_policy(condition, **statement):

@@ -42,13 +42,14 @@ def person(tenant, name, *statements):
     return {"tenant": tenant.name, "user": name, "password": PASSWORD, **key_of(key)}
 
 
-def run_script(server, script, **given):
+def run_script(server, script, firefox=False, **given):
     """Runs tests/web/SCRIPT.mjs, which reads the keyword arguments and the server's addresses from `given`."""
-    need("chromium")
+    need("firefox-esr" if firefox else "chromium")
     check(shutil.which("node") and shutil.which("npm"), "Node.js is not installed: run tools/setup")
     install_playwright()
     given = {"console": server.admin_endpoint, "s3": server.endpoint, "root": key_of(ROOT), "gabion": binary(),
-             "directory": str(server.directory), "chromium": shutil.which("chromium"), **given}
+             "directory": str(server.directory), "chromium": shutil.which("chromium"),
+             "firefox": firefox and shutil.which("firefox-esr"), **given}
     process = subprocess.Popen(["node", str(TESTS / f"{script}.mjs")], env={**os.environ, "GABION_GIVEN": json.dumps(given)},
                                stdin=subprocess.DEVNULL)
     try:

@@ -1,10 +1,17 @@
-# web: the web application in Chromium, against the real server. NAME.py sets up the server and runs NAME.mjs.
+# web: the web application in a browser, against the real server. NAME.py sets up the server and runs NAME.mjs.
 function(gabion_web name)
   gabion_script_test(web.${name} integration ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${ARGN})
 endfunction()
 
 gabion_web(cluster_nodes)
 gabion_web(standalone_admin)
+gabion_web(operator_pages)
+gabion_script_test(web.operator_pages_more integration ${CMAKE_CURRENT_SOURCE_DIR}/operator_pages.py more)
+gabion_web(upgrade)
+gabion_web(hostile_files)
+gabion_script_test(web.hostile_files_firefox integration ${CMAKE_CURRENT_SOURCE_DIR}/hostile_files.py firefox)
+gabion_web(family)
+gabion_script_test(web.family_firefox integration ${CMAKE_CURRENT_SOURCE_DIR}/family.py firefox)
 gabion_web(backup)
 gabion_web(tenant)
 gabion_web(account)

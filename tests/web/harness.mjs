@@ -6,7 +6,7 @@ import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AwsClient } from "aws4fetch";
 import axe from "axe-core";
-import { chromium } from "playwright-core";
+import { chromium, firefox } from "playwright-core";
 
 globalThis.crypto ??= webcrypto; // aws4fetch needs it, and Node.js 18 lacks the global
 
@@ -45,9 +45,13 @@ function serveBundle(context) {
 /**
  * A page in a browser profile of its own. `who` is a person or a key to sign in with, or null. `route` is like "/tenant/users",
  * or a whole URL. Options: `language` ("zh-CN"), `dark`, `phone`, and `base` in place of the admin port.
- * An uncaught error, an alert or a violation of the Content-Security-Policy fails the test.
+ * An uncaught error, an alert or a violation of the Content-Security-Policy fails the test, unless it is `expected`.
  */
-export async function open(who, route = "/", { language = "en-US", dark = false, phone = false, base = given.console } = {}) {
+export async function open(
+  who,
+  route = "/",
+  { language = "en-US", dark = false, phone = false, base = given.console, expected } = {},
+) {
   const context = await browser.newContext({
     locale: language,
     colorScheme: dark ? "dark" : "light",
@@ -58,10 +62,11 @@ export async function open(who, route = "/", { language = "en-US", dark = false,
     ignoreHTTPSErrors: true,
   });
   context.setDefaultTimeout(WAIT_MS);
-  context.on("weberror", (error) => problems.push(`uncaught: ${error.error().stack}`));
+  const report = (text) => expected?.test(text) || problems.push(text);
+  context.on("weberror", (error) => report(`uncaught: ${error.error().stack}`));
   // A refused download ends in a frame, whose error page forbids being framed.
   const isViolation = (text) => /Content.Security.Policy/.test(text) && !text.includes("frame-ancestors");
-  context.on("console", (message) => isViolation(message.text()) && problems.push(message.text()));
+  context.on("console", (message) => isViolation(message.text()) && report(message.text()));
   context.on("dialog", (dialog) => {
     if (dialog.type() !== "beforeunload") problems.push(`a script showed a dialog: ${dialog.message()}`);
     dialog.accept().catch(() => {}); // the page may be closed already
@@ -106,7 +111,8 @@ export async function eventually(read, expected = true) {
  */
 export async function inspect(page, name) {
   await page.waitForFunction(() => document.querySelector("h1") && !document.querySelector(".loading"));
-  if (screenshots) {
+  // In Firefox, a screenshot adds a style sheet, which violates the policy.
+  if (screenshots && !given.firefox) {
     mkdirSync(screenshots, { recursive: true });
     await page.screenshot({ path: join(screenshots, `${name}.png`) });
   }
@@ -144,10 +150,21 @@ export function client({ access_key, secret_key }, endpoint = given.s3) {
   return { s3, disk };
 }
 
+function launchChromium() {
+  const args = ["--disable-gpu", "--disable-quic", "--no-proxy-server", `--host-resolver-rules=MAP ${LAN_HOST} 127.0.0.1`];
+  // A context's ignoreHTTPSErrors does not cover service workers.
+  return chromium.launch({ executablePath: given.chromium, args: [...args, "--ignore-certificate-errors"] });
+}
+
+/** This channel drives an unpatched Firefox, over WebDriver BiDi. It resolves no name but the test's. */
+function launchFirefox() {
+  const firefoxUserPrefs = { "network.dns.localDomains": LAN_HOST, "network.dns.disabled": true, "network.proxy.type": 0 };
+  return firefox.launch({ channel: "moz-firefox", executablePath: given.firefox, firefoxUserPrefs });
+}
+
 /** Runs the functions in order, each with new pages, and sets the exit status. A failure leaves screenshots in `directory`. */
 export async function run(...cases) {
-  const args = ["--disable-gpu", "--disable-quic", "--no-proxy-server", `--host-resolver-rules=MAP ${LAN_HOST} 127.0.0.1`];
-  browser = await chromium.launch({ executablePath: given.chromium, args });
+  browser = await (given.firefox ? launchFirefox() : launchChromium());
   for (const test of cases.filter(({ name }) => !only || new RegExp(only).test(name))) {
     const start = Date.now();
     problems = [];
