@@ -169,9 +169,9 @@ task<Outcome<>> get_link(const Service& service, Request& request) {
 }
 
 task<Outcome<>> put_link(const Service& service, Request& request) {
-  CO_TRY(const std::string id, request.required("id"));
   CO_TRY(const json::object sent, co_await request.read_json());
   CO_TRY(const links::LinkChange change, parse_link_change(sent));
+  CO_TRY(const std::string id, request.required("id"));
   CO_TRY(const links::Link link, co_await service.links.change(request, id, change));
   request.subject = link.path.value_or("");
   request.detail = link.id;
