@@ -100,7 +100,7 @@ function Password({ user }: { user: string }) {
       <Loaded of={loaded}>
         {(state) => (
           <div class="row">
-            <span class="grow">
+            <span class="grow" style={{ minWidth: "max-content" }}>
               <Badge tone={state === "hasPassword" ? "good" : exists ? "warning" : undefined}>{t(state)}</Badge>
             </span>
             <Button onClick={() => createPasswordLink(user, exists)}>{t(exists ? "resetLink" : "invitationLink")}</Button>
