@@ -249,6 +249,7 @@ def space_and_sync(_tenant, disk):
     disk.must("POST", "approvals", {"approval": "AAAAAAAA"})
     check_equal(disk.must("GET", "approvals"), {"approvals": ["AAAAAAAA"]}, "the approvals")
     disk.must("PUT", "favorites", path="a")
+    disk.must("PUT", "favorites", node=disk.entry("a")["id"])
     check_equal(disk.must("GET", "favorites"), {"entries": [disk.entry("a")]}, "the favorites")
     disk.must("DELETE", "favorites", node=disk.entry("a")["id"])
 
@@ -269,7 +270,8 @@ def links(_tenant, disk):
     ]
     made = [disk.must("POST", "links", body)["id"] for body in bodies]
     check_equal(sorted(link["id"] for link in disk.pages("links", "links", limit=1)), sorted(made), "links in pages")
-    changed = disk.must("PUT", "link", {"expires": None, "code": None}, id=made[0])
+    changed = disk.must("PUT", "link", {"expires": None, "code": None, "access": "download", "max_downloads": 9}, id=made[0])
+    disk.must("PUT", "link", {"max_files": 9, "max_bytes": 9}, id=made[1])
     check_equal(disk.must("GET", "link", id=made[0]).keys() - changed.keys(), {"url"}, "what only GET shows of a link")
     disk.must("DELETE", "links", id=made[0])
     disk.delete("inbox")
@@ -279,7 +281,20 @@ def links(_tenant, disk):
     check_equal(disk.must("GET", "link-rules"), {**rules, "may_create": True}, "the link rules")
 
 
-CASES = [description, undescribed, accounts, settings, contents, reading, batches, uploads, recovery, space_and_sync, links]
+def shares_and_activity(tenant, disk):
+    disk.fill({"dir/": None})
+    disk.put("dir/a", b"a")
+    tenant.user("colleague")
+    check(b"colleague" in disk.call("GET", "people", q="coll").body, "a user is found by the start of the name")
+    for folder in ({"path": "dir"}, {"node": disk.entry("dir")["id"]}):
+        check_equal([each["path"] for each in disk.pages("activity", "events", limit=1, **folder)], ["dir/a", "dir/"], "activity")
+        disk.share("reader", user="colleague", **folder)
+        disk.must("DELETE", "members", user="colleague", **folder)
+    tenant.api.create("titled", title="First").must("PUT", "settings", {"title": "Second"})
+
+
+CASES = [description, undescribed, accounts, settings, contents, reading, batches, uploads, recovery, space_and_sync, links,
+         shares_and_activity]
 CASES += [thumbnails]
 
 
