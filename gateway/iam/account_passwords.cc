@@ -42,7 +42,7 @@ task<Result<void>> Accounts::set_password(Context ctx, Actor actor, std::string 
     TRY(const User* const known, find(data.users, "user", user));
     TRY_OK(check_profile(*known, wanted.is));
     TRY_OK(check_local_password(data.tenant, *known));
-    if (!wanted.link_digest.empty() && wanted.link_digest != known->password_link().digest()) {
+    if (!known->password_link().digest().starts_with(wanted.link_digest)) {
       return Error(Errc::denied, "The link was used or replaced in the meantime.");
     }
     if (wanted.replaces != 0 && wanted.replaces != known->password().changed_us()) return wrong_old_password();

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "common/crypto/digest.h"
 #include "gateway/iam/names.h"
 #include "gateway/iam/one_time.h"
@@ -22,6 +24,41 @@ Result<void> check_link_purpose(const Tenant& tenant, const User& user, LinkPurp
   return Error(Errc::not_found, fmt::format("{} has no password yet; invite the user instead", user.name()));
 }
 
+// The policies and tags of a user or role, as text to compare. Empty for a tenant's root.
+std::string rights_text(const TenantData& data, const std::string& id) {
+  std::string text;
+  const auto add_managed = [&](const std::string& arn) {
+    const ManagedPolicy* const policy = data.policies.find(arn.substr(arn.rfind('/') + 1));
+    text += fmt::format("{} {}\n", arn, policy != nullptr ? policy->id() + std::to_string(policy->current()) : "");
+  };
+  const auto add_policies = [&](const auto& holder) {
+    for (const InlinePolicy& policy : holder.policies()) text += policy.SerializeAsString();
+    std::ranges::for_each(holder.attached(), add_managed);
+  };
+  const auto add_principal = [&](const auto& principal) {
+    add_policies(principal);
+    add_managed(principal.boundary());
+    for (const Tag& tag : principal.tags()) text += tag.SerializeAsString();
+  };
+  for (const auto& [name, role] : data.roles.all()) {
+    if (role->id() == id) add_principal(*role);
+  }
+  for (const auto& [name, user] : data.users.all()) {
+    if (user->id() != id) continue;
+    add_principal(*user);
+    for (const std::string& of : user->groups()) {
+      if (const Group* const group = data.groups.find(of)) add_policies(*group);
+    }
+  }
+  return text;
+}
+
+// What the creator's permission rested on. Its conditions, such as a second factor, cannot be evaluated for the link's user.
+std::string digest_of_grounds(const TenantData& data, const std::string& creator, const User& user) {
+  if (creator == data.tenant.id()) return {};
+  return sha256(as_bytes(fmt::format("{}{} {}\n{}", user.path(), user.name(), user.boundary(), rights_text(data, creator))));
+}
+
 }  // namespace
 
 task<Result<PasswordLink>> create_password_link(const Backend& backend, Context ctx, Actor actor, std::string user,
@@ -38,7 +75,8 @@ task<Result<PasswordLink>> create_password_link(const Backend& backend, Context 
     const Identity& by = *actor.by;
     std::string creator = by.kind == Identity::Kind::root ? data.tenant.id() : by.id.substr(0, by.id.find(':'));
     const auto lifetime = purpose == LinkPurpose::reset ? kResetLifetime : kInvitationLifetime;
-    *owner->mutable_password_link() = make_one_time(sha256(as_bytes(link.token)), std::move(creator), lifetime, backend.clock);
+    std::string digest = sha256(as_bytes(link.token)) + digest_of_grounds(data, creator, *owner);
+    *owner->mutable_password_link() = make_one_time(std::move(digest), std::move(creator), lifetime, backend.clock);
     link.expires_us = owner->password_link().expires_us();
     return {};
   };
@@ -51,7 +89,9 @@ task<Result<LinkOwner>> find_password_link(const Backend& backend, Context ctx, 
   if (const TenantPtr tenant = backend.directory.tenant(token.substr(0, token.find('.')))) {
     const std::string digest = sha256(as_bytes(token));
     for (const auto& [name, user] : tenant->data().users.all()) {
-      if (!is_redeemable(user->password_link(), digest, *tenant, backend.clock)) continue;
+      const OneTime& link = user->password_link();
+      if (!link.digest().starts_with(digest)) continue;
+      if (!is_redeemable(link, digest + digest_of_grounds(tenant->data(), link.creator(), *user), *tenant, backend.clock)) break;
       const LinkOwner owner{tenant->identity(user->id()), user->has_password(), has_second_factor(tenant->data(), user->id())};
       if (owner.identity) co_return owner;
     }

@@ -100,6 +100,9 @@ def administrators(office):
     check(is_open(office, token), "an administrator's link")
     set_policy(office, "helper", "Deny", "iam:UpdateLoginProfile")
     check_equal([helper.iam(f"{verb}LoginProfile", **reset).status for verb in ("Update", "Create")], [403, 409], "with a Deny")
+    check_equal(redeem(office, token), DENIED, "the link of an administrator who has lost the right")
+    set_policy(office, "helper", "Deny", "iam:CreateGroup")
+    token = xml_text(helper.iam("UpdateLoginProfile", **reset).body, "LinkToken")
     office.admin("user", "disable", "helper")
     check_equal(redeem(office, token), DENIED, "the link of a disabled administrator")
 
