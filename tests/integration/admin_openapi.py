@@ -151,9 +151,9 @@ def limits(api, tenant):
 
 
 def disks(api, tenant):
-    at = ("acme", api("CreateDisk", "acme", name="shared", historyDays=5)["name"])
+    at = ("acme", api("CreateDisk", "acme", name="shared", historyDays=5, title="Équipe")["name"])
     disk = tenant.api.disk("shared")
-    api("ChangeDisk", *at, historyDays=9, minHistoryDays=2)
+    api("ChangeDisk", *at, historyDays=9, minHistoryDays=2, title="")
     api("ChangeDisk", *at, keepAllVersions=True)
     tenant.user("ann")
     tenant.set_password("ann", PASSWORD)
@@ -170,6 +170,9 @@ def disks(api, tenant):
     api("RemoveMember", *at, id=api("ListMembers", *at)["items"][0]["id"])
 
     disk.fill({"inbox/": None, "a": b"1", "b": b"2"})
+    for naming in ({"path": "inbox"}, {"node": disk.entry("inbox")["id"]}):
+        api("SetMember", *at, user="ann", role="reader", path="inbox")
+        check("shares" not in api("RemoveMember", *at, user="ann", **naming), "the share is still there")
     api("CreateLink", *at, path="a", access="download", accessCode="open sesame", expires=in_days(1), maxDownloads=3)
     link = api("CreateLink", *at, path="inbox", access="upload", maxFiles=2, maxBytes=1000)
     check_equal(len(api("ListLinks", *at)["items"]), 2, "the links")
