@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "gateway/iam/names.h"
 #include "gateway/iam/provisioning.h"
 
 namespace gabion::gateway::ldap {
@@ -42,39 +41,32 @@ bool Mirror::update(iam::User user, const Person& person) {
     user.set_disabled_by_directory(person.disabled);
     changes_.push_back({name, person.disabled ? Change::Kind::disable : Change::Kind::enable, ""});
   }
-  if (!person.disabled) {
-    update_groups(user, person);
-    if (data_.users.find(person.name) == nullptr && iam::check_name(person.name, iam::kUserNameMax, "")) {
-      user.set_name(person.name);
-      changes_.push_back({name, Change::Kind::rename, person.name});
-    }
-  }
+  if (!person.disabled) update_groups(user, person);
   if (changes_.size() == before) return false;
   data_.users.erase(name);
   data_.users.put(std::move(user));
   return true;
 }
 
-// The directory has given the name to another person. Its former holder keeps everything else.
-Result<void> Mirror::vacate(const std::string& name) {
+// Policies name users. So a user keeps its name, and a later person of that name gets another one.
+Result<std::string> Mirror::free_name(const std::string& name) const {
   const iam::User* const holder = data_.users.find(name);
-  if (holder == nullptr) return {};
-  iam::User former = *holder;
-  former.set_name(fmt::format("{:.40}-{}", former.name(), former.id()));
-  if (!iam::is_directory_user(data_.tenant, former) || data_.users.find(former.name()) != nullptr) {
+  if (holder == nullptr) return name;
+  if (!iam::is_directory_user(data_.tenant, *holder)) {
     return Error(Errc::denied,
                  fmt::format("Another user is named '{}'. An administrator must rename or delete that user.", name));
   }
-  data_.users.erase(name);
-  data_.users.put(std::move(former));
-  return {};
+  for (int number = 2;; ++number) {
+    std::string numbered = fmt::format("{:.56}-{}", name, number);
+    if (data_.users.find(numbered) == nullptr) return numbered;
+  }
 }
 
 Result<std::string> Mirror::admit(const Person& person, WallMicros now, Rng& rng) {
   const iam::User* user = iam::find_external_user(data_, person.id);
   if (user == nullptr) {
-    TRY_OK(vacate(person.name));
-    const auto created = iam::provision_user(data_, person.name, person.id, now, rng);
+    TRY(const std::string name, free_name(person.name));
+    const auto created = iam::provision_user(data_, name, person.id, now, rng);
     if (!created) return Error(Errc::denied, fmt::format("The user cannot be created: {}.", created.error().message));
     user = *created;
   }

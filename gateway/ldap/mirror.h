@@ -13,10 +13,10 @@
 namespace gabion::gateway::ldap {
 
 struct Change {
-  enum class Kind { disable, enable, rename, join, leave };
+  enum class Kind { disable, enable, join, leave };
   std::string user;
   Kind kind = Kind::disable;
-  std::string detail;  // the new name, or the group
+  std::string detail;  // the group
 };
 
 // The names of the groups that `settings` maps, by id. Those that were deleted are left out.
@@ -35,7 +35,7 @@ class Mirror {
 
  private:
   void update_groups(iam::User& user, const Person& person);
-  Result<void> vacate(const std::string& name);
+  Result<std::string> free_name(const std::string& name) const;
 
   iam::TenantData& data_;
   const std::map<std::string, std::string> groups_;

@@ -12,7 +12,7 @@ namespace {
 
 using PeopleById = std::map<std::string, Person>;
 
-// One command changes at most 1,000 records and 1 MiB, and a renamed user takes two records.
+// One command changes at most 1,000 records and 1 MiB.
 constexpr std::size_t kBatchUsersMax = 400, kBatchBytesMax = 256 * KiB;
 
 // Has only the users that existed before the search. Those without an entry count as disabled.

@@ -96,7 +96,8 @@ def names(office, ldap):
         check_equal(home(successor).contents(), {}, "the home of a reused name")
         check_equal(len(successor.disks()), 1, "its disks")
     office.command("ldap", "sync")
-    check_equal((works(bea), works(cid), office.states()["beatrice"]), (True, False, "enabled"), "the former holders")
+    check_equal((works(bea), works(cid), office.states()["cid"]), (True, False, "disabled"), "the former holders")
+    check({"bea", "bea-2", "cid-2"} <= office.states().keys(), "a name, and the policies for it, passed to another person")
     check_equal(home(office.device("beatrice", password_of("bea"))).read("diary"), b"private", "the files of a renamed user")
 
 

@@ -51,7 +51,6 @@ doc::LdapAction ldap_action(ldap::Change::Kind kind) {
   switch (kind) {
     case ldap::Change::Kind::disable: return doc::LdapAction::disable;
     case ldap::Change::Kind::enable: return doc::LdapAction::enable;
-    case ldap::Change::Kind::rename: return doc::LdapAction::rename;
     case ldap::Change::Kind::join: return doc::LdapAction::join;
     case ldap::Change::Kind::leave: break;
   }

@@ -48,8 +48,8 @@ struct LdapSyncRequest {
 };
 BOOST_DESCRIBE_STRUCT(LdapSyncRequest, (), (dry_run, confirm))
 
-enum class LdapAction { disable, enable, rename, join, leave, hold };
-BOOST_DESCRIBE_ENUM(LdapAction, disable, enable, rename, join, leave, hold)
+enum class LdapAction { disable, enable, join, leave, hold };
+BOOST_DESCRIBE_ENUM(LdapAction, disable, enable, join, leave, hold)
 
 struct LdapChange {
   std::string user;
