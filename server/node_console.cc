@@ -46,6 +46,7 @@ Result<std::unique_ptr<NodeConsole>> NodeConsole::open(Needs needs) {
   options.version = GABION_VERSION;
   options.region = config.region;
   options.plain_http = config.web_plain_http == "yes";
+  options.webdav = config.disk_webdav == "on";
   options.links = config.disk_links == "on" && options.disk != nullptr;
   options.s3_location.one_address = config.web_url;
   options.s3_location.url = config.web_s3_url.empty() ? config.web_url : config.web_s3_url;

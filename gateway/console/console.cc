@@ -331,6 +331,7 @@ json::object Console::state(const Visit& visit) const {
   server["web_url"] = options_.s3_location.one_address;
   server["disks"] = options_.disk != nullptr;
   server["links"] = options_.links;
+  server["webdav"] = options_.webdav;
   server["sign_in"] = is_secure || options_.plain_http;
   server["insecure"] = !is_secure;
   if (options_.openid != nullptr) server["openid"] = options_.openid->settings().name;

@@ -28,6 +28,7 @@ class Console final : public http::Route {
     bool admits_operators = false;
     bool plain_http = false;  // whether browsers on other machines may sign in without TLS
     bool links = false;       // whether share links are enabled
+    bool webdav = false;
     S3Location s3_location;
     // nullptr: this node does not serve the API.
     http::Handler *s3 = nullptr, *disk = nullptr, *iam = nullptr, *admin = nullptr;

@@ -8,6 +8,7 @@ import { t } from "./texts";
 export function NewDevice({ server, onClose }: { server: Server; onClose: () => void }) {
   const [name, setName] = useState("");
   const submit = async () => {
+    if (!server.webdav) throw new Error(t("davOff"));
     const key = await sendJson<{ access_key: string; secret_key: string }>("POST", "devices", { body: { name } });
     const facts = [
       [t("davAddress"), `${server.s3_url}/_dav/`],

@@ -104,6 +104,7 @@ export const t = defineTexts({
   ],
   davTitle: ["Enter this in the app", "请在应用中填写"],
   davShownOnce: ["The password is shown only once.", "密码只显示这一次。"],
+  davOff: ["WebDAV is turned off by the server’s setting disk.webdav.", "服务器的 disk.webdav 设置已关闭 WebDAV。"],
   davAddress: ["WebDAV address", "WebDAV 地址"],
   davUser: ["User name", "用户名"],
 

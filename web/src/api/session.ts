@@ -31,6 +31,7 @@ export interface Server {
   /** Whether the disk API is served. */
   disks: boolean;
   links: boolean;
+  webdav: boolean;
   /** Whether a sign-in is accepted over this connection. */
   sign_in: boolean;
   /** Whether the connection is neither encrypted nor local. */
