@@ -168,11 +168,12 @@ class FeedReader {
   }
 
   Result<void> activity() {
-    const auto rows = store_.iterate_backward(Table::journal, keys::journal(disk_, request_.since() + 1));
+    const auto rows = store_.iterate_backward(Table::journal, keys::journal(disk_, 0));
     rows->seek(keys::journal(disk_, request_.has_after() ? request_.after().number() : UINT64_MAX));
     JournalEntry entry;
     for (std::size_t seen = 0; rows->valid(); rows->next(), ++seen) {
       TRY_OK(parse_row(rows->value(), entry));
+      if (entry.time_us() <= request_.since()) break;
       const bool is_shown = confine(entry) != Sight::none && concerns(page_.subject(), entry);
       if ((is_shown && is_full()) || seen == kRowsScannedMax) {
         page_.mutable_next()->set_number(entry.sequence() + 1);

@@ -101,8 +101,13 @@ class TreeReader {
     return parent->is_visible;
   }
 
-  // An earlier file of the same name is not shared.
-  bool is_of_other_file(const Version& row) const { return !only_key_.empty() && row.entry().node() != request_.within(); }
+  // Neither what had ended before the share began is shared, nor an earlier file of a shared file's name.
+  bool is_withheld(const Version& row) const {
+    if (request_.within().empty()) return false;
+    const DiskEntry& entry = row.entry();
+    const WallMicros ended = tree::is_live(row) ? entry.superseded_us() : std::max(entry.ended_us(), row.modified_us());
+    return (ended != 0 && ended <= request_.since()) || (!only_key_.empty() && entry.node() != request_.within());
+  }
 
   Result<void> dispatch() {
     switch (request_.read()) {
@@ -148,11 +153,11 @@ class TreeReader {
     if (walk.key.empty()) return no_such_node();
     std::string key = walk.key;
     TRY(auto row, tree::get_version(get_, keys::object_row(disk_, key)));
-    if (!tree::is_folder(key) && !(row && (may_be_deleted || tree::is_live(*row)))) {
+    if (!tree::is_folder(key) && !(row && !is_withheld(*row) && (may_be_deleted || tree::is_live(*row)))) {
       key.push_back('/');
       TRY(row, tree::get_version(get_, keys::object_row(disk_, key)));
     }
-    if (!row || !(may_be_deleted || tree::is_live(*row))) return no_such_node();
+    if (!row || !(may_be_deleted || tree::is_live(*row)) || is_withheld(*row)) return no_such_node();
     return describe(key, *std::move(row), *page_.mutable_subject());
   }
 
@@ -221,11 +226,13 @@ class TreeReader {
 
   // Adds a deleted file with the version that its marker hides, or else the row itself. A lone marker is left out.
   Result<void> add_entry(std::string_view key, Version row, KvIterator& rows) {
+    if (is_withheld(row)) return {};
     if (tree::is_folder(key) || !row.delete_marker()) return describe(key, std::move(row), *page_.add_entries());
     rows.next();
     if (!rows.valid() || keys::key_of_row(rows.key()).key != key || has_delete_marker(rows.value())) return {};
     Version hidden;
     TRY_OK(parse_row(rows.value(), hidden));
+    if (is_withheld(hidden)) return {};
     TreeEntry& entry = *page_.add_entries();
     TRY_OK(describe(key, std::move(hidden), entry));
     entry.mutable_state()->set_deleted(true);
@@ -269,7 +276,7 @@ class TreeReader {
     for (; rows->valid() && !is_full(); rows->next()) {
       Version row;
       TRY_OK(parse_row(rows->value(), row));
-      if (is_of_other_file(row)) continue;
+      if (is_withheld(row)) continue;
       TRY_OK(describe(key, std::move(row), *page_.add_entries()));
     }
     if (rows->valid()) page_.mutable_next()->set_number(page_.entries().rbegin()->state().revision());
@@ -385,7 +392,7 @@ class TreeReader {
     if (!row) {
       TRY(row, tree::get_version(get_, keys::object_row(disk_, key)));
     }
-    if (!row || row->delete_marker() || row->entry().content() != state.content() || is_of_other_file(*row)) return {};
+    if (!row || row->delete_marker() || row->entry().content() != state.content() || is_withheld(*row)) return {};
     return describe(key, *std::move(row), *page_.add_entries());
   }
 

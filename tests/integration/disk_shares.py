@@ -105,6 +105,34 @@ def follows_the_folder(scene):
     check_equal(share.read("new"), b"public", "after a restore")
 
 
+def earlier_history(scene):
+    """Writes by path revive the deleted folder in place, with its trash."""
+    disk = scene.disk
+    earlier = {path: disk.put(TOP + path, b"secret")["revision"] for path in ("a.txt", "gone", "secret.txt", "secret/x")}
+    disk.delete(TOP)
+    share = invite(scene)
+    share.put("a.txt", b"aa")
+    share.delete("sub/")
+    check_equal((paths(share.trash(limit=1)), [each["size"] for each in share.history("a.txt")]), (["sub/"], [2, 1]), "history")
+    for path in ("a.txt", "gone"):
+        check_equal(share.s3.request("GET", f"/{share.name}/{path}", [("versionId", earlier[path])]).status, 404, path)
+    check_equal((share.attempt("restore", path="gone"), share.call("GET", "history", path="gone").status), ("NoSuchKey", 404),
+                "a file that was deleted earlier")
+    check("x-amz-delete-marker" not in share.s3.get(share.name, "gone").headers, "an earlier deletion shows")
+    query, pages = {"versions": "", "delimiter": "/", "max-keys": "1"}, []
+    while not pages or b"<IsTruncated>true" in pages[-1]:
+        if pages:
+            query |= {"key-marker": xml_text(pages[-1], "NextKeyMarker"),
+                      "version-id-marker": xml_text(pages[-1], "NextVersionIdMarker")}
+        pages.append(succeeds(share.s3.request("GET", f"/{share.name}", query.items())).body)
+    check_equal([b"".join(pages).count(tag) for tag in (b"<Key>", b"<CommonPrefixes>")], [2, 1], "the listed versions")
+    share.do("restore", path="sub/")
+    disk.move(TOP, "Renamed/")
+    disk.must("DELETE", "members", user=disk.name, path="Renamed")
+    disk.share("reader", user=disk.name, path="Renamed")
+    check_equal(share.read("sub/b.txt"), b"b", "the first name, after the folder was renamed and shared again")
+
+
 def swapped_under_load(scene):
     disk, share, stop = scene.disk, invite(scene), threading.Event()
     disk.put("other/a.txt", b"secret")
@@ -243,7 +271,7 @@ def display_name(scene):
 def main(directory):
     with Server(directory / "server", drives=1) as server:
         cases = [shows_nothing_else, follows_the_folder, swapped_under_load, rights_hold, single_file, webdav_locks, synced,
-                 display_name, restored_copy]
+                 earlier_history, display_name, restored_copy]
         run_scenes(directory, Tenant(server, "acme"), cases, sys.argv[1:])
 
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "common/encoding.h"
-#include "gateway/objects/disks/roles.h"
 #include "gateway/objects/disks/rules.h"
+#include "gateway/objects/disks/shares.h"
 #include "gateway/objects/rules/access.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
@@ -18,6 +18,7 @@ constexpr std::string_view kListVersions = "s3:ListBucketVersions";
 constexpr Duration kScanPatience = std::chrono::seconds(2);  // for a page to fill
 
 Outcome<> set_page(const Call& call, const PageQuery& query, metadata::TreeRequest& request) {
+  request.set_since(history_start(call, call.bucket));
   request.set_limit(static_cast<std::uint32_t>(std::min(query.limit, kEntriesPerPageMax)));
   if (query.token.empty()) return {};
   const std::size_t dot = query.token.find('.');
@@ -151,8 +152,6 @@ task<Outcome<ActivityPage>> Trees::activity(const Call& call, const NodeRef& ref
   if (!has_level(backend_, metadata::kLevelRights)) co_return needs_upgrade("A folder's activity");
   metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_ACTIVITY);
   CO_CHECK(set_page(call, query, request));
-  // Earlier changes name files that were moved away before the folder was shared.
-  if (call.bucket.share) request.set_since(share_membership(call.bucket, *call.identity).joined);
   CO_TRY(auto page, co_await read_node(backend_, call, ref, std::move(request), kListVersions));
   ActivityPage out;
   out.next = next_page_token(call, page);
@@ -167,6 +166,7 @@ task<Outcome<std::optional<Entry>>> Trees::find_content(const Call& call, const 
   CO_CHECK(require_whole_disk(backend_, call, kListVersions));
   metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_CONTENT);
   *request.mutable_state() = state;
+  request.set_since(history_start(call, call.bucket));
   CO_TRY(auto page, answered(call, co_await backend_.metadata.tree(call.context, std::move(request))));
   std::optional<Entry> out;
   if (page.entries_size() != 0) out = std::move(*page.mutable_entries(0));

@@ -16,7 +16,7 @@ std::shared_ptr<const Members> decode_members(std::string_view text);
 Role member_role(const KnownBucket& disk, const iam::Identity& who);
 struct ShareMembership {
   Role role = ROLE_NONE;
-  std::uint64_t joined = UINT64_MAX - 1;  // see Member
+  std::uint64_t joined = UINT64_MAX;  // see Member
 };
 ShareMembership share_membership(const Share& share, const iam::Identity& who);
 // In KnownBucket::share.

@@ -1,6 +1,7 @@
 // Translates reads by key and commands between the paths of a share and those of its disk.
 #include <algorithm>
 
+#include "gateway/objects/disks/rules.h"
 #include "gateway/objects/disks/shares.h"
 #include "gateway/objects/rules/new_version.h"
 
@@ -59,6 +60,29 @@ Outcome<> widen_conditional(const SharePlace& share, Operation& operation) {
   return widen_key(share, *operation.mutable_key());
 }
 
+// The markers of the next page then name the last entry that is left, or nothing.
+task<Result<void>> drop_earlier_history(const Backend& backend, const Call& call, metadata::VersionPage& page) {
+  const WallMicros start = history_start(call, call.bucket);
+  std::erase_if(page.versions, [start](const metadata::ListedVersion& each) {
+    return each.delete_marker ? each.modified <= start : !each.current && each.superseded <= start;
+  });
+  for (std::string& folder : std::exchange(page.common_prefixes, {})) {
+    metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_HISTORY);
+    request.set_path(folder);
+    request.set_since(start);
+    const auto found = co_await backend.metadata.tree(call.context, std::move(request));
+    if (!found && found.error().code != Errc::not_found) co_return found.error();
+    if (found) page.common_prefixes.push_back(std::move(folder));
+  }
+  page.next_key_marker = page.common_prefixes.empty() ? std::string() : page.common_prefixes.back();
+  page.next_version_marker.reset();
+  if (!page.versions.empty() && page.versions.back().key > page.next_key_marker) {
+    page.next_key_marker = page.versions.back().key;
+    page.next_version_marker = page.versions.back().version_id;
+  }
+  co_return Result<void>();
+}
+
 }  // namespace
 
 task<Result<metadata::Object>> read_in_share(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string key,
@@ -70,7 +94,11 @@ task<Result<metadata::Object>> read_in_share(const Backend& backend, const Call&
       auto reading = version ? backend.metadata.version(call.context, disk, path, *version, with)
                              : backend.metadata.object(call.context, disk, path, with);
       auto found = co_await std::move(reading);
-      if (!found || !share.is_file || found->version.entry().node() == share.node) co_return found;
+      if (!found) co_return found;
+      const metadata::Version& row = found->version;
+      const WallMicros ended = row.delete_marker() ? row.modified_us() : row.entry().superseded_us();
+      const bool is_other_file = share.is_file && row.entry().node() != share.node;
+      if (!is_other_file && (ended == 0 || ended > history_start(call, bucket))) co_return found;
     }
     co_return Error(Errc::not_found, "no such file");
   };
@@ -106,7 +134,15 @@ task<Result<metadata::VersionPage>> list_in_share(const Backend& backend, const 
     strip_root(share, page.next_key_marker);
     co_return page;
   };
-  co_return co_await read_while_placed<metadata::VersionPage>(backend, call, call.bucket, read);
+  if (!request.delimiter.empty() && request.delimiter != "/")
+    co_return Error(Errc::invalid, "versions in a share are delimited only by '/'");
+  for (;;) {
+    CO_TRY(auto page, co_await read_while_placed<metadata::VersionPage>(backend, call, call.bucket, read));
+    request.key_marker = page.next_key_marker;
+    request.version_marker = page.next_version_marker;
+    CO_CHECK(co_await drop_earlier_history(backend, call, page));
+    if (!page.truncated || !page.next_key_marker.empty()) co_return page;
+  }
 }
 
 task<Result<metadata::UploadPage>> list_in_share(const Backend& backend, const Call& call, metadata::ListUploadsRequest request) {

@@ -43,7 +43,12 @@ task<Outcome<const Share*>> read_share(const Backend& backend, const Call& call,
   CO_CHECK(co_await read_settings(backend, call, disk, backend.credentials.traits(disk.record.owner())));
   if (!disk.members) co_return none;
   const auto& shares = disk.members->shares();
-  const auto share = std::ranges::find(shares, name.bucket.substr(whole.bucket.size() + kShareSeparator.size()), &Share::label);
+  auto share = std::ranges::find(shares, name.bucket.substr(whole.bucket.size() + kShareSeparator.size()), &Share::label);
+  // A folder that is renamed and shared again has a new label with the same mark.
+  const auto has_mark = [&](const Share& each) {
+    return each.label().ends_with(name.bucket.substr(name.bucket.size() - kShareMarkDigits));
+  };
+  if (share == shares.end()) share = std::ranges::find_if(shares, has_mark);
   co_return share == shares.end() ? none : &*share;
 }
 
@@ -106,6 +111,10 @@ task<Result<bool>> relocate_share(const Backend& backend, const Call& call, cons
   co_return true;
 }
 
+WallMicros history_start(const Call& call, const KnownBucket& bucket) {
+  return bucket.share ? share_membership(bucket, *call.identity).joined : 0;
+}
+
 task<Outcome<>> refuse_name_of_share(const Backend& backend, const Call& call, const BucketName& name) {
   KnownBucket disk;
   CO_TRY(const Share* const share, co_await read_share(backend, call, name, disk));
@@ -117,13 +126,12 @@ task<Outcome<>> refuse_name_of_share(const Backend& backend, const Call& call, c
 task<Outcome<Share>> Disks::plan_share(const Call& call, const metadata::NodeState& node) const {
   CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketAcl"));
   if (!has_level(backend_, metadata::kLevelRights)) co_return needs_upgrade("Sharing a folder or file");
-  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_MOMENT);
-  request.set_time_us(UINT64_MAX);
-  CO_TRY(const auto feed, answered(call, co_await backend_.metadata.tree(call.context, std::move(request))));
+  const Trees trees(backend_);
+  CO_TRY(const WallMicros changed, co_await trees.last_change(call));
   Share share;
   share.set_node(node.node());
   share.set_label(share_label(call, node));
-  share.add_members()->set_joined(feed.head());
+  share.add_members()->set_joined(std::max(changed, backend_.clock.wall()));
   co_return share;
 }
 

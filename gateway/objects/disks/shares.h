@@ -21,6 +21,8 @@ task<Result<std::shared_ptr<const SharePlace>>> locate_share(const Backend& back
                                                              const metadata::Bucket& disk, std::string name, std::string node);
 // Updates KnownBucket::share, and returns whether it may have moved since the last time. Fails if it is deleted.
 task<Result<bool>> relocate_share(const Backend& backend, const Call& call, const KnownBucket& bucket);
+// The caller sees no version that was replaced or deleted up to this time. 0 in a whole disk.
+WallMicros history_start(const Call& call, const KnownBucket& bucket);
 // A bucket with the name of a share would get the files of a member who is removed.
 task<Outcome<>> refuse_name_of_share(const Backend& backend, const Call& call, const BucketName& name);
 

@@ -124,8 +124,8 @@ export const t = defineTexts({
   personName: ["Name of a user or group", "用户或用户组的名称"],
   nobodyNamed: ["No user or group is named “{name}”.", "没有名为“{name}”的用户或用户组。"],
   shareRolesHint: [
-    "Members see only this item, with its earlier versions and trash. Editors can also change it.",
-    "成员只能看到此项目及其历史版本和回收站。编辑者还可以修改。",
+    "Members see only this item, and its versions and trash from now on. Editors can also change it.",
+    "成员只能看到此项目，以及此后产生的历史版本和回收站内容。编辑者还可以修改。",
   ],
   alsoMembers: [
     "These have access through the disk or a folder above: {names}",
