@@ -241,6 +241,9 @@ Outcome<> apply_link_change(const LinkChange& change, const Record& secrets, Wal
   given.max_files = change.max_files;
   given.max_bytes = change.max_bytes;
   TRY_OK(check_options(given, now));
+  if (given.access == Access::view && link.has_max_downloads() && !change.max_downloads) {
+    return bad_link("A link for viewing has no limit of downloads. Remove the limit too, if you mean that.");
+  }
 
   link.set_right(describe_access(given.access).right);
   if (change.code) link.set_verifier(secrets.verifier());
@@ -250,7 +253,7 @@ Outcome<> apply_link_change(const LinkChange& change, const Record& secrets, Wal
   }
   if (change.expires) link.clear_expires_us();
   if (given.expires) link.set_expires_us(*given.expires);
-  if (change.max_downloads || given.access == Access::view) link.clear_max_downloads();
+  if (change.max_downloads) link.clear_max_downloads();
   if (given.max_downloads) link.set_max_downloads(*given.max_downloads);
   if (given.max_files) link.set_max_files(*given.max_files);
   if (given.max_bytes) link.set_max_bytes(*given.max_bytes);

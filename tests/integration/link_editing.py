@@ -52,6 +52,7 @@ def limits(tenant, disk):
     disk.fill({"a.bin": b"a", "inbox/": None})
     visitor = new_link(tenant.server, disk, "a.bin", max_downloads=1)
     succeeds(visitor.get("content"))
+    check_equal(edit(disk, visitor, access="view").status, 400, "an edit that would drop the limit unasked")
     succeeds(edit(disk, visitor, max_downloads=2))
     check_equal([visitor.get("content").status for _ in range(2)], [200, 403], "downloads after the limit was raised by one")
     succeeds(edit(disk, visitor, max_downloads=None))

@@ -149,6 +149,13 @@ async function ontoFolder() {
   await submit(page, "Keep both");
   await see(tray(page), "1 upload finished");
   assert.deepEqual([await home.names("onto"), await home.names("onto/inner")], [["inner"], ["a (2).txt", "a.txt"]]);
+
+  const { id } = await home.entry("onto/inner");
+  await home.call("POST", "operations", { operations: [{ op: "delete", node: id, if_revision: "*", recursive: true }] });
+  await entry(page, "inner").waitFor({ state: "detached" });
+  await drop(page, localFiles({ "inner/b.txt": "unrelated" }));
+  await eventually(() => home.names("onto/inner"), ["b.txt"]);
+  assert.ok((await home.call("GET", "trash")).entries.some((one) => one.id === id));
 }
 
 async function sessionEnds() {

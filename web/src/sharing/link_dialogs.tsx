@@ -64,6 +64,7 @@ function EditForm({ disk, link, title, onClose, rules }: Props & { rules: Rules 
     bytes: formatBytes(link.max_bytes ?? 0),
   };
   const [draft, bind] = useDraft(before);
+  const showsLimit = draft.access === "download" || before.downloads !== "";
   // The rules count a lifetime from the link's creation.
   const latest = rules.max_days ? Date.parse(link.created) + rules.max_days * DAY_MS : Infinity;
   const endAfter = (days: number) => Math.min(Date.now() + days * DAY_MS, latest);
@@ -81,7 +82,7 @@ function EditForm({ disk, link, title, onClose, rules }: Props & { rules: Rules 
       ...(access !== before.access && { access }),
       ...(days !== before.days && { expires: end === Infinity ? null : new Date(end).toISOString() }),
       ...(needCode ? code && { code } : link.has_code && { code: null }),
-      ...(access === "download" && downloads !== before.downloads && { max_downloads: downloads ? Number(downloads) : null }),
+      ...(showsLimit && downloads !== before.downloads && { max_downloads: downloads ? Number(downloads) : null }),
       ...(files !== before.files && { max_files: Number(files) }),
       ...(bytes !== before.bytes && { max_bytes: parseLimit(bytes) }),
     };
@@ -105,7 +106,7 @@ function EditForm({ disk, link, title, onClose, rules }: Props & { rules: Rules 
         options={expiries}
         {...bind("days")}
       />
-      {draft.access === "download" && (
+      {showsLimit && (
         <TextField
           type="number"
           min={1}

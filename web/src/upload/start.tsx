@@ -8,7 +8,7 @@ import { dockedPanel } from "../kit/dock";
 import { abortMultipart } from "./multipart";
 import { pick, type Picked } from "./picking";
 import { clear, enqueue, queue, resume, suspend, unsentCount, type Upload } from "./queue";
-import { targetFor } from "./targets";
+import { makeFolders, targetFor } from "./targets";
 import { t } from "./texts";
 import { Tray, TrayRow } from "./tray";
 import { fingerprintOf, type Unfinished, unfinished } from "./unfinished";
@@ -65,6 +65,8 @@ export async function startUploads(store: Pick<Store, "name" | "kind">, folder: 
     const clash = clashing.has(top) && choice !== "keepBoth" ? choice : ("fail" as const);
     return { path: folder + (renamed.get(top) ?? top) + path.slice(top.length), file, clash };
   });
+  const tops = [...isFolder].filter(([, is]) => is).map(([top]) => folder + (renamed.get(top) ?? top));
+  if (store.kind === "disk") await makeFolders(store.name, tops);
   enqueue(targetFor(store.name, store.kind === "disk"), files);
 }
 

@@ -66,6 +66,12 @@ async function send(bucket: string, isDisk: boolean, upload: Upload, signal: Abo
   await retrying([upload], signal, () => put({ url, body: file, headers: { ...headers, ...conditions }, onProgress, signal }));
 }
 
+/** A write by path would revive a deleted folder of that name, with its trash. The uploads report any failure. */
+export async function makeFolders(disk: string, paths: string[]) {
+  const store = new DiskStore({ name: disk, role: "editor", home: false }, false);
+  if (paths.length > 0) await store.run(paths.map((path) => ({ op: "mkdir", path }))).catch(() => undefined);
+}
+
 export function targetFor(bucket: string, isDisk: boolean): Target {
   return {
     send: (upload, signal) => send(bucket, isDisk, upload, signal).catch(rethrow),
