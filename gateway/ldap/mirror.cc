@@ -56,6 +56,12 @@ Result<std::string> Mirror::free_name(const std::string& name) const {
     return Error(Errc::denied,
                  fmt::format("Another user is named '{}'. An administrator must rename or delete that user.", name));
   }
+  // In a directory that was rebuilt, the same people have new ids.
+  if (data_.tenant.ldap_problem().find(kMassDeparture) != std::string::npos) {
+    return Error(Errc::denied, fmt::format("The user '{}' belongs to another entry of the directory, which has changed a lot. An "
+                                           "administrator must run `gabion admin ldap sync`.",
+                                           name));
+  }
   for (int number = 2;; ++number) {
     std::string numbered = fmt::format("{:.56}-{}", name, number);
     if (data_.users.find(numbered) == nullptr) return numbered;

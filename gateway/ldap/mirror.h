@@ -12,6 +12,9 @@
 
 namespace gabion::gateway::ldap {
 
+// In Tenant.ldap_problem while a synchronization waits for its confirmation.
+inline constexpr std::string_view kMassDeparture = "users are gone or disabled in the directory";
+
 struct Change {
   enum class Kind { disable, enable, join, leave };
   std::string user;

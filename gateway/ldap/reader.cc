@@ -12,13 +12,22 @@ namespace {
 
 constexpr std::size_t kIdBytesMax = 64;
 
+bool has_ended(const Entry& entry, WallMicros now) {
+  constexpr WallMicros kDayMicros = 86'400'000'000;
+  const std::uint64_t day = parse_u64(entry.values.at("shadowExpire")).value_or(0);  // -1: never
+  // A generalized time, taken for UTC, sorts as its digits do.
+  const std::string& end = entry.values.at("pwdEndTime");
+  const std::string digits = end.substr(0, end.find_first_not_of("0123456789"));
+  return (day != 0 && day <= now / kDayMicros) || (!digits.empty() && digits <= amz_date(now).erase(8, 1));
+}
+
 bool is_disabled(const Entry& entry, WallMicros now) {
   constexpr std::uint64_t kAccountDisable = 2;                          // Active Directory
   constexpr std::uint64_t kMicrosFrom1601 = 11'644'473'600'000'000;     // its times count 100 ns from that year
   constexpr std::string_view kLockedByAdministrator = "000001010000Z";  // slapo-ppolicy(5)
   const std::uint64_t expires = parse_u64(entry.values.at("accountExpires")).value_or(0);
   return (parse_u64(entry.values.at("userAccountControl")).value_or(0) & kAccountDisable) != 0 ||
-         (expires != 0 && expires / 10 <= now + kMicrosFrom1601) ||
+         (expires != 0 && expires / 10 <= now + kMicrosFrom1601) || has_ended(entry, now) ||
          entry.values.at("pwdAccountLockedTime") == kLockedByAdministrator ||
          equals_ignoring_case(entry.values.at("nsAccountLock"), "true");
 }
@@ -66,10 +75,10 @@ Result<std::vector<std::string>> Reader::find_dns(const std::string& base, std::
 
 Result<void> Reader::search_people(std::string_view pattern, const std::function<void(Person)>& visit) {
   TRY(const std::string name, name_attribute(settings_.user_filter()));
-  Search search{
-      settings_.base(),
-      fill_filter(settings_.user_filter(), pattern),
-      {name, "entryUUID", "objectGUID", "userAccountControl", "accountExpires", "pwdAccountLockedTime", "nsAccountLock"}};
+  Search search{settings_.base(),
+                fill_filter(settings_.user_filter(), pattern),
+                {name, "entryUUID", "objectGUID", "userAccountControl", "accountExpires", "pwdAccountLockedTime", "nsAccountLock",
+                 "pwdEndTime", "shadowExpire"}};
   return connection_.search(std::move(search), [&](const Entry& entry) -> Result<void> {
     const std::string& id = entry.values.at(entry.values.at("objectGUID").empty() ? "entryUUID" : "objectGUID");
     if (id.empty() || id.size() > kIdBytesMax) {

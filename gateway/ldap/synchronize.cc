@@ -79,6 +79,20 @@ std::vector<std::string> mapping_problems(const Reader& reader, const iam::Tenan
   return out;
 }
 
+// An administrator who acts on such a name would reach the wrong person.
+void add_name_problems(const iam::TenantData& data, const PeopleById& people, std::vector<std::string>& problems) {
+  const std::size_t most = problems.size() + 5;
+  for (const auto& [key, user] : data.users.all()) {
+    const auto person = people.find(user->external_id());
+    if (person == people.end() || person->second.disabled || problems.size() == most) continue;
+    const iam::User* const other = data.users.find(person->second.name);
+    if (other == nullptr || other->id() == user->id()) continue;
+    problems.push_back(
+        fmt::format("the directory's {0} is the user {1}: give the user {0} another name with `gabion admin user rename`",
+                    other->name(), user->name()));
+  }
+}
+
 }  // namespace
 
 Context Service::soon() const {
@@ -114,13 +128,14 @@ task<Result<SyncReport>> Service::run_pass(iam::TenantPtr tenant, SyncOptions op
     return {};
   };
   CO_CHECK(co_await read(data.tenant, work));
+  add_name_problems(data, people, problems);
   SyncReport report;
   if (!options.confirmed) report.held = hold_mass_departure(data, people);
   if (!report.held.empty()) {
     problems.push_back(
-        fmt::format("{} users are gone or disabled in the directory, which is more than a tenth; they keep their "
+        fmt::format("{} {}, which is more than a tenth; they keep their "
                     "access until `gabion admin ldap sync --tenant {} --yes`",
-                    report.held.size(), tenant->name()));
+                    report.held.size(), kMassDeparture, tenant->name()));
   }
   report.problem = fmt::format("{}", fmt::join(problems, "; "));
   if (options.dry_run) {

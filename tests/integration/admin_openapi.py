@@ -117,6 +117,7 @@ def accounts(api, _tenant):
         api("DetachPolicy", "acme", "all", **holder)
         api("DeleteInlinePolicy", "acme", "own", **holder)
     api("RemoveFromGroup", "acme", "bob", "team")
+    api("RenameUser", "acme", api("RenameUser", "acme", "bob", name="robert")["name"], name="bob")
     for name in ("GetUser", "DisableUser", "EnableUser", "InviteUser", "ResetPassword", "CreateResetLink", "DeleteUser"):
         api(name, "acme", "bob")
     for name, entity in (("DeleteGroup", "team"), ("DeleteRole", "robot"), ("DeletePolicy", "all")):

@@ -95,9 +95,18 @@ def names(office, ldap):
     for successor in devices(office, ldap, "bea", "cid"):
         check_equal(home(successor).contents(), {}, "the home of a reused name")
         check_equal(len(successor.disks()), 1, "its disks")
-    office.command("ldap", "sync")
+    office.refuses("the directory's bea is the user bea-2", "ldap", "sync")
     check_equal((works(bea), works(cid), office.states()["cid"]), (True, False, "disabled"), "the former holders")
     check({"bea", "bea-2", "cid-2"} <= office.states().keys(), "a name, and the policies for it, passed to another person")
+    for old, new in (("bea", "beatrice"), ("cid", "former-cid")):
+        office.command("user", "rename", old, new)
+    office.command("ldap", "sync")
+    ldap.replace(user_dn("bea"), "objectClass", "account", "simpleSecurityObject", "shadowAccount")
+    for attribute, future, past in (("shadowExpire", "-1", "100"), ("pwdEndTime", "20990101000000Z", "20200101000000Z")):
+        ldap.replace(user_dn("bea"), attribute, past)
+        office.refuses("expired", "ldap", "check", "bea")
+        ldap.replace(user_dn("bea"), attribute, future)
+        office.command("ldap", "check", "bea")
     check_equal(home(office.device("beatrice", password_of("bea"))).read("diary"), b"private", "the files of a renamed user")
 
 
@@ -116,6 +125,11 @@ def departures(office, ldap):
     check_equal(office.attempt("dan", password_of("dan")), REJECTED, "a user whom an administrator has disabled")
     check_equal(office.command("ldap", "sync", "--dry-run", "--yes").stdout, "eve\tdisable\t-\nfay\tdisable\t-\n", "a dry run")
     wait_code(office.server, "LDAP_NOT_SYNCED")
+    ldap.change(f"dn: {user_dn('dan')}\nchangetype: modrdn\nnewrdn: uid=aside\ndeleteoldrdn: 1")
+    ldap.add_users("dan")
+    office.refuses("belongs to another entry", "ldap", "check", "dan")
+    ldap.delete(user_dn("dan"))
+    ldap.change(f"dn: {user_dn('aside')}\nchangetype: modrdn\nnewrdn: uid=dan\ndeleteoldrdn: 1")
     check(works(eve) and works(fay), "many users were disabled without a confirmation")
     office.command("ldap", "sync", "--yes")
     check(not works(eve) and not works(fay), "confirmed departures keep their access")

@@ -125,6 +125,12 @@ int user_act(Session& session, const std::string& tenant, const std::string& nam
   return show_lines(session, session.client.post(path, {}));
 }
 
+int user_rename(Session& session, const std::string& tenant, const std::string& name, const std::string& new_name) {
+  const Answer answer = session.client.post(account_path(tenant, "users", name, "rename"), {{"name", new_name}});
+  if (answer.exit == Exit::ok) session.note("bucket policies that name the user, with an Allow or a Deny, must be changed too\n");
+  return show_lines(session, answer);
+}
+
 // --- Groups ---
 
 int group_list(Session& session, const std::string& tenant) {

@@ -65,6 +65,9 @@ void AccountNouns::user() {
   };
   act("invite", "Create a user, and print a one-time link at which the user chooses a password");
   act("reset", "Print a one-time link at which a user replaces a forgotten password");
+  named(parent, "rename", "Rename a user, who keeps disks, keys and attached policies", "USER",
+        [](Session& session, const Words& given) { return user_rename(session, given.tenant, given.name, given.user); })
+      ->add_option("NEW", given_->user, "new name")->required();
   act("enable", "Enable a user");
   act("disable", "Disable a user and reject the user's access keys");
   act("passwd", "Reset a user's console password; prints a temporary password once");

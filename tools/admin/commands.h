@@ -85,6 +85,7 @@ int tenant_act(Session& session, const std::string& name, const std::string& act
 int user_list(Session& session, const std::string& tenant);
 int user_create(Session& session, const std::string& tenant, const std::string& name);
 int user_show(Session& session, const std::string& tenant, const std::string& name);
+int user_rename(Session& session, const std::string& tenant, const std::string& name, const std::string& new_name);
 int user_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action);  // enable, ...
 
 int group_list(Session& session, const std::string& tenant);

@@ -93,7 +93,7 @@ void add_ldap_commands(CLI::App& app, Options& options, const AddVerb& verb) {
   add("show", "Show the directory's settings", ldap_show);
   add("check", "Test the directory, or whether a user could sign in", ldap_check)
       ->add_option("USER", given->user, "name as typed at a sign-in");
-  CLI::App* const sync = add("sync", "Update names and groups, and disable users who have left", ldap_sync);
+  CLI::App* const sync = add("sync", "Update groups, and disable users who have left", ldap_sync);
   sync->add_flag("--dry-run", options.dry_run, "show the changes and make none");
   sync->add_flag("-y,--yes", options.yes, "disable users even if they are more than a tenth");
   add("rm", "Stop using the directory; its users stay", ldap_remove)

@@ -43,6 +43,13 @@ task<Result<object>> make_password_link(PeopleCall& call, iam::api::LinkPurpose 
 task<Result<object>> invite_user(PeopleCall& call) { return make_password_link(call, iam::api::LinkPurpose::invite); }
 task<Result<object>> reset_user(PeopleCall& call) { return make_password_link(call, iam::api::LinkPurpose::reset); }
 
+task<Result<object>> rename_tenant_user(PeopleCall& call) {
+  CO_TRY(const std::string name, text_in(call.body, "name"));
+  if (name.empty()) co_return Error(Errc::invalid, R"("name" is missing)");
+  CO_CHECK(co_await call.backend.accounts.rename_user(call.ctx, call.actor(), call.user, name, ""));
+  co_return doc::write(doc::UserName{name});
+}
+
 task<Result<object>> show_ldap(PeopleCall& call) {
   CO_CHECK(call.require_ldap());
   co_return doc::write(ldap_json(call.tenant->data()));
@@ -140,6 +147,8 @@ constexpr std::array kPeopleRoutes = {
     PeopleRoute{http_post<doc::PasswordLink>("tenants/{tenant}/users/{user}/reset", "CreateResetLink",
                                              "Create a one-time link to replace a password."),
                 reset_user},
+    PeopleRoute{http_post<doc::UserName, doc::UserName>("tenants/{tenant}/users/{user}/rename", "RenameUser", "Rename a user."),
+                rename_tenant_user},
     PeopleRoute{http_get<doc::Ldap>("tenants/{tenant}/ldap", "GetLdap", "A tenant's LDAP directory."), show_ldap},
     PeopleRoute{http_post<doc::Ldap, doc::LdapRequest>("tenants/{tenant}/ldap", "SetLdap",
                                                        "Test and store the settings of the directory."),

@@ -12,6 +12,11 @@ struct PasswordLink {
 };
 BOOST_DESCRIBE_STRUCT(PasswordLink, (), (user, url, expires, notes))
 
+struct UserName {
+  std::string name;
+};
+BOOST_DESCRIBE_STRUCT(UserName, (), (name))
+
 // A group is written as DN=GROUP.
 struct LdapRequest {
   std::string url, bind_dn, password, base, user_filter;
