@@ -23,7 +23,8 @@ namespace {
 gateway::links::Settings link_settings(const Config& config, const Storage& storage, gateway::console::Bundle bundle) {
   gateway::links::Settings out;
   out.enabled = config.disk_links == "on";
-  out.url = config.disk_url.substr(0, config.disk_url.find_last_not_of('/') + 1);
+  const std::string& url = config.disk_url.empty() ? config.web_url : config.disk_url;
+  out.url = url.substr(0, url.find_last_not_of('/') + 1);
   out.page = gateway::console::link_page(bundle);
   out.page_policy = gateway::console::page_policy("'self'");
   out.level_reached = [&storage] { return storage.level() >= metadata::kLevelDisks; };

@@ -80,7 +80,7 @@ Result<void> Storage::open_administration() {
   administration.books = [this] { return started_ ? &tenancy_->bookkeeper().books() : nullptr; };
   administration_ = std::make_unique<Administration>(std::move(administration));
   admin_parts_.add(clock_api_.emplace(*time_keeper_));
-  admin_parts_.add(rotation_jobs_.emplace([this] { return rotation_->step_under_way(); }));
+  admin_parts_.add(rotation_jobs_.emplace(*keys_, [this] { return rotation_->step_under_way(); }));
   const auto compact_here = [this](bool start) { return run_on(background_.executor(), compact(start)); };
   admin_parts_.add(compact_api_.emplace(CompactApi::Needs{metadata(), self(), administration_->ask_node(), compact_here}));
   port_->router().add({rpc::Method::admin}, *administration_);

@@ -63,7 +63,7 @@ const std::array kOptions = {
     Option{"disk.links", "--share-links", "GABION_SHARE_LINKS", "allow public share links: on or off", &Config::disk_links},
     Option{"disk.homes", "--home-disks", "GABION_HOME_DISKS", "give each user a home disk at the first sign-in: on or off",
            &Config::disk_homes},
-    Option{"disk.url", "--disk-url", "GABION_DISK_URL", "base URL of share links; empty: the scheme and host of each request",
+    Option{"disk.url", "--disk-url", "GABION_DISK_URL", "base URL of share links; empty: web.url, or the host of each request",
            &Config::disk_url},
     Option{"disk.history_days", "--disk-history-days", "GABION_DISK_HISTORY_DAYS",
            "days for which a new disk keeps deleted and overwritten files",

@@ -9,6 +9,7 @@ import shutil
 import threading
 from types import SimpleNamespace
 
+from operator_cli import wait_code, wait_code_gone
 from outcome import check, check_equal, run_test, say, wait_until
 from server import ROOT, Server
 from tenancy import Admin, client
@@ -111,7 +112,9 @@ def disabling(server, admin):
     admin.run("kms", "delete", "default", "--days", "3", code=2)
     admin.run("kms", "delete", "default", "--days", "7")
     wait_until(refused, 1, "so is one that waits for its deletion")
+    wait_code(server, "TENANT_KEY_ENDING")
     admin.run("kms", "cancel-deletion", "default")
+    wait_code_gone(server, "TENANT_KEY_ENDING")
     admin.run("kms", "enable", "default")
     wait_until(lambda: s3.request("GET", "/busy/0-0").body == b"here", 1, "kept after all")
     say("disabled keys")

@@ -137,6 +137,7 @@ void warn_of_few_nodes(const ClusterState& state, erasure::Profile profile, std:
 void warn_of_new_class(const ClusterState& state, const std::string& name, std::vector<std::string>& warnings) {
   const erasure::Profile profile = cluster::classes_of(state).at(name);
   warn_of_few_nodes(state, profile, warnings);
+  if (profile.parity == 0) return warnings.push_back(fmt::format("{} has no parity: what a lost drive held is lost", name));
   const std::vector<std::size_t> nodes = cluster::drives_by_node(state);
   if (std::accumulate(nodes.begin(), nodes.end(), std::size_t{0}) != profile.total()) return;
   warnings.push_back(fmt::format("every block of {} needs all {} drives: a lost drive cannot be rebuilt until it is replaced",

@@ -1,10 +1,15 @@
-// Puts the rotations of the master key and of the cluster CA into the list of jobs. It serves no path.
+// Puts the rotations of the master key and of the cluster CA into the list of jobs, and the scheduled deletion of a tenant's
+// key into the health. It serves no path.
 #pragma once
+
+#include <fmt/format.h>
 
 #include <functional>
 #include <string>
 #include <utility>
 
+#include "common/text.h"
+#include "gateway/data/keys/keys.h"
 #include "server/admin/admin_part.h"
 #include "server/admin/cluster_view.h"
 
@@ -13,7 +18,8 @@ namespace gabion::serve {
 class RotationJobs final : public AdminPart {
  public:
   // `master_key_step` is empty while the master key is not being rotated.
-  explicit RotationJobs(std::function<std::string()> master_key_step) : master_key_step_(std::move(master_key_step)) {}
+  RotationJobs(const gateway::data::KeyStore& keys, std::function<std::string()> master_key_step)
+      : keys_(keys), master_key_step_(std::move(master_key_step)) {}
 
   bool serves(std::string_view) const override { return false; }
   task<Result<boost::json::object>> answer(Context, std::string, std::string path, boost::json::object) override {
@@ -26,10 +32,21 @@ class RotationJobs final : public AdminPart {
     if (view.authority.changing) {
       view.service_jobs.push_back({"rotation", "authority", "running", "the cluster CA", "gabion admin cluster status"});
     }
+    const auto known = keys_.known();
+    for (const auto& [id, key] : known->keys) {
+      const std::string& tenant = key->record.tenant();
+      if (key->record.state() != gateway::data::KEY_PENDING_DELETION || name_of(key->record) != tenant) continue;
+      view.reported.push_back(
+          {Health::warn, "TENANT_KEY_ENDING",
+           fmt::format("the data of the tenant {} is unreadable, and its key will be destroyed at {}", tenant,
+                       iso_date(key->record.delete_at_us())),
+           fmt::format("to keep the data: gabion admin kms cancel-deletion {0}, then gabion admin kms enable {0}", tenant)});
+    }
     co_return Result<void>();
   }
 
  private:
+  const gateway::data::KeyStore& keys_;
   std::function<std::string()> master_key_step_;
 };
 
