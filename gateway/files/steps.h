@@ -28,11 +28,13 @@ auto run_step(const Layer& layer, const Call& outer, objects::BucketRef disk, ob
   CO_CHECK(co_await keep_client_waiting(outer));
   step.bucket = disk.name;
   objects::InnerCall call(layer, outer, std::move(step));
+  if (disk.name == outer.bucket.name()) call.bucket.share = outer.bucket.share;  // as old as the rights that it inherits
   Outcome<> opened = co_await layer.disks.open(call, disk);
   const bool is_recreated =
       call.bucket.record.name() == outer.bucket.record.name() && call.bucket.record.id() != outer.bucket.record.id();
   if (opened && is_recreated) opened = Failure(objects::kNoSuchDisk);
   if (!opened) {
+    call.bucket.share = nullptr;
     co_await call.finish(opened);
     co_return opened.error();
   }

@@ -95,7 +95,13 @@ task<Outcome<bool>> find_share(const Backend& backend, const Call& call, const B
     co_return false;
   if (backend.credentials.traits(disk.record.owner()).suspended) co_return Failure(s3::kAccessDenied);
   disk.shown = name.bucket;
-  CO_TRY(disk.share, answered(call, co_await locate_share(backend, call, disk.record, disk.shown, share->node())));
+  // A step brings the place from its outer call. Its admission renews that if it is old.
+  if (!call.state.began && call.state.permit != nullptr && out.share && out.share->name == name.bucket &&
+      out.share->node == share->node()) {
+    disk.share = out.share;
+  } else {
+    CO_TRY(disk.share, answered(call, co_await locate_share(backend, call, disk.record, disk.shown, share->node())));
+  }
   if (!disk.share) co_return false;
   out = std::move(disk);
   co_return true;

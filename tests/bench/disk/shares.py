@@ -8,7 +8,7 @@ The owner is an ordinary user who manages the disk. Both take turns, and the fig
 import statistics
 import sys
 
-from benchmark import DISK, cpu_seconds, fill, write_batches
+from benchmark import DISK, connect, cpu_seconds, fill, write_batches
 from disk_api import DiskApi
 from outcome import check, run_test, say
 from server import Server
@@ -27,6 +27,7 @@ def compare(server, what, work, sides, rounds=ROUNDS):
     seconds = [[], []]
     for _ in range(rounds):
         for each, side in zip(seconds, sides):
+            side[0].s3.close()  # the server may have ended it as idle
             before = cpu_seconds(server)
             check(work(*side), f"{what} gives nothing")
             each.append(cpu_seconds(server) - before)
@@ -36,9 +37,9 @@ def compare(server, what, work, sides, rounds=ROUNDS):
 
 def body(directory):
     with Server(directory / "server") as server:
-        disk = DiskApi.of(server).create(DISK)
+        DiskApi.of(server).create(DISK)
         fill(server, int(sys.argv[1]) if sys.argv[1:] else 1_000_000)
-        owner, member = user(server, "owner").disk(DISK), user(server, "member")
+        disk, owner, member = connect(server), user(server, "owner").disk(DISK), user(server, "member")
         disk.share("manager", user="owner")
         (share,) = disk.must("PUT", "members", {"user": "member", "role": "editor", "path": SHARED})["shares"]
         member = member.disk(share["name"])
