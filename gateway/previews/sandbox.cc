@@ -87,7 +87,7 @@ Result<pid_t> start_confined(const Launch& launch) {
   sigset_t all, before;
   ::sigfillset(&all);
   ::pthread_sigmask(SIG_SETMASK, &all, &before);  // the server's handlers must not run in the child
-  const pid_t process = ::vfork();  // NOLINT(bugprone-unsafe-functions)
+  const pid_t process = ::vfork();                // NOLINT(bugprone-unsafe-functions)
   if (process == 0) confine_and_execute(launch);
   const int cause = errno;
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
