@@ -5,15 +5,19 @@ from collections import namedtuple
 from dataclasses import replace
 
 from access_rights import USER
-from access_store import DISKS, NAMES, Place
+from access_store import DISKS, NAMES, SET_ASIDE, Place
 from access_world import OWNER, NothingToDo, step
 
 Grant = namedtuple("Grant", "disk node role")
 
 
 def follow_grants(world):
-    """In the model, a grant is an Allow for the present path of its folder."""
+    """In the model, a grant is an Allow for the present path of its folder. The model knows what was set aside by its former
+    path, so the owner ends a grant that has such a name in its path."""
     found = {name: world.store.client.disk("GET", grant.disk, "node", node=grant.node) for name, grant in world.grants.items()}
+    for name in [name for name, entry in found.items() if entry and SET_ASIDE.search(entry["path"])]:
+        grant = world.grants.pop(name)
+        world.owner.api.disk(grant.disk).must("DELETE", "members", user=USER, node=grant.node)
     folders = {name: (Place(grant.disk, found[name]["path"]), grant.role) for name, grant in world.grants.items() if found[name]}
     if folders != world.rights.folders:
         world.rights = replace(world.rights, folders=folders)

@@ -52,8 +52,8 @@ def create_and_list(tenant):
     tenant.user("ann").disks()
     succeeds(tenant.api.s3.put("archive", "trashed", b"x" * 500))
     succeeds(tenant.api.s3.delete("archive", "trashed"))
-    expected = [["archive", "0", "0", "-", "365d", "500", "7d"], ["home-ann", "0", "0", "ann", "30d", "0", "7d"],
-                ["team", "1024", "2", "-", "7d", "1024", "7d"]]
+    expected = [["archive", "0", "0", "-", "365d", "500", "7d", "-"], ["home-ann", "0", "0", "ann", "30d", "0", "7d", "-"],
+                ["team", "1024", "2", "-", "7d", "1024", "7d", "-"]]
     check_equal(rows(tenant, "ls", "--bytes"), expected, "the disks")
     check_equal(Admin(tenant.server).run("disk", "ls"), "", "those of the default tenant")
 
