@@ -65,7 +65,8 @@ class ControlRig {
       }
       serve::NodeReport report;
       report.node = NodeId{n};
-      report.up = report.heard = true;
+      report.up = true;
+      report.silent_for = std::chrono::seconds(4);  // a view waits no longer for the first heartbeat
       for (std::uint32_t d = 1; d <= 2; ++d) {
         serve::DriveReport heard;
         heard.id = drive_id(n, d);
