@@ -4,24 +4,25 @@
 #include "common/crypto/gcm.h"
 
 #if defined(__x86_64__)
-#include <dlfcn.h>
 #include <intel-ipsec-mb.h>
 #include <openssl/crypto.h>
 
 #include <cstring>
 #include <string>
 
+#include "common/shared_library.h"
+
 namespace gabion {
 namespace {
 
 // Version 2.0 has GCM code for VAES with AVX2, but chooses it only along with other code that needs GFNI, which AMD's Zen 3
 // lacks.
-void use_vaes_without_gfni(void* library, IMB_MGR& manager) {
+void use_vaes_without_gfni(SharedLibrary& library, IMB_MGR& manager) {
   constexpr std::uint64_t kVaes = IMB_FEATURE_VAES | IMB_FEATURE_VPCLMULQDQ;
   if ((manager.features & (kVaes | IMB_FEATURE_GFNI)) != kVaes) return;
   IMB_MGR changed = manager;
-  const auto find = [library]<class Function>(Function& function, const std::string& name) {
-    function = reinterpret_cast<Function>(::dlsym(library, ("aes_gcm_" + name + "_vaes_avx2").c_str()));
+  const auto find = [&library]<class Function>(Function*& function, const std::string& name) {
+    function = library.find<Function>(("aes_gcm_" + name + "_vaes_avx2").c_str());
     return function != nullptr;
   };
   if (find(changed.gcm256_pre, "pre_256") && find(changed.gcm256_init, "init_256") &&
@@ -34,13 +35,12 @@ void use_vaes_without_gfni(void* library, IMB_MGR& manager) {
 // The manager is the library's table of functions for this processor. The GCM functions keep no state in it.
 IMB_MGR* load_ipsec_mb() {
   const std::string name = "libIPSec_MB.so." + std::to_string(IMB_VERSION_NUM >> 16);
-  void* const library = ::dlopen(name.c_str(), RTLD_NOW | RTLD_LOCAL);
-  if (library == nullptr) return nullptr;
-  const auto version = reinterpret_cast<decltype(&imb_get_version)>(::dlsym(library, "imb_get_version"));
-  const auto features = reinterpret_cast<decltype(&imb_get_feature_flags)>(::dlsym(library, "imb_get_feature_flags"));
-  const auto allocate = reinterpret_cast<decltype(&alloc_mb_mgr)>(::dlsym(library, "alloc_mb_mgr"));
-  const auto initialise = reinterpret_cast<decltype(&init_mb_mgr_auto)>(::dlsym(library, "init_mb_mgr_auto"));
-  const auto error = reinterpret_cast<decltype(&imb_get_errno)>(::dlsym(library, "imb_get_errno"));
+  SharedLibrary library({name.c_str()}, RTLD_NOW);
+  const auto version = library.find<decltype(imb_get_version)>("imb_get_version");
+  const auto features = library.find<decltype(imb_get_feature_flags)>("imb_get_feature_flags");
+  const auto allocate = library.find<decltype(alloc_mb_mgr)>("alloc_mb_mgr");
+  const auto initialise = library.find<decltype(init_mb_mgr_auto)>("init_mb_mgr_auto");
+  const auto error = library.find<decltype(imb_get_errno)>("imb_get_errno");
   if (!version || !features || !allocate || !initialise || !error) return nullptr;
   if (version() >> 8 != IMB_VERSION_NUM >> 8) return nullptr;  // its structures change between minor versions
   if ((features() & IMB_CPUFLAGS_AVX2) != IMB_CPUFLAGS_AVX2) return nullptr;

@@ -4,34 +4,34 @@
 #include <ldap.h>
 #include <openldap.h>
 
-#include "common/result.h"
+#include "common/shared_library.h"
 
 namespace gabion::gateway::ldap {
 
-#define GABION_LDAP_FUNCTIONS(X)     \
-  X(ber_memfree)                     \
-  X(ber_sockbuf_ctrl)                \
-  X(ldap_control_find)               \
-  X(ldap_control_free)               \
-  X(ldap_controls_free)              \
-  X(ldap_create_page_control)        \
-  X(ldap_err2string)                 \
-  X(ldap_get_dn)                     \
-  X(ldap_get_option)                 \
-  X(ldap_get_values_len)             \
-  X(ldap_init_fd)                    \
-  X(ldap_install_tls)                \
-  X(ldap_msgfree)                    \
-  X(ldap_parse_pageresponse_control) \
-  X(ldap_parse_result)               \
-  X(ldap_result)                     \
-  X(ldap_sasl_bind_s) X(ldap_search_ext) X(ldap_set_option) X(ldap_start_tls_s) X(ldap_unbind_ext) X(ldap_value_free_len)
-
 struct Library {
-// NOLINTNEXTLINE(bugprone-macro-parentheses): the argument is a name that is declared
-#define GABION_LDAP_MEMBER(name) decltype(&::name) name = nullptr;
-  GABION_LDAP_FUNCTIONS(GABION_LDAP_MEMBER)
-#undef GABION_LDAP_MEMBER
+  SharedLibrary file{"libldap.so.2", "libldap-2.5.so.0"};
+  GABION_SHARED_FUNCTION(ber_memfree);
+  GABION_SHARED_FUNCTION(ber_sockbuf_ctrl);
+  GABION_SHARED_FUNCTION(ldap_control_find);
+  GABION_SHARED_FUNCTION(ldap_control_free);
+  GABION_SHARED_FUNCTION(ldap_controls_free);
+  GABION_SHARED_FUNCTION(ldap_create_page_control);
+  GABION_SHARED_FUNCTION(ldap_err2string);
+  GABION_SHARED_FUNCTION(ldap_get_dn);
+  GABION_SHARED_FUNCTION(ldap_get_option);
+  GABION_SHARED_FUNCTION(ldap_get_values_len);
+  GABION_SHARED_FUNCTION(ldap_init_fd);
+  GABION_SHARED_FUNCTION(ldap_install_tls);
+  GABION_SHARED_FUNCTION(ldap_msgfree);
+  GABION_SHARED_FUNCTION(ldap_parse_pageresponse_control);
+  GABION_SHARED_FUNCTION(ldap_parse_result);
+  GABION_SHARED_FUNCTION(ldap_result);
+  GABION_SHARED_FUNCTION(ldap_sasl_bind_s);
+  GABION_SHARED_FUNCTION(ldap_search_ext);
+  GABION_SHARED_FUNCTION(ldap_set_option);
+  GABION_SHARED_FUNCTION(ldap_start_tls_s);
+  GABION_SHARED_FUNCTION(ldap_unbind_ext);
+  GABION_SHARED_FUNCTION(ldap_value_free_len);
 };
 
 // unavailable: libldap is not installed.
