@@ -6,7 +6,10 @@
 #include <cstdint>
 #include <memory>
 
+// The sync client for Windows is built without Asio, and only reads the time.
+#ifndef _WIN32
 #include "common/task.h"
+#endif
 
 namespace gabion {
 
@@ -26,18 +29,22 @@ class Clock {
   // For every decision to delete, unlock or renew something for its age. It is behind wall() while a jump of the wall clock is
   // not confirmed: see time_judge.h.
   virtual WallMicros believed() const { return wall(); }
+#ifndef _WIN32
   // Resumes on the caller's executor after `duration`. Returns early only when the task is cancelled.
   virtual task<void> sleep(Duration duration) = 0;
   // As Event::wait(), for `duration` at most. The event may be set once more afterwards. The default polls it between sleeps.
   virtual task<void> wait(std::shared_ptr<Event> event, Duration duration);
+#endif
 };
 
 class RealClock final : public Clock {
  public:
   TimePoint now() const override;
   WallMicros wall() const override;
+#ifndef _WIN32
   task<void> sleep(Duration duration) override;
   task<void> wait(std::shared_ptr<Event> event, Duration duration) override;
+#endif
 };
 
 }  // namespace gabion

@@ -1,7 +1,5 @@
 #include "common/encoding.h"
 
-#include <openssl/evp.h>
-
 #include <array>
 #include <cstdint>
 
@@ -59,10 +57,15 @@ std::optional<std::string> hex_decode(std::string_view hex) {
 }
 
 std::string base64_encode(ByteView bytes) {
-  std::string out((bytes.size() + 2) / 3 * 4 + 1, '\0');
-  const int n = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                                reinterpret_cast<const unsigned char*>(bytes.data()), static_cast<int>(bytes.size()));
-  out.resize(static_cast<std::size_t>(n));
+  constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  std::string out((bytes.size() + 2) / 3 * 4, '=');
+  char* next = out.data();
+  std::uint32_t pending = 0, bits = 0;
+  for (const std::byte byte : bytes) {
+    pending = pending << 8 | std::to_integer<std::uint32_t>(byte);
+    for (bits += 8; bits >= 6; bits -= 6) *next++ = kAlphabet[pending >> (bits - 6) & 63];
+  }
+  if (bits > 0) *next = kAlphabet[pending << (6 - bits) & 63];
   return out;
 }
 

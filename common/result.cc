@@ -53,8 +53,10 @@ Error errno_error(int error_number, std::string_view what, std::string_view subj
   switch (error_number) {
     case ENOENT: return {Errc::not_found, std::move(text)};
     case EEXIST: return {Errc::already_exists, std::move(text)};
-    case ENOSPC:
-    case EDQUOT: return {Errc::exhausted, std::move(text)};
+#ifdef EDQUOT
+    case EDQUOT:
+#endif
+    case ENOSPC: return {Errc::exhausted, std::move(text)};
     case EACCES:
     case EPERM: return {Errc::denied, std::move(text)};
     case EAGAIN: return {Errc::would_block, std::move(text)};

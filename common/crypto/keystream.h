@@ -18,10 +18,15 @@ class Keystream {
   void apply(ByteView in, std::byte* out);
 
  private:
+#ifdef _WIN32
+  struct Context;
+#else
+  using Context = evp_cipher_ctx_st;
+#endif
   struct Free {
-    void operator()(evp_cipher_ctx_st* context) const;
+    void operator()(Context* context) const;
   };
-  std::unique_ptr<evp_cipher_ctx_st, Free> context_;
+  std::unique_ptr<Context, Free> context_;
 };
 
 }  // namespace gabion

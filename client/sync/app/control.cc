@@ -1,20 +1,11 @@
 #include "client/sync/app/control.h"
 
-#include <fcntl.h>
-#include <fmt/format.h>
-#include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/time.h>
-#include <sys/un.h>
-#include <unistd.h>
-
-#include <array>
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
-#include <cerrno>
 #include <memory>
 #include <utility>
 
+#include "client/sync/platform/system.h"
 #include "common/bytes.h"
 
 namespace gabion::sync::app {
@@ -24,52 +15,8 @@ namespace json = boost::json;
 
 constexpr std::size_t kRequestBytesMax = 64 * KiB;
 constexpr std::size_t kResponseBytesMax = 256 * MiB;
-constexpr int kClientSeconds = 1;
-constexpr int kDaemonSeconds = 120;
-
-// Names the socket through a descriptor of its directory, as an address holds only 107 bytes.
-class SocketAddress {
- public:
-  explicit SocketAddress(const Profile& profile)
-      : directory_(::open(profile.state_directory().c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)) {
-    address_.sun_family = AF_UNIX;
-    fmt::format_to_n(address_.sun_path, sizeof address_.sun_path - 1, "/proc/self/fd/{}/socket", directory_.get());
-  }
-  const char* path() const { return address_.sun_path; }
-  const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&address_); }
-
- private:
-  FileHandle directory_;
-  sockaddr_un address_{};
-};
-
-void limit_waits(int socket, int seconds) {
-  const timeval limit{.tv_sec = seconds, .tv_usec = 0};
-  for (const int option : {SO_RCVTIMEO, SO_SNDTIMEO}) ::setsockopt(socket, SOL_SOCKET, option, &limit, sizeof limit);
-}
-
-// A failure shows at the other end as a message that is not complete.
-void send_message(int socket, const json::object& message) {
-  const std::string text = json::serialize(message);
-  for (std::string_view rest = text; !rest.empty();) {
-    const ssize_t sent = ::send(socket, rest.data(), rest.size(), MSG_NOSIGNAL);
-    if (sent < 0 && errno != EINTR) break;
-    if (sent > 0) rest.remove_prefix(static_cast<std::size_t>(sent));
-  }
-  ::shutdown(socket, SHUT_WR);
-}
-
-Result<std::string> receive_message(int socket, std::size_t limit) {
-  std::string text;
-  std::array<char, 16 * KiB> buffer{};
-  while (text.size() <= limit) {
-    const ssize_t received = ::recv(socket, buffer.data(), buffer.size(), 0);
-    if (received == 0) return text;
-    if (received < 0 && errno != EINTR) return errno_error(errno, "Cannot read the message");
-    if (received > 0) text.append(buffer.data(), static_cast<std::size_t>(received));
-  }
-  return Error(Errc::too_large, "The message is too long.");
-}
+constexpr std::chrono::seconds kClientTimeout(1);
+constexpr std::chrono::seconds kDaemonTimeout(120);
 
 }  // namespace
 
@@ -93,27 +40,15 @@ Result<Request> parse_request(std::string_view text) {
                  std::string(path.get_string())};
 }
 
-Result<FileHandle> listen_for_requests(const Profile& profile) {
-  const SocketAddress address(profile);
-  ::unlink(address.path());
-  FileHandle listener(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  if (!listener || ::bind(listener.get(), address.get(), sizeof(sockaddr_un)) != 0 || ::chmod(address.path(), 0600) != 0 ||
-      ::listen(listener.get(), SOMAXCONN) != 0) {
-    return errno_error(errno, "Cannot create a socket in", profile.state_directory());
-  }
-  return listener;
-}
-
-void accept_request(int listener, const std::function<void(const Request&, Reply)>& answer) {
-  const auto connection = std::make_shared<FileHandle>(::accept4(listener, nullptr, nullptr, SOCK_CLOEXEC));
+void accept_request(ChannelListener& listener, const std::function<void(const Request&, Reply)>& answer) {
+  const auto connection = std::make_shared<FileHandle>(listener.accept());
   if (!*connection) return;
-  limit_waits(connection->get(), kClientSeconds);
-  const auto text = receive_message(connection->get(), kRequestBytesMax);
+  const auto text = receive_message(*connection, kRequestBytesMax, kClientTimeout);
   if (!text) return;
   const Reply reply = [connection](Response response) {
     if (!response)
       response = json::object{{"error", response.error().message}, {"code", static_cast<int>(response.error().code)}};
-    send_message(connection->get(), *response);
+    send_message(*connection, json::serialize(*response), kClientTimeout);
   };
   const auto request = parse_request(*text);
   if (request) {
@@ -124,13 +59,11 @@ void accept_request(int listener, const std::function<void(const Request&, Reply
 }
 
 std::optional<Response> ask_daemon(const Profile& profile, const Request& request) {
-  const SocketAddress address(profile);
-  const FileHandle connection(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  limit_waits(connection.get(), kDaemonSeconds);
-  if (::connect(connection.get(), address.get(), sizeof(sockaddr_un)) != 0) return std::nullopt;
-  send_message(connection.get(),
-               {{"command", static_cast<int>(request.command)}, {"folder", request.folder}, {"path", request.path}});
-  const auto text = receive_message(connection.get(), kResponseBytesMax);
+  const FileHandle connection = connect_to_channel(profile.state_directory(), kDaemonTimeout);
+  if (!connection) return std::nullopt;
+  const json::object sent{{"command", static_cast<int>(request.command)}, {"folder", request.folder}, {"path", request.path}};
+  send_message(connection, json::serialize(sent), kDaemonTimeout);
+  const auto text = receive_message(connection, kResponseBytesMax, kDaemonTimeout);
   if (!text && text.error().code == Errc::would_block) {
     return Response(Error(Errc::unavailable, "The daemon has not responded for two minutes."));
   }

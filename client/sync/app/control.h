@@ -1,5 +1,4 @@
-// The daemon's UNIX socket. A connection carries one request and one response, each a JSON object that ends where its sender
-// stops writing. Strings hold the raw bytes of names. The socket is in the state directory, which only its user can enter.
+// Requests to the daemon and its responses. Each is a JSON object whose strings hold the raw bytes of names.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -35,10 +34,8 @@ struct Request {
 std::optional<boost::json::object> parse_message(std::string_view text);
 Result<Request> parse_request(std::string_view text);
 
-// The caller holds the state lock. The result does not block.
-Result<FileHandle> listen_for_requests(const Profile& profile);
 // Takes one waiting connection, if there is one. Waits at most a second for a client that does not write.
-void accept_request(int listener, const std::function<void(const Request&, Reply)>& answer);
+void accept_request(ChannelListener& listener, const std::function<void(const Request&, Reply)>& answer);
 
 // nullopt if no daemon listens, or if it ended without a response.
 std::optional<Response> ask_daemon(const Profile& profile, const Request& request);

@@ -1,16 +1,14 @@
 #include "client/sync/app/display.h"
 
 #include <fmt/format.h>
-#include <sys/ioctl.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
-#include <cstdlib>
 #include <iterator>
 #include <utility>
 
 #include "client/sync/app/terminal.h"
+#include "client/sync/platform/system.h"
 #include "common/bytes.h"
 #include "common/span_text.h"
 #include "common/text.h"
@@ -26,19 +24,6 @@ constexpr std::chrono::seconds kPlainInterval(5);
 bool is_busy_folder(const json::value& folder) {
   const std::string state = text_of(folder, "state");
   return state == "scanning" || state == "syncing";
-}
-
-bool can_rewrite_lines() {
-  const char* kind = std::getenv("TERM");
-  return ::isatty(STDOUT_FILENO) != 0 && (kind == nullptr || std::string_view(kind) != "dumb");
-}
-
-void rewrite_line(std::string_view text) {
-  winsize window{};
-  const bool knows_width = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col > 0;
-  const std::string line = fmt::format("\r{}\033[K", text.substr(0, knows_width ? window.ws_col - 1U : text.size()));
-  std::fwrite(line.data(), 1, line.size(), stdout);
-  std::fflush(stdout);
 }
 
 }  // namespace

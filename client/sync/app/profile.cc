@@ -1,74 +1,38 @@
 #include "client/sync/app/profile.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <pwd.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
-#include <array>
-#include <cerrno>
-#include <cstdlib>
-#include <filesystem>
 
 #include "client/sync/app/typed.h"
 #include "client/sync/names.h"
 #include "client/sync/platform/rule_filter.h"
-#include "common/disk/disk.h"
+#include "client/sync/platform/system.h"
 #include "common/text.h"
 
 namespace gabion::sync::app {
 namespace {
 
-namespace fs = std::filesystem;
-
 constexpr std::size_t kSettingsBytesMax = 4 * MiB;
 constexpr std::string_view kSettingsFile = "settings.toml";
-constexpr std::string_view kKeysFile = "keys.toml";
-
-// The XDG specification says to ignore a relative path.
-Result<std::string> make_own_directory(const char* variable, std::string_view below_home) {
-  const char* given = std::getenv(variable);
-  const fs::path base = given != nullptr && *given == '/' ? fs::path(given) : fs::path(home_directory()) / below_home;
-  if (!base.is_absolute()) return Error(Errc::invalid, fmt::format("Set HOME or {} to an absolute path.", variable));
-  const fs::path path = base / "gabion-sync";
-  std::error_code error;
-  fs::create_directories(base, error);
-  if (!error && ::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) error.assign(errno, std::generic_category());
-  const fs::path real = error ? path : fs::canonical(path, error);
-  if (error) return errno_error(error.value(), "Cannot create", path.native());
-  return real.native();
-}
-
-Result<FileHandle> lock_file(const std::string& path, int flags) {
-  FileHandle file(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (!file || ::flock(file.get(), LOCK_EX | flags) != 0) return errno_error(errno, "Cannot lock", path);
-  return file;
-}
+constexpr std::string_view kKeysFile = kIsWindows ? "keys.dat" : "keys.toml";
 
 // The file may be a symbolic link, as managers of dotfiles make them.
-fs::path settings_path(const std::string& directory, std::string_view name) {
-  std::error_code error;
-  const fs::path path = fs::path(directory) / name;
-  const fs::path real = fs::canonical(path, error);
-  return error ? path : real;
-}
-
-Result<> load_file(const fs::path& path, Result<> (*parse)(std::string_view, Settings&), Settings& into) {
-  TRY(const auto disk, PosixDisk::open_root(path.parent_path()));
-  const auto text = read_file(*disk, path.filename(), kSettingsBytesMax);
-  if (!text && text.error().code == Errc::not_found) return {};
-  const Result<> parsed = text ? parse(*text, into) : text.error();
-  if (!parsed) return Error(Errc::invalid, fmt::format("Cannot use {}: {}", path.native(), parsed.error().message));
+Result<> load_file(const std::string& directory, std::string_view name, Settings& into) {
+  TRY(const std::string path, resolve_path(join_path(directory, name)));
+  auto text = read_whole_file(path, kSettingsBytesMax, path);
+  if (!text) return text.error().code == Errc::not_found ? Result<>() : Error(Errc::invalid, text.error().message);
+  if (name == kKeysFile) text = reveal_secret(*std::move(text));
+  const Result<> parsed = text ? (name == kKeysFile ? parse_keys : parse_settings)(*text, into) : text.error();
+  if (!parsed) return Error(Errc::invalid, fmt::format("Cannot use {}: {}", path, parsed.error().message));
   return {};
 }
 
-// The file gets the mode 0600.
-Result<> save_file(const fs::path& path, const std::string& text) {
+Result<> save_file(const std::string& directory, std::string_view name, std::string text) {
+  if (name == kKeysFile) {
+    TRY(text, protect_secret(std::move(text)));
+  }
   if (text.size() > kSettingsBytesMax) return Error(Errc::too_large, "The settings would be larger than 4 MiB.");
-  TRY(const auto disk, PosixDisk::open_root(path.parent_path()));
-  const auto saved = replace_file(*disk, path.filename(), text);
+  TRY(const std::string path, resolve_path(join_path(directory, name)));
+  const auto saved = replace_whole_file(path, text);
   if (!saved) return Error(saved.error().code, fmt::format("Cannot save the settings: {}", saved.error().message));
   return {};
 }
@@ -86,33 +50,33 @@ bool is_left_out(const std::string& path, const Filter& filter) {
 
 Result<Profile> Profile::open() {
   Profile profile;
-  TRY(profile.config_, make_own_directory("XDG_CONFIG_HOME", ".config"));
-  TRY(profile.state_, make_own_directory("XDG_STATE_HOME", ".local/state"));
+  TRY(profile.config_, make_own_directory(OwnDirectory::settings));
+  TRY(profile.state_, make_own_directory(OwnDirectory::state));
   return profile;
 }
 
 Result<Settings> Profile::load() const {
   Settings settings;
-  TRY_OK(load_file(settings_path(config_, kSettingsFile), parse_settings, settings));
-  TRY_OK(load_file(settings_path(config_, kKeysFile), parse_keys, settings));
+  TRY_OK(load_file(config_, kSettingsFile, settings));
+  TRY_OK(load_file(config_, kKeysFile, settings));
   return settings;
 }
 
 Result<> Profile::update(const std::function<Result<>(Settings&)>& change) const {
-  TRY(const FileHandle lock, lock_file(state_ + "/settings.lock", 0));
+  TRY(const FileHandle lock, lock_file(state_ + "/settings.lock", IfLocked::wait));
   TRY(const Settings before, load());
   Settings after = before;
   TRY_OK(change(after));
   // The keys come first, so that a crash leaves no folder without its key.
-  if (after.keys != before.keys) TRY_OK(save_file(settings_path(config_, kKeysFile), render_keys(after)));
+  if (after.keys != before.keys) TRY_OK(save_file(config_, kKeysFile, render_keys(after)));
   const std::string text = render_settings(after);
-  if (text != render_settings(before)) TRY_OK(save_file(settings_path(config_, kSettingsFile), text));
+  if (text != render_settings(before)) TRY_OK(save_file(config_, kSettingsFile, text));
   return {};
 }
 
-Result<FileHandle> Profile::try_lock_daemon() const { return lock_file(state_ + "/daemon.lock", LOCK_NB); }
+Result<FileHandle> Profile::try_lock_daemon() const { return lock_file(state_ + "/daemon.lock", IfLocked::fail); }
 
-Result<FileHandle> Profile::try_lock_state() const { return lock_file(state_ + "/state.lock", LOCK_NB); }
+Result<FileHandle> Profile::try_lock_state() const { return lock_file(state_ + "/state.lock", IfLocked::fail); }
 
 Result<> Profile::check_left_out(const std::string& folder, const Filter& filter) const {
   std::string rules;
@@ -129,16 +93,10 @@ Result<> Profile::check_left_out(const std::string& folder, const Filter& filter
                                           rules, folder, kSharedIgnoreFile));
 }
 
-std::string home_directory() {
-  if (const char* home = std::getenv("HOME"); home != nullptr && *home != '\0') return home;
-  const passwd* user = ::getpwuid(::getuid());
-  return user != nullptr ? user->pw_dir : "";
-}
-
 std::string device_name(const Settings& settings) {
   if (!settings.device.empty()) return settings.device;
-  std::array<char, 65> name{};
-  return ::gethostname(name.data(), name.size() - 1) == 0 && name[0] != '\0' ? name.data() : "computer";
+  const std::string host = host_name();
+  return host.empty() ? "computer" : host;
 }
 
 }  // namespace gabion::sync::app

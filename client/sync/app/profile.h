@@ -1,4 +1,4 @@
-// Profile is the user's two XDG directories of gabion-sync, with the files and locks in them. Immutable.
+// Profile is the user's two directories of gabion-sync, with the files and locks in them. Immutable.
 #pragma once
 
 #include <functional>
@@ -6,7 +6,7 @@
 
 #include "client/sync/app/settings.h"
 #include "client/sync/filter.h"
-#include "client/sync/platform/descriptor.h"
+#include "client/sync/platform/system.h"
 
 namespace gabion::sync::app {
 
@@ -36,8 +36,6 @@ class Profile {
   std::string state_;
 };
 
-// Empty if it is unknown.
-std::string home_directory();
 // The setting, or else the host name.
 std::string device_name(const Settings& settings);
 

@@ -67,7 +67,7 @@ Result<FolderSettings> parse_folder(const toml::table& table) {
   folder.path = text_in(table, "path");
   if (folder.id.size() != 32 || !hex_decode(folder.id))
     return invalid_setting("The id of a folder must be 32 hexadecimal digits.");
-  if (!folder.path.starts_with('/') || folder.path.find('\0') != std::string::npos) {
+  if (!is_absolute_path(folder.path) || folder.path.find('\0') != std::string::npos) {
     return invalid_setting("The path of a folder must be absolute.");
   }
   TRY(const remote::Address address, remote::parse_address(text_in(table, "url")));

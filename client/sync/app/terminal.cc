@@ -1,15 +1,12 @@
 #include "client/sync/app/terminal.h"
 
 #include <fmt/format.h>
-#include <termios.h>
-#include <unistd.h>
 
 #include <array>
 #include <boost/json/serialize.hpp>
-#include <csignal>
 #include <ctime>
-#include <optional>
 
+#include "client/sync/platform/system.h"
 #include "common/encoding.h"
 
 namespace gabion::sync::app {
@@ -55,52 +52,17 @@ std::string escaped(std::string_view text, bool as_json) {
   return out;
 }
 
-// A reader that has gone away must not end the daemon, so errors are ignored.
-void write_line(std::string line, std::FILE* stream) {
-  line += '\n';
-  std::fwrite(line.data(), 1, line.size(), stream);
-  std::fflush(stream);
-}
-
-// Turns a terminal's echo off, and on again even if a signal ends the program.
-class HiddenInput {
- public:
-  HiddenInput() {
-    ::tcgetattr(STDIN_FILENO, &saved);
-    for (const int number : kSignals) std::signal(number, restore_and_end);
-    termios hidden = saved;
-    hidden.c_lflag = (hidden.c_lflag & ~static_cast<tcflag_t>(ECHO)) | ECHONL;
-    ::tcsetattr(STDIN_FILENO, TCSANOW, &hidden);
-  }
-  ~HiddenInput() {
-    ::tcsetattr(STDIN_FILENO, TCSANOW, &saved);
-    for (const int number : kSignals) std::signal(number, SIG_DFL);
-  }
-  HiddenInput(const HiddenInput&) = delete;
-  HiddenInput& operator=(const HiddenInput&) = delete;
-
- private:
-  static void restore_and_end(int number) {
-    ::tcsetattr(STDIN_FILENO, TCSANOW, &saved);
-    std::signal(number, SIG_DFL);
-    std::raise(number);
-  }
-
-  static constexpr std::array kSignals = {SIGINT, SIGTERM, SIGQUIT};
-  static inline termios saved{};
-};
-
 }  // namespace
 
 std::string printable(std::string_view text) { return escaped(text, false); }
 
 std::string json_text(const boost::json::value& value) { return escaped(boost::json::serialize(value), true); }
 
-void print_line(std::string_view line, std::FILE* stream) { write_line(printable(line), stream); }
+void print_line(std::string_view line, std::FILE* stream) { write_text(printable(line) + '\n', stream); }
 
 void print_error(std::string_view message) { print_line(fmt::format("gabion-sync: {}", message), stderr); }
 
-void print_json(const boost::json::value& value) { write_line(json_text(value), stdout); }
+void print_json(const boost::json::value& value) { write_text(json_text(value) + '\n', stdout); }
 
 std::string counted(std::uint64_t count, std::string_view noun) {
   return fmt::format("{} {}{}", fmt::group_digits(count), noun, count == 1 ? "" : "s");
@@ -108,23 +70,14 @@ std::string counted(std::uint64_t count, std::string_view noun) {
 
 std::string local_time(WallMicros at) {
   const auto seconds = static_cast<std::time_t>(at / 1'000'000);
-  std::tm parts{};
-  ::localtime_r(&seconds, &parts);
+  const std::tm parts = local_calendar(seconds);
   std::array<char, 64> text{};
-  return {text.data(), std::strftime(text.data(), text.size(), "%F %T", &parts)};
+  return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M:%S", &parts)};
 }
 
 Result<std::string> read_answer(std::string_view prompt, Echo echo) {
-  std::optional<HiddenInput> hidden;
-  if (::isatty(STDIN_FILENO) != 0) {
-    if (echo == Echo::off) hidden.emplace();
-    std::fwrite(prompt.data(), 1, prompt.size(), stderr);
-  }
-  std::string line;
-  for (int byte = std::getchar(); byte != EOF && byte != '\n'; byte = std::getchar()) {
-    if (line.size() == kAnswerBytesMax) return Error(Errc::invalid, "A line of the input is longer than 4,096 bytes.");
-    line += static_cast<char>(byte);
-  }
+  std::string line = read_line(prompt, echo, kAnswerBytesMax);
+  if (line.size() > kAnswerBytesMax) return Error(Errc::invalid, "A line of the input is longer than 4,096 bytes.");
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   if (line.starts_with(kByteOrderMark)) line.erase(0, kByteOrderMark.size());
   if (line.ends_with('\r')) line.pop_back();

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "client/sync/platform/system.h"
 #include "common/clock.h"
 #include "common/result.h"
 
@@ -26,7 +27,6 @@ std::string counted(std::uint64_t count, std::string_view noun);
 // "2026-11-21 14:30:05" in the user's time zone.
 std::string local_time(WallMicros at);
 
-enum class Echo { on, off };
 // A line of standard input without its ending; empty at the end of the input. Only a terminal is prompted.
 Result<std::string> read_answer(std::string_view prompt, Echo echo);
 

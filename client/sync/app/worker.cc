@@ -1,20 +1,18 @@
 #include "client/sync/app/worker.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
+#include <filesystem>
 #include <optional>
 #include <tuple>
 #include <utility>
 
 #include "client/sync/app/typed.h"
 #include "client/sync/names.h"
-#include "client/sync/platform/linux_files.h"
+#include "client/sync/platform/local_files.h"
+#include "client/sync/platform/system.h"
 #include "client/sync/remote/session.h"
 #include "client/sync/state/database.h"
 
@@ -53,7 +51,7 @@ bool is_same_server(const Result<remote::Server>& a, const Result<remote::Server
 
 struct Worker::OpenFolder {
   std::unique_ptr<Store> store;
-  std::unique_ptr<LinuxFiles> files;
+  std::unique_ptr<LocalFiles> files;
   RuleFilter filter;
   bool has_rules = false;
   TimePoint rules_settle_at;
@@ -122,14 +120,15 @@ std::string Worker::database_path() const { return surroundings_.profile.directo
 void Worker::run() {
   constexpr std::size_t kLastRunBytesMax = 16 * MiB;
   const std::string path = surroundings_.profile.directory_of(folder_) + "/last-run.json";
-  if (const auto text = read_small_file(AT_FDCWD, path.c_str(), kLastRunBytesMax, path); text && !is_active_) {
+  if (const auto text = read_whole_file(path, kLastRunBytesMax, path); text && !is_active_) {
     const std::lock_guard lock(mutex_);
     report_.last_run = parse_last_run(*text);
   }
-  if (is_active_) ::unlink(path.c_str());
+  std::error_code ignored;
+  if (is_active_) std::filesystem::remove(path, ignored);
   keep_open();
   // It only adds to a later status, so it may be lost.
-  if (is_active_) std::ignore = write_small_file(AT_FDCWD, path.c_str(), render_last_run(report(), surroundings_.clock.wall()));
+  if (is_active_) std::ignore = replace_whole_file(path, render_last_run(report(), surroundings_.clock.wall()));
 }
 
 void Worker::keep_open() {
@@ -160,10 +159,10 @@ void Worker::keep_open() {
 
 Result<> Worker::open() {
   const std::string directory = surroundings_.profile.directory_of(folder_);
-  if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) return errno_error(errno, "Cannot create", directory);
+  TRY_OK(make_private_directory(directory));
   auto opened = std::make_unique<OpenFolder>();
   TRY(opened->store, open_database(database_path()));
-  opened->files = make_linux_files({.path = folder_.path, .id = folder_.id, .device = device_}, surroundings_.clock);
+  opened->files = make_local_files({.path = folder_.path, .id = folder_.id, .device = device_}, surroundings_.clock);
   opened->filter.set_exclusions(folder_.excluded);
   // File times lag behind the clock by a tick.
   if (!folder_.excluded.empty()) opened->excludes_since = surroundings_.clock.wall() - kFileTimeLag;
@@ -210,7 +209,7 @@ Result<> Worker::serve() {
     if (is_stopping()) break;  // the step may have failed for no other reason
     limit = std::min(limit, publish_if_due(readiness));
     const FolderWait folder = open_->files->tend();
-    waker_.wait(std::min(limit, folder.limit), {folder.descriptor, -1});
+    waker_.wait(std::min(limit, folder.limit), {folder.descriptor, kNoHandle});
   }
   return {};
 }
@@ -243,7 +242,7 @@ Result<> Worker::follow_renames() {
       if (std::ranges::count(folder.excluded, former) == 0 || !parse_relative_path(path)) continue;
       folder.excluded.push_back(path);
       // What the user has there must not be uploaded.
-      if (::access(join_path(folder.path, former).c_str(), F_OK) != 0) std::erase(folder.excluded, former);
+      if (!path_exists(join_path(folder.path, local_spelling(former)))) std::erase(folder.excluded, former);
     }
     std::ranges::sort(folder.excluded);
     folder.excluded.erase(std::ranges::unique(folder.excluded).begin(), folder.excluded.end());

@@ -10,8 +10,8 @@
 
 #include "client/sync/app/control.h"
 #include "client/sync/app/report.h"
-#include "client/sync/app/waker.h"
 #include "client/sync/engine/engine.h"
+#include "client/sync/platform/waker.h"
 #include "client/sync/remote/traffic.h"
 #include "common/rng.h"
 

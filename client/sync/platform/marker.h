@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "client/sync/platform/handle.h"
 #include "common/result.h"
 
 namespace gabion::sync {
@@ -12,6 +13,6 @@ Result<> create_marker(const std::string& folder, const std::string& id);
 // Errc::not_found if the folder or its marker is missing.
 Result<std::string> read_marker(const std::string& folder);
 // The same for a folder that is open.
-Result<std::string> read_marker(int folder);
+Result<std::string> read_marker(NativeHandle folder);
 
 }  // namespace gabion::sync

@@ -1,12 +1,12 @@
 #include "client/sync/platform/rule_filter.h"
 
 #include <fmt/format.h>
-#include <iconv.h>
 
 #include <algorithm>
 #include <functional>
 #include <utility>
 
+#include "client/sync/platform/system.h"
 #include "common/encoding.h"
 #include "common/text.h"
 
@@ -15,21 +15,6 @@ namespace {
 
 constexpr std::array kClutterPatterns{"~$*",    ".~lock.*#", "*.swp", ".DS_Store",       "Thumbs.db",
                                       "*.part", "*~",        ".#*",   ".goutputstream-*"};
-
-std::optional<std::string> utf8_of_utf16(std::string bytes) {
-  iconv_t converter = ::iconv_open("UTF-8", "UTF-16");  // takes the byte order from the mark
-  if (reinterpret_cast<std::intptr_t>(converter) == -1) return std::nullopt;
-  std::string text(2 * bytes.size(), '\0');
-  char* in = bytes.data();
-  char* out = text.data();
-  std::size_t in_left = bytes.size();
-  std::size_t out_left = text.size();
-  ::iconv(converter, &in, &in_left, &out, &out_left);
-  ::iconv_close(converter);
-  if (in_left != 0) return std::nullopt;
-  text.resize(text.size() - out_left);
-  return text;
-}
 
 std::optional<std::string> text_of_ignore_file(std::string_view bytes) {
   if (bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF")) return utf8_of_utf16(std::string(bytes));

@@ -101,7 +101,7 @@ void StateFolder::trim_outlines() {
     const auto written = error ? now : entry.last_write_time(error);
     if (error) return;
     const std::chrono::duration<double> age = now - written;
-    candidates.push_back({age.count() / static_cast<double>(size + 1), space_for(size), entry.path().filename()});
+    candidates.push_back({age.count() / static_cast<double>(size + 1), space_for(size), entry.path().filename().string()});
     total += space_for(size);
   });
   const std::uint64_t goal = total > outline_bytes_max_ ? outline_bytes_max_ / 4 * 3 : total;

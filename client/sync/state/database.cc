@@ -1,10 +1,7 @@
 #include "client/sync/state/database.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
+#include <filesystem>
 #include <unordered_map>
 
 #include "client/sync/state/item_codec.h"
@@ -277,8 +274,12 @@ Result<std::unique_ptr<Store>> open_database(const std::string& path) {
 
 Result<> set_database_aside(const std::string& path) {
   // The log goes first: it must not be replayed into the next database.
-  if (::unlink((path + "-wal").c_str()) != 0 && errno != ENOENT) return errno_error(errno, "remove", path + "-wal");
-  if (std::rename(path.c_str(), (path + ".damaged").c_str()) != 0 && errno != ENOENT) return errno_error(errno, "rename", path);
+  std::error_code error;
+  std::filesystem::remove(path + "-wal", error);
+  if (!error) std::filesystem::rename(path, path + ".damaged", error);
+  if (error && error != std::errc::no_such_file_or_directory) {
+    return errno_error(error.default_error_condition().value(), "set aside", path);
+  }
   return {};
 }
 

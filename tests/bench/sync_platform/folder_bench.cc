@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "client/sync/platform/linux_files.h"
+#include "client/sync/platform/linux/linux_files.h"
 #include "client/sync/platform/marker.h"
 #include "common/check.h"
 #include "common/text.h"

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "client/sync/platform/linux/tree.h"
 #include "client/sync/platform/rule_filter.h"
-#include "client/sync/platform/tree.h"
 #include "common/check.h"
 #include "common/encoding.h"
 

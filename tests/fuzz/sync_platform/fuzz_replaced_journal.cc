@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "client/sync/platform/late_writes.h"
+#include "client/sync/platform/linux/late_writes.h"
 #include "common/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

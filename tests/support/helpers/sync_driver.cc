@@ -12,7 +12,7 @@
 #include <map>
 #include <string>
 
-#include "client/sync/platform/linux_files.h"
+#include "client/sync/platform/linux/linux_files.h"
 #include "client/sync/platform/marker.h"
 #include "client/sync/remote/responses.h"
 #include "client/sync/remote/session.h"
@@ -158,7 +158,7 @@ class Driver {
   SystemRng rng_;
   Traffic traffic_{clock_};
   std::atomic<std::uint64_t> wakes_ = 0;
-  std::unique_ptr<LinuxFiles> files_;
+  std::unique_ptr<LocalFiles> files_;
   Session session_;
 };
 

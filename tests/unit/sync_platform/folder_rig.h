@@ -17,9 +17,9 @@
 #include <sstream>
 
 #include "client/sync/names.h"
-#include "client/sync/platform/linux_files.h"
+#include "client/sync/platform/linux/linux_files.h"
+#include "client/sync/platform/linux/tree.h"
 #include "client/sync/platform/marker.h"
-#include "client/sync/platform/tree.h"
 #include "common/text.h"
 #include "tests/support/helpers/code_of.h"
 #include "tests/support/helpers/temp_dir.h"
@@ -205,7 +205,7 @@ struct FolderRig {
   fs::path root = outside / "synced";
   AdvancedClock clock;
   ScriptedCalls calls;
-  std::unique_ptr<LinuxFiles> files;
+  std::unique_ptr<LocalFiles> files;
 };
 
 }  // namespace gabion::sync

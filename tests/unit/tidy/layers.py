@@ -42,6 +42,7 @@ LAYERS = {
     "client/sync/engine": BASE + ["client/sync"],
     "client/sync/state": BASE + ["client/sync"],
     "client/sync/platform": BASE + ["client/sync"],
+    "client/sync/platform/linux": BASE + ["client/sync", "client/sync/platform"],
     "client/sync/remote": BASE + ["client/sync", "client/s3/signer.h"],
     "client/sync/app": BASE + ["client/sync"] + [f"client/sync/{part}" for part in ("engine", "state", "platform", "remote")],
     "client/sync/app/commands": BASE + ["client/sync"] + [f"client/sync/{part}" for part in ("app", "platform", "remote")],

@@ -1,14 +1,10 @@
 #include "client/sync/app/commands/browser_login.h"
 
-#include <fcntl.h>
-#include <spawn.h>
-#include <unistd.h>
-
 #include <array>
-#include <cstdlib>
 #include <thread>
 
 #include "client/sync/app/terminal.h"
+#include "client/sync/platform/system.h"
 #include "common/encoding.h"
 #include "common/rng.h"
 
@@ -16,24 +12,6 @@ namespace gabion::sync::app {
 namespace {
 
 constexpr std::chrono::seconds kApprovalPoll(2), kApprovalTimeout(600);
-
-// If this fails, the user still has the printed address. Without a desktop, xdg-open would start a browser in the terminal.
-void open_in_browser(std::string url) {
-  if (std::getenv("DISPLAY") == nullptr && std::getenv("WAYLAND_DISPLAY") == nullptr) return;
-  std::string program = "xdg-open";
-  const std::array<char*, 3> arguments = {program.data(), url.data(), nullptr};
-  posix_spawn_file_actions_t streams;
-  posix_spawnattr_t attributes;
-  ::posix_spawn_file_actions_init(&streams);
-  ::posix_spawnattr_init(&attributes);
-  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);  // Ctrl-C must not close the browser
-  for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
-    ::posix_spawn_file_actions_addopen(&streams, stream, "/dev/null", O_RDWR, 0);
-  }
-  ::posix_spawnp(nullptr, program.c_str(), &streams, &attributes, arguments.data(), environ);
-  ::posix_spawnattr_destroy(&attributes);
-  ::posix_spawn_file_actions_destroy(&streams);
-}
 
 }  // namespace
 

@@ -76,7 +76,7 @@ Result<Exit> show_conflicts(const Profile& profile, const Arguments& arguments) 
   for (const json::value& folder : status.at("folders").as_array()) {
     count += number_of(folder.at("conflicts"), "count");
     for (const json::value& copy : folder.at("conflicts").at("first").as_array()) {
-      paths.emplace_back(fmt::format("{}/{}", text_of(folder, "path"), text_of(copy, "path")));
+      paths.emplace_back(fmt::format("{}/{}", text_of(folder, "path"), local_spelling(text_of(copy, "path"))));
     }
   }
   if (arguments.json) {

@@ -23,7 +23,7 @@ namespace fs = std::filesystem;
 
 std::optional<FolderPath> path_in_folders(const Settings& settings, const std::string& absolute) {
   for (std::size_t i = 0; i < settings.folders.size(); ++i) {
-    if (auto path = path_below(settings.folders[i].path, absolute)) return FolderPath{i, *std::move(path)};
+    if (auto path = path_below(settings.folders[i].path, absolute)) return FolderPath{i, disk_spelling(*path)};
   }
   return std::nullopt;
 }
@@ -48,14 +48,7 @@ Error no_folders() { return {Errc::not_found, "No folder is synced. Add one with
 
 Result<std::string> real_path(const std::string& typed) {
   if (typed.empty()) return Error(Errc::invalid, "A path is empty.");
-  std::error_code error;
-  const fs::path absolute = fs::absolute(expand_home(typed, home_directory()), error);
-  if (error) return Error(Errc::not_found, "The current directory does not exist.");
-  const fs::path real = fs::weakly_canonical(absolute, error);
-  // A path that cannot be followed is taken as it is written, so that `why` can explain it.
-  std::string text = (error ? absolute.lexically_normal() : real).native();
-  if (text.size() > 1 && text.ends_with('/')) text.pop_back();
-  return text;
+  return resolve_path(expand_home(typed, home_directory()));
 }
 
 Result<FolderPath> find_path(const Settings& settings, const std::string& typed) {
@@ -66,12 +59,12 @@ Result<FolderPath> find_path(const Settings& settings, const std::string& typed)
   std::error_code error;
   const fs::file_status kind = fs::symlink_status(path, error);
   if (fs::is_symlink(kind)) {
-    TRY(const std::string parent, real_path(path.has_parent_path() ? path.parent_path().native() : "."));
-    if (auto found = path_in_folders(settings, fs::path(parent) / path.filename())) return *std::move(found);
+    TRY(const std::string parent, real_path(path.has_parent_path() ? path.parent_path().string() : "."));
+    if (auto found = path_in_folders(settings, (fs::path(parent) / path.filename()).generic_string())) return *std::move(found);
   }
   if (auto found = path_in_folders(settings, real)) return *std::move(found);
   if (settings.folders.size() == 1 && path.is_relative() && !fs::exists(kind)) {
-    if (auto relative = parse_relative_path(typed)) return FolderPath{0, *std::move(relative)};
+    if (auto relative = parse_relative_path(disk_spelling(typed))) return FolderPath{0, *std::move(relative)};
   }
   return Error(Errc::not_found, fmt::format("{} is not in a synced folder.", real));
 }

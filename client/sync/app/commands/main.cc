@@ -3,13 +3,13 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <csignal>
 #include <exception>
 #include <string>
 #include <vector>
 
 #include "client/sync/app/commands/commands.h"
 #include "client/sync/app/terminal.h"
+#include "client/sync/platform/system.h"
 
 namespace gabion::sync::app {
 namespace {
@@ -43,8 +43,7 @@ class CommandLine {
     app_.footer(kFooter);  // last, or the commands would inherit it
   }
 
-  Result<Exit> run(int argc, char** argv) {
-    std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
+  Result<Exit> run(std::vector<std::string> words) {
     // CLI11 takes "[a,b]" for a list wherever an argument may be repeated.
     const bool takes_paths = !words.empty() && (words.front() == "exclude" || words.front() == "include");
     for (std::string& word : words) {
@@ -169,10 +168,8 @@ Exit exit_of_error(Errc code) {
 
 int main(int argc, char** argv) {
   namespace app = gabion::sync::app;
-  std::signal(SIGPIPE, SIG_IGN);
-  std::signal(SIGXFSZ, SIG_IGN);  // a write beyond the file size limit then fails like any other
   try {
-    const auto exit = app::CommandLine().run(argc, argv);
+    const auto exit = app::CommandLine().run(gabion::sync::start_process(argc, argv));
     if (!exit) app::print_error(exit.error().message);
     return static_cast<int>(exit ? *exit : app::exit_of_error(exit.error().code));
   } catch (const std::exception& error) {

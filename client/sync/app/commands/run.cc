@@ -1,13 +1,8 @@
 // run: the daemon, which with --once ends as soon as every folder is at rest.
 #include <fmt/format.h>
-#include <sys/signalfd.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
-#include <csignal>
 #include <thread>
 #include <utility>
 
@@ -16,6 +11,7 @@
 #include "client/sync/app/display.h"
 #include "client/sync/app/folders.h"
 #include "client/sync/app/terminal.h"
+#include "client/sync/platform/system.h"
 #include "common/service_manager.h"
 #include "common/text.h"
 
@@ -28,27 +24,11 @@ constexpr std::chrono::milliseconds kProgressInterval(500);
 constexpr std::chrono::milliseconds kLockCheckInterval(3000);
 constexpr std::chrono::milliseconds kPollInterval(100);
 
-// Must be called before any thread starts, so that all of them leave these signals to the descriptor.
-FileHandle take_stop_signals() {
-  sigset_t signals;
-  ::sigemptyset(&signals);
-  for (const int number : {SIGINT, SIGTERM, SIGHUP}) {
-    struct sigaction action{};
-    ::sigaction(number, nullptr, &action);
-    if (number != SIGHUP || action.sa_handler != SIG_IGN) ::sigaddset(&signals, number);  // nohup ignores SIGHUP
-  }
-  ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  return FileHandle(::signalfd(-1, &signals, SFD_CLOEXEC));
-}
-
 void tell_service_manager(std::string_view message) {
-  const Result<> sent = notify_service_manager(message);
-  if (!sent) print_error(fmt::format("Cannot notify the service manager: {}.", sent.error().message));
-}
-
-bool is_deleted(int file) {
-  struct stat status{};
-  return ::fstat(file, &status) == 0 && status.st_nlink == 0;
+  if constexpr (!kIsWindows) {
+    const Result<> sent = notify_service_manager(message);
+    if (!sent) print_error(fmt::format("Cannot notify the service manager: {}.", sent.error().message));
+  }
 }
 
 Error interrupted() { return {Errc::cancelled, "The sync was interrupted. The next run continues it."}; }
@@ -89,10 +69,10 @@ Result<Exit> sync_through_daemon(const Profile& profile) {
   }
 }
 
-Result<Exit> serve(const Profile& profile, bool once, const Waker& waker, int signals, int lock) {
+Result<Exit> serve(const Profile& profile, bool once, const Waker& waker, NativeHandle signals, const FileHandle& lock) {
   Folders folders(profile, true, [&waker] { waker.wake(); });
   // It is closed before the folders are, so that a command waits for the lock rather than for a response.
-  TRY(const FileHandle listener, listen_for_requests(profile));
+  TRY(const auto listener, listen_on_channel(profile.state_directory()));
   TRY_OK(folders.reload());
   if (!once) tell_service_manager("READY=1\n");
   RunDisplay display(real_clock());
@@ -113,12 +93,12 @@ Result<Exit> serve(const Profile& profile, bool once, const Waker& waker, int si
       tell_service_manager(fmt::format("STATUS={}\n", state));
     }
     const auto [has_signal, has_request] =
-        waker.wait(is_busy(status) ? kProgressInterval : kLockCheckInterval, {signals, listener.get()});
+        waker.wait(is_busy(status) ? kProgressInterval : kLockCheckInterval, {signals, listener->arrivals()});
     if (has_signal) break;
     // No command could reach this daemon any more, and a second one could start.
     if (is_deleted(lock)) return Error(Errc::cancelled, fmt::format("{} was deleted. Start again.", profile.state_directory()));
     if (!has_request) continue;
-    accept_request(listener.get(), [&](const Request& request, Reply reply) { folders.answer(request, std::move(reply)); });
+    accept_request(*listener, [&](const Request& request, Reply reply) { folders.answer(request, std::move(reply)); });
   }
   if (once) return interrupted();
   tell_service_manager("STOPPING=1\n");
@@ -135,15 +115,13 @@ Result<Exit> run_sync(const Profile& profile, const Arguments& arguments) {
     print_error("gabion-sync is running already. \"gabion-sync status\" shows what it does.");
     return Exit::running;
   }
-  // The daemon must not keep a drive from being unmounted.
-  if (::chdir("/") != 0) return errno_error(errno, "Cannot change to the directory", "/");
-  const FileHandle signals = take_stop_signals();
+  TRY(const FileHandle signals, become_daemon());
   const Waker waker;
   for (;;) {
     const auto state_lock = profile.try_lock_state();
-    if (state_lock) return serve(profile, arguments.once, waker, signals.get(), daemon_lock->get());
+    if (state_lock) return serve(profile, arguments.once, waker, signals.get(), *daemon_lock);
     if (state_lock.error().code != Errc::would_block) return state_lock.error();
-    if (waker.wait(kPollInterval, {signals.get(), -1})[0]) return interrupted();
+    if (waker.wait(kPollInterval, {signals.get(), kNoHandle})[0]) return interrupted();
   }
 }
 

@@ -1,5 +1,4 @@
 // The commands that change the settings: add, remove, pause, resume, exclude, include and config.
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -18,6 +17,7 @@
 #include "client/sync/app/typed.h"
 #include "client/sync/platform/marker.h"
 #include "client/sync/platform/rule_filter.h"
+#include "client/sync/platform/system.h"
 #include "common/encoding.h"
 #include "common/rng.h"
 #include "common/text.h"
@@ -101,7 +101,7 @@ Result<> check_own_files(const Profile& profile, const FolderSettings& folder) {
   filter.set_exclusions(folder.excluded);
   if (profile.check_left_out(folder.path, filter)) return {};
   const auto rules_in = [&](std::string_view name) {
-    const auto text = read_small_file(AT_FDCWD, fmt::format("{}/{}", folder.path, name).c_str(), kIgnoreFileBytesMax, name);
+    const auto text = read_whole_file(fmt::format("{}/{}", folder.path, name), kIgnoreFileBytesMax, name);
     return text ? *text : "";
   };
   TRY_OK(filter.load({.shared = rules_in(kSharedIgnoreFile), .local = rules_in(kLocalIgnoreFile)}));
@@ -131,8 +131,7 @@ Result<> add_exclusion(FolderSettings& folder, const std::string& path) {
 
 // A misspelled path would exclude nothing.
 Result<> check_exists(const remote::Server& server, const FolderSettings& folder, const std::string& path) {
-  std::error_code error;
-  if (fs::exists(fs::symlink_status(fs::path(folder.path) / path, error))) return {};
+  if (path_exists(folder.path + "/" + local_spelling(path))) return {};
   remote::Account account = account_at(server);
   TRY(const std::string in_disk, disk_path(account, folder, path));
   const auto found = account.find(folder.disk, in_disk);
@@ -236,7 +235,7 @@ Result<Exit> change_exclusions(const Profile& profile, const Arguments& argument
 Result<std::string> checked_ca_file(const std::string& typed) {
   constexpr std::size_t kBytesMax = 4 * MiB;
   TRY(std::string path, real_path(std::string(trim(typed))));
-  TRY(const std::string text, read_small_file(AT_FDCWD, path.c_str(), kBytesMax, path));
+  TRY(const std::string text, read_whole_file(path, kBytesMax, path));
   if (text.find("CERTIFICATE-----") != std::string::npos) return path;
   return Error(Errc::invalid, fmt::format("{} has no PEM certificate. Convert one with: openssl x509 -inform der", path));
 }
@@ -288,7 +287,7 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
     }
     folder->flow = arguments.flow.value_or(folder->flow);
     for (const std::string& typed : arguments.paths) {
-      TRY(const std::string path, parse_relative_path(typed));
+      TRY(const std::string path, parse_relative_path(disk_spelling(typed)));
       // It may be excluded before it is made.
       const Result<> exists = check_exists(settings.server(key), *folder, path);
       if (!exists) print_error(exists.error().message + " It is excluded all the same.");

@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
-#include <filesystem>
 
 #include "client/sync/app/commands/commands.h"
 #include "client/sync/app/commands/lookup.h"
 #include "client/sync/app/terminal.h"
 #include "client/sync/app/typed.h"
+#include "client/sync/platform/system.h"
 #include "common/text.h"
 
 namespace gabion::sync::app {
@@ -24,10 +24,7 @@ struct Target {
   std::string local_path;
 
   Error about(Error error) const { return {error.code, fmt::format("{}: {}", local_path, error.message)}; }
-  bool exists_locally() const {
-    std::error_code ignored;
-    return std::filesystem::exists(std::filesystem::symlink_status(local_path, ignored));
-  }
+  bool exists_locally() const { return path_exists(local_path); }
 };
 
 Result<Target> find_target(const Profile& profile, const std::string& typed) {
@@ -38,7 +35,8 @@ Result<Target> find_target(const Profile& profile, const std::string& typed) {
   TRY(remote::Server server, settings.server(folder));
   remote::Account account = account_at(server);
   TRY(std::string path, disk_path(account, folder, found.path));
-  return Target{std::move(server), folder.disk, std::move(path), folder.path + (found.path.empty() ? "" : "/") + found.path};
+  return Target{std::move(server), folder.disk, std::move(path),
+                folder.path + (found.path.empty() ? "" : "/") + local_spelling(found.path)};
 }
 
 // nullopt if the server does not have the path.
