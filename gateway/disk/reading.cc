@@ -5,6 +5,7 @@
 #include "gateway/disk/routes.h"
 #include "gateway/iam/directory.h"
 #include "gateway/links/links.h"
+#include "gateway/links/service.h"
 
 namespace gabion::gateway::disk {
 namespace {
@@ -19,6 +20,21 @@ json::object entries_json(const Request& request, const objects::EntryPage& page
   body["entries"] = std::move(entries);
   set_next(page, body);
   return body;
+}
+
+Outcome<bool> wants_locators(const Request& request) {
+  const std::string* const value = request.parameter("locators");
+  if (value != nullptr && *value != "true") return invalid("The parameter 'locators' must be 'true'.");
+  return value != nullptr;
+}
+
+// A locator is the number of the file's folder, which stays when the folder is moved or deleted.
+json::object located_json(const Request& request, const metadata::NodeState& state, bool with_locator) {
+  json::object out = node_json(request.version_ids, state);
+  if (with_locator && !state.is_folder() && !state.deleted()) {
+    out["locator"] = objects::revision_text(request.version_ids, state.folder());
+  }
+  return out;
 }
 
 }  // namespace
@@ -43,10 +59,11 @@ task<Outcome<>> list_children(const Service& service, Request& request) {
 
 task<Outcome<>> list_nodes(const Service& service, Request& request) {
   CO_TRY(const auto query, request.page_query());
+  CO_TRY(const bool locators, wants_locators(request));
   CO_TRY(const objects::EntryPage page, co_await service.layer.trees.nodes(request, query));
   json::array nodes, stored;
   for (const objects::Entry& entry : page.entries) {
-    nodes.push_back(node_json(request.version_ids, entry.state()));
+    nodes.push_back(located_json(request, entry.state(), locators));
     stored.emplace_back(entry.version().modified_us());
   }
   json::object body;
@@ -62,13 +79,14 @@ task<Outcome<>> list_changes(const Service& service, Request& request) {
   CO_TRY(std::string cursor, request.required("cursor"));
   CO_TRY(const auto query, request.page_query());
   CO_TRY(const auto wait, request.number("wait", 0, kWaitSecondsMax));
+  CO_TRY(const bool locators, wants_locators(request));
   if (cursor == "now") {
     CO_TRY(cursor, co_await trees.cursor_at(request, std::nullopt));
   }
   const Duration patience = std::chrono::seconds(wait.value_or(0));
   CO_TRY(const objects::ChangePage page, co_await trees.changes(request, cursor, query.limit, patience));
   json::array changes;
-  for (const metadata::JournalEntry& entry : page.changes) changes.push_back(node_json(request.version_ids, entry.node()));
+  for (const metadata::JournalEntry& entry : page.changes) changes.push_back(located_json(request, entry.node(), locators));
   json::object body;
   body["changes"] = std::move(changes);
   body["cursor"] = page.cursor;

@@ -71,6 +71,8 @@ Route::Handler list_activity;
 Route::Handler list_trash, purge_trash, purge_history, rewind_disk;
 // operations.cc, contents.cc, instant.cc, delta.cc, outline.cc
 Route::Handler run_operations, read_contents, upload_instantly, upload_delta, get_outline;
+// content.cc
+Route::Handler get_content;
 // favorites.cc
 Route::Handler list_favorites, add_favorite, delete_favorite;
 // previews.cc

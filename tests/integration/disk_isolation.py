@@ -67,6 +67,8 @@ def by_id(disk, it):
     whole = copy_record(0, len(SECRET))
     for route in ("node", "history"):
         yield f"{route} by id", disk.call("GET", route, node=it.id)
+    for node in (it.id, own["id"]):
+        yield "its content", disk.call("GET", "content", node=node, content=it.revision)
     for route in ("children", "zip"):
         yield f"{route} by id", disk.call("GET", route, node=it.folder_id)
     for kind, node in (("file", it.id), ("folder", it.folder_id)):

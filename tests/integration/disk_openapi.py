@@ -246,6 +246,10 @@ def space_and_sync(_tenant, disk):
         check_equal(disk.must("DELETE", "history", **query), {"erased": 1}, f"the versions erased by {query}")
     pieces = disk.must("GET", "outline", path="a", revision=disk.entry("a")["revision"], offset=1)["pieces"]
     check_equal(pieces, [{"length": 1, "fingerprint": digest(b"2")[:32]}], "the outline")
+    disk.changes("now", locators="true")
+    (listed,) = [node for node in disk.pages("nodes", "nodes", locators="true") if node["name"] == "a"]
+    wanted = {name: listed[name] for name in ("content", "digest", "locator", "name")}
+    check_equal(succeeds(disk.call("GET", "content", node=listed["id"], **wanted)).body, disk.read("a"), "the content")
     disk.must("POST", "approvals", {"approval": "AAAAAAAA"})
     check_equal(disk.must("GET", "approvals"), {"approvals": ["AAAAAAAA"]}, "the approvals")
     disk.must("PUT", "favorites", path="a")
