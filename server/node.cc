@@ -41,6 +41,7 @@
 #include "server/config/event_targets.h"
 #include "server/config/http_options.h"
 #include "server/config/local_server.h"
+#include "server/config/machine.h"
 #include "server/config/variables.h"
 #include "server/console_url.h"
 #include "server/disk_quotas.h"
@@ -492,6 +493,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
   end_at_once_when_told();
   apply_log_settings(config);
   for (const UnknownVariable& unknown : unknown_variables(environ)) LOG(warn, "serve", unknown.warning());
+  adapt_to_machine(config);
   if (auto raised = raise_limits(config.drives.size()); !raised) return refuse(raised.error());
   RealClock machine;
   SteeredClock clock(machine);

@@ -5,6 +5,7 @@
 #include "maintenance/backup/restore/capture.h"
 #include "maintenance/backup/restore/narrowing.h"
 #include "maintenance/remotes/remotes.h"
+#include "server/config/machine.h"
 #include "server/storage.h"
 
 namespace gabion::serve {
@@ -37,7 +38,8 @@ NodeBackup::NodeBackup(const Config& config, Storage& storage, remotes::Remotes&
                        MetricsRegistry& registry)
     : limit_(storage.blocks().core().work_limit),
       blocking_(kBackupThreads),
-      backups_({storage.metadata(), remotes, storage.secrets().master_key, clock, rng, blocking_.get_executor()}),
+      backups_({storage.metadata(), remotes, storage.secrets().master_key, clock, rng, blocking_.get_executor(),
+                scale_to_memory(config, repository::Tuning().pack_bytes)}),
       supervisor_({backups_, storage.metadata(), storage.blocks(), storage.keys(), clock,
                    static_cast<std::uint32_t>(storage.self()), std::chrono::seconds(config.backup_interval_seconds),
                    std::clamp<std::size_t>(storage.memory().capacity() / kBudgetPerBackupLane, 1, kBackupLanesMax),

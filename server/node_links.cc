@@ -15,6 +15,7 @@
 #include "gateway/previews/previews.h"
 #include "gateway/usage/books.h"
 #include "server/config/threads.h"
+#include "server/config/machine.h"
 #include "server/storage.h"
 
 namespace gabion::serve {
@@ -34,6 +35,7 @@ gateway::links::Settings link_settings(const Config& config, const Storage& stor
 
 gateway::previews::Previews::Options preview_options(const Config& config) {
   gateway::previews::Previews::Options out{config.disk_previews == "on", config.disk_preview_cache_bytes, config.drives};
+  out.thumbnails_at_once = scale_to_memory(config, out.thumbnails_at_once);
   std::vector<std::string>& paths = out.private_paths;
   paths.insert(paths.end(), config.tls_keys.begin(), config.tls_keys.end());
   paths.insert(paths.end(), {config.vault_token_file, config.vault_secret_id_file, config.audit_directory});

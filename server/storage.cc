@@ -15,7 +15,7 @@
 #include "server/cluster/metadata_recovery.h"
 #include "server/cluster/retry.h"
 #include "server/config/addresses.h"
-#include "server/config/cgroup.h"
+#include "server/config/machine.h"
 #include "server/keys/audit_key.h"
 #include "server/liveness.h"
 
@@ -32,7 +32,7 @@ constexpr int kExitFenced = 78;  // EX_CONFIG: a restart does not help
 
 std::size_t memory_budget(const Config& config) {
   if (config.memory_bytes != 0) return config.memory_bytes;
-  return usable_memory() / kMemoryShare;
+  return total_memory(config) / kMemoryShare;
 }
 
 bool is_chunkserver(const Config& config) { return describe_node(config).chunkserver(); }

@@ -20,7 +20,7 @@ using objects::ByteRange;
 using objects::Failure;
 using objects::Outcome;
 
-constexpr std::size_t kThumbnailsAtOnce = 2, kDocumentsAtOnce = 1;
+constexpr std::size_t kDocumentsAtOnce = 1;
 constexpr std::uint64_t kInputBytesMax = 100 * MiB;
 constexpr std::uint64_t kVideoEndBytes = 16 * MiB;
 
@@ -68,7 +68,12 @@ struct Previews::Job {
 
 struct Previews::Parts {
   Parts(const objects::Layer& of, const Options& options)
-      : layer(of), enabled(options.enabled), sandbox(of.clock(), options.private_paths), cache(options.cache_bytes) {}
+      : layer(of),
+        enabled(options.enabled),
+        sandbox(of.clock(), options.private_paths),
+        cache(options.cache_bytes),
+        thumbnails(of.clock(), options.thumbnails_at_once),
+        threads(options.thumbnails_at_once + kDocumentsAtOnce) {}
 
   Outcome<> check_available(Kind kind) const;
   task<Outcome<Descriptor>> read_input(const Job& job) const;
@@ -81,12 +86,12 @@ struct Previews::Parts {
   const bool enabled;
   Sandbox sandbox;
   Cache cache;
-  Slots thumbnails{layer.clock(), kThumbnailsAtOnce}, documents{layer.clock(), kDocumentsAtOnce};
+  Slots thumbnails, documents{layer.clock(), kDocumentsAtOnce};
   Counter made, failed, cached;
   Gauge waiting;
   std::mutex mutex;
   std::map<Kind, std::string> failed_starts;  // why the last decoder of a kind could not be started
-  asio::thread_pool threads{kThumbnailsAtOnce + kDocumentsAtOnce};
+  asio::thread_pool threads;
 };
 
 Outcome<> Previews::Parts::check_available(Kind kind) const {

@@ -23,6 +23,7 @@ class Previews {
     bool enabled = true;
     std::size_t cache_bytes = 0;
     std::vector<std::string> private_paths;  // see Sandbox
+    std::size_t thumbnails_at_once = 2;
   };
 
   // Blocks.

@@ -141,7 +141,8 @@ task<Result<repository::Repository>> Backups::open(Context ctx, Definition defin
   auto target = co_await target_of(ctx, definition, std::move(stopping));
   Error error;
   if (target) {
-    const repository::Environment environment(needs_.clock, needs_.rng, needs_.blocking);
+    repository::Environment environment(needs_.clock, needs_.rng, needs_.blocking);
+    environment.tuning.pack_bytes = needs_.pack_bytes;
     auto opened = co_await repository::Repository::open_with_key(environment, *std::move(target), key);
     if (opened && definition.read_only()) co_return opened;
     const auto admitted = opened ? co_await pass_fence(ctx, needs_.metadata, opened->target()) : Result<void>(opened.error());

@@ -41,6 +41,7 @@ class Backups {
     Clock& clock;
     Rng& rng;
     Executor blocking;  // for files, scrypt and compression
+    std::size_t pack_bytes = repository::Tuning().pack_bytes;
   };
   explicit Backups(Needs needs);
 

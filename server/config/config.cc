@@ -17,6 +17,7 @@
 #include "server/config/disk_options.h"
 #include "server/config/event_targets.h"
 #include "server/config/http_options.h"
+#include "server/config/machine.h"
 #include "server/config/swift_options.h"
 #include "server/config/values.h"
 #include "server/config/web_options.h"
@@ -174,8 +175,11 @@ const std::array kOptions = {
     Option{"storage_class.standard", "--standard", "GABION_STANDARD",
            "data+parity shards of STANDARD, e.g. 4+2; empty: chosen by the number of drives. Fixed once data exists",
            &Config::standard_class},
+    Option{"memory.total", "--memory-total", "GABION_MEMORY_TOTAL",
+           "memory that the node sizes itself for; 0: RAM or the cgroup's limit. Below 2 GiB, the default caches are smaller",
+           Number{&Config::memory_total_bytes, Unit::bytes, 0, kAny}},
     Option{"memory.budget", "--memory", "GABION_MEMORY",
-           "memory for data in flight and parsed request bodies; 0: a quarter of RAM or of the cgroup's limit. When it is "
+           "memory for data in flight and parsed request bodies; 0: a quarter of memory.total. When it is "
            "exhausted, requests wait, then get 503 SlowDown",
            Number{&Config::memory_bytes, Unit::bytes, 0, kAny}},
     Option{"memory.wait", "--memory-wait", "GABION_MEMORY_WAIT", "how long a request waits for memory",
@@ -544,6 +548,7 @@ Result<Loaded> load(const std::string& file, const Flags& flags,
   }
   loaded.config.drives = std::move(expanded);
   TRY_OK(check(loaded.config));
+  TRY_OK(scale_default_caches(loaded));
   return loaded;
 }
 

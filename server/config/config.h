@@ -42,7 +42,8 @@ struct Config {
   std::string acme_eab_key_id, acme_eab_key_file;
   std::string acme_state = "/var/lib/gabion/acme";
   std::string standard_class;            // "4+2"; empty: by the number of drives
-  std::uint64_t memory_bytes = 0;        // 0: a quarter of the machine's memory
+  std::uint64_t memory_total_bytes = 0;  // 0: the machine's memory
+  std::uint64_t memory_bytes = 0;        // 0: a quarter of the total
   std::uint64_t metadata_cache_bytes = 64ull << 20;
   std::uint64_t metadata_write_buffer_bytes = 24ull << 20;
   std::uint64_t raft_entry_bytes = 128ull << 20;
