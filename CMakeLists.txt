@@ -32,6 +32,13 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_compile_options(-Wno-gnu-zero-variadic-macro-arguments)
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")  # or one from ccache is refused after an update of system headers
 endif()
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+  # Nodes of both architectures must compute the same: as on x86-64, char is signed, and a product is rounded before it is added.
+  add_compile_options(-fsigned-char -ffp-contract=off)
+  # Errata of the processor of many small boards. Unlike Debian's gcc, clang does not work around them by default.
+  add_compile_options(-mfix-cortex-a53-835769)
+  add_link_options(LINKER:--fix-cortex-a53-843419)
+endif()
 if(GABION_STATIC)
   add_compile_options(-ffunction-sections)
   add_link_options(LINKER:--gc-sections)
