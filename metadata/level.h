@@ -32,6 +32,8 @@ inline constexpr Level kLevelHints = 1;
 inline constexpr Level kLevelRingGrowth = 1;
 // Level 2: records and commands that keep rights with the data. An older node would ignore them, and allow too much.
 inline constexpr Level kLevelRights = 2;
+// Also level 2: the record in which the delivery of events reports its failures.
+inline constexpr Level kLevelEventHealth = 2;
 // Also level 2: attached repositories, Object Lock on backups, and restores of a tenant, of one key or against an order.
 inline constexpr Level kLevelRestores = 2;
 

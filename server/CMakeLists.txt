@@ -6,7 +6,7 @@ gabion_component(serve FOLDERS . cluster LINK serve_setup)
 # serve_setup: the settings, the master key and certificates.
 gabion_component(serve_setup COLD FOLDERS config keys tls tls/acme
   LINK backup backup_restore common net rpc pki ring erasure chunkserver metadata metadata_cluster metadata_remote gateway_audit gateway_console gateway_http
-    gateway_data gateway_disk gateway_iam_api gateway_links gateway_reports gateway_s3 gateway_swift gateway_upkeep gateway_webdav
+    gateway_brokers gateway_data gateway_disk gateway_iam_api gateway_links gateway_reports gateway_s3 gateway_swift gateway_upkeep gateway_webdav
     maintenance serve_admin serve_records Boost::json tomlplusplus::tomlplusplus)
 
 # serve_admin: the admin API over the narrow face of a cluster that an operator needs.

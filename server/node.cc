@@ -178,7 +178,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   s3_options_.any_region = config.any_region == "yes";
   s3_options_.lifecycle_day = config.lifecycle_day_seconds * 1'000'000;
   // The configuration was checked.
-  for (const EventTarget& target : *event_targets(config)) s3_options_.event_targets.push_back(target.name);
+  for (const EventTarget& target : *event_targets(config)) s3_options_.event_targets.push_back(target.name_and_kind());
   s3_options_.customer_keys_in_clear = config.takes_customer_keys_over_http();
   s3_options_.signature_v2 = config.signature_v2 == "yes";
   for (const std::string& domain : config.domains) s3_options_.domains.push_back(to_lower(domain));

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/async.h"
+#include "server/admin/health/event_health.h"
 #include "server/config/authorization_file.h"
 
 namespace gabion::serve {
@@ -16,6 +17,10 @@ Result<std::unique_ptr<NodeEvents>> NodeEvents::open(const Config& config, NodeI
                                                      metadata::Metadata& metadata, Clock& clock, MetricsRegistry& registry) {
   std::unique_ptr<NodeEvents> out(new NodeEvents);
   TRY(auto targets, event_targets(config));
+  std::vector<std::string> names;
+  names.reserve(targets.size());
+  for (const EventTarget& target : targets) names.push_back(target.name);
+  out->health_ = std::make_unique<EventHealth>(metadata, std::move(names));
   if (targets.empty()) return out;
   curl::Options web;
   web.ca_file = config.events_ca_file;
@@ -24,36 +29,44 @@ Result<std::unique_ptr<NodeEvents>> NodeEvents::open(const Config& config, NodeI
   TRY_OK(curl::check(web));
   out->client_ = std::make_unique<curl::Client>(clock, std::move(web));
   for (EventTarget& target : targets) {
-    auto webhook = std::make_unique<Webhook>();
-    TRY(webhook->authorization, read_authorization(target.authorization_file));
+    auto receiver = std::make_unique<Receiver>();
+    TRY(receiver->authorization, read_authorization(target.authorization_file));
     gateway::upkeep::Notifier::NotifierOptions options;
     options.node = static_cast<std::uint32_t>(self);
     options.target = target.name;
     options.records_max = config.events_records_per_message;
     options.region = config.region;
     options.version_ids = version_ids;
-    options.send = [events = out.get(), to = webhook.get()](std::string message) {
-      return events->send(*to, std::move(message));
-    };
-    webhook->notifier = std::make_unique<gateway::upkeep::Notifier>(metadata, clock, std::move(options));
-    webhook->notifier->add_to(registry);
-    webhook->target = std::move(target);
-    out->webhooks_.push_back(std::move(webhook));
+    if (target.broker) {
+      if (const auto usable = gateway::brokers::check_target(*target.broker); !usable) {
+        return Error(Errc::invalid, fmt::format("events.targets: {}: {}", target.name, usable.error().message));
+      }
+      auto& publisher = receiver->publisher.emplace(*target.broker, clock, out->stopping_);
+      options.publish = std::bind_front(&gateway::brokers::Publisher::publish, &publisher);
+    } else {
+      options.send = [events = out.get(), to = receiver.get()](std::string message) {
+        return events->send(*to, std::move(message));
+      };
+    }
+    receiver->notifier = std::make_unique<gateway::upkeep::Notifier>(metadata, clock, std::move(options));
+    receiver->notifier->add_to(registry);
+    receiver->target = std::move(target);
+    out->receivers_.push_back(std::move(receiver));
   }
   out->sender_ = std::make_unique<IoThread>("events");
   return out;
 }
 
 void NodeEvents::start() {
-  for (const auto& webhook : webhooks_) webhook->notifier->start(sender_->executor());
+  for (const auto& receiver : receivers_) receiver->notifier->start(sender_->executor());
 }
 
 void NodeEvents::stop() {
   stopping_.set();
-  for (const auto& webhook : webhooks_) block_on(sender_->executor(), webhook->notifier->stop());
+  for (const auto& receiver : receivers_) block_on(sender_->executor(), receiver->notifier->stop());
 }
 
-task<Result<void>> NodeEvents::send(const Webhook& webhook, std::string message) {
+task<Result<void>> NodeEvents::send(const Receiver& webhook, std::string message) {
   curl::Request request;
   request.url = webhook.target.address.url();
   request.method = "POST";

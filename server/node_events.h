@@ -1,4 +1,4 @@
-// NodeEvents is what of a node tells events: a Notifier for each webhook that the configuration names, with a thread that does
+// NodeEvents is what of a node tells events: a Notifier for each target that the configuration names, with a thread that does
 // the sending. Everything handed in outlives it.
 #pragma once
 
@@ -8,7 +8,9 @@
 #include "common/curl/client.h"
 #include "common/ids.h"
 #include "common/stop_flag.h"
+#include "gateway/brokers/publisher.h"
 #include "gateway/upkeep/notifier.h"
+#include "server/admin/admin_part.h"
 #include "server/config/config.h"
 #include "server/config/event_targets.h"
 #include "server/config/threads.h"
@@ -22,19 +24,22 @@ class NodeEvents {
                                                   metadata::Metadata& metadata, Clock& clock, MetricsRegistry& registry);
   void start();
   void stop();  // blocks
+  AdminPart& health() { return *health_; }
 
  private:
-  struct Webhook {
+  struct Receiver {
     EventTarget target;
     std::string authorization;
+    std::optional<gateway::brokers::Publisher> publisher;
     std::unique_ptr<gateway::upkeep::Notifier> notifier;
   };
   NodeEvents() = default;
-  task<Result<void>> send(const Webhook& webhook, std::string message);
+  task<Result<void>> send(const Receiver& webhook, std::string message);
 
   StopFlag stopping_;
+  std::unique_ptr<AdminPart> health_;
   std::unique_ptr<curl::Client> client_;
-  std::vector<std::unique_ptr<Webhook>> webhooks_;
+  std::vector<std::unique_ptr<Receiver>> receivers_;
   std::unique_ptr<IoThread> sender_;  // nullptr: there is nobody to tell
 };
 

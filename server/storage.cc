@@ -130,6 +130,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   TRY(const SecretKey ids, block_on(background_.executor(), keys_->ids_secret(Context{})));
   version_ids_.replace(ids);
   TRY(events_, NodeEvents::open(config_, self(), version_ids_, metadata(), clock_, registry_));
+  admin_parts_.add(events_->health());
   if (founding && !config_.cluster_listen.empty()) {
     TRY_OK(block_on(background_.executor(), open_to_others(config_.cluster_listen)));
   }

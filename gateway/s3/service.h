@@ -25,7 +25,7 @@ struct Options : objects::Options {
   WebsiteDomains website_domains;
   Duration max_skew = std::chrono::minutes(15);
   WallMicros lifecycle_day = 86'400'000'000;  // how long the days of lifecycle rules are
-  std::vector<std::string> event_targets;     // names of those that can be told events
+  std::vector<std::string> event_targets;     // NAME:KIND, as their ARNs end
   bool customer_keys_in_clear = false;  // keys of clients (SSE-C) may come over plain HTTP
   bool signature_v2 = true;             // is accepted
   Replication* replication = nullptr;   // nullptr: rules are refused

@@ -59,20 +59,9 @@ bool wants_event(const Notification& notification, std::string_view name) {
   return std::any_of(wanted.begin(), wanted.end(), [&](std::string_view event) { return matches(event, name); });
 }
 
-// As in the query of a URL, but for slashes.
-std::string encoded_key(std::string_view key) {
-  std::string out;
-  for (const std::string_view word : split(key, ' ')) {
-    percent_append(out, word, Slash::keep);
-    out.push_back('+');
-  }
-  out.pop_back();
-  return out;
-}
-
 boost::json::object object_json(const EventSource& source, const metadata::JournalEntry& entry) {
   boost::json::object object;
-  object["key"] = encoded_key(entry.key());
+  object["key"] = encoded_key(entry.key(), Slash::keep);
   if (entry.kind() != metadata::JOURNAL_DELETE && !entry.etag().empty()) {
     object["size"] = entry.size();
     object["eTag"] = hex_encode(as_bytes(entry.etag())) + (entry.etag_parts() == 0 ? "" : fmt::format("-{}", entry.etag_parts()));
@@ -117,6 +106,16 @@ boost::json::object record(const EventSource& source, const Notification& notifi
 
 }  // namespace
 
+std::string encoded_key(std::string_view key, Slash slash) {
+  std::string out;
+  for (const std::string_view word : split(key, ' ')) {
+    percent_append(out, word, slash);
+    out.push_back('+');
+  }
+  out.pop_back();
+  return out;
+}
+
 bool is_wanted(const Notification& notification, const metadata::JournalEntry& entry) {
   const std::string_view key = entry.key();
   return entry.time_us() >= notification.since_us() && key.starts_with(notification.prefix()) &&
@@ -145,19 +144,24 @@ std::string event_message(const EventSource& source, const std::vector<Notificat
   return boost::json::serialize(message);
 }
 
+boost::json::object listener_record(const EventSource& source, const Notification& notification,
+                                    const metadata::JournalEntry& entry) {
+  boost::json::object event = record(source, notification, entry);
+  event["eventName"] = std::string(kEventPrefix).append(name_of(entry));
+  event["s3"].as_object()["object"].as_object()["key"] = entry.key();
+  // The writer is recorded only in a bucket that has notifications.
+  event["userIdentity"].as_object()["principalId"] = entry.origin().principal();
+  event["requestParameters"].as_object()["sourceIPAddress"] = entry.origin().source();
+  event["source"].emplace_object()["host"] = entry.origin().source();
+  return event;
+}
+
 std::string listener_lines(const EventSource& source, const Notification& notification,
                            const std::vector<metadata::JournalEntry>& entries) {
   std::string out;
   for (const metadata::JournalEntry& entry : entries) {
     if (!is_wanted(notification, entry)) continue;
-    boost::json::object event = record(source, notification, entry);
-    event["eventName"] = std::string(kEventPrefix).append(name_of(entry));
-    event["s3"].as_object()["object"].as_object()["key"] = entry.key();
-    // The writer is recorded only in a bucket that has notifications.
-    event["userIdentity"].as_object()["principalId"] = entry.origin().principal();
-    event["requestParameters"].as_object()["sourceIPAddress"] = entry.origin().source();
-    event["source"].emplace_object()["host"] = entry.origin().source();
-    out.append(R"({"Records":[)").append(boost::json::serialize(event)).append("]}\n");
+    out.append(R"({"Records":[)").append(boost::json::serialize(listener_record(source, notification, entry))).append("]}\n");
   }
   return out;
 }

@@ -3,11 +3,13 @@
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/notification-content-structure.html
 #pragma once
 
+#include <boost/json/fwd.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "common/crypto/opaque_ids.h"
+#include "common/encoding.h"
 #include "gateway/upkeep/notifications.pb.h"
 #include "metadata/metadata.h"
 
@@ -37,6 +39,10 @@ std::string event_message(const EventSource& source, const std::vector<Notificat
 // The same as MinIO sends it to a listener: one message a line, names that begin with "s3:", and keys that are not encoded.
 std::string listener_lines(const EventSource& source, const Notification& notification,
                            const std::vector<metadata::JournalEntry>& entries);
+boost::json::object listener_record(const EventSource& source, const Notification& notification,
+                                    const metadata::JournalEntry& entry);
+// As in the query of a URL.
+std::string encoded_key(std::string_view key, Slash slash);
 // The s3:TestEvent with which a notification begins.
 std::string test_message(const EventSource& source, const Notification& notification);
 

@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "common/log.h"
+#include "gateway/upkeep/broker_messages.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::upkeep {
 namespace {
@@ -16,6 +18,17 @@ constexpr std::string_view kWorker = "worker";  // says which node works; the ot
 // Before a cursor's name, for the record of the bucket's subscription. It sorts first, so that it is erased first.
 constexpr char kSubscribedMark = '+';
 constexpr Duration kRefusedSizeLasts = std::chrono::minutes(10);
+constexpr std::string_view kStatus = "status";  // a DeliveryStatus
+constexpr std::size_t kFailureBytesMax = 600;
+constexpr std::size_t kBacklogEntries = 1000;  // after so many of one bucket, the next cycle starts without a pause
+
+// The entries before the first repeated key. A broker may reject one message and take the next, so two events of a key are never
+// in flight together.
+std::size_t distinct_keys(std::span<const metadata::JournalEntry> entries) {
+  std::set<std::string_view> keys;
+  while (keys.size() < entries.size() && keys.insert(entries[keys.size()].key()).second) {}
+  return keys.size();
+}
 
 std::string subscribed_name(metadata::BucketId bucket) { return kSubscribedMark + Follower::cursor_name(bucket); }
 
@@ -38,7 +51,7 @@ Notifier::Notifier(metadata::Metadata& metadata, Clock& clock, NotifierOptions o
     : metadata_(metadata),
       clock_(clock),
       options_(std::move(options)),
-      background_(clock, options_.interval),
+      background_(clock, options_.interval, Duration::zero()),
       claims_(metadata, clock, fmt::format("events/{}/", options_.target)),
       post_(claims_, clock, options_.node, std::string(kWorker)),
       follower_(metadata, claims_) {}
@@ -99,7 +112,22 @@ task<Result<void>> Notifier::work(Context ctx) {
   }
   const auto is_failing = [](const auto& one) { return one.second.progress.backoff.has_value(); };
   failing_.set(std::ranges::any_of(subscriptions_, is_failing) ? 1 : 0);
+  if (!background_.stopping()) CO_CHECK(co_await store_status(ctx));
   co_return outcome;
+}
+
+task<Result<void>> Notifier::store_status(Context ctx) {
+  DeliveryStatus status;
+  if (failing_.value() != 0) status.set_failure(last_failure_);
+  status.set_lost_bucket(lost_bucket_);
+  if (status.ByteSizeLong() != 0) status.set_node(options_.node);
+  std::string value = status.SerializeAsString();
+  const Claims::Claim stored = claims_.find(kStatus);
+  if (stored.value == value) co_return Result<void>();
+  if (value.empty()) co_return co_await claims_.erase(ctx, std::string(kStatus), stored.revision);
+  CO_TRY(const auto cluster, co_await metadata_.cluster_state(lagging(ctx)));
+  if (cluster.state.level() < metadata::kLevelEventHealth) co_return Result<void>();
+  co_return co_await claims_.write(ctx, std::string(kStatus), stored.revision, std::move(value));
 }
 
 task<void> Notifier::note_changes(Context ctx) {
@@ -229,6 +257,7 @@ std::optional<Notifier::Subscription> Notifier::recall_subscription(const Claims
 task<Result<void>> Notifier::forget_others(Context ctx) {
   auto others = claims_.all();
   others.erase(std::string(kWorker));
+  others.erase(std::string(kStatus));
   for (const auto& [bucket, subscription] : subscriptions_) {
     if (subscription.wanted.empty()) continue;
     others.erase(Follower::cursor_name(bucket));
@@ -242,30 +271,41 @@ task<Result<void>> Notifier::forget_others(Context ctx) {
 
 class Notifier::Delivery final : public Follower::Sink {
  public:
-  Delivery(Notifier& notifier, Subscription& subscription) : notifier_(notifier), subscription_(subscription) {}
+  Delivery(Notifier& notifier, Context ctx, metadata::BucketId bucket, Subscription& subscription)
+      : notifier_(notifier), ctx_(ctx), bucket_(bucket), subscription_(subscription) {}
 
   task<Result<bool>> deliver(std::vector<metadata::JournalEntry> entries) override {
-    idle_ = false;
+    entries_ += entries.size();
     std::erase_if(entries, [this](const metadata::JournalEntry& entry) {
       return std::ranges::none_of(subscription_.wanted, [&](const Notification& one) { return is_wanted(one, entry); });
     });
     if (entries.empty()) co_return false;
-    CO_CHECK(co_await notifier_.send(subscription_, std::move(entries)));
+    Progress& progress = subscription_.progress;
+    if (std::string page = entries.front().SerializeAsString(); page != progress.page) {
+      progress.page = std::move(page);
+      progress.taken = 0;
+      progress.singly = false;
+    }
+    if (notifier_.options_.publish) CO_CHECK(co_await notifier_.publish(ctx_, bucket_, subscription_, std::move(entries)));
+    else CO_CHECK(co_await notifier_.send(subscription_, std::move(entries)));
     co_return true;
   }
   void expired(metadata::GroupId group, std::uint64_t cursor, std::uint64_t trimmed) override {
     notifier_.losses_.add();
+    notifier_.lost_bucket_ = fmt::format("{}:{}", subscription_.source.owner, subscription_.source.bucket);
     LOG(error, "events", "events may be lost: the journal was trimmed before they were delivered",
         field("target", notifier_.options_.target), field("tenant", subscription_.source.owner),
         field("bucket", subscription_.source.bucket), field("group", group), field("after", cursor), field("until", trimmed));
   }
   bool stopping() const override { return notifier_.background_.stopping(); }
-  bool idle() const { return idle_; }  // the journals had nothing more
+  std::size_t entries() const { return entries_; }  // that the journals had
 
  private:
   Notifier& notifier_;
+  Context ctx_;
+  metadata::BucketId bucket_;
   Subscription& subscription_;
-  bool idle_ = true;
+  std::size_t entries_ = 0;
 };
 
 task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, Subscription& subscription) {
@@ -273,10 +313,11 @@ task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, Subscr
   WallMicros since = UINT64_MAX;
   for (const Notification& notification : subscription.wanted) since = std::min<WallMicros>(since, notification.since_us());
   CO_TRY(Told told, co_await follower_.cursor(ctx, bucket, since, groups));
-  CO_CHECK(co_await send_tests(ctx, bucket, subscription, told));
-  Delivery delivery(*this, subscription);
+  if (options_.send) CO_CHECK(co_await send_tests(ctx, bucket, subscription, told));
+  Delivery delivery(*this, ctx, bucket, subscription);
   CO_TRY(const bool complete, co_await follower_.follow(ctx, bucket, std::move(told), groups, delivery));
-  if (!complete || !delivery.idle() || background_.stopping()) co_return Result<void>();
+  if (delivery.entries() >= kBacklogEntries) background_.wake();
+  if (!complete || delivery.entries() != 0 || background_.stopping()) co_return Result<void>();
   if (subscription.deleted) {
     CO_TRY(const auto now, co_await follower_.read_groups(ctx, bucket));
     if (now != groups) co_return Result<void>();
@@ -306,10 +347,6 @@ task<Result<void>> Notifier::send_tests(Context ctx, metadata::BucketId bucket, 
 // The wanted entries of one page, in as few messages as the target takes.
 task<Result<void>> Notifier::send(Subscription& subscription, std::vector<metadata::JournalEntry> entries) {
   Progress& progress = subscription.progress;
-  if (std::string page = entries.front().SerializeAsString(); page != progress.page) {
-    progress.page = std::move(page);
-    progress.taken = 0;
-  }
   for (std::size_t count = options_.records_max; progress.taken < entries.size();) {
     if (background_.stopping()) co_return Error(Errc::cancelled, "the node is stopping");
     count = std::min(count, entries.size() - progress.taken);
@@ -330,13 +367,47 @@ task<Result<void>> Notifier::send(Subscription& subscription, std::vector<metada
       refused_bytes_ = size;
       refused_until_ = clock_.now() + kRefusedSizeLasts;
     } else {
-      away_ = sent.error().code != Errc::too_large && sent.error().code != Errc::invalid;
-      if (!progress.backoff) progress.backoff.emplace(options_.first_pause, options_.longest_pause);
-      progress.next_try = clock_.now() + progress.backoff->next(clock_.now());
-      co_return sent;
+      co_return back_off(subscription, sent.error());
     }
   }
   co_return Result<void>();
+}
+
+// The wanted entries of one page, as one message each.
+task<Result<void>> Notifier::publish(Context ctx, metadata::BucketId bucket, Subscription& subscription,
+                                     std::vector<metadata::JournalEntry> entries) {
+  Progress& progress = subscription.progress;
+  while (progress.taken < entries.size()) {
+    if (background_.stopping()) co_return Error(Errc::cancelled, "the node is stopping");
+    CO_TRY(const bool mine, co_await post_.is_mine(ctx));  // renews the lease: a page can take a round trip for each entry
+    if (!mine) co_return Error(Errc::conflict, "another node has taken over the lease");
+    const auto rest = std::span(entries).subspan(progress.taken);
+    const std::size_t count = progress.singly ? 1 : distinct_keys(rest);
+    auto messages = co_await broker_messages(ctx, metadata_, bucket, subscription.source, subscription.wanted, rest.first(count));
+    if (!messages) co_return back_off(subscription, messages.error());
+    if (const auto sent = co_await options_.publish(*std::move(messages)); !sent) {
+      progress.singly = true;  // or each retry would repeat the neighbours of a rejected message
+      if (sent.error().code == Errc::too_large && count > 1) continue;
+      co_return back_off(subscription, sent.error());
+    }
+    messages_.add(count);
+    progress.taken += count;
+    progress.backoff.reset();
+  }
+  co_return Result<void>();
+}
+
+Error Notifier::back_off(Subscription& subscription, Error error) {
+  Progress& progress = subscription.progress;
+  away_ = error.code != Errc::too_large && error.code != Errc::invalid;
+  if (!progress.backoff) progress.backoff.emplace(options_.first_pause, options_.longest_pause);
+  progress.next_try = clock_.now() + progress.backoff->next(clock_.now());
+  // The target has written a part of this text, which reaches terminals.
+  error.message.resize(std::min(error.message.size(), kFailureBytesMax));
+  std::ranges::replace_if(error.message, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+  const EventSource& source = subscription.source;
+  last_failure_ = away_ ? error.message : fmt::format("bucket {}:{}: {}", source.owner, source.bucket, error.message);
+  return error;
 }
 
 }  // namespace gabion::gateway::upkeep

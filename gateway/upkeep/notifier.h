@@ -14,6 +14,7 @@
 #include "common/background.h"
 #include "common/backoff.h"
 #include "common/metrics.h"
+#include "gateway/brokers/message.h"
 #include "gateway/upkeep/claims.h"
 #include "gateway/upkeep/events.h"
 #include "gateway/upkeep/follower.h"
@@ -30,6 +31,8 @@ class Notifier {
     // Gives the target a message. Without an error it has it. too_large: it may take a smaller one. invalid: it refuses this
     // one, and may take those of other buckets.
     std::function<task<Result<void>>(std::string)> send;
+    // For a broker, instead of `send` and with its errors. Without an error the broker has confirmed every message.
+    std::function<task<Result<void>>(std::vector<brokers::Message>)> publish;
     std::size_t records_max = 200;                      // in a message
     Duration interval = std::chrono::seconds(1);        // between two looks for new events
     Duration directory = std::chrono::seconds(5);       // between two looks for buckets that want it told
@@ -49,6 +52,7 @@ class Notifier {
     TimePoint next_try = TimePoint::min();
     std::string page;       // the first entry of a page of which the target has taken only a part
     std::size_t taken = 0;  // of its wanted entries
+    bool singly = false;    // a broker has failed on this page, and gets the rest one by one
     bool caught_up = false;  // the journals had nothing more, and no group has reported a change since
   };
   // A bucket with notifications.
@@ -74,6 +78,10 @@ class Notifier {
   task<Result<void>> tell(Context ctx, metadata::BucketId bucket, Subscription& subscription);
   task<Result<void>> send_tests(Context ctx, metadata::BucketId bucket, const Subscription& subscription, Told& told);
   task<Result<void>> send(Subscription& subscription, std::vector<metadata::JournalEntry> entries);
+  task<Result<void>> publish(Context ctx, metadata::BucketId bucket, Subscription& subscription,
+                             std::vector<metadata::JournalEntry> entries);
+  Error back_off(Subscription& subscription, Error error);
+  task<Result<void>> store_status(Context ctx);
 
   metadata::Metadata& metadata_;
   Clock& clock_;
@@ -91,6 +99,7 @@ class Notifier {
   bool away_ = false;              // in this cycle the target has failed, whatever the message
   std::size_t refused_bytes_ = 0;  // a message of this size is too large, until
   TimePoint refused_until_ = TimePoint::min();
+  std::string last_failure_, lost_bucket_;
   Counter messages_;
   Counter losses_;
   Gauge failing_;

@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
+#include "common/text.h"
 #include "gateway/aws/xml.h"
 #include "gateway/iam/directory.h"
 #include "gateway/objects/bucket_documents.h"
@@ -45,6 +47,30 @@ constexpr UncopiedSetting kUncopiedSettings[] = {{"notification", "NotificationC
 bool is_in_use(const UncopiedSetting& setting, std::string answer) {
   const auto document = gateway::s3::XmlDocument::parse(std::move(answer), setting.root);
   return !document || document->canonical().find(setting.sign) != std::string::npos;
+}
+
+// What replaces each of MinIO's targets (arn:minio:sqs:REGION:NAME:KIND), if the answer is a notification configuration.
+std::string target_advice(std::string answer) {
+  constexpr std::size_t kTargetsMax = 8, kArnBytesMax = 128;
+  const auto document = gateway::s3::XmlDocument::parse(std::move(answer), "NotificationConfiguration");
+  if (!document) return {};
+  std::set<std::string> seen;
+  std::string out;
+  for (const auto& configuration : document->root().children()) {
+    const auto queue = configuration.child("Queue");
+    const std::string arn = queue.exists() ? queue.text() : "";
+    const auto parts = split(arn, ':');
+    if (arn.size() > kArnBytesMax || parts.size() != 6 || parts[1] != "minio" || !seen.insert(arn).second) continue;
+    if (seen.size() > kTargetsMax) return out + "; and more targets";
+    const std::string_view name = parts[4], kind = parts[5];
+    if (kind == "kafka" || kind == "nats" || kind == "amqp" || kind == "webhook") {
+      out += fmt::format("; add {0} to events.{1} and use arn:gabion:sqs::{0}:{2}", name,
+                         kind == "webhook" ? "webhooks" : "targets", kind);
+    } else {
+      out += fmt::format("; {} is a {} target, which Gabion lacks: use a webhook, Kafka, NATS or AMQP", name, kind);
+    }
+  }
+  return out;
 }
 
 class BucketSetup {
@@ -222,7 +248,7 @@ task<Result<void>> BucketSetup::name_uncopied() const {
     const auto text = co_await read(setting.query);
     if (!text && text.error().code != Errc::denied) co_return text.error();
     if (!text) note(setting.query, "the source refuses to show it");
-    if (text && *text && is_in_use(setting, **text)) note(setting.query, "set it up again here");
+    if (text && *text && is_in_use(setting, **text)) note(setting.query, "set it up again here" + target_advice(**text));
   }
   co_return Result<void>();
 }

@@ -91,6 +91,7 @@ struct Config {
   std::uint64_t access_logs_interval_seconds = 300;
   std::uint64_t backup_interval_seconds = 60;
   std::vector<std::string> events_webhooks;             // NAME=URL
+  std::vector<std::string> events_targets;              // NAME=URL of brokers
   std::vector<std::string> events_authorization_files;  // NAME=FILE
   std::string events_ca_file;
   std::uint64_t events_records_per_message = 200;

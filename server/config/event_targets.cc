@@ -47,6 +47,17 @@ Result<std::vector<EventTarget>> event_targets(const Config& config) {
     }
     target->authorization_file = file.value;
   }
+  for (const std::string& text : config.events_targets) {
+    const auto entry = named("events.targets", text);  // its error would quote a URL, which may have a password
+    if (!entry) return Error(Errc::invalid, "events.targets: each entry must be NAME=URL");
+    if (find(entry->name) != out.end()) {
+      return Error(Errc::invalid, fmt::format("events.targets: another target or webhook is named '{}'", entry->name));
+    }
+    auto broker = gateway::brokers::parse_target(entry->value);
+    if (!broker) return Error(Errc::invalid, fmt::format("events.targets: {}: {}", entry->name, broker.error().message));
+    broker->ca_file = config.events_ca_file;
+    out.push_back({entry->name, {}, {}, *std::move(broker)});
+  }
   return out;
 }
 

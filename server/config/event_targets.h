@@ -1,10 +1,12 @@
-// The webhooks that operators let tenants be told events at, as the configuration has them: events.webhooks = ["NAME=URL"] and
-// events.authorization_files = ["NAME=FILE"]. Pure.
+// The webhooks and brokers that tenants may send events to, as the configuration has them: events.webhooks and events.targets are
+// ["NAME=URL"], and events.authorization_files is ["NAME=FILE"]. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "gateway/brokers/target.h"
 #include "gateway/http/address.h"
 #include "server/config/config.h"
 
@@ -14,6 +16,9 @@ struct EventTarget {
   std::string name;
   gateway::http::Address address;
   std::string authorization_file;  // with the value of that header; empty: none is sent
+  std::optional<gateway::brokers::Target> broker;  // instead of those two
+
+  std::string name_and_kind() const { return name + ":" + (broker ? broker->kind : "webhook"); }  // the end of its ARN
 };
 
 // invalid, naming what is wrong.

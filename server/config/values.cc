@@ -24,7 +24,9 @@ bool is_lower_case_setting(const Option& option) { return std::ranges::count(kLo
 bool continues_item(std::string_view item, std::string_view piece) {
   if (item.starts_with('/')) return !piece.starts_with('/') && !piece.starts_with("./") && !piece.starts_with("../");
   const bool is_named_place = item.find('=') != std::string_view::npos && item.find('/') != std::string_view::npos;
-  return is_named_place && piece.find('=') == std::string_view::npos;
+  // A URL may have several hosts, and a query after them.
+  const std::size_t mark = piece.find_first_of(item.find("://") == std::string_view::npos ? "=" : "=?");
+  return is_named_place && (mark == std::string_view::npos || piece[mark] == '?');
 }
 
 std::string default_text(const Option& option) {

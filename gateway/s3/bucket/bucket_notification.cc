@@ -46,7 +46,7 @@ void set_beginnings(const Request& request, upkeep::Notifications& next, const u
 
 task<S3Result<>> get_bucket_notification(const Service& service, Request& request) {
   CO_TRY(const auto notifications, co_await read_notifications(service, request));
-  co_return co_await respond_xml(request, notifications_xml(notifications));
+  co_return co_await respond_xml(request, notifications_xml(notifications, service.options.event_targets));
 }
 
 task<S3Result<>> put_bucket_notification(const Service& service, Request& request) {

@@ -16,7 +16,7 @@ constexpr int kNotificationsMax = 100;
 constexpr std::size_t kNotificationIdMax = 255;
 constexpr std::size_t kKeyPartMax = 1024;
 
-// A webhook stands in for either.
+// A webhook or broker stands in for either.
 struct TargetKind {
   std::string_view configuration, element, service;
 };
@@ -25,7 +25,7 @@ constexpr TargetKind kQueueTarget{"QueueConfiguration", "Queue", "sqs"}, kTopicT
 const TargetKind& target_kind(const upkeep::Notification& of) { return of.topic() ? kTopicTarget : kQueueTarget; }
 
 std::string arn_of(const TargetKind& kind, std::string_view target) {
-  return fmt::format("arn:gabion:{}::{}:webhook", kind.service, target);
+  return fmt::format("arn:gabion:{}::{}", kind.service, target);
 }
 
 S3Result<> add_target(const XmlElement& element, const std::vector<std::string>& targets, upkeep::Notification& out) {
@@ -37,7 +37,7 @@ S3Result<> add_target(const XmlElement& element, const std::vector<std::string>&
         .with("ArgumentName1", arn)
         .with("ArgumentValue1", fmt::format("The destination {} does not exist", out.topic() ? "topic" : "queue"));
   }
-  out.set_target(*named);
+  out.set_target(named->substr(0, named->find(':')));
   return {};
 }
 
@@ -116,7 +116,7 @@ S3Result<upkeep::Notifications> parse_notifications(std::string body, const std:
   for (const XmlElement& child : document.root().children()) {
     const std::string_view kind = child.name();
     if (kind == "CloudFunctionConfiguration" || kind == "EventBridgeConfiguration") {
-      return not_implemented(kind, "Events go to the webhooks that operators have configured: use QueueConfiguration.");
+      return not_implemented(kind, "Events go to the targets that operators have configured: use QueueConfiguration.");
     }
     if (out.notifications_size() == kNotificationsMax) return S3Error(kMalformedXML);
     TRY(upkeep::Notification notification, parse_notification(child, targets));
@@ -134,13 +134,15 @@ S3Result<upkeep::Notifications> parse_notifications(std::string body, const std:
   return out;
 }
 
-std::string notifications_xml(const upkeep::Notifications& notifications) {
+std::string notifications_xml(const upkeep::Notifications& notifications, const std::vector<std::string>& targets) {
   XmlWriter xml("NotificationConfiguration");
   for (const upkeep::Notification& notification : notifications.notifications()) {
     const TargetKind& kind = target_kind(notification);
     xml.open(kind.configuration);
     xml.text("Id", notification.id());
-    xml.text(kind.element, arn_of(kind, notification.target()));
+    const std::string name = notification.target() + ":";
+    const auto target = std::ranges::find_if(targets, [&](const std::string& one) { return one.starts_with(name); });
+    xml.text(kind.element, arn_of(kind, target == targets.end() ? name + "webhook" : *target));
     for (const std::string& event : notification.events()) xml.text("Event", event);
     if (notification.has_prefix() || notification.has_suffix()) {
       xml.open("Filter");

@@ -15,6 +15,6 @@ namespace gabion::gateway::s3 {
 // `targets` are the names of those that operators have configured. Notifications without an id get one.
 S3Result<upkeep::Notifications> parse_notifications(std::string body, const std::vector<std::string>& targets, Rng& rng);
 
-std::string notifications_xml(const upkeep::Notifications& notifications);
+std::string notifications_xml(const upkeep::Notifications& notifications, const std::vector<std::string>& targets);
 
 }  // namespace gabion::gateway::s3

@@ -11,10 +11,10 @@ using namespace gabion::gateway;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   SeededRng rng(1);
-  const std::vector<std::string> targets = {"hook"};
+  const std::vector<std::string> targets = {"hook:webhook"};
   const auto wanted = s3::parse_notifications(std::string(reinterpret_cast<const char*>(data), size), targets, rng);
   if (!wanted) return 0;
-  const auto again = s3::parse_notifications(s3::notifications_xml(*wanted), targets, rng);
+  const auto again = s3::parse_notifications(s3::notifications_xml(*wanted, targets), targets, rng);
   GABION_CHECK(again && again->SerializeAsString() == wanted->SerializeAsString(), "notifications come back as they were");
   return 0;
 }

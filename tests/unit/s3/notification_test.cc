@@ -14,7 +14,7 @@ namespace {
 
 gateway::s3::Options with_hook() {
   gateway::s3::Options options;
-  options.event_targets = {"hook"};
+  options.event_targets = {"hook:webhook"};
   return options;
 }
 
@@ -83,11 +83,11 @@ TEST_CASE("notifications that cannot be told are refused") {
 TEST_CASE("filters are URL-encoded, and read back as they were written") {
   SeededRng rng(1);
   const std::string wanted = notification_document(topic("n", "ObjectCreated:*", "my+files/day%3D", "%2b.jpg"));
-  const auto all = gateway::s3::parse_notifications(wanted, {"hook"}, rng);
+  const auto all = gateway::s3::parse_notifications(wanted, {"hook:webhook"}, rng);
   REQUIRE(all.has_value());
   CHECK(all->notifications(0).prefix() == "my files/day=");
   CHECK(all->notifications(0).suffix() == "+.jpg");
-  CHECK(gateway::s3::notifications_xml(*all).ends_with(wanted));
+  CHECK(gateway::s3::notifications_xml(*all, {"hook:webhook"}).ends_with(wanted));
 }
 
 TEST_CASE("no event is wanted by two notifications") {

@@ -1,0 +1,24 @@
+// Reports the targets of event notifications that fail or have lost events, as the delivering nodes have recorded it. It has no
+// routes. Thread-safe; `metadata` outlives it.
+#pragma once
+
+#include "maintenance/health_records.h"
+#include "server/admin/admin_part.h"
+
+namespace gabion::serve {
+
+class EventHealth final : public AdminPart {
+ public:
+  EventHealth(metadata::Metadata& metadata, std::vector<std::string> targets)
+      : records_(metadata, "events/"), targets_(std::move(targets)) {}
+
+  bool serves(std::string_view) const override { return false; }
+  task<Result<boost::json::object>> answer(Context, std::string, std::string path, boost::json::object) override;
+  task<Result<void>> report(Context ctx, ClusterView& view) override;
+
+ private:
+  gateway::data::HealthRecords records_;
+  const std::vector<std::string> targets_;
+};
+
+}  // namespace gabion::serve
