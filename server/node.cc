@@ -46,6 +46,8 @@
 #include "server/console_url.h"
 #include "server/disk_quotas.h"
 #include "server/early_ports.h"
+#include "server/edge_front.h"
+#include "server/edges/edges_api.h"
 #include "server/guarded_key.h"
 #include "server/liveness.h"
 #include "server/node_backup.h"
@@ -123,6 +125,9 @@ class Front {
   NodeLdap ldap_;
   const gateway::iam::api::Backend backend_;
   PeopleApi people_api_{backend_};
+  EdgeStore edges_{storage_.metadata(), clock_};
+  EdgesApi edges_api_{{edges_, storage_.metadata(), storage_.tenancy().directory(), storage_.blocks().core().deps.keys, rng_,
+                       config_.web_url}};
   std::unique_ptr<NodeReports> reports_;
   gateway::objects::ChangeWatcher watcher_;
   std::optional<TraceApi> trace_api_;
@@ -150,6 +155,7 @@ class Front {
   AdminFront console_admin_;  // unlike that of the admin port it knows sessions, and only the console reaches it
   std::unique_ptr<NodeConsole> console_;
   std::optional<gateway::console::OneAddress> one_address_;
+  std::optional<EdgeFront> edge_front_;
   std::optional<gateway::http::Router> admin_router_;
   std::unique_ptr<RedirectHandler> redirect_;
   std::unique_ptr<gateway::http::HttpServer> s3_server_, admin_server_, web_server_, redirect_server_;
@@ -202,6 +208,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   companions.trace = &trace_api_.emplace(storage.metadata(), storage.self(), storage.ask_other_node(), clock).trace();
   storage.add_admin_part(*trace_api_);
   storage.add_admin_part(people_api_);
+  storage.add_admin_part(edges_api_);
   companions.level = [this] { return storage_.level(); };
   companions.access_log = &reports_->access_log();
   if (config.usage_durable == "yes") companions.settle_usage = [this] { return storage_.tenancy().bookkeeper().settle(); };
@@ -361,11 +368,13 @@ Result<void> Front::add_apis() {
 }
 
 Result<void> Front::start_s3(gateway::http::ServerOptions options) {
-  auto& front = one_address_.emplace(console_->for_s3_port(), *content_,
-                                     gateway::console::OneAddress::Options{config_.web_url, bundle_, names_bucket()});
+  one_address_.emplace(console_->for_s3_port(), *content_,
+                       gateway::console::OneAddress::Options{config_.web_url, bundle_, names_bucket()});
+  auto& front = edge_front_.emplace(*one_address_, edges_);
   s3_server_ = std::make_unique<gateway::http::HttpServer>(threads_.executors(), clock_, rng_, front, options, http_metrics_);
   TRY(port_, s3_server_->start());
   reports_->start();
+  edges_.start(threads_.executors().front());
   watcher_.start(threads_.executors().front());
   links_->start(threads_.executors().front());
   favorites_sweeper_->start(threads_.executors().front());
@@ -391,6 +400,7 @@ void Front::stop(Duration grace) {
   if (port_ != 0) block_on(executor, s3_server_->stop(grace));
   if (web_port_ != 0) block_on(executor, web_server_->stop(grace));
   block_on(executor, links_->stop());
+  block_on(executor, edges_.stop());
   block_on(executor, favorites_sweeper_->stop());
   if (admin_port_ != 0) block_on(executor, admin_server_->stop(Duration::zero()));
   if (redirect_port_ != 0) block_on(executor, redirect_server_->stop(Duration::zero()));

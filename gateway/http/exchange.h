@@ -15,6 +15,11 @@
 #include "common/context.h"
 #include "common/result.h"
 #include "common/task.h"
+#include "gateway/http/endpoint.h"
+
+namespace gabion::gateway::edge {
+class EdgeExchange;
+}
 
 namespace gabion::gateway::http {
 
@@ -37,6 +42,7 @@ struct RequestHead {
   bool encrypted = false;          // TLS
   std::string_view tls_version;    // "1.3"; a literal
   std::string_view tls_cipher;     // "TLS_AES_128_GCM_SHA256"; a literal
+  std::vector<Endpoint> proxies;   // the trusted ones between `peer` and this node
   Proxies* forwarding_ignored_by = nullptr;  // set if an untrusted sender supplied forwarding headers
   // Body framing: exactly one of these, as the session has checked.
   std::optional<std::uint64_t> content_length;
@@ -94,6 +100,8 @@ class Exchange {
   virtual void set_tenant(std::string_view) {}
   // Before more work on the request: lets those of other tenants pass, where there are any (rounds.h).
   virtual task<void> wait_for_round() { co_return; }
+  // nullptr unless the request came through a registered edge cache.
+  virtual edge::EdgeExchange* edge_cache() { return nullptr; }
   virtual std::uint64_t bytes_in() const = 0;   // of body
   virtual std::uint64_t bytes_out() const = 0;  // of body
 };

@@ -48,6 +48,7 @@ Result<Sender> from_x_forwarded(std::string_view addresses, std::string_view sch
   while (is_trusted(trusted, client.endpoint)) {
     const std::string_view item = pop_last_item(addresses, ',');
     if (item.empty()) break;
+    client.proxies.push_back(client.endpoint);
     TRY(client.endpoint, reported_endpoint(item));
     ++hops;
   }
@@ -88,6 +89,7 @@ Result<Sender> from_forwarded(std::string_view elements, Sender client, std::spa
     TRY(const ForwardedElement element, parse_forwarded_element(pop_last_item(elements, ',')));
     if (element.scheme) client.encrypted = equals_ignoring_case(*element.scheme, "https");
     if (!element.address) break;
+    client.proxies.push_back(client.endpoint);
     TRY(client.endpoint, reported_endpoint(*element.address));
   }
   return client;

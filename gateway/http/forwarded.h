@@ -24,6 +24,7 @@ std::optional<ProxyHeaders> parse_proxy_headers(std::string_view name);
 struct Sender {
   Endpoint endpoint;
   bool encrypted = false;
+  std::vector<Endpoint> proxies = {};  // the trusted ones that relayed its request
 };
 
 bool is_trusted(std::span<const AddressRange> trusted, const Endpoint& endpoint);

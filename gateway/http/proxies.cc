@@ -21,6 +21,7 @@ std::optional<Endpoint> Proxies::trusted_endpoint(std::string_view peer) const {
 
 std::optional<Refusal> Proxies::resolve(RequestHead& head) {
   head.forwarding_ignored_by = nullptr;
+  head.proxies.clear();
   if (!has_forwarding_headers(head.headers)) return std::nullopt;
   const auto proxy = trusted_endpoint(head.peer);
   if (!proxy) {
@@ -31,6 +32,7 @@ std::optional<Refusal> Proxies::resolve(RequestHead& head) {
   if (!client) return client.error().code == Errc::conflict ? kConflictingForwarding : kBadForwarding;
   head.peer = client->endpoint.to_string();
   head.encrypted = client->encrypted;
+  head.proxies = client->proxies;
   head.tls_version = head.tls_cipher = {};  // they describe the proxy's connection
   return std::nullopt;
 }

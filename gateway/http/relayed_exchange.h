@@ -33,6 +33,7 @@ class RelayedExchange : public Exchange {
   int status() const override { return inner_.status(); }
   void set_tenant(std::string_view name) override { inner_.set_tenant(name); }
   task<void> wait_for_round() override { return inner_.wait_for_round(); }
+  edge::EdgeExchange* edge_cache() override { return inner_.edge_cache(); }
   std::uint64_t bytes_in() const override { return inner_.bytes_in(); }
   std::uint64_t bytes_out() const override { return inner_.bytes_out(); }
 

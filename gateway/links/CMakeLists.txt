@@ -2,4 +2,5 @@
 gabion_protobuf(gateway_links_records SOURCES link.proto)
 
 gabion_component(gateway_links
-  LINK common gateway_links_records gateway_files gateway_previews gateway_objects gateway_aws gateway_usage gateway_http gateway_iam Boost::json)
+  LINK common gateway_links_records gateway_edge
+    gateway_files gateway_previews gateway_objects gateway_aws gateway_usage gateway_http gateway_iam Boost::json)

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "common/crypto/digest.h"
+#include "gateway/edge/edge_exchange.h"
 #include "gateway/http/ranges.h"
 #include "gateway/links/allowance.h"
 #include "gateway/links/codes.h"
@@ -23,10 +24,12 @@ namespace {
 
 constexpr std::size_t kDownloadKeyBytes = 16;
 
-// The same for all requests of one session for the same bytes, also if the file is renamed. The client's address is part of it,
-// so that a session that is passed on does not lift the limit.
-std::string download_key(const Visit& visit, const objects::Entry& file) {
-  std::string message = visit.session + client_network(visit.head.peer) + file.state().node();
+// The client's address is part of it, so that a session that is passed on does not lift the limit.
+std::string visitor_of(const Visit& visit) { return visit.session + client_network(visit.head.peer); }
+
+// The same for all requests of one visitor for the same bytes, also if the file is renamed.
+std::string download_key(const std::string& visitor, const objects::Entry& file) {
+  std::string message = visitor + file.state().node();
   append_be64(message, file.state().content());
   return sha256(as_bytes(message)).substr(0, kDownloadKeyBytes);
 }
@@ -84,8 +87,13 @@ task<Outcome<>> get_content(Visit& visit) {
   if (is_folder(file)) co_return Failure(kBadVisit, "The path is that of a folder.");
   const metadata::NodeState& state = file.state();
   CO_TRY(const std::string_view preview, wanted_preview(visit, state.name()));
-  if (visit.session.empty()) visit.begin_session();
-  const std::string key = download_key(visit, file);
+  // An edge cache's fill continues the download that its referral has counted.
+  std::string visitor = edge::fill_ticket(visit.exchange);
+  if (visitor.empty()) {
+    if (visit.session.empty()) visit.begin_session();
+    visitor = visitor_of(visit);
+  }
+  const std::string key = download_key(visitor, file);
   CO_CHECK(check_download(visit, key));
   CO_TRY(objects::OpenObject object, co_await open_in_place(layer, visit, state.node(), state.revision(), file.path()));
   const std::uint64_t size = object.version().size();
@@ -98,6 +106,9 @@ task<Outcome<>> get_content(Visit& visit) {
   Bytes piece;
   if (visit.head.method != "HEAD" && range.length != 0) {
     CO_TRY(reader, co_await layer.objects.read_once(visit, object, range));
+  }
+  const bool is_referred = reader && edge::refer(visit, object, range, visitor);
+  if (reader && !is_referred) {
     CO_TRY(piece, co_await reader->next());
   }
   CO_CHECK(co_await charge_download(visit, key));
@@ -107,7 +118,7 @@ task<Outcome<>> get_content(Visit& visit) {
   exchange.set_header("Accept-Ranges", "bytes");
   exchange.set_header("ETag", etag);
   if (part) exchange.set_header("Content-Range", http::content_range(range, size));
-  if (!co_await exchange.begin(part ? 206 : 200, range.length)) co_return Failure(kClientGone);
+  if (!co_await exchange.begin(part ? 206 : 200, is_referred ? 0 : range.length)) co_return Failure(kClientGone);
   Sender sender(exchange, layer.clock(), [&visit, &file] { return recheck_file(visit, file); });
   while (!piece.empty()) {
     CO_CHECK(co_await sender.write(std::move(piece)));
@@ -125,7 +136,7 @@ task<Outcome<>> get_preview(Visit& visit) {
   // A thumbnail shows enough of a file to defeat a download limit, so under a limit it is the file's download.
   const auto is_download = [&] { return wanted.side == 0 || visit.link.has_max_downloads(); };
   if (is_download() && visit.session.empty()) visit.begin_session();
-  const std::string key = download_key(visit, file);
+  const std::string key = download_key(visitor_of(visit), file);
   CO_CHECK(check_download(visit, key));
   const metadata::NodeState& state = file.state();
   CO_TRY(const objects::OpenObject object, co_await open_in_place(layer, visit, state.node(), state.revision(), file.path()));

@@ -2,4 +2,5 @@
 gabion_protobuf(gateway_s3_records SOURCES reports.proto)
 
 gabion_component(gateway_s3 FOLDERS . bucket multipart object web
-  LINK common gateway_s3_records gateway_objects gateway_upkeep gateway_http gateway_aws gateway_iam gateway_policy pugixml::pugixml)
+  LINK common gateway_s3_records gateway_edge
+    gateway_objects gateway_upkeep gateway_http gateway_aws gateway_iam gateway_policy pugixml::pugixml)

@@ -26,6 +26,7 @@
 #include "server/admin/operation.h"
 #include "server/admin/traffic/trace_api.h"
 #include "server/admin/traffic/traffic_api.h"
+#include "server/edges/edges_api.h"
 
 namespace gabion::serve {
 namespace {
@@ -49,6 +50,7 @@ std::vector<AdminOperation> all_admin_operations() {
   for (const auto& part : {operations_of(cluster_routes()), TrafficApi::operations(), UpgradeApi::operations(),
                            BucketsApi::operations(), TraceApi::operations(), ImportsApi::operations(), RemotesApi::operations(),
                            ReplicationApi::operations(), BackupsApi::operations(), RestoreApi::operations(),
+                           EdgesApi::operations(),
                            AccountsApi::operations(), PeopleApi::operations(), DisksApi::operations(), KeysApi::operations(),
                            UsageApi::operations(), DoctorApi::operations(), ClockApi::operations(), CompactApi::operations()}) {
     all.insert(all.end(), part.begin(), part.end());

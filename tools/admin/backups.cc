@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "common/span_text.h"
 #include "tools/admin/change.h"
 #include "tools/admin/commands.h"
 
@@ -23,6 +24,16 @@ std::optional<int> have_master_key_replaced(Session& session, const std::string&
   if (key.exit != Exit::ok) return session.fail(key);
   progress = master_key_line(key.body);
   return std::nullopt;
+}
+
+std::string edges_text(const boost::json::object& receipt) {
+  std::string out;
+  for (const boost::json::value& edge : list_of(receipt, "edges")) {
+    if (!edge.is_object()) continue;
+    out += fmt::format("the edge cache {} may hold a copy until its nginx has run for {} more\n",
+                       text_of(edge.get_object(), "name"), span_text(number_of(edge.get_object(), "keepSeconds")));
+  }
+  return out;
 }
 
 std::string remains_text(const boost::json::object& backups) {
@@ -127,7 +138,8 @@ int revoke_backups(Session& session, const std::string& order, BackupsWish wish)
 
 std::string backups_text(const boost::json::object& receipt) {
   const auto& backups = object_of(receipt, "backups");
-  const std::string text = repositories_text(receipt) + "older copies of the drives " + remains_text(backups) + "\n";
+  const std::string text =
+      edges_text(receipt) + repositories_text(receipt) + "older copies of the drives " + remains_text(backups) + "\n";
   const std::string plain = text_of(backups, "exceptWithCopiesFromBefore");
   return plain.empty() ? text : fmt::format("{}but copies made before {} contain their master key\n", text, plain);
 }

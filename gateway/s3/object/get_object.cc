@@ -1,5 +1,6 @@
 // GetObject and HeadObject: https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html
 #include "common/text.h"
+#include "gateway/edge/edge_exchange.h"
 #include "gateway/s3/checksums.h"
 #include "gateway/s3/conditions.h"
 #include "gateway/s3/disk_headers.h"
@@ -145,9 +146,10 @@ task<S3Result<>> answer(const Service& service, Request& request, bool with_body
   set_tagging_count(service, request, named);
   if (has_lifecycle(request)) co_await tell_expiration(service, request, named);
   if (concerns_replication(request, named)) co_await tell_replication(service, request, named);
-  if (reader) co_return co_await send_body(request, *reader, object.version, selection);
+  const bool is_referred = reader && edge::refer(request, opened, selection.range);
+  if (reader && !is_referred) co_return co_await send_body(request, *reader, object.version, selection);
   set_head(request, object.version, selection);
-  co_await request.exchange.begin(selection.status, selection.range.length);
+  co_await request.exchange.begin(selection.status, is_referred ? 0 : selection.range.length);
   co_return S3Result<>();
 }
 

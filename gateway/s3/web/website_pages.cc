@@ -81,6 +81,7 @@ class ErrorPage final : public http::RelayedExchange {
                   [](const http::Header& header) { return header.name == "range" || header.name.starts_with("if-"); });
   }
   const http::RequestHead& head() const override { return head_; }
+  edge::EdgeExchange* edge_cache() override { return nullptr; }
   task<Result<void>> begin(int, std::uint64_t content_length) override { return inner_.begin(status_, content_length); }
 
  private:

@@ -21,14 +21,15 @@ OBJECTS = BASE + METADATA + OBJECTS_FOLDERS + ["gateway/aws", "gateway/usage/met
                                               "gateway/upkeep/lifecycle.pb.h"]
 # A dialect parses, calls the object layer and renders. It never reaches the data store, the metadata or the layer's rules.
 # No dialect includes another: what they share belongs in one of these folders.
-DIALECT = BASE + ["metadata/records.pb.h", "gateway/objects", "gateway/http", "gateway/aws", "gateway/iam", "gateway/policy"]
+DIALECT = BASE + ["metadata/records.pb.h", "gateway/objects", "gateway/http", "gateway/aws", "gateway/iam", "gateway/policy",
+                  "gateway/edge"]
 S3 = DIALECT + S3_FOLDERS + ["gateway/upkeep/due.h", "gateway/upkeep/events.h", "gateway/upkeep/lifecycle.pb.h",
                              "gateway/upkeep/notifications.pb.h", "gateway/upkeep/replication.pb.h"]
 SWIFT_FRONT = ["gateway/swift/auth", "gateway/swift/bulk", "gateway/swift/web"]
 SWIFT_CORE = ["gateway/swift", "gateway/swift/account", "gateway/swift/container", "gateway/swift/object"]
 ADMIN_FOLDERS = [f"server/admin/{part}" for part in ("accounts", "backup", "cluster", "disks", "health", "keys", "traffic")]
 SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme",
-                  *ADMIN_FOLDERS]
+                  "server/edges", *ADMIN_FOLDERS]
 
 # folder -> the folders (without their subfolders) and single headers that it may include, besides its own files
 LAYERS = {
@@ -107,6 +108,7 @@ LAYERS = {
     "maintenance/import": S3 + METADATA + ["client/s3/client.h", "gateway/objects/rules/key_choice.h", "maintenance/jobs",
                                            "maintenance/health_records.h", "maintenance/loader/loader.h", "maintenance/remotes"],
     "maintenance/import/minio": BASE,
+    "gateway/edge": DIALECT,
     "gateway/files": DIALECT,
     "gateway/favorites": ["common", "gateway/iam", "gateway/usage/books.h", "metadata/metadata.h"],
     "gateway/disk": DIALECT + ["gateway/favorites",

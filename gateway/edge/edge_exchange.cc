@@ -1,0 +1,149 @@
+#include "gateway/edge/edge_exchange.h"
+
+#include <utility>
+
+#include "common/crypto/digest.h"
+#include "common/encoding.h"
+#include "common/text.h"
+#include "gateway/objects/versions.h"
+
+namespace gabion::gateway::edge {
+namespace {
+
+constexpr int kReferral = 305;
+// A smaller body travels with its headers in TCP's first flight, so caching it would only add a round trip to each miss.
+constexpr std::uint64_t kCachedMin = 8 * KiB;
+// A video player asks for the whole rest of a file at every seek, and nginx finishes a fill even if its client has left.
+constexpr std::uint64_t kOpenRangeMax = 32 * MiB;
+
+void append_field(std::string& out, std::string_view field) {
+  append_be64(out, field.size());
+  out.append(field);
+}
+
+std::string_view take_field(std::string_view& fields) {
+  const std::string_view field = fields.substr(sizeof(std::uint64_t), load_be64(fields.data()));
+  fields.remove_prefix(sizeof(std::uint64_t) + field.size());
+  return field;
+}
+
+// The segments of a joined object are authorized only while they are read.
+bool may_store(const Edge& edge, const objects::OpenObject& object) {
+  return object.owner == edge.tenant && (edge.bucket == 0 || object.bucket == edge.bucket) && !object.joined &&
+         !object.encryption.customer;
+}
+
+bool is_worth_storing(const Edge& edge, const http::RequestHead& head, objects::ByteRange range) {
+  if (range.offset != 0 && range.length > kOpenRangeMax && head.get("range").ends_with('-')) return false;
+  return range.length >= kCachedMin && range.length <= edge.cache_bytes / 2;
+}
+
+// nginx evaluates two conditions again, more strictly than S3. It cannot repeat a body, or an empty or repeated header.
+bool is_repeatable(const http::RequestHead& head, const metadata::Version& version) {
+  if (head.method != "GET" || head.chunked || head.content_length.value_or(0) != 0) return false;
+  for (const http::Header& header : head.headers) {
+    const std::string_view name = header.name;
+    if (name != "range" && !name.starts_with("if-")) continue;
+    if (header.value.empty() || name == "if-unmodified-since" || head.find(name) != &header.value) return false;
+    if (name == "if-match" && header.value != '"' + objects::etag_text(version) + '"') return false;
+  }
+  return true;
+}
+
+// A cluster that was put back uses bucket ids and sequence numbers again, but not with the same microsecond and digest.
+std::string content_identity(const objects::OpenObject& object, objects::ByteRange range) {
+  const metadata::Version& version = object.version();
+  std::string out;
+  out.reserve(64);
+  for (const std::uint64_t number : {object.bucket, version.sequence(), version.modified_us(), range.offset, range.length}) {
+    append_be64(out, number);
+  }
+  append_field(out, version.etag());
+  return out;
+}
+
+}  // namespace
+
+bool refer(const objects::HttpCall& call, const objects::OpenObject& object, objects::ByteRange range, std::string_view ticket) {
+  EdgeExchange* const exchange = call.exchange.edge_cache();
+  if (exchange == nullptr) return false;
+  exchange->content_.clear();
+  const http::RequestHead& head = exchange->head();
+  const Edge& edge = exchange->edge_;
+  if (!may_store(edge, object) || !is_worth_storing(edge, head, range) || !is_repeatable(head, object.version())) return false;
+  exchange->content_ = content_identity(object, range);
+  exchange->length_ = range.length;
+  exchange->ticket_ = ticket;
+  return exchange->fill_ == nullptr;
+}
+
+std::string fill_ticket(http::Exchange& exchange) {
+  const EdgeExchange* const through = exchange.edge_cache();
+  if (through == nullptr || through->fill_ == nullptr) return {};
+  const std::string_view fill = *through->fill_;
+  return hex_decode(fill.substr(fill.find(':') + 1)).value_or("");
+}
+
+EdgeExchange::EdgeExchange(http::Exchange& inner, const Edge& edge)
+    : RelayedExchange(inner), edge_(edge), fill_(inner.head().find("x-gabion-edge-fill")) {
+  headers_.reserve(512);
+  if (fill_ == nullptr) ++edge_.counts->requests;
+}
+
+// A cookie belongs to one client. It travels with the referral, and nginx stores no response that has one.
+void EdgeExchange::set_header(std::string_view name, std::string_view value) {
+  if (equals_ignoring_case(name, "set-cookie")) {
+    inner_.set_header(name, value);
+    return;
+  }
+  append_field(headers_, name);
+  append_field(headers_, value);
+}
+
+void EdgeExchange::release_headers() {
+  for (std::string_view rest = headers_; !rest.empty();) {
+    const std::string_view name = take_field(rest);
+    inner_.set_header(name, take_field(rest));
+  }
+}
+
+std::string EdgeExchange::cache_key(int status) const {
+  std::string response;
+  response.reserve(sizeof(std::uint32_t) + content_.size() + headers_.size());
+  append_be32(response, static_cast<std::uint32_t>(status));
+  return hex_encode(as_bytes(hmac_sha256(edge_.secret, response.append(content_).append(headers_))));
+}
+
+task<Result<void>> EdgeExchange::respond(int status, std::string body) {
+  release_headers();
+  return inner_.respond(status, std::move(body));
+}
+
+task<Result<void>> EdgeExchange::begin_chunked(int status) {
+  release_headers();
+  return inner_.begin_chunked(status);
+}
+
+task<Result<void>> EdgeExchange::begin(int status, std::uint64_t content_length) {
+  Counts& counts = *edge_.counts;
+  const bool is_cacheable = !content_.empty() && (status == 200 || status == 206);
+  if (is_cacheable && fill_ == nullptr) {
+    ++counts.downloads;
+    counts.download_bytes += length_;
+    referred_status_ = status;
+    inner_.set_header("Cache-Control", "no-store");
+    inner_.set_header("x-gabion-edge-key", cache_key(status));
+    if (!ticket_.empty()) inner_.set_header("x-gabion-edge-ticket", hex_encode(as_bytes(ticket_)));
+    return inner_.begin(kReferral, 0);
+  }
+  if (fill_ != nullptr) {
+    ++counts.fills;
+    counts.fill_bytes += content_length;
+    // If the object has changed since the referral, the client gets the new one, and the old key stays empty.
+    if (is_cacheable && fill_->starts_with(cache_key(status) + ':')) inner_.set_header("x-gabion-edge-store", "yes");
+  }
+  release_headers();
+  return inner_.begin(status, content_length);
+}
+
+}  // namespace gabion::gateway::edge

@@ -1,0 +1,71 @@
+// EdgeStore keeps the records of edge caches, a recent view of them for requests, and this node's counts until they are stored.
+// Thread-safe; what it is made from outlives it.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/async.h"
+#include "common/stop_flag.h"
+#include "gateway/edge/edge.h"
+#include "maintenance/health_records.h"
+#include "server/edges/edge.pb.h"
+
+namespace gabion::serve {
+
+class EdgeStore {
+ public:
+  using EdgePtr = std::shared_ptr<const gateway::edge::Edge>;
+  using Edit = std::function<Result<void>(EdgeRecord&)>;
+  enum class Which { active, with_removed };
+
+  EdgeStore(metadata::Metadata& metadata, Clock& clock) : records_(metadata, "edges/"), clock_(clock) {}
+
+  // Both on the same executor, which has one thread.
+  void start(const Executor& executor);
+  task<void> stop();
+
+  task<Result<std::vector<EdgeRecord>>> list(Context ctx, Which which);
+  task<Result<EdgeRecord>> find(Context ctx, std::string name);
+  task<Result<void>> add(Context ctx, EdgeRecord edge);
+  // `edit` may run more than once.
+  task<Result<EdgeRecord>> change(Context ctx, std::string name, Edit edit);
+  task<Result<void>> remove(Context ctx, std::string name);
+  // Adds this node's counts to the records.
+  task<void> store_counts();
+
+  // nullptr: no edge has this id. nullopt: the view is older than a second, so call refresh().
+  std::optional<EdgePtr> recent(std::string_view id) const;
+  // If the records cannot be read, the view is empty, so that requests pass uncached.
+  task<void> refresh();
+
+ private:
+  using Stored = gateway::data::HealthRecords::Stored<EdgeRecord>;
+  struct Pending {
+    std::string name;
+    std::shared_ptr<gateway::edge::Counts> counts = std::make_shared<gateway::edge::Counts>();
+  };
+
+  task<Result<Stored>> find_stored(Context ctx, std::string name);
+  task<void> store_counts_of(std::string id, Pending pending);
+  task<void> run();
+  Context bounded_context() const;
+  void expire_view();
+
+  gateway::data::HealthRecords records_;
+  Clock& clock_;
+  StopFlag stopping_;
+  Gate gate_;
+  mutable std::mutex mutex_;                          // guards the rest
+  std::map<std::string, EdgePtr, std::less<>> view_;  // by id, as the next
+  std::map<std::string, Pending> pending_;
+  TimePoint view_expires_ = TimePoint::min();
+};
+
+}  // namespace gabion::serve
