@@ -503,7 +503,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
   end_at_once_when_told();
   apply_log_settings(config);
   for (const UnknownVariable& unknown : unknown_variables(environ)) LOG(warn, "serve", unknown.warning());
-  adapt_to_machine(config);
+  warn_if_processor_lacks_aes();
   if (auto raised = raise_limits(config.drives.size()); !raised) return refuse(raised.error());
   RealClock machine;
   SteeredClock clock(machine);

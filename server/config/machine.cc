@@ -54,7 +54,7 @@ Result<void> scale_default_caches(Loaded& loaded) {
   return {};
 }
 
-void adapt_to_machine(const Config& config) {
+void warn_if_processor_lacks_aes() {
   if (lacks_aes_instructions()) {
     LOG(warn, "serve", "the processor has no AES instructions, so encryption will slow down all reads and writes");
   }

@@ -16,7 +16,6 @@ std::uint64_t scale_to_memory(const Config& config, std::uint64_t usual);
 // Scales the caches whose sizes the operator has not set. Fails if memory.total is too low.
 Result<void> scale_default_caches(Loaded& loaded);
 
-// Called once at the start of a node, before it has threads.
-void adapt_to_machine(const Config& config);
+void warn_if_processor_lacks_aes();
 
 }  // namespace gabion::serve
