@@ -116,7 +116,7 @@ constexpr Route kRoutes[] = {
     {"GetBucketNotificationConfiguration", bucket, "GET", "notification", "", full, &get_bucket_notification, "",
      "s3:GetBucketNotification"},
     {"PutBucketNotificationConfiguration", bucket, "PUT", "notification", "", partial, &put_bucket_notification,
-     "to webhooks", "s3:PutBucketNotification"},
+     "to webhooks, Kafka, NATS and AMQP", "s3:PutBucketNotification"},
     {"GetBucketLogging", bucket, "GET", "logging", "", full, &get_bucket_logging, "", "s3:GetBucketLogging"},
     {"PutBucketLogging", bucket, "PUT", "logging", "", full, &put_bucket_logging, "", "s3:PutBucketLogging"},
     {"GetBucketAccelerateConfiguration", bucket, "GET", "accelerate", "", fixed, &get_empty_configuration, kAbsentNote,

@@ -5,6 +5,7 @@
 
 #include "common/async.h"
 #include "common/encoding.h"
+#include "common/text.h"
 #include "gateway/objects/encryption.pb.h"
 
 namespace gabion::gateway::upkeep {
@@ -42,6 +43,10 @@ void add_metadata(const metadata::Version& version, boost::json::object& object)
   object["contentType"] = type;
   boost::json::object& all = object["userMetadata"].emplace_object();
   all["content-type"] = type;
+  for (const metadata::Pair& pair : version.headers()) {
+    const bool is_internal = pair.name().find(':') != std::string::npos;
+    if (!is_internal) all[to_lower(pair.name())] = as_utf8(pair.value());
+  }
   for (const metadata::Pair& pair : version.user_metadata()) all[metadata_header(pair.name())] = as_utf8(pair.value());
 }
 

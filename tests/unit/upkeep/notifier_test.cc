@@ -37,7 +37,8 @@ class NotifierWorld {
     options.target = "hook";
     options.region = "here";
     options.records_max = records_max;
-    options.send = [this](std::string message) { return take(std::move(message)); };
+    if (broker) options.publish = [this](auto batch) { return confirm(std::move(batch)); };
+    else options.send = [this](std::string message) { return take(std::move(message)); };
     notifiers_[node] = std::make_unique<Notifier>(metadata, world.clock(), std::move(options));
     notifiers_[node]->start(world.executor());
   }
@@ -100,6 +101,8 @@ class NotifierWorld {
   metadata::BucketId bucket = 0;
   bool tests = false;  // notifications begin with one, which is heard as "? " and refused
   bool away = false;
+  bool broker = false;
+  std::function<bool(const std::string&)> rejects = [](const std::string&) { return false; };  // a broker, by "+KEY" or "-KEY"
   std::size_t records_max = 200, bytes_max = SIZE_MAX;
   Errc poison = Errc::invalid;  // the answer to a message with that word
   int refused = 0, messages = 0;
@@ -107,6 +110,16 @@ class NotifierWorld {
   boost::json::value last;
 
  private:
+  task<Result<void>> confirm(std::vector<gateway::brokers::Message> batch) {
+    Result<void> outcome;
+    ++messages;
+    for (const auto& message : batch) {
+      const std::string event = (message.event.ends_with("Put") ? "+" : "-") + message.key.substr(message.bucket.size() + 1);
+      if (rejects(event)) outcome = Error(Errc::unavailable, "rejected");
+      else heard += event + " ";
+    }
+    co_return outcome;
+  }
   task<Result<void>> take(std::string message) {
     if (away) {
       ++refused;
@@ -329,6 +342,25 @@ TEST_CASE("the events of a deleted bucket are still told, also by another node, 
     CHECK((world.metrics(2).find("gabion_events_losses_total{target=\"hook\"} 1\n") != std::string::npos) == trimmed);
     CHECK(world.records() == 1);  // of the worker
   }
+}
+
+TEST_CASE("a message that a broker rejects is not overtaken within its key, and retries do not repeat its neighbours") {
+  NotifierWorld world;
+  world.broker = world.tests = true;
+  world.rejects = [](const std::string& event) { return event == "+b"; };
+  world.notify({"s3:ObjectCreated:*", "s3:ObjectRemoved:*"});
+  for (const char* key : {"a", "b", "c"}) world.put(key);
+  world.remove("b");
+  world.start(1);
+  world.world.run_for(seconds(600));
+  CHECK(world.heard == "+a +c +a ");
+  world.rejects = [](const std::string&) { return false; };
+  world.world.run_for(seconds(70));
+  CHECK(world.heard == "+a +c +a +b +c -b ");
+  world.messages = 0;
+  for (const char* key : {"d", "e", "f"}) world.put(key);
+  world.world.run_for(seconds(5));
+  CHECK(world.messages == 1);
 }
 
 TEST_CASE("a subscription that was removed does not come back when its bucket is deleted") {
