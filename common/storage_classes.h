@@ -1,4 +1,4 @@
-// The names that storage classes may have: those of AWS whose objects can be read at once. They are ordered by how seldom objects
+// The names that storage classes may have: those of AWS. They are ordered by how seldom objects
 // are meant to be read, and lifecycle rules move objects that way only.
 #pragma once
 
@@ -10,8 +10,11 @@ namespace gabion {
 
 inline constexpr std::string_view kStandardClass = "STANDARD";  // where the metadata names a class, this one is empty
 inline constexpr std::string_view kReducedClass = "REDUCED_REDUNDANCY";
-inline constexpr std::array<std::string_view, 6> kStorageClasses = {kStandardClass,        kReducedClass, "STANDARD_IA",
-                                                                    "INTELLIGENT_TIERING", "ONEZONE_IA",  "GLACIER_IR"};
+inline constexpr std::array<std::string_view, 8> kStorageClasses = {
+    kStandardClass, kReducedClass, "STANDARD_IA", "INTELLIGENT_TIERING", "ONEZONE_IA", "GLACIER_IR", "GLACIER", "DEEP_ARCHIVE"};
+
+// Clients restore objects of these before they read them, so only a remote class may have such a name.
+constexpr bool is_archive_class(std::string_view name) { return name == "GLACIER" || name == "DEEP_ARCHIVE"; }
 
 // The place in that order; as many as there are names: there is no such class.
 constexpr std::size_t class_rank(std::string_view name) {

@@ -59,6 +59,7 @@ task<void> Collector::cycle() {
 }
 
 task<Result<std::uint64_t>> Collector::run_once(Context ctx) {
+  if (options_.tier != 0) co_return co_await collect_groups(ctx);
   const std::uint64_t discarded = co_await collect_discards(ctx);
   const auto ended = co_await end_abandoned(ctx);
   if (!ended) LOG(info, "gc", "cannot release the blocks of abandoned writes, will retry", field("error", ended.error().message));
@@ -217,6 +218,7 @@ task<std::uint64_t> Collector::collect_discards(Context ctx) {
 }
 
 task<bool> Collector::erase(Context ctx, std::vector<Discard> blocks) {
+  if (options_.tier != 0 && !blocks.empty()) co_return co_await options_.erase_in_tier(ctx, std::move(blocks));
   std::vector<chunkserver::ShardKey> keys;
   for (const Discard& block : blocks) {
     for (unsigned i = 0; i < block.shards; ++i) keys.push_back({block.block, static_cast<std::uint8_t>(i)});

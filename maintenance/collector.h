@@ -39,6 +39,9 @@ class Collector {
     // they tell after the call began. Empty: it does, and there are none.
     std::function<bool()> collects_here = {};
     std::function<task<Result<std::vector<metadata::ManifestId>>>(Context)> pinned_elsewhere = {};
+    // Each tier has a collector of its own, which takes only that tier's entries, so that a slow remote delays nothing else.
+    std::uint64_t tier = 0;
+    std::function<task<bool>(Context, std::vector<Discard>)> erase_in_tier = {};
   };
 
   Collector(BlockStore& store, CollectorOptions options);
@@ -63,6 +66,8 @@ class Collector {
   bool collects_here() const { return !options_.collects_here || options_.collects_here(); }
   task<Result<std::uint64_t>> collect_groups(Context ctx);
   task<Result<void>> read_round(Context ctx, Pass& pass, Round& round);
+  // Whether an entry of the tier has to wait beyond the grace period.
+  bool is_held_in_tier(const metadata::Doomed& doomed) const;
   // Adds the due entries of a page of the current group's queue. False: the round takes no more.
   bool take_page(Pass& pass, Round& round, const std::vector<metadata::Doomed>& page) const;
   // Reads the next round and decides which of its entries may be erased. Erases nothing.

@@ -14,6 +14,7 @@
 #include "common/planted_bugs.h"
 #include "gateway/data/group_walk.h"
 #include "maintenance/collector.h"
+#include "maintenance/destroyer.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -102,7 +103,7 @@ task<Result<std::uint64_t>> Collector::collect_groups(Context ctx) {
   Pass pass(core_.deps.metadata);
   const auto view = core_.deps.placement.view();
   const TimePoint began = core_.deps.clock.now();
-  pass.skip_tried = view->up_count() < view->drives.size() && began < retry_blocked_at_;
+  pass.skip_tried = options_.tier == 0 && view->up_count() < view->drives.size() && began < retry_blocked_at_;
   Round ready;
   while (!background_.stopping() && collects_here()) {
     Round next;
@@ -158,6 +159,19 @@ task<Result<void>> Collector::read_round(Context ctx, Pass& pass, Round& round) 
   co_return Result<void>();
 }
 
+// A snapshot of the drives does not include the remote, so deleted blocks stay there for a while, unless a receipt waits for
+// them.
+bool Collector::is_held_in_tier(const metadata::Doomed& doomed) const {
+  if (doomed.reserved()) return core_.pins.pinned(doomed.pinned_as());
+  const auto view = core_.deps.placement.view();
+  const metadata::Tier* const tier = view->tier(doomed.tier());
+  if (tier == nullptr) return true;
+  const WallMicros kept_until = doomed.doomed_us() + wall_span(std::chrono::seconds(tier->keep_deleted_seconds()));
+  if (tier->abandoned() || kept_until <= core_.deps.clock.believed()) return false;
+  const auto known = core_.deps.keys.known();
+  return std::ranges::none_of(known->destructions, [&](const auto& order) { return awaits_erasure(*order.second, doomed); });
+}
+
 bool Collector::take_page(Pass& pass, Round& round, const std::vector<metadata::Doomed>& page) const {
   const auto fills = [this](std::size_t batches, std::size_t entries, std::size_t blocks) {
     return entries >= batches * options_.batch || blocks >= batches * options_.batch * kBlocksPerEntry;
@@ -170,7 +184,7 @@ bool Collector::take_page(Pass& pass, Round& round, const std::vector<metadata::
     if (pass.erasing.contains(doomed.manifest()) || pass.preparing.contains(doomed.manifest())) return false;
     pass.after = doomed.manifest();
     const WallMicros due = doomed.doomed_us() + wall_span(pass.grace);
-    if (due > now) continue;
+    if (due > now || doomed.tier() != options_.tier || (doomed.tier() != 0 && is_held_in_tier(doomed))) continue;
     pass.lag_seconds = std::max(pass.lag_seconds, static_cast<std::int64_t>((now - due) / 1'000'000));
     if (pass.skip_tried && doomed.confirmed()) continue;
     Batch& batch = needs_batch ? round.batches.emplace_back() : round.batches.back();

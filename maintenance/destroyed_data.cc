@@ -127,7 +127,12 @@ bool Destroyer::note_master_keys(Destruction& what) const {
   return true;
 }
 
-task<Result<bool>> Destroyer::has_doomed(Context ctx, WallMicros until) {
+bool awaits_erasure(const Destruction& what, const metadata::Doomed& doomed) {
+  if (what.tenant().empty() || what.removed_us() == 0 || what.released_us() != 0) return false;
+  return doomed.doomed_us() <= what.removed_us() + kSlack;
+}
+
+task<Result<bool>> Destroyer::has_doomed(Context ctx, const Destruction& what) {
   GroupWalk groups(metadata_);
   for (;;) {
     CO_TRY(const auto group, co_await groups.next(ctx));
@@ -136,7 +141,7 @@ task<Result<bool>> Destroyer::has_doomed(Context ctx, WallMicros until) {
       CO_TRY(const auto page, co_await metadata_.doomed(ctx, *group, last, kDoomedPage));
       if (page.empty()) break;
       for (const metadata::Doomed& doomed : page) {
-        if (doomed.doomed_us() <= until) co_return true;
+        if (awaits_erasure(what, doomed)) co_return true;
       }
       last = page.back().manifest();
     }
@@ -146,7 +151,7 @@ task<Result<bool>> Destroyer::has_doomed(Context ctx, WallMicros until) {
 task<Result<void>> Destroyer::follow_blocks(Context ctx, Destruction what) {
   const WallMicros now = clock_.wall();
   if (what.released_us() == 0) {
-    CO_TRY(const bool left, co_await has_doomed(ctx, what.removed_us() + kSlack));
+    CO_TRY(const bool left, co_await has_doomed(ctx, what));
     if (left) co_return Result<void>();
     what.set_released_us(now);
     co_return co_await save(ctx, what);

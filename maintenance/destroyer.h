@@ -21,6 +21,9 @@ namespace gabion::gateway::data {
 // denied while a bucket of the tenant has object lock: without its key, versions would be lost that must be kept.
 task<Result<void>> check_locks(Context ctx, metadata::Metadata& metadata, std::string tenant);
 
+// The receipt of the order says that its blocks are erased only after these are.
+bool awaits_erasure(const Destruction& what, const metadata::Doomed& doomed);
+
 class Destroyer {
  public:
   struct DestroyerOptions {
@@ -77,7 +80,7 @@ class Destroyer {
   bool note_master_keys(Destruction& what) const;
   // How far the blocks are, once all was removed.
   task<Result<void>> follow_blocks(Context ctx, Destruction what);
-  task<Result<bool>> has_doomed(Context ctx, WallMicros until);
+  task<Result<bool>> has_doomed(Context ctx, const Destruction& what);
   task<Result<void>> save(Context ctx, const Destruction& what, KeyStore::Traces traces = KeyStore::Traces::none);
 
   metadata::Metadata& metadata_;

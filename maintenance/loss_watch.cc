@@ -54,6 +54,7 @@ task<void> LossWatch::cycle() {
 
 task<Result<void>> LossWatch::list_unrepairable(Context ctx) {
   if (unrepairable_.empty()) unrepairable_ = repairer_.take_unrepairable();
+  unrepairable_.merge(core_.damaged_in_tiers.take());
   if (unrepairable_.empty()) co_return Result<void>();
   ObjectScrubber::Scan scan;
   scan.manifests = &unrepairable_;
@@ -70,6 +71,7 @@ task<Result<void>> LossWatch::review(Context ctx) {
       std::count_if(entries.begin(), entries.end(), [](const Entry& entry) { return entry.value.damage() != DAMAGE_SUSPECT; });
   // Shards that were nowhere can come back only with a drive.
   const auto view = core_.deps.placement.view();
+  if (review_wanted_.exchange(false)) reviewed_by_.reset();
   Reread reread = view == reviewed_by_ ? Reread::unavailable : Reread::also_corrupt;
   if (core_.deps.clock.now() >= next_full_review_) reread = Reread::all;
   Result<void> outcome;

@@ -15,6 +15,8 @@ class LossWatch {
 
   void start(const Executor& executor);
   task<void> stop() { return background_.stop(); }
+  // Lost blocks may be back, as they are after a remote was repaired.
+  void review_soon() { review_wanted_ = true; }
   void add_to(MetricsRegistry& registry) const;
 
  private:
@@ -35,6 +37,7 @@ class LossWatch {
   const std::function<bool()> leads_;
   Background background_;
   std::atomic<std::uint64_t> lost_{0};
+  std::atomic<bool> review_wanted_{false};
   // Used by cycle() alone.
   std::set<metadata::ManifestId> unrepairable_;
   std::shared_ptr<const Placement::View> reviewed_by_;

@@ -110,15 +110,16 @@ class ObjectAttempt {
   // Bytes [begin, end) of the block, which are the next that the decoder expects.
   task<Result<void>> read_block(std::shared_ptr<OpenManifest> open, BlockRef block, std::uint64_t begin, std::uint64_t end,
                                 RangeDecoder& decoder) {
-    const std::uint64_t fetch = core_.options.fetch_bytes;
+    const std::uint64_t fetch = block.tier != 0 ? kBlockBytes : core_.options.fetch_bytes;
     while (begin < end) {
       const bool wanted = co_await may_continue_();
       if (!wanted) co_return Error(Errc::cancelled, "the verification was interrupted");
       const std::uint64_t stop = std::min(end, (begin / fetch + 1) * fetch);
       const SegmentRange range{begin / kSegmentBytes, (stop + kSegmentBytes - 1) / kSegmentBytes};
       co_await core_.work_limit.take(stop - begin);
-      const Pace::Turn turn = co_await core_.pace.turn();
-      CO_TRY(auto lease, co_await core_.deps.memory.acquire(ctx_, memory_for_segments(block, range)));
+      std::optional<Pace::Turn> turn;
+      if (block.tier == 0) turn.emplace(co_await core_.pace.turn());
+      CO_TRY(auto lease, co_await core_.memory_for(block).acquire(ctx_, memory_for_segments(block, range)));
       const auto plain = co_await read_segments(core_, ctx_, open, block, range, std::move(lease), avoided_);
       if (!plain) co_return data_failure(plain.error());
       for (Bytes stored = plain->slice(begin % kSegmentBytes, stop - begin); !stored.empty();) {

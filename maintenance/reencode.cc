@@ -7,9 +7,8 @@
 
 #include "common/log.h"
 #include "gateway/data/block_reads.h"
-#include "gateway/data/block_write.h"
 #include "gateway/data/data_store.h"
-#include "gateway/data/encode.h"
+#include "maintenance/block_rewrite.h"
 #include "maintenance/coding.h"
 
 namespace gabion::gateway::data {
@@ -17,7 +16,6 @@ namespace {
 
 constexpr std::size_t kBlocksReencodedPerPage = 256;
 constexpr Duration kProtectBackoffMax = std::chrono::minutes(5);
-constexpr std::uint64_t kProtectFreePercentMin = 5;
 
 Error reencoding_interrupted() { return {Errc::cancelled, "the job was interrupted"}; }
 
@@ -27,74 +25,6 @@ bool is_wide(const Core& core, const Stored& stored) {
 }
 
 }  // namespace
-
-// Owned by the coroutines of one recode(). Unless kept, the blocks are erased again.
-class Reencoder::Attempt {
- public:
-  Attempt(Core& core, std::shared_ptr<const Placement::View> view, const std::string& storage_class)
-      : core_(core),
-        profile_(core.profile(storage_class, *view)),
-        mark_(core.write_rings.mark(view->epoch())) {
-    manifest_.set_data_shards(profile_.data);
-    manifest_.set_parity_shards(profile_.parity);
-    manifest_.set_ring_epoch(view->epoch());
-  }
-  ~Attempt() {
-    if (kept_) return;
-    for (const auto& write : writes_) write->abandon();
-  }
-
-  task<Result<void>> add(Context ctx, std::shared_ptr<OpenManifest> open, BlockRef old) {
-    BlockRef block = old;
-    block.id = BlockId::random(core_.deps.rng);
-    block.profile = profile_;
-    block.copies = block.length <= kCopiesMax;
-    block.sealed_as = old.sealed_as.value_or(old.id);
-    const std::size_t room = BlockLayout(block).buffer_bytes();
-    CO_TRY(const Buffer sealed, co_await read_sealed_block_into(core_, ctx, std::move(open), old, room));
-    const Executor executor = co_await asio::this_coro::executor;
-    auto write = BlockWrite::start(core_, ctx, executor, block, encode_block(core_, block, sealed));
-    writes_.push_back(write);
-    CO_TRY(const auto missing, co_await write->wait());
-    metadata::Block& made = *manifest_.add_blocks();
-    made.set_id(std::string(block.id.raw()));
-    made.set_length(block.length);
-    made.set_copies(block.copies);
-    made.set_sealed_as(std::string(block.sealed_as->raw()));
-    manifest_.set_ring_epoch(std::min(manifest_.ring_epoch(), write->ring_epoch()));
-    if (missing.empty()) co_return Result<void>();
-    metadata::RepairIntent& intent = intents_.emplace_back();
-    intent.set_block(made.id());
-    for (const unsigned shard : missing) intent.add_shards(shard);
-    co_return Result<void>();
-  }
-
-  metadata::Command command(const Item& item, std::uint64_t contents) const {
-    metadata::Command command;
-    command.set_group(item.group);
-    metadata::ReplaceBlocks& replace = *command.mutable_replace_blocks();
-    replace.set_manifest(item.manifest);
-    replace.set_contents(contents);
-    *replace.mutable_blocks() = manifest_;
-    for (const metadata::RepairIntent& intent : intents_) *replace.add_intents() = intent;
-    return command;
-  }
-
-  bool is(const metadata::Manifest& manifest) const {
-    return manifest.blocks_size() != 0 && manifest.blocks(0).id() == manifest_.blocks(0).id();
-  }
-  // They are the manifest's now, or may be.
-  void keep() { kept_ = true; }
-
- private:
-  Core& core_;
-  const erasure::Profile profile_;
-  const RingsInUse::Mark mark_;
-  metadata::Manifest manifest_;
-  std::vector<metadata::RepairIntent> intents_;
-  std::vector<std::shared_ptr<BlockWrite>> writes_;
-  bool kept_ = false;
-};
 
 Reencoder::Reencoder(BlockStore& store, ReencodeOptions options)
     : core_(store.core()),
@@ -158,19 +88,6 @@ task<Result<void>> Reencoder::protect(Context ctx, Assignment begun) {
   co_return Result<void>();
 }
 
-task<Result<void>> Reencoder::check_free_space(Context ctx) {
-  const auto view = core_.deps.placement.view();
-  for (std::size_t drive = 0; drive < view->drives.size(); ++drive) {
-    if (!view->takes_shards(drive)) continue;
-    const auto status = co_await view->drives[drive].store->status(ctx);
-    if (!status || status->health != chunkserver::DriveHealth::up) continue;  // writes go to the other drives
-    if (status->available_bytes >= status->total_bytes / 100 * kProtectFreePercentMin) continue;
-    const std::string id = view->drives[drive].id.to_hex();
-    co_return Error(Errc::exhausted, fmt::format("drive {} has less than {}% free space", id, kProtectFreePercentMin));
-  }
-  co_return Result<void>();
-}
-
 task<Result<void>> Reencoder::carry_out(Context ctx, Assignment begun) {
   CO_CHECK(co_await count(ctx, begun));
   for (;;) {
@@ -190,7 +107,7 @@ task<Result<void>> Reencoder::carry_out(Context ctx, Assignment begun) {
 
 // What is under a destroyed key is garbage that still has a name.
 bool Reencoder::is_due(const Assignment& job, const metadata::Manifest& manifest) {
-  if (manifest.blocks_size() == 0 || core_.deps.keys.is_destroyed(manifest.wrapped_key())) return false;
+  if (manifest.blocks_size() == 0 || manifest.tier() != 0 || core_.deps.keys.is_destroyed(manifest.wrapped_key())) return false;
   if (!job.protects) return is_wide(core_, manifest);
   const auto view = core_.deps.placement.view();
   if (std::exchange(judged_by_, view->epoch()) != view->epoch()) underprotected_.clear();
@@ -235,7 +152,7 @@ task<Result<std::uint64_t>> Reencoder::walk_group(Context ctx, Assignment begun,
       items.push_back({group, entry.id, static_cast<std::uint64_t>(entry.manifest.blocks_size())});
       if (what != Walk::recode) sum += items.back().blocks;
     }
-    if (what == Walk::recode && begun.protects && !items.empty()) CO_CHECK(co_await check_free_space(ctx));
+    if (what == Walk::recode && begun.protects && !items.empty()) CO_CHECK(co_await check_free_space(core_, ctx));
     if (what == Walk::recode) sum += co_await recode_all(ctx, begun, std::move(items));
   }
   if (what != Walk::last) co_return sum;
@@ -290,51 +207,27 @@ task<Result<void>> Reencoder::recode(Context ctx, Assignment begun, Item item) {
   if (!manifest) co_return manifest.error();
   const auto view = core_.deps.placement.view();
   if (!is_due(begun, *manifest)) co_return Result<void>();
-  const std::uint64_t contents = manifest->contents();
   const int blocks = manifest->blocks_size();
   CO_TRY(const auto open, co_await open_manifest(core_, ctx, item.manifest, std::move(*manifest)));
-  auto attempt = std::make_shared<Attempt>(core_, view, open->manifest.storage_class());
+  BlockRewrite attempt(core_, *view, open->manifest.storage_class());
   for (int i = 0; i < blocks; ++i) {
     if (!goes_on(begun)) co_return reencoding_interrupted();
     CO_TRY(const BlockRef block, block_ref(open->manifest, item.manifest, i));
     co_await core_.work_limit.take(block.length);
     std::optional<Pace::Turn> turn;
     if (begun.protects) turn.emplace(co_await core_.pace.turn());
-    CO_CHECK(co_await attempt->add(ctx, open, block));
+    CO_CHECK(co_await attempt.add(ctx, open, block));
     bytes_.add(block.length);
     const auto progress = work_.edit();
     if (progress->job == begun.job) progress->bytes_moved += block.length;
   }
-  CO_CHECK(co_await commit(ctx, item, contents, attempt));
+  const auto committed = co_await attempt.commit(ctx, item.group, *open);
+  if (!committed && attempt.is_kept()) in_doubt_.add(item.blocks);
+  CO_CHECK(committed);
   blocks_.add(static_cast<std::uint64_t>(blocks));
   const auto progress = work_.edit();
   if (progress->job == begun.job && progress->share == begun.share) progress->blocks_done += static_cast<std::uint64_t>(blocks);
   co_return Result<void>();
-}
-
-task<Result<void>> Reencoder::commit(Context ctx, Item item, std::uint64_t contents, std::shared_ptr<Attempt> attempt) {
-  const auto result = co_await core_.deps.metadata.commit(ctx, attempt->command(item, contents));
-  if (!result) {
-    if (may_have_committed(result)) {
-      attempt->keep();
-      in_doubt_.add(item.blocks);
-    }
-    co_return result.error();
-  }
-  if (result->outcome() == metadata::SOURCE_GONE) co_return Result<void>();
-  if (result->outcome() == metadata::APPLIED) {
-    attempt->keep();
-    co_return Result<void>();
-  }
-  // A command that came twice without being recognised is refused the second time: these are the manifest's blocks then.
-  const auto now = co_await core_.deps.metadata.manifest(ctx, item.group, item.manifest);
-  if (now && !attempt->is(*now)) {
-    co_return Error(Errc::conflict, "the manifest or the ring changed during re-encoding");
-  }
-  attempt->keep();
-  if (now) co_return Result<void>();
-  in_doubt_.add(item.blocks);
-  co_return now.error();
 }
 
 }  // namespace gabion::gateway::data

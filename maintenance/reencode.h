@@ -69,8 +69,6 @@ class Reencoder {
     metadata::ManifestId manifest = 0;
     std::uint64_t blocks = 0;
   };
-  // A manifest's new blocks, until it is known whether they are its own.
-  class Attempt;
   // What a walk is for. The last one is to find nothing: it counts also what was deleted since it began, which may live on in a
   // group that it had passed.
   enum class Walk { count, recode, last };
@@ -80,8 +78,6 @@ class Reencoder {
   task<Result<void>> carry_out(Context ctx, Assignment begun);
   task<Result<void>> count(Context ctx, Assignment begun);
   task<Result<void>> protect(Context ctx, Assignment begun);
-  // exhausted: a drive has too little free space for data that grows.
-  task<Result<void>> check_free_space(Context ctx);
   // Through all groups. Gives how many blocks of this share are wide, or were and could not be coded anew.
   task<Result<std::uint64_t>> walk(Context ctx, Assignment begun, Walk what);
   task<Result<std::uint64_t>> walk_group(Context ctx, Assignment begun, Walk what, metadata::GroupId group, WallMicros since);
@@ -90,7 +86,6 @@ class Reencoder {
   // Gives how many blocks failed.
   task<std::uint64_t> recode_one(Context ctx, Assignment begun, Item item);
   task<Result<void>> recode(Context ctx, Assignment begun, Item item);
-  task<Result<void>> commit(Context ctx, Item item, std::uint64_t contents, std::shared_ptr<Attempt> attempt);
   bool is_due(const Assignment& job, const metadata::Manifest& manifest);
 
   Core& core_;

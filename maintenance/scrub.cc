@@ -206,6 +206,10 @@ task<Result<void>> Scrubber::find_owners(Context ctx, Audit& audit) {
     audit.report.add_unread_drives(std::string(drive.raw()));
     audit.report.set_unread_shards(audit.report.unread_shards() + shards);
   }
+  audit.endangered.merge(audit.tiers.suspects);
+  audit.more_endangered = audit.more_endangered || audit.tiers.has_more_suspects;
+  audit.report.set_unread_shards(audit.report.unread_shards() + audit.tiers.unchecked);
+  audit.report.set_unread_tiers(audit.tiers.unchecked != 0);
   repairer_.forget_unrepairable();
   repairer_.wake();
   co_return Result<void>();
@@ -216,7 +220,7 @@ task<Result<void>> Scrubber::find_owners_in(Context ctx, metadata::GroupId group
   for (;;) {
     const bool on = co_await keeps_share(audit.work);
     if (!on) co_return Error(Errc::cancelled, "the job was interrupted");
-    CO_TRY(const auto page, co_await core_.deps.metadata.manifests(ctx, group, after, kManifestsPerPage));
+    CO_TRY(auto page, co_await core_.deps.metadata.manifests(ctx, group, after, kManifestsPerPage));
     if (page.empty()) co_return Result<void>();
     after = page.back().id;
     for (const auto& entry : page) {
@@ -225,6 +229,9 @@ task<Result<void>> Scrubber::find_owners_in(Context ctx, metadata::GroupId group
         if (block) co_await look_at(ctx, *block, audit);
       }
     }
+    std::erase_if(page, [&](const auto& entry) { return !audit.work.share.owns_number(entry.id); });
+    const MayContinue may_continue = [this, work = audit.work] { return keeps_share(work); };
+    co_await check_tier_blocks(core_, ctx, std::move(page), 0, may_continue, audit.tiers);
   }
 }
 

@@ -19,6 +19,7 @@
 #include "maintenance/assigned_work.h"
 #include "maintenance/object_scrub.h"
 #include "maintenance/repair.h"
+#include "maintenance/tier_check.h"
 
 namespace gabion::gateway::data {
 
@@ -85,6 +86,7 @@ class Scrubber {
     std::map<DriveId, std::uint64_t> unread;  // shards, by the drives that were not verified
     std::set<metadata::ManifestId> endangered;
     bool more_endangered = false;
+    TierFindings tiers;
     ScrubReport report;
   };
 

@@ -31,6 +31,8 @@ class TreeRequest;  // tree.proto
 class TreePage;
 class VersionLogRequest;  // version_log.proto
 class VersionLogPage;
+class TierRequest;  // tiering.proto
+class TierPage;
 // Group 0 has the cluster's state and the directory of buckets; and keys like any other, as far as they were not split off.
 using GroupId = std::uint32_t;
 inline constexpr GroupId kRootGroup = 0;
@@ -344,6 +346,8 @@ class Metadata {
   virtual task<Result<TreePage>> tree(Context ctx, TreeRequest request) = 0;
   // Callers include metadata/version_log.pb.h.
   virtual task<Result<VersionLogPage>> version_log(Context ctx, VersionLogRequest request) = 0;
+  // From kLevelTiers on. Callers include metadata/tiering.pb.h.
+  virtual task<Result<TierPage>> tiering(Context ctx, GroupId group, TierRequest request) = 0;
   // Both are answered from the leader's memory, and include every change that was acknowledged before the call.
   virtual task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) = 0;
   virtual task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) = 0;

@@ -18,8 +18,8 @@ gabion_protobuf(serve_edge_records SOURCES edges/edge.proto)
 
 # serve_admin: the admin API over the narrow face of a cluster that an operator needs.
 gabion_component(serve_admin COLD
-  FOLDERS admin admin/accounts admin/backup admin/cluster admin/disks admin/health admin/keys admin/traffic edges
-  LINK gateway_edge serve_edge_records
+  FOLDERS admin admin/accounts admin/backup admin/cluster admin/disks admin/health admin/keys admin/tiers admin/traffic edges
+  LINK gateway_edge serve_edge_records tiering
   backup backup_restore common gateway_data gateway_upkeep pki rpc ring metadata_cluster metadata_records gateway_audit gateway_http
   gateway_billing gateway_disk gateway_iam gateway_iam_api gateway_limits gateway_s3 gateway_usage importer maintenance replication Boost::json)
 target_compile_definitions(serve_admin PUBLIC GABION_VERSION="${PROJECT_VERSION}")

@@ -60,6 +60,7 @@
 #include "server/node_restore.h"
 #include "server/node_setup.h"
 #include "server/node_swift.h"
+#include "server/node_tiering.h"
 #include "server/node_webdav.h"
 #include "server/process_metrics.h"
 #include "server/service_manager.h"
@@ -132,6 +133,7 @@ class Front {
   gateway::objects::ChangeWatcher watcher_;
   std::optional<TraceApi> trace_api_;
   std::unique_ptr<gateway::objects::Layer> layer_;
+  std::optional<NodeTiering> tiering_;  // its thread outlives the transports of the remotes, which wake it
   std::optional<NodeReplication> replication_;
   std::optional<NodeImport> import_;
   std::optional<NodeBackup> backup_;
@@ -216,6 +218,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   layer_ = std::make_unique<gateway::objects::Layer>(s3_options_, storage.metadata(), storage.data(), sessions_, clock, rng,
                                                      std::move(companions));
   s3_options_.replication = &replication_.emplace(storage, *layer_, clock, rng, registry).for_s3();
+  tiering_.emplace(storage, replication_->remotes());
   import_.emplace(NodeImport::ImportNeeds{storage, replication_->remotes(), s3_options_, *layer_, clock, rng});
   backup_.emplace(config, storage, replication_->remotes(), clock, rng, registry);
   restore_.emplace(NodeRestore::Needs{config, storage, backup_->backups(), replication_->remotes(), clock, rng,
@@ -276,6 +279,7 @@ Result<void> Front::start(const Certificates& certificates) {
   }
   if (refusals_) refusals_->start(threads_.executors().front());
   replication_->start();
+  tiering_->start();
   import_->start();
   backup_->start();
   restore_->start();
@@ -406,6 +410,7 @@ void Front::stop(Duration grace) {
   if (redirect_port_ != 0) block_on(executor, redirect_server_->stop(Duration::zero()));
   block_on(executor, body_memory_.close());
   if (refusals_) block_on(executor, refusals_->stop());
+  tiering_->stop();
   restore_->stop();
   backup_->stop();
   import_->stop();

@@ -55,13 +55,7 @@ void NodeMaintenance::attach(gateway::data::BlockStore& blocks) {
                                                         gateway::data::Scrubber::ScrubOptions{.objects = object_scrubber_.get()});
   sweeper_ = std::make_unique<gateway::data::OrphanSweeper>(
       *blocks_, gateway::data::OrphanSweeper::SweepOptions{.memory_bytes = needs_.config.orphans_memory_bytes});
-  gateway::data::Collector::CollectorOptions collect;
-  collect.grace = std::chrono::seconds(needs_.config.gc_grace_seconds);
-  collect.interval = std::min(collect.interval, collect.grace);
-  collect.collects_here = [this] { return needs_.duties().collects_here(); };
-  collect.is_full = [this] { return has_full_drive(); };
-  collect.pinned_elsewhere = [this](Context ctx) { return needs_.duties().pinned_elsewhere(ctx); };
-  collector_ = std::make_unique<gateway::data::Collector>(*blocks_, std::move(collect));
+  collector_ = std::make_unique<gateway::data::Collector>(*blocks_, collector_options());
   gateway::upkeep::Lifecycle::LifecycleOptions lifecycle;
   lifecycle.node = static_cast<std::uint32_t>(needs_.self);
   lifecycle.day = needs_.config.lifecycle_day_seconds * kMicrosPerSecond;
@@ -72,6 +66,16 @@ void NodeMaintenance::attach(gateway::data::BlockStore& blocks) {
   expirer_ = std::make_unique<gateway::upkeep::Expirer>(needs_.metadata, needs_.clock,
                                                         needs_.config.swift_keep_expired_seconds * kMicrosPerSecond,
                                                         [this] { return needs_.duties().collects_here(); });
+}
+
+gateway::data::Collector::CollectorOptions NodeMaintenance::collector_options() const {
+  gateway::data::Collector::CollectorOptions collect;
+  collect.grace = std::chrono::seconds(needs_.config.gc_grace_seconds);
+  collect.interval = std::min(collect.interval, collect.grace);
+  collect.collects_here = [this] { return needs_.duties().collects_here(); };
+  collect.is_full = [this] { return has_full_drive(); };
+  collect.pinned_elsewhere = [this](Context ctx) { return needs_.duties().pinned_elsewhere(ctx); };
+  return collect;
 }
 
 bool NodeMaintenance::has_full_drive() const {

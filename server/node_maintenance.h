@@ -48,7 +48,9 @@ class NodeMaintenance {
   ClusterDuties::Workers start(bool paused);
   // The work that goes by the time, once this node knows the cluster's.
   void start_timed();
+  bool is_paused() const { return paused_; }  // thread-safe
   void set_paused(bool paused) {
+    paused_ = paused;
     lifecycle_->set_paused(paused);
     expirer_->set_paused(paused);
   }
@@ -56,6 +58,9 @@ class NodeMaintenance {
   void begin_stop(Gate& needing_the_lead, Gate& moving_data);
 
   gateway::data::Destroyer& destroyer() { return *destroyer_; }
+  gateway::data::ObjectScrubber& object_scrubber() { return *object_scrubber_; }
+  gateway::data::LossWatch& loss_watch() { return *loss_watch_; }
+  gateway::data::Collector::CollectorOptions collector_options() const;
   void wake_repair() { repairer_->wake(); }
   void collect_if_full();
   // After the believed time has changed at once.
@@ -70,6 +75,7 @@ class NodeMaintenance {
   task<Result<void>> forget_erased(std::vector<metadata::ManifestId> gone);
 
   const Needs needs_;
+  std::atomic<bool> paused_{false};
   gateway::data::BlockStore* blocks_ = nullptr;
   std::unique_ptr<gateway::data::Rewrapper> rewrapper_;
   std::unique_ptr<gateway::data::Destroyer> destroyer_;

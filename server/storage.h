@@ -66,6 +66,7 @@ class Storage {
   metadata::Metadata& metadata() { return metadata_->metadata(); }
   gateway::data::DataStore& data() { return *blocks_; }
   gateway::data::BlockStore& blocks() { return *blocks_; }  // the same, for background work that is paced
+  NodeMaintenance& maintenance() { return *maintenance_; }
   gateway::data::KeyStore& keys() { return *keys_; }
   gateway::data::MemoryBudget& memory() { return *memory_; }
   // Why only a restart can help (server/liveness.h), or nullptr. Thread-safe.

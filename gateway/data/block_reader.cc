@@ -7,6 +7,12 @@ namespace {
 
 // Two blocks, as each may have shards on other nodes beside those in the page cache.
 constexpr unsigned kAheadAfterWait = 16;
+// A remote is far away and charges for each request, so its pieces are larger, and more are under way.
+constexpr std::size_t kTierFetchBytes = kBlockBytes / 2;
+constexpr std::size_t kTierReadahead = 8;
+
+// The rest is for the readers that come later.
+bool has_spare_tier_memory(const Core& core) { return core.tier_memory.used() < core.tier_memory.capacity() / 2; }
 
 Result<void> check_read_range(const metadata::Manifest& manifest, std::uint64_t offset, std::uint64_t length) {
   TRY_OK(check_manifest(manifest));
@@ -64,7 +70,8 @@ std::shared_ptr<BlockReader::Piece> BlockReader::cut_piece() {
   }
   piece->block = *block;
   // Pieces end at multiples of the fetch size, so that those of full blocks lie in one shard each.
-  const std::uint64_t fetch = session_->core.options.fetch_bytes;
+  const Core& core = session_->core;
+  const std::uint64_t fetch = block->tier != 0 && has_spare_tier_memory(core) ? kTierFetchBytes : core.options.fetch_bytes;
   const std::uint64_t stop = std::min<std::uint64_t>({block_offset_ + left_, block->length, (block_offset_ / fetch + 1) * fetch});
   piece->range = {static_cast<std::size_t>(block_offset_ / kSegmentBytes),
                   static_cast<std::size_t>((stop + kSegmentBytes - 1) / kSegmentBytes)};
@@ -110,7 +117,12 @@ void BlockReader::begin(const Executor& executor, const std::shared_ptr<Piece>& 
 // and returned, when its turn comes.
 task<void> BlockReader::start_ahead() {
   const Executor executor = co_await asio::this_coro::executor;
-  while (ahead_.size() < session_->core.options.readahead) {
+  Core& core = session_->core;
+  const auto most = [&]() -> std::size_t {
+    if (!open_ || open_->manifest.tier() == 0) return core.options.readahead;
+    return has_spare_tier_memory(core) ? kTierReadahead : 0;
+  };
+  while (ahead_.size() < most()) {
     if (!planned_) {
       auto piece = co_await plan();
       if (!piece) failed_ = piece.error();
@@ -118,7 +130,8 @@ task<void> BlockReader::start_ahead() {
       planned_ = std::move(*piece);
     }
     if (!planned_->result) {
-      auto lease = session_->core.deps.memory.try_acquire(session_->ctx, memory_for_segments(planned_->block, planned_->range));
+      const std::size_t bytes = memory_for_segments(planned_->block, planned_->range);
+      auto lease = core.memory_for(planned_->block).try_acquire(session_->ctx, bytes);
       if (!lease) co_return;
       planned_->lease = std::move(*lease);
       begin(executor, planned_);
@@ -145,7 +158,7 @@ task<Result<Bytes>> BlockReader::next() {
   }
   if (!begun && !piece->result) {
     const std::size_t bytes = memory_for_segments(piece->block, piece->range);
-    CO_TRY(piece->lease, co_await session_->core.deps.memory.acquire(session_->ctx, bytes));
+    CO_TRY(piece->lease, co_await session_->core.memory_for(piece->block).acquire(session_->ctx, bytes));
     begun = left_ != 0 || !sources_.empty();  // the last piece needs no task of its own
     if (begun) begin(co_await asio::this_coro::executor, piece);
   }

@@ -60,7 +60,9 @@ task<Result<Fetched>> fetch_and_open(std::shared_ptr<SegmentRead> read, std::set
   request.funded = read->funded;
   request.caller_verifies = read->by_tags_alone;
   Fetched fetched;
-  CO_TRY(fetched.sealed, co_await ShardFetch::fetch(read->core, read->ctx, std::move(request), std::move(lease)));
+  auto fetch = read->block.tier != 0 ? read->core.tiers->read(read->ctx, read->block, request.begin, request.end)
+                                     : ShardFetch::fetch(read->core, read->ctx, std::move(request), std::move(lease));
+  CO_TRY(fetched.sealed, co_await std::move(fetch));
   const auto& [first, end] = read->range;
   fetched.verified = out.empty() ? verify_segments(read->open->aead, read->block, first, end, fetched.sealed)
                                  : open_segments(read->open->aead, read->block, first, end, fetched.sealed, out);
@@ -120,6 +122,13 @@ task<Result<std::vector<Bytes>>> read_verified(std::shared_ptr<SegmentRead> read
     fetched = co_await fetch_and_open(read, {}, out, {});
   }
   if (fetched && fetched->verified) co_return std::move(fetched->sealed);
+  if (read->block.tier != 0) {
+    if (fetched) fetched = Error(Errc::corrupt, fmt::format("block {} was altered at its remote", read->block.id.to_hex()));
+    if (fetched.error().code == Errc::corrupt && read->ctx.priority == Priority::interactive) {
+      read->core.damaged_in_tiers.add(read->block.manifest);
+    }
+    co_return fetched.error();
+  }
   if (fetched) co_return co_await read_without_suspects(read, out);
   const bool single = read->range.end - read->range.first == 1;
   const Errc code = fetched.error().code;
@@ -154,7 +163,7 @@ task<Result<Bytes>> read_segments(Core& core, Context ctx, std::shared_ptr<OpenM
                                   SegmentRange range, MemoryBudget::Lease lease,
                                   std::shared_ptr<AvoidedDrives> avoided) {
   const std::size_t plain = plain_bytes(BlockLayout(block), range);
-  const Buffer out = core.deps.memory.allocate(lease.split(MemoryBudget::footprint(plain)), plain);
+  const Buffer out = core.memory_for(block).allocate(lease.split(MemoryBudget::footprint(plain)), plain);
   auto read = std::make_shared<SegmentRead>(SegmentRead{core, ctx, std::move(open), block, range, std::move(avoided)});
   const auto sealed = co_await read_verified(read, out.span(), std::move(lease));
   if (!sealed && sealed.error().code == Errc::deadline) co_return Error(Errc::unavailable, sealed.error().message);
@@ -169,7 +178,7 @@ task<Result<SealedBlock>> read_sealed_block(Core& core, Context ctx, std::shared
   // One lease for the shards, what is reconstructed of them and what the caller makes, so that nothing is waited for while memory
   // is held.
   SealedBlock out;
-  CO_TRY(out.lease, co_await core.deps.memory.acquire(ctx, layout.shards() * layout.shard_bytes() + more_memory));
+  CO_TRY(out.lease, co_await core.memory_for(block).acquire(ctx, layout.shards() * layout.shard_bytes() + more_memory));
   auto read = std::make_shared<SegmentRead>(SegmentRead{core, ctx, std::move(open), block, {0, layout.segments()},
                                                         std::make_shared<AvoidedDrives>(), true});
   const bool enough = !doubtful.empty() && doubtful.size() <= layout.shards() - layout.needed();
@@ -189,7 +198,7 @@ task<Result<Buffer>> read_sealed_block_into(Core& core, Context ctx, std::shared
   GABION_CHECK(room >= BlockLayout(block).sealed(), "there is room for the sealed block");
   const std::size_t footprint = MemoryBudget::footprint(room);
   CO_TRY(auto sealed, co_await read_sealed_block(core, ctx, std::move(open), block, footprint, {}));
-  const Buffer out = core.deps.memory.allocate(sealed.lease.split(footprint), room);
+  const Buffer out = core.memory_for(block).allocate(sealed.lease.split(footprint), room);
   std::byte* to = out.data();
   for (const Bytes& piece : sealed.pieces) {
     std::memcpy(to, piece.data(), piece.size());

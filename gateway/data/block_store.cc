@@ -11,6 +11,7 @@
 #include "gateway/data/group_walk.h"
 #include "gateway/data/shard_presence.h"
 #include "metadata/compressed.h"
+#include "metadata/tiers.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -222,9 +223,16 @@ task<Result<metadata::Manifest>> BlockStore::find_manifest(Context ctx, metadata
   }
 }
 
+std::uint64_t BlockStore::tier_of(std::string_view name) const {
+  const auto view = core_.deps.placement.view();
+  const metadata::Tier* const tier = metadata::tier_of_class(view->tiers, name);
+  return tier == nullptr || tier->recalled() ? 0 : tier->id();
+}
+
 task<void> BlockStore::close() {
   co_await core_.gate.close();
   co_await frame_memory_.close();
+  co_await core_.tier_memory.close();
   co_await core_.alarms.close();
 }
 

@@ -29,6 +29,7 @@ class BlockStore final : public DataStore {
                                                            std::optional<std::uint64_t> size_hint, std::string storage_class,
                                                            DeduplicationScope scope) override;
   bool has_class(std::string_view name) const override { return core_.deps.placement.view()->classes.contains(name); }
+  std::uint64_t tier_of(std::string_view name) const override;
   task<Result<std::unique_ptr<Reader>>> read(Context ctx, metadata::GroupId group, metadata::ManifestId id,
                                              metadata::Manifest manifest, std::uint64_t offset, std::uint64_t length) override {
     return read_for(KeyStore::Use::clients, ctx, group, id, std::move(manifest), offset, length);

@@ -18,6 +18,7 @@
 #include "gateway/data/pace.h"
 #include "gateway/data/placement.h"
 #include "gateway/data/registers.h"
+#include "gateway/data/tier_store.h"
 
 namespace gabion::gateway::data {
 
@@ -76,6 +77,7 @@ struct Core {
     return known != view.classes.end() ? known->second : view.profile.value_or(options.profile);
   }
   erasure::Profile profile(std::string_view storage_class = {}) const { return profile(storage_class, *deps.placement.view()); }
+  MemoryBudget& memory_for(const BlockRef& block) { return block.tier != 0 ? tier_memory : deps.memory; }
 
   const Dependencies deps;
   const Options options;
@@ -91,6 +93,10 @@ struct Core {
   Pace pace;
   RateLimit work_limit{deps.clock, 0};  // of all that is repaired, coded anew, moved and verified here
   DataMetrics metrics;
+  TierStore* tiers = nullptr;  // set before the first read; it outlives the last one
+  // Reads from tiers have a budget of their own, so that a remote that hangs keeps no other request waiting.
+  MemoryBudget tier_memory{deps.clock, std::max<std::size_t>(deps.memory.capacity() / 2, 32 * MiB)};
+  Suspects damaged_in_tiers;
 
  private:
   // A part of the memory is for what is moved, and clients have the rest.

@@ -99,6 +99,9 @@ class DataStore {
                                                            std::string storage_class) = 0;
   // Whether the cluster has a storage class of this name, beside STANDARD.
   virtual bool has_class(std::string_view name) const = 0;
+  // The tier of a remote class that takes objects, or else 0. Nothing is written into such a class: it is not among the above.
+  virtual std::uint64_t tier_of(std::string_view /*name*/) const { return 0; }
+  bool takes_transitions(std::string_view name) const { return has_class(name) || tier_of(name) != 0; }
   // A copy in another bucket shares bytes, and must not be lost with the key of the bucket that they were written in: the data
   // keys of [offset, offset + length) that are under that one, wrapped by the key that both buckets have above their own. They go
   // into the command that copies.

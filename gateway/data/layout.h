@@ -45,6 +45,7 @@ struct BlockRef {
   erasure::Profile profile;
   bool copies = false;
   std::optional<BlockId> sealed_as;  // in place of its id, when it was coded anew since
+  std::uint64_t tier = 0;            // that has it; 0: the drives
 };
 
 // Bytes [begin, end) of one shard.

@@ -8,6 +8,11 @@
 
 namespace gabion::gateway::data {
 
+const metadata::Tier* Placement::View::tier(std::uint64_t id) const {
+  const auto found = std::ranges::find(tiers, id, &metadata::Tier::id);
+  return found == tiers.end() ? nullptr : &*found;
+}
+
 std::size_t Placement::View::up_count() const {
   return static_cast<std::size_t>(
       std::count_if(drives.begin(), drives.end(), [](const Member& m) { return m.state == DriveState::up; }));
@@ -109,6 +114,7 @@ void Placement::publish() {
   view->previous = previous_;
   view->profile = profile_;
   view->classes = classes_;
+  view->tiers = tiers_;
   for (const ring::Drive& drive : ring_->drives()) {
     const auto it = std::find_if(members_.begin(), members_.end(), [&](const Member& m) { return m.id == drive.id; });
     view->drives.push_back(it != members_.end() ? *it : Member{drive.id, nullptr, DriveState::missing, "not attached"});
@@ -169,6 +175,7 @@ void Placement::update(Layout layout) {
   previous_ = std::move(previous);
   profile_ = layout.profile;
   classes_ = std::move(layout.classes);
+  tiers_ = std::move(layout.tiers);
   publish();
 }
 

@@ -47,6 +47,7 @@ class Placement {
     std::vector<std::shared_ptr<const ring::Ring>> previous;  // newest first
     std::optional<erasure::Profile> profile;                  // of new blocks, where the cluster says
     StorageClasses classes;
+    std::vector<metadata::Tier> tiers;
     std::vector<Member> drives;
 
     std::uint64_t epoch() const { return ring->epoch(); }
@@ -56,6 +57,7 @@ class Placement {
       return drive < ring->drives().size() && ring->drives()[drive].weight > 0 && up(drive);
     }
     std::size_t up_count() const;
+    const metadata::Tier* tier(std::uint64_t id) const;  // nullptr: there is none
     // The failure domain that the drive is in, as a number; the last one is for all drives that the ring does not know.
     std::vector<std::size_t> domains;
     std::size_t domain_count = 0;  // of the drives that take data
@@ -79,6 +81,7 @@ class Placement {
     std::vector<ring::Ring> previous;  // newest first
     std::optional<erasure::Profile> profile;
     StorageClasses classes;
+    std::vector<metadata::Tier> tiers;
     struct Drive {
       DriveId id;
       chunkserver::ShardStore* store = nullptr;
@@ -124,6 +127,7 @@ class Placement {
   std::vector<std::shared_ptr<const ring::Ring>> previous_;
   std::optional<erasure::Profile> profile_;
   StorageClasses classes_;
+  std::vector<metadata::Tier> tiers_;
   std::vector<Member> members_;  // attached ones, in order of attachment
   std::shared_ptr<const View> view_;
 };

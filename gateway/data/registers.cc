@@ -128,6 +128,16 @@ void RepairQueue::on_add(std::function<void()> wake) {
 
 // --- Discards ---
 
+void Suspects::add(metadata::ManifestId manifest) {
+  const std::lock_guard lock(mutex_);
+  if (manifests_.size() < RepairQueue::kShardsMax) manifests_.insert(manifest);
+}
+
+std::set<metadata::ManifestId> Suspects::take() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(manifests_, {});
+}
+
 void Discards::add(Discard discard) {
   const std::lock_guard lock(mutex_);
   queue_.push_back(discard);

@@ -100,6 +100,17 @@ class RepairQueue {
   std::function<void()> wake_;
 };
 
+// Manifests whose objects are to be verified.
+class Suspects {
+ public:
+  void add(metadata::ManifestId manifest);
+  std::set<metadata::ManifestId> take();
+
+ private:
+  std::mutex mutex_;
+  std::set<metadata::ManifestId> manifests_;
+};
+
 // Blocks of writers that were abandoned, for the collector to erase.
 struct Discard {
   BlockId block;

@@ -35,6 +35,7 @@ task<Presence> find_shard(const Placement::View& view, Context ctx, BlockRef blo
 
 task<bool> is_safe_to_share(Core& core, Context ctx, metadata::ManifestId id, const metadata::Manifest& manifest,
                             ShardCheck check) {
+  if (manifest.tier() != 0) co_return false;
   for (int i = 0; i < manifest.blocks_size(); ++i) {
     const auto block = block_ref(manifest, id, i);
     if (!block) co_return false;

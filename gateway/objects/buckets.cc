@@ -241,4 +241,6 @@ bool Buckets::allows(const Call& call, std::string_view tenant, std::string_view
 
 bool Buckets::has_storage_class(std::string_view name) const { return name == kStandardClass || backend_.data.has_class(name); }
 
+bool Buckets::takes_transitions(std::string_view storage_class) const { return backend_.data.takes_transitions(storage_class); }
+
 }  // namespace gabion::gateway::objects

@@ -109,6 +109,7 @@ class Buckets {
   // Whether the caller may have every version below a prefix of Call::bucket sent elsewhere.
   Outcome<> authorize_export(const Call& call, std::string_view prefix) const;
   bool has_storage_class(std::string_view name) const;
+  bool takes_transitions(std::string_view storage_class) const;
 
   // --- The configuration of Call::bucket. ---
 

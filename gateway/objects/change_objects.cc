@@ -16,6 +16,7 @@ namespace {
 
 std::string_view action_of(const Change& change) {
   if (change.tags) return change.deletes_tags ? "s3:DeleteObjectTagging" : "s3:PutObjectTagging";
+  if (change.restored_until) return "s3:RestoreObject";
   if (change.acl) return "s3:PutObjectAcl";
   if (change.retention) return "s3:PutObjectRetention";
   return change.legal_hold ? "s3:PutObjectLegalHold" : "s3:PutObject";
@@ -166,6 +167,8 @@ task<Outcome<>> Objects::update(const Call& call, const ObjectRef& object, const
     CO_TRY(const auto found, co_await look_up(backend_, call, call.bucket, undecided, object.key, version, With::version));
     changed.set_acl(change.acl->is_private_to(found.version.owner()) ? std::string() : change.acl->encode());
     set_origin(call, metadata::CAUSE_PUT_ACL, command);
+  } else if (change.restored_until) {
+    changed.set_restored_until_us(*change.restored_until);
   } else if (change.attributes) {
     const WallMicros delete_at = change.attributes->delete_at_us();
     if (delete_at != 0 && (!change.seen || change.seen->delete_at_us() != delete_at)) {

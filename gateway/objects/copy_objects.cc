@@ -175,6 +175,7 @@ task<Outcome<Stored>> Objects::copy(const Call& call, const Source& source, cons
     // The encryption is chosen each time, as the source may be another one by then: no two texts are encrypted with one nonce.
     Destination to;
     to.key = key;
+    to.may_share = attempt + 1 < kCopyAttempts;
     CO_TRY(to.storage_class, choose_storage_class(backend_, call, options.write.storage_class));
     CO_TRY(to.encryption, co_await choose_encryption(backend_, call, options.write.encryption));
     CO_TRY(auto version, co_await copy_once(backend_, call, source, key, options, to));

@@ -108,13 +108,14 @@ struct RenameOptions {
   std::string token, parameters;
 };
 
-// One change of an existing version. Exactly one of the first five members is set.
+// One change of an existing version. Exactly one of the first six members is set.
 struct Change {
   Change() = default;
   std::optional<TagSet> tags;
   std::optional<Acl> acl;
   std::optional<metadata::Lock> retention;
   std::optional<bool> legal_hold;
+  std::optional<WallMicros> restored_until;  // of the version `seen`, which has a tier
   // Needs s3:PutObject, and applies to the current version. kChangedMeanwhile unless it still is `seen`.
   std::optional<metadata::ChangeVersion::Attributes> attributes;
 
@@ -204,6 +205,8 @@ class Objects {
   // The request's bucket is filled in here. A page is `broken_off` only if `may_break_off`, after Options::list_patience.
   task<Outcome<metadata::ObjectPage>> list(const Call& call, metadata::ListRequest request, bool may_break_off) const;
   task<Outcome<metadata::VersionPage>> list_versions(const Call& call, metadata::ListVersionsRequest request) const;
+  // Whether all blocks of a version that is being restored are on the drives.
+  task<Outcome<bool>> is_restored(const Call& call, const metadata::Object& object) const;
   // The encryption of a version that is described and not read.
   Encryption encryption_of(const Call& call, const metadata::Version& version) const;
 

@@ -4,6 +4,7 @@
 #include "gateway/objects/rules/key_choice.h"
 #include "gateway/objects/rules/links.h"
 #include "gateway/objects/versions.h"
+#include "metadata/tiering.pb.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -169,6 +170,14 @@ task<Outcome<metadata::VersionPage>> Objects::list_versions(const Call& call, me
 
 Encryption Objects::encryption_of(const Call& call, const metadata::Version& version) const {
   return describe_encryption(backend_, call.bucket.record.owner(), version);
+}
+
+task<Outcome<bool>> Objects::is_restored(const Call& call, const metadata::Object& object) const {
+  if (object.version.manifest() == 0) co_return true;
+  metadata::TierRequest request;
+  request.set_manifest(object.version.manifest());
+  CO_TRY(const auto page, answered(call, co_await backend_.metadata.tiering(call.context, object.group, request)));
+  co_return !page.moves().empty() && page.moves(0).at_home();
 }
 
 }  // namespace gabion::gateway::objects

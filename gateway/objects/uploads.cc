@@ -210,6 +210,7 @@ task<Outcome<StoredPart>> Uploads::copy_part(const Call& call, const metadata::U
   CO_CHECK(co_await require_write(backend_, call, upload.key()));
   for (int attempt = 0; attempt < kCopyAttempts; ++attempt) {
     CO_TRY(Destination to, destination_of(backend_, call, upload, options));  // no two texts have one salt
+    to.may_share = attempt + 1 < kCopyAttempts;
     CO_TRY(auto part, co_await copy_part_once(backend_, call, upload, source, select, to));
     if (!part) continue;
     StoredPart out;

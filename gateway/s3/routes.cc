@@ -8,6 +8,7 @@
 #include "common/text.h"
 #include "gateway/s3/control.h"
 #include "gateway/s3/header_rules.h"
+#include "gateway/s3/object/restore_object.h"
 #include "gateway/s3/version_operations.h"
 
 namespace gabion::gateway::s3 {
@@ -156,7 +157,7 @@ constexpr Route kRoutes[] = {
 
     {"WriteGetObjectResponse", bucket, "POST", "", "x-amz-request-route", none, nullptr, ""},
     {"PostObject", bucket, "POST", "", "", full, &post_object, "uploads from HTML forms", "s3:PutObject"},
-    {"RestoreObject", object, "POST", "restore", "", none, nullptr, ""},
+    {"RestoreObject", object, "POST", "restore", "", full, &restore_object, "of remote classes", "s3:RestoreObject"},
     {"SelectObjectContent", object, "POST", "select", "", none, nullptr, ""},
     {"GetObjectTorrent", object, "GET", "torrent", "", none, nullptr, "withdrawn by AWS"},
     {"RenameObject", object, "PUT", "renameObject", "", full, &rename_object, "not with object lock", "s3:PutObject"},

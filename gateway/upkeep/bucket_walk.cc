@@ -132,7 +132,7 @@ bool BucketWalk::is_due(const Subject& subject, Wanted wanted) const {
   const bool goes = action_due(rules_, subject, now, needs_.day) != Action::none;
   if (wanted == Wanted::removals) return goes;
   const std::string_view storage_class = class_due(rules_, subject, now, needs_.day);
-  return !goes && !storage_class.empty() && needs_.data->has_class(storage_class);
+  return !goes && !storage_class.empty() && needs_.data->takes_transitions(storage_class);
 }
 
 task<Result<void>> BucketWalk::remove(Context ctx, std::vector<Listed> due) {

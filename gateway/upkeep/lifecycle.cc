@@ -26,7 +26,7 @@ Walk walk_in(const Claims::Claim& claim) {
 
 // A transition to a class that was removed must not keep versions from the one before it.
 void drop_unknown_classes(Rules& rules, const data::DataStore& store) {
-  const auto is_unknown = [&](const Transition& transition) { return !store.has_class(transition.storage_class()); };
+  const auto is_unknown = [&](const Transition& transition) { return !store.takes_transitions(transition.storage_class()); };
   for (Rule& rule : *rules.mutable_rules()) {
     for (auto* transitions : {rule.mutable_transitions(), rule.mutable_noncurrent_transitions()}) {
       transitions->erase(std::remove_if(transitions->begin(), transitions->end(), is_unknown), transitions->end());

@@ -52,7 +52,7 @@ task<bool> may_have_bytes(const TransitionNeeds& needs, Context ctx, const Versi
 
 // False: the version is another one by now.
 task<Result<bool>> move_piece(const TransitionNeeds& needs, Context ctx, const VersionToMove& version,
-                              const metadata::Object& object, Piece piece) {
+                              const metadata::Object& object, Piece piece, std::uint64_t tier) {
   metadata::Command command;
   command.mutable_origin()->set_cause(metadata::CAUSE_TRANSITION);
   metadata::TransitionVersion& transition = *command.mutable_transition_version();
@@ -64,7 +64,9 @@ task<Result<bool>> move_piece(const TransitionNeeds& needs, Context ctx, const V
   transition.set_storage_class(version.storage_class);
   transition.set_offset(piece.offset);
   std::unique_ptr<data::Writer> writer;
-  if (piece.length != 0) {
+  if (tier != 0) {
+    transition.set_tier(tier);
+  } else if (piece.length != 0) {
     CO_TRY(writer, co_await write_piece(needs, ctx, object, piece, version.storage_class));
     CO_TRY(data::Written written, co_await writer->finish());
     *transition.mutable_bytes() = std::move(written.manifest);
@@ -88,8 +90,10 @@ task<Result<bool>> move_version(const TransitionNeeds& needs, Context ctx, Versi
     if (!object && object.error().code == Errc::not_found) co_return false;
     if (!object) co_return object.error();
     if (object->version.sequence() != version.sequence) co_return false;
-    const Piece piece = next_piece(*object, version.storage_class);
-    CO_TRY(const bool moved, co_await move_piece(needs, ctx, version, *object, piece));
+    const std::uint64_t tier = needs.data.tier_of(version.storage_class);
+    if (tier == 0 && !needs.data.has_class(version.storage_class)) co_return false;
+    const Piece piece = tier != 0 ? Piece{0, object->version.size()} : next_piece(*object, version.storage_class);
+    CO_TRY(const bool moved, co_await move_piece(needs, ctx, version, *object, piece, tier));
     if (!moved || piece.offset + piece.length == object->version.size()) co_return moved;
   }
 }

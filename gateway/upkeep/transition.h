@@ -2,6 +2,7 @@
 // are under, and then the metadata puts them in the place of the old ones, if the version still is the one that was judged. So
 // whoever overwrites or deletes it meanwhile wins, and ETag, parts, locks and dates stay. What is larger than a piece comes piece
 // by piece, and the next walk goes on where one was broken off.
+// For a remote class only the version changes here: maintenance/tiering moves its blocks.
 #pragma once
 
 #include <functional>

@@ -74,7 +74,7 @@ task<Result<Bytes>> RowWriter::Stream::read() {
   }
   // Repair shares the turns, so none is held while the target is waited for.
   std::optional<gateway::data::Pace::Turn> turn;
-  if (!leaf_->blocks().empty()) turn.emplace(co_await work.blocks.core().pace.turn());
+  if (!leaf_->blocks().empty() && leaf_->tier() == 0) turn.emplace(co_await work.blocks.core().pace.turn());
   co_return co_await reader_->next();
 }
 

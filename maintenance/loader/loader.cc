@@ -124,6 +124,8 @@ Result<void> Loader::Load::prepare() {
   if (!version_.storage_class().empty() && !loader_.data_.has_class(version_.storage_class())) version_.clear_storage_class();
   if (version_.owner().empty()) version_.set_owner(bucket_.owner());
   version_.clear_manifest();
+  version_.clear_tier();
+  version_.clear_restored_until_us();
   if (!metadata::is_disk(bucket_.id())) version_.clear_entry();
   return {};
 }

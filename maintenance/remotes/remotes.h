@@ -29,6 +29,9 @@ struct Remote {
   WallMicros changed = 0;
 };
 
+// How the use by a remote class begins.
+inline constexpr std::string_view kUsedByClass = "storage class ";
+
 class Remotes {
  public:
   // What depends on the named remote, as texts such as "backup nightly".

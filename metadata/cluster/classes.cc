@@ -11,6 +11,7 @@
 #include "metadata/cluster/narrowing.h"
 #include "metadata/cluster/ring_change.h"
 #include "metadata/level.h"
+#include "metadata/tiers.h"
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -51,6 +52,14 @@ auto find_class(ClusterState& state, const std::string& name) {
   return std::find_if(classes.begin(), classes.end(), [&](const StorageClass& known) { return known.name() == name; });
 }
 
+// Lifecycle rules move objects in the order of the names, and only a recall takes them out of a tier.
+Result<void> check_order(std::string_view local, std::string_view remote) {
+  if (class_rank(local) < class_rank(remote)) return {};
+  if (local == remote) return Error(Errc::denied, fmt::format("{0} exists; first: gabion admin class rm {0}", local));
+  return Error(Errc::denied, fmt::format("the remote class {} must come after the local class {} in this order: {}", remote,
+                                         local, fmt::join(kStorageClasses, ", ")));
+}
+
 // A new profile always comes with a new ring epoch. Once the old ring is dropped, no upload can commit blocks of the old profile,
 // and a census that starts then finds them all.
 Result<Change> with_classes(const ClusterState& before, ClusterState state, std::string summary, const Facts& facts) {
@@ -89,6 +98,10 @@ Result<void> check_classes(const ClusterState& state, std::size_t drives) {
 Result<Change> set_class(ClusterState state, const std::string& name, erasure::Profile profile, const Facts& facts) {
   TRY_OK(check_name(name));
   TRY_OK(check_not_narrowing(state));
+  if (is_archive_class(name)) return Error(Errc::invalid, name + " can only be the name of a remote class: pass --remote");
+  for (const Tier& tier : state.tiers()) {
+    if (!tier.removed()) TRY_OK(check_order(name, tier.storage_class()));
+  }
   const std::vector<std::size_t> nodes = drives_by_node(state);
   const std::size_t drives = std::accumulate(nodes.begin(), nodes.end(), std::size_t{0});
   if (profile.total() > drives) {
@@ -108,10 +121,38 @@ Result<Change> set_class(ClusterState state, const std::string& name, erasure::P
   return with_classes(before, std::move(state), fmt::format("storage class {} is {}", name, erasure::to_string(profile)), facts);
 }
 
+Result<void> set_tier(ClusterState& state, Tier tier) {
+  const std::string name = tier.storage_class();
+  if (state.level() < kLevelTiers) {
+    return Error(Errc::denied, "a remote class needs a finished upgrade: run `gabion admin upgrade finish`");
+  }
+  if (name == kStandardClass || name == kReducedClass) return Error(Errc::invalid, name + " cannot be a remote class");
+  TRY_OK(check_name(name));
+  for (const StorageClass& local : state.classes()) TRY_OK(check_order(local.name(), name));
+  for (Tier& known : *state.mutable_tiers()) {
+    if (known.removed() || known.storage_class() != name) continue;
+    if (location_of(known) != location_of(tier)) {
+      return Error(Errc::denied, fmt::format("{0} is at {1}; to use another place, first run `gabion admin class recall {0}` and "
+                                             "`gabion admin class rm {0}`", name, location_of(known)));
+    }
+    tier.set_id(known.id());
+    known = std::move(tier);
+    return {};
+  }
+  *state.add_tiers() = std::move(tier);
+  return {};
+}
+
 Result<Change> remove_class(ClusterState state, const std::string& name, const Facts& facts) {
   TRY_OK(check_name(name));
   TRY_OK(check_not_narrowing(state));
   const ClusterState before = state;
+  for (Tier& tier : *state.mutable_tiers()) {
+    if (tier.removed() || tier.storage_class() != name) continue;
+    tier.set_removed(true);
+    tier.set_recalled(true);
+    return with_classes(before, std::move(state), fmt::format("storage class {} removed", name), facts);
+  }
   const auto at = find_class(state, name);
   if (at == state.mutable_classes()->end()) {
     return Error(Errc::not_found, fmt::format("no storage class {} was defined; see: gabion admin class ls", name));

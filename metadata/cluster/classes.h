@@ -24,6 +24,8 @@ Result<void> check_classes(const ClusterState& state, std::size_t drives);
 
 // Defines a class, or changes what its new blocks are. invalid: there can be none of the name.
 Result<Change> set_class(ClusterState state, const std::string& name, erasure::Profile profile, const Facts& facts);
+// Defines a remote class, or changes its options and ends its recall.
+Result<void> set_tier(ClusterState& state, Tier tier);
 // REDUCED_REDUNDANCY follows STANDARD again. Whether a class is in use is the caller's to know.
 Result<Change> remove_class(ClusterState state, const std::string& name, const Facts& facts);
 

@@ -7,6 +7,7 @@
 #include "metadata/state/directory_reads.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/reads.h"
+#include "metadata/state/tiering.h"
 #include "metadata/state/transaction.h"
 #include "metadata/state/tree_reads.h"
 #include "metadata/state/version_log.h"
@@ -296,6 +297,11 @@ task<Result<TreePage>> LocalGroup::tree(Context ctx, TreeRequest request) {
   return read<TreePage>(ctx, where, [request = std::move(request)](const reads::State& state, ReadMode mode) {
     return reads::tree(state, request, mode);
   });
+}
+
+task<Result<TierPage>> LocalGroup::tiering(Context ctx, GroupId, TierRequest wanted) {
+  return read<TierPage>(ctx, Where::reader,
+                        [wanted](const reads::State& state, ReadMode) { return reads::tiering(state.store, wanted); });
 }
 
 task<Result<VersionLogPage>> LocalGroup::version_log(Context ctx, VersionLogRequest request) {

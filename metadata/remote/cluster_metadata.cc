@@ -8,6 +8,7 @@
 #include "common/backoff.h"
 #include "common/check.h"
 #include "metadata/remote/remote_metadata.h"
+#include "metadata/tiering.pb.h"
 #include "metadata/tree.pb.h"
 #include "metadata/version_log.pb.h"
 
@@ -305,6 +306,10 @@ task<Result<Statistics>> ClusterMetadata::statistics(Context ctx) {
 task<Result<TreePage>> ClusterMetadata::tree(Context ctx, TreeRequest request) {
   return persist<TreePage>(ctx, Kind::read,
                            [request = std::move(request)](Metadata& to, Context c) { return to.tree(c, request); });
+}
+
+task<Result<TierPage>> ClusterMetadata::tiering(Context ctx, GroupId group, TierRequest wanted) {
+  return persist<TierPage>(ctx, Kind::read, [group, wanted](Metadata& to, Context c) { return to.tiering(c, group, wanted); });
 }
 
 task<Result<VersionLogPage>> ClusterMetadata::version_log(Context ctx, VersionLogRequest request) {

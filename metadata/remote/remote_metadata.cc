@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "metadata/remote/rpc_values.h"
+#include "metadata/tiering.pb.h"
 
 namespace gabion::metadata {
 
@@ -234,6 +235,12 @@ task<Result<TreePage>> RemoteMetadata::tree(Context ctx, TreeRequest wanted) {
   ReadRequest request;
   *request.mutable_tree() = std::move(wanted);
   return read<TreePage, TreePage>(ctx, std::move(request));
+}
+
+task<Result<TierPage>> RemoteMetadata::tiering(Context ctx, GroupId, TierRequest wanted) {
+  ReadRequest request;
+  *request.mutable_tiering() = std::move(wanted);
+  return read<TierPage, TierPage>(ctx, std::move(request));
 }
 
 task<Result<VersionLogPage>> RemoteMetadata::version_log(Context ctx, VersionLogRequest wanted) {

@@ -9,6 +9,7 @@
 #include "metadata/deduplicated.h"
 #include "metadata/level.h"
 #include "metadata/remote/routed_asking.h"
+#include "metadata/tiering.pb.h"
 #include "metadata/tree.pb.h"
 #include "metadata/version_log.pb.h"
 
@@ -152,6 +153,10 @@ task<Result<TreePage>> RoutedMetadata::tree(Context ctx, TreeRequest request) {
   return ask_by_key<TreePage>(ctx, disk, {}, [request = std::move(request)](ClusterMetadata& to, Context c, const std::string&) {
     return to.tree(c, request);
   });
+}
+
+task<Result<TierPage>> RoutedMetadata::tiering(Context ctx, GroupId group_id, TierRequest wanted) {
+  return group(group_id).tiering(ctx, group_id, std::move(wanted));
 }
 
 task<Result<VersionLogPage>> RoutedMetadata::version_log(Context ctx, VersionLogRequest request) {

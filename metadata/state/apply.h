@@ -154,6 +154,7 @@ Result<void> drop_reference(Transaction& tx, const Step& step, ManifestId manife
 inline constexpr int kSlicesAtOnce = 1000;
 void set_slices_aside(Transaction& tx, const Step& step, ManifestId manifest,
                       const google::protobuf::RepeatedPtrField<Slice>& slices);
+Result<std::uint64_t> count_references(Transaction& tx, ManifestId manifest);
 // More than one refers to it.
 Result<bool> is_shared(Transaction& tx, ManifestId manifest);
 // One reference to a manifest of slices goes, and the caller has one to each of what they refer to instead.

@@ -2,6 +2,7 @@
 // which manifest has the block of a fingerprint, what is kept for writes that go on, and what each domain has and saves.
 #include "metadata/level.h"
 #include "metadata/state/apply.h"
+#include "metadata/state/tiering.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -110,6 +111,7 @@ Result<void> count_in_domain(Transaction& tx, const std::string& domain, std::in
 
 Result<void> enter_domain(Transaction& tx, ManifestId id, const Manifest& manifest) {
   TRY_OK(count_compressed(tx, manifest, 1));
+  TRY_OK(count_tiered(tx, manifest, 1));
   if (manifest.fingerprint().empty()) return {};
   TRY(const ManifestId known, find_block(tx, manifest.fingerprint()));
   TRY(const bool sound, is_sound(tx, known));
@@ -120,6 +122,7 @@ Result<void> enter_domain(Transaction& tx, ManifestId id, const Manifest& manife
 
 Result<void> leave_domain(Transaction& tx, ManifestId id, const Manifest& manifest) {
   TRY_OK(count_compressed(tx, manifest, -1));
+  TRY_OK(count_tiered(tx, manifest, -1));
   if (manifest.fingerprint().empty()) return {};
   TRY(const ManifestId known, find_block(tx, manifest.fingerprint()));
   if (known == id) tx.erase(Table::other, keys::block_of(manifest.fingerprint()));

@@ -1,4 +1,5 @@
 #include "metadata/state/apply.h"
+#include "metadata/state/tiering.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -24,13 +25,21 @@ Result<CommandResult> replace_blocks(Transaction& tx, const Step& step, ReplaceB
   if (placed_by_dropped_ring(tx, fresh)) return refuse(STALE, "ring");
   TRY(const bool lent, is_lent(tx, id));
   if (lent) return refuse(STALE, "lent");
+  if (command.top() != 0) {
+    TRY(const std::string_view obstacle, admit_move(tx, step, command, manifest));
+    if (!obstacle.empty()) return refuse(STALE, obstacle);
+  } else if (manifest.tier() != 0 || fresh.tier() != 0) {
+    return refuse(STALE, "tier");
+  }
 
   TRY_OK(doom_blocks(tx, step, id, manifest, {}));
   manifest.mutable_blocks()->Swap(fresh.mutable_blocks());
   manifest.set_data_shards(fresh.data_shards());
   manifest.set_parity_shards(fresh.parity_shards());
   manifest.set_ring_epoch(fresh.ring_epoch());
-  manifest.set_contents(step.made);
+  manifest.set_tier(fresh.tier());
+  if (command.top() != 0) manifest.clear_storage_class();  // what returns is coded as STANDARD
+  manifest.set_contents(fresh.tier() != 0 ? command.reservation() : step.made);
   name_contents(tx, id, manifest);
   tx.write(Table::manifests, keys::manifest(id), manifest);
   add_stale_placements(tx, manifest, *command.mutable_intents());

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "metadata/state/apply.h"
+#include "metadata/state/tiering.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -81,6 +82,8 @@ Result<bool> replace_piece(Transaction& tx, const Step& step, TransitionVersion&
 Result<void> change_class(Transaction& tx, const Step& step, const TransitionVersion& command, Version& version) {
   TRY_OK(discount_version(tx, step, command.bucket(), version));
   version.set_storage_class(command.storage_class());
+  version.set_tier(command.tier());
+  if (command.tier() == 0) version.clear_restored_until_us();
   const WallMicros made = version.has_source() ? 0 : version.modified_us();  // another server's clock does not count
   version.set_class_since_us(std::max({step.time_us, made, version.class_since_us()}));
   return count_version(tx, command.bucket(), version);
@@ -97,6 +100,10 @@ Result<CommandResult> transition_version(Transaction& tx, const Step& step, Tran
   const bool is_it = version.sequence() == command.sequence() && version.manifest() == command.manifest();
   if (!is_it || version.delete_marker()) return refuse(STALE, "version");
   if (placed_by_dropped_ring(tx, command.bytes())) return refuse(STALE, "ring");
+  if (version.tier() != 0 && command.tier() == 0) {
+    TRY(const bool is_away, has_tier_blocks(tx, version.manifest()));
+    if (is_away || !command.has_tier()) return refuse(STALE, "tier");
+  }
 
   Manifest manifest;
   if (version.manifest() != 0) {
@@ -104,13 +111,14 @@ Result<CommandResult> transition_version(Transaction& tx, const Step& step, Tran
     if (!there) return Error(Errc::corrupt, "a version refers to a manifest that does not exist");
   }
   const std::uint64_t end = command.offset() + command.bytes().size();
-  if (version.size() != 0 && command.offset() == 0 && end == version.size()) {
+  const bool brings_bytes = version.size() != 0 && !command.has_tier();
+  if (brings_bytes && command.offset() == 0 && end == version.size()) {
     TRY_OK(replace_whole(tx, step, command, version, manifest));
-  } else if (version.size() != 0) {
+  } else if (brings_bytes) {
     TRY(const bool fits, replace_piece(tx, step, command, version, manifest));
     if (!fits) return refuse(STALE, "slices");
   }
-  const bool done = end == version.size();
+  const bool done = command.has_tier() || end == version.size();
   if (done) TRY_OK(change_class(tx, step, command, version));
   write_version(tx, command.bucket(), command.key(), *found);
   if (done) note_change(tx, step, command.bucket(), command.key(), version);

@@ -5,6 +5,7 @@
 
 #include "metadata/state/apply.h"
 #include "metadata/state/stored_usage.h"
+#include "metadata/state/tiering.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -80,16 +81,19 @@ Result<std::vector<std::pair<std::string, std::string>>> rows_of(Transaction& tx
 
 Result<void> count_version(Transaction& tx, BucketId bucket, const Version& version) {
   if (version.delete_marker()) return {};
+  TRY_OK(count_tiered(tx, version, 1));
   return edit(tx, bucket, version.writer(), [&](StoredUsage& usage) { add(usage, version, stored(version)); });
 }
 
 Result<void> discount_version(Transaction& tx, const Step& step, BucketId bucket, const Version& version) {
   if (version.delete_marker()) return {};
+  TRY_OK(count_tiered(tx, version, -1));
   return edit(tx, bucket, version.writer(), [&](StoredUsage& usage) { end(usage, version, stored(version), step.time_us); });
 }
 
 Result<void> disown_version(Transaction& tx, BucketId bucket, const Version& version) {
   if (version.delete_marker()) return {};
+  TRY_OK(count_tiered(tx, version, -1));
   return edit(tx, bucket, version.writer(), [&](StoredUsage& usage) { take_out(usage, version, stored(version)); });
 }
 

@@ -3,6 +3,7 @@
 #include "metadata/level.h"
 #include "metadata/state/apply.h"
 #include "metadata/state/expiry.h"
+#include "metadata/state/tiering.h"
 #include "metadata/state/tree.h"
 
 namespace gabion::metadata::apply {
@@ -75,6 +76,7 @@ Result<CommandResult> change_version(Transaction& tx, const Step& step, ChangeVe
   if (version.delete_marker()) return refuse(command.has_version_id() ? NO_SUCH_VERSION : NO_SUCH_KEY, "delete marker");
   if (command.has_if_sequence() && command.if_sequence() != version.sequence()) return refuse(STALE);
   if (command.has_if_posted_us() && command.if_posted_us() != version.posted_us()) return refuse(STALE);
+  if (command.has_restored_until_us() && version.tier() == 0) return refuse(STALE);
   if (command.has_attributes()) {
     if (const auto why = held_by(version.lock(), step.lock_time_us, false); !why.empty()) return refuse(LOCKED, why);
   }
@@ -93,6 +95,10 @@ Result<CommandResult> change_version(Transaction& tx, const Step& step, ChangeVe
   if (command.has_acl()) version.set_acl(std::move(*command.mutable_acl()));
   if (command.has_encryption()) version.set_encryption(std::move(*command.mutable_encryption()));
   if (command.has_attributes()) replace_attributes(tx, step, command, *found);
+  if (command.has_restored_until_us()) {
+    version.set_restored_until_us(command.restored_until_us());
+    TRY_OK(queue_restore(tx, version));
+  }
   write_version(tx, command.bucket(), command.key(), *found);
   note_change(tx, step, command.bucket(), command.key(), version);
   CommandResult result;

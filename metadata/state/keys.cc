@@ -53,6 +53,9 @@ constexpr char kBlockOf = 'y';
 constexpr char kKeptBlock = 'Y';
 constexpr char kDeduplicated = 'z';
 constexpr char kSlicesAside = 'Z';
+constexpr char kTierMove = 'P';
+constexpr char kTierQueue = 'I';
+constexpr char kTierTotals = 'S';
 
 constexpr std::uint64_t kEncryptedForClients = std::uint64_t{OpaqueIds::kHidden} << 56;
 
@@ -246,6 +249,15 @@ std::string uncounted() { return {kUncounted}; }
 std::string expiry_from(WallMicros sweep_at) { return numbered(kExpiry, sweep_at); }
 std::string expiry(WallMicros sweep_at, BucketId bucket, std::string_view key) {
   return expiry_from(sweep_at) + rows_from(bucket, key);
+}
+
+std::string tier_move(ManifestId manifest) { return numbered(kTierMove, manifest); }
+std::string tier_totals() { return std::string(1, kTierTotals); }
+std::string tier_queue(std::uint64_t tier, WallMicros due, ManifestId manifest) {
+  std::string out = numbered(kTierQueue, tier);
+  append_be64(out, due);
+  append_be64(out, manifest);
+  return out;
 }
 
 std::string owned_buckets(std::string_view owner) { return std::string(1, kOwnedBucket).append(owner).append(1, '\0'); }

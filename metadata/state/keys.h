@@ -103,6 +103,10 @@ std::string trim_mark(BucketId bucket);                                         
 std::string followers(BucketId bucket);                                          // see version_log.h, as the next two
 std::string version_log(BucketId bucket, std::uint64_t order);
 std::string version_log_of(BucketId bucket);                                     // prefix
+// See tiering.h.
+std::string tier_move(ManifestId manifest);
+std::string tier_totals();
+std::string tier_queue(std::uint64_t tier, WallMicros due, ManifestId manifest);
 // The indexes of a disk. The values of the first two are stored keys (tree_rows.h).
 std::string node(BucketId disk, std::string_view id);             // of each live file and folder
 std::string folder(BucketId disk, std::uint64_t number);          // of each folder that has a row

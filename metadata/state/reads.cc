@@ -222,6 +222,7 @@ Result<std::vector<Metadata::ListedManifest>> manifests(const KvStore& store, Ma
     listed.id = load_be64(rows->key().data());
     TRY_OK(decode(rows->value(), listed.manifest));
     listed.manifest.clear_inline_data();
+    if (listed.manifest.tier() != 0) listed.manifest.mutable_tier_blocks()->Swap(listed.manifest.mutable_blocks());
     google::protobuf::RepeatedField<std::uint32_t>().Swap(listed.manifest.mutable_frames());  // clearing would keep the memory
   }
   TRY_OK(rows->status());

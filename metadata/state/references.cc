@@ -121,6 +121,7 @@ Result<void> doom_blocks(Transaction& tx, const Step& step, ManifestId id, Manif
   doomed.set_manifest(contents_of(id, manifest));
   if (doomed.manifest() != id) doomed.set_pinned_as(id);
   doomed.set_doomed_us(step.time_us);
+  doomed.set_tier(manifest.tier());
   doomed.set_data_shards(manifest.data_shards());
   doomed.set_parity_shards(manifest.parity_shards());
   if (!manifest.storage_class().empty()) doomed.set_storage_class(manifest.storage_class());
@@ -150,6 +151,11 @@ Result<void> drop_reference(Transaction& tx, const Step& step, ManifestId manife
   set_references(tx, manifest, known);
   if (known.domain.empty()) return {};
   return count_in_domain(tx, known.domain, 0, -static_cast<std::int64_t>(known.size));
+}
+
+Result<std::uint64_t> count_references(Transaction& tx, ManifestId manifest) {
+  TRY(const References known, references_of(tx, manifest));
+  return known.count;
 }
 
 Result<bool> is_shared(Transaction& tx, ManifestId manifest) {

@@ -2,6 +2,7 @@
 
 #include "metadata/state/apply.h"
 #include "metadata/state/counts.h"
+#include "metadata/state/tiering.h"
 #include "metadata/state/tree.h"
 #include "metadata/state/version_log.h"
 #include "metadata/state/wire.h"
@@ -61,6 +62,8 @@ Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command
     case Command::kCountCurrent: return apply::count_current(tx, command.count_current());
     case Command::kFollowBucket: return apply::follow_bucket(tx, step, command.follow_bucket());
     case Command::kSkipLostNumbers: return skip_lost_numbers(tx);
+    case Command::kReserveBlocks: return apply::reserve_blocks(tx, step, command.reserve_blocks().move());
+    case Command::kSettleMove: return apply::settle_move(tx, command.settle_move());
     case Command::OP_NOT_SET: break;
   }
   return Error(Errc::internal, "a command without an operation was dispatched");
@@ -78,6 +81,8 @@ Result<CommandResult> decide(Transaction& tx, const apply::Step& step, Command& 
   if (level_needed(command) > tx.totals().level) return apply::refuse(STALE, "level");
   TRY(const bool fenced, apply::brings_fenced_key(tx, command));
   if (fenced) return apply::refuse(STALE, "key");
+  TRY(const bool is_tiered, apply::shares_tier_blocks(tx, command));
+  if (is_tiered) return apply::refuse(SOURCE_GONE);
   if (command.has_within()) {
     TRY(const bool is_there, apply::Tree::is_at(tx, command.within()));
     if (!is_there) return apply::refuse(NODE_MISMATCH, "share");

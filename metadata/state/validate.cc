@@ -340,6 +340,12 @@ bool needs_swift(const Command& command) {
   }
 }
 
+bool needs_tiers(const Command& command) {
+  return command.has_reserve_blocks() || command.has_settle_move() || command.transition_version().has_tier() ||
+         command.replace_blocks().top() != 0 || command.change_version().has_restored_until_us() ||
+         command.put_object().version().tier() != 0;
+}
+
 bool is_newer_checksum(ChecksumAlgorithm algorithm) { return algorithm > SHA256; }
 
 bool needs_clients(const Version& version) {
@@ -429,6 +435,7 @@ Result<void> validate(const Command& command) {
 
 Level level_needed(const Command& command) {
   if (command.change_version().has_if_posted_us() || command.put_object().absorbs() || command.has_within()) return kLevelRights;
+  if (needs_tiers(command)) return kLevelTiers;
   if (needs_clients(command)) return kLevelClients;
   if (needs_compression(command)) return kLevelCompression;
   if (command.set_document().kind() == DOCUMENT_REPLICATION ||

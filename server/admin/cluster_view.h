@@ -101,6 +101,8 @@ struct ClassView {
   unsigned data_shards = 0, parity_shards = 0;
   std::uint64_t objects = 0, bytes = 0;
   std::uint64_t available = 0;  // bytes of objects that the drives have room for
+  std::string remote = {};      // where a remote class is
+  std::uint64_t remote_bytes = 0;
 };
 
 struct RingView {

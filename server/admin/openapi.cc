@@ -24,6 +24,7 @@
 #include "server/admin/keys/key_documents.h"
 #include "server/admin/keys/keys_api.h"
 #include "server/admin/operation.h"
+#include "server/admin/tiers/tiers_api.h"
 #include "server/admin/traffic/trace_api.h"
 #include "server/admin/traffic/traffic_api.h"
 #include "server/edges/edges_api.h"
@@ -47,12 +48,12 @@ std::vector<AdminOperation> all_admin_operations() {
   // A sealed node has this operation alone: see server/sealed.cc.
   std::vector<AdminOperation> all = {
       http_post<doc::Unsealed, doc::UnsealRequest>("unseal", "Unseal", "Give a sealed node its master key.")};
-  for (const auto& part : {operations_of(cluster_routes()), TrafficApi::operations(), UpgradeApi::operations(),
-                           BucketsApi::operations(), TraceApi::operations(), ImportsApi::operations(), RemotesApi::operations(),
-                           ReplicationApi::operations(), BackupsApi::operations(), RestoreApi::operations(),
-                           EdgesApi::operations(),
-                           AccountsApi::operations(), PeopleApi::operations(), DisksApi::operations(), KeysApi::operations(),
-                           UsageApi::operations(), DoctorApi::operations(), ClockApi::operations(), CompactApi::operations()}) {
+  for (const auto& part :
+       {operations_of(cluster_routes()), TrafficApi::operations(), UpgradeApi::operations(), BucketsApi::operations(),
+        TraceApi::operations(),          ImportsApi::operations(), RemotesApi::operations(), ReplicationApi::operations(),
+        BackupsApi::operations(),        RestoreApi::operations(), EdgesApi::operations(),   TiersApi::operations(),
+        AccountsApi::operations(),       PeopleApi::operations(),  DisksApi::operations(),   KeysApi::operations(),
+        UsageApi::operations(),          DoctorApi::operations(),  ClockApi::operations(),   CompactApi::operations()}) {
     all.insert(all.end(), part.begin(), part.end());
   }
   return all;

@@ -47,6 +47,7 @@ Result<void> ClusterLayout::apply(const metadata::ClusterState& state) {
   }
   layout.profile = erasure::Profile{state.data_shards(), state.parity_shards()};
   layout.classes = metadata::cluster::classes_of(state);
+  layout.tiers.assign(state.tiers().begin(), state.tiers().end());
   for (const metadata::DriveInfo& drive : state.drives()) {
     const auto id = DriveId::from_raw(drive.id());
     if (!id) return Error(Errc::corrupt, "the cluster's state has a drive without an id");

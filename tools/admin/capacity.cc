@@ -27,6 +27,9 @@ int capacity(Session& session) {
     }
     add_row(session, table, "total", object_of(body, "total"), session.size(saved),
             body.contains("storedBytes") ? session.size_of(body, "storedBytes") : "-");
+    if (body.contains("remoteBytes")) {
+      table.add({"at remotes", "-", "-", "-", "-", "-", "-", "-", session.size_of(body, "remoteBytes")});
+    }
     return table;
   });
 }

@@ -228,12 +228,11 @@ void Builder::ring() {
 void Builder::storage_class() {
   CLI::App* parent = noun("class", "Manage storage classes and their erasure coding");
   verb(parent, "ls", "List storage classes and their usage", class_list);
-  auto* set = verb(parent, "set", "Define a storage class, or change the erasure coding of its new blocks",
-                   [given = given_](Session& session) { return class_set(session, given->name, given->key); });
-  set->add_option("CLASS", given_->name, "STANDARD_IA, ONEZONE_IA, INTELLIGENT_TIERING, GLACIER_IR, REDUCED_REDUNDANCY")
-      ->required();
-  set->add_option("K+M", given_->key, "number of data and parity shards, each on a different drive, e.g. 8+3")->required();
-  plan_flags(set);
+  const AddVerb add_verb = [this](CLI::App* to, const char* name, const char* help, Command command) {
+    return verb(to, name, help, std::move(command));
+  };
+  plan_flags(add_class_set_command(*parent, add_verb));
+  add_tier_commands(*parent, add_verb);
   auto* remove = verb(parent, "rm", "Remove an empty storage class",
                       [given = given_](Session& session) { return class_remove(session, given->name); });
   remove->add_option("CLASS", given_->name)->required();

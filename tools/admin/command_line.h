@@ -23,6 +23,9 @@ CLI::Validator typed_word(std::vector<std::string> words);
 void add_inspection_commands(CLI::App& app, const AddVerb& verb);
 // clock. `yes` is the option of the session.
 void add_clock_commands(CLI::App& app, bool& yes, const AddVerb& verb);
+// class set, which is returned; and the verbs of remote classes.
+CLI::App* add_class_set_command(CLI::App& noun, const AddVerb& verb);
+void add_tier_commands(CLI::App& noun, const AddVerb& verb);
 // compact.
 void add_compact_command(CLI::App& app, const AddVerb& verb);
 // doctor.

@@ -9,12 +9,20 @@ namespace gabion::admin {
 
 int class_list(Session& session) {
   return session.show_table(session.client.get("classes"), [&](const boost::json::object& body) {
-    Table table({"CLASS", "CODE", "OBJECTS", "STORED", "ROOM FOR"});
-    for (const auto& item : list_of(body, "items")) {
+    const auto& items = list_of(body, "items");
+    const auto is_remote = [](const auto& item) { return item.is_object() && item.get_object().contains("remote"); };
+    const bool has_remotes = std::ranges::any_of(items, is_remote);
+    std::vector<std::string> row{"CLASS", "CODE", "OBJECTS", "STORED", "ROOM FOR"};
+    if (has_remotes) row.insert(row.end(), {"AT REMOTE", "REMOTE"});
+    Table table(row);
+    for (const auto& item : items) {
       if (!item.is_object()) continue;
       const auto& known = item.get_object();
-      table.add({text_of(known, "name"), text_of(known, "code"), std::to_string(number_of(known, "objects")),
-                 session.size_of(known, "bytes"), session.size_of(known, "availableBytes")});
+      row = {text_of(known, "name"), text_of(known, "code"), std::to_string(number_of(known, "objects")),
+             session.size_of(known, "bytes"), is_remote(item) ? "-" : session.size_of(known, "availableBytes")};
+      if (has_remotes) row.push_back(is_remote(item) ? session.size_of(known, "remoteBytes") : "-");
+      if (has_remotes) row.push_back(or_dash(text_of(known, "remote")));
+      table.add(row);
     }
     return table;
   });

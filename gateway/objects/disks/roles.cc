@@ -20,6 +20,7 @@ constexpr RoleAction kRoleActions[] = {
     {"s3:GetObjectVersion", ROLE_READER},
     {"s3:GetObjectAttributes", ROLE_READER},
     {"s3:GetObjectVersionAttributes", ROLE_READER},
+    {"s3:RestoreObject", ROLE_READER},
     {"s3:GetObjectTagging", ROLE_READER},
     {"s3:GetObjectVersionTagging", ROLE_READER},
     {"s3:DeleteObject", ROLE_EDITOR},

@@ -16,6 +16,7 @@ struct Destination {
   std::string_view key;
   bool is_object = true;        // false: a part, or bytes that are appended
   bool may_deduplicate = true;
+  bool may_share = true;  // the source's blocks. The last attempt of a copy does not, as its group may have them in a tier
   std::string storage_class;  // empty: STANDARD
   Encryption encryption;
   std::vector<Span> spans;  // that the object will have; none for one that is written in one go, or a part

@@ -121,6 +121,10 @@ Outcome<std::string> choose_storage_class(const Backend& backend, const Call& ca
                                            : backend.credentials.default_class(call.bucket.record.owner());
   std::string wanted(named ? std::string_view(usual) : class_text(usual));
   const bool exists = wanted == kStandardClass || backend.data.has_class(wanted);
+  if (named && !exists && backend.data.tier_of(wanted) != 0) {
+    return Failure(s3::kInvalidStorageClass, "This storage class is on another server. Objects reach it by a lifecycle rule.")
+        .with("StorageClassRequested", wanted);
+  }
   if (named && !exists) return Failure(s3::kInvalidStorageClass).with("StorageClassRequested", wanted);
   // A default class may have been removed.
   if (!exists || wanted == kStandardClass) wanted.clear();

@@ -14,7 +14,7 @@ Outcome<> check_copied_size(const Call& call, std::uint64_t size) {
 }
 
 bool can_share(const Call& call, const OpenObject& source, const Destination& to) {
-  return !source.joined && source.version().storage_class() == to.storage_class &&
+  return to.may_share && !source.joined && source.version().storage_class() == to.storage_class &&
          are_alike(source.encryption, source.owner, to.encryption, call.bucket.record.owner());
 }
 

@@ -34,7 +34,7 @@ S3Result<> check_classes(const Service& service, const upkeep::Rules& rules) {
     for (const auto* transitions : {&rule.transitions(), &rule.noncurrent_transitions()}) {
       for (const upkeep::Transition& transition : *transitions) {
         const std::string& name = transition.storage_class();
-        if (name != kStandardClass && service.buckets.has_storage_class(name)) continue;
+        if (name != kStandardClass && service.buckets.takes_transitions(name)) continue;
         return S3Error(kInvalidStorageClass).with("StorageClassRequested", transition.storage_class());
       }
     }

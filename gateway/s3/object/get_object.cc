@@ -8,6 +8,7 @@
 #include "gateway/s3/lifecycle_dates.h"
 #include "gateway/s3/locks.h"
 #include "gateway/s3/numbers.h"
+#include "gateway/s3/object/restore_object.h"
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/range.h"
@@ -144,6 +145,7 @@ task<S3Result<>> answer(const Service& service, Request& request, bool with_body
   const metadata::Version& named = opened.symlink ? *opened.symlink : object.version;
   set_lock_headers(service, request, named);
   set_tagging_count(service, request, named);
+  if (object.version.restored_until_us() != 0) CO_CHECK(co_await tell_restore(service, request, object));
   if (has_lifecycle(request)) co_await tell_expiration(service, request, named);
   if (concerns_replication(request, named)) co_await tell_replication(service, request, named);
   const bool is_referred = reader && edge::refer(request, opened, selection.range);

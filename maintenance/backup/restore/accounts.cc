@@ -18,6 +18,7 @@
 #include "maintenance/remotes/remotes.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/edit_state.h"
+#include "metadata/tiers.h"
 
 namespace gabion::backup::restore {
 namespace {
@@ -196,6 +197,13 @@ task<Result<void>> restore_remotes(const Services& services, const Snapshot& sna
 
 task<Result<void>> restore_classes(const Services& services, const Snapshot& snapshot, Notes& notes) {
   namespace cluster = metadata::cluster;
+  for (const metadata::Tier& tier : snapshot.tiers()) {
+    if (tier.removed() || services.data.tier_of(tier.storage_class()) != 0) continue;
+    notes.push_back(
+        fmt::format("objects of the remote class {0} are restored as STANDARD; to let lifecycle rules move them again: "
+                    "gabion admin class set {0} --remote {1}",
+                    tier.storage_class(), metadata::location_of(tier)));
+  }
   for (const metadata::StorageClass& saved : snapshot.classes()) {
     std::string note;
     const cluster::Edit define = [&](metadata::ClusterState& state) -> Result<void> {

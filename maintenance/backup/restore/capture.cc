@@ -86,6 +86,7 @@ task<Result<std::string>> Capture::Reader::snapshot(Context ctx) {
   CO_TRY(const auto cluster, co_await needs_.metadata.cluster_state(ctx));
   out.set_cluster(cluster.state.cluster_id());
   *out.mutable_classes() = cluster.state.classes();
+  *out.mutable_tiers() = cluster.state.tiers();
   CO_CHECK(co_await records_.catch_up(ctx));
   CO_CHECK(add_accounts(out));
   CO_CHECK(add_keys(out));

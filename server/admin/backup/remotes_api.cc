@@ -56,6 +56,10 @@ task<Result<void>> apply_remote_settings(RemoteCall& call, remotes::Remote& remo
   if (call.body.contains("tenant") && !remote.tenant.empty()) {
     CO_CHECK(co_await call.tenants.catch_up(call.ctx));
     if (!call.tenants.has_tenant(remote.tenant)) co_return Error(Errc::not_found, "there is no tenant " + remote.tenant);
+    CO_TRY(const auto uses, co_await call.remotes.uses(call.ctx, call.name));
+    if (std::ranges::any_of(uses, [](const std::string& use) { return use.starts_with(remotes::kUsedByClass); })) {
+      co_return Error(Errc::denied, "the remote holds a storage class, whose blocks a tenant's replication could overwrite");
+    }
   }
   CO_TRY(const bool unchecked, flag_in(call.body, "noCheck"));
   if (unchecked) co_return Result<void>();

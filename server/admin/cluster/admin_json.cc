@@ -219,9 +219,12 @@ object ring_json(const ClusterView& view) {
   return doc::write(out);
 }
 
-object capacity_json(const ClusterView& view, std::optional<std::uint64_t> stored_bytes) {
+object capacity_json(const ClusterView& view, const std::vector<ClassView>& classes) {
   doc::Capacity out;
-  out.stored_bytes = stored_bytes;
+  for (const ClassView& known : classes) {
+    out.stored_bytes = out.stored_bytes.value_or(0) + known.bytes;
+    if (!known.remote.empty()) out.remote_bytes = out.remote_bytes.value_or(0) + known.remote_bytes;
+  }
   out.storage_class = fmt::format("{}+{}", view.data_shards, view.parity_shards);
   out.total = space_json(view, space_of(view, NodeId{}));
   for (const DeduplicatedView& of : view.deduplicated) {
@@ -245,6 +248,10 @@ object classes_json(const std::vector<ClassView>& classes) {
     item.objects = known.objects;
     item.bytes = known.bytes;
     item.available_bytes = known.available;
+    if (known.remote.empty()) continue;
+    item.code = "remote";
+    item.remote = known.remote;
+    item.remote_bytes = known.remote_bytes;
   }
   return doc::write(out);
 }

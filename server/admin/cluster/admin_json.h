@@ -15,7 +15,7 @@ boost::json::object cluster_json(const ClusterView& view);
 doc::Node node_json(const ClusterView& view, const NodeView& node);
 doc::Drive drive_json(const ClusterView& view, const DriveView& drive);
 boost::json::object ring_json(const ClusterView& view);
-boost::json::object capacity_json(const ClusterView& view, std::optional<std::uint64_t> stored_bytes);
+boost::json::object capacity_json(const ClusterView& view, const std::vector<ClassView>& classes);
 boost::json::object classes_json(const std::vector<ClassView>& classes);
 boost::json::object repair_json(const ClusterView& view);
 doc::Job job_json(const JobView& job);

@@ -4,6 +4,7 @@
 
 #include "common/storage_classes.h"
 #include "metadata/cluster/classes.h"
+#include "metadata/tiers.h"
 
 namespace gabion::serve {
 
@@ -21,6 +22,9 @@ std::vector<ClassView> class_views(const metadata::ClusterState& state, const ga
   const erasure::Profile standard{state.data_shards(), state.parity_shards()};
   add(kStandardClass, standard);
   for (const auto& [name, profile] : metadata::cluster::classes_of(state)) add(name, profile);
+  for (const metadata::Tier& tier : state.tiers()) {
+    if (!tier.removed()) add(tier.storage_class(), {0, 0}).remote = metadata::location_of(tier);
+  }
   for (const auto& bucket : stock.buckets()) {
     for (const auto& stored : bucket.classes()) {
       if (stored.objects() == 0 && stored.bytes() == 0) continue;

@@ -137,12 +137,8 @@ task<Result<object>> tell_ring(ClusterControl& control, Context ctx, Call) {
 task<Result<object>> capacity(ClusterControl& control, Context ctx, Call) {
   CO_TRY(const ClusterView view, co_await control.view(ctx));
   // Not known while a metadata group is being split or has no leader.
-  std::optional<std::uint64_t> stored;
-  if (const auto classes = co_await control.classes(ctx)) {
-    stored = 0;
-    for (const ClassView& of_class : *classes) *stored += of_class.bytes;
-  }
-  co_return capacity_json(view, stored);
+  const auto classes = co_await control.classes(ctx);
+  co_return capacity_json(view, classes ? *classes : std::vector<ClassView>());
 }
 
 task<Result<object>> classes(ClusterControl& control, Context ctx, Call) {

@@ -10,11 +10,13 @@
 #include "common/pki/certificate.h"
 #include "common/pki/join_token.h"
 #include "gateway/usage/stock.h"
+#include "maintenance/tiering/ledger.h"
 #include "metadata/cluster/each_group.h"
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/deduplicated.h"
 #include "metadata/level.h"
+#include "metadata/tiers.h"
 #include "server/admin/cluster/class_views.h"
 #include "server/admin/cluster/group_views.h"
 #include "server/admin/json_texts.h"
@@ -280,7 +282,15 @@ task<Result<std::vector<ClassView>>> NodeClusterControl::classes(Context ctx) {
       if (known != nullptr && cluster::in_use(current.state, *known)) available += drive.available;
     }
   }
-  co_return class_views(current.state, stock, available);
+  std::vector<ClassView> views = class_views(current.state, stock, available);
+  if (current.state.tiers().empty()) co_return views;
+  CO_TRY(auto totals, co_await tiering::read_totals(*options_.metadata, ctx));
+  for (ClassView& view : views) {
+    if (const auto* tier = metadata::tier_of_class(current.state.tiers(), view.name)) {
+      view.remote_bytes = totals[tier->id()].bytes();
+    }
+  }
+  co_return views;
 }
 
 task<Result<boost::json::object>> NodeClusterControl::lifecycle(Context ctx) {
@@ -336,7 +346,7 @@ task<Result<PlannedChange>> NodeClusterControl::planned(Context ctx, metadata::M
   if (change.kind == ChangeKind::remove_class) {
     CO_TRY(const auto all, co_await classes(ctx));
     for (const ClassView& view : all) {
-      if (view.objects != 0 || view.bytes != 0) known.classes_in_use.push_back(view.name);
+      if (view.objects != 0 || view.bytes != 0 || view.remote_bytes != 0) known.classes_in_use.push_back(view.name);
     }
   }
   CO_TRY(PlannedChange out, plan_change(current.state, change, std::move(fresh), known));

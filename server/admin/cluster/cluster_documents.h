@@ -305,14 +305,17 @@ struct Capacity {
   std::vector<Compressed> compressed;
   std::vector<NodeCapacity> nodes;
   std::optional<std::uint64_t> stored_bytes;  // of all objects, with old versions, trash and unfinished uploads
+  std::optional<std::uint64_t> remote_bytes;  // of those, at the remotes of storage classes
 };
-BOOST_DESCRIBE_STRUCT(Capacity, (), (storage_class, total, deduplicated, compressed, nodes, stored_bytes))
+BOOST_DESCRIBE_STRUCT(Capacity, (), (storage_class, total, deduplicated, compressed, nodes, stored_bytes, remote_bytes))
 
 struct StorageClass {
   std::string name, code;
   std::uint64_t objects = 0, bytes = 0, available_bytes = 0;
+  std::optional<std::string> remote;  // of a class with the code "remote", as the next
+  std::optional<std::uint64_t> remote_bytes;
 };
-BOOST_DESCRIBE_STRUCT(StorageClass, (), (name, code, objects, bytes, available_bytes))
+BOOST_DESCRIBE_STRUCT(StorageClass, (), (name, code, objects, bytes, available_bytes, remote, remote_bytes))
 
 struct StorageClassList {
   std::vector<StorageClass> items;

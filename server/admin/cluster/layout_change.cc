@@ -13,6 +13,7 @@
 #include "common/text.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/narrowing.h"
+#include "metadata/tiers.h"
 #include "ring/ring.h"
 #include "server/admin/cluster/view_of_state.h"
 #include "server/admin/cluster/voters.h"
@@ -74,6 +75,9 @@ Result<cluster::Change> without_class(const ClusterState& state, const std::stri
   // What is in that one stays as it is, and new objects are as STANDARD says.
   if (name == kReducedClass || std::find(used.begin(), used.end(), name) == used.end()) {
     return cluster::remove_class(state, name, known.facts);
+  }
+  if (metadata::tier_of_class(state.tiers(), name) != nullptr) {
+    return Error(Errc::denied, fmt::format("{0} has objects; bring them back first: gabion admin class recall {0}", name));
   }
   return Error(Errc::denied, fmt::format("{0} has objects or uploads in progress; see: gabion admin class ls", name));
 }

@@ -9,6 +9,7 @@
 #include "common/async.h"
 #include "gateway/data/frame_codec.h"
 #include "metadata/cluster/layout.h"
+#include "metadata/tiers.h"
 
 namespace gabion::serve {
 namespace {
@@ -57,6 +58,10 @@ task<void> locate_shards(const ShardSearch& search, gateway::data::BlockRef bloc
   const gateway::data::BlockLayout layout(block);
   out.id = block.id.to_hex();
   out.code = block.copies ? fmt::format("{} copies", layout.shards()) : erasure::to_string(block.profile);
+  if (const metadata::Tier* const tier = search.view.tier(block.tier)) {
+    out.code = "remote " + metadata::location_of(*tier);
+    co_return;
+  }
   out.needed = layout.needed();
   std::vector<task<doc::LocatedShard>> searches;
   searches.reserve(layout.shards());

@@ -7,6 +7,7 @@
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/each_group.h"
 #include "metadata/level.h"
+#include "metadata/tiers.h"
 
 namespace gabion::serve {
 namespace {
@@ -79,6 +80,7 @@ std::vector<CodingView> coding_views(const metadata::ClusterState& state, const 
     out.push_back({name, coding.profile, coding.copies, entry.bytes(), wanted, weak});
   }
   for (const auto& [name, bytes] : in_use) {
+    if (metadata::tier_of_class(state.tiers(), name) != nullptr) continue;
     const erasure::Profile profile = gateway::data::class_profile(state, name);
     out.push_back({name, profile, false, bytes, profile, false});
   }
@@ -131,6 +133,7 @@ void add_scrub_report(const ClusterView& view, const gateway::data::ScrubReport&
   sum.suspect_objects += report.suspect_objects();
   sum.lost_objects += report.lost_objects();
   sum.failed_listings += report.failed_listings();
+  if (report.unread_tiers() && std::ranges::count(sum.unread_drives, "a remote") == 0) sum.unread_drives.emplace_back("a remote");
   for (const std::string& raw : report.unread_drives()) {
     const DriveId id = DriveId::from_raw(raw).value_or(DriveId{});
     const auto drive = std::find_if(view.drives.begin(), view.drives.end(), [&](const DriveView& d) { return d.id == id; });

@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "gateway/s3/lock_bodies.h"
+#include "gateway/s3/object/restore_object.h"
 
 namespace {
 
@@ -32,7 +33,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     case 0: check_configuration(std::move(body)); break;
     case 1: (void)parse_versioning(std::move(body)); break;
     case 2: (void)parse_retention(std::move(body)); break;
-    default: (void)parse_legal_hold(std::move(body)); break;
+    default:
+      (void)parse_restore(body);
+      (void)parse_legal_hold(std::move(body));
+      break;
   }
   return 0;
 }

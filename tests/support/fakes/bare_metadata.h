@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "metadata/metadata.h"
+#include "metadata/tiering.pb.h"
 #include "metadata/tree.pb.h"
 #include "metadata/version_log.pb.h"
 
@@ -59,6 +60,7 @@ class BareMetadata : public metadata::Metadata {
   task<Result<metadata::Statistics>> statistics(Context) override { co_return not_faked(); }
   task<Result<metadata::BucketPage>> bucket_page(Context, std::string, std::size_t) override { co_return not_faked(); }
   task<Result<metadata::TreePage>> tree(Context, metadata::TreeRequest) override { co_return not_faked(); }
+  task<Result<metadata::TierPage>> tiering(Context, metadata::GroupId, metadata::TierRequest) override { co_return not_faked(); }
   task<Result<metadata::VersionLogPage>> version_log(Context, metadata::VersionLogRequest) override { co_return not_faked(); }
   task<Result<metadata::ChangedBuckets>> changed_buckets(Context, metadata::GroupId, metadata::ChangePosition) override {
     co_return not_faked();

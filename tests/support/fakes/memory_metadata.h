@@ -15,6 +15,7 @@
 #include "metadata/state/directory_reads.h"
 #include "metadata/state/reads.h"
 #include "metadata/state/state_machine.h"
+#include "metadata/state/tiering.h"
 #include "metadata/state/tree_reads.h"
 #include "metadata/state/version_log.h"
 #include "metadata/tree.pb.h"
@@ -165,6 +166,9 @@ class MemoryMetadata : public metadata::Metadata {
   task<Result<metadata::TreePage>> tree(Context, metadata::TreeRequest request) override {
     if (on_read) on_read("tree");
     co_return metadata::reads::tree(state(), request, ReadMode::wait);
+  }
+  task<Result<metadata::TierPage>> tiering(Context, metadata::GroupId, metadata::TierRequest request) override {
+    co_return metadata::reads::tiering(state().store, request);
   }
   task<Result<metadata::VersionLogPage>> version_log(Context, metadata::VersionLogRequest request) override {
     if (on_read) on_read("version_log");

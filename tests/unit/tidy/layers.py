@@ -9,7 +9,8 @@ NET = BASE + ["common/net", "common/pki"]
 CURL = NET + ["common/curl"]
 RPC = NET + ["common/rpc"]
 METADATA = ["metadata/compressed.h", "metadata/level.h", "metadata/lineage.h", "metadata/metadata.h", "metadata/same_bytes.h",
-            "metadata/records.pb.h", "metadata/tree.pb.h", "metadata/version_log.pb.h"]
+            "metadata/records.pb.h", "metadata/tree.pb.h", "metadata/version_log.pb.h", "metadata/tiering.pb.h",
+            "metadata/tiers.h"]
 DATA_PATH = BASE + METADATA + ["ring/ring.h", "erasure", "chunkserver/shard_store.h", "chunkserver/ring_epochs.h",
                                "metadata/loans.h", "metadata/wrapped_keys.h", "gateway/data", "gateway/data/keys"]
 S3_FOLDERS = ["gateway/s3", "gateway/s3/bucket", "gateway/s3/multipart", "gateway/s3/object", "gateway/s3/web"]
@@ -27,7 +28,8 @@ S3 = DIALECT + S3_FOLDERS + ["gateway/upkeep/due.h", "gateway/upkeep/events.h", 
                              "gateway/upkeep/notifications.pb.h", "gateway/upkeep/replication.pb.h"]
 SWIFT_FRONT = ["gateway/swift/auth", "gateway/swift/bulk", "gateway/swift/web"]
 SWIFT_CORE = ["gateway/swift", "gateway/swift/account", "gateway/swift/container", "gateway/swift/object"]
-ADMIN_FOLDERS = [f"server/admin/{part}" for part in ("accounts", "backup", "cluster", "disks", "health", "keys", "traffic")]
+ADMIN_FOLDERS = [f"server/admin/{part}"
+                 for part in ("accounts", "backup", "cluster", "disks", "health", "keys", "tiers", "traffic")]
 SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme",
                   "server/edges", *ADMIN_FOLDERS]
 
@@ -98,6 +100,7 @@ LAYERS = {
                                                "maintenance/jobs", "metadata/cluster"],
     "maintenance/backup/repository": BASE + ["client/s3", "common/zstd", "metadata/records.pb.h"],
     "tools/backup": BASE + ["maintenance/backup/repository", "tools/admin/terminal.h", "tools/admin/when.h"],
+    "maintenance/tiering": DATA_PATH + ["client/s3/client.h", "gateway/usage/stock.h", "maintenance", "metadata/cluster"],
     "maintenance/remotes": BASE + METADATA + ["client/s3", "maintenance/health_records.h"],
     "maintenance/replication": BASE + METADATA + ["maintenance/backup/fence.h",
                                                   "client/s3/client.h", "maintenance/remotes", "maintenance/health_records.h",

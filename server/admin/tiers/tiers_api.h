@@ -1,0 +1,34 @@
+// The part of the admin API about remote classes, with their health findings. Thread-safe; what it is made from outlives it.
+#pragma once
+
+#include "gateway/iam/credentials.h"
+#include "maintenance/remotes/remotes.h"
+#include "maintenance/tiering/ledger.h"
+#include "server/admin/admin_part.h"
+#include "server/admin/operation.h"
+
+namespace gabion::serve {
+
+class TiersApi final : public AdminPart {
+ public:
+  struct Needs {
+    gateway::data::Core& core;
+    remotes::Remotes& remotes;
+    tiering::RemoteTiers& tiers;
+    tiering::Ledger& ledger;
+    gateway::iam::CredentialSource& tenants;
+  };
+  explicit TiersApi(const Needs& needs) : needs_(needs) {}
+
+  static std::vector<AdminOperation> operations();
+  bool serves(std::string_view path) const override;
+  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  task<Result<void>> report(Context ctx, ClusterView& view) override;
+  // As Remotes::User.
+  task<Result<std::vector<std::string>>> uses_of(Context ctx, std::string remote) const;
+
+ private:
+  const Needs needs_;
+};
+
+}  // namespace gabion::serve
