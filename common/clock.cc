@@ -14,13 +14,6 @@ task<void> Clock::wait(std::shared_ptr<Event> event, Duration duration) {
   for (Duration left = duration; left > Duration::zero() && !event->take(); left -= kLook) co_await sleep(std::min(left, kLook));
 }
 
-TimePoint RealClock::now() const { return std::chrono::steady_clock::now(); }
-
-WallMicros RealClock::wall() const {
-  const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
-  return static_cast<WallMicros>(std::chrono::duration_cast<std::chrono::microseconds>(since_epoch).count());
-}
-
 task<void> RealClock::sleep(Duration duration) {
   asio::steady_timer timer(co_await asio::this_coro::executor, duration);
   boost::system::error_code ignored;  // a cancelled wait simply returns early

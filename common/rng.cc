@@ -36,12 +36,6 @@ void draw_ahead() {
 
 }  // namespace
 
-std::uint64_t Rng::next() {
-  std::uint64_t value = 0;
-  fill(std::as_writable_bytes(std::span(&value, 1)));
-  return value;
-}
-
 void SystemRng::fill(std::span<std::byte> out) {
   if (out.empty() || out.size() > kSmallDrawMax) return draw_from_openssl(out);
   if (drawn_ahead.left < out.size()) draw_ahead();
@@ -49,15 +43,6 @@ void SystemRng::fill(std::span<std::byte> out) {
   std::byte* const taken = drawn_ahead.bytes.data() + drawn_ahead.left;
   std::memcpy(out.data(), taken, out.size());
   OPENSSL_cleanse(taken, out.size());
-}
-
-void SeededRng::fill(std::span<std::byte> out) {
-  while (!out.empty()) {
-    const std::uint64_t value = engine_();
-    const std::size_t n = std::min(out.size(), sizeof value);
-    std::memcpy(out.data(), &value, n);
-    out = out.subspan(n);
-  }
 }
 
 }  // namespace gabion

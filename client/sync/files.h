@@ -21,8 +21,8 @@ namespace gabion::sync {
 struct Entry {
   std::string name;
   Kind kind = Kind::file;
-  Skip skip = Skip::none;  // for Kind::other: symlink, special or other_device
-  bool has_other_links = false;
+  Skip skip = Skip::none;        // for Kind::other: symlink, special, other_device or reserved_name
+  bool has_other_links = false;  // or may have
   Stamp stamp;
 };
 
@@ -70,6 +70,11 @@ class Files {
  public:
   virtual ~Files() = default;
 
+  // Without it, no stamp is executable, and open() ignores that bit.
+  virtual bool has_executable_bit() const { return true; }
+  // Whether one folder cannot hold both names, as far as that is known.
+  virtual bool is_same_name(std::string_view a, std::string_view b) const { return a == b; }
+
   // Fails unless the folder is there and has its marker. The result changes if the folder is replaced by a copy of itself.
   virtual Result<Identity> check_root() = 0;
 
@@ -90,7 +95,7 @@ class Files {
   // system does not allow, is Errc::invalid.
   virtual Result<Stamp> make_folder(const Seen& parent, const std::string& name) = 0;
   virtual Result<Stamp> place(const Staged& staged, Attributes attributes, const Seen& parent, const std::string& name) = 0;
-  // Atomic. The replaced file goes to the local trash.
+  // Atomic, or finished by the next check_root(). The replaced file goes to the local trash.
   virtual Result<Stamp> replace(const Staged& staged, Attributes attributes, const Seen& file) = 0;
   virtual Result<Stamp> set_attributes(const Seen& file, Attributes attributes) = 0;
   virtual Result<Stamp> move(const Seen& entry, const Seen& parent, const std::string& name) = 0;

@@ -21,7 +21,7 @@ enum class Kind : std::uint8_t { file, folder, other };
 enum class Flow : std::uint8_t { both, download, upload };
 
 // Why a local entry of Kind::other is not synced. The values are stored.
-enum class Skip : std::uint8_t { none, ignored, clutter, symlink, special, bad_name, other_device, withheld };
+enum class Skip : std::uint8_t { none, ignored, clutter, symlink, special, bad_name, other_device, withheld, reserved_name };
 
 struct Attributes {
   std::int64_t mtime_ns = 0;

@@ -176,14 +176,14 @@ class Scene:
         return computer
 
 
-def run_scenes(directory, tenant, cases, chosen):
+def run_scenes(directory, tenant, cases, chosen, make_scene=Scene):
     """Calls each case with a Scene. `chosen` has names of cases, or is empty for all."""
     check(set(chosen) <= {case.__name__ for case in cases}, f"no such cases: {chosen}")
     for case in cases:
         if chosen and case.__name__ not in chosen:
             continue
         say(case.__name__)
-        scene = Scene(directory, tenant, case.__name__.replace("_", "-"))
+        scene = make_scene(directory, tenant, case.__name__.replace("_", "-"))
         case(scene)
         for computer in scene.computers:
             if computer.daemon is not None:

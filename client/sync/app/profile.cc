@@ -57,6 +57,7 @@ Result<Profile> Profile::open() {
 
 Result<Settings> Profile::load() const {
   Settings settings;
+  settings.default_proxy = system_proxy();
   TRY_OK(load_file(config_, kSettingsFile, settings));
   TRY_OK(load_file(config_, kKeysFile, settings));
   return settings;

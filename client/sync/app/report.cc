@@ -54,8 +54,8 @@ json::array warnings_of(const Report& report) {
     warnings.emplace_back("The database was damaged and has been set aside. Both sides are merged, and nothing is deleted.");
   }
   if (report.polled_folders > 0) {
-    warnings.emplace_back(fmt::format("Changes in {} are noticed late. Raise fs.inotify.max_user_watches.",
-                                      counted(report.polled_folders, "folder")));
+    warnings.emplace_back(fmt::format("Changes in {} are noticed late. {}", counted(report.polled_folders, "folder"),
+                                      kIsWindows ? "The drive does not report them." : "Raise fs.inotify.max_user_watches."));
   }
   return warnings;
 }

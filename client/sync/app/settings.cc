@@ -178,7 +178,7 @@ remote::Server Settings::server(const AccessKey& key) const {
   out.access_key = key.access_key;
   out.secret_key = key.secret_key;
   out.ca_file = ca_file;
-  out.proxy = proxy;
+  out.proxy = proxy.empty() ? default_proxy.for_origin(key.origin) : proxy;
   return out;
 }
 

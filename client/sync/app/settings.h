@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "client/sync/node.h"
+#include "client/sync/platform/system_proxy.h"
 #include "client/sync/remote/server.h"
 #include "common/result.h"
 
@@ -50,6 +51,7 @@ struct Settings {
   std::uint64_t upload_limit = 0;  // bytes a second
   std::uint64_t download_limit = 0;
   std::string proxy;
+  SystemProxy default_proxy;  // is not saved
   std::string ca_file;
   std::string device;  // empty: the host name
   std::vector<FolderSettings> folders;

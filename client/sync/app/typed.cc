@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "client/sync/names.h"
+#include "client/sync/platform/system.h"
 #include "common/text.h"
 
 namespace gabion::sync::app {
@@ -68,7 +69,8 @@ Result<std::uint64_t> parse_expiry(std::string_view text) {
 }
 
 std::string expand_home(std::string_view path, std::string_view home) {
-  if (home.empty() || (path != "~" && !path.starts_with("~/"))) return std::string(path);
+  const bool is_in_home = path == "~" || path.starts_with("~/") || (kIsWindows && path.starts_with("~\\"));
+  if (home.empty() || !is_in_home) return std::string(path);
   return fmt::format("{}{}", home, path.substr(1));
 }
 

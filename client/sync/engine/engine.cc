@@ -28,7 +28,7 @@ struct Engine::Parts {
   Parts(Ports given, const EngineOptions& options)
       : ports(given),
         flow(options.flow),
-        tree(ports.store, ports.filter, options.top_id),
+        tree(ports.store, ports.filter, options.top_id, ports.files.has_executable_bit()),
         scope(tree, ports.feed),
         remote_guard(ports.store, ports.clock, Queue::gone_locally, options.deletes_max),
         local_guard(ports.store, ports.clock, Queue::gone_remotely, flow == Flow::upload ? UINT64_MAX : options.deletes_max),

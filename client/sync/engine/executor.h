@@ -62,9 +62,11 @@ class Executor {
   void unsync(const Item& item);
   void bind(const Item& item, const Item& local);
   void prepare_job(const Op& op);
+  Attributes attributes_to_send(const Item& item) const;
   void describe_change(Op::Type type, Item& item, Job& job);
   std::string deletion_of(const Item& item) const;
   void prepare_local_change(const Op& op);
+  ItemPtr leaving_namesake(const Item& item) const;
   void apply(const LocalChange& change);
   Result<> change_folder(const LocalChange& change, Item& item);
   Result<> place_download(Item& item, const std::optional<Seen>& current, const Seen& parent);
@@ -81,6 +83,7 @@ class Executor {
   std::vector<Job> jobs_;
   std::vector<LocalChange> changes_;
   std::unordered_set<Key> claimed_;  // by changes_
+  std::unordered_set<Key> blocked_;  // by a leaving_namesake()
   std::unordered_map<Key, Running> running_;
   std::size_t running_large_ = 0;
   std::vector<Key> finished_;

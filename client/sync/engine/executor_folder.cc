@@ -20,7 +20,28 @@ bool takes_rules_away(const Op& op) {
 
 }  // namespace
 
+// The local entry that has the item's name in another case, and that the server has moved or deleted.
+ItemPtr Executor::leaving_namesake(const Item& item) const {
+  ItemPtr found;
+  if (!item.remote) return found;
+  ports_.store.for_children(Side::local, item.remote->place.parent, [&](const ItemPtr& other) {
+    const Place& place = other->local->place;
+    if (!other->synced || other->key == item.key || !ports_.files.is_same_name(place.name, item.remote->place.name)) return true;
+    const bool leaves = tree_.locate(Side::remote, *other).state != Location::State::included ||
+                        (other->remote->place != other->synced->place && other->remote->place != place);
+    if (leaves) found = other;
+    return !found;
+  });
+  return found;
+}
+
 void Executor::prepare_local_change(const Op& op) {
+  // It may be waiting for this item: to take its name, or to move its contents into it.
+  if (const ItemPtr namesake = blocked_.erase(op.item->key) != 0 ? leaving_namesake(*op.item) : nullptr;
+      namesake && !is_busy(namesake->key)) {
+    blocked_.erase(namesake->key);
+    prepare_local_change({Op::Type::park, namesake, tree_.get(namesake->local->place.parent)});
+  }
   Item item = *op.item;
   if (op.type == Op::Type::download) item.remote->digest = downloads_.at(item.key).digest;
   LocalChange change{op.type, item.key, item.local ? item.local->place : item.remote->place, std::nullopt};
@@ -60,7 +81,9 @@ void Executor::apply(const LocalChange& change) {
     const WallMicros now = ports_.clock.wall();
     if (item.local && settles_at(item.local->stamp, now) > now) item.local->digest.clear();
   } else {
-    failures_.add(item, changed.error());
+    const bool is_blocked = changed.error().code == Errc::invalid && leaving_namesake(item);
+    if (is_blocked) blocked_.insert(item.key);
+    failures_.add(item, is_blocked ? Error(Errc::conflict, changed.error().message) : changed.error());
     if (item.synced && change.base_place) item.synced->place = *change.base_place;
     if (changed.error().code == Errc::conflict) {
       scanner_.mark(change.target.parent);

@@ -26,6 +26,7 @@ std::string_view describe(Skip skip) {
     case Skip::symlink: return "It is a symbolic link.";
     case Skip::special: return "It is a socket, a pipe or a device.";
     case Skip::bad_name: return "Its name is not valid UTF-8 of at most 255 bytes.";
+    case Skip::reserved_name: return "Windows does not allow its name. Rename it with the program that made it.";
     case Skip::other_device: return "It is on another file system.";
     case Skip::withheld:
       return "It was ignored until its rule or its folder changed. To upload it, run: gabion-sync include PATH";

@@ -51,7 +51,8 @@ Synced agreed_base(const Item& item) {
   return {item.remote->place, item.remote->content, item.local->digest, item.remote->attributes, item.local->stamp.attributes};
 }
 
-Tree::Tree(Store& store, const Filter& filter, std::string top_id) : store_(store), filter_(filter), top_id_(std::move(top_id)) {
+Tree::Tree(Store& store, const Filter& filter, std::string top_id, bool has_executable_bit)
+    : store_(store), filter_(filter), top_id_(std::move(top_id)), has_executable_bit_(has_executable_bit) {
   if (store_.get(kRoot)) return;
   Item root;
   root.key = kRoot;
@@ -207,6 +208,7 @@ void Tree::save(Item item) {
     item.synced.reset();
   }
   if (!item.remote && !item.synced && !item.placing && item.sent.empty()) item.id.clear();
+  if (item.synced && !has_executable_bit_) item.synced->local_attributes.executable = false;
   item.queue = queue_for(item);
   store_.put(std::make_shared<const Item>(std::move(item)));
 }

@@ -59,7 +59,7 @@ struct OuterRules {
 class Tree {
  public:
   // `top_id` is the node on the server that the root stands for. What is outside it counts as excluded.
-  Tree(Store& store, const Filter& filter, std::string top_id);
+  Tree(Store& store, const Filter& filter, std::string top_id, bool has_executable_bit);
 
   const std::string& top_id() const { return top_id_; }
   void set_outer_rules(std::vector<OuterRules> rules) { outer_rules_ = std::move(rules); }
@@ -126,6 +126,7 @@ class Tree {
   Store& store_;
   const Filter& filter_;
   const std::string top_id_;
+  const bool has_executable_bit_;  // the local folder
   std::vector<OuterRules> outer_rules_;
   std::map<Key, FolderRules> folder_rules_;
   std::uint64_t version_ = 0;

@@ -33,7 +33,7 @@ class LocalFiles : public Files {
   // Deletes the files that have come into the trash since that time from these paths or from below them.
   virtual void erase_from_trash(const std::vector<std::string>& paths, WallMicros since) = 0;
 
-  // How many folders are read at intervals because the kernel's limit on inotify watches is reached.
+  // How many folders are read at intervals because they cannot be watched.
   virtual std::size_t polled_folders() const = 0;
 
   // Fails if the folder is not there, or if one of the files exists but cannot be read. Cheap enough for every step.

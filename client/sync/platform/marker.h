@@ -12,7 +12,7 @@ namespace gabion::sync {
 Result<> create_marker(const std::string& folder, const std::string& id);
 // Errc::not_found if the folder or its marker is missing.
 Result<std::string> read_marker(const std::string& folder);
-// The same for a folder that is open.
+// On Linux, the same for a folder that is open.
 Result<std::string> read_marker(NativeHandle folder);
 
 }  // namespace gabion::sync

@@ -15,6 +15,9 @@ namespace {
 
 constexpr std::array kClutterPatterns{"~$*",    ".~lock.*#", "*.swp", ".DS_Store",       "Thumbs.db",
                                       "*.part", "*~",        ".#*",   ".goutputstream-*"};
+// Explorer's settings, and what Word, PowerPoint, Excel and ReplaceFile() leave during a save.
+constexpr std::array kWindowsClutterPatterns{"[Dd]esktop.ini", "~*.tmp", "ppt[0-9A-F]*.tmp", "*~RF*.TMP",
+                                             "[0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F].tmp"};
 
 std::optional<std::string> text_of_ignore_file(std::string_view bytes) {
   if (bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF")) return utf8_of_utf16(std::string(bytes));
@@ -42,6 +45,12 @@ std::vector<RuleFilter::Rule> RuleFilter::default_rules() {
   std::vector<Rule> rules;
   rules.reserve(kClutterPatterns.size() + 2);
   for (const char* text : kClutterPatterns) rules.push_back({*Pattern::parse(text), Verdict::clutter});
+  if (kIsWindows) {
+    for (const char* text : kWindowsClutterPatterns) rules.push_back({*Pattern::parse(text), Verdict::clutter});
+    for (const char* text : {"/System Volume Information/", "/$RECYCLE.BIN/", "/$Recycle.Bin/"}) {
+      rules.push_back({*Pattern::parse(text), Verdict::ignored});
+    }
+  }
   // That of another synced folder inside this one. It is no clutter, as it holds a trash.
   rules.push_back({*Pattern::parse(".gabion/"), Verdict::ignored});
   rules.push_back({*Pattern::parse("/lost+found/"), Verdict::ignored});

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "client/sync/platform/handle.h"
+#include "client/sync/platform/system_proxy.h"
 #include "common/result.h"
 
 namespace gabion::sync {
@@ -31,6 +32,8 @@ Result<FileHandle> become_daemon();
 // Both are empty if they are unknown.
 std::string home_directory();
 std::string host_name();
+// Empty where the environment names the proxy.
+SystemProxy system_proxy();
 std::tm local_calendar(std::time_t at);
 // May fail in silence.
 void open_in_browser(std::string url);

@@ -102,7 +102,9 @@ struct Connection::Exchange {
       curl_easy_setopt(easy, CURLOPT_PROXY, server.proxy == "none" ? "" : server.proxy.c_str());
       curl_easy_setopt(easy, CURLOPT_NOPROXY, "");
     }
-    // The system's authorities stay trusted through the default CURLOPT_CAPATH.
+    // For Schannel, which otherwise rejects a private CA that publishes no revocation list.
+    curl_easy_setopt(easy, CURLOPT_SSL_OPTIONS, static_cast<long>(CURLSSLOPT_REVOKE_BEST_EFFORT));
+    // Except on Windows, the system's authorities stay trusted through the default CURLOPT_CAPATH.
     if (server.ca_file.empty()) return;
     curl_easy_setopt(easy, CURLOPT_CAINFO, server.ca_file.c_str());
     curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, server.ca_file.c_str());

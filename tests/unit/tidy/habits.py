@@ -11,7 +11,7 @@ FOLDERS = ("common", "ring", "erasure", "chunkserver", "client", "metadata", "ga
 # pattern -> (what to use instead, path prefixes where it is allowed)
 BANNED = {
     r"std::this_thread::sleep": ("Clock::sleep", ("common/disk/shortage.cc", "client/", "tools/bench", "tests/")),
-    r"(steady|system)_clock::now\(": ("Clock", ("common/clock.cc", "common/log.cc", "client/", "tools/bench", "tests/")),
+    r"(steady|system)_clock::now\(": ("Clock", ("common/real_time.cc", "common/log.cc", "client/", "tools/bench", "tests/")),
     r"\brand\(\)|std::random_device": ("Rng", ()),
     r"std::cout|std::cerr": ("LOG, or fmt::print in tools", ()),
     r"\bco_spawn\(": ("spawn, gather or run_on of common/async.h", ("common/", "tests/", "client/", "tools/bench")),

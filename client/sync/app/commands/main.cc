@@ -8,8 +8,10 @@
 #include <vector>
 
 #include "client/sync/app/commands/commands.h"
+#include "client/sync/app/commands/lookup.h"
 #include "client/sync/app/terminal.h"
 #include "client/sync/platform/system.h"
+#include "client/sync/selftest/selftest.h"
 
 namespace gabion::sync::app {
 namespace {
@@ -28,18 +30,32 @@ constexpr const char* kConfigFooter =
     "Settings:\n"
     "  upload-limit, download-limit   a speed for all folders together, such as 1.5MB or 20Mbit, or off\n"
     "  proxy                          a URL, or none; by default as https_proxy, http_proxy and no_proxy say\n"
-    "  ca-file                        PEM certificates to trust besides the system's\n"
+    "  ca-file                        PEM certificates to trust besides the system's; on Windows, instead of them\n"
     "  device                         this computer's name in conflict copies and on the server\n"
     "An empty value (\"\") restores the default.";
+
+#ifdef _WIN32
+Result<Exit> run_selftest(const Profile& /*profile*/, const Arguments& arguments) {
+  TRY(const std::string directory, real_path(arguments.path));
+  TRY(const bool has_passed, selftest::run(directory, [](const std::string& line) { print_line(line); }));
+  return has_passed ? Exit::done : Exit::failed;
+}
+#endif
 
 class CommandLine {
  public:
   CommandLine() {
     app_.set_version_flag("--version", GABION_VERSION);
     app_.require_subcommand(0, 1);
+    app_.allow_windows_style_options(false);  // "/Users" is a path
     add_account_commands();
     add_folder_commands();
     add_file_commands();
+#ifdef _WIN32
+    add("selftest", run_selftest, "Check that the client works on this computer and drive")
+        .add_option("DIR", arguments_.path, "A folder that is not synced; its files are not touched")
+        ->required();
+#endif
     app_.footer(kFooter);  // last, or the commands would inherit it
   }
 

@@ -244,6 +244,7 @@ Result<std::string> shown_option(const Settings& settings, std::string_view name
   TRY(std::string value, settings.option(name));
   if (name.ends_with("-limit")) return value.empty() ? "off" : format_size(*parse_u64(value)) + "/s";
   if (name == "device") return device_name(settings);
+  if (value.empty() && name == "proxy" && !settings.default_proxy.servers.empty()) return "(from the settings of Windows)";
   if (value.empty()) return name == "proxy" ? "(from the environment)" : "(only the system's)";
   if (const std::size_t at = value.rfind('@'); name == "proxy" && at != std::string::npos) {
     const std::size_t scheme = value.find("://"), start = scheme < at ? scheme + 3 : 0;

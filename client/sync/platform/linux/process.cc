@@ -46,6 +46,8 @@ std::string host_name() {
   return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
 }
 
+SystemProxy system_proxy() { return {}; }
+
 std::tm local_calendar(std::time_t at) {
   std::tm parts{};
   ::localtime_r(&at, &parts);

@@ -20,10 +20,6 @@ namespace gabion::sync {
 namespace {
 
 constexpr const char* kBootFile = "_boot";
-constexpr std::string_view kCheckpointSuffix = "_checkpoint";
-constexpr std::int64_t kDownloadKeptNs = 7 * 86'400 * 1'000'000'000LL;
-
-std::string checkpoint_name(const std::string& name) { return name + std::string(kCheckpointSuffix); }
 
 void delete_download(int folder, const std::string& name) {
   ::unlinkat(folder, checkpoint_name(name).c_str(), 0);
@@ -135,13 +131,6 @@ std::uint64_t lacking_bytes(const FileHandle& folder, std::uint64_t needed) {
 }
 
 }  // namespace
-
-bool is_staging_name(std::string_view name) {
-  const auto allowed = [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '-';
-  };
-  return is_valid_name(name) && name.size() + kCheckpointSuffix.size() <= kNameBytesMax && std::ranges::all_of(name, allowed);
-}
 
 Result<FileHandle> Staging::open_folder(const FolderTree& tree) {
   std::vector<std::string> changed;

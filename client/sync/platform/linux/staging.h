@@ -14,10 +14,6 @@
 
 namespace gabion::sync {
 
-inline constexpr std::string_view kStagingPath = ".gabion/downloads";
-
-bool is_staging_name(std::string_view name);
-
 class Staging {
  public:
   // `flusher` must outlive the writers too.

@@ -2,7 +2,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -18,20 +17,7 @@
 namespace gabion::sync {
 namespace {
 
-constexpr std::string_view kTrashPath = ".gabion/trash";
-constexpr WallMicros kTrashDayMicros = 86'400'000'000;
-constexpr WallMicros kTrashKeptDays = 30;
-constexpr int kTrashNamesMax = 1000;
 constexpr int kPurgedAtOnce = 2000;
-
-// "a.txt", then with the time of day "a (143005).txt", "a (143005 2).txt" and so on.
-std::string trash_name(std::string_view name, bool is_folder, WallMicros now, int attempt) {
-  if (attempt == 0) return std::string(name);
-  // Without the time, so that the files of a folder stay together.
-  if (is_folder) return labelled_name(name, true, attempt == 1 ? "folder" : fmt::format("folder {}", attempt));
-  const std::string time = amz_date(now).substr(9, 6);
-  return labelled_name(name, false, attempt == 1 ? time : fmt::format("{} {}", time, attempt));
-}
 
 Error no_name_in_trash() { return {Errc::unavailable, "Cannot move it to .gabion/trash: no name is free there."}; }
 
@@ -109,7 +95,6 @@ bool delete_if_unused(const FolderTree& tree, const TrashedFile& file) {
 }  // namespace
 
 void trim_trash(const FolderTree& tree, std::uint64_t lacking) {
-  constexpr std::uint64_t kTrashShare = 10;
   const Result<FileHandle> trash = tree.open(kTrashPath, O_RDONLY | O_DIRECTORY);
   struct statvfs space{};
   if (!trash || ::fstatvfs(trash->get(), &space) != 0 || space.f_blocks == 0) return;
@@ -129,9 +114,7 @@ void erase_from_trash(const FolderTree& tree, const std::vector<std::string>& pa
   std::vector<TrashedFile> files;
   find_trashed(tree, std::string(kTrashPath), files);
   for (const TrashedFile& file : files) {
-    const std::string_view former = std::string_view(file.path).substr(file.path.find('/', kTrashPath.size() + 1) + 1);
-    const auto covers = [&](const std::string& path) { return former == path || former.starts_with(path + '/'); };
-    if (file.stamp.ctime_ns / 1000 >= static_cast<std::int64_t>(since) && std::ranges::any_of(paths, covers)) {
+    if (file.stamp.ctime_ns / 1000 >= static_cast<std::int64_t>(since) && was_trashed_from(file.path, paths)) {
       delete_if_unused(tree, file);
     }
   }
@@ -143,7 +126,7 @@ bool is_in_trash(std::string_view path) {
 
 Result<TrashPlace> find_trash_place(const FolderTree& tree, std::string_view path, WallMicros now, Flusher& flusher) {
   std::vector<std::string> changed;
-  const std::string day = join_path(kTrashPath, iso_date(now).substr(0, 10));
+  const std::string day = trash_of_day(now);
   Result<TrashPlace> place = make_trash_folder(tree, day, parent_path(path), now, changed);
   for (const std::string& folder : changed) flusher.changed(folder);
   if (!place) return place;
@@ -166,8 +149,7 @@ bool purge_trash(const FolderTree& tree, WallMicros now) {
   if (!days) return false;
   int budget = kPurgedAtOnce;
   for (const std::string& day : *days) {
-    const std::optional<WallMicros> start = parse_iso_date(day + "T00:00:00Z");
-    if (start && *start + (kTrashKeptDays + 1) * kTrashDayMicros <= now) delete_below(tree, trash->get(), day.c_str(), budget);
+    if (is_expired_trash_day(day, now)) delete_below(tree, trash->get(), day.c_str(), budget);
     if (budget <= 0) return true;
   }
   return false;

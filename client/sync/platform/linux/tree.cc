@@ -78,20 +78,6 @@ bool same_contents(const Stamp& a, const Stamp& b) {
   return a.identity == b.identity && a.size == b.size && a.attributes.mtime_ns == b.attributes.mtime_ns;
 }
 
-bool is_user_path(std::string_view path) {
-  if (path.empty() || path.find('\0') != std::string_view::npos) return false;
-  const std::vector<std::string_view> names = split(path, '/');
-  const auto is_special = [](std::string_view name) { return name.empty() || name == "." || name == ".."; };
-  return names.front() != kPrivateFolder && std::ranges::none_of(names, is_special);
-}
-
-std::string_view parent_path(std::string_view path) {
-  const std::size_t slash = path.rfind('/');
-  return path.substr(0, slash == std::string_view::npos ? 0 : slash);
-}
-
-std::string last_name(std::string_view path) { return std::string(path.substr(path.rfind('/') + 1)); }
-
 Result<FolderTree> FolderTree::open_root(const std::string& path, const std::string& id, SystemCalls& calls) {
   FileHandle root(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (!root && (errno == ENOENT || errno == ENOTDIR)) {

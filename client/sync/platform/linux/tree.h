@@ -13,6 +13,7 @@
 #include "client/sync/files.h"
 #include "client/sync/platform/linux/descriptor.h"
 #include "client/sync/platform/linux/system_calls.h"
+#include "client/sync/platform/paths.h"
 
 namespace gabion::sync {
 
@@ -27,11 +28,6 @@ struct Inode {
 
 // Whether no write lies between two stamps of a file, if a rename does: that changes the ctime.
 bool same_contents(const Stamp& a, const Stamp& b);
-
-// Whether a path names something below the root and outside the private folder. Its names need not be UTF-8.
-bool is_user_path(std::string_view path);
-std::string_view parent_path(std::string_view path);
-std::string last_name(std::string_view path);
 
 struct FileSystemTraits {
   bool stable_inodes = true;
