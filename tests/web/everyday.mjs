@@ -92,6 +92,22 @@ async function editing() {
   assert.deepEqual([await home.text("notes/a.md"), await home.text("notes/a (2).md")], ["newest", "draft"]);
 }
 
+async function earlyNavigation() {
+  const page = await open(alice, "/account");
+  await page.locator("h1").waitFor();
+  // Leaves the start page after it is rendered, and before its effects have run.
+  const hash = await page.evaluate(async () => {
+    const changed = new Promise((resolve) => addEventListener("hashchange", resolve, { once: true }));
+    location.hash = "/";
+    await changed;
+    await Promise.resolve();
+    location.hash = "/account";
+    await new Promise((resolve) => setTimeout(resolve, 500));
+    return location.hash;
+  });
+  assert.equal(hash, "#/account");
+}
+
 async function formats() {
   const page = await open(alice);
   const encoders = {
@@ -397,5 +413,5 @@ async function layouts() {
   }
 }
 
-const more = [typedTextSurvives, sharedWithMe, searchesAgree, photosOverPlainHttp, installing, layouts];
+const more = [earlyNavigation, typedTextSurvives, sharedWithMe, searchesAgree, photosOverPlainHttp, installing, layouts];
 await run(...(given.more ? more : [editing, formats, finding, phone, linkShownAndEdited]));

@@ -4,6 +4,7 @@ import { type Server, type Session, signOut } from "../api/session";
 import { forgetDraft, listDrafts } from "../editor/drafts";
 import { Button, closeDialogs, confirm, formatName, Icon, Logo, Name, navigate, NotFound, Preferences, route } from "../kit";
 import { dockedPanel } from "../kit/dock";
+import { currentRoute } from "../kit/router";
 import { clear, unsentCount } from "../upload/queue";
 import { Area } from "./area";
 import { AREAS, type Section, sectionsFor } from "./navigation";
@@ -59,7 +60,8 @@ export function Shell({ server, session }: { server: Server; session: Session })
   const Docked = dockedPanel.value;
 
   useEffect(() => {
-    if (area === undefined) navigate(`#/${sections[0]?.items[0]?.[0] ?? "account"}`, true);
+    // An effect runs after the paint, when the address may be another one already.
+    if (currentRoute().path.length === 0) navigate(`#/${sections[0]?.items[0]?.[0] ?? "account"}`, true);
   }, [area]);
   useLayoutEffect(() => {
     main.current?.scrollTo(0, 0);

@@ -14,13 +14,13 @@ function decode(segment: string): string {
   }
 }
 
-function current(): Route {
+export function currentRoute(): Route {
   const [, path = "", query] = /^#?([^?]*)\??(.*)$/s.exec(location.hash) ?? [];
   return { path: path.split("/").filter(Boolean).map(decode), query: new URLSearchParams(query) };
 }
 
-export const route = signal(current());
-addEventListener("hashchange", () => (route.value = current()));
+export const route = signal(currentRoute());
+addEventListener("hashchange", () => (route.value = currentRoute()));
 
 /** The address of a page. Empty and undefined values are left out of the query. */
 export function href(path: string[], query: Record<string, string | undefined> = {}): string {
