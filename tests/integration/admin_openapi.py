@@ -10,6 +10,7 @@ from admin_schema import DescribedAdmin
 from disk_api import DiskApi
 from disk_tenant import Tenant, succeeds
 from jsonschema import Draft202012Validator
+from operator_cli import admin
 from outcome import check, check_equal, run_test, say, wait_until
 from replication import put_rules, rule, versioned_bucket
 from s3 import S3, Credentials
@@ -269,6 +270,22 @@ def backups(api, tenant):
     wait_until(lambda: all(map(api("ListBackups")["items"][0].get, ("purges", "verify", "prune"))), 90, "all is done", step=0.1)
     api("RemoveBackup", "local")
     api("RemoveRemote", "itself")
+    tiers(api, server)
+
+
+def tiers(api, server):
+    api("AddRemote", name="cold", url=server.endpoint, accessKey=ROOT.access_key, secretKey=ROOT.secret_key)
+    api("SetTier", "GLACIER", remote="cold/replica", remoteClass="STANDARD", keepDeletedSeconds=60)
+    api("VerifyTier", "GLACIER", readPercent=5)
+    wait_until(lambda: "finished" in api("GetTier", "GLACIER")["verification"], 60, "the verification ends", step=0.2)
+    api("AcceptTier", "GLACIER")
+    api("RecallTier", "GLACIER", tenant="default", bucket="original")
+    for operation in ("ListTiers", "ListClasses", "GetCapacity"):
+        api(operation)
+    # A remote that refuses keeps the removed class listed.
+    api("ChangeRemote", "cold", accessKey="wrong", secretKey="wrong", noCheck=True)
+    admin(server, "class", "rm", "GLACIER", "--yes")
+    api("AbandonTier", "GLACIER")
 
 
 def records(api, _tenant):

@@ -3,6 +3,7 @@ proxy for that server, whatever host a request names."""
 
 import socket
 import threading
+import time
 
 from server import free_port
 
@@ -12,6 +13,7 @@ class Relay:
         self.target_port, self.port = target_port, port or free_port()
         self.endpoint = f"http://{host}:{self.port}"
         self.lock = threading.Lock()
+        self.delay = 0  # seconds before each request is passed on
         self.reset()
         self.listener = socket.create_server((host, self.port))
         threading.Thread(target=self._accept, daemon=True).start()
@@ -58,6 +60,8 @@ class Relay:
                     if is_request and line.endswith(b" HTTP/1.1"):
                         self.requests.append(line.decode())
                         data = data.replace(self._origin_in(line), b"", 1)
+                if is_request and line.endswith(b" HTTP/1.1"):
+                    time.sleep(self.delay)
                 target.sendall(data)
         except OSError:
             pass

@@ -128,7 +128,7 @@ void add_remote_options(CLI::App& command, RemoteWish& wish) {
 
 void add_remote_noun(CLI::App& app, const AddVerb& verb) {
   const auto wish = std::make_shared<RemoteWish>();
-  CLI::App* noun = app.add_subcommand("remote", "Name other S3 servers for backup, replication and import");
+  CLI::App* noun = app.add_subcommand("remote", "Name other S3 servers for backup, tiering, replication and import");
   noun->require_subcommand(1)->fallthrough();
   const auto named = [&](const char* name, const char* help, std::function<int(Session&)> run) {
     CLI::App* added = verb(noun, name, help, std::move(run));

@@ -26,7 +26,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-import contenders
+import peer_servers
 from generators import TOO_SHORT, GabionBench, Wrk
 from outcome import Failed, check, need, run_test, say
 from server import binary
@@ -86,7 +86,7 @@ def positive(text):
 
 def parse():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    servers = ["gabion", *contenders.PEERS]
+    servers = ["gabion", *peer_servers.PEERS]
     parser.add_argument("--cells", type=names_among(CELLS),
                         help=f"of {', '.join(CELLS)}; default: all, and with wrk those that have a target")
     parser.add_argument("--servers", type=names_among(servers), default=servers, help=f"of {', '.join(servers)}; default: all")
@@ -176,7 +176,7 @@ def report(nodes, cells, results):
         for cell in cells:
             target = cell.target if figure == "per_cpu_second" else cell.clock_target
             rows.append([f"{cell.name} ({'MB' if cell.in_megabytes else 'requests'})", *shown(cell.name, figure, 0),
-                         ratio_text(results, cell, figure, contenders.PEERS, target)])
+                         ratio_text(results, cell, figure, peer_servers.PEERS, target)])
             if "baseline" in results:
                 rows[-1].append(ratio_text(results, cell, figure, ["baseline"]))
         print_table(rows)
@@ -191,7 +191,7 @@ def run_in_namespace(options):
     binary()
     need("unshare", "ip", *(["wrk"] if options.generator == "wrk" else []))
     for name in options.servers:
-        contenders.install(name, options.peers)
+        peer_servers.install(name, options.peers)
     unshare = ["unshare", "--net", *([] if os.geteuid() == 0 else ["--map-root-user"])]
     tried = subprocess.run([*unshare, "true"], capture_output=True, text=True, check=False)
     check(tried.returncode == 0, f"a network namespace cannot be made: {tried.stderr.strip()}")
@@ -200,19 +200,19 @@ def run_in_namespace(options):
 
 def compare(options, directory):
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    subprocess.run(["ip", "address", "add", f"{contenders.CLUSTER_ADDRESS}/32", "dev", "lo"], check=True)
-    programs = {name: contenders.install(name, options.peers) for name in options.servers}
+    subprocess.run(["ip", "address", "add", f"{peer_servers.CLUSTER_ADDRESS}/32", "dev", "lo"], check=True)
+    programs = {name: peer_servers.install(name, options.peers) for name in options.servers}
     if options.baseline:
         programs["baseline"] = options.baseline.resolve()
     generator = Wrk(directory) if options.generator == "wrk" else GabionBench()
     everything, errors = {}, []
     for nodes in sorted({cell.nodes for cell in options.cells}):
         cells = [cell for cell in options.cells if cell.nodes == nodes]
-        results = everything[f"nodes={nodes}"] = {name: [] for name in programs if (name, nodes) in contenders.KINDS}
+        results = everything[f"nodes={nodes}"] = {name: [] for name in programs if (name, nodes) in peer_servers.KINDS}
         for number in range(1, options.rounds + 1):
             for name, rounds in results.items():
                 say(f"round {number}: {name} on {nodes} node{'s' * (nodes > 1)}")
-                server = contenders.KINDS[name, nodes](programs[name], directory / name)
+                server = peer_servers.KINDS[name, nodes](programs[name], directory / name)
                 rounds.append(measure_server(server, generator, cells, options.seconds))
                 errors += [f"{name} {cell}: {figures['error']}" for cell, figures in rounds[-1].items() if "error" in figures]
         report(nodes, cells, results)

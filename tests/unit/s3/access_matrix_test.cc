@@ -34,6 +34,7 @@ constexpr Operation kOperations[] = {
     {"PutObject", "PUT", "/acme:b/key", "s3:PutObject", "text"},
     {"CopyObject", "PUT", "/acme:b/copy", "s3:PutObject"},
     {"RenameObject", "PUT", "/acme:b/new?renameObject", "s3:PutObject s3:GetObject s3:DeleteObject"},
+    {"RestoreObject", "POST", "/acme:b/key?restore", "s3:RestoreObject", "<RestoreRequest><Days>1</Days></RestoreRequest>"},
     {"DeleteObject", "DELETE", "/acme:b/other", "s3:DeleteObject"},
     {"DeleteObject", "DELETE", "/acme:b/other?versionId=null", "s3:DeleteObjectVersion"},
     {"DeleteObjects", "POST", "/acme:b?delete", "s3:DeleteObject", kOneKey},

@@ -12,6 +12,11 @@ export const fillOf = (capacity: number | null, available: number | null) =>
 
 export const fillTone = (fill: number): Tone | undefined => (fill >= 0.97 ? "bad" : fill >= 0.9 ? "warning" : undefined);
 
+/** The erasure code of a class, or how much of it is at which remote. */
+export const placeOf = ({ code, remote, remoteBytes = 0 }: Admin.StorageClass) =>
+  remote ? t("atRemote", { remote, size: formatBytes(remoteBytes) }) : code;
+export const roomOf = ({ remote, availableBytes }: Admin.StorageClass) => bytesIfKnown(remote ? null : availableBytes);
+
 export function CapacityCard({ space }: { space: Admin.Space }) {
   const classes = useLoad(() => get("classes"), [], 60_000);
   const fill = fillOf(space.rawBytes, space.availableBytes);
@@ -36,9 +41,9 @@ export function CapacityCard({ space }: { space: Admin.Space }) {
             rowKey={(one) => one.name}
             columns={[
               { title: t("storageClass"), cell: (one) => one.name },
-              { title: t("code"), cell: (one) => one.code, optional: true },
+              { title: t("code"), cell: placeOf, optional: true },
               { title: t("stored"), cell: (one) => formatBytes(one.bytes), kind: "number" },
-              { title: t("room"), cell: (one) => formatBytes(one.availableBytes), kind: "number" },
+              { title: t("room"), cell: roomOf, kind: "number" },
             ]}
           />
         )}

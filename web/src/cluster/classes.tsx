@@ -6,6 +6,7 @@ import { Button, Card, Command, FormDialog, Loaded, Menu, Notice, Page, Select, 
 import { common, formatBytes, formatNumber, openDialog, useDraft, useLoad } from "../kit";
 import { commandLine } from "./action";
 import { get, post, REFRESH_MS } from "./api";
+import { placeOf, roomOf } from "./capacity";
 import { type Change, openChange, PlanDialog } from "./change";
 import { t } from "./texts";
 
@@ -57,7 +58,7 @@ export function DefaultClassDialog({ tenant, onClose }: { tenant: Admin.Tenant; 
           <Select
             label={t("storageClass")}
             hint={t("defaultClassHint")}
-            options={items.map(({ name, code }) => [name, `${name} (${code})`])}
+            options={items.filter((one) => !one.remote).map(({ name, code }) => [name, `${name} (${code})`])}
             value={storageClass}
             onChange={setChosen}
           />
@@ -75,13 +76,13 @@ export function ClassesPage() {
   const unused = OPTIONAL_CLASSES.filter((name) => !items.some((one) => one.name === name));
   const edit = (names: string[], code: string) =>
     void openDialog((close) => <ClassDialog {...{ names, code }} onClose={close} />).then(classes.reload);
-  const menu = ({ name, code }: Admin.StorageClass) => {
+  const menu = ({ name, code, remote }: Admin.StorageClass) => {
     const remove = () => openChange({ kind: "remove-class", class: name }).then(classes.reload);
     const choices = [
       { label: t("changeCode"), run: () => edit([name], code) },
       { label: t("remove-class"), danger: true, run: remove },
     ];
-    return name !== "STANDARD" && <Menu label={common("actionsFor", { name })} items={choices} />;
+    return name !== "STANDARD" && <Menu label={common("actionsFor", { name })} items={choices.slice(remote ? 1 : 0)} />;
   };
   const actions = standard && unused.length > 0 && (
     <Button kind="primary" icon={Plus} onClick={() => edit(unused, standard.code)}>
@@ -99,10 +100,10 @@ export function ClassesPage() {
               rowKey={({ name }) => name}
               columns={[
                 { title: common("name"), cell: ({ name }) => name },
-                { title: t("erasureCode"), cell: ({ code }) => code },
+                { title: t("erasureCode"), cell: placeOf },
                 { title: t("classObjects"), cell: ({ objects }) => formatNumber(objects), kind: "number", optional: true },
                 { title: t("classBytes"), cell: ({ bytes }) => formatBytes(bytes), kind: "number", optional: true },
-                { title: t("classRoom"), cell: (one) => formatBytes(one.availableBytes), kind: "number", optional: true },
+                { title: t("classRoom"), cell: roomOf, kind: "number", optional: true },
                 { title: common("actions"), cell: menu, kind: "actions" },
               ]}
             />

@@ -358,6 +358,7 @@ export const t = defineTexts({
   erasureCode: ["Code", "纠删码"],
   classObjects: ["Objects", "对象数"],
   classBytes: ["Stored", "已存储"],
+  atRemote: ["{size} at {remote}", "{size} 位于 {remote}"],
   classRoom: ["Room for", "还可存储"],
   changeCode: ["Change the code", "更改纠删码"],
   dataShards: ["Data shards", "数据分片数"],

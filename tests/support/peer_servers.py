@@ -1,4 +1,4 @@
-"""The servers of compare.py: how each is installed, started and stopped, and what its processes use."""
+"""Gabion and its peers: how each is installed, started and stopped, and what its processes use."""
 
 import json
 import os
