@@ -39,6 +39,7 @@ struct Remote {
   std::string digest;
   std::uint64_t size = 0;
   Attributes attributes;
+  std::string locator = {};
   bool operator==(const Remote&) const = default;
 };
 

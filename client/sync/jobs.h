@@ -40,6 +40,10 @@ struct Job {
   std::string name;
   std::string path;  // in the disk
   std::string deletion;
+  // What a placeholder needs of a download, with its `name`.
+  std::string locator;
+  std::int64_t mtime_ns = 0;
+  std::string compared_digest;  // of the local file, if the download is to show whether both have the same bytes
 };
 
 struct JobOutput {

@@ -58,6 +58,7 @@ struct RemoteNode {
   std::uint64_t size = 0;
   Attributes attributes;
   std::int64_t stored_us = 0;  // by the server's clock; only in a listing, and 0 if the server does not tell
+  std::string locator = {};    // finds the content also in the trash; only for a folder that fetches on demand
 };
 
 }  // namespace gabion::sync

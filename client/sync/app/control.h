@@ -24,6 +24,9 @@ struct Request {
     reject,
     why,      // `path` in `folder`
     release,  // what is withheld there
+    pin,
+    unpin,
+    free,
   };
   Command command = Command::status;
   std::string folder{};  // its id

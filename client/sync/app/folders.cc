@@ -19,13 +19,24 @@ Response decide_on_deletions(Engine& engine, bool approve) {
   return json::object{{"count", before.held_on_server.count + before.held_locally.count}};
 }
 
-Response act_on_folder(const Request& request, Engine& engine) {
+Response keep_path(mount::OnDemand* folder, const std::string& path, mount::Keep how) {
+  if (folder == nullptr) return Error(Errc::invalid, "The folder keeps all its files, as it was added without --on-demand.");
+  TRY(const QueueSize staying, folder->keep(path, how));
+  return json::object{{"items", staying.items}, {"bytes", staying.bytes}};
+}
+
+Response act_on_folder(const Request& request, Engine& engine, mount::OnDemand* on_demand) {
+  if (request.command == Request::Command::pin) return keep_path(on_demand, request.path, mount::Keep::pin);
+  if (request.command == Request::Command::unpin) return keep_path(on_demand, request.path, mount::Keep::unpin);
+  if (request.command == Request::Command::free) return keep_path(on_demand, request.path, mount::Keep::free);
   if (request.command == Request::Command::release) {
     TRY(const bool has_released, engine.release(request.path));
     return json::object{{"released", has_released}};
   }
   if (request.command != Request::Command::why) return decide_on_deletions(engine, request.command == Request::Command::approve);
-  const Explanation explanation = engine.explain(request.path);
+  Explanation explanation = engine.explain(request.path);
+  const std::string presence = on_demand != nullptr ? on_demand->describe(request.path) : "";
+  if (!presence.empty()) explanation.state += " " + presence;
   return json::object{{"state", explanation.state}, {"events", events_json(explanation.events)}};
 }
 
@@ -50,8 +61,8 @@ json::array servers_json(const Settings& settings) {
 
 }  // namespace
 
-Folders::Folders(const Profile& profile, bool is_daemon, std::function<void()> wake)
-    : surroundings_{profile, clock_, rng_, traffic_, is_daemon, std::move(wake)} {}
+Folders::Folders(const Profile& profile, bool is_daemon, std::function<void()> wake, bool mounts)
+    : surroundings_{profile, clock_, rng_, traffic_, is_daemon, std::move(wake), mounts} {}
 
 Folders::~Folders() {
   for (const auto& worker : workers_) worker->stop();
@@ -71,8 +82,11 @@ Result<> Folders::reload() {
     }
   }
   workers_ = std::move(kept);
+  std::erase_if(on_demand_,
+                [&](const auto& each) { return std::ranges::count(settings_.folders, each.first, &FolderSettings::id) == 0; });
   for (std::size_t i = 0; i < workers_.size(); ++i) {
-    if (!workers_[i]) workers_[i] = std::make_unique<Worker>(surroundings_, settings_, settings_.folders[i]);
+    const FolderSettings& folder = settings_.folders[i];
+    if (!workers_[i]) workers_[i] = std::make_unique<Worker>(surroundings_, settings_, folder, on_demand_[folder.id]);
   }
   return {};
 }
@@ -109,15 +123,17 @@ void Folders::answer(const Request& request, Reply reply) {
     return reply(json::object());
   }
   if (request.command == Request::Command::report || request.command == Request::Command::refresh) {
-    const auto action = [command = request.command](Engine& engine) {
+    const auto action = [command = request.command](Engine& engine, mount::OnDemand* on_demand) {
       if (command == Request::Command::refresh) engine.refresh();
+      if (command == Request::Command::refresh && on_demand != nullptr) on_demand->retry_pins();
       return json::object();
     };
     return on_all(action, std::move(reply));
   }
   const auto worker = std::ranges::find(workers_, request.folder, [](const auto& each) { return each->folder().id; });
   if (worker == workers_.end()) return reply(Error(Errc::not_found, "The daemon does not know the folder. Restart it."));
-  (*worker)->post([request](Engine& engine) { return act_on_folder(request, engine); }, std::move(reply));
+  (*worker)->post([request](Engine& engine, mount::OnDemand* on_demand) { return act_on_folder(request, engine, on_demand); },
+                  std::move(reply));
 }
 
 // A folder's own error shows in its status.

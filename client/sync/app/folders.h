@@ -2,6 +2,7 @@
 // thread, which never waits for a server.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -13,7 +14,7 @@ namespace gabion::sync::app {
 class Folders {
  public:
   // There are no workers before the first reload. `profile` must outlive it.
-  Folders(const Profile& profile, bool is_daemon, std::function<void()> wake);
+  Folders(const Profile& profile, bool is_daemon, std::function<void()> wake, bool mounts = false);
   ~Folders();
 
   void answer(const Request& request, Reply reply);
@@ -32,6 +33,7 @@ class Folders {
   const Surroundings surroundings_;
   Settings settings_;
   ProgressMeter meter_;
+  std::map<std::string, std::unique_ptr<mount::OnDemand>> on_demand_;  // by id; null for a plain folder
   std::vector<std::unique_ptr<Worker>> workers_;
 };
 

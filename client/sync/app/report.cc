@@ -60,6 +60,16 @@ json::array warnings_of(const Report& report) {
   return warnings;
 }
 
+json::object usage_json(const FolderSettings& folder, const mount::Usage& usage) {
+  json::array programs;
+  for (const auto& [name, bytes] : usage.programs) programs.push_back(json::object{{"name", name}, {"bytes", bytes}});
+  return {{"cache_limit", folder.cache_bytes},
+          {"cached_bytes", usage.cached},
+          {"pinned_bytes", usage.pinned},
+          {"unsynced_bytes", usage.unsynced},
+          {"programs", std::move(programs)}};
+}
+
 }  // namespace
 
 std::string_view name_of(State state) {
@@ -133,6 +143,7 @@ json::object folder_json(const FolderSettings& folder, const Report& report, Sta
   out["unsyncable"] =
       problems_json(last && last->unsyncable.count > status.unsyncable.count ? last->unsyncable : status.unsyncable);
   out["conflicts"] = problems_json(status.conflicts);
+  if (folder.is_on_demand()) out["on_demand"] = usage_json(folder, report.usage);
   out["recent"] = events_json(report.recent);
   return out;
 }

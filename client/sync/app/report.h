@@ -9,6 +9,7 @@
 
 #include "client/sync/app/settings.h"
 #include "client/sync/engine/status.h"
+#include "client/sync/mount/on_demand.h"
 
 namespace gabion::sync::app {
 
@@ -26,6 +27,7 @@ struct Report {
   std::size_t polled_folders = 0;
   bool lost_database = false;       // in this run
   std::optional<LastRun> last_run;  // while the folder is not being synced
+  mount::Usage usage;               // of an on-demand folder
 };
 
 // The most urgent first.

@@ -85,6 +85,9 @@ Result<FolderSettings> parse_folder(const toml::table& table) {
     if (name == kFlowNames.end()) return invalid_setting(fmt::format("\"direction\" is one of {}.", fmt::join(kFlowNames, ", ")));
     folder.flow = static_cast<Flow>(name - kFlowNames.begin());
   }
+  if (table["on-demand-cache"]) {
+    TRY(folder.cache_bytes, parse_cache_size(text_in(table, "on-demand-cache")));
+  }
   if (table["paused"] && !table["paused"].is_boolean()) return invalid_setting("\"paused\" must be true or false.");
   folder.paused = table["paused"].value_or(false);
   if (!table["excluded"]) return folder;
@@ -100,8 +103,9 @@ Result<FolderSettings> parse_folder(const toml::table& table) {
 }
 
 Result<> parse_folders(const toml::node& node, std::vector<FolderSettings>& folders) {
-  TRY(const auto tables,
-      tables_of(node, "folder", {"id", "path", "url", "paused", "excluded", "tenant", "direction", "subfolder", "subfolder-id"}));
+  TRY(const auto tables, tables_of(node, "folder",
+                                   {"id", "path", "url", "paused", "excluded", "tenant", "direction", "subfolder", "subfolder-id",
+                                    "on-demand-cache"}));
   if (tables.size() > kFoldersMax) return invalid_setting(fmt::format("There are more than {} folders.", kFoldersMax));
   for (const toml::table* table : tables) {
     TRY(FolderSettings folder, parse_folder(*table));
@@ -242,6 +246,7 @@ std::string render_settings(const Settings& settings) {
       entry.insert("subfolder", folder.subfolder);
       entry.insert("subfolder-id", hex_encode(as_bytes(folder.subfolder_id)));
     }
+    if (folder.is_on_demand()) entry.insert("on-demand-cache", std::to_string(folder.cache_bytes));
     folders.push_back(std::move(entry));
   }
   if (!folders.empty()) table.insert("folder", std::move(folders));

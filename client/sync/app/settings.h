@@ -31,7 +31,9 @@ struct FolderSettings {
   Flow flow = Flow::both;
   std::string subfolder_id = {};  // of the node that is synced; empty: the whole disk
   std::string subfolder = {};     // its path, as the last sync saw it
+  std::uint64_t cache_bytes = 0;  // of an on-demand folder
 
+  bool is_on_demand() const { return cache_bytes != 0; }
   std::string disk_url() const { return origin + "/" + disk; }
   std::string url() const { return subfolder.empty() ? disk_url() : disk_url() + "/" + subfolder; }
   bool operator==(const FolderSettings&) const = default;

@@ -56,6 +56,14 @@ Result<std::uint64_t> parse_rate(std::string_view text) {
   return rate;
 }
 
+Result<std::uint64_t> parse_cache_size(std::string_view text) {
+  constexpr std::uint64_t kBytesMin = 1'000'000, kBytesMax = 1'000'000'000'000'000;
+  if (kIsWindows) return Error(Errc::invalid, "Files on demand need Linux. To save space, use \"gabion-sync exclude\".");
+  const auto bytes = parse_size(trim(text));
+  if (bytes && *bytes >= kBytesMin && *bytes <= kBytesMax) return *bytes;
+  return Error(Errc::invalid, fmt::format("\"{}\" is not a cache size such as 20GB, from 1MB to 1000TB.", text));
+}
+
 Result<std::uint64_t> parse_expiry(std::string_view text) {
   constexpr double kDay = 86'400;
   constexpr std::pair<std::string_view, double> kUnits[] = {{"days", kDay},  {"seconds", 1},      {"minutes", 60},

@@ -16,6 +16,9 @@ inline constexpr std::uint64_t kExpiryDaysMax = 36'500;
 // "1.5MB", "500 KiB/s" or "20 Mbit", in bytes a second. "off", "none" and "0" give 0, which is no limit.
 Result<std::uint64_t> parse_rate(std::string_view text);
 
+// "20GB" or "500 MiB", of an on-demand folder. Fails where the system has no such folders.
+Result<std::uint64_t> parse_cache_size(std::string_view text);
+
 // "12h", "30d", "2 weeks" or a number of days, in seconds.
 Result<std::uint64_t> parse_expiry(std::string_view text);
 

@@ -51,21 +51,25 @@ bool is_same_server(const Result<remote::Server>& a, const Result<remote::Server
 
 struct Worker::OpenFolder {
   std::unique_ptr<Store> store;
+  std::unique_ptr<Store> tracking_store;
   std::unique_ptr<LocalFiles> files;
   RuleFilter filter;
   bool has_rules = false;
   TimePoint rules_settle_at;
   std::optional<WallMicros> excludes_since;  // until the copies of excluded files have left the trash too
   std::optional<remote::Session> session;
+  std::unique_ptr<Jobs> placeholder_jobs;
   std::optional<Engine> engine;
 };
 
-Worker::Worker(const Surroundings& surroundings, const Settings& settings, FolderSettings folder)
+Worker::Worker(const Surroundings& surroundings, const Settings& settings, FolderSettings folder,
+               std::unique_ptr<mount::OnDemand>& on_demand)
     : surroundings_(surroundings),
       folder_(std::move(folder)),
       server_(settings.server(folder_)),
       device_(device_name(settings)),
       is_active_(surroundings.is_daemon && !folder_.paused),
+      on_demand_(on_demand),
       thread_([this] { run(); }) {}
 
 Worker::~Worker() {
@@ -139,6 +143,7 @@ void Worker::keep_open() {
     Result<> result = open();
     if (result) result = serve();
     close();
+    if (on_demand_ && !on_demand_->check()) on_demand_.reset();
     if (result) return;
     if (surroundings_.clock.now() - started > kRetryDelayMax) delay = kRetryDelay;
 
@@ -162,7 +167,10 @@ Result<> Worker::open() {
   TRY_OK(make_private_directory(directory));
   auto opened = std::make_unique<OpenFolder>();
   TRY(opened->store, open_database(database_path()));
-  opened->files = make_local_files({.path = folder_.path, .id = folder_.id, .device = device_}, surroundings_.clock);
+  TRY(mount::OnDemand::Ports mounted, attach_on_demand(*opened->store));
+  opened->tracking_store = std::move(mounted.store);
+  opened->files = on_demand_ ? std::move(mounted.files)
+                             : make_local_files({.path = folder_.path, .id = folder_.id, .device = device_}, surroundings_.clock);
   opened->filter.set_exclusions(folder_.excluded);
   // File times lag behind the clock by a tick.
   if (!folder_.excluded.empty()) opened->excludes_since = surroundings_.clock.wall() - kFileTimeLag;
@@ -170,6 +178,7 @@ Result<> Worker::open() {
   remote::SessionOptions options;
   if (server_) options.server = *server_;
   options.disk = folder_.disk;
+  options.wants_locators = folder_.is_on_demand();
   options.state_folder = directory + "/transfers";
   options.wake = [this] { waker_.wake(); };
   remote::Session& session =
@@ -177,13 +186,32 @@ Result<> Worker::open() {
   if (!is_active_ || !server_) session.stop();
   EngineOptions engine{.device = device_, .flow = folder_.flow};
   if (!folder_.subfolder_id.empty()) engine.top_id = folder_.subfolder_id;
-  opened->engine.emplace(
-      Ports{*opened->store, *opened->files, session.feed(), session.jobs(), opened->filter, surroundings_.clock}, engine);
+  if (on_demand_) opened->placeholder_jobs = mounted.make_jobs(session.jobs(), [this] { waker_.wake(); });
+  Store& store = on_demand_ ? *opened->tracking_store : *opened->store;
+  Jobs& jobs = on_demand_ ? *opened->placeholder_jobs : session.jobs();
+  opened->engine.emplace(Ports{store, *opened->files, session.feed(), jobs, opened->filter, surroundings_.clock}, engine);
   awaits_first_rest_ = true;
   const std::lock_guard lock(mutex_);
   open_ = std::move(opened);
   return {};
 }
+
+Result<mount::OnDemand::Ports> Worker::attach_on_demand(Store& store) {
+  if constexpr (!kIsWindows) {
+    if (folder_.is_on_demand() && !on_demand_) {
+      const mount::OnDemand::Options options{surroundings_.profile.directory_of(folder_),
+                                             surroundings_.mounts ? folder_.path : "", folder_.disk, folder_.cache_bytes};
+      TRY(on_demand_, mount::open_on_demand(options, surroundings_.traffic, surroundings_.clock, surroundings_.rng));
+    }
+  }
+  if (!on_demand_) return mount::OnDemand::Ports();
+  on_demand_->configure(server_, folder_.cache_bytes, is_active_);
+  return on_demand_->attach(store);
+}
+
+Phase Worker::phase() const { return on_demand_ ? on_demand_->amend(open_->engine->phase()) : open_->engine->phase(); }
+
+std::uint64_t Worker::generation() const { return open_->engine->generation() + (on_demand_ ? on_demand_->generation() : 0); }
 
 void Worker::close() {
   std::unique_ptr<OpenFolder> closing;  // is destroyed after the lock is released
@@ -193,6 +221,7 @@ void Worker::close() {
 
 Result<> Worker::serve() {
   while (!is_stopping()) {
+    if (on_demand_) TRY_OK(on_demand_->check());
     const Result<> readiness = load_rules();
     run_tasks(readiness);
     Duration limit = readiness ? Duration::max() : kRetryDelay;
@@ -242,7 +271,8 @@ Result<> Worker::follow_renames() {
       if (std::ranges::count(folder.excluded, former) == 0 || !parse_relative_path(path)) continue;
       folder.excluded.push_back(path);
       // What the user has there must not be uploaded.
-      if (!path_exists(join_path(folder.path, local_spelling(former)))) std::erase(folder.excluded, former);
+      const bool exists = on_demand_ ? on_demand_->has(former) : path_exists(join_path(folder.path, local_spelling(former)));
+      if (!exists) std::erase(folder.excluded, former);
     }
     std::ranges::sort(folder.excluded);
     folder.excluded.erase(std::ranges::unique(folder.excluded).begin(), folder.excluded.end());
@@ -262,7 +292,7 @@ Result<> Worker::follow_renames() {
 
 void Worker::run_tasks(const Result<>& readiness) {
   for (const Task& task : take_tasks()) {
-    Response response = task.action(*open_->engine);
+    Response response = task.action(*open_->engine, on_demand_.get());
     publish(readiness);
     awaits_first_rest_ = true;
     task.reply(std::move(response));
@@ -270,11 +300,11 @@ void Worker::run_tasks(const Result<>& readiness) {
 }
 
 Duration Worker::publish_if_due(const Result<>& readiness) {
-  const Phase phase = readiness ? open_->engine->phase() : Phase::stopped;
+  const Phase phase = readiness ? this->phase() : Phase::stopped;
   {
     const std::lock_guard lock(mutex_);
     const bool is_same_obstacle = readiness || readiness.error().message == report_.status.obstacle.message;
-    if (phase == report_.status.phase && is_same_obstacle && open_->engine->generation() == published_generation_) {
+    if (phase == report_.status.phase && is_same_obstacle && generation() == published_generation_) {
       return Duration::max();
     }
     // Nobody is told that all is done while it is not.
@@ -288,16 +318,19 @@ Duration Worker::publish_if_due(const Result<>& readiness) {
 }
 
 void Worker::publish(const Result<>& readiness) {
+  published_generation_ = generation();
   Status status = open_->engine->status();
+  if (on_demand_) on_demand_->amend(status);
   if (!readiness) {
     status.phase = Phase::stopped;
     status.obstacle = readiness.error();
   }
   std::vector<Event> recent = open_->store->events("", kRecentEvents);
-  published_generation_ = open_->engine->generation();
+  mount::Usage usage = on_demand_ ? on_demand_->usage() : mount::Usage();
   published_at_ = surroundings_.clock.now();
   const std::lock_guard lock(mutex_);
   report_.status = std::move(status);
+  report_.usage = std::move(usage);
   report_.recent = std::move(recent);
   report_.polled_folders = open_->files->polled_folders();
   surroundings_.wake();

@@ -25,13 +25,16 @@ struct Surroundings {
   remote::Traffic& traffic;
   bool is_daemon = false;        // otherwise requests are answered, but nothing is synced
   std::function<void()> wake{};  // called from any thread when a report has changed
+  bool mounts = false;           // on-demand folders
 };
 
 class Worker {
  public:
-  using Action = std::function<Response(Engine&)>;
+  using Action = std::function<Response(Engine&, mount::OnDemand*)>;  // null for a plain folder
 
-  Worker(const Surroundings& surroundings, const Settings& settings, FolderSettings folder);
+  // The folder's thread opens an on-demand folder into `on_demand`, and leaves it there for the next worker.
+  Worker(const Surroundings& surroundings, const Settings& settings, FolderSettings folder,
+         std::unique_ptr<mount::OnDemand>& on_demand);
   // Interrupts requests and transfers, and waits for the thread.
   ~Worker();
 
@@ -55,7 +58,10 @@ class Worker {
   void run();
   void keep_open();
   Result<> open();
+  Result<mount::OnDemand::Ports> attach_on_demand(Store& store);
   void close();
+  Phase phase() const;
+  std::uint64_t generation() const;
   // Returns without an error when the worker is stopped.
   Result<> serve();
   Result<> load_rules();
@@ -75,6 +81,7 @@ class Worker {
   const std::string device_;
   const bool is_active_;
   const Waker waker_;
+  std::unique_ptr<mount::OnDemand>& on_demand_;
 
   // What the report was made from. These belong to the folder's thread.
   TimePoint published_at_;

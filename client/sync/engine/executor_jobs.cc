@@ -62,6 +62,10 @@ void Executor::prepare_job(const Op& op) {
     job.content = remote.content;
     job.digest = remote.digest;
     job.size = remote.size;
+    job.name = remote.place.name;
+    job.locator = remote.locator;
+    job.mtime_ns = remote.attributes.mtime_ns;
+    if (op.type == Op::Type::compare) job.compared_digest = (op.other ? op.other : op.item)->local->digest;
     job.path = tree_.disk_path(*op.item);
     if (const auto base = tree_.seen(op.item)) {
       job.file = *base;

@@ -177,7 +177,7 @@ class Planner {
       if (item->kind == Kind::folder) return {Type::bind, item, occupant};
       if (occupant->local->digest.empty()) return {Type::hash, occupant};
       if (occupant->local->digest == item->remote->digest) return {Type::bind, item, occupant};
-      if (needs_comparing(*item->remote, *occupant->local)) return {Type::compare, item};
+      if (needs_comparing(*item->remote, *occupant->local)) return {Type::compare, item, occupant};
     }
     if (takes_from_server(*item)) return free_local_name(item, occupant);
     const bool wants_name = occupant->kind != Kind::other && (!occupant->synced || pushes_move(*occupant));

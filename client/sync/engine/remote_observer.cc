@@ -233,6 +233,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
     remote.digest =
         node.digest.empty() && item.remote && item.remote->content == node.content ? item.remote->digest : node.digest;
     remote.size = node.size;
+    remote.locator = node.locator;
     remote.attributes = node.attributes;
   }
   if (item.remote == remote) return;

@@ -18,16 +18,20 @@ constexpr Duration kPollPauseMin = std::chrono::seconds(1);
 constexpr Duration kPollPauseMax = std::chrono::seconds(15);
 
 Error feed_error(const Failure& failure) {
+  if (failure.reason == "InvalidArgument" && failure.message.find("'locators'") != std::string::npos) {
+    return {Errc::unavailable, "This server is too old for files on demand. Upgrade the server."};
+  }
   const bool is_known = failure.code == Errc::denied || failure.code == Errc::not_found;
   return {is_known ? failure.code : Errc::unavailable, failure.message};
 }
 
 }  // namespace
 
-ChangeFeed::ChangeFeed(Upstream& upstream, std::string disk, Rng& rng, std::function<void()> wake)
+ChangeFeed::ChangeFeed(Upstream& upstream, std::string disk, Rng& rng, std::function<void()> wake, bool wants_locators)
     : clock_(upstream.clock),
       disk_(std::move(disk)),
       wake_(std::move(wake)),
+      wants_locators_(wants_locators),
       ids_(rng),
       reader_(upstream, kFeedRetries),
       poller_(upstream, 0),
@@ -48,6 +52,7 @@ void ChangeFeed::stop() {
 Request ChangeFeed::feed_request(std::string_view route) const {
   Request request("GET", api_path(disk_, route), Access::read);
   request.query["limit"] = "2000";  // so that a page of the longest names fits a response
+  if (wants_locators_) request.query["locators"] = "true";
   request.stall_timeout = kFeedStall;
   return request;
 }

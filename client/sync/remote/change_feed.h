@@ -16,7 +16,7 @@ namespace gabion::sync::remote {
 class ChangeFeed final : public Feed {
  public:
   // The upstream must outlive it.
-  ChangeFeed(Upstream& upstream, std::string disk, Rng& rng, std::function<void()> wake);
+  ChangeFeed(Upstream& upstream, std::string disk, Rng& rng, std::function<void()> wake, bool wants_locators = false);
   ~ChangeFeed() override;
 
   Result<ListingPage> list(const std::string& page) override;
@@ -38,6 +38,7 @@ class ChangeFeed final : public Feed {
   const Clock& clock_;
   const std::string disk_;
   const std::function<void()> wake_;
+  const bool wants_locators_;
   Ids ids_;
   Caller reader_;
   Caller poller_;

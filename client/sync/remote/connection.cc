@@ -169,6 +169,7 @@ struct Connection::Exchange {
     response.etag = header("etag");
     response.revision = header("x-gabion-revision");
     response.location = header("location");
+    if (status == 206) response.range = header("content-range");
     if (status == 403) response.date = header("date");
   }
 

@@ -27,6 +27,7 @@ struct Response {
   std::string location;
   std::string date;
   std::string body;
+  std::string range;  // Content-Range
 };
 
 struct Request {

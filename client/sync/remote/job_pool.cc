@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "client/sync/source.h"
+
 namespace gabion::sync::remote {
 namespace {
 
@@ -58,6 +60,7 @@ JobPool::LaneKind JobPool::lane_for(const Job& job) {
       if (job.size <= kBatchDownloadBytesMax && !job.digest.empty()) return LaneKind::batch_download;
       return is_large ? LaneKind::large_download : LaneKind::small_transfer;
     case Job::Action::upload:
+      if (is_stand_in(job.digest)) return LaneKind::small_transfer;
       if (job.digest == job.replaced_digest && bytes_of(job) > kResentBytesMax && !is_large) return LaneKind::small_transfer;
       return is_large ? LaneKind::large_upload : LaneKind::batch;
     default: return LaneKind::batch;

@@ -91,6 +91,9 @@ Outcome<RemoteNode> read_node(const json::object& object) {
   node.deleted = flag_in(object, "deleted");
   if (node.kind == Kind::folder) return node;
   TRY(node.content, checked_token(text_in(object, "content")));
+  if (object.contains("locator")) {
+    TRY(node.locator, checked_token(text_in(object, "locator")));
+  }
   const auto size = integer_in(object, "size");
   if (!size || *size < 0 || *size > kFileBytesMax) return malformed_response();
   node.size = static_cast<std::uint64_t>(*size);

@@ -9,7 +9,7 @@ struct Session::Parts {
   Parts(SessionOptions options, Files& files, Traffic& traffic, const Clock& clock, Rng& rng)
       : upstream{std::move(options.server), traffic, clock},
         context{upstream, options.disk, files, StateFolder(options.state_folder), Ids(rng)},
-        feed(upstream, options.disk, rng, options.wake),
+        feed(upstream, options.disk, rng, options.wake, options.wants_locators),
         jobs(context, options.wake, options.abandon_after) {}
 
   Upstream upstream;

@@ -8,6 +8,7 @@
 
 #include "client/sync/remote/responses.h"
 #include "client/sync/remote/work.h"
+#include "client/sync/source.h"
 #include "common/digest_parts.h"
 #include "common/encoding.h"
 
@@ -217,6 +218,10 @@ class FileUpload {
 
 Outcome<JobOutput> upload_file(const Work& work) {
   TRY(const auto file, work.context.files.open(work.job.file));
+  if (is_stand_in(work.job.digest)) {
+    TRY_OK(copy_onto_itself(work));
+    return JobOutput();
+  }
   TRY(const bool is_copied, upload_by_reference(work));
   if (is_copied || (work.job.digest == work.job.replaced_digest && copy_onto_itself(work))) return JobOutput();
   std::optional<Outline> outline = work.context.state.outline(work.job.digest);

@@ -4,7 +4,7 @@ namespace gabion::sync {
 namespace {
 
 constexpr std::size_t kStoredSentMax = 64;
-constexpr unsigned kHasRemote = 1, kHasLocal = 2, kHasSynced = 4, kHasPlacing = 8;
+constexpr unsigned kHasRemote = 1, kHasLocal = 2, kHasSynced = 4, kHasPlacing = 8, kHasLocator = 16;
 
 class ItemWriter {
  public:
@@ -121,11 +121,13 @@ void code_item(auto& coder, auto& item) {
 
 std::string encode_item(const Item& item) {
   ItemWriter writer;
+  const bool has_locator = item.remote && !item.remote->locator.empty();
   writer.number(item.kind);
   writer.number((item.remote ? kHasRemote : 0) | (item.local ? kHasLocal : 0) | (item.synced ? kHasSynced : 0) |
-                (item.placing ? kHasPlacing : 0));
+                (item.placing ? kHasPlacing : 0) | (has_locator ? kHasLocator : 0));
   writer.number(item.sent.size());
   code_item(writer, item);
+  if (has_locator) writer.text(item.remote->locator, {});
   return std::move(writer.bytes);
 }
 
@@ -151,6 +153,7 @@ std::optional<Item> decode_item(const ItemColumns& columns, std::string_view byt
   if (parts & kHasPlacing) item->placing.emplace();
   item->sent.resize(sent);
   code_item(reader, *item);
+  if ((parts & kHasLocator) != 0 && item->remote) reader.text(item->remote->locator, {});
   if (!reader.has_read_all()) item.reset();
   return item;
 }

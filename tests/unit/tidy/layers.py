@@ -50,7 +50,10 @@ LAYERS = {
     "client/sync/platform/windows": BASE + ["client/sync", "client/sync/platform"],
     "client/sync/selftest": BASE + ["client/sync", "client/sync/platform", "client/sync/platform/windows"],
     "client/sync/remote": BASE + ["client/sync", "client/s3/signer.h"],
-    "client/sync/app": BASE + ["client/sync"] + [f"client/sync/{part}" for part in ("engine", "state", "platform", "remote")],
+    "client/sync/mount": BASE + ["client/sync", "client/sync/engine/status.h"]
+                         + [f"client/sync/{part}" for part in ("state", "platform", "platform/linux", "remote")],
+    "client/sync/app": BASE + ["client/sync", "client/sync/mount/on_demand.h"]
+                       + [f"client/sync/{part}" for part in ("engine", "state", "platform", "remote")],
     "client/sync/app/commands": BASE + ["client/sync"] + [f"client/sync/{part}" for part in ("app", "platform", "remote", "selftest")],
     "client/sync/tray": BASE,
     "client/sync/tray/windows": BASE + [f"client/sync/{part}" for part in ("tray", "platform", "platform/windows")],
@@ -142,6 +145,7 @@ LIBRARIES = {
     "utf8proc": ["metadata/state/name_matcher.cc"],
     "sqlite3.h": ["client/sync/state"],
     "curl/": ["client/sync/remote", "common/curl/library.h"],
+    "fuse3/": ["client/sync/mount/fuse_library.h"],
     "ldap.h": ["gateway/ldap/library.h"],
     "gtk/": ["client/sync/tray"],
     "xxhash.h": ["gateway/aws/checksum.cc"],

@@ -27,6 +27,8 @@ struct Arguments {
   std::string expires;
   std::string version;
   std::optional<Flow> flow;
+  std::optional<std::string> cache;
+  bool on_demand = false;
   bool browser = false;
   bool create = false;
   bool json = false;
@@ -39,6 +41,8 @@ using Command = Result<Exit>(const Profile& profile, const Arguments& arguments)
 Command log_in, log_out, list_disks;
 // setup.cc
 Command add_folder, remove_folder, pause_folders, resume_folders, exclude_paths, include_paths, configure;
+// on_demand.cc
+Command pin_paths, unpin_paths, free_paths;
 // run.cc
 Command run_sync;
 // inspect.cc

@@ -6,6 +6,7 @@
 #include "client/sync/app/display.h"
 #include "client/sync/app/folders.h"
 #include "client/sync/app/terminal.h"
+#include "common/text.h"
 
 namespace gabion::sync::app {
 namespace {
@@ -39,6 +40,15 @@ Result<Exit> decide(const Profile& profile, const Arguments& arguments, Request:
   return exit;
 }
 
+void print_usage(const json::value& usage) {
+  const auto size = [&](const char* member) { return format_size(number_of(usage, member)); };
+  print_line(fmt::format("  On demand: {} pinned, {} of {} cached, {} only on this computer.", size("pinned_bytes"),
+                         size("cached_bytes"), size("cache_limit"), size("unsynced_bytes")));
+  for (const json::value& program : usage.at("programs").as_array()) {
+    print_line(fmt::format("    {} fetched by {}", format_size(number_of(program, "bytes")), text_of(program, "name")));
+  }
+}
+
 }  // namespace
 
 Result<Exit> show_status(const Profile& profile, const Arguments& arguments) {
@@ -58,6 +68,7 @@ Result<Exit> show_status(const Profile& profile, const Arguments& arguments) {
         last != nullptr && !status.at("running").as_bool()) {
       print_line(fmt::format("  Last run, {}: {}", time_of(*last), text_of(*last, "message")));
     }
+    if (const json::value* usage = folder.as_object().if_contains("on_demand")) print_usage(*usage);
     for (const std::string& line : detail_lines(folder, kPathsInStatus)) print_line(line);
     const json::array& excluded = folder.at("excluded").as_array();
     if (!excluded.empty()) print_line(fmt::format("  Excluded ({}):", excluded.size()));

@@ -61,7 +61,8 @@ class CommandLine {
 
   Result<Exit> run(std::vector<std::string> words) {
     // CLI11 takes "[a,b]" for a list wherever an argument may be repeated.
-    const bool takes_paths = !words.empty() && (words.front() == "exclude" || words.front() == "include");
+    constexpr std::string_view kTakingPaths[] = {"exclude", "include", "pin", "unpin", "free"};
+    const bool takes_paths = !words.empty() && std::ranges::count(kTakingPaths, std::string_view(words.front())) != 0;
     for (std::string& word : words) {
       if (takes_paths && word.starts_with('[')) word.insert(0, "./");
     }
@@ -134,6 +135,10 @@ class CommandLine {
     auto* down = add_flow("--download-only", Flow::download, "Never change the disk; local changes are set aside");
     auto* up = add_flow("--upload-only", Flow::upload, "Leave changes on the server there")->excludes(down);
     add_flow("--two-way", Flow::both, "Sync in both directions; the default for a new folder")->excludes(down, up);
+    folder.add_flag("--on-demand", arguments_.on_demand, "Mount the disk, and fetch files when they are read (Linux)");
+    folder.add_option_function<std::string>(
+        "--cache", [this](const std::string& size) { arguments_.cache = size; },
+        "How much an on-demand folder keeps besides pinned files; the default is 20GB");
     folder.footer("Without a login, it uses and stores AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.");
     add("remove", remove_folder, "Stop syncing a folder; no file is deleted").add_option("DIR", arguments_.path)->required();
     add("run", run_sync, "Sync all folders until stopped")
@@ -155,6 +160,9 @@ class CommandLine {
     add_for_path("why", explain_path, "Explain the state of a file");
     add_for_paths("exclude", exclude_paths, "Keep paths only on the server");
     add_for_paths("include", include_paths, "Sync excluded or withheld paths again");
+    add_for_paths("pin", pin_paths, "Keep paths of an on-demand folder on this computer");
+    add_for_paths("unpin", unpin_paths, "Let pinned paths be evicted when the cache is full");
+    add_for_paths("free", free_paths, "Unpin paths, and evict them now");
     CLI::App& share = add_for_path("share", share_path, "Create a public link");
     share.add_option("--access", arguments_.access, "view, download (the default) or upload");
     share.add_option("--expires", arguments_.expires, "Such as 12h, 30d or never; the default is 7d");

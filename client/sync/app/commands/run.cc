@@ -70,7 +70,7 @@ Result<Exit> sync_through_daemon(const Profile& profile) {
 }
 
 Result<Exit> serve(const Profile& profile, bool once, const Waker& waker, NativeHandle signals, const FileHandle& lock) {
-  Folders folders(profile, true, [&waker] { waker.wake(); });
+  Folders folders(profile, true, [&waker] { waker.wake(); }, !once);
   // It is closed before the folders are, so that a command waits for the lock rather than for a response.
   TRY(const auto listener, listen_on_channel(profile.state_directory()));
   TRY_OK(folders.reload());

@@ -171,6 +171,40 @@ Result<> remove_exclusion(FolderSettings& folder, const std::string& path) {
   return Error(Errc::not_found, fmt::format("\"{}\" is not excluded.", path));
 }
 
+// An on-demand folder has no marker: all that it has is in its state directory.
+Result<> set_up_on_demand(const Arguments& arguments, FolderSettings& folder) {
+  const bool is_new = folder.id.empty();
+  if (!folder.is_on_demand()) {
+    if (!arguments.on_demand && arguments.cache) return Error(Errc::invalid, "--cache needs --on-demand.");
+    if (!arguments.on_demand) return {};
+    if (!is_new) return Error(Errc::invalid, fmt::format("{} is a plain synced folder. Choose an empty one.", folder.path));
+  }
+  if (folder.flow == Flow::upload) return Error(Errc::invalid, "An on-demand folder cannot be upload-only.");
+  if (is_new || arguments.cache) {
+    TRY(folder.cache_bytes, parse_cache_size(arguments.cache.value_or("20GB")));
+  }
+  if (!is_new) return {};
+  if constexpr (!kIsWindows) TRY_OK(mount::prepare_mount_point(folder.path));
+  folder.id = new_folder_id();
+  return {};
+}
+
+// The state of a removed on-demand folder may have the only copy of a file. After a failure the folder is added again.
+Result<std::string> keep_local_files(const Profile& profile, const FolderSettings& folder, const std::vector<AccessKey>& keys) {
+  if (!folder.is_on_demand()) return "Its files stay, here and on the server.";
+  Result<std::uint64_t> count = 0;
+  if constexpr (!kIsWindows) count = mount::export_local_files(profile.directory_of(folder), folder.path);
+  if (count)
+    return fmt::format("It keeps what was pinned or not uploaded: {}. The rest is on the server.", counted(*count, "file"));
+  TRY_OK(change_settings(profile, [&](Settings& settings) -> Result<> {
+    settings.folders.push_back(folder);
+    settings.keys.insert(settings.keys.end(), keys.begin(), keys.end());
+    return {};
+  }));
+  return Error(count.error().code,
+               fmt::format("The folder is not removed, as its files cannot be kept. {}", count.error().message));
+}
+
 // The daemon has closed it.
 void delete_state(const Profile& profile, const FolderSettings& folder) {
   std::error_code error;
@@ -295,8 +329,9 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
       TRY_OK(add_exclusion(*folder, path));
     }
     TRY_OK(check_own_files(profile, *folder));
+    TRY_OK(set_up_on_demand(arguments, *folder));
     // A folder without its marker may be an empty mount point. With a new id it has no history, so nothing is deleted.
-    if (const auto marker = read_marker(folder->path); !before || !marker || *marker != folder->id) {
+    if (const auto marker = read_marker(folder->path); !folder->is_on_demand() && (!before || !marker || *marker != folder->id)) {
       folder->id = new_folder_id();
       TRY_OK(mark_folder(*folder));
     }
@@ -312,6 +347,9 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
   if (is_repaired) delete_state(profile, *before);
   print_line(fmt::format("{} is synced with {}", wanted.path, wanted.url()));
   if (wanted.flow != Flow::both) print_line(fmt::format("It is {}.", kFlowNames.at(static_cast<std::size_t>(wanted.flow))));
+  if (wanted.is_on_demand()) {
+    print_line(fmt::format("It is mounted while gabion-sync runs, with a cache of {}.", format_size(wanted.cache_bytes)));
+  }
   if (moved_from) print_line(fmt::format("It was moved from {}, and keeps its state.", *moved_from));
   if (is_repaired) print_line("The folder's marker is repaired. Both sides are merged, and nothing is deleted.");
   mention_next_run(profile);
@@ -321,6 +359,7 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
 Result<Exit> remove_folder(const Profile& profile, const Arguments& arguments) {
   TRY(const std::string path, real_path(arguments.path));
   FolderSettings removed;
+  std::vector<AccessKey> keys;
   TRY_OK(change_settings(profile, [&](Settings& settings) -> Result<> {
     const auto folder = std::ranges::find_if(settings.folders, [&](const FolderSettings& each) {
       return each.path == path || each.path == arguments.path;  // a part of it may have become a symbolic link
@@ -328,11 +367,14 @@ Result<Exit> remove_folder(const Profile& profile, const Arguments& arguments) {
     if (folder == settings.folders.end()) return Error(Errc::not_found, fmt::format("{} is not a synced folder.", path));
     removed = *folder;
     settings.folders.erase(folder);
-    std::erase_if(settings.keys, [&](const AccessKey& key) { return key.folder == removed.id; });
+    const auto is_its_key = [&](const AccessKey& key) { return key.folder == removed.id; };
+    std::ranges::copy_if(settings.keys, std::back_inserter(keys), is_its_key);
+    std::erase_if(settings.keys, is_its_key);
     return {};
   }));
+  TRY(const std::string kept, keep_local_files(profile, removed, keys));
   delete_state(profile, removed);
-  print_line(fmt::format("{} is not synced any more. Its files stay, here and on the server.", removed.path));
+  print_line(fmt::format("{} is not synced any more. {}", removed.path, kept));
   return Exit::done;
 }
 

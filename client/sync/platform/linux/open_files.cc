@@ -15,10 +15,10 @@ constexpr std::int64_t kWriterPatienceNs = 30'000'000'000;
 constexpr Duration kOpenFileInterval = std::chrono::minutes(1);
 constexpr std::array<std::string_view, 3> kDatabaseSuffixes = {"-wal", "-shm", "-journal"};
 
-bool is_part_of_database(const FolderTree& tree, const std::string& path) {
+bool is_part_of_database(const OpenFiles::Exists& exists, const std::string& path) {
   return std::ranges::any_of(kDatabaseSuffixes, [&](std::string_view suffix) {
     const std::string other = path.ends_with(suffix) ? path.substr(0, path.size() - suffix.size()) : path + std::string(suffix);
-    return tree.open(other, O_PATH).has_value();
+    return exists(other);
   });
 }
 
@@ -33,7 +33,11 @@ Result<> OpenFiles::admit(const FolderTree& tree, const Seen& file, const FileHa
     turns_.erase(file.path);
     return {};
   }
-  if (is_part_of_database(tree, file.path)) {
+  return admit_written(file, [&](const std::string& path) { return tree.open(path, O_PATH).has_value(); });
+}
+
+Result<> OpenFiles::admit_written(const Seen& file, const Exists& exists) {
+  if (is_part_of_database(exists, file.path)) {
     return Error(Errc::conflict, "It is part of a database that is open. It is uploaded when the program closes it.");
   }
   const bool is_recent = std::abs(static_cast<std::int64_t>(clock_.wall()) * 1000 - file.stamp.ctime_ns) < kWriterPatienceNs;

@@ -3,6 +3,7 @@
 // it is open, as its file alone is not consistent. Thread-safe.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <mutex>
 #include <string>
@@ -18,6 +19,9 @@ class OpenFiles {
 
   // Errc::conflict if `file`, which is open as `opened`, has to wait.
   Result<> admit(const FolderTree& tree, const Seen& file, const FileHandle& opened);
+  // The same for a file that is known to have a writer.
+  using Exists = std::function<bool(const std::string& path)>;
+  Result<> admit_written(const Seen& file, const Exists& exists);
 
  private:
   struct Turn {

@@ -1,0 +1,198 @@
+#include "client/sync/mount/on_demand.h"
+
+#include <fmt/format.h>
+
+#include <tuple>
+
+#include "client/sync/mount/fuse_mount.h"
+#include "client/sync/mount/pin_fetcher.h"
+#include "client/sync/mount/placeholder_jobs.h"
+#include "client/sync/mount/tracking_store.h"
+#include "client/sync/remote/content_fetcher.h"
+#include "common/text.h"
+
+namespace gabion::sync::mount {
+namespace {
+
+constexpr std::size_t kFetchThreadsMax = 32;
+constexpr std::size_t kPinThreads = 4;
+constexpr std::size_t kProgramsShown = 3;
+constexpr std::chrono::seconds kUpkeepInterval(1);
+
+constexpr std::pair<std::string_view, std::string_view> kNotices[] = {
+    {kRecoveredFolder, "These files were found without a record, and may not be on the server. Move them out, or delete them."},
+    {kLostFolder, "The content of these files is neither here nor on the server. Delete the folder when you have seen them."}};
+
+std::string describe_row(const Row& row) {
+  if (row.is_folder()) return row.is_pinned ? "It is pinned." : "";
+  if (row.shelf() == Shelf::wanted) return "It is to stay on this computer, but is not downloaded yet.";
+  if (row.shelf() == Shelf::none) return "It is fetched when it is read.";
+  if (row.is_pinned) return "It is pinned, and on this computer.";
+  if (row.is_local || row.block_bytes >= row.size) return "It is on this computer.";
+  return fmt::format("{} of it is on this computer.", format_size(row.block_bytes));
+}
+
+class OnDemandFolder final : public OnDemand {
+ public:
+  OnDemandFolder(Options options, remote::Traffic& traffic, const Clock& clock)
+      : options_(std::move(options)), fetcher_(options_.disk, traffic, clock) {}
+
+  Result<> open(const Clock& clock, Rng& rng) {
+    const Spawn spawn = [this](std::function<void()> task) { fetches_.run(std::move(task)); };
+    TRY(volume_, Volume::open({options_.directory, options_.cache_bytes}, {fetcher_, spawn, clock, rng}));
+    pins_.emplace(*volume_, kPinThreads);
+    repeat([this](Volume::Lock& lock) { pins_->run_if_due(lock); });
+    repeat([this, told = std::uint64_t{0}](Volume::Lock&) mutable {
+      if (!volume_->clean_up() || std::exchange(told, version()) != version()) volume_->signal();
+    });
+    return {};
+  }
+
+  ~OnDemandFolder() override {
+    if (!volume_) return;
+    Volume::Lock lock = volume_->lock();
+    is_closing_ = true;
+    pins_->set_enabled(false);
+    lock.unlock();
+    has_work_.notify_all();
+    fetcher_.stop();
+    mount_.reset();
+    threads_.clear();
+    lock.lock();
+    std::ignore = volume_->flush();  // the next start recovers
+  }
+
+  void configure(const Result<remote::Server>& server, std::uint64_t cache_bytes, bool syncs) override {
+    fetcher_.set_server(server);
+    const Volume::Lock lock = volume_->lock();
+    volume_->set_cache_limit(cache_bytes);
+    pins_->set_enabled(syncs);
+    pins_->retry();
+    has_work_.notify_all();
+  }
+
+  Result<Ports> attach(Store& store) override {
+    Ports ports;
+    ports.store = make_tracking_store(store, *volume_);
+    if (!mount_ && !options_.mount_point.empty()) {
+      TRY(mount_, FuseMount::start(*volume_, options_.mount_point));
+    }
+    auto files = std::make_unique<VirtualFiles>(*volume_);
+    ports.make_jobs = [&view = *files](Jobs& real, std::function<void()> wake) {
+      return std::make_unique<PlaceholderJobs>(real, view, std::move(wake));
+    };
+    ports.files = std::move(files);
+    return ports;
+  }
+
+  Result<> check() override {
+    if (mount_ && !mount_->is_mounted()) return Error(Errc::unavailable, "The folder was unmounted, and is being mounted again.");
+    const Volume::Lock lock = volume_->lock();
+    return volume_->catalog().state();
+  }
+
+  Result<QueueSize> keep(const std::string& path, Keep how) override {
+    const Volume::Lock lock = volume_->lock();
+    const std::optional<Row> row = volume_->catalog().resolve(path);
+    TRY_OK(volume_->catalog().state());
+    if (!row) return Error(Errc::not_found, fmt::format("The folder has no \"{}\".", path));
+    volume_->set_pinned(*row, how == Keep::pin);
+    pins_->retry();
+    has_work_.notify_all();
+    if (how == Keep::free) return volume_->evict_below(*row);
+    TRY_OK(volume_->flush());
+    return QueueSize();
+  }
+
+  void retry_pins() override {
+    const Volume::Lock lock = volume_->lock();
+    pins_->retry();
+    has_work_.notify_all();
+  }
+
+  bool has(const std::string& path) override {
+    const Volume::Lock lock = volume_->lock();
+    return volume_->catalog().resolve(path).has_value();
+  }
+
+  std::string describe(const std::string& path) override {
+    const Volume::Lock lock = volume_->lock();
+    const std::optional<Row> row = volume_->catalog().resolve(path);
+    return row ? describe_row(*row) : "";
+  }
+
+  Phase amend(Phase phase) override {
+    const Volume::Lock lock = volume_->lock();
+    return phase == Phase::idle && pins_->is_behind() ? Phase::syncing : phase;
+  }
+
+  void amend(Status& status) override {
+    status.phase = amend(status.phase);
+    const Volume::Lock lock = volume_->lock();
+    Catalog& catalog = volume_->catalog();
+    if (pins_->is_behind()) {
+      status.remaining.items += catalog.total(Shelf::wanted).items;
+      status.remaining.bytes += catalog.total(Shelf::wanted).bytes;
+    }
+    const Problems missing = pins_->failures();
+    status.failures.count += missing.count;
+    if (status.failures.first.empty()) status.failures.first = missing.first;
+    for (const auto& [path, reason] : kNotices) {
+      if (const auto folder = catalog.resolve(path); !folder || !catalog.has_children(folder->inode)) continue;
+      ++status.failures.count;
+      status.failures.first.insert(status.failures.first.begin(), {std::string(path), std::string(reason)});
+    }
+  }
+
+  Usage usage() override {
+    const Volume::Lock lock = volume_->lock();
+    const auto bytes = [&](Shelf shelf) { return volume_->catalog().total(shelf).bytes; };
+    const auto& fetched = volume_->fetched_by_program();
+    Usage usage{bytes(Shelf::cached), bytes(Shelf::pinned), bytes(Shelf::unsynced), {fetched.begin(), fetched.end()}};
+    std::ranges::sort(usage.programs, std::greater(), [](const auto& program) { return program.second; });
+    usage.programs.resize(std::min(usage.programs.size(), kProgramsShown));
+    return usage;
+  }
+
+  std::uint64_t generation() override {
+    const Volume::Lock lock = volume_->lock();
+    return version();
+  }
+
+ private:
+  std::uint64_t version() const {
+    std::uint64_t sum = volume_->catalog().version();
+    for (const auto& [program, bytes] : volume_->fetched_by_program()) sum += bytes;
+    return sum;
+  }
+
+  void repeat(std::function<void(Volume::Lock&)> work) {
+    threads_.emplace_back([this, work = std::move(work)] {
+      for (Volume::Lock lock = volume_->lock(); !is_closing_;) {
+        work(lock);
+        if (!is_closing_) has_work_.wait_for(lock, kUpkeepInterval);
+      }
+    });
+  }
+
+  const Options options_;
+  remote::ContentFetcher fetcher_;
+  std::unique_ptr<Volume> volume_;
+  TaskPool fetches_{kFetchThreadsMax};
+  std::optional<PinFetcher> pins_;
+  std::condition_variable has_work_;
+  bool is_closing_ = false;  // under the volume's lock
+  std::vector<std::jthread> threads_;
+  std::unique_ptr<FuseMount> mount_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<OnDemand>> open_on_demand(OnDemand::Options options, remote::Traffic& traffic, const Clock& clock,
+                                                 Rng& rng) {
+  auto folder = std::make_unique<OnDemandFolder>(std::move(options), traffic, clock);
+  TRY_OK(folder->open(clock, rng));
+  return std::unique_ptr<OnDemand>(std::move(folder));
+}
+
+}  // namespace gabion::sync::mount

@@ -1,0 +1,169 @@
+// Volume is what an on-demand folder has on this computer: its catalog, its local files and its cache. FileSystem shows it to the
+// user, and VirtualFiles to the engine. docs/design/sync-on-demand.md has its format.
+//
+// One mutex orders all of them. Callers hold lock(); a method that takes the lock releases it while it waits for the server or a
+// sync. Destroying a volume commits nothing. Its fetches must have ended by then.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <unordered_map>
+
+#include "client/sync/mount/block_reader.h"
+#include "client/sync/mount/catalog.h"
+#include "common/rng.h"
+
+namespace gabion::sync::mount {
+
+inline constexpr std::string_view kTrashFolder = ".gabion/trash";
+inline constexpr std::string_view kRecoveredFolder = ".gabion/Recovered";  // files that the catalog does not know
+inline constexpr std::string_view kLostFolder = ".gabion/Lost";            // the names of files whose content is gone
+
+struct VolumeOptions {
+  std::string directory;
+  std::uint64_t cache_bytes = 0;
+  std::uint64_t spare_bytes = 64 * MiB;  // of the drive, which only the databases may use
+};
+
+class Volume {
+ public:
+  using Lock = std::unique_lock<std::mutex>;
+  // What they refer to must outlive the volume.
+  struct Services {
+    Fetcher& fetcher;
+    Spawn spawn;
+    const Clock& clock;
+    Rng& rng;
+  };
+  enum class Use { read, write };
+
+  // volume_recovery.cc. Repairs what a crash, or the loss of any of its files, has left.
+  static Result<std::unique_ptr<Volume>> open(const VolumeOptions& options, const Services& services);
+  ~Volume();
+  // Takes a new identity if the catalog is older than the engine has seen it. The engine then merges, and deletes nothing.
+  void require_flushes(std::int64_t flushes);
+
+  // volume.cc: the tree.
+  Lock lock() { return Lock(mutex_); }
+  Catalog& catalog() { return *catalog_; }
+  const Clock& clock() const { return services_.clock; }
+  const std::string& directory() const { return options_.directory; }
+  // Differs with every call.
+  std::int64_t now_ns();
+  Stamp stamp_of(const Row& row) const;
+  Row new_row(std::uint32_t mode);
+  // Saves a new or moved row under a free name. It inherits the folder's pin.
+  void link(Row& row, Inode parent, std::string name);
+  // `parent` is kUnlinked or kSuperseded.
+  void unlink(Row row, Inode parent);
+  // Moves it to a free name at or near this path.
+  void set_aside(Row row, std::string_view path);
+  void set_pinned(const Row& top, bool is_pinned);
+  // For the engine: the folders whose entries have changed, and a descriptor that signal() makes readable.
+  void note_change(Inode folder);
+  std::set<Inode> take_changes() { return std::exchange(changes_, {}); }
+  int signals() const { return signals_.get(); }
+  void signal() const;
+  Result<> flush();
+
+  // volume_content.cc: the bytes of files. Reads and changes come between acquire() and release().
+  std::string local_path(Inode inode) const;
+  Result<> acquire(const Row& row, Use use);
+  void release(Inode inode, Use use);
+  bool is_open(Inode inode) const { return open_.contains(inode); }
+  bool has_writer(Inode inode) const;
+  Result<std::size_t> read(Lock& lock, Inode inode, std::uint64_t offset, MutableBytes out, const Waiter* waiter);
+  Result<> write(Lock& lock, Inode inode, std::uint64_t offset, ByteView bytes, const Waiter* waiter);
+  Result<> resize(Lock& lock, Inode inode, std::uint64_t size, const Waiter* waiter);
+  Result<> sync(Lock& lock, Inode inode);
+  Result<> make_local(Lock& lock, Inode inode, const Waiter* waiter);
+  // These do not save the row. The first makes it local with the file at `from`, or an empty one.
+  Result<> adopt(Row& row, const std::string& from = {});
+  Result<> seal(Row& row, Source source);
+  // A stranded local file is the only copy, and must not look like one that the server has.
+  Result<> unseal_if_stranded(Inode inode);
+  const std::map<std::string, std::uint64_t>& fetched_by_program() const { return fetched_; }
+
+  // volume_space.cc
+  void set_cache_limit(std::uint64_t bytes) { options_.cache_bytes = bytes; }
+  // Evicts until the drive has room for these bytes. Errc::exhausted.
+  Result<> make_room(std::uint64_t bytes);
+  // Evicts what may be evicted at and below the row, and returns what stays.
+  Result<QueueSize> evict_below(const Row& top);
+  // Commits, deletes what has neither a name nor a reader, and enforces the limits. Call it every second.
+  Result<> clean_up();
+
+ private:
+  struct OpenFile {
+    int handles = 0;
+    int writers = 0;
+    FileHandle local;
+    std::shared_ptr<BlockReader> blocks;
+    std::string program = Waiter().program;  // that last waited for it
+  };
+
+  Volume(VolumeOptions options, Services services);
+  std::string catalog_path() const { return directory() + "/tree.db"; }
+  std::string ballast_path() const { return directory() + "/ballast"; }
+  std::string blocks_path(Inode inode) const;
+  Result<Row> row_of(Inode inode);
+  void touch_folder(Inode folder);
+  void record_name(const Row& row) const;
+
+  Result<> recover();
+  Result<> recover_row(Row row);
+  Result<> recover_stray_file(Inode inode);
+  void renew_identity();
+
+  Result<> open_local(Inode inode, OpenFile& file);
+  Result<BlockReader::Grant> reserve(Inode inode, std::uint64_t bytes, bool must_store);
+  void count_fetched(Inode inode, std::uint64_t bytes);
+  std::uint64_t measure_blocks(Inode inode) const;
+  Result<> replace_blocks(Row row, const std::string& from);
+  Result<Row> begin_write(Inode inode);
+  void end_write(Row row, std::uint64_t size);
+
+  std::uint64_t free_bytes() const;
+  bool is_drive_full() const { return free_bytes() < options_.spare_bytes; }
+  bool evict_until(const std::function<bool()>& is_enough);
+  void evict(Row row);
+  Result<> delete_nameless();
+  void purge_trash();
+
+  VolumeOptions options_;
+  const Services services_;
+  std::mutex mutex_;
+  std::optional<Catalog> catalog_;
+  FileHandle files_;  // the directory of the local files
+  FileHandle signals_;
+  std::unordered_map<Inode, OpenFile> open_;
+  std::set<Inode> changes_;
+  std::map<std::string, std::uint64_t> fetched_;
+  std::optional<std::int64_t> flushes_at_start_;  // until they are checked
+  std::int64_t ticks_ = 0;
+  TimePoint purge_at_;
+  bool has_new_files_ = true;  // since the last flush
+  bool has_new_seals_ = false;
+  bool has_ballast_ = false;
+};
+
+// A local file that the server has is *sealed*: its modification time, before 1974, is derived from the content. Any write
+// breaks the seal, whatever becomes of the catalog.
+inline constexpr std::int64_t kSealSecondsMax = 100'000'000;
+// An extended attribute of a local file, for its recovery.
+inline constexpr const char* kNameAttribute = "user.gabion.name";
+inline constexpr std::int64_t kSecondNs = 1'000'000'000;
+
+inline timespec timespec_of(std::int64_t ns) {
+  const std::int64_t rest = ns % kSecondNs;
+  return rest < 0 ? timespec{ns / kSecondNs - 1, rest + kSecondNs} : timespec{ns / kSecondNs, rest};
+}
+
+inline std::int64_t nanoseconds_of(const timespec& time) {
+  constexpr std::int64_t kSecondsMax = INT64_MAX / kSecondNs - 1;
+  return std::clamp<std::int64_t>(time.tv_sec, -kSecondsMax, kSecondsMax) * kSecondNs + time.tv_nsec;
+}
+
+}  // namespace gabion::sync::mount

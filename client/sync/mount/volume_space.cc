@@ -1,0 +1,107 @@
+// Eviction, and the other ways in which the volume gives space back.
+#include <fcntl.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "client/sync/mount/volume.h"
+
+namespace gabion::sync::mount {
+namespace {
+
+constexpr std::int64_t kTrashNs = kSecondNs * 30 * 24 * 3600;
+constexpr Duration kPurgeInterval = std::chrono::hours(1);
+constexpr std::uint64_t kSpareBytesPerBallast = 8;
+
+}  // namespace
+
+std::uint64_t Volume::free_bytes() const {
+  struct statvfs drive{};
+  return ::fstatvfs(files_.get(), &drive) == 0 ? drive.f_bavail * drive.f_frsize : 0;
+}
+
+void Volume::evict(Row row) {
+  // After a power cut, the row must say where the bytes are.
+  if (has_new_seals_ && !flush()) return;
+  ::unlink((row.is_local ? local_path(row.inode) : blocks_path(row.inode)).c_str());
+  row.is_local = false;
+  row.block_bytes = 0;
+  catalog_->put(row);
+}
+
+bool Volume::evict_until(const std::function<bool()>& is_enough) {
+  if (is_enough()) return true;
+  for (auto page = catalog_->shelved(Shelf::cached, {}); !page.empty(); page = catalog_->shelved(Shelf::cached, page.back())) {
+    for (const Row& row : page) {
+      if (!is_open(row.inode)) evict(row);
+      if (is_enough()) return true;
+    }
+  }
+  return false;
+}
+
+Result<QueueSize> Volume::evict_below(const Row& top) {
+  QueueSize staying;
+  for (const Inode inode : catalog_->subtree(top)) {
+    TRY(const Row row, row_of(inode));
+    if (row.shelf() == Shelf::cached && !is_open(inode)) {
+      evict(row);
+    } else if (row.shelf() == Shelf::cached || row.shelf() == Shelf::unsynced) {
+      staying = {staying.items + 1, staying.bytes + (row.is_local ? row.size : row.block_bytes)};
+    }
+  }
+  TRY_OK(flush());
+  return staying;
+}
+
+Result<> Volume::make_room(std::uint64_t bytes) {
+  const std::uint64_t needed = options_.spare_bytes + bytes;
+  const auto fits = [&] { return free_bytes() >= needed; };
+  if (fits()) return {};
+  if (free_bytes() < options_.spare_bytes / 2 && std::exchange(has_ballast_, false)) ::unlink(ballast_path().c_str());
+  TRY_OK(delete_nameless());
+  const bool is_in_vain = bytes != 0 && free_bytes() + catalog_->total(Shelf::cached).bytes < needed;
+  if (is_in_vain || !evict_until(fits)) return file_error(ENOSPC, "keep the file on this computer");
+  return {};
+}
+
+Result<> Volume::delete_nameless() {
+  std::vector<Inode> inodes = catalog_->children(kUnlinked);
+  std::ranges::copy(catalog_->children(kSuperseded), std::back_inserter(inodes));
+  std::erase_if(inodes, [&](Inode inode) { return is_open(inode); });
+  if (inodes.empty()) return {};
+  TRY_OK(flush());
+  for (const Inode inode : inodes) {
+    ::unlink(local_path(inode).c_str());
+    ::unlink(blocks_path(inode).c_str());
+    catalog_->erase(inode);
+  }
+  return {};
+}
+
+void Volume::purge_trash() {
+  const std::optional<Row> trash = catalog_->resolve(kTrashFolder);
+  if (!trash) return;
+  std::vector<Inode> inodes = catalog_->subtree(*trash);
+  std::ranges::reverse(inodes);
+  for (const Inode inode : inodes) {
+    const std::optional<Row> row = catalog_->get(inode);
+    if (row && (row->is_folder() ? !catalog_->has_children(inode) : row->ctime_ns < now_ns() - kTrashNs)) unlink(*row, kUnlinked);
+  }
+}
+
+Result<> Volume::clean_up() {
+  // The ballast lets the databases work when other programs have filled the drive.
+  if (make_room(0) && !std::exchange(has_ballast_, true)) {
+    const FileHandle ballast(::open(ballast_path().c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+    ::fallocate(ballast.get(), 0, 0, static_cast<off_t>(options_.spare_bytes / kSpareBytesPerBallast));
+  }
+  // Not right after the start, when the clock is most likely to be wrong.
+  if (purge_at_ <= clock().now() && std::exchange(purge_at_, clock().now() + kPurgeInterval) != TimePoint()) purge_trash();
+  TRY_OK(delete_nameless());
+  evict_until([&] { return catalog_->total(Shelf::cached).bytes <= options_.cache_bytes; });
+  return catalog_->commit();
+}
+
+}  // namespace gabion::sync::mount

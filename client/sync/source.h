@@ -1,0 +1,42 @@
+// Where the bytes of a file that is fetched on demand are on the server, and the interface that fetches them.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "common/bytes.h"
+#include "common/result.h"
+
+namespace gabion::sync {
+
+// Where the server has no digest, a text with this prefix stands in for it until the bytes are hashed.
+inline constexpr std::string_view kStandInPrefix = "content:";
+inline bool is_stand_in(std::string_view digest) { return digest.starts_with(kStandInPrefix); }
+
+struct Source {
+  std::string node;
+  std::string content;
+  std::string locator;  // see RemoteNode
+  std::string name;     // that the file had with this locator
+  std::string digest;
+  bool operator==(const Source&) const = default;
+};
+
+class Fetcher {
+ public:
+  struct Range {
+    std::uint64_t offset = 0;
+    std::uint64_t length = 0;
+    std::uint64_t file_size = 0;
+  };
+  // Gets the bytes in order, with the server's ETag of the whole content. An error ends the fetch.
+  using Receiver = std::function<Result<>(std::string_view etag, ByteView bytes)>;
+
+  virtual ~Fetcher() = default;
+  // Blocks; thread-safe. Errc::not_found only if the server says that it does not have the content.
+  virtual Result<> fetch(const Source& source, Range range, const Receiver& receive) = 0;
+};
+
+}  // namespace gabion::sync
