@@ -9,6 +9,8 @@ namespace gabion::tiering {
 namespace {
 
 constexpr Duration kTick = std::chrono::seconds(1);
+constexpr int kIdleRestFactor = 20;
+constexpr Duration kIdleRestMax = std::chrono::seconds(30);
 constexpr Duration kRestMax = std::chrono::minutes(10);
 constexpr Duration kCheckInterval = std::chrono::minutes(1), kFailedCheckInterval = std::chrono::seconds(5);
 constexpr Duration kRenewInterval = std::chrono::minutes(10);
@@ -103,11 +105,16 @@ task<void> Worker::keep_token(Context ctx, Tier tier) {
 
 task<void> Worker::move(Context ctx, Tier tier) {
   while (has_checked_ && !is_interrupted()) {
+    const TimePoint began = core_.deps.clock.now();
     const auto has_moved = co_await mover_.run_once(ctx, tier);
     const auto view = core_.deps.placement.view();
     const Tier* const current = view->tier(id_);
     if (!has_moved) LOG(debug, "tiering", "cannot read the queue, will retry", field("error", has_moved.error().message));
-    if (!has_moved || !*has_moved || current == nullptr) break;
+    if (!has_moved || !*has_moved || current == nullptr) {
+      // Asking many idle groups, or a remote that fails, takes only a small part of the time.
+      co_await stop_.sleep(core_.deps.clock, std::min(kIdleRestFactor * (core_.deps.clock.now() - began), kIdleRestMax));
+      break;
+    }
     tier = *current;
   }
 }
