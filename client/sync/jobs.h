@@ -55,6 +55,7 @@ struct FinishedJob {
   Key key = 0;
   Result<JobOutput> result;
   bool is_forbidden = false;  // the server does not let this user make the change
+  bool is_lost = false;       // the file was a placeholder whose content is gone, and has left the folder
 };
 
 class Jobs {

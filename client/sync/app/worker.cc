@@ -165,9 +165,10 @@ void Worker::keep_open() {
 Result<> Worker::open() {
   const std::string directory = surroundings_.profile.directory_of(folder_);
   TRY_OK(make_private_directory(directory));
+  TRY_OK(open_on_demand());  // first, as it makes room on a full drive
   auto opened = std::make_unique<OpenFolder>();
   TRY(opened->store, open_database(database_path()));
-  TRY(mount::OnDemand::Ports mounted, attach_on_demand(*opened->store));
+  TRY(mount::OnDemand::Ports mounted, on_demand_ ? on_demand_->attach(*opened->store) : mount::OnDemand::Ports());
   opened->tracking_store = std::move(mounted.store);
   opened->files = on_demand_ ? std::move(mounted.files)
                              : make_local_files({.path = folder_.path, .id = folder_.id, .device = device_}, surroundings_.clock);
@@ -178,7 +179,7 @@ Result<> Worker::open() {
   remote::SessionOptions options;
   if (server_) options.server = *server_;
   options.disk = folder_.disk;
-  options.wants_locators = folder_.is_on_demand();
+  options.is_on_demand = folder_.is_on_demand();
   options.state_folder = directory + "/transfers";
   options.wake = [this] { waker_.wake(); };
   remote::Session& session =
@@ -196,7 +197,7 @@ Result<> Worker::open() {
   return {};
 }
 
-Result<mount::OnDemand::Ports> Worker::attach_on_demand(Store& store) {
+Result<> Worker::open_on_demand() {
   if constexpr (!kIsWindows) {
     if (folder_.is_on_demand() && !on_demand_) {
       const mount::OnDemand::Options options{surroundings_.profile.directory_of(folder_),
@@ -204,9 +205,8 @@ Result<mount::OnDemand::Ports> Worker::attach_on_demand(Store& store) {
       TRY(on_demand_, mount::open_on_demand(options, surroundings_.traffic, surroundings_.clock, surroundings_.rng));
     }
   }
-  if (!on_demand_) return mount::OnDemand::Ports();
-  on_demand_->configure(server_, folder_.cache_bytes, is_active_);
-  return on_demand_->attach(store);
+  if (on_demand_) on_demand_->configure(server_, folder_.cache_bytes, is_active_);
+  return {};
 }
 
 Phase Worker::phase() const { return on_demand_ ? on_demand_->amend(open_->engine->phase()) : open_->engine->phase(); }

@@ -58,7 +58,7 @@ class Worker {
   void run();
   void keep_open();
   Result<> open();
-  Result<mount::OnDemand::Ports> attach_on_demand(Store& store);
+  Result<> open_on_demand();
   void close();
   Phase phase() const;
   std::uint64_t generation() const;

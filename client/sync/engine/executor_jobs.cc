@@ -157,6 +157,15 @@ bool Executor::collect() {
       finish(job, *item, *std::move(done.result));
       continue;
     }
+    if (done.is_lost) {
+      // Its absence must not count as a deletion, whatever the server has under its name by now.
+      Item lost = *item;
+      lost.local.reset();
+      lost.synced.reset();
+      lost.sent.clear();
+      tree_.save(std::move(lost));
+      continue;
+    }
     const bool is_repeated = failures_.find(*item).has_value();
     failures_.add(*item, done.result.error(), done.is_forbidden);
     const bool sends_no_file = job.action == Job::Action::remove || job.action == Job::Action::move;

@@ -66,7 +66,7 @@ Result<> BlockReader::obtain(Lock& lock, std::uint64_t block, MutableBytes out, 
     run = run_with(block);
     // A file manager reads the first bytes of every file.
     if (!run) run = start_run(lock, block, block == 0 && !must_store ? 1 : kRunMin, must_store);
-    const auto is_over = [&] { return is_retired_ || run->error || block < run->next || block >= run->end; };
+    const auto is_over = [&] { return is_retired_ || run->error || block < run->next; };
     while (!arrival_.wait_for(lock, kCancelCheckInterval, is_over)) {
       lock.unlock();
       if (waiter->is_cancelled()) return read_cancelled();
@@ -128,50 +128,44 @@ void BlockReader::read_ahead(Lock& lock, std::uint64_t block, bool must_store) {
 }
 
 Result<> BlockReader::fetch(Run& run) {
-  const std::uint64_t offset = run.next * kBlockBytes;
-  const auto length = [&] { return std::min(file_.size(), run.end * kBlockBytes) - offset; };
-  TRY(const Grant grant, supply_.reserve(length(), run.must_store));
-  {
-    const Lock lock(mutex_);
-    lacks_room_ = !grant.has_room;
-    // Memory would not hold the rest until it is read.
-    if (lacks_room_ && run.end > run.next + kRunMin) {
-      run.end = run.next + kRunMin;
-      ahead_ = 0;
-    }
-  }
+  TRY(const Source source, supply_.source());
+  const std::uint64_t first = run.next;
+  const auto bytes_left = [&] { return std::min(file_.size(), run.end * kBlockBytes) - run.next * kBlockBytes; };
   std::vector<std::byte> block;
-  block.reserve(file_.length_of(run.next));
-  return supply_.fetcher.fetch(
-      grant.source, {offset, length(), file_.size()}, [&](std::string_view etag, ByteView bytes) -> Result<> {
-        while (!bytes.empty()) {
-          const ByteView part = bytes.first(std::min(bytes.size(), file_.length_of(run.next) - block.size()));
-          block.insert(block.end(), part.begin(), part.end());
-          bytes = bytes.subspan(part.size());
-          if (block.size() < file_.length_of(run.next)) break;
-          supply_.count_fetched(block.size());
-          TRY_OK(deliver(run, grant, etag, block));
-          arrival_.notify_all();
-          block.clear();
-        }
-        return {};
-      });
+  block.reserve(file_.length_of(first));
+  const auto receive = [&](std::string_view etag, ByteView bytes) -> Result<> {
+    while (!bytes.empty()) {
+      const ByteView part = bytes.first(std::min(bytes.size(), file_.length_of(run.next) - block.size()));
+      block.insert(block.end(), part.begin(), part.end());
+      bytes = bytes.subspan(part.size());
+      if (block.size() < file_.length_of(run.next)) break;
+      if ((run.next - first) % kRunMin == 0) {
+        TRY(run.has_room, supply_.admit(std::min(bytes_left(), kRunMin * kBlockBytes), run.must_store));
+      }
+      TRY_OK(deliver(run, is_stand_in(source.digest) ? etag : "", block));
+      arrival_.notify_all();
+      block.clear();
+    }
+    return {};
+  };
+  return supply_.fetcher.fetch(source, {first * kBlockBytes, bytes_left(), file_.size()}, receive);
 }
 
-Result<> BlockReader::deliver(Run& run, const Grant& grant, std::string_view etag, ByteView bytes) {
+Result<> BlockReader::deliver(Run& run, std::string_view etag, ByteView bytes) {
   const Lock lock(mutex_);
   if (is_retired_) return read_cancelled();
   // Without a digest, only the ETag shows that a restored server has given the content id to other bytes.
-  if (is_stand_in(grant.source.digest) && !file_.accept_etag(etag)) {
+  if (!etag.empty() && !file_.accept_etag(etag)) {
     has_other_etag_ = true;
     return Error(Errc::not_found, "The server has other bytes than those that were read before.");
   }
   if (run.must_store) {
     TRY_OK(file_.store(run.next, bytes));
-  } else if (!grant.has_room || !file_.store(run.next, bytes)) {
+  } else if (!run.has_room || !file_.store(run.next, bytes)) {
     if (passing_.size() == kPassingMax) passing_.pop_front();
     passing_.emplace_back(run.next, std::vector(bytes.begin(), bytes.end()));
   }
+  lacks_room_ = !run.has_room;
   ++run.next;
   return {};
 }

@@ -25,16 +25,12 @@ using Spawn = std::function<void(std::function<void()>)>;
 
 class BlockReader : public std::enable_shared_from_this<BlockReader> {
  public:
-  struct Grant {
-    Source source;
-    bool has_room = false;
-  };
   struct Supply {
     Fetcher& fetcher;
     const Spawn& spawn;
-    // Is called before each fetch. With `must_store`, the limit of the cache does not apply.
-    std::function<Result<Grant>(std::uint64_t bytes, bool must_store)> reserve;
-    std::function<void(std::uint64_t bytes)> count_fetched;
+    std::function<Result<Source>()> source;
+    // Whether the cache takes these bytes, which have begun to arrive. With `must_store`, its limit does not apply.
+    std::function<Result<bool>(std::uint64_t bytes, bool must_store)> admit;
   };
 
   BlockReader(BlockFile file, Supply supply) : supply_(std::move(supply)), file_(std::move(file)) {}
@@ -53,6 +49,7 @@ class BlockReader : public std::enable_shared_from_this<BlockReader> {
     std::uint64_t next = 0;
     std::uint64_t end = 0;
     bool must_store = false;
+    bool has_room = false;
     std::optional<Error> error = {};
   };
 
@@ -63,7 +60,7 @@ class BlockReader : public std::enable_shared_from_this<BlockReader> {
   std::shared_ptr<Run> start_run(Lock& lock, std::uint64_t first, std::uint64_t count, bool must_store);
   void read_ahead(Lock& lock, std::uint64_t block, bool must_store);
   Result<> fetch(Run& run);
-  Result<> deliver(Run& run, const Grant& grant, std::string_view etag, ByteView bytes);
+  Result<> deliver(Run& run, std::string_view etag, ByteView bytes);
 
   const Supply supply_;
   std::mutex mutex_;

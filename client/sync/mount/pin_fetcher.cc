@@ -6,6 +6,7 @@ namespace gabion::sync::mount {
 namespace {
 
 constexpr Duration kPassInterval = std::chrono::seconds(15);
+constexpr Duration kPausePerFailure = std::chrono::milliseconds(2);  // so that many cost little while the server is away
 constexpr std::size_t kFailuresListed = 100;
 
 }  // namespace
@@ -63,7 +64,7 @@ void PinFetcher::run_if_due(Volume::Lock& lock) {
   if (!is_enabled_ || !volume_.flush()) return;
   served_ = serving;
   failures_ = std::move(failures);
-  repeat_at_ = volume_.clock().now() + kPassInterval;
+  repeat_at_ = volume_.clock().now() + kPassInterval + kPausePerFailure * static_cast<std::int64_t>(failures_.count);
   volume_.signal();
 }
 

@@ -75,8 +75,9 @@ void PlaceholderJobs::conclude(const Upload& upload, FinishedJob& done) {
     }
     done.result = changed_meanwhile();
   } else if (!done.result && is_lost && row && !row->is_local) {
-    // Dropping a file that the server has would delete it there. As a forbidden change, it first becomes a new file.
+    // After a crash, dropping a synced file would count as a deletion. As a forbidden change, it first becomes a new file.
     done.is_forbidden = !upload.creates;
+    done.is_lost = upload.creates;
     if (upload.creates) volume_.set_aside(*row, join_path(kLostFolder, upload.file.path));
     done.result = Error(Errc::conflict, done.result.error().message);
   } else if (!done.result && done.result.error().code == Errc::invalid) {

@@ -118,8 +118,9 @@ class Volume {
   void renew_identity();
 
   Result<> open_local(Inode inode, OpenFile& file);
-  Result<BlockReader::Grant> reserve(Inode inode, std::uint64_t bytes, bool must_store);
-  void count_fetched(Inode inode, std::uint64_t bytes);
+  BlockReader::Supply supply_for(Inode inode);
+  Result<Row> open_placeholder(Inode inode);
+  Result<bool> admit(Inode inode, std::uint64_t bytes, bool must_store);
   std::uint64_t measure_blocks(Inode inode) const;
   Result<> replace_blocks(Row row, const std::string& from);
   Result<Row> begin_write(Inode inode);

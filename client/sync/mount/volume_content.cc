@@ -57,11 +57,7 @@ Result<> Volume::acquire(const Row& row, Use use) {
     if (row.is_local) {
       TRY_OK(open_local(inode, file));
     } else {
-      const auto reserve_for = [this, inode](std::uint64_t bytes, bool must_store) { return reserve(inode, bytes, must_store); };
-      const auto count_for = [this, inode](std::uint64_t bytes) { count_fetched(inode, bytes); };
-      file.blocks =
-          std::make_shared<BlockReader>(BlockFile(blocks_path(inode), row.size, row.seal),
-                                        BlockReader::Supply{services_.fetcher, services_.spawn, reserve_for, count_for});
+      file.blocks = std::make_shared<BlockReader>(BlockFile(blocks_path(inode), row.size, row.seal), supply_for(inode));
     }
     open_.emplace(inode, std::move(file));
   }
@@ -86,27 +82,39 @@ void Volume::release(Inode inode, Use use) {
 
 bool Volume::has_writer(Inode inode) const { return is_open(inode) && open_.at(inode).writers > 0; }
 
-Result<BlockReader::Grant> Volume::reserve(Inode inode, std::uint64_t bytes, bool must_store) {
-  const Lock held = lock();
-  TRY(Row row, row_of(inode));
-  if (!is_open(inode) || row.is_local) return Error(Errc::cancelled, "The file was closed.");
+BlockReader::Supply Volume::supply_for(Inode inode) {
+  const auto find_source = [this, inode]() -> Result<Source> {
+    const Lock held = lock();
+    TRY(Row row, open_placeholder(inode));
+    return std::move(row.source);
+  };
+  const auto admit_bytes = [this, inode](std::uint64_t bytes, bool must_store) {
+    const Lock held = lock();
+    return admit(inode, bytes, must_store);
+  };
+  return {services_.fetcher, services_.spawn, find_source, admit_bytes};
+}
+
+Result<Row> Volume::open_placeholder(Inode inode) {
+  if (!is_open(inode) || !open_.at(inode).blocks) return Error(Errc::cancelled, "The file was closed.");
+  return row_of(inode);
+}
+
+Result<bool> Volume::admit(Inode inode, std::uint64_t bytes, bool must_store) {
+  TRY(Row row, open_placeholder(inode));
+  if (fetched_.size() == kProgramsMax) {
+    fetched_.erase(std::ranges::min_element(fetched_, {}, &decltype(fetched_)::value_type::second));
+  }
+  fetched_[open_.at(inode).program] += bytes;
   const auto fits = [&] { return catalog_->total(Shelf::cached).bytes + bytes <= options_.cache_bytes; };
   if (must_store) {
     TRY_OK(make_room(bytes));
   } else if (row.backing != Backing::server || !evict_until(fits) || !make_room(bytes)) {
-    return BlockReader::Grant{row.source, false};
+    return false;
   }
   row.block_bytes = std::min(row.block_bytes + bytes, row.size);
   catalog_->put(row);
-  return BlockReader::Grant{row.source, true};
-}
-
-void Volume::count_fetched(Inode inode, std::uint64_t bytes) {
-  const Lock held = lock();
-  if (!is_open(inode)) return;
-  fetched_[open_.at(inode).program] += bytes;
-  if (fetched_.size() > kProgramsMax)
-    fetched_.erase(std::ranges::min_element(fetched_, {}, &decltype(fetched_)::value_type::second));
+  return true;
 }
 
 Result<std::size_t> Volume::read(Lock& lock, Inode inode, std::uint64_t offset, MutableBytes out, const Waiter* waiter) {

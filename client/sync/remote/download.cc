@@ -77,12 +77,9 @@ class Download {
     LocalPieces local(work_);
     while (!local.empty() && writer_.size() < job_.size) {
       std::uint64_t offset = writer_.size();
-      Request request("GET", api_path(work_.context.disk, "outline"), Access::read);
-      request.query = {{"path", job_.path}, {"revision", job_.revision}, {"offset", std::to_string(offset)}};
-      const auto document = work_.caller.send_for_json(request);
-      const auto pieces = document ? read_pieces(*document) : document.error();
-      if (!pieces || pieces->empty()) break;
-      for (const Outline::Piece& piece : *pieces) {
+      const std::vector<Outline::Piece> pieces = fetch_pieces(work_, offset);
+      if (pieces.empty()) break;
+      for (const Outline::Piece& piece : pieces) {
         if (work_.caller.connection().is_interrupted()) return interrupted();
         if (piece.length > job_.size - offset) return {};
         if (const ByteView bytes = local.read(piece); !bytes.empty()) {
@@ -149,6 +146,14 @@ Outcome<Outline> download_verified(const Work& work, StagedWriter& writer) {
 }
 
 }  // namespace
+
+std::vector<Outline::Piece> fetch_pieces(const Work& work, std::uint64_t offset) {
+  Request request("GET", api_path(work.context.disk, "outline"), Access::read);
+  request.query = {{"path", work.job.path}, {"revision", work.job.revision}, {"offset", std::to_string(offset)}};
+  const auto document = work.caller.send_for_json(request);
+  auto pieces = document ? read_pieces(*document) : document.error();
+  return pieces ? *std::move(pieces) : std::vector<Outline::Piece>();
+}
 
 Outcome<JobOutput> download_file(const Work& work) {
   TRY(const auto writer, work.context.files.stage(staging_name(work.job), work.job.size));

@@ -8,8 +8,8 @@ namespace gabion::sync::remote {
 struct Session::Parts {
   Parts(SessionOptions options, Files& files, Traffic& traffic, const Clock& clock, Rng& rng)
       : upstream{std::move(options.server), traffic, clock},
-        context{upstream, options.disk, files, StateFolder(options.state_folder), Ids(rng)},
-        feed(upstream, options.disk, rng, options.wake, options.wants_locators),
+        context{upstream, options.disk, files, StateFolder(options.state_folder), Ids(rng), options.is_on_demand},
+        feed(upstream, options.disk, rng, options.wake, options.is_on_demand),
         jobs(context, options.wake, options.abandon_after) {}
 
   Upstream upstream;

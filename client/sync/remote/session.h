@@ -26,7 +26,7 @@ struct SessionOptions {
   std::function<void()> wake;
   // An unfinished multipart upload is aborted when no large upload has been asked for in this time.
   Duration abandon_after = std::chrono::minutes(10);
-  bool wants_locators = false;
+  bool is_on_demand = false;
 };
 
 // A large file on its way.

@@ -60,11 +60,24 @@ Outcome<> copy_onto_itself(const Work& work) {
   return {};
 }
 
+// The server reads the version to outline it, so it is asked for no more than twice the pieces of the new one.
+std::optional<Outline> outline_of_base(const Work& work, const Outline& file) {
+  if (work.job.revision.empty()) return std::nullopt;
+  std::optional<Outline> base = work.context.state.outline(work.job.replaced_digest);
+  if (base || !work.context.is_on_demand) return base;
+  for (base.emplace(); base->pieces.size() < 2 * file.pieces.size();) {
+    const std::vector<Outline::Piece> pieces = fetch_pieces(work, base->size);
+    if (pieces.empty()) break;
+    for (const Outline::Piece& piece : pieces) base->size += base->pieces.emplace_back(piece).length;
+  }
+  return base;
+}
+
 class FileUpload {
  public:
   FileUpload(const Work& work, FileReader& file, Outline outline)
       : work_(work), context_(work.context), caller_(work.caller), job_(work.job), file_(file), outline_(std::move(outline)) {
-    const auto base = job_.revision.empty() ? std::nullopt : context_.state.outline(job_.replaced_digest);
+    const auto base = outline_of_base(work, outline_);
     if (base) matches_ = find_matches(*base, outline_);
   }
 

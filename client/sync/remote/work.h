@@ -23,6 +23,7 @@ struct JobContext {
   Files& files;
   StateFolder state;
   Ids tokens;
+  bool is_on_demand;  // so the replaced version of a file may never have been hashed here
   QuotaHolds quota_holds{upstream.clock};
 };
 
@@ -44,6 +45,8 @@ Outcome<JobOutput> hash_file(const Work& work);
 
 // download.cc
 Outcome<JobOutput> download_file(const Work& work);
+// The pieces of the job's revision on the server, from an offset on. Empty at its end, or if the server does not tell.
+std::vector<Outline::Piece> fetch_pieces(const Work& work, std::uint64_t offset);
 // The contents of small files, from one request. Absent where that fails for any reason: download_file() then finds the cause.
 std::vector<std::optional<std::string>> fetch_contents(JobContext& context, Caller& caller, std::span<const Job> jobs);
 Outcome<JobOutput> stage_contents(const Work& work, std::string_view contents);

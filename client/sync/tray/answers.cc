@@ -52,6 +52,7 @@ FolderState folder_from(const Json& json) {
   for (const Json& warning : list_in(json, "warnings")) {
     if (warning.is_string()) folder.warnings.emplace_back(warning.get_string().subview());
   }
+  folder.is_on_demand = field(json, "on_demand").is_object();
   folder.held_on_server = notes_in(json, "held_on_server");
   folder.held_locally = notes_in(json, "held_locally");
   folder.failures = notes_in(json, "failures");

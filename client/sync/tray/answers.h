@@ -36,6 +36,7 @@ struct FolderState {
   FileNotes unsyncable;
   FileNotes conflicts;
   std::vector<RecentFile> recent;
+  bool is_on_demand = false;
 
   std::uint64_t held() const { return held_on_server.count + held_locally.count; }
 };

@@ -1,7 +1,9 @@
 #include "client/sync/tray/indicator.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "client/sync/tray/keeping.h"
 #include "client/sync/tray/texts.h"
 
 namespace gabion::sync::tray {
@@ -63,6 +65,11 @@ Indicator::Indicator(TrayActions& actions, const std::string& icons)
   append_item(menu_, gtk_separator_menu_item_new());
   folders_ = append_submenu(menu_, tr("Open folder", "打开文件夹"));
   recent_ = append_submenu(menu_, tr("Recent files", "最近的文件"));
+  on_demand_ = append_submenu(menu_, tr("Files on demand", "按需文件"));
+  for (const Keeping how : {Keeping::pin, Keeping::unpin, Keeping::free}) {
+    append_item(gtk_menu_item_get_submenu(GTK_MENU_ITEM(on_demand_)), title_of(how) + "…",
+                [&actions, how] { actions.change_keeping(how); });
+  }
   GtkWidget* status = append_item(menu_, tr("Show status", "显示状态"), showing(Tab::recent));
   toggle_ = append_item(menu_, "", [&actions] { actions.toggle(); });
   append_item(menu_, tr("Add a folder…", "添加文件夹…"), [&actions] { actions.show_setup(); });
@@ -86,6 +93,7 @@ void Indicator::show(const SyncState& state) {
   update_item(conflicts_, tr("Conflicts ({})", "冲突 ({})", conflicts), conflicts > 0);
   update_item(problems_, tr("Not synced ({})", "未同步 ({})", problems), problems > 0);
   update_item(toggle_, label_of(toggle_of(state)), !state.folders.empty());
+  gtk_widget_set_visible(on_demand_, std::ranges::any_of(state.folders, &FolderState::is_on_demand));
   update_submenu(folders_, folder_rows(state), folder_rows_);
   std::vector<ListRow> recent = recent_rows(state);
   if (recent.size() > kRecentInMenu) recent.resize(kRecentInMenu);

@@ -29,6 +29,7 @@ class Indicator {
   GtkWidget* problems_;
   GtkWidget* folders_;
   GtkWidget* recent_;
+  GtkWidget* on_demand_;
   GtkWidget* toggle_;
   std::vector<ListRow> folder_rows_;
   std::vector<ListRow> recent_rows_;

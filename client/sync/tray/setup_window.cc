@@ -84,12 +84,14 @@ GtkWidget* SetupWindow::make_sign_in_page() {
 }
 
 GtkWidget* SetupWindow::make_folder_page() {
+  gtk_button_set_label(GTK_BUTTON(on_demand_), tr("Download files only when they are opened", "仅在打开文件时下载").c_str());
   on_signal(disk_, "changed", [this] { suggest_folder(); });
   return make_form(tr("Choose a disk and a folder", "选择网盘和文件夹"),
                    tr("The folder and the disk are kept the same. Files that are already in the folder are uploaded.",
                       "文件夹与网盘的内容将保持一致。文件夹中已有的文件会被上传。"),
                    {{tr("_Disk", "网盘(_D)"), disk_, ""},
-                    {tr("_Folder", "文件夹(_F)"), folder_, "", make_button(tr("_Browse…", "浏览(_B)…"), [this] { browse(); })}});
+                    {tr("_Folder", "文件夹(_F)"), folder_, "", make_button(tr("_Browse…", "浏览(_B)…"), [this] { browse(); })},
+                    {tr("_On demand", "按需下载(_O)"), on_demand_, ""}});
 }
 
 void SetupWindow::show_page(GtkWidget* page, GtkWidget* focus) {
@@ -191,11 +193,13 @@ void SetupWindow::add_folder() {
                                   "此账户没有网盘。请在网页中创建，或联系管理员。"));
   }
   if (typed_in(folder_).empty()) return set_or_hide(error_, tr("Choose a folder.", "请选择文件夹。"));
-  submit({"add", "--", absolute_path(typed_in(folder_)), disks_.at(static_cast<std::size_t>(chosen)).url}, "",
-         [this](const auto&) {
-           gtk_widget_hide(window_);
-           added_();
-         });
+  std::vector<std::string> arguments{"add", "--", absolute_path(typed_in(folder_)),
+                                     disks_.at(static_cast<std::size_t>(chosen)).url};
+  if (gtk_toggle_button_get_active(GTK_TOGGLE_BUTTON(on_demand_))) arguments.insert(arguments.begin() + 1, "--on-demand");
+  submit(std::move(arguments), "", [this](const auto&) {
+    gtk_widget_hide(window_);
+    added_();
+  });
 }
 
 }  // namespace gabion::sync::tray

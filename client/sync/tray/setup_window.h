@@ -45,6 +45,7 @@ class SetupWindow {
   GtkWidget* tenant_ = gtk_entry_new();
   GtkWidget* disk_ = gtk_combo_box_text_new();
   GtkWidget* folder_ = gtk_entry_new();
+  GtkWidget* on_demand_ = gtk_check_button_new();
   GtkWidget* error_ = make_label("", Style::error);
   GtkWidget* spinner_ = gtk_spinner_new();
   GtkWidget* back_;

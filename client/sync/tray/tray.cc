@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "client/sync/tray/keeping.h"
+
 namespace gabion::sync::tray {
 namespace {
 
@@ -55,6 +57,11 @@ void Tray::approve_deletions(const std::string& folder) {
 }
 
 void Tray::reject_deletions(const std::string& folder) { run_client({"reject-deletes", "--", folder}, "", report_and_refresh()); }
+
+void Tray::change_keeping(Keeping how) {
+  std::vector<std::string> command = ask_for_keeping(how, state_);
+  if (!command.empty()) run_client(std::move(command), "", report_and_refresh());
+}
 
 void Tray::refresh() {
   if (std::exchange(is_asking_, true)) return;

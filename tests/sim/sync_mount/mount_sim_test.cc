@@ -311,6 +311,10 @@ std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
 
 }  // namespace
 
+TEST_CASE("a lost placeholder does not delete the file that another computer has uploaded again") {
+  CHECK_NOTHROW(MountWorld(937, false).run());
+}
+
 TEST_CASE("the invariants of files on demand hold in random runs") {
   if (::access("/dev/shm", W_OK) == 0) ::setenv("TMPDIR", "/dev/shm", 1);  // where a sync costs nothing
   const bool is_single = std::getenv("GABION_SIM_SEED") != nullptr;

@@ -136,6 +136,7 @@ TEST_CASE_METHOD(Rig, "eviction takes the least recently used, and nothing that 
   volume->set_cache_limit(2 * MiB + 512 * KiB);
   volume->clean_up().value();
   fails_after = 0;
+  CHECK(read(add("offline", 4 * MiB), MiB, 1) == "errno 5");  // makes no room in vain
   for (const char* name : {"open", "pinned", "edited", "recent"}) CHECK(reads_right(row(name).inode, 0, MiB));
   CHECK(read(row("old").inode, 0, 1) == "errno 5");
 }

@@ -1,0 +1,16 @@
+// The dialog in which the user chooses what to pin, unpin or free. For the main thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/sync/tray/actions.h"
+#include "client/sync/tray/answers.h"
+
+namespace gabion::sync::tray {
+
+std::string title_of(Keeping how);
+// The arguments for gabion-sync; empty if the user cancels. The main loop runs meanwhile.
+std::vector<std::string> ask_for_keeping(Keeping how, const SyncState& state);
+
+}  // namespace gabion::sync::tray
