@@ -8,9 +8,6 @@ namespace gabion::sync::tray {
 // In the order of the tabs.
 enum class Tab { recent, conflicts, problems, deletions };
 
-// What is to become of files in an on-demand folder.
-enum class Keeping { pin, unpin, free };
-
 class TrayActions {
  public:
   virtual ~TrayActions() = default;
@@ -20,8 +17,6 @@ class TrayActions {
   virtual void toggle() = 0;
   virtual void approve_deletions(const std::string& folder) = 0;
   virtual void reject_deletions(const std::string& folder) = 0;
-  // Asks for the files.
-  virtual void change_keeping(Keeping how) = 0;
   virtual void quit() = 0;
 };
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/sync/tray/keeping.h"
 #include "client/sync/tray/texts.h"
 
 namespace gabion::sync::tray {
@@ -53,7 +52,7 @@ void update_submenu(GtkWidget* item, std::vector<ListRow> rows, std::vector<List
 
 }  // namespace
 
-Indicator::Indicator(TrayActions& actions, const std::string& icons)
+Indicator::Indicator(TrayActions& actions, const std::string& icons, const std::function<void(Keeping)>& change_keeping)
     : indicator_(app_indicator_new("gabion-sync", "gabion-sync-paused", APP_INDICATOR_CATEGORY_APPLICATION_STATUS)) {
   const auto showing = [&actions](Tab tab) { return [&actions, tab] { actions.show_status(tab); }; };
   headline_ = append_item(menu_, "");
@@ -68,7 +67,7 @@ Indicator::Indicator(TrayActions& actions, const std::string& icons)
   on_demand_ = append_submenu(menu_, tr("Files on demand", "按需文件"));
   for (const Keeping how : {Keeping::pin, Keeping::unpin, Keeping::free}) {
     append_item(gtk_menu_item_get_submenu(GTK_MENU_ITEM(on_demand_)), title_of(how) + "…",
-                [&actions, how] { actions.change_keeping(how); });
+                [change_keeping, how] { change_keeping(how); });
   }
   GtkWidget* status = append_item(menu_, tr("Show status", "显示状态"), showing(Tab::recent));
   toggle_ = append_item(menu_, "", [&actions] { actions.toggle(); });

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "client/sync/tray/actions.h"
+#include "client/sync/tray/keeping.h"
 #include "client/sync/tray/summary.h"
 #include "client/sync/tray/widgets.h"
 
@@ -14,7 +15,7 @@ namespace gabion::sync::tray {
 class Indicator {
  public:
   // `icons` is a folder with the icons, or empty if they are installed.
-  Indicator(TrayActions& actions, const std::string& icons);
+  Indicator(TrayActions& actions, const std::string& icons, const std::function<void(Keeping)>& change_keeping);
 
   void show(const SyncState& state);
 

@@ -4,10 +4,12 @@
 #include <string>
 #include <vector>
 
-#include "client/sync/tray/actions.h"
 #include "client/sync/tray/answers.h"
 
 namespace gabion::sync::tray {
+
+// What is to become of files in an on-demand folder.
+enum class Keeping { pin, unpin, free };
 
 std::string title_of(Keeping how);
 // The arguments for gabion-sync; empty if the user cancels. The main loop runs meanwhile.

@@ -15,7 +15,7 @@ constexpr guint kRestingIntervalMs = 5000;
 
 Tray::Tray(GApplication* application, const std::string& icons)
     : application_(application),
-      indicator_(*this, icons),
+      indicator_(*this, icons, [this](Keeping how) { change_keeping(how); }),
       status_(*this),
       setup_([this] {
         start_daemon(Start::also_at_login, report_and_refresh());

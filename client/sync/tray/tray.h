@@ -23,10 +23,10 @@ class Tray final : public TrayActions {
   void toggle() override;
   void approve_deletions(const std::string& folder) override;
   void reject_deletions(const std::string& folder) override;
-  void change_keeping(Keeping how) override;
   void quit() override { g_application_quit(application_); }
 
  private:
+  void change_keeping(Keeping how);
   void refresh();
   void on_status(const CommandResult& result);
   CommandDone report_and_refresh();
