@@ -12,6 +12,9 @@ namespace gabion::gateway::upkeep {
 namespace {
 
 constexpr std::size_t kLookupsAtOnce = 50;
+// A version keeps internal values among its headers too.
+constexpr std::string_view kSentHeaders[] = {"cache-control", "content-disposition", "content-encoding", "content-language",
+                                             "expires"};
 
 using MadeVersion = std::optional<metadata::Version>;
 
@@ -44,8 +47,8 @@ void add_metadata(const metadata::Version& version, boost::json::object& object)
   boost::json::object& all = object["userMetadata"].emplace_object();
   all["content-type"] = type;
   for (const metadata::Pair& pair : version.headers()) {
-    const bool is_internal = pair.name().find(':') != std::string::npos;
-    if (!is_internal) all[to_lower(pair.name())] = as_utf8(pair.value());
+    const std::string name = to_lower(pair.name());
+    if (std::ranges::count(kSentHeaders, name) != 0) all[name] = as_utf8(pair.value());
   }
   for (const metadata::Pair& pair : version.user_metadata()) all[metadata_header(pair.name())] = as_utf8(pair.value());
 }
