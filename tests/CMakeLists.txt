@@ -15,6 +15,7 @@ set(slow_scripts fault.restore_faults integration.restore_scopes fault.recorded_
   fault.backup_kills integration.containers integration.lintian integration.monitoring integration.active_directory integration.previews_more web.gallery_more
   compat.aws-sdk-go compat.minio-go compat.aws-sdk-java compat.aws-sdk-rust integration.hashicorp_vault
   web.upgrade web.operator_pages_more web.hostile_files_firefox web.family_firefox
+  integration.events_kafka integration.events_nats integration.events_amqp integration.events_expired
   compat.mc compat.terraform compat.pyarrow compat.deltalake compat.hadoop-s3a compat.pgbackrest compat.docker-registry
   integration.import_minio integration.replication_minio compat.keystone web.files_more web.everyday_more
   compat.iam fault.aged_store web.uploads web.tenant

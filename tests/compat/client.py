@@ -2,7 +2,6 @@
 
 import hashlib
 import os
-import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -11,6 +10,7 @@ from outcome import check, check_equal, run_test, say
 from payload import stream
 from score import settle
 from server import ROOT, Server, clean_environment
+from toolchains import need_version
 
 KIB, MIB = 1024, 1024 * 1024
 # Names that clients, shells, XML and signatures tend to get wrong.
@@ -51,15 +51,6 @@ def client_test(body, **server_options):
     run_test(with_server)
 
 
-def need_version(program, least, question="--version"):
-    """Fails unless the program is there, in this version or a newer one."""
-    check(shutil.which(program), f"{program} is not installed")
-    told = subprocess.run([program, question], capture_output=True, text=True, check=True).stdout
-    version = re.search(r"(\d+)\.(\d+)\S*", told)
-    check(tuple(map(int, version.groups())) >= least,
-          f"{program} {'.'.join(map(str, least))} or newer is needed, this is {version.group()}")
-
-
 def install_packages(source, directory, node_needed):
     """What the lock file in `source` names, with the files beside it, into `directory`: with the machine's own npm registry, and
     only when the lock file has changed since."""
@@ -73,24 +64,6 @@ def install_packages(source, directory, node_needed):
                           text=True, timeout=240, check=False)
     check(done.returncode == 0, f"npm ci: {done.stderr[-2000:]}")
     shutil.copyfile(lock, installed)
-
-
-def build(*command, cwd):
-    """Runs with the environment of the test runner, which has the package manager settings."""
-    done = subprocess.run([str(word) for word in command], cwd=cwd, capture_output=True, text=True, timeout=1200, check=False,
-                          stdin=subprocess.DEVNULL, env={**os.environ, "GOTOOLCHAIN": "local"})
-    check(done.returncode == 0, f"{command[0]} ended with {done.returncode}: {done.stdout[-1500:]}{done.stderr[-1500:]}")
-
-
-def install_jars(source, directory):
-    """What pom.xml in `source` names, unless it is there already. Returns the class path."""
-    need_version("java", (17, 0))
-    need_version("mvn", (3, 6))
-    jars = directory / "jars"
-    if not jars.exists() or jars.stat().st_mtime < (source / "pom.xml").stat().st_mtime:
-        build("mvn", "-q", "-B", "dependency:copy-dependencies", f"-DoutputDirectory={jars}", cwd=source)
-        jars.touch()
-    return f"{jars}/*"
 
 
 def write_file(path, size, seed):

@@ -4,7 +4,8 @@ import os
 import sys
 from pathlib import Path
 
-from client import Client, check_same_tree, client_test, install_jars, write_tree
+from client import Client, check_same_tree, client_test, write_tree
+from toolchains import install_jars
 from outcome import check, check_equal
 from score import passed
 

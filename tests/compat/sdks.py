@@ -5,7 +5,8 @@ import os
 import sys
 from pathlib import Path
 
-from client import Client, build, client_test, install_jars, install_packages, need_version
+from client import Client, client_test, install_packages
+from toolchains import build, install_jars, need_version
 from score import passed_by
 
 SOURCE = Path(__file__).parent

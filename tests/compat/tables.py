@@ -3,7 +3,8 @@
 import sys
 from pathlib import Path
 
-from client import Client, build, client_test
+from client import Client, client_test
+from toolchains import build
 from score import passed_by
 
 SOURCE = Path(__file__).parent / "tables"
