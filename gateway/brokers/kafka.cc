@@ -31,6 +31,7 @@ struct KafkaLibrary {
   GABION_SHARED_FUNCTION(rd_kafka_produce);
   GABION_SHARED_FUNCTION(rd_kafka_topic_destroy);
   GABION_SHARED_FUNCTION(rd_kafka_topic_new);
+  GABION_SHARED_FUNCTION(rd_kafka_version);
 };
 
 using KafkaSettings = std::map<std::string, std::string>;
@@ -104,7 +105,7 @@ class KafkaConnection final : public Connection {
   }
 
   Result<void> publish(const std::vector<Message>& messages, const StopFlag& cancelled) override {
-    lib_.rd_kafka_poll(producer_, 0);  // errors of the idle time say nothing about these messages
+    if (confirmed_ != 0) lib_.rd_kafka_poll(producer_, 0);  // errors of the idle time say nothing about these messages
     failure_ = RD_KAFKA_RESP_ERR_NO_ERROR;
     cause_.clear();
     confirmed_ = 0;
@@ -136,7 +137,17 @@ class KafkaConnection final : public Connection {
     if (code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN)
       self.failure_ = RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN;
     else if (self.cause_.empty() || code != RD_KAFKA_RESP_ERR__TRANSPORT)
-      self.cause_ = reason;
+      self.cause_ = self.with_advice(reason);
+  }
+
+  std::string with_advice(std::string reason) const {
+    constexpr std::string_view kCaSetting = "ssl.ca.location";
+    constexpr int kCorrectScramVersion = 0x02060100;
+    if (const auto at = reason.find(kCaSetting); at != reason.npos) reason.replace(at, kCaSetting.size(), "events.ca_file");
+    if (reason.find("mechanism SCRAM") != reason.npos && lib_.rd_kafka_version() < kCorrectScramVersion) {
+      reason += "; with Kafka 4, SCRAM needs librdkafka 2.6.1 or later";
+    }
+    return reason;
   }
 
   Error error_of(rd_kafka_resp_err_t code) const {

@@ -142,7 +142,7 @@ def access(directory, broker):
                 "misnamed": broker.tls_url("tls", "localhost")}
     with serving(directory, targets) as server:
         put(server, "mutual")
-        wait_failure(server, "mutual", "certificate")
+        wait_failure(server, "mutual", "certificate", kafka="events.ca_file")
         server.arguments += ["--events-ca-file", str(broker.ca)]
         server.restart()
         for name in targets:
