@@ -394,6 +394,15 @@ def replication(api, server):
     api("RemoveRemote", "itself")
 
 
+def edges(api, server):
+    settings = {"addresses": ["127.0.0.0/24"], "peers": ["127.0.0.2", "127.0.0.3"], "origin": server.endpoint,
+                "url": "http://localhost", "cacheBytes": 1 << 30}
+    api("AddEdge", name="paris", tenant="default", bucket="original", keepSeconds=60, **settings)
+    check_equal(api("ChangeEdge", "paris", **settings), api("GetEdge", "paris"), "the edge's configuration")
+    check_equal([edge["name"] for edge in api("ListEdges")["items"]], ["paris"], "the edges")
+    api("RemoveEdge", "paris")
+
+
 def grow(api, directory):
     for operation in ("GetClock", "AcceptClock", "StartCompaction", "GetCompaction"):
         api(operation)
@@ -417,6 +426,7 @@ def body(directory):
             say(case.__name__)
             case(api, tenant)
         replication(api, server)
+        edges(api, server)
         directories(api, tenant)
         grow(api, directory)
         check_equal(sorted(api.described() - api.exercised), sorted(NEED_MORE), "what is described but was never used")

@@ -105,4 +105,5 @@ def body(directory):
             part(s3)
 
 
-run_test(body)
+if __name__ == "__main__":
+    run_test(body)

@@ -7,6 +7,7 @@ from outcome import at_end, check, wait_until
 from server import port_answers
 
 SHIPPED = Path(__file__).resolve().parents[2] / "conf" / "nginx.conf"
+TEMPORARY_PATHS = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
 
 
 def make_certificate(directory, name="IP:127.0.0.1"):
@@ -44,5 +45,4 @@ def start_shipped_nginx(directory, server, s3_port, console_port):
     ):
         check(shipped in site, f"conf/nginx.conf has no {shipped!r}")
         site = site.replace(shipped, here)
-    temporary = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
-    start_nginx(directory / "nginx", f"events {{}} http {{ access_log off; {temporary}\n{site}\n}}", s3_port)
+    start_nginx(directory / "nginx", f"events {{}} http {{ access_log off; {TEMPORARY_PATHS}\n{site}\n}}", s3_port)

@@ -13,6 +13,7 @@ gabion_script_test(web.hostile_files_firefox integration ${CMAKE_CURRENT_SOURCE_
 gabion_web(family)
 gabion_script_test(web.family_firefox integration ${CMAKE_CURRENT_SOURCE_DIR}/family.py firefox)
 gabion_web(backup)
+gabion_web(edges)
 gabion_web(tenant)
 gabion_web(account)
 gabion_web(directory)

@@ -67,5 +67,6 @@ export const t = defineTexts({
   restores: ["Restores", "恢复"],
   replication: ["Replication", "复制"],
   imports: ["Imports", "导入"],
+  edges: ["Edge caches", "边缘缓存"],
   remotes: ["Remotes", "远端"],
 });

@@ -4,6 +4,7 @@ import { AuditPage } from "./audit";
 import { ClassesPage } from "./classes";
 import "./cluster.css";
 import { DoctorPage } from "./doctor";
+import { EdgesPage } from "./edges";
 import { HealthPage } from "./health";
 import { JobsPage } from "./jobs";
 import { KeysPage } from "./keys";
@@ -20,6 +21,7 @@ const PAGES = new Map<string, ComponentType>([
   ["tenants", TenantsPage],
   ["audit", AuditPage],
   ["classes", ClassesPage],
+  ["edges", EdgesPage],
   ["keys", KeysPage],
   ["upgrade", UpgradePage],
   ["doctor", DoctorPage],
