@@ -27,7 +27,8 @@ task<void> EdgeFront::serve_edge(gateway::http::Exchange& exchange, std::string_
   std::optional<EdgeStore::EdgePtr> edge = edges_.recent(id);
   for (; !edge; edge = edges_.recent(id)) co_await edges_.refresh();
   if (*edge && came_from(**edge, exchange.head())) {
-    gateway::edge::EdgeExchange through(exchange, **edge);
+    const auto opened = edges_.opened_contents();
+    gateway::edge::EdgeExchange through(exchange, **edge, *opened);
     co_await next_.handle(through);
     co_return;
   }

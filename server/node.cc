@@ -126,7 +126,7 @@ class Front {
   NodeLdap ldap_;
   const gateway::iam::api::Backend backend_;
   PeopleApi people_api_{backend_};
-  EdgeStore edges_{storage_.metadata(), clock_};
+  EdgeStore edges_{storage_.metadata(), storage_.blocks().core().deps.keys, clock_};
   EdgesApi edges_api_{{edges_, storage_.metadata(), storage_.tenancy().directory(), storage_.blocks().core().deps.keys, rng_,
                        config_.web_url}};
   std::unique_ptr<NodeReports> reports_;

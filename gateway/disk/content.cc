@@ -70,10 +70,9 @@ task<Outcome<>> send_content(const objects::Objects& store, Request& request, ob
   std::unique_ptr<objects::Reader> reader;
   Bytes piece;
   if (range.length != 0) {
-    CO_TRY(reader, co_await store.read_once(request, object, range));
+    CO_TRY(reader, co_await edge::read_or_refer(store, request, object, range));
   }
-  const bool is_referred = reader && edge::refer(request, object, range);
-  if (reader && !is_referred) {
+  if (reader) {
     CO_TRY(piece, co_await reader->next());
   }
   http::Exchange& exchange = request.exchange;
@@ -82,7 +81,7 @@ task<Outcome<>> send_content(const objects::Objects& store, Request& request, ob
   exchange.set_header("ETag", etag);
   exchange.set_header("x-gabion-revision", revision);
   if (ranges) exchange.set_header("Content-Range", http::content_range(range, size));
-  if (!co_await exchange.begin(ranges ? 206 : 200, is_referred ? 0 : range.length)) co_return Failure(links::kClientGone);
+  if (!co_await exchange.begin(ranges ? 206 : 200, reader ? range.length : 0)) co_return Failure(links::kClientGone);
   while (!piece.empty()) {
     if (!co_await exchange.write(std::move(piece))) co_return Failure(links::kClientGone);
     CO_TRY(piece, co_await reader->next());

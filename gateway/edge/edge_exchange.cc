@@ -64,30 +64,43 @@ std::string content_identity(const objects::OpenObject& object, objects::ByteRan
 
 }  // namespace
 
-bool refer(const objects::HttpCall& call, const objects::OpenObject& object, objects::ByteRange range, std::string_view ticket) {
-  EdgeExchange* const exchange = call.exchange.edge_cache();
-  if (exchange == nullptr) return false;
-  exchange->content_.clear();
-  const http::RequestHead& head = exchange->head();
-  const Edge& edge = exchange->edge_;
-  if (!may_store(edge, object) || !is_worth_storing(edge, head, range) || !is_repeatable(head, object.version())) return false;
-  exchange->content_ = content_identity(object, range);
-  exchange->length_ = range.length;
-  exchange->ticket_ = ticket;
-  return exchange->fill_ == nullptr;
+task<ReaderOutcome> read_or_refer(const objects::Objects& store, const objects::HttpCall& call, objects::OpenObject& object,
+                                  objects::ByteRange range, std::string ticket) {
+  EdgeExchange* const through = call.exchange.edge_cache();
+  return through ? through->open_body(store, call, object, range, std::move(ticket)) : store.read_once(call, object, range);
 }
 
 std::string fill_ticket(http::Exchange& exchange) {
   const EdgeExchange* const through = exchange.edge_cache();
-  if (through == nullptr || through->fill_ == nullptr) return {};
-  const std::string_view fill = *through->fill_;
+  if (through == nullptr || through->fill() == nullptr) return {};
+  const std::string_view fill = *through->fill();
   return hex_decode(fill.substr(fill.find(':') + 1)).value_or("");
 }
 
-EdgeExchange::EdgeExchange(http::Exchange& inner, const Edge& edge)
-    : RelayedExchange(inner), edge_(edge), fill_(inner.head().find("x-gabion-edge-fill")) {
+EdgeExchange::EdgeExchange(http::Exchange& inner, const Edge& edge, OpenedContents& opened)
+    : RelayedExchange(inner), edge_(edge), opened_(opened), fill_(inner.head().find("x-gabion-edge-fill")) {
   headers_.reserve(512);
   if (fill_ == nullptr) ++edge_.counts->requests;
+}
+
+task<ReaderOutcome> EdgeExchange::open_body(const objects::Objects& store, const objects::Call& call, objects::OpenObject& object,
+                                            objects::ByteRange range, std::string ticket) {
+  content_.clear();
+  if (!may_store(edge_, object) || !is_worth_storing(edge_, head(), range) || !is_repeatable(head(), object.version())) {
+    co_return co_await store.read_once(call, object, range);
+  }
+  std::string content = content_identity(object, range);
+  std::unique_ptr<objects::Reader> reader;
+  // Only opening a reader notices that a key is disabled or destroyed.
+  if (fill_ != nullptr || !opened_.contains(content)) {
+    CO_TRY(reader, co_await store.read_once(call, object, range));
+    opened_.add(content);
+  }
+  content_ = std::move(content);
+  length_ = range.length;
+  ticket_ = std::move(ticket);
+  if (fill_ == nullptr) reader.reset();
+  co_return reader;
 }
 
 // A cookie belongs to one client. It travels with the referral, and nginx stores no response that has one.

@@ -1,6 +1,6 @@
 // EdgeExchange is a request that came through an edge cache. It is the outermost exchange, so it sees the final headers of the
 // response. It answers a download with a referral: status 305 and a cache key in place of the body. If the cache lacks the key,
-// the edge repeats the request as a fill, which gets the body. For one request; `inner` and `edge` must outlive it.
+// the edge repeats the request as a fill, which gets the body. For one request; its arguments must outlive it.
 #pragma once
 
 #include <cstdint>
@@ -8,23 +8,30 @@
 #include <string_view>
 
 #include "gateway/edge/edge.h"
+#include "gateway/edge/opened_contents.h"
 #include "gateway/http/relayed_exchange.h"
 #include "gateway/objects/envelope.h"
 
 namespace gabion::gateway::edge {
 
-// A dialect calls it for a download that is authorized and whose reader has opened, since only that checks the encryption keys.
-// If it returns true, the dialect sets its usual headers, calls begin() with its usual status and a length of 0, and reads
-// nothing. `ticket` comes back with the fill.
-bool refer(const objects::HttpCall& call, const objects::OpenObject& object, objects::ByteRange range,
-           std::string_view ticket = {});
+using ReaderOutcome = objects::Outcome<std::unique_ptr<objects::Reader>>;
+
+// Takes the place of Objects::read_once() for a download. nullptr: the edge supplies the body, so the dialect sets its usual
+// headers and calls begin() with its usual status and a length of 0. `ticket` comes back with the fill.
+task<ReaderOutcome> read_or_refer(const objects::Objects& store, const objects::HttpCall& call, objects::OpenObject& object,
+                                  objects::ByteRange range, std::string ticket = {});
 
 // Empty unless the request is a fill. The ticket is not authenticated, so it must grant no access.
 std::string fill_ticket(http::Exchange& exchange);
 
 class EdgeExchange final : public http::RelayedExchange {
  public:
-  EdgeExchange(http::Exchange& inner, const Edge& edge);
+  EdgeExchange(http::Exchange& inner, const Edge& edge, OpenedContents& opened);
+
+  // For the two functions above.
+  task<ReaderOutcome> open_body(const objects::Objects& store, const objects::Call& call, objects::OpenObject& object,
+                                objects::ByteRange range, std::string ticket);
+  const std::string* fill() const { return fill_; }
 
   EdgeExchange* edge_cache() override { return this; }
   void set_header(std::string_view name, std::string_view value) override;
@@ -35,13 +42,11 @@ class EdgeExchange final : public http::RelayedExchange {
   int status() const override { return referred_status_ != 0 ? referred_status_ : inner_.status(); }
 
  private:
-  friend bool refer(const objects::HttpCall&, const objects::OpenObject&, objects::ByteRange, std::string_view);
-  friend std::string fill_ticket(http::Exchange&);
-
   std::string cache_key(int status) const;
   void release_headers();
 
   const Edge& edge_;
+  OpenedContents& opened_;
   const std::string* const fill_;  // "KEY:TICKET"; nullptr: the request is no fill
   std::string headers_;            // held back: names and values, each after its length
   std::string content_;            // identifies the bytes of the body; empty: they must not be cached

@@ -104,11 +104,11 @@ task<Outcome<>> get_content(Visit& visit) {
   // A file that cannot be read does not use up a download.
   std::unique_ptr<objects::Reader> reader;
   Bytes piece;
-  if (visit.head.method != "HEAD" && range.length != 0) {
-    CO_TRY(reader, co_await layer.objects.read_once(visit, object, range));
+  const bool is_head = visit.head.method == "HEAD";
+  if (!is_head && range.length != 0) {
+    CO_TRY(reader, co_await edge::read_or_refer(layer.objects, visit, object, range, visitor));
   }
-  const bool is_referred = reader && edge::refer(visit, object, range, visitor);
-  if (reader && !is_referred) {
+  if (reader) {
     CO_TRY(piece, co_await reader->next());
   }
   CO_CHECK(co_await charge_download(visit, key));
@@ -118,7 +118,7 @@ task<Outcome<>> get_content(Visit& visit) {
   exchange.set_header("Accept-Ranges", "bytes");
   exchange.set_header("ETag", etag);
   if (part) exchange.set_header("Content-Range", http::content_range(range, size));
-  if (!co_await exchange.begin(part ? 206 : 200, is_referred ? 0 : range.length)) co_return Failure(kClientGone);
+  if (!co_await exchange.begin(part ? 206 : 200, reader || is_head ? range.length : 0)) co_return Failure(kClientGone);
   Sender sender(exchange, layer.clock(), [&visit, &file] { return recheck_file(visit, file); });
   while (!piece.empty()) {
     CO_CHECK(co_await sender.write(std::move(piece)));

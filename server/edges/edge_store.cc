@@ -35,9 +35,9 @@ task<void> EdgeStore::run() {
   co_await store_counts();
 }
 
-Context EdgeStore::bounded_context() const {
+Context EdgeStore::bounded_context(Duration timeout) const {
   Context ctx;
-  ctx.deadline = clock_.now() + kEdgeRecordsTimeout;
+  ctx.deadline = clock_.now() + timeout;
   return ctx;
 }
 
@@ -128,7 +128,7 @@ task<void> EdgeStore::store_counts_of(std::string id, Pending pending) {
     edge.set_fill_bytes(edge.fill_bytes() + fill_bytes);
     return {};
   };
-  const auto stored = co_await change(bounded_context(), pending.name, add_counts);
+  const auto stored = co_await change(bounded_context(kEdgeRecordsTimeout), pending.name, add_counts);
   if (stored || stored.error().code == Errc::unknown_outcome) co_return;
   if (stored.error().code == Errc::not_found) {
     const std::lock_guard lock(mutex_);
@@ -154,12 +154,24 @@ std::optional<EdgeStore::EdgePtr> EdgeStore::recent(std::string_view id) const {
   return found == view_.end() ? nullptr : found->second;
 }
 
+std::shared_ptr<gateway::edge::OpenedContents> EdgeStore::opened_contents() {
+  const std::lock_guard lock(mutex_);
+  if (const auto known = keys_.known(); known != opened_under_.lock()) {
+    opened_under_ = known;
+    opened_ = std::make_shared<gateway::edge::OpenedContents>();
+  }
+  return opened_;
+}
+
 task<void> EdgeStore::refresh() {
-  const auto records = co_await records_.read<EdgeRecord>(bounded_context(), kActiveEdges);
+  // The view must not outlast the lease on the keys that were read with it.
+  const Context ctx = bounded_context(gateway::data::KeyStore::kLease - kEdgeViewAge);
+  const auto keys_read = co_await keys_.catch_up(ctx);
+  const auto records = co_await records_.read<EdgeRecord>(ctx, kActiveEdges);
   const std::lock_guard lock(mutex_);
   view_.clear();
   view_expires_ = clock_.now() + kEdgeViewAge;
-  if (!records) co_return;
+  if (!keys_read || !records) co_return;
   for (const Stored& stored : *records) {
     const EdgeRecord& record = stored.value;
     Pending& pending = pending_[record.id()];

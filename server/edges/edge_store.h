@@ -13,7 +13,9 @@
 
 #include "common/async.h"
 #include "common/stop_flag.h"
+#include "gateway/data/keys/keys.h"
 #include "gateway/edge/edge.h"
+#include "gateway/edge/opened_contents.h"
 #include "maintenance/health_records.h"
 #include "server/edges/edge.pb.h"
 
@@ -25,7 +27,8 @@ class EdgeStore {
   using Edit = std::function<Result<void>(EdgeRecord&)>;
   enum class Which { active, with_removed };
 
-  EdgeStore(metadata::Metadata& metadata, Clock& clock) : records_(metadata, "edges/"), clock_(clock) {}
+  EdgeStore(metadata::Metadata& metadata, gateway::data::KeyStore& keys, Clock& clock)
+      : records_(metadata, "edges/"), keys_(keys), clock_(clock) {}
 
   // Both on the same executor, which has one thread.
   void start(const Executor& executor);
@@ -44,6 +47,8 @@ class EdgeStore {
   std::optional<EdgePtr> recent(std::string_view id) const;
   // If the records cannot be read, the view is empty, so that requests pass uncached.
   task<void> refresh();
+  // For the present state of the key store, which is at least as recent as the view.
+  std::shared_ptr<gateway::edge::OpenedContents> opened_contents();
 
  private:
   using Stored = gateway::data::HealthRecords::Stored<EdgeRecord>;
@@ -55,16 +60,19 @@ class EdgeStore {
   task<Result<Stored>> find_stored(Context ctx, std::string name);
   task<void> store_counts_of(std::string id, Pending pending);
   task<void> run();
-  Context bounded_context() const;
+  Context bounded_context(Duration timeout) const;
   void expire_view();
 
   gateway::data::HealthRecords records_;
+  gateway::data::KeyStore& keys_;
   Clock& clock_;
   StopFlag stopping_;
   Gate gate_;
   mutable std::mutex mutex_;                          // guards the rest
   std::map<std::string, EdgePtr, std::less<>> view_;  // by id, as the next
   std::map<std::string, Pending> pending_;
+  std::weak_ptr<const gateway::data::KnownKeys> opened_under_;  // must not keep destroyed keys in memory
+  std::shared_ptr<gateway::edge::OpenedContents> opened_;
   TimePoint view_expires_ = TimePoint::min();
 };
 

@@ -139,7 +139,7 @@ task<S3Result<>> answer(const Service& service, Request& request, bool with_body
   selection.encryption = &opened.encryption;
   std::unique_ptr<objects::Reader> reader;
   if (const ByteRange& range = selection.range; with_body && range.length > 0) {
-    CO_TRY(reader, co_await service.objects.read_once(request, opened, range));
+    CO_TRY(reader, co_await edge::read_or_refer(service.objects, request, opened, range));
   }
   // The lock and the tags are those of the key that was asked for.
   const metadata::Version& named = opened.symlink ? *opened.symlink : object.version;
@@ -148,10 +148,9 @@ task<S3Result<>> answer(const Service& service, Request& request, bool with_body
   if (object.version.restored_until_us() != 0) CO_CHECK(co_await tell_restore(service, request, object));
   if (has_lifecycle(request)) co_await tell_expiration(service, request, named);
   if (concerns_replication(request, named)) co_await tell_replication(service, request, named);
-  const bool is_referred = reader && edge::refer(request, opened, selection.range);
-  if (reader && !is_referred) co_return co_await send_body(request, *reader, object.version, selection);
+  if (reader) co_return co_await send_body(request, *reader, object.version, selection);
   set_head(request, object.version, selection);
-  co_await request.exchange.begin(selection.status, is_referred ? 0 : selection.range.length);
+  co_await request.exchange.begin(selection.status, with_body ? 0 : selection.range.length);
   co_return S3Result<>();
 }
 
