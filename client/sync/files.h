@@ -22,7 +22,7 @@ struct Entry {
   std::string name;
   Kind kind = Kind::file;
   Skip skip = Skip::none;        // for Kind::other: symlink, special, other_device or reserved_name
-  bool has_other_links = false;  // or may have
+  bool has_other_links = false;  // or may have: see Files::has_one_link()
   Stamp stamp;
 };
 
@@ -82,6 +82,8 @@ class Files {
   // root's identity is not compared, and its listing lacks kPrivateFolder. From before it is read, the folder is watched as
   // `key`.
   virtual Result<std::vector<Entry>> list(const Seen& folder, Key key) = 0;
+  // Where a listing cannot tell, whether a file with `has_other_links` has none after all.
+  virtual bool has_one_link(const Seen& /*file*/) { return false; }
   // Does not block.
   virtual LocalChanges take_changes() = 0;
 

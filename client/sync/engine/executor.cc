@@ -98,7 +98,15 @@ std::string Executor::free_name(Side side, const Item& item, Key parent, const s
   for (int attempt = 1;; ++attempt) {
     const std::string numbered = attempt == 1 ? label : fmt::format("{} {}", label, attempt);
     Place place{parent, labelled_name(place_on(side, item).name, item.kind == Kind::folder, numbered)};
-    if (!tree_.at(Side::local, place) && !tree_.at(Side::remote, place)) return std::move(place.name);
+    bool is_free = !tree_.at(Side::local, place) && !tree_.at(Side::remote, place);
+    // The last attempt may have met the name in another case, for which there is no index.
+    if (is_free && side == Side::local && ports_.files.is_same_name("a", "A") && failures_.find(item)) {
+      ports_.store.for_children(side, parent, [&](const ItemPtr& other) {
+        is_free = !ports_.files.is_same_name(other->local->place.name, place.name);
+        return is_free;
+      });
+    }
+    if (is_free) return std::move(place.name);
   }
 }
 

@@ -62,7 +62,6 @@ class Executor {
   void unsync(const Item& item);
   void bind(const Item& item, const Item& local);
   void prepare_job(const Op& op);
-  Attributes attributes_to_send(const Item& item) const;
   void describe_change(Op::Type type, Item& item, Job& job);
   std::string deletion_of(const Item& item) const;
   void prepare_local_change(const Op& op);

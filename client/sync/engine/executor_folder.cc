@@ -85,6 +85,11 @@ void Executor::apply(const LocalChange& change) {
     if (is_blocked) blocked_.insert(item.key);
     failures_.add(item, is_blocked ? Error(Errc::conflict, changed.error().message) : changed.error());
     if (item.synced && change.base_place) item.synced->place = *change.base_place;
+    // An earlier operation may have given the folder in which the server deleted it another key.
+    if (change.type == Op::Type::delete_locally && item.synced && item.local && !item.remote &&
+        item.synced->place.parent == change.target.parent) {
+      item.synced->place.parent = item.local->place.parent;
+    }
     if (changed.error().code == Errc::conflict) {
       scanner_.mark(change.target.parent);
       if (item.local) scanner_.mark(item.local->place.parent);

@@ -79,14 +79,8 @@ void Executor::prepare_job(const Op& op) {
   const bool is_large = is_large_transfer(op);
   running_large_ += is_large ? 1 : 0;
   running_[job.key] = {job.action, is_large, job.file.stamp, job.content};
-  if (op.type == Op::Type::upload) job.file.stamp.attributes = attributes_to_send(*op.item);
+  if (op.type == Op::Type::upload) job.file.stamp.attributes = tree_.attributes_to_send(*op.item);
   jobs_.push_back(std::move(job));
-}
-
-Attributes Executor::attributes_to_send(const Item& item) const {
-  Attributes attributes = item.local->stamp.attributes;
-  if (item.remote && !ports_.files.has_executable_bit()) attributes.executable = item.remote->attributes.executable;
-  return attributes;
 }
 
 // Fills in the request, and records it in the item.
@@ -101,7 +95,7 @@ void Executor::describe_change(Op::Type type, Item& item, Job& job) {
   if (type == Op::Type::create || type == Op::Type::upload) {
     job.action = item.kind == Kind::folder ? Job::Action::make_folder : Job::Action::upload;
     job.digest = sent.digest = item.local->digest;
-    sent.attributes = attributes_to_send(item);
+    sent.attributes = tree_.attributes_to_send(item);
     sent.change = type == Op::Type::create ? Sent::Change::create : Sent::Change::update;
     if (type == Op::Type::upload) {
       job.replaced_digest = item.remote->digest.empty() ? item.synced->digest : item.remote->digest;

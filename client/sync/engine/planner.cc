@@ -260,7 +260,7 @@ class Planner {
   // Of a file that has the same bytes on both sides.
   Op merge_attributes(const ItemPtr& item) const {
     const Synced& base = *item->synced;
-    if (item->local->stamp.attributes != item->remote->attributes) {
+    if (tree_.attributes_to_send(*item) != item->remote->attributes) {
       const bool is_changed_there = item->remote->attributes != base.remote_attributes;
       if (is_changed_there && flow_ != Flow::upload) return {Type::set_attributes, item};
       if (item->local->stamp.attributes != base.local_attributes) {

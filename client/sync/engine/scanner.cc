@@ -342,17 +342,20 @@ void Scanner::set_missing(Key key) {
   tree_.save(std::move(item));
 }
 
-ItemPtr Scanner::find_moved(const Entry& entry) const {
+ItemPtr Scanner::find_moved(Key folder, const Entry& entry) const {
   if (entry.kind == Kind::other || entry.stamp.identity.inode == 0) return nullptr;
   for (ItemPtr& candidate : tree_.store().with_inode(entry.stamp.identity.inode)) {
+    if (!is_same_entry(*candidate, entry)) continue;
     // A file with several links may be in both places.
-    if (is_same_entry(*candidate, entry) && (!entry.has_other_links || !tree_.path(Side::local, *candidate))) return candidate;
+    if (!entry.has_other_links || !tree_.path(Side::local, *candidate)) return candidate;
+    const std::optional<Seen> parent = tree_.seen(tree_.get(folder));
+    if (parent && files_.has_one_link({join_path(parent->path, entry.name), entry.kind, entry.stamp})) return candidate;
   }
   return nullptr;
 }
 
 ItemPtr Scanner::find_placed(Key folder, const Entry& entry) const {
-  if (entry.kind == Kind::folder && !placed_folders_.empty() && !find_moved(entry)) {
+  if (entry.kind == Kind::folder && !placed_folders_.empty() && !find_moved(folder, entry)) {
     const auto found = placed_folders_.find({folder, entry.name});
     ItemPtr item = found != placed_folders_.end() ? tree_.get(found->second) : nullptr;
     return item && item->placing ? item : nullptr;
@@ -372,7 +375,7 @@ void Scanner::attach(Key folder, const Entry& entry) {
     item.synced = std::exchange(item.placing, std::nullopt)->base;
     item.synced->local_attributes.mtime_ns = entry.stamp.attributes.mtime_ns;  // the file system may have rounded it
     tree_.wake_children(Side::remote, item.key);
-  } else if (const ItemPtr moved = find_moved(entry)) {
+  } else if (const ItemPtr moved = find_moved(folder, entry)) {
     if (tree_.is_within(Side::local, folder, moved->key)) {
       // The folder now contains its former ancestor, so what the tree has above it is out of date.
       for (ItemPtr above = tree_.get(folder); above && above->local; above = tree_.get(above->local->place.parent))

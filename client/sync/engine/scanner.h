@@ -61,7 +61,7 @@ class Scanner {
   void reconcile(Key folder, const std::vector<Entry>& entries);
   void attach(Key folder, const Entry& entry);
   ItemPtr find_placed(Key folder, const Entry& entry) const;
-  ItemPtr find_moved(const Entry& entry) const;
+  ItemPtr find_moved(Key folder, const Entry& entry) const;
   void set_missing(Key key);
   void visit(Key folder);
   bool resume_postponed();

@@ -201,6 +201,12 @@ std::optional<Seen> Tree::seen(const ItemPtr& item) const {
   return Seen{*std::move(found), item->local->skip == Skip::clutter ? Kind::file : item->kind, item->local->stamp};
 }
 
+Attributes Tree::attributes_to_send(const Item& item) const {
+  Attributes attributes = item.local->stamp.attributes;
+  if (item.remote && !has_executable_bit_) attributes.executable = item.remote->attributes.executable;
+  return attributes;
+}
+
 void Tree::save(Item item) {
   ++version_;
   if (!item.remote && !item.local && !item.placing) {

@@ -97,6 +97,8 @@ class Tree {
   std::string shown_path(const Item& item) const;
   // Empty if the item has no local path.
   std::optional<Seen> seen(const ItemPtr& item) const;
+  // Those of the local file, with the server's executable bit if the folder has none.
+  Attributes attributes_to_send(const Item& item) const;
 
   // Puts the item on the queue that its state calls for, or erases it if nothing is left of it.
   void save(Item item);

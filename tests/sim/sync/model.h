@@ -10,6 +10,7 @@
 
 #include "client/sync/node.h"
 #include "common/clock.h"
+#include "common/text.h"
 
 namespace gabion::sync::sim {
 
@@ -56,6 +57,7 @@ using Picture = std::map<std::string, Leaf>;
 
 struct Nodes {
   std::vector<Node> all{Node()};
+  bool pictures_executable = true;
 
   Node* find(Number number) {
     const auto found = std::ranges::find(all, number, &Node::number);
@@ -63,6 +65,13 @@ struct Nodes {
   }
   Node* at(Number parent, std::string_view name) {
     const auto found = std::ranges::find_if(all, [&](const Node& node) { return node.parent == parent && node.name == name; });
+    return found == all.end() ? nullptr : &*found;
+  }
+  // Another node that has the name in any case.
+  Node* namesake(Number parent, std::string_view name, Number self = kNone) {
+    const auto found = std::ranges::find_if(all, [&](const Node& node) {
+      return node.parent == parent && node.number != self && equals_ignoring_case(node.name, name);
+    });
     return found == all.end() ? nullptr : &*found;
   }
   Node* resolve(std::string_view path) {
@@ -86,7 +95,8 @@ struct Nodes {
   Picture picture() {
     Picture out;
     for (const Node& node : all) {
-      if (node.number != kTop) out.emplace(path(node), Leaf{node.kind, node.token, node.stamp.attributes.executable});
+      if (node.number != kTop)
+        out.emplace(path(node), Leaf{node.kind, node.token, pictures_executable && node.stamp.attributes.executable});
     }
     return out;
   }
@@ -141,6 +151,7 @@ class Environment final : public Clock {
     unsigned network = 0;
     unsigned lost_event = 0;
     unsigned full = 0;
+    unsigned open_file = 0;  // on Windows
   } faults;
   std::function<void()> user;
   std::function<void(const std::string&)> trace;

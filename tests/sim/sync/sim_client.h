@@ -46,6 +46,20 @@ class SimClient final : public Feed, public Jobs, public Filter {
     store.lose();
   }
 
+  // What the user is advised to do if two sides have chosen names that differ only in case.
+  void resolve_namesakes(const Status& status, Token& unique) {
+    if (std::ranges::count(status.failures.first, "differs in case", &Problem::reason) == 0) return;
+    for (const Node& node : std::vector(server_.nodes.all)) {
+      const auto collides = [&](const auto& local) {
+        return local.first != server_.nodes.path(node) && equals_ignoring_case(local.first, server_.nodes.path(node));
+      };
+      if (server_.nodes.namesake(node.parent, node.name, node.number) ||
+          (options_.flow == Flow::download && std::ranges::any_of(folder.nodes.picture(), collides))) {
+        server_.move(node.number, node.parent, fmt::format("{} {}", ++unique, node.name));
+      }
+    }
+  }
+
   void kill() {
     if (environment_.trace) environment_.trace(options_.device + " ends");
     for (Job& job : std::exchange(queued_, {})) {

@@ -1,5 +1,6 @@
 // A synced folder: inodes that are reused, coarse timestamps, watches that lose events, and power cuts that undo what was not
-// flushed.
+// flushed. With `is_windows` it ignores case, has no executable bit, replaces a file in two steps, and refuses to read or move
+// what a program has open.
 #pragma once
 
 #include <optional>
@@ -50,8 +51,14 @@ class SimFolder final : public Replica, public Files {
   }
 
   // The client
+  bool has_executable_bit() const override { return !is_windows; }
+  bool is_same_name(std::string_view a, std::string_view b) const override {
+    return is_windows ? equals_ignoring_case(a, b) : a == b;
+  }
+
   Result<Identity> check_root() override {
     if (!is_mounted) return Error(Errc::not_found, "not mounted");
+    finish_replacement();
     return marker_;
   }
 
@@ -65,11 +72,13 @@ class SimFolder final : public Replica, public Files {
     watches_[node->number] = key;
     for (const Node& child : nodes.all) {
       if (child.parent != node->number) continue;
-      entries.push_back({child.name, child.kind, child.kind == Kind::other ? Skip::symlink : Skip::none, false, child.stamp});
+      entries.push_back({child.name, child.kind, child.kind == Kind::other ? Skip::symlink : Skip::none,
+                         is_windows && child.kind == Kind::file, child.stamp});
     }
     return entries;
   }
 
+  bool has_one_link(const Seen& file) override { return find(file).has_value(); }
   LocalChanges take_changes() override { return std::exchange(changes_, {}); }
   Result<std::unique_ptr<FileReader>> open(const Seen&) override { throw Violation("only jobs read files"); }
   Result<std::unique_ptr<StagedWriter>> stage(const std::string&, std::uint64_t) override {
@@ -89,19 +98,21 @@ class SimFolder final : public Replica, public Files {
   }
   Result<Stamp> replace(const Staged& staged, Attributes attributes, const Seen& file) override {
     begin_change();
-    TRY(Node * node, find(file));
+    TRY(Node * node, find_closed(file));
+    if (is_windows && environment_.faults.crashes > 0 && environment_.chance(25))
+      crash_between_renames(*node, staged, attributes);
     return fill(*node, staged, attributes);
   }
   Result<Stamp> set_attributes(const Seen& file, Attributes attributes) override {
     begin_change();
-    TRY(Node * node, find(file));
+    TRY(Node * node, find_closed(file));
     stamp(*node, attributes);
     return end_change(*node);
   }
   Result<Stamp> move(const Seen& entry, const Seen& parent, const std::string& name) override {
     begin_change();
-    TRY(Node * node, find(entry));
-    TRY(const Number folder, free_place(parent, name));
+    TRY(Node * node, find_closed(entry));
+    TRY(const Number folder, free_place(parent, name, node->number));
     if (nodes.is_within(folder, node->number)) return Error(Errc::conflict, "into itself");
     notify(node->parent);
     rename(*node, folder, name);
@@ -109,7 +120,7 @@ class SimFolder final : public Replica, public Files {
   }
   Result<> remove(const Seen& entry) override {
     begin_change();
-    TRY(const Node* node, find(entry));
+    TRY(const Node* node, find_closed(entry));
     if (nodes.has_children(node->number)) return Error(Errc::conflict, "not empty");
     notify(node->parent);
     nodes.erase(node->number);
@@ -125,8 +136,9 @@ class SimFolder final : public Replica, public Files {
   }
 
   // The client's jobs
-  Result<Token> read(const Seen& file) {
-    TRY(const Node* node, find(file));
+  Result<Token> read(Seen file) {
+    file.stamp.attributes.executable &= !is_windows;
+    TRY(const Node* node, find_closed(file));
     return node->token;
   }
   Result<Staged> download(const Node& remote) {
@@ -169,6 +181,7 @@ class SimFolder final : public Replica, public Files {
 
   const bool has_inodes;
   const bool is_coarse;
+  bool is_windows = false;
   bool is_mounted = true;
   Number unreadable = kNone;
   int deletions = 0;  // by the client
@@ -181,6 +194,7 @@ class SimFolder final : public Replica, public Files {
   // The lowest free inode number, as on ext4.
   Identity new_identity() {
     if (!has_inodes) return {};
+    if (is_windows) return {static_cast<std::uint64_t>(++numbers_), 0};  // NTFS has a sequence number in the id
     const auto is_used = [&](std::uint64_t inode) {
       return std::ranges::any_of(nodes.all, [&](const Node& node) { return node.stamp.identity.inode == inode; }) ||
              std::ranges::any_of(staged_, [&](const auto& file) { return file.second.stamp.identity.inode == inode; });
@@ -194,7 +208,7 @@ class SimFolder final : public Replica, public Files {
     return nodes.all.emplace_back(Node{++numbers_, parent, name, kind, 0, {identity, 0, 0, {}}, {}});
   }
   void stamp(Node& node, Attributes attributes) const {
-    node.stamp.attributes = {is_coarse ? time(attributes.mtime_ns) : attributes.mtime_ns, attributes.executable};
+    node.stamp.attributes = {is_coarse ? time(attributes.mtime_ns) : attributes.mtime_ns, attributes.executable && !is_windows};
     node.stamp.ctime_ns = time(environment_.wall_ns());
   }
   void set_content(Node& node, Token token, std::uint64_t size, std::int64_t mtime_ns) {
@@ -219,11 +233,38 @@ class SimFolder final : public Replica, public Files {
     }
     return node;
   }
-  Result<Number> free_place(const Seen& parent, const std::string& name) {
+  // A file stays open for several attempts, and holds the folders above it too.
+  Result<Node*> find_closed(const Seen& seen) {
+    TRY(Node * node, find(seen));
+    if (!is_windows || environment_.faults.open_file == 0) return node;
+    if (environment_.chance(environment_.faults.open_file)) open_ = nodes.all[environment_.below(nodes.all.size())].number;
+    if (nodes.find(open_) != nullptr && nodes.is_within(open_, node->number)) return Error(Errc::conflict, "in use");
+    return node;
+  }
+  [[noreturn]] void crash_between_renames(const Node& old, const Staged& staged, Attributes attributes) {
+    Node download = staged_.at(staged.name);
+    download.name = old.name;
+    stamp(download, attributes);
+    replacing_.emplace(nodes.path(*nodes.find(old.parent)), download);
+    nodes.erase(old.number);
+    durable_.reset();
+    --environment_.faults.crashes;
+    throw Crash();
+  }
+  void finish_replacement() {
+    if (!replacing_) return;
+    auto [path, download] = *std::exchange(replacing_, std::nullopt);
+    const Node* folder = nodes.resolve(path);
+    if (folder == nullptr || folder->kind != Kind::folder || nodes.namesake(folder->number, download.name)) return;
+    download.parent = folder->number;
+    nodes.all.push_back(download);
+  }
+  Result<Number> free_place(const Seen& parent, const std::string& name, Number self = kNone) {
     require(is_valid_name(name), "I11: a name that leaves its folder");
     TRY(const Node* folder, find(parent));
     if (folder->number == unreadable) return Error(Errc::denied, "permission denied");
     if (nodes.at(folder->number, name)) return Error(Errc::conflict, "taken");
+    if (is_windows && nodes.namesake(folder->number, name, self)) return Error(Errc::invalid, "differs in case");
     if (environment_.chance(environment_.faults.full)) return Error(Errc::exhausted, "no space");
     return folder->number;
   }
@@ -265,7 +306,9 @@ class SimFolder final : public Replica, public Files {
   bool has_lost_events_ = false;
   std::map<std::string, Node> staged_;
   std::set<Number> unflushed_;
-  std::optional<Nodes> durable_;  // if the client has changed something since
+  Number open_ = kNone;
+  std::optional<std::pair<std::string, Node>> replacing_;  // the journal: a folder, and its download
+  std::optional<Nodes> durable_;                           // if the client has changed something since
 };
 
 }  // namespace gabion::sync::sim

@@ -13,16 +13,24 @@ std::uint64_t from_environment(const char* name, std::uint64_t otherwise) {
   return text == nullptr ? otherwise : std::stoull(text);
 }
 
-}  // namespace
-
-TEST_CASE("the invariants of a sync hold in random runs") {
+void run_seeds(Systems systems, std::uint64_t usual_count) {
   const bool is_single = std::getenv("GABION_SIM_SEED") != nullptr;
   const std::uint64_t first = from_environment(is_single ? "GABION_SIM_SEED" : "GABION_SIM_FIRST", 0);
-  const std::uint64_t count = is_single ? 1 : from_environment("GABION_SYNC_SEEDS", 50'000);
+  const std::uint64_t count = is_single ? 1 : from_environment("GABION_SYNC_SEEDS", usual_count);
   for (std::uint64_t seed = first; seed < first + count; ++seed) {
     INFO("GABION_SIM_SEED=" << seed);
-    REQUIRE(simulate(seed, is_single) == "");
+    REQUIRE(simulate(seed, is_single, systems) == "");
   }
+}
+
+}  // namespace
+
+TEST_CASE("the invariants of a sync hold in random runs") { run_seeds(Systems::only_linux, 50'000); }
+
+TEST_CASE("they hold with the rules of Windows for names and open files") { run_seeds(Systems::mixed, 5'000); }
+
+TEST_CASE("an open file stays deleted when its folder is deleted and made again") {
+  CHECK(simulate(51'896, false, Systems::mixed) == "");
 }
 
 TEST_CASE("a download that was placed before a crash is recognized when an earlier intent names the same inode") {

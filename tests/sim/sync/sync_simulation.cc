@@ -39,8 +39,12 @@ enum class Accident {
 
 class World {
  public:
-  World(std::uint64_t seed, bool trace)
-      : environment_(seed), server_(environment_), mix_(kMixes.at(environment_.below(kMixes.size()))), theme_(seed % kThemes) {
+  World(std::uint64_t seed, bool trace, Systems systems)
+      : environment_(seed),
+        server_(environment_),
+        mix_(kMixes.at(environment_.below(kMixes.size()))),
+        theme_(seed % kThemes),
+        has_windows_(systems == Systems::mixed) {
     server_.is_share = seed % 11 == 10;
     if (theme_ == kBackupTheme) mix_ = kBackupMix;
     if (theme_ == kSubfolderTheme) {
@@ -56,6 +60,8 @@ class World {
       clients_.emplace_back(environment_, server_,
                             EngineOptions{std::string(1, "ABC"[i]), is_guarded_ ? kGuardedDeletes : 100, page_size, Flow::both,
                                           server_.nodes.find(top_)->id});
+      clients_.back().folder.is_windows = has_windows_ && i != 1;
+      clients_.back().folder.nodes.pictures_executable = server_.nodes.pictures_executable = !has_windows_;
       may_duplicate_ |= !clients_.back().folder.has_inodes;
     }
   }
@@ -123,6 +129,7 @@ class World {
     if (environment_.chance(35)) faults.network = environment_.chance(50) ? 10 : 30;
     if (environment_.chance(20)) faults.lost_event = 40;
     if (environment_.chance(10)) faults.full = 30;
+    if (has_windows_ && environment_.chance(50)) faults.open_file = 30;
   }
 
   // Returns the action that it tried.
@@ -139,11 +146,11 @@ class World {
     const Number folder = pick(Kind::folder);
     const Number file = pick(Kind::file);
     const Node node = nodes.all[environment_.below(nodes.all.size())];
-    const std::string name(1, "abcd"[environment_.below(4)]);
+    const std::string name(1, (has_windows_ ? "abAB" : "abcd")[environment_.below(4)]);
     if (const auto* local = dynamic_cast<SimFolder*>(&side); local && (!local->is_mounted || local->unreadable != kNone))
       return ' ';
 
-    if ((action == 'f' || action == 'd') && !nodes.at(folder, name)) {
+    if ((action == 'f' || action == 'd') && !nodes.namesake(folder, name)) {
       side.create(folder, name, action == 'f' ? Kind::file : Kind::folder, action == 'f' ? new_token() : 0);
     } else if ((action == 'e' || action == 's' || action == 't') && file != kNone) {
       alive_.erase(nodes.find(file)->token);
@@ -152,7 +159,7 @@ class World {
       side.write(file, new_token(), action == 'e' ? How::in_place : action == 's' ? How::by_rename : How::keeping_time);
     } else if (action == 'b' && file != kNone && &side != &server_) {
       const Node saved = *nodes.find(file);
-      if (const Node* backup = nodes.at(saved.parent, saved.name + ".bak")) {
+      if (const Node* backup = nodes.namesake(saved.parent, saved.name + ".bak")) {
         if (backup->kind == Kind::file) check_visible(backup->name, backup->token);
         remove_tree(side, backup->number);
       }
@@ -164,7 +171,7 @@ class World {
     } else if (action == 'x' && file != kNone) {
       side.set_attributes(file, {environment_.wall_ns() + 1, !nodes.find(file)->stamp.attributes.executable});
       written_.insert(nodes.find(file)->token);
-    } else if (action == 'u' && &side == &server_) {
+    } else if (action == 'u' && &side == &server_ && !has_windows_) {
       may_be_twice_.insert(server_.undelete());
     } else if (node.number != kTop && node.kind != Kind::other) {
       rearrange(side, action, node, {folder, file, name});
@@ -182,7 +189,8 @@ class World {
 
   void rearrange(Replica& side, char action, const Node& node, const Choice& choice) {
     Nodes& nodes = side.nodes;
-    if (action == 'm' && !nodes.at(choice.folder, choice.name) && !nodes.is_within(choice.folder, node.number)) {
+    if (action == 'm' && !nodes.at(choice.folder, choice.name) && !nodes.namesake(choice.folder, choice.name, node.number) &&
+        !nodes.is_within(choice.folder, node.number)) {
       // A backup that gets its old name back is the same version as before, which a save on another side replaces.
       if (is_backup(node) && may_be_twice_.contains(node.token)) alive_.erase(node.token);
       note_move(side, node.number);
@@ -271,6 +279,7 @@ class World {
         agrees = false;
         if (!status.failures.first.empty())
           note(status.failures.first.front().path + ": " + status.failures.first.front().reason);
+        if (round >= 3) client.resolve_namesakes(status, tokens_);
         client.engine().approve_deletes().value();
         client.due_at = {};
       }
@@ -568,6 +577,7 @@ class World {
   std::deque<SimClient> clients_;
   std::string_view mix_;
   const std::uint64_t theme_;
+  const bool has_windows_;
   Number top_ = kTop;  // the folder on the server that the clients sync
   bool is_guarded_ = false;
   bool is_other_disk_ = false;
@@ -586,9 +596,9 @@ class World {
 
 }  // namespace
 
-std::string simulate(std::uint64_t seed, bool trace) {
+std::string simulate(std::uint64_t seed, bool trace, Systems systems) {
   try {
-    World(seed, trace).run();
+    World(seed, trace, systems).run();
   } catch (const Violation& violation) {
     return violation.what();
   }

@@ -7,7 +7,10 @@
 
 namespace gabion::sync::sim {
 
+// In a mixed run, the first and the third client have the rules of Windows, and users choose names that differ in case.
+enum class Systems { only_linux, mixed };
+
 // The invariant that the run broke; empty if none. With `trace`, prints everything that happens.
-std::string simulate(std::uint64_t seed, bool trace = false);
+std::string simulate(std::uint64_t seed, bool trace = false, Systems systems = Systems::only_linux);
 
 }  // namespace gabion::sync::sim
