@@ -19,7 +19,7 @@ target_link_libraries(curl PUBLIC ws2_32 crypt32 bcrypt secur32 iphlpapi)
 add_library(sqlite STATIC ${sources}/sqlite3/sqlite3.c)
 target_include_directories(sqlite SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/include)
 file(CREATE_LINK ${sources}/sqlite3/sqlite3.h ${CMAKE_BINARY_DIR}/include/sqlite3.h SYMBOLIC)
-target_compile_definitions(sqlite PRIVATE SQLITE_OMIT_LOAD_EXTENSION SQLITE_DEFAULT_MEMSTATUS=0)
+target_compile_definitions(sqlite PRIVATE SQLITE_OMIT_LOAD_EXTENSION SQLITE_DEFAULT_MEMSTATUS=0 SQLITE_WIN32_NO_OVERLAPPED)
 
 file(CONFIGURE OUTPUT boost_json.cc CONTENT "#include <boost/json/src.hpp>\n")
 add_library(text_libraries STATIC ${CMAKE_BINARY_DIR}/boost_json.cc ${sources}/pugixml/src/pugixml.cpp)

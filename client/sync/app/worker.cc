@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "client/sync/app/typed.h"
+#include "client/sync/file_path.h"
 #include "client/sync/names.h"
 #include "client/sync/platform/local_files.h"
 #include "client/sync/platform/system.h"
@@ -129,7 +130,7 @@ void Worker::run() {
     report_.last_run = parse_last_run(*text);
   }
   std::error_code ignored;
-  if (is_active_) std::filesystem::remove(path, ignored);
+  if (is_active_) std::filesystem::remove(file_path(path), ignored);
   keep_open();
   // It only adds to a later status, so it may be lost.
   if (is_active_) std::ignore = replace_whole_file(path, render_last_run(report(), surroundings_.clock.wall()));
@@ -180,7 +181,7 @@ Result<> Worker::open() {
   if (server_) options.server = *server_;
   options.disk = folder_.disk;
   options.is_on_demand = folder_.is_on_demand();
-  options.state_folder = directory + "/transfers";
+  options.state_folder = file_path(directory + "/transfers");
   options.wake = [this] { waker_.wake(); };
   remote::Session& session =
       opened->session.emplace(std::move(options), *opened->files, surroundings_.traffic, surroundings_.clock, surroundings_.rng);

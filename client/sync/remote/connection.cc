@@ -7,6 +7,7 @@
 #include <array>
 #include <optional>
 
+#include "client/sync/remote/windows/transport.h"
 #include "common/check.h"
 #include "common/encoding.h"
 #include "common/text.h"
@@ -102,8 +103,14 @@ struct Connection::Exchange {
       curl_easy_setopt(easy, CURLOPT_PROXY, server.proxy == "none" ? "" : server.proxy.c_str());
       curl_easy_setopt(easy, CURLOPT_NOPROXY, "");
     }
-    // For Schannel, which otherwise rejects a private CA that publishes no revocation list.
+#ifdef _WIN32
+    // Schannel otherwise rejects a private CA that publishes no revocation list.
     curl_easy_setopt(easy, CURLOPT_SSL_OPTIONS, static_cast<long>(CURLSSLOPT_REVOKE_BEST_EFFORT));
+    if (server.ca_file.empty() && server.origin.starts_with("https://")) {
+      curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
+      curl_easy_setopt(easy, CURLOPT_PREREQDATA, this);
+    }
+#endif
     // Except on Windows, the system's authorities stay trusted through the default CURLOPT_CAPATH.
     if (server.ca_file.empty()) return;
     curl_easy_setopt(easy, CURLOPT_CAINFO, server.ca_file.c_str());
@@ -141,7 +148,11 @@ struct Connection::Exchange {
       if (running == 0) break;
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(active_at + request.stall_timeout - connection.clock_.now());
       if (left.count() <= 0) return transient(fmt::format("{} has stopped responding.", connection.server_.origin));
+#ifdef _WIN32
+      await_sockets(multi, static_cast<int>(left.count()));
+#else
       curl_multi_poll(multi, nullptr, 0, static_cast<int>(left.count()), nullptr);
+#endif
     }
     if (failure) return *std::move(failure);
     int queued = 0;
@@ -202,6 +213,15 @@ struct Connection::Exchange {
     if (request.on_sent) request.on_sent(sent);
     return length;
   }
+
+#ifdef _WIN32
+  static int on_connected(void* pointer, char* /*remote*/, char* /*local*/, int /*remote_port*/, int /*local_port*/) {
+    Exchange& self = *static_cast<Exchange*>(pointer);
+    if (is_peer_trusted(self.easy)) return CURL_PREREQFUNC_OK;
+    self.failure = explain_transport(self.connection.server_, CURLE_PEER_FAILED_VERIFICATION, "Windows rejects it");
+    return CURL_PREREQFUNC_ABORT;
+  }
+#endif
 
   static std::size_t on_header(char* /*line*/, std::size_t /*one*/, std::size_t length, void* pointer) {
     Exchange& self = *static_cast<Exchange*>(pointer);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include "client/sync/file_path.h"
 #include "client/sync/names.h"
 #include "client/sync/platform/marker.h"
 #include "client/sync/platform/system.h"
@@ -29,7 +30,8 @@ void check_forbidden_names(Rig& rig) {
   }
   expect(rig.files->list(kTop, 1).value().size() == names.size() + 1, "each name is listed once");
   expect(rig.read("a") == "plain" && rig.read("a\uF03Ab") == "a:b", "a:b is a file of its own");
-  expect(std::ranges::distance(std::filesystem::directory_iterator(rig.outside)) == 1, "nothing lies beside the folder");
+  expect(std::ranges::distance(std::filesystem::directory_iterator(file_path(rig.outside))) == 1,
+         "nothing lies beside the folder");
   for (const std::string name : {"..", ".", "", "x/y", ".gabion", ".GABION", "a\uF03Ab"}) {
     expect_error(rig.place(name, "x"), Errc::invalid, "creating " + name);
   }
@@ -91,7 +93,7 @@ void make_junction(const std::string& folder, const std::string& target) {
 void check_junctions(Rig& rig) {
   rig.make_folder("box/inner");
   const Seen inner = rig.see("box/inner");
-  std::filesystem::rename(rig.path("box/inner"), rig.outside + "/inner");
+  std::filesystem::rename(file_path(rig.path("box/inner")), file_path(rig.outside + "/inner"));
   make_junction(rig.path("box"), rig.outside);
   expect(rig.see("box").kind == Kind::other, "the junction is not listed as a folder");
   expect_error(rig.files->list(inner, 2), Errc::conflict, "listing through it");

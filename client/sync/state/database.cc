@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <unordered_map>
 
+#include "client/sync/file_path.h"
 #include "client/sync/state/item_codec.h"
 #include "client/sync/state/sqlite.h"
 #include "common/crypto/crc.h"
@@ -275,8 +276,8 @@ Result<std::unique_ptr<Store>> open_database(const std::string& path) {
 Result<> set_database_aside(const std::string& path) {
   // The log goes first: it must not be replayed into the next database.
   std::error_code error;
-  std::filesystem::remove(path + "-wal", error);
-  if (!error) std::filesystem::rename(path, path + ".damaged", error);
+  std::filesystem::remove(file_path(path + "-wal"), error);
+  if (!error) std::filesystem::rename(file_path(path), file_path(path + ".damaged"), error);
   if (error && error != std::errc::no_such_file_or_directory) {
     return errno_error(error.default_error_condition().value(), "set aside", path);
   }

@@ -1,5 +1,6 @@
 #include "client/sync/tray/answers.h"
 
+#include <algorithm>
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 #include <span>
@@ -92,6 +93,7 @@ std::vector<DiskChoice> parse_disks(std::string_view json) {
     disks.push_back(
         {text_in(disk, "name"), text_in(disk, "url"), field(disk, "home") == Json(true), text_in(disk, "role") == "reader"});
   }
+  std::ranges::sort(disks, {}, [](const DiskChoice& disk) { return std::pair(!disk.is_home, disk.name); });
   return disks;
 }
 

@@ -63,7 +63,7 @@ struct DiskChoice {
 };
 
 SyncState parse_status(std::string_view json);
-// Of `login` and `disks`.
+// Of `login` and `disks`. The home disk comes first.
 std::vector<DiskChoice> parse_disks(std::string_view json);
 
 }  // namespace gabion::sync::tray

@@ -5,12 +5,10 @@
 #include <memory>
 #include <utility>
 
-#include "client/sync/tray/texts.h"
+#include "client/sync/tray/summary.h"
 
 namespace gabion::sync::tray {
 namespace {
-
-constexpr std::string_view kErrorPrefix = "gabion-sync: ";
 
 // The one that was built or installed with the tray.
 std::string client_program() {
@@ -33,14 +31,6 @@ GSubprocess* spawn(const std::vector<std::string>& command, int flags, std::stri
 std::string text_of(GBytes* bytes) {
   if (bytes == nullptr || g_bytes_get_size(bytes) == 0) return "";
   return {static_cast<const char*>(g_bytes_get_data(bytes, nullptr)), g_bytes_get_size(bytes)};
-}
-
-// The last line, as warnings may precede it.
-std::string error_in(std::string printed) {
-  while (printed.ends_with('\n')) printed.pop_back();
-  printed.erase(0, printed.rfind('\n') + 1);
-  if (printed.starts_with(kErrorPrefix)) printed.erase(0, kErrorPrefix.size());
-  return printed.empty() ? tr("gabion-sync ended unexpectedly.", "gabion-sync 意外退出。") : printed;
 }
 
 void on_finished(GObject* source, GAsyncResult* outcome, gpointer data) {

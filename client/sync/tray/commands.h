@@ -17,7 +17,8 @@ using CommandDone = std::function<void(const CommandResult&)>;
 void run_client(std::vector<std::string> arguments, const std::string& input, CommandDone done);
 
 enum class Start { now, also_at_login };
-// Through the systemd user unit or, where that fails, as a child process that outlives the tray.
+// Through the systemd user unit or, where that fails, as a child process that outlives the tray. On Windows it is always a child
+// process, and the user's Run key starts the tray at login.
 void start_daemon(Start when, CommandDone done);
 
 // The folder of this program.

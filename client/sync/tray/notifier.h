@@ -4,12 +4,7 @@
 
 #include <gio/gio.h>
 
-#include <cstdint>
-#include <map>
-#include <string>
-
-#include "client/sync/tray/actions.h"
-#include "client/sync/tray/answers.h"
+#include "client/sync/tray/concerns.h"
 
 namespace gabion::sync::tray {
 
@@ -23,22 +18,8 @@ class Notifier {
   void show(const SyncState& state);
 
  private:
-  struct Concern {
-    std::string title;  // the only part that may hold the user's text, as desktops take the body for markup
-    std::string body;
-    Tab tab = Tab::recent;
-    std::int64_t patience_us = 0;  // how long it must last to be worth telling
-    std::uint64_t amount = 1;      // it is told again if this grows
-  };
-  struct Known {
-    std::int64_t since_us = 0;
-    std::uint64_t told_amount = 0;
-  };
-
-  static std::map<std::string, Concern> concerns_in(const SyncState& state);
-
   GApplication* application_;
-  std::map<std::string, Known> known_;  // by the notification's id
+  Concerns concerns_;
 };
 
 }  // namespace gabion::sync::tray

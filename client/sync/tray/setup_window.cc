@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/sync/tray/summary.h"
 #include "client/sync/tray/texts.h"
 
 namespace gabion::sync::tray {
@@ -153,12 +154,8 @@ void SetupWindow::sign_in() {
 void SetupWindow::offer_disks(const std::string& json) {
   gtk_combo_box_text_remove_all(GTK_COMBO_BOX_TEXT(disk_));
   disks_ = parse_disks(json);
-  std::ranges::sort(disks_, {}, [](const DiskChoice& disk) { return std::pair(!disk.is_home, disk.name); });
   for (const DiskChoice& disk : disks_) {
-    std::string label = one_line(disk.name);
-    if (disk.is_home) label += tr(" (your files)", "（我的文件）");
-    if (disk.is_read_only) label += tr(" (read-only)", "（只读）");
-    gtk_combo_box_text_append_text(GTK_COMBO_BOX_TEXT(disk_), label.c_str());
+    gtk_combo_box_text_append_text(GTK_COMBO_BOX_TEXT(disk_), label_of(disk).c_str());
   }
   gtk_combo_box_set_active(GTK_COMBO_BOX(disk_), 0);
   show_page(folder_page_, folder_);

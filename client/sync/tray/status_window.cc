@@ -1,7 +1,6 @@
 #include "client/sync/tray/status_window.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "client/sync/tray/texts.h"
@@ -35,28 +34,6 @@ void append_rows(GtkWidget* box, const std::vector<ListRow>& rows) {
   }
 }
 
-std::string deletion_question(const FolderState& folder) {
-  std::string text;
-  if (folder.held_on_server.count > 0) {
-    text = tr("{} items were deleted from {}. Delete them on the server too? ", "{1} 中有 {0} 项已被删除。是否也从服务器删除？",
-              folder.held_on_server.count, short_path(folder.path));
-  }
-  if (folder.held_locally.count > 0) {
-    text += tr("{} items were deleted on the server. Delete them from {} too? ", "服务器上有 {} 项已被删除。是否也从 {} 删除？",
-               folder.held_locally.count, short_path(folder.path));
-  }
-  return text + tr("Deleted files go to the trash.", "删除的文件会移入回收站。");
-}
-
-std::vector<ListRow> joined(std::vector<ListRow> first, std::vector<ListRow> second) {
-  std::ranges::move(second, std::back_inserter(first));
-  return first;
-}
-
-std::vector<ListRow> held_rows(const FolderState& folder) {
-  return joined(note_rows(folder, folder.held_on_server), note_rows(folder, folder.held_locally));
-}
-
 }  // namespace
 
 StatusWindow::StatusWindow(TrayActions& actions)
@@ -86,10 +63,9 @@ void StatusWindow::present(Tab tab) {
 
 void StatusWindow::show_error(const std::string& error) { set_or_hide(request_error_, one_line(error)); }
 
-void StatusWindow::set_tab_title(Tab tab, const std::string& title, std::uint64_t count) {
+void StatusWindow::set_tab_title(Tab tab, const std::string& text) {
   GtkNotebook* tabs = GTK_NOTEBOOK(tabs_);
   GtkWidget* page = gtk_notebook_get_nth_page(tabs, static_cast<int>(tab));
-  const std::string text = count == 0 ? title : fmt::format("{} ({})", title, count);
   if (g_strcmp0(gtk_notebook_get_tab_label_text(tabs, page), text.c_str()) != 0)
     gtk_notebook_set_tab_label_text(tabs, page, text.c_str());
 }
@@ -104,11 +80,8 @@ void StatusWindow::show_rows(List& list, std::vector<ListRow> rows, const std::s
   list.rows = std::move(rows);
 }
 
-void StatusWindow::show_deletions(const SyncState& state) {
+void StatusWindow::show_deletions(const SyncState& state, std::vector<ListRow> rows) {
   List& deletions = list(Tab::deletions);
-  std::vector<ListRow> rows;
-  for (const FolderState& folder : state.folders) rows = joined(std::move(rows), held_rows(folder));
-  if (rows.empty()) return show_rows(deletions, {}, tr("No deletion needs your approval.", "没有需要确认的删除操作。"));
   if (rows == deletions.rows) return;
   remove_children(deletions.box);
   for (const FolderState& folder : state.folders) {
@@ -144,22 +117,15 @@ void StatusWindow::show(const SyncState& state) {
   int height = 0;
   gtk_widget_get_preferred_height(folders_.box, nullptr, &height);
   gtk_scrolled_window_set_min_content_height(GTK_SCROLLED_WINDOW(folder_area_), std::min(height, kFolderAreaHeightMax));
-  const std::vector<ListRow> recent = recent_rows(state);
-  show_rows(list(Tab::recent), recent, recent.empty() ? tr("Nothing has been synced yet.", "还没有同步过文件。") : "");
-  const std::uint64_t conflicts = count_of(state, &FolderState::conflicts);
-  show_rows(list(Tab::conflicts), note_rows(state, &FolderState::conflicts),
-            conflicts == 0 ? tr("There are no conflicts.", "没有冲突。")
-                           : tr("These files were changed in two places, so both versions were kept. Compare each copy with the "
-                                "original, then delete or rename the copy.",
-                                "这些文件在两处同时被修改，两个版本均已保留。请将副本与原文件比较，然后删除或重命名副本。"));
-  const std::uint64_t problems = count_of(state, &FolderState::failures) + count_of(state, &FolderState::unsyncable);
-  show_rows(list(Tab::problems), joined(note_rows(state, &FolderState::failures), note_rows(state, &FolderState::unsyncable)),
-            problems == 0 ? tr("No file has a problem.", "没有出现问题的文件。") : "");
-  show_deletions(state);
-  set_tab_title(Tab::recent, tr("Recent files", "最近的文件"), 0);
-  set_tab_title(Tab::conflicts, tr("Conflicts", "冲突"), conflicts);
-  set_tab_title(Tab::problems, tr("Not synced", "未同步"), problems);
-  set_tab_title(Tab::deletions, tr("Deletions", "待确认的删除"), held_in(state));
+  for (const Tab tab : kTabs) {
+    TabContents contents = contents_of(state, tab);
+    set_tab_title(tab, contents.title);
+    if (tab == Tab::deletions && !contents.rows.empty()) {
+      show_deletions(state, std::move(contents.rows));
+    } else {
+      show_rows(list(tab), std::move(contents.rows), contents.note);
+    }
+  }
 }
 
 }  // namespace gabion::sync::tray

@@ -31,8 +31,8 @@ class StatusWindow {
 
   List& list(Tab tab) { return lists_.at(static_cast<std::size_t>(tab)); }
   void show_rows(List& list, std::vector<ListRow> rows, const std::string& note);
-  void show_deletions(const SyncState& state);
-  void set_tab_title(Tab tab, const std::string& title, std::uint64_t count);
+  void show_deletions(const SyncState& state, std::vector<ListRow> rows);
+  void set_tab_title(Tab tab, const std::string& text);
 
   TrayActions& actions_;
   GtkWidget* window_;

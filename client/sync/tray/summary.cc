@@ -1,7 +1,5 @@
 #include "client/sync/tray/summary.h"
 
-#include <glib.h>
-
 #include <algorithm>
 #include <functional>
 #include <utility>
@@ -11,22 +9,10 @@
 namespace gabion::sync::tray {
 namespace {
 
-std::string size_text(std::uint64_t bytes) {
-  g_autofree char* text = g_format_size_full(bytes, G_FORMAT_SIZE_IEC_UNITS);
-  return text;
-}
-
 std::string time_left_text(std::uint64_t seconds) {
   if (seconds < 60) return tr("{} s", "{} 秒", seconds);
   if (seconds < 3600) return tr("{} min", "{} 分钟", seconds / 60);
   return tr("{} h {} min", "{} 小时 {} 分钟", seconds / 3600, seconds / 60 % 60);
-}
-
-std::string local_time_text(const std::string& iso) {
-  g_autoptr(GDateTime) time = g_date_time_new_from_iso8601(iso.c_str(), nullptr);
-  g_autoptr(GDateTime) local = time != nullptr ? g_date_time_to_local(time) : nullptr;
-  g_autofree char* text = local != nullptr ? g_date_time_format(local, "%Y-%m-%d %H:%M") : nullptr;
-  return text != nullptr ? text : "";
 }
 
 std::string event_text(const std::string& what) {
@@ -41,10 +27,15 @@ std::string event_text(const std::string& what) {
 
 // A row opens the file's folder and never the file, which may be a program that somebody else has put there.
 ListRow file_row(const FolderState& folder, const std::string& path, const std::string& detail) {
-  const std::string full = folder.path + "/" + path;
+  const std::string full = folder.path + "/" + path_on_drive(path);
   const std::string parent = full.substr(0, full.rfind('/'));
-  return {one_line(full.substr(parent.size() + 1)), (detail.empty() ? "" : one_line(detail) + " · ") + short_path(parent),
+  return {one_line(path.substr(path.rfind('/') + 1)), (detail.empty() ? "" : one_line(detail) + " · ") + short_path(parent),
           parent};
+}
+
+std::vector<ListRow> joined(std::vector<ListRow> first, std::vector<ListRow> second) {
+  std::ranges::move(second, std::back_inserter(first));
+  return first;
 }
 
 }  // namespace
@@ -144,6 +135,69 @@ std::vector<ListRow> note_rows(const SyncState& state, FileNotes FolderState::* 
   std::vector<ListRow> rows;
   for (const FolderState& folder : state.folders) std::ranges::move(note_rows(folder, folder.*list), std::back_inserter(rows));
   return rows;
+}
+
+std::string deletion_question(const FolderState& folder) {
+  std::string text;
+  if (folder.held_on_server.count > 0) {
+    text = tr("{} items were deleted from {}. Delete them on the server too? ", "{1} 中有 {0} 项已被删除。是否也从服务器删除？",
+              folder.held_on_server.count, short_path(folder.path));
+  }
+  if (folder.held_locally.count > 0) {
+    text += tr("{} items were deleted on the server. Delete them from {} too? ", "服务器上有 {} 项已被删除。是否也从 {} 删除？",
+               folder.held_locally.count, short_path(folder.path));
+  }
+  return text + tr("Deleted files go to the trash.", "删除的文件会移入回收站。");
+}
+
+std::vector<ListRow> held_rows(const FolderState& folder) {
+  return joined(note_rows(folder, folder.held_on_server), note_rows(folder, folder.held_locally));
+}
+
+TabContents contents_of(const SyncState& state, Tab tab) {
+  const auto contents = [](const std::string& title, std::uint64_t count, std::vector<ListRow> rows,
+                           const std::string& if_empty) {
+    return TabContents{count == 0 ? title : fmt::format("{} ({})", title, count), rows.empty() ? if_empty : "", std::move(rows)};
+  };
+  if (tab == Tab::recent)
+    return contents(tr("Recent files", "最近的文件"), 0, recent_rows(state),
+                    tr("Nothing has been synced yet.", "还没有同步过文件。"));
+  if (tab == Tab::problems) {
+    return contents(tr("Not synced", "未同步"),
+                    count_of(state, &FolderState::failures) + count_of(state, &FolderState::unsyncable),
+                    joined(note_rows(state, &FolderState::failures), note_rows(state, &FolderState::unsyncable)),
+                    tr("No file has a problem.", "没有出现问题的文件。"));
+  }
+  if (tab == Tab::deletions) {
+    std::vector<ListRow> rows;
+    for (const FolderState& folder : state.folders) rows = joined(std::move(rows), held_rows(folder));
+    return contents(tr("Deletions", "待确认的删除"), held_in(state), std::move(rows),
+                    tr("No deletion needs your approval.", "没有需要确认的删除操作。"));
+  }
+  TabContents conflicts = contents(tr("Conflicts", "冲突"), count_of(state, &FolderState::conflicts),
+                                   note_rows(state, &FolderState::conflicts), tr("There are no conflicts.", "没有冲突。"));
+  if (conflicts.rows.empty()) return conflicts;
+  conflicts.note =
+      tr("These files were changed in two places, so both versions were kept. Compare each copy with the "
+         "original, then delete or rename the copy.",
+         "这些文件在两处同时被修改，两个版本均已保留。请将副本与原文件比较，然后删除或重命名副本。");
+  return conflicts;
+}
+
+std::string label_of(const DiskChoice& disk) {
+  std::string label = one_line(disk.name);
+  if (disk.is_home) label += tr(" (your files)", "（我的文件）");
+  if (disk.is_read_only) label += tr(" (read-only)", "（只读）");
+  return label;
+}
+
+// The last line, as warnings may precede it.
+std::string error_in(std::string printed) {
+  constexpr std::string_view kErrorPrefix = "gabion-sync: ";
+  while (printed.ends_with('\n')) printed.pop_back();
+  printed.erase(0, printed.rfind('\n') + 1);
+  if (printed.starts_with(kErrorPrefix)) printed.erase(0, kErrorPrefix.size());
+  return printed.empty() ? tr("gabion-sync ended unexpectedly.", "gabion-sync 意外退出。") : printed;
 }
 
 }  // namespace gabion::sync::tray

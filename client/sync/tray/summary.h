@@ -1,9 +1,11 @@
 // What the menu and the status window say about a state. For the main thread.
 #pragma once
 
+#include <array>
 #include <string>
 #include <vector>
 
+#include "client/sync/tray/actions.h"
 #include "client/sync/tray/answers.h"
 
 namespace gabion::sync::tray {
@@ -33,5 +35,19 @@ std::vector<ListRow> folder_rows(const SyncState& state);
 std::vector<ListRow> recent_rows(const SyncState& state);
 std::vector<ListRow> note_rows(const FolderState& folder, const FileNotes& notes);
 std::vector<ListRow> note_rows(const SyncState& state, FileNotes FolderState::* list);
+std::vector<ListRow> held_rows(const FolderState& folder);
+std::string deletion_question(const FolderState& folder);
+
+inline constexpr std::array kTabs = {Tab::recent, Tab::conflicts, Tab::problems, Tab::deletions};
+struct TabContents {
+  std::string title;
+  std::string note;
+  std::vector<ListRow> rows;
+};
+TabContents contents_of(const SyncState& state, Tab tab);
+
+std::string label_of(const DiskChoice& disk);
+// The sentence for the user in the standard error of a command that has failed.
+std::string error_in(std::string printed);
 
 }  // namespace gabion::sync::tray

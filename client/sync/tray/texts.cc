@@ -29,4 +29,18 @@ std::string short_path(const std::string& path) {
   return one_line(path.starts_with(home) ? "~/" + path.substr(home.size()) : path);
 }
 
+std::string size_text(std::uint64_t bytes) {
+  g_autofree char* text = g_format_size_full(bytes, G_FORMAT_SIZE_IEC_UNITS);
+  return text;
+}
+
+std::string local_time_text(const std::string& iso) {
+  g_autoptr(GDateTime) time = g_date_time_new_from_iso8601(iso.c_str(), nullptr);
+  g_autoptr(GDateTime) local = time != nullptr ? g_date_time_to_local(time) : nullptr;
+  g_autofree char* text = local != nullptr ? g_date_time_format(local, "%Y-%m-%d %H:%M") : nullptr;
+  return text != nullptr ? text : "";
+}
+
+std::string path_on_drive(const std::string& path) { return path; }
+
 }  // namespace gabion::sync::tray

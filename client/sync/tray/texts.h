@@ -8,7 +8,7 @@
 
 namespace gabion::sync::tray {
 
-// By LANGUAGE and the locale.
+// By the desktop's language.
 bool prefers_chinese();
 
 template <class... Values>
@@ -18,7 +18,11 @@ std::string tr(std::string_view english, std::string_view chinese, const Values&
 
 // A name on one line, without control characters and without those that change the direction of text.
 std::string one_line(const std::string& text);
-// With "~" for the home folder.
+// As the desktop writes it: on Linux, with "~" for the home folder.
 std::string short_path(const std::string& path);
+// Of a path in a synced folder.
+std::string path_on_drive(const std::string& path);
+std::string size_text(std::uint64_t bytes);
+std::string local_time_text(const std::string& iso);
 
 }  // namespace gabion::sync::tray

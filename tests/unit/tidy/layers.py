@@ -49,7 +49,8 @@ LAYERS = {
     "client/sync/platform/linux": BASE + ["client/sync", "client/sync/platform"],
     "client/sync/platform/windows": BASE + ["client/sync", "client/sync/platform"],
     "client/sync/selftest": BASE + ["client/sync", "client/sync/platform", "client/sync/platform/windows"],
-    "client/sync/remote": BASE + ["client/sync", "client/s3/signer.h"],
+    "client/sync/remote": BASE + ["client/sync", "client/sync/remote/windows", "client/s3/signer.h"],
+    "client/sync/remote/windows": [],
     "client/sync/mount": BASE + ["client/sync", "client/sync/engine/status.h"]
                          + [f"client/sync/{part}" for part in ("state", "platform", "platform/linux", "remote")],
     "client/sync/app": BASE + ["client/sync", "client/sync/mount/on_demand.h"]

@@ -14,6 +14,7 @@
 #include "client/sync/app/folders.h"
 #include "client/sync/app/terminal.h"
 #include "client/sync/app/typed.h"
+#include "client/sync/file_path.h"
 #include "common/text.h"
 
 namespace gabion::sync::app {
@@ -55,12 +56,12 @@ Result<FolderPath> find_path(const Settings& settings, const std::string& typed)
   if (settings.folders.empty()) return no_folders();
   TRY(const std::string real, real_path(typed));
   // A symbolic link in a folder stands for itself.
-  const fs::path path = expand_home(typed, home_directory());
+  const fs::path path = file_path(expand_home(typed, home_directory()));
   std::error_code error;
   const fs::file_status kind = fs::symlink_status(path, error);
   if (fs::is_symlink(kind)) {
-    TRY(const std::string parent, real_path(path.has_parent_path() ? path.parent_path().string() : "."));
-    if (auto found = path_in_folders(settings, (fs::path(parent) / path.filename()).generic_string())) return *std::move(found);
+    TRY(const std::string parent, real_path(path.has_parent_path() ? path_text(path.parent_path()) : "."));
+    if (auto found = path_in_folders(settings, path_text(file_path(parent) / path.filename()))) return *std::move(found);
   }
   if (auto found = path_in_folders(settings, real)) return *std::move(found);
   if (settings.folders.size() == 1 && path.is_relative() && !fs::exists(kind)) {

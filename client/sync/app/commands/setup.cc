@@ -15,6 +15,7 @@
 #include "client/sync/app/folders.h"
 #include "client/sync/app/terminal.h"
 #include "client/sync/app/typed.h"
+#include "client/sync/file_path.h"
 #include "client/sync/platform/marker.h"
 #include "client/sync/platform/rule_filter.h"
 #include "client/sync/platform/system.h"
@@ -110,7 +111,7 @@ Result<> check_own_files(const Profile& profile, const FolderSettings& folder) {
 
 Result<> mark_folder(const FolderSettings& folder) {
   std::error_code error;
-  fs::create_directories(folder.path, error);
+  fs::create_directories(file_path(folder.path), error);
   if (error) return Error(Errc::invalid, fmt::format("Cannot create the folder {}: {}.", folder.path, error.message()));
   const Result<> marked = create_marker(folder.path, folder.id);
   if (!marked) return Error(marked.error().code, fmt::format("{}: {}", folder.path, marked.error().message));
@@ -208,7 +209,7 @@ Result<std::string> keep_local_files(const Profile& profile, const FolderSetting
 // The daemon has closed it.
 void delete_state(const Profile& profile, const FolderSettings& folder) {
   std::error_code error;
-  fs::remove_all(profile.directory_of(folder), error);
+  fs::remove_all(file_path(profile.directory_of(folder)), error);
   if (error) print_error(fmt::format("Cannot delete {}: {}.", profile.directory_of(folder), error.message()));
 }
 

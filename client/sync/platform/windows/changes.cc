@@ -118,11 +118,7 @@ Result<> FolderChanges::finish_replacements() const {
 }
 
 Result<Stamp> FolderChanges::set_attributes(const Seen& file, Attributes attributes) const {
-  // A change of the executable bit alone need not wait for a program that has the file open.
-  const bool is_same = attributes.mtime_ns == file.stamp.attributes.mtime_ns;
-  TRY(OpenEntry found,
-      tree_->open_seen(file, is_same ? Opening() : without_writers(file, FILE_READ_DATA | FILE_WRITE_ATTRIBUTES)));
-  if (is_same) return found.stamp;
+  TRY(OpenEntry found, tree_->open_seen(file, without_writers(file, FILE_READ_DATA | FILE_WRITE_ATTRIBUTES)));
   TRY_OK(set_mtime(found, attributes.mtime_ns));
   return current_stamp(found);
 }

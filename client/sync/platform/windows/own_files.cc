@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 #include <filesystem>
+#include "client/sync/file_path.h"
 #include "client/sync/platform/system.h"
 #include "client/sync/platform/windows/win32.h"
 #include "client/sync/platform/windows_names.h"
@@ -86,7 +87,7 @@ Result<std::string> make_own_directory(OwnDirectory which) {
 // It inherits the permissions of the user's profile.
 Result<> make_private_directory(const std::string& path) {
   std::error_code error;
-  std::filesystem::create_directories(path, error);
+  std::filesystem::create_directories(file_path(path), error);
   if (error) return errno_error(error.default_error_condition().value(), "Cannot create", path);
   return {};
 }

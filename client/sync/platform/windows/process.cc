@@ -87,9 +87,10 @@ std::tm local_calendar(std::time_t at) {
   return parts;
 }
 
-// The shell would also start a program.
+// The shell would also start a program, and puts the address on the browser's command line.
 void open_in_browser(std::string url) {
   if (!url.starts_with("https://") && !url.starts_with("http://")) return;
+  if (url.find_first_of("\" ") != std::string::npos) return;
   ShellExecuteW(nullptr, L"open", wide(url).c_str(), nullptr, nullptr, SW_SHOWNORMAL);
 }
 

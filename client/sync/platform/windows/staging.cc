@@ -4,6 +4,7 @@
 #include <algorithm>
 #include "client/sync/names.h"
 #include "client/sync/platform/windows/trash.h"
+#include "common/crypto/crc.h"
 #include "common/text.h"
 
 namespace gabion::sync {
@@ -81,7 +82,11 @@ class DownloadWriter final : public StagedWriter {
 
 }  // namespace
 
-std::string download_path(std::string_view name) { return join_path(kStagingPath, name); }
+// Thousands wait at once, and a file system without an index reads a whole folder to learn that a name is free.
+std::string download_path(std::string_view name) {
+  constexpr std::uint32_t kFolders = 64;
+  return fmt::format("{}/{}/{}", kStagingPath, crc32c(0, as_bytes(name)) % kFolders, name);
+}
 
 Result<std::unique_ptr<StagedWriter>> stage_download(SharedTree tree, const std::string& name, std::uint64_t size) {
   if (!is_staging_name(name)) return Error(Errc::invalid, "The download has an invalid name.");
@@ -109,8 +114,11 @@ void forget_download(const FolderTree& tree, std::string_view name, std::uint64_
 }
 
 void purge_downloads(const FolderTree& tree, WallMicros now) {
-  for (const Entry& entry : tree.entries_of(kStagingPath)) {
-    if (entry.stamp.ctime_ns < static_cast<std::int64_t>(now) * 1000 - kDownloadKeptNs) tree.erase(download_path(entry.name));
+  for (const Entry& folder : tree.entries_of(kStagingPath)) {
+    const std::string path = join_path(kStagingPath, folder.name);
+    for (const Entry& entry : tree.entries_of(path)) {
+      if (entry.stamp.ctime_ns < static_cast<std::int64_t>(now) * 1000 - kDownloadKeptNs) tree.erase(join_path(path, entry.name));
+    }
   }
 }
 

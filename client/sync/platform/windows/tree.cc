@@ -195,14 +195,21 @@ Result<OpenEntry> FolderTree::make_folders(std::string_view path) const {
 
 Result<> FolderTree::refresh(OpenEntry& entry) const {
   IO_STATUS_BLOCK io{};
-  FILE_NETWORK_OPEN_INFORMATION info{};
+  const auto query = [&](auto& out, FILE_INFORMATION_CLASS kind) {
+    return NtQueryInformationFile(entry.handle.get(), &io, &out, sizeof out, kind);
+  };
+  FILE_BASIC_INFORMATION info{};
+  FILE_STANDARD_INFORMATION sizes{};
   FILE_INTERNAL_INFORMATION id{};
-  NTSTATUS status = NtQueryInformationFile(entry.handle.get(), &io, &info, sizeof info, FileNetworkOpenInformation);
-  if (status >= 0 && has_ids_) status = NtQueryInformationFile(entry.handle.get(), &io, &id, sizeof id, FileInternalInformation);
+  id.IndexNumber.QuadPart = static_cast<LONGLONG>(entry.stamp.identity.inode);
+  NTSTATUS status = query(info, FileBasicInformation);
+  if (status >= 0 && kind_of(info.FileAttributes) == Kind::file) status = query(sizes, FileStandardInformation);
+  if (status >= 0 && has_ids_ && id.IndexNumber.QuadPart == 0) status = query(id, FileInternalInformation);
   if (status < 0) return windows_error(code_of(status), "read its attributes");
+  entry.links = sizes.NumberOfLinks;
   entry.flags = info.FileAttributes;
   entry.kind = kind_of(entry.flags);
-  entry.stamp = stamp_of(info, info.EndOfFile, id.IndexNumber, has_ids_);
+  entry.stamp = stamp_of(info, sizes.EndOfFile, id.IndexNumber, has_ids_);
   return {};
 }
 

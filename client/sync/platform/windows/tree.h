@@ -25,6 +25,7 @@ struct OpenEntry {
   Kind kind = Kind::file;  // Kind::other for a reparse point
   Stamp stamp;
   DWORD flags = 0;  // its file attributes
+  DWORD links = 0;
 };
 
 // With backslashes. Errc::invalid if a name has no spelling on Windows.

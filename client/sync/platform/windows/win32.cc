@@ -12,11 +12,9 @@ namespace {
 constexpr std::size_t kTransferBytesMax = 16 * MiB;
 constexpr DWORD kErrorDiskQuotaExceeded = 1295;  // mingw-w64 10 lacks it
 
-OVERLAPPED at_offset(std::uint64_t offset) {
-  OVERLAPPED position{};
-  position.Offset = static_cast<DWORD>(offset);
-  position.OffsetHigh = static_cast<DWORD>(offset >> 32);
-  return position;
+Result<> seek(const FileHandle& file, std::uint64_t offset) {
+  if (SetFilePointerEx(file.get(), {.QuadPart = static_cast<LONGLONG>(offset)}, nullptr, FILE_BEGIN)) return {};
+  return windows_error(GetLastError(), "seek in the file");
 }
 
 std::string system_message(DWORD code) {
@@ -123,19 +121,19 @@ Error windows_error(DWORD code, std::string_view action) {
 }
 
 Result<> read_exactly(const FileHandle& file, std::uint64_t offset, MutableBytes out) {
-  for (DWORD count = 0; !out.empty(); out = out.subspan(count), offset += count) {
-    OVERLAPPED position = at_offset(offset);
-    const bool is_read = ReadFile(file.get(), out.data(), std::min(out.size(), kTransferBytesMax), &count, &position);
-    if (!is_read && GetLastError() != ERROR_HANDLE_EOF) return windows_error(GetLastError(), "read the file");
-    if (!is_read || count == 0) return Error(Errc::conflict, "The file became shorter while it was read.");
+  TRY_OK(seek(file, offset));
+  for (DWORD count = 0; !out.empty(); out = out.subspan(count)) {
+    const bool is_read = ReadFile(file.get(), out.data(), std::min(out.size(), kTransferBytesMax), &count, nullptr);
+    if (!is_read) return windows_error(GetLastError(), "read the file");
+    if (count == 0) return Error(Errc::conflict, "The file became shorter while it was read.");
   }
   return {};
 }
 
 Result<> write_exactly(const FileHandle& file, std::uint64_t offset, ByteView bytes) {
-  for (DWORD count = 0; !bytes.empty(); bytes = bytes.subspan(count), offset += count) {
-    OVERLAPPED position = at_offset(offset);
-    if (!WriteFile(file.get(), bytes.data(), std::min(bytes.size(), kTransferBytesMax), &count, &position) || count == 0) {
+  TRY_OK(seek(file, offset));
+  for (DWORD count = 0; !bytes.empty(); bytes = bytes.subspan(count)) {
+    if (!WriteFile(file.get(), bytes.data(), std::min(bytes.size(), kTransferBytesMax), &count, nullptr) || count == 0) {
       return windows_error(GetLastError(), "write to the folder");
     }
   }

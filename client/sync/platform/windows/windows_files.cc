@@ -45,6 +45,12 @@ class WindowsFolder final : public LocalFiles {
     return entries;
   }
 
+  bool has_one_link(const Seen& file) override {
+    const Result<SharedTree> tree = anchor_.open();
+    const Result<OpenEntry> opened = tree ? (*tree)->open_seen(file, {}) : tree.error();
+    return opened && opened->links == 1;
+  }
+
   LocalChanges take_changes() override { return watcher_.take(); }
 
   Result<std::unique_ptr<FileReader>> open(const Seen& file) override { return open_seen_file(anchor_, file, clock_.wall()); }
