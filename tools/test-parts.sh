@@ -12,7 +12,7 @@ parts=(
   "script_part others 0 2   | SDKs, outside services, packages and other slow scripts, first half"
   "script_part others 1 2   | SDKs, outside services, packages and other slow scripts, second half"
   "script_part releases 0 1 | the scripts that build and run earlier releases"
-  "tidy                     | clang-tidy"
+  "tidy_with_windows        | clang-tidy"
   "sanitizer_tests          | AddressSanitizer and UndefinedBehaviorSanitizer"
   "timed_fuzzing            | timed fuzzing"
   "thread_sanitizer         | ThreadSanitizer"
@@ -37,6 +37,12 @@ script_part() {  # GROUP INDEX COUNT: every COUNT-th script of a group
   stage "build the release" build release script_tests
   pattern=$(names_of_tests release "${selection[@]}" | sort | awk -v i="$2" -v n="$3" 'NR % n == i' | paste -sd '|')
   checked "scripts" run_scripts -R "^(${pattern//./\\.})\$"
+}
+
+tidy_with_windows() {
+  tidy
+  stage "build the client for Windows" tools/package windows
+  checked "clang-tidy for Windows" tools/lint --tidy-windows
 }
 
 timed_fuzzing() {

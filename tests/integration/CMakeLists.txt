@@ -125,6 +125,10 @@ gabion_integration(sync_on_demand_events)
 gabion_integration(sync_on_demand_programs ${CMAKE_CURRENT_BINARY_DIR}/crates)
 gabion_integration(sync_on_demand_tray)
 gabion_integration(sync_transfers)
+foreach(name sync_windows sync_windows_desktop)  # the first one builds the client
+  gabion_integration(${name})
+  set_tests_properties(integration.${name} PROPERTIES TIMEOUT 1800 RESOURCE_LOCK wine)
+endforeach()
 gabion_integration(sync_tray)  # fails if the tray was left out
 if(TARGET gabion-sync-tray)
   add_dependencies(script_tests gabion-sync-tray)

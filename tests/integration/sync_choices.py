@@ -71,7 +71,7 @@ def check_undone(scene, computer):
     tree = computer.tree()
     check_equal(copies(tree), [b"mine"], "the change that was set aside")
     check_same_tree({name: data for name, data in tree.items() if data != b"mine"}, FILES | {"new": b"new"}, "the folder")
-    check(not os.access(computer.folder / "touched", os.X_OK), "the mode is not undone")
+    check(computer.is_windows or not os.access(computer.folder / "touched", os.X_OK), "the mode is not undone")
     check_same_tree(scene.disk.contents(), FILES, "the disk")
 
 

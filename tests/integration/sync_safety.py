@@ -351,8 +351,9 @@ def hostile_server(scene):
     mock, laptop, outside = MockServer(), scene.bare_computer("laptop"), scene.directory / "outside"
     write_tree(outside, {"victim": b"untouched"})
     laptop.add(f"http://127.0.0.1:{mock.server_port}/mock", ROOT)
-    for name in ("link", "file-link"):
-        (laptop.folder / name).symlink_to(outside if name == "link" else outside / "victim")
+    (laptop.folder / "link").symlink_to(outside)
+    (laptop.folder / "file-link").symlink_to(outside if laptop.is_windows else outside / "victim")  # Wine hides a link to a file
+    in_home = sorted(os.listdir(laptop.home))
     marker = (laptop.folder / ".gabion/folder-id").read_bytes()
     for name in ("../escaped", str(outside / "victim"), "..", ".", "", "nul\0byte", "link/victim", "n" * 256, "file-link"):
         mock.node(name)
@@ -366,7 +367,7 @@ def hostile_server(scene):
     output = laptop.sync(code=1)
     check("forged: " in output and "overlong: " in output and "Cannot be synced" in output, output)
     check_equal(read_tree(outside), {"victim": b"untouched"}, "what is outside the folder")
-    check_equal(sorted(os.listdir(laptop.home)), [".config", ".local", "Gabion"], "the home directory")
+    check_equal(sorted(os.listdir(laptop.home)), in_home, "the home directory")
     check_equal(laptop.tree(), {"good": mock.CONTENT}, "the folder")
     check_equal((laptop.folder / ".gabion/folder-id").read_bytes(), marker, "the marker")
     check_equal((laptop.folder / "good").stat().st_mode & (stat.S_ISUID | stat.S_ISGID | stat.S_IWOTH), 0, "dangerous mode bits")

@@ -53,6 +53,8 @@ def paths_in(problems):
 
 
 class Computer:
+    is_windows = False
+
     def __init__(self, home, program=None):
         self.home, self.program = Path(home), program or sync_binary()
         self.home.mkdir(parents=True)
