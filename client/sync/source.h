@@ -31,7 +31,8 @@ class Fetcher {
     std::uint64_t length = 0;
     std::uint64_t file_size = 0;
   };
-  // Gets the bytes in order, with the server's ETag of the whole content. An error ends the fetch.
+  // Gets the bytes in order, with the server's ETag of the whole content unless it has checked the digest. An error ends the
+  // fetch.
   using Receiver = std::function<Result<>(std::string_view etag, ByteView bytes)>;
 
   virtual ~Fetcher() = default;

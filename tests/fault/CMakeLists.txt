@@ -18,6 +18,7 @@ gabion_fault(backup_outage)
 gabion_fault(power_cuts)
 gabion_fault(usage_power_cuts)
 gabion_fault(shared_power_cuts)
+gabion_fault(on_demand_power_cuts)
 gabion_fault(block_states)
 gabion_fault(syscall_sweep)
 

@@ -40,8 +40,9 @@ def ranges_and_bad_input(tenant, disk):
     check_equal((beyond.status, two.status, read(disk, source(disk, "empty"))), (416, 416, b""), "other ranges")
     for change in ({"digest": digest(b"other")}, {"content": "nonsense"}):
         check_equal(read(disk, query | change), GONE, str(change))
-    for change in ({"node": "x"}, {"content": None}, {"digest": "x"}, {"locator": None}, {"name": "a/b"}):
+    for change in ({"node": "x"}, {"content": None}, {"digest": "x"}, {"locator": None}):
         check_equal(read(disk, query | change)[0], 400, str(change))
+    check_equal(read(disk, query | {"name": "a/b"}), (409, "InvalidName"), "a path as the name")
     disk.put("a", b"later")
     check_equal(read(disk, query | {"locator": None, "name": None}), b"0123456789", "an earlier content without a locator")
 

@@ -247,6 +247,7 @@ def space_and_sync(_tenant, disk):
     pieces = disk.must("GET", "outline", path="a", revision=disk.entry("a")["revision"], offset=1)["pieces"]
     check_equal(pieces, [{"length": 1, "fingerprint": digest(b"2")[:32]}], "the outline")
     disk.changes("now", locators="true")
+    disk.put("a", b"with a digest")
     (listed,) = [node for node in disk.pages("nodes", "nodes", locators="true") if node["name"] == "a"]
     wanted = {name: listed[name] for name in ("content", "digest", "locator", "name")}
     check_equal(succeeds(disk.call("GET", "content", node=listed["id"], **wanted)).body, disk.read("a"), "the content")

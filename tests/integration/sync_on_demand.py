@@ -99,7 +99,7 @@ def pins(scene):
     laptop.run("pin", "Gabion/trip")
     laptop.sync()
     disk.fill({"trip/sub/later": b"later"})
-    disk.put("trip/a", b"edited")
+    put_large(disk, "trip/a", b"edited")
     laptop.sync()
     laptop.stop()
     scene.server.stop()
@@ -116,6 +116,8 @@ def pins(scene):
     check_equal((disk.read("offline"), disk.read("trip/other")), (b"offline", b"other"), "the changes that were made offline")
     laptop.run("unpin", "Gabion/trip")
     wait_until(lambda: "fetched when" in laptop.run("why", "Gabion/trip/film"), SECONDS, "an unpinned file is evicted", 0.2)
+    laptop.run("free", "Gabion/trip")
+    check_equal(laptop.read("trip/a"), b"edited", "a file whose digest only this computer knows")
 
 
 def ignored_paths(scene):

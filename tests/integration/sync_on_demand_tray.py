@@ -55,6 +55,7 @@ def body(directory):
         tray.wait(SECONDS)
         desktop.item = None
         session.start("--autostart", LANGUAGE="zh_CN")
+        desktop.wait_item("已同步")
         apply(session, "按需文件", "释放空间", "It is fetched when it is read")
         desktop.choose("添加文件夹…")
         desktop.screenshot("设置 Gabion 同步", "on-demand-zh")

@@ -142,7 +142,7 @@ Result<> BlockReader::fetch(Run& run) {
       if ((run.next - first) % kRunMin == 0) {
         TRY(run.has_room, supply_.admit(std::min(bytes_left(), kRunMin * kBlockBytes), run.must_store));
       }
-      TRY_OK(deliver(run, is_stand_in(source.digest) ? etag : "", block));
+      TRY_OK(deliver(run, etag, block));
       arrival_.notify_all();
       block.clear();
     }

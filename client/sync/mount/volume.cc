@@ -1,6 +1,7 @@
 // The volume's tree.
 #include "client/sync/mount/volume.h"
 
+#include <fcntl.h>
 #include <sys/eventfd.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -115,7 +116,10 @@ void Volume::note_change(Inode folder) {
 void Volume::signal() const { ::eventfd_write(signals_.get(), 1); }
 
 Result<> Volume::flush() {
-  if (std::exchange(has_new_files_, false) && ::fsync(files_.get()) != 0) catalog_->fail(std::generic_category().message(errno));
+  for (const std::string& path : std::exchange(changed_directories_, {})) {
+    const FileHandle folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!folder || ::fsync(folder.get()) != 0) catalog_->fail(std::generic_category().message(errno));
+  }
   has_new_seals_ = false;
   return catalog_->flush();
 }

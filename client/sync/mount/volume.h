@@ -145,7 +145,7 @@ class Volume {
   std::optional<std::int64_t> flushes_at_start_;  // until they are checked
   std::int64_t ticks_ = 0;
   TimePoint purge_at_;
-  bool has_new_files_ = true;  // since the last flush
+  std::set<std::string> changed_directories_;  // since the last flush
   bool has_new_seals_ = false;
   bool has_ballast_ = false;
 };

@@ -142,7 +142,9 @@ Result<> Volume::adopt(Row& row, const std::string& from) {
   } else if (std::rename(from.c_str(), path.c_str()) != 0) {
     return errno_error(errno, "Cannot rename", from);
   }
-  has_new_files_ = row.is_local = true;
+  changed_directories_.insert(directory() + "/files");
+  if (!from.empty()) changed_directories_.insert(from.substr(0, from.rfind('/')));
+  row.is_local = true;
   row.block_bytes = 0;
   return {};
 }
@@ -169,6 +171,10 @@ Result<> Volume::make_local(Lock& lock, Inode inode, const Waiter* waiter) {
   if (!fetched) return fetched;
   TRY(row, row_of(inode));
   TRY_OK(replace_blocks(std::move(row), blocks_path(inode)));
+  // A power cut must not bring the checksums back at its end. On some file systems, that sync breaks the seal.
+  TRY_OK(sync(lock, inode));
+  TRY(row, row_of(inode));
+  if (row.has_source()) TRY_OK(set_seal(local_path(inode), row));
   return unseal_if_stranded(inode);
 }
 

@@ -66,6 +66,7 @@ Result<> Volume::recover() {
   std::error_code ignored;
   std::filesystem::remove_all(directory() + "/downloads", ignored);
   for (const char* name : {"", "/files", "/blocks", "/downloads"}) TRY_OK(make_private_directory(directory() + name));
+  for (const char* name : {"/..", "", "/files", "/blocks"}) changed_directories_.insert(directory() + name);
   files_ = FileHandle(::open((directory() + "/files").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   signals_ = FileHandle(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
   if (!files_ || !signals_) return errno_error(errno, "Cannot open", directory());

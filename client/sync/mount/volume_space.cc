@@ -77,6 +77,7 @@ Result<> Volume::delete_nameless() {
     ::unlink(blocks_path(inode).c_str());
     catalog_->erase(inode);
   }
+  changed_directories_.insert(directory() + "/files");
   return {};
 }
 

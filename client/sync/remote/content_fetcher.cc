@@ -19,9 +19,9 @@ Error not_fetching() { return {Errc::unavailable, "The folder is not connected t
 
 Request content_request(const std::string& disk, const Source& source) {
   Request request("GET", api_path(disk, "content"), Access::read);
-  request.query = {
-      {"node", id_text(source.node)}, {"content", source.content}, {"locator", source.locator}, {"name", source.name}};
-  if (!is_stand_in(source.digest)) request.query["digest"] = digest_text(source.digest);
+  request.query = {{"node", id_text(source.node)}, {"content", source.content}, {"name", source.name}};
+  if (!source.locator.empty()) request.query["locator"] = source.locator.substr(1);
+  if (source.locator.starts_with(kWithDigest)) request.query["digest"] = digest_text(source.digest);
   request.obeys_limits = true;
   return request;
 }
@@ -39,7 +39,7 @@ Outcome<> attempt_range(Caller& caller, Request request, Fetcher::Range& range, 
     if (response.range != expected || bytes.size() > range.length) return malformed_response();
     range.offset += bytes.size();
     range.length -= bytes.size();
-    TRY_OK(receive(response.etag, bytes));
+    TRY_OK(receive(request.query.contains("digest") ? std::string_view() : response.etag, bytes));
     return {};
   };
   const Outcome<Response> response = caller.attempt(request);

@@ -91,13 +91,14 @@ Outcome<RemoteNode> read_node(const json::object& object) {
   node.deleted = flag_in(object, "deleted");
   if (node.kind == Kind::folder) return node;
   TRY(node.content, checked_token(text_in(object, "content")));
-  if (object.contains("locator")) {
-    TRY(node.locator, checked_token(text_in(object, "locator")));
-  }
   const auto size = integer_in(object, "size");
   if (!size || *size < 0 || *size > kFileBytesMax) return malformed_response();
   node.size = static_cast<std::uint64_t>(*size);
   node.digest = comparable_digest(text_in(object, "digest"), node.size);
+  if (object.contains("locator")) {
+    TRY(node.locator, checked_token(text_in(object, "locator")));
+    node.locator.insert(0, 1, node.digest.empty() ? kWithoutDigest : kWithDigest);
+  }
   node.attributes.mtime_ns = integer_in(object, "mtime_ns").value_or(0);
   node.attributes.executable = (integer_in(object, "mode").value_or(0) & kOwnerMayExecute) != 0;
   return node;

@@ -18,6 +18,9 @@ namespace gabion::sync::remote {
 
 namespace json = boost::json;
 
+// The first character of a node's locator says whether the server has its digest. The engine may learn one from the bytes.
+inline constexpr char kWithDigest = '+', kWithoutDigest = '-';
+
 inline constexpr std::size_t kIdBytes = 16;
 
 // As the API writes the id of a node.

@@ -25,9 +25,6 @@ std::vector<std::string> ask_for_keeping(Keeping how, const SyncState& state) {
   GtkFileChooser* chooser = GTK_FILE_CHOOSER(dialog);
   gtk_file_chooser_set_select_multiple(chooser, TRUE);
   gtk_file_chooser_set_current_folder(chooser, first->path.c_str());
-  for (const FolderState& folder : state.folders) {
-    if (folder.is_on_demand) gtk_file_chooser_add_shortcut_folder(chooser, folder.path.c_str(), nullptr);
-  }
   GSList* paths = nullptr;
   while (paths == nullptr && gtk_dialog_run(GTK_DIALOG(dialog)) == kChosen) paths = gtk_file_chooser_get_filenames(chooser);
   gtk_widget_destroy(dialog);

@@ -167,8 +167,10 @@ task<Outcome<std::optional<Entry>>> Trees::find_content(const Call& call, const 
   metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_CONTENT);
   *request.mutable_state() = state;
   request.set_since(history_start(call, call.bucket));
-  CO_TRY(auto page, answered(call, co_await backend_.metadata.tree(call.context, std::move(request))));
+  auto read = co_await backend_.metadata.tree(call.context, std::move(request));
   std::optional<Entry> out;
+  if (!read && read.error().code == Errc::not_found && call.bucket.share) co_return out;  // it is outside the share
+  CO_TRY(auto page, answered(call, std::move(read)));
   if (page.entries_size() != 0) out = std::move(*page.mutable_entries(0));
   co_return out;
 }

@@ -38,7 +38,7 @@ class SimContents final : public Fetcher {
     ++fetches;
     if (environment_.chance(environment_.faults.network)) return Error(Errc::unavailable, "no connection");
     if (!tokens_.contains(source.content)) return Error(Errc::not_found, "erased");
-    return receive(source.content, as_bytes(bytes_of(tokens_.at(source.content))).subspan(range.offset, range.length));
+    return receive("", as_bytes(bytes_of(tokens_.at(source.content))).subspan(range.offset, range.length));
   }
 
   int fetches = 0;

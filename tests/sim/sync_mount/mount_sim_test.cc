@@ -223,7 +223,7 @@ class MountWorld {
     MountClient& client = clients_.front();
     const std::size_t accident = environment_.below(4);
     note(fmt::format("== accident {}", accident));
-    // The old name of a file that is being saved has only the server's history until it is fetched.
+    // Until a file at an ignored path is fetched, only the catalog knows its content.
     if (ignores_) settle();
     client.kill();
     if (accident == 0) client.store.lose();

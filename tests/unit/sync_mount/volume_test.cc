@@ -49,9 +49,9 @@ struct Rig : Fetcher {
   FileSystem user() const { return FileSystem(*volume); }
   Row row(std::string_view path) const { return volume->catalog().resolve(path).value(); }
 
-  Inode add(const std::string& name, std::uint64_t size, const std::string& digest = "digest") const {
+  Inode add(const std::string& name, std::uint64_t size) const {
     VirtualFiles files(*volume);
-    files.place(files.stage_placeholder({"node", "content", "", name, digest}, size), {}, {}, name).value();
+    files.place(files.stage_placeholder({"node", "content", "", name, "digest"}, size), {}, {}, name).value();
     files.flush().value();
     return row(name).inode;
   }
@@ -168,7 +168,7 @@ TEST_CASE_METHOD(Rig, "concurrent readers see the same bytes while the file beco
 }
 
 TEST_CASE_METHOD(Rig, "blocks with different ETags are not mixed in a file without a digest") {
-  const Inode file = add("a", MiB, "content:1");
+  const Inode file = add("a", MiB);
   REQUIRE(reads_right(file, 0, 1));
   restart();
   etag = "second";

@@ -124,6 +124,13 @@ TEST_CASE("other files and later formats are refused") {
   CHECK(open_database(file.path).error().code == Errc::invalid);
 }
 
+TEST_CASE("a record keeps the locator of an on-demand folder") {
+  Item item = full_item(2, "n");
+  item.remote->locator = "locator";
+  CHECK(decode_item({2, item.id, Queue::changed, kRoot, "n", kMissing, item.local->place.name, ~0ull}, encode_item(item)) ==
+        item);
+}
+
 TEST_CASE("the records of format 1 stay readable") {
   const Item item = full_item(2, "n");
   const std::string hex =

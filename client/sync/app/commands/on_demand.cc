@@ -18,7 +18,7 @@ Result<Exit> change_keeping(const Profile& profile, const Arguments& arguments, 
     TRY(const FolderPath found, find_path(settings, typed));
     const FolderSettings& folder = settings.folders[found.folder];
     TRY(const auto staying, ask(profile, {command, folder.id, found.path}));
-    const std::string path = found.path.empty() ? folder.path : folder.path + "/" + found.path;
+    const std::string path = found.path.empty() ? folder.path : fmt::format("{}/{}", folder.path, found.path);
     if (number_of(staying, "items") == 0) {
       print_line(fmt::format("{} {}", done, path));
     } else {
