@@ -16,6 +16,7 @@ parts=(
   "sanitizer_tests          | AddressSanitizer and UndefinedBehaviorSanitizer"
   "timed_fuzzing            | timed fuzzing"
   "thread_sanitizer         | ThreadSanitizer"
+  "emulated_arm64           | the arm64 packages, under qemu-user"
 )
 release_scripts='upgrade|released'
 part_log=build/full-parts.log
@@ -54,6 +55,15 @@ thread_sanitizer() {
   stage "build with ThreadSanitizer" build tsan unit_tests script_tests
   checked "unit tests under ThreadSanitizer" run_tests tsan -L '^unit$'
   checked "scripts under ThreadSanitizer" run_tests tsan -R "$sanitized_scripts|^integration\\.cluster_from_one\$"
+}
+
+emulated_arm64() {
+  [ "$HOSTTYPE" = x86_64 ] || { failed+=("the arm64 part compares two architectures, and needs an x86-64 machine"); return; }
+  stage "build the release" build release gabion gabion-sync
+  rm -rf build/arm64/package
+  stage "build the arm64 packages" tools/package --arch arm64 --output build/arm64/package
+  stage "build the arm64 tests" build arm64 arm64_tests
+  checked "arm64 under qemu-user" run_tests arm64 -j1
 }
 
 # The commit under test, with a mark if the files differ from it.

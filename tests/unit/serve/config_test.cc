@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "server/config/config.h"
+#include "server/config/machine.h"
 #include "server/config/variables.h"
 #include "tests/support/helpers/temp_dir.h"
 
@@ -45,6 +46,21 @@ TEST_CASE("a flag wins over the environment, that over the file, that over the d
   CHECK(loaded->origins.at("region") == "GABION_REGION");
   CHECK_THAT(loaded->origins.at("threads"), ContainsSubstring(":3:"));
   CHECK(loaded->origins.at("admin.listen") == "default");
+}
+
+TEST_CASE("with little memory the default caches shrink, and sizes that are set stay") {
+  const Environment env{{"GABION_RAFT_ENTRIES", "128MiB"}};
+  const auto with_total = [&](const char* total) { return load("", {{"memory.total", total}}, environment(env)); };
+  const auto small = with_total("470MiB");  // what the kernel leaves of 512
+  REQUIRE(small.has_value());
+  CHECK(small->config.metadata_cache_bytes == 16U << 20);
+  CHECK(small->config.orphans_memory_bytes == 16U << 20);
+  CHECK(small->config.disk_preview_cache_bytes == 32U << 20);
+  CHECK(small->config.raft_entry_bytes == 128U << 20);
+  CHECK(scale_to_memory(small->config, 2) == 1);
+  CHECK(with_total("1900MiB")->config.metadata_cache_bytes == Config().metadata_cache_bytes);
+  CHECK(total_memory(with_total("1000000GiB")->config) == total_memory(Config()));
+  CHECK_THAT(with_total("512").error().message, ContainsSubstring("at least 256MiB"));
 }
 
 TEST_CASE("sizes, times and lists are read with their units, and drives expand") {
