@@ -78,7 +78,7 @@ std::optional<Credential> Directory::find(std::string_view access_key, std::stri
 }
 
 bool Directory::current() const {
-  const TimePoint heard{Duration(heard_.load(std::memory_order_relaxed))};
+  const TimePoint heard{Duration(heard_.load(std::memory_order_acquire))};
   return options_.clock->now() - heard < options_.patience;
 }
 
@@ -200,7 +200,7 @@ task<Result<void>> Directory::read_news(Context ctx) {
     more = page.more;
   }
   publish();
-  heard_.store(asked.time_since_epoch().count(), std::memory_order_relaxed);
+  heard_.store(asked.time_since_epoch().count(), std::memory_order_release);
   co_return Result<void>();
 }
 

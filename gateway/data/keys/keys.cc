@@ -59,7 +59,7 @@ task<void> KeyStore::follow() {
 }
 
 bool KeyStore::is_stale() const {
-  return clock_.now() - TimePoint(Duration(heard_.load(std::memory_order_relaxed))) >= kLease;
+  return clock_.now() - TimePoint(Duration(heard_.load(std::memory_order_acquire))) >= kLease;
 }
 
 task<Result<void>> KeyStore::catch_up(Context ctx) {
@@ -74,7 +74,7 @@ task<Result<void>> KeyStore::catch_up(Context ctx) {
     more = take(since, page);
   }
   auto heard = heard_.load(std::memory_order_relaxed);
-  while (heard < asked && !heard_.compare_exchange_weak(heard, asked, std::memory_order_relaxed)) continue;
+  while (heard < asked && !heard_.compare_exchange_weak(heard, asked, std::memory_order_release)) continue;
   co_return Result<void>();
 }
 
