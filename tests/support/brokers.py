@@ -10,7 +10,7 @@ import signal
 import socket
 import ssl
 import subprocess
-from contextlib import contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
 import confluent_kafka
@@ -151,8 +151,8 @@ class Kafka(Broker):
     @contextmanager
     def counter(self, name):
         consumer = confluent_kafka.Consumer({"bootstrap.servers": self.inner, "group.id": "test"})
-        yield lambda: sum(consumer.get_watermark_offsets(confluent_kafka.TopicPartition(name, n), 60)[1] for n in self.partitions)
-        consumer.close()
+        with closing(consumer):
+            yield lambda: sum(consumer.get_watermark_offsets(confluent_kafka.TopicPartition(name, n), 60)[1] for n in self.partitions)
 
     def minio_settings(self, name):
         return {"BROKERS": self.address, "TOPIC": name, "SASL": "on", "SASL_USERNAME": USER, "SASL_PASSWORD": PASSWORD}

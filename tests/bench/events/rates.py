@@ -1,7 +1,7 @@
 """Events per second into one broker, beside MinIO: from the first of many 1 KiB PUTs until the broker has all their events. Also
 the rate at which Gabion works off a backlog.
 
-Usage: brokers.py DIRECTORY KIND..., where Kafka and MinIO are installed below DIRECTORY.
+Usage: rates.py DIRECTORY KIND..., where Kafka and MinIO are installed below DIRECTORY.
 """
 
 import os
@@ -41,21 +41,21 @@ def measure(broker, name, server, credentials, events):
 
 def compare(directory, kind):
     broker = start_broker(kind, directory, PROGRAMS)
-    for name in ("gabion", "minio", "backlog"):
+    for name in ("gabion", "theirs", "backlog"):
         broker.create(name)
-    minio = Minio(installed(PROGRAMS / "minio"), directory / "minio", broker.minio_environment("minio")).start()
-    subscribe(S3("127.0.0.1", minio.port, MINIO_ROOT), "minio", f"arn:minio:sqs::minio:{kind}")
+    minio = Minio(installed(PROGRAMS / "minio"), directory / "minio", broker.minio_environment("theirs")).start()
+    subscribe(S3("127.0.0.1", minio.port, MINIO_ROOT), "theirs", f"arn:minio:sqs::theirs:{kind}")
     password = broker.write("withheld", "wrong")
     flags = [f"--events-target=gabion={broker.url('gabion')}", f"--events-target=backlog={broker.url('backlog', password)}"]
     with Server(directory / "gabion", drives=1, arguments=flags) as server:
         for name in ("gabion", "backlog"):
             subscribe(server.s3(), name, f"arn:gabion:sqs::{name}:{kind}")
-        sides = [("gabion", server, ROOT), ("minio", minio, MINIO_ROOT)]
+        sides = [("gabion", server, ROOT), ("theirs", minio, MINIO_ROOT)]
         rounds = [[measure(broker, *side, events) for side in sides] for events in [200] + [EVENTS] * ROUNDS][1:]
         minio.stop()
-        for side, results in zip(sides, zip(*rounds)):
+        for label, results in zip(("Gabion", "MinIO"), zip(*rounds)):
             rates, cpu = zip(*results)
-            say(f"{kind}, {side[0]}: {sorted(map(round, rates))} events/s, {statistics.median(cpu):.0f} µs of CPU per PUT and event")
+            say(f"{kind}, {label}: {sorted(map(round, rates))} events/s, {statistics.median(cpu):.0f} µs of CPU per PUT and event")
         write(server, ROOT, "backlog", BACKLOG)
         password.write_text(PASSWORD)
         with broker.counter("backlog") as count:
