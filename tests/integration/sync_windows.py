@@ -1,5 +1,5 @@
-"""The sync client for Windows under Wine: its selftest, what is special on Windows, and the scenarios of the Linux client. In each,
-"laptop" runs Windows and the other computers run Linux. Arguments choose cases."""
+"""The sync client for Windows under Wine: its selftest, what is special on Windows, and the scenarios of the Linux client.
+In each, "laptop" runs Windows and the other computers run Linux. Arguments choose cases."""
 
 import os
 import re
@@ -59,7 +59,8 @@ def forbidden_names(scene):
     spellings = {"..\\x": "..\uf05cx", "a": "a", "a:b": "a\uf03ab", "a.": "a\uf02e", "aux": "au\uf078", "C:\\x": "C\uf03a\uf05cx",
                  "con.d/what? ": "co\uf06e.d/what\uf03f\uf020", "line\n": "line\uf00a", "报告 🎉\uf04a": "报告 🎉\uf04a"}
     windows, linux = synced_pair(scene, {name: name.encode() for name in spellings})
-    check_same_tree(windows.tree(), {local: name.encode() for name, local in spellings.items()} | {"co\uf06e.d/": None}, "Windows")
+    want = {local: name.encode() for name, local in spellings.items()} | {"co\uf06e.d/": None}
+    check_same_tree(windows.tree(), want, "Windows")
     check_equal(sorted(os.listdir(windows.home)), ["AppData", "Gabion"], "what lies beside the folder")
     windows.says("a:b: It is in sync", "why", windows.folder / spellings["a:b"])
     windows.write({local: b"edited" for local in spellings.values()} | {"desktop.ini": b"x", "~WRL0001.tmp": b"x", "nul": b"x"})
@@ -173,7 +174,8 @@ def proxy_of_the_system(scene):
         scene.wine.run("reg", "add", INTERNET_SETTINGS, "/f", "/v", name, "/t", kind, "/d", value)
     windows, proxy = scene.computer("laptop"), Relay(scene.server.port)
     set_value("ProxyServer", f"http=127.0.0.1:{proxy.port}")
-    for is_enabled, exceptions, is_used in ("1", "<-loopback>", True), ("1", "<-loopback>;127.*", False), ("0", "<-loopback>", False):
+    for is_enabled, exceptions, is_used in (("1", "<-loopback>", True), ("1", "<-loopback>;127.*", False),
+                                            ("0", "<-loopback>", False)):
         set_value("ProxyEnable", is_enabled, "REG_DWORD")
         set_value("ProxyOverride", exceptions)
         proxy.reset()
@@ -186,7 +188,8 @@ def over_tls(scene):
 
     def certify(name, *options):
         subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", f"/CN={name}",
-                        "-keyout", f"{name}.key", "-out", f"{name}.pem", *options], cwd=windows.home, check=True, capture_output=True)
+                        "-keyout", f"{name}.key", "-out", f"{name}.pem", *options],
+                       cwd=windows.home, check=True, capture_output=True)
         return windows.home / f"{name}.pem"
     authority, other = certify("ca"), certify("other")
     own = certify("localhost", "-CA", "ca.pem", "-CAkey", "ca.key", "-addext", "subjectAltName=DNS:localhost")

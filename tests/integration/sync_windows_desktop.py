@@ -120,7 +120,7 @@ def upgrade_and_uninstall(session, tray):
     session.wine.spawn(session.programs / "uninstall.exe", "/S").wait(SECONDS)
     wait_until(lambda: not session.programs.exists(), SECONDS, "the programs are gone")
     check(not session.starts_at_login() and not list(session.home.rglob("Gabion Sync.lnk")), "the Run key or the shortcut is left")
-    check("is not running" in session.wine.run(session.wine.client, "status"), "the daemon still runs, or the settings are gone")
+    check("is not running" in session.wine.run(session.wine.client, "status"), "the daemon runs, or the settings are gone")
     check_same_tree(read_tree(session.folder), before, "the synced folder")
 
 

@@ -25,7 +25,8 @@ class SingleRuns(ServerClient):
         self.command = ["wine", wine.client] if wine else [sync_binary()]
         for device in self.devices:
             device.environment["GABION_SYNC_HOME"] = windows_path(device.home)
-            device.run(*self.command, "add", windows_path(device.folder) if wine else device.folder, f"{server.endpoint}/{self.disk}")
+            folder = windows_path(device.folder) if wine else device.folder
+            device.run(*self.command, "add", folder, f"{server.endpoint}/{self.disk}")
 
     def first_sync(self):
         return [timed(lambda: device.run(*self.command, "run", "--once")) for device in self.devices]
@@ -37,13 +38,16 @@ def busy_seconds():
 
 
 def compare(directory, options):
+    def fill(here):
+        write_files(here, options.files, 1024)
+
     wine = Wine(directory)
     CONTENDERS.update(linux=SingleRuns, windows=lambda *arguments: SingleRuns(*arguments, wine))
     seconds = {name: [] for name in ["linux", "windows"] + ([] if options.without_rclone else ["rclone"])}
     with Server(directory / "server") as server:
         for number in range(options.rounds):
             for name, times in seconds.items():
-                with contender(directory, server, name, f"round{number}", lambda here: write_files(here, options.files, 1024)) as program:
+                with contender(directory, server, name, f"round{number}", fill) as program:
                     before = busy_seconds()
                     up, down = program.first_sync()
                     say(f"{name}: upload {up:.1f} s, download {down:.1f} s, {busy_seconds() - before:.1f} s of CPU")
