@@ -1,6 +1,7 @@
 #include "client/sync/mount/block_reader.h"
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 
 namespace gabion::sync::mount {
@@ -96,7 +97,8 @@ std::shared_ptr<BlockReader::Run> BlockReader::run_with(std::uint64_t block) con
 
 std::shared_ptr<BlockReader::Run> BlockReader::start_run(Lock& lock, std::uint64_t first, std::uint64_t count, bool must_store) {
   auto run = std::make_shared<Run>(Run{first, first + 1, must_store});
-  while (run->end < first + count && is_missing(run->end, must_store)) ++run->end;
+  // Runs end at aligned blocks, so that all computers ask an edge cache for the same ranges.
+  while (run->end % std::bit_floor(count) != 0 && is_missing(run->end, must_store)) ++run->end;
   runs_.push_back(run);
   lock.unlock();
   supply_.spawn([self = shared_from_this(), run] {
