@@ -14,8 +14,8 @@
 #include "gateway/links/zip_download.h"
 #include "gateway/previews/previews.h"
 #include "gateway/usage/books.h"
-#include "server/config/threads.h"
 #include "server/config/machine.h"
+#include "server/config/threads.h"
 #include "server/storage.h"
 
 namespace gabion::serve {

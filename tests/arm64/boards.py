@@ -19,7 +19,8 @@ BOARDS = (
 
 def check_allocator():
     """jemalloc aborts if the kernel's pages are larger than those that it was built for."""
-    report = subprocess.run([*ARM64, "--version"], env={"MALLOC_CONF": "stats_print:true"}, capture_output=True, text=True, check=True)
+    settings = {"MALLOC_CONF": "stats_print:true"}
+    report = subprocess.run([*ARM64, "--version"], env=settings, capture_output=True, text=True, check=True)
     check_equal([line for line in report.stderr.splitlines() if line.startswith("Page size")], ["Page size: 65536"], "jemalloc's")
 
 

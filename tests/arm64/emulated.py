@@ -34,7 +34,7 @@ def objects_of(bucket):
 
 def retried(request, *arguments):
     """Repeats a request after a 503, as S3 clients do. A cluster may give one while a node leaves or returns."""
-    return wait_until(lambda: (response := request(*arguments)).status != 503 and response, 60, "an answer other than 503", step=0.5)
+    return wait_until(lambda: (response := request(*arguments)).status != 503 and response, 60, "the 503s end", step=0.5)
 
 
 def write_objects(server, bucket):

@@ -1,6 +1,6 @@
 """The server's package makes thumbnails under Debian's arm64 kernel, with only the packages that it depends on.
 
-qemu-user has neither seccomp nor Landlock, and arm64 has other system calls, so this test boots a whole machine. It has no network.
+qemu-user has neither seccomp nor Landlock, and arm64 has other system calls, so this boots a machine, without a network.
 """
 
 import base64
