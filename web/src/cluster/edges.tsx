@@ -8,7 +8,10 @@ import { get, post, REFRESH_MS } from "./api";
 
 const t = defineTexts({
   edges: ["Edge caches", "边缘缓存"],
-  hint: ["An edge is nginx at another site. It fetches each file once.", "边缘缓存是部署在其他站点的 nginx，每个文件只回源一次。"],
+  hint: [
+    "An edge is nginx at another site. It fetches each file once.",
+    "边缘缓存是部署在其他站点的 nginx，每个文件只回源一次。",
+  ],
   none: ["No edge caches", "没有边缘缓存"],
   scope: ["Tenant or bucket", "租户或存储桶"],
   deleted: ["Deleted", "已删除"],
