@@ -58,21 +58,14 @@ class Gabion(Mounted):
 
 
 class Rclone(Gabion):
-    flags = []
-
     def begin(self, server, disk):
         remote = {"TYPE": "s3", "PROVIDER": "Other", "ENDPOINT": server.endpoint, "ACCESS_KEY_ID": ROOT.access_key,
                   "SECRET_ACCESS_KEY": ROOT.secret_key}
         self.folder.mkdir()
         self.environment |= {f"RCLONE_CONFIG_G_{name}": value for name, value in remote.items()}
-        command = ["rclone", "mount", "-q", "--vfs-cache-mode", "full", *self.flags, f"g:{disk.name}", self.folder]
+        command = ["rclone", "mount", "-q", "--vfs-cache-mode", "full", f"g:{disk.name}", self.folder]
         self.daemon = subprocess.Popen(command, env=self.environment)
         wait_until(lambda: is_mounted(self.folder), PATIENCE, "rclone has mounted")
-
-
-class RcloneWithoutTimes(Rclone):
-    """It saves a HEAD for each file, but shows the times of the uploads."""
-    flags = ["--use-server-modtime"]
 
 
 def report(samples):
@@ -116,7 +109,7 @@ def fill(server, disk, count):
 def find(server, disk, options):
     fill(server, disk, options.files)
     samples = defaultdict(list)
-    for contender in (Gabion, Rclone, RcloneWithoutTimes) * options.find_rounds:
+    for contender in (Gabion, Rclone) * options.find_rounds:
         mount = contender(server, disk)
         samples["start", contender.__name__].append((mount.start_seconds, mount.cpu_seconds()))
         samples["first find", contender.__name__].append(mount.measure(lambda: mount.find(options.files)))
@@ -150,7 +143,7 @@ def main():
     parts = {part.__name__: part for part in (reads, find, change, memory)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--only", nargs="+", choices=parts, default=list(parts))
-    for name, default in (("--mib", 512), ("--rounds", 5), ("--files", 100_000), ("--find-rounds", 1), ("--many", 1_000_000)):
+    for name, default in (("--mib", 256), ("--rounds", 5), ("--files", 100_000), ("--find-rounds", 1), ("--many", 1_000_000)):
         parser.add_argument(name, type=int, default=default, help="default: %(default)s")
     options = parser.parse_args()
 
