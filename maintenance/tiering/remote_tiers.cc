@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "client/s3/probe.h"
 #include "common/crypto/crc.h"
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
@@ -21,12 +22,12 @@ bool is_missing_object(const Error& error) {
   return error.code == Errc::not_found && s3client::error_code(error) != "NoSuchBucket";
 }
 
-}  // namespace
-
 s3client::ObjectName object_of(const Tier& tier, std::string_view name) {
   const std::string key = fmt::format("{}{}{:016x}/{}", tier.prefix(), tier.prefix().empty() ? "" : "/", tier.id(), name);
   return {tier.bucket(), key};
 }
+
+}  // namespace
 
 // The requests about one object.
 class RemoteTiers::Request {
@@ -169,6 +170,19 @@ task<Result<void>> RemoteTiers::erase(Context ctx, Tier tier, std::string name) 
     co_return Result<void>();
   };
   co_return co_await run(ctx, tier, name, kAnswerPatience, step);
+}
+
+task<Result<void>> RemoteTiers::probe(Context ctx, Tier tier) {
+  const Step step = [](Request& request) -> task<Result<void>> {
+    s3client::Probe wanted;
+    wanted.object = request.object;
+    const auto tried = co_await s3client::probe(*request.client, std::move(wanted));
+    if (!tried) co_return Error(Errc::conflict, tried.error().message);
+    co_return Result<void>();
+  };
+  CO_CHECK(co_await run(ctx, tier, "probe", kAnswerPatience, step));
+  CO_CHECK(co_await write(ctx, tier, "probe", Bytes::copy_of("probe")));
+  co_return co_await erase(ctx, tier, "probe");
 }
 
 task<Result<std::vector<std::string>>> RemoteTiers::list(Context ctx, Tier tier) {

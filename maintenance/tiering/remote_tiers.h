@@ -10,8 +10,6 @@ namespace gabion::tiering {
 namespace data = gateway::data;
 using metadata::Tier;
 
-s3client::ObjectName object_of(const Tier& tier, std::string_view name);
-
 class RemoteTiers final : public data::TierStore {
  public:
   using Connect = std::function<task<Result<std::shared_ptr<s3client::Client>>>(Context, std::string remote)>;
@@ -27,6 +25,8 @@ class RemoteTiers final : public data::TierStore {
   task<Result<std::uint32_t>> write(Context ctx, Tier tier, std::string name, Bytes sealed);
   // With all versions that the remote keeps of it.
   task<Result<void>> erase(Context ctx, Tier tier, std::string name);
+  // Tries every operation that a tier needs.
+  task<Result<void>> probe(Context ctx, Tier tier);
   // The first names in the tier's folder.
   task<Result<std::vector<std::string>>> list(Context ctx, Tier tier);
 

@@ -270,7 +270,6 @@ def backups(api, tenant):
     wait_until(lambda: all(map(api("ListBackups")["items"][0].get, ("purges", "verify", "prune"))), 90, "all is done", step=0.1)
     api("RemoveBackup", "local")
     api("RemoveRemote", "itself")
-    tiers(api, server)
 
 
 def tiers(api, server):
@@ -426,6 +425,7 @@ def body(directory):
             say(case.__name__)
             case(api, tenant)
         replication(api, server)
+        tiers(api, server)
         edges(api, server)
         directories(api, tenant)
         grow(api, directory)

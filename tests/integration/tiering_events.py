@@ -48,7 +48,7 @@ def disk_with_savings(server, far, _):
     set_rule(s3, "team", noncurrent=True)
     wait_remote(server, 7 * MIB)
     check(shown(server)["remoteStoredBytes"] < 5 * MIB, "the blocks are not compressed at the remote")
-    must(s3.request("PUT", "/team/moved", [("renameObject", "")], {"x-amz-rename-source": "/team/a/doc"}))
+    must(s3.request("PUT", "/team/moved", [("renameObject", "")], {"x-amz-rename-source": "a/doc"}))
     admin(server, "kms", "rotate", "default")
     wait_until(lambda: server.metric_sum("gabion_keys_rewrapped_total") > 0, PATIENCE, "data keys are rewrapped", step=0.3)
     version = [("versionId", histories(s3, "team")["moved"][0][2])]

@@ -198,7 +198,7 @@ class S3:
                 raise Unknown(f"LIST {bucket}: {answer}")
             tree = ET.fromstring(answer.body)
             for item in tree.iter(NAMESPACE + "Contents"):
-                key = urllib.parse.unquote(item.find(NAMESPACE + "Key").text)
+                key = urllib.parse.unquote_plus(item.find(NAMESPACE + "Key").text)
                 if key in found:
                     raise Unknown(f"LIST {bucket}: {key} came twice")
                 found[key] = int(item.find(NAMESPACE + "Size").text)

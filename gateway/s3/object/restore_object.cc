@@ -1,5 +1,7 @@
 #include "gateway/s3/object/restore_object.h"
 
+#include <fmt/format.h>
+
 #include "common/text.h"
 #include "gateway/aws/xml_fields.h"
 #include "gateway/s3/access.h"

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "client/s3/probe.h"
 #include "common/storage_classes.h"
 #include "common/text.h"
 #include "gateway/objects/names.h"
@@ -24,7 +23,6 @@ using TierAnswer = task<Result<boost::json::object>>;
 constexpr std::uint64_t kSecondsOfDay = 86'400;
 constexpr std::uint64_t kUsualKeepDeleted = 7 * kSecondsOfDay, kKeepDeletedMax = 3650 * kSecondsOfDay;
 constexpr std::size_t kTierLocationMax = 512;
-constexpr Duration kTierProbeTime = std::chrono::seconds(15);
 
 struct TierCall : TiersApi::Needs {
   metadata::Metadata& metadata;
@@ -165,14 +163,7 @@ task<Result<void>> probe_tier(TierCall& call, const Tier& tier) {
             "the tenant {} may replicate to this remote, and could overwrite the blocks there: use a remote without a tenant",
             remote.tenant));
   }
-  CO_TRY(auto client, co_await call.remotes.client(call.ctx, tier.remote()));
-  Clock& clock = call.core.deps.clock;
-  client = s3client::with_stopping(std::move(client), [&clock, end = clock.now() + kTierProbeTime] { return clock.now() > end; });
-  s3client::Probe probe;
-  probe.object = tiering::object_of(tier, "probe");
-  CO_CHECK(co_await s3client::probe(*client, std::move(probe)));
-  CO_CHECK(co_await call.tiers.write(call.ctx, tier, "probe", Bytes::copy_of("probe")));
-  co_return co_await call.tiers.erase(call.ctx, tier, "probe");
+  co_return co_await call.tiers.probe(call.ctx, tier);
 }
 
 TierAnswer set_tier(TierCall& call) {
@@ -186,7 +177,7 @@ TierAnswer set_tier(TierCall& call) {
   if (is_untried) {
     const auto tried = co_await probe_tier(call, tier);
     if (!tried)
-      co_return Error(Errc::conflict, fmt::format("{} cannot be used: {}", metadata::location_of(tier), tried.error().message));
+      co_return Error(Errc::conflict, "the remote cannot be used: " + tried.error().message);
   }
   CO_CHECK(co_await metadata::cluster::edit_state(call.metadata, call.ctx, define));
   // So that a lifecycle rule can name the class as soon as the answer is there.

@@ -31,6 +31,11 @@ class Run : public TierWorld {
   }
   void wait_for(const std::function<bool()>& condition) {
     for (int i = 0; i < 1000 && !condition(); ++i) pass(seconds(3));
+    const auto totals = world.run(tiering::read_totals(client.metadata(), {})).value();
+    for (const auto& [tier, total] : totals) {
+      UNSCOPED_INFO(total.bytes() << " bytes, " << total.manifests() << " manifests: " << total.problem());
+    }
+    CAPTURE(remote.blocks(), shards_stored());
     REQUIRE(condition());
   }
 

@@ -108,7 +108,7 @@ LAYERS = {
                                                "maintenance/jobs", "metadata/cluster"],
     "maintenance/backup/repository": BASE + ["client/s3", "common/zstd", "metadata/records.pb.h"],
     "tools/backup": BASE + ["maintenance/backup/repository", "tools/admin/terminal.h", "tools/admin/when.h"],
-    "maintenance/tiering": DATA_PATH + ["client/s3/client.h", "gateway/usage/stock.h", "maintenance", "metadata/cluster"],
+    "maintenance/tiering": DATA_PATH + ["client/s3", "gateway/usage/stock.h", "maintenance", "metadata/cluster"],
     "maintenance/remotes": BASE + METADATA + ["client/s3", "maintenance/health_records.h"],
     "maintenance/replication": BASE + METADATA + ["maintenance/backup/fence.h",
                                                   "client/s3/client.h", "maintenance/remotes", "maintenance/health_records.h",
