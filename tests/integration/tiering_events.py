@@ -223,7 +223,7 @@ def remote_gone_for_good(server, _, proxy):
 def cluster(server, far, _):
     contents = fill(server, "a", "b")
     server.arguments[:0] = ["--cluster-listen", f"127.0.0.1:{free_port()}"]
-    server.restart()
+    admin(server, "cluster", "init", "--listen", server.arguments[1])
     with joiner(server, server.directory / "n2", 2, *QUICK) as second, joiner(server, server.directory / "n3", 2, *QUICK) as third:
         wait_status(server, lambda status: status["metadataMembersUp"] == 3 and not status["jobs"], "the cluster has grown", 300)
         server.kill()

@@ -17,6 +17,7 @@ struct TierWorld : DataWorld {
     command.mutable_raise_level()->set_level(metadata::kLevelTiers);
     groups.at(0).apply(command);
     command.mutable_create_bucket()->set_name("b");
+    command.mutable_create_bucket()->set_owner("acme");
     bucket = groups.at(0).apply(command).bucket().id();
     set_recalled(false);
   }

@@ -33,7 +33,7 @@ class Run : public TierWorld {
     for (int i = 0; i < 1000 && !condition(); ++i) pass(seconds(3));
     const auto totals = world.run(tiering::read_totals(client.metadata(), {})).value();
     for (const auto& [tier, total] : totals) {
-      UNSCOPED_INFO(total.bytes() << " bytes, " << total.manifests() << " manifests: " << total.problem());
+      UNSCOPED_INFO(total.bytes() << " bytes at the remote; " << total.problem());
     }
     CAPTURE(remote.blocks(), shards_stored());
     REQUIRE(condition());
