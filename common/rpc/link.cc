@@ -85,6 +85,7 @@ void Link::attempt() {
   if (attempting_ || !address || host_.stopping) return;
   const bool too_early = address == failed_at_address_ && host_.dialer.clock.now() < retry_at_;
   if (too_early) return;
+  if (!is_unreachable()) failed_at_address_.reset();  // or the attempt would make an old failure current again
   attempting_ = true;
   if (!spawn(host_.connections.executor, host_.gate, "rpc link", live(std::move(address)))) attempting_ = false;
 }

@@ -188,6 +188,17 @@ TEST_CASE("a peer that is cut off without a word is noticed within three seconds
   CHECK(a.reaches(n2));
 }
 
+TEST_CASE("an old failure does not refuse the calls that come during a new attempt") {
+  TestCluster cluster;
+  TestNode a(cluster, n1), b(cluster, n2);
+  SilentProxy proxy(b.port);
+  proxy.silence(true);
+  a.knows({{n2, "127.0.0.1", proxy.port()}});
+  REQUIRE(a.call(n2, "echo", 60s).error().code == Errc::unavailable);
+  std::this_thread::sleep_for(2100ms);
+  for (int call = 0; call < 2; ++call) CHECK(a.call(n2, "echo", 10ms).error().code == Errc::deadline);
+}
+
 TEST_CASE("a node at a new address is followed, and calls under way at the old one are still answered") {
   TestCluster cluster;
   TestNode a(cluster, n1), before(cluster, n2), after(cluster, n2);
