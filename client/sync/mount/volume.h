@@ -131,7 +131,6 @@ class Volume {
   bool evict_until(const std::function<bool()>& is_enough);
   void evict(Row row);
   Result<> delete_nameless();
-  void purge_trash();
 
   VolumeOptions options_;
   const Services services_;
@@ -144,7 +143,6 @@ class Volume {
   std::map<std::string, std::uint64_t> fetched_;
   std::optional<std::int64_t> flushes_at_start_;  // until they are checked
   std::int64_t ticks_ = 0;
-  TimePoint purge_at_;
   std::set<std::string> changed_directories_;  // since the last flush
   bool has_new_seals_ = false;
   bool has_ballast_ = false;

@@ -10,8 +10,6 @@
 namespace gabion::sync::mount {
 namespace {
 
-constexpr std::int64_t kTrashNs = kSecondNs * 30 * 24 * 3600;
-constexpr Duration kPurgeInterval = std::chrono::hours(1);
 constexpr std::uint64_t kSpareBytesPerBallast = 8;
 
 }  // namespace
@@ -81,25 +79,12 @@ Result<> Volume::delete_nameless() {
   return {};
 }
 
-void Volume::purge_trash() {
-  const std::optional<Row> trash = catalog_->resolve(kTrashFolder);
-  if (!trash) return;
-  std::vector<Inode> inodes = catalog_->subtree(*trash);
-  std::ranges::reverse(inodes);
-  for (const Inode inode : inodes) {
-    const std::optional<Row> row = catalog_->get(inode);
-    if (row && (row->is_folder() ? !catalog_->has_children(inode) : row->ctime_ns < now_ns() - kTrashNs)) unlink(*row, kUnlinked);
-  }
-}
-
 Result<> Volume::clean_up() {
   // The ballast lets the databases work when other programs have filled the drive.
   if (make_room(0) && !std::exchange(has_ballast_, true)) {
     const FileHandle ballast(::open(ballast_path().c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
     ::fallocate(ballast.get(), 0, 0, static_cast<off_t>(options_.spare_bytes / kSpareBytesPerBallast));
   }
-  // Not right after the start, when the clock is most likely to be wrong.
-  if (purge_at_ <= clock().now() && std::exchange(purge_at_, clock().now() + kPurgeInterval) != TimePoint()) purge_trash();
   TRY_OK(delete_nameless());
   evict_until([&] { return catalog_->total(Shelf::cached).bytes <= options_.cache_bytes; });
   return catalog_->commit();
