@@ -32,7 +32,7 @@ inline constexpr Level kLevelHints = 1;
 inline constexpr Level kLevelRingGrowth = 1;
 // Level 2: records and commands that keep rights with the data. An older node would ignore them, and allow too much.
 inline constexpr Level kLevelRights = 2;
-// Also level 2: the record in which the delivery of events reports its failures.
+// Also level 2: the record in which the delivery of events reports its failures, and Notification.start.
 inline constexpr Level kLevelEventHealth = 2;
 // Also level 2: edge caches, which an older node would leave out of receipts.
 inline constexpr Level kLevelEdges = 2;

@@ -34,14 +34,25 @@ Listener::~Listener() = default;
 task<Outcome<>> Listener::start() {
   if (!has_level(backend_, metadata::kLevelClients)) co_return needs_upgrade("Listening for events");
   if (backend_.companions.watcher == nullptr) co_return Failure(s3::kServiceUnavailable);
+  state_ = std::make_unique<State>(backend_.companions.watcher->watch(call_.bucket.record.id()));
+  CO_TRY(state_->cursors, co_await read_heads());
+  co_return Outcome<>();
+}
+
+task<Outcome<Listener::Heads>> Listener::subscription_start() {
+  if (!has_level(backend_, metadata::kLevelEventHealth)) co_return Heads();
+  co_return co_await read_heads();
+}
+
+task<Outcome<Listener::Heads>> Listener::read_heads() {
   const metadata::BucketId bucket = call_.bucket.record.id();
-  state_ = std::make_unique<State>(backend_.companions.watcher->watch(bucket));
+  Heads heads;
   CO_TRY(const auto groups, answered(call_, co_await read_groups()));
   for (const metadata::GroupId group : groups) {
     CO_TRY(const auto page, answered(call_, co_await backend_.metadata.journal(call_.context, group, bucket, kBeyondJournal, 1)));
-    state_->cursors[group] = std::max(page.head, page.trimmed);
+    heads[group] = std::max(page.head, page.trimmed);
   }
-  co_return Outcome<>();
+  co_return heads;
 }
 
 // A new group has its parent's entries of its keys, with the same sequences.

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -21,6 +22,10 @@ class Listener {
   Listener& operator=(const Listener&) = delete;
   ~Listener();
 
+  using Heads = std::map<std::uint32_t, std::uint64_t>;  // the last sequence, by group
+  // Where a subscription that is stored now begins. Empty if the feature level does not allow storing that.
+  task<Outcome<Heads>> subscription_start();
+
   task<Outcome<>> start();
   // Waits without an admission slot, also through a failure of the metadata. Empty if nothing came in time. Absent if the
   // listener cannot go on: the node is stopping, or the journal no longer has what was missed.
@@ -28,6 +33,7 @@ class Listener {
 
  private:
   struct State;
+  task<Outcome<Heads>> read_heads();
   task<Result<Entries>> read();
   task<Result<std::vector<std::uint32_t>>> read_groups();  // of the bucket
   task<Result<void>> add_new_groups(std::vector<std::uint32_t> groups);

@@ -118,8 +118,12 @@ std::string encoded_key(std::string_view key, Slash slash) {
 
 bool is_wanted(const Notification& notification, const metadata::JournalEntry& entry) {
   const std::string_view key = entry.key();
-  return entry.time_us() >= notification.since_us() && key.starts_with(notification.prefix()) &&
-         key.ends_with(notification.suffix()) && wants_event(notification, name_of(entry));
+  // An entry does not name its group. With several, a subscription may thus also get what older ones were still waiting for.
+  const auto is_after = [&](const Told::Journal& head) { return entry.sequence() > head.sequence(); };
+  const bool has_begun = notification.has_start() ? std::ranges::any_of(notification.start().journals(), is_after)
+                                                  : entry.time_us() >= notification.since_us();
+  return has_begun && key.starts_with(notification.prefix()) && key.ends_with(notification.suffix()) &&
+         wants_event(notification, name_of(entry));
 }
 
 bool overlap(const Notification& one, const Notification& other) {

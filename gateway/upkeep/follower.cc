@@ -47,13 +47,15 @@ task<Result<Follower::Groups>> Follower::read_groups(Context ctx, metadata::Buck
   return metadata_.groups_of(ctx, {bucket});
 }
 
-task<Result<Told>> Follower::cursor(Context ctx, metadata::BucketId bucket, WallMicros since, const Groups& groups) {
+task<Result<Told>> Follower::cursor(Context ctx, metadata::BucketId bucket, WallMicros since, const Groups& groups, Told start) {
   Told told;
   if (!told.ParseFromString(claims_.find(cursor_name(bucket)).value)) told.Clear();
   const bool is_new = told.journals().empty();
+  if (is_new) told = std::move(start);
+  const bool starts_by_time = told.journals().empty();
   for (const metadata::GroupId group : groups) {
     if (find_journal(told, group) != nullptr) continue;
-    if (is_new) {
+    if (starts_by_time) {
       CO_TRY(const std::uint64_t beginning, co_await find_beginning(ctx, bucket, since, group));
       add_journal(told, group, beginning);
     } else {

@@ -34,8 +34,9 @@ class Follower {
   // The name of the claim.
   static std::string cursor_name(metadata::BucketId bucket);
   task<Result<Groups>> read_groups(Context ctx, metadata::BucketId bucket);
-  // The stored cursor, with every group in it. A bucket that has none starts a little before the time `since`.
-  task<Result<Told>> cursor(Context ctx, metadata::BucketId bucket, WallMicros since, const Groups& groups);
+  // The stored cursor, with every group in it. A bucket that has none starts at `start`, or without that a little before
+  // the time `since`.
+  task<Result<Told>> cursor(Context ctx, metadata::BucketId bucket, WallMicros since, const Groups& groups, Told start = {});
   task<Result<void>> store(Context ctx, metadata::BucketId bucket, const Told& told);
   // Delivers up to 10,000 entries of each group from the result of cursor() on. False: the groups have changed meanwhile.
   task<Result<bool>> follow(Context ctx, metadata::BucketId bucket, Told told, const Groups& groups, Sink& sink);

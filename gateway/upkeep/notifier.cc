@@ -38,6 +38,16 @@ std::optional<metadata::BucketId> subscribed_bucket(const std::string& name) {
   return name == subscribed_name(bucket) ? std::optional(bucket) : std::nullopt;
 }
 
+// Empty if any of them has no start. Heads only grow, and so does their sum.
+Told earliest_start(const std::vector<Notification>& wanted) {
+  const auto position = [](const Notification& notification) {
+    std::uint64_t sum = 0;
+    for (const Told::Journal& head : notification.start().journals()) sum += head.sequence() + 1;
+    return sum;
+  };
+  return std::ranges::min_element(wanted, {}, position)->start();
+}
+
 const metadata::Document* document_of(const metadata::Bucket& bucket) {
   for (const metadata::Document& document : bucket.documents()) {
     if (document.kind() == metadata::DOCUMENT_NOTIFICATION) return &document;
@@ -312,7 +322,7 @@ task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, Subscr
   CO_TRY(const auto groups, co_await follower_.read_groups(ctx, bucket));
   WallMicros since = UINT64_MAX;
   for (const Notification& notification : subscription.wanted) since = std::min<WallMicros>(since, notification.since_us());
-  CO_TRY(Told told, co_await follower_.cursor(ctx, bucket, since, groups));
+  CO_TRY(Told told, co_await follower_.cursor(ctx, bucket, since, groups, earliest_start(subscription.wanted)));
   if (options_.send) CO_CHECK(co_await send_tests(ctx, bucket, subscription, told));
   Delivery delivery(*this, ctx, bucket, subscription);
   CO_TRY(const bool complete, co_await follower_.follow(ctx, bucket, std::move(told), groups, delivery));

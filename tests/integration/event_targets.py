@@ -58,6 +58,11 @@ def body(directory):
         wait_status(server, lambda status: all(f"to {kind}:" in problems(status).get("EVENTS_FAILING", "") for kind in urls),
                     "health names each target")
         check_equal(server.metric_sum("gabion_events_messages_total"), 0, "messages that count as delivered")
+        notify("kafka")
+        wait_status(server, lambda status: "to kafka:" not in problems(status)["EVENTS_FAILING"], "the warning ends")
+        del server.environment["GABION_EVENTS_TARGETS"]
+        server.restart()
+        wait_status(server, lambda status: "subscribes to nats" in problems(status).get("EVENTS_FAILING", ""), "a removed target")
         for kind in urls:
             notify(kind)
         wait_code_gone(server, "EVENTS_FAILING")

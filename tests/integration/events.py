@@ -9,6 +9,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from disaster import Repository, flush, moment, restore
 from outcome import check_equal, run_test, say, wait_until
 from server import ROOT, Server
+from shifted import SharedShift
 
 import boto3
 from botocore.config import Config
@@ -48,7 +49,25 @@ class Take(BaseHTTPRequestHandler):
         pass
 
 
+def subscribed_while_clock_is_ahead(directory):
+    hook, clock = Webhook(), SharedShift(directory / "shift")
+    arguments = ["--events-webhook", f"hook=http://127.0.0.1:{hook.server_port}/events"]
+    with Server(directory / "ahead", drives=1, arguments=arguments, environment=clock.environment) as server:
+        s3 = server.s3()
+        s3.create_bucket(BUCKET)
+        clock.set(600)
+        s3.put(BUCKET, "before", b"1")
+        wanted = "<Queue>arn:gabion:sqs::hook:webhook</Queue><Event>s3:ObjectCreated:*</Event>"
+        document = f"<NotificationConfiguration><QueueConfiguration>{wanted}</QueueConfiguration></NotificationConfiguration>"
+        check_equal(s3.request("PUT", f"/{BUCKET}", [("notification", "")], body=document.encode()).status, 200, "the subscription")
+        clock.set(0)
+        s3.put(BUCKET, "after", b"2")
+        wait_until(hook.events, PATIENCE, "an event arrives after the clock is corrected")
+        check_equal(hook.events(), [("ObjectCreated:Put", "after")], "the events")
+
+
 def body(directory):
+    subscribed_while_clock_is_ahead(directory)
     hook = Webhook()
     arguments = ["--events-webhook", f"hook=http://127.0.0.1:{hook.server_port}/events"]
     with Server(directory / "server", drives=3, arguments=arguments) as server:

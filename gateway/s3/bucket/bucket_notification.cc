@@ -1,6 +1,7 @@
 // Get and PutBucketNotificationConfiguration, and their older forms GetBucketNotification and PutBucketNotification:
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketNotificationConfiguration.html
 #include "common/text.h"
+#include "gateway/objects/listener.h"
 #include "gateway/s3/bucket/notification_body.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
@@ -23,15 +24,22 @@ task<S3Result<upkeep::Notifications>> read_notifications(const Service& service,
 
 std::string without_beginning(upkeep::Notification notification) {
   notification.clear_since_us();
+  notification.clear_start();
   notification.clear_test();
   return notification.SerializeAsString();
 }
 
 // What was wanted before goes on to be told from where it is; for the rest it begins now, with a test.
-void set_beginnings(const Request& request, upkeep::Notifications& next, const upkeep::Notifications& before, WallMicros now) {
+void set_beginnings(const Request& request, upkeep::Notifications& next, const upkeep::Notifications& before, WallMicros now,
+                    const objects::Listener::Heads& heads) {
   for (upkeep::Notification& notification : *next.mutable_notifications()) {
     const std::string wanted = without_beginning(notification);
     notification.set_since_us(now);
+    for (const auto& [group, sequence] : heads) {
+      upkeep::Told::Journal& journal = *notification.mutable_start()->add_journals();
+      journal.set_group(group);
+      journal.set_sequence(sequence);
+    }
     if (!equals_ignoring_case(request.header("x-amz-skip-destination-validation"), "true")) {
       notification.mutable_test()->set_request_id(request.exchange.request_id());
       notification.mutable_test()->set_host_id(request.exchange.host_id());
@@ -54,7 +62,9 @@ task<S3Result<>> put_bucket_notification(const Service& service, Request& reques
   CO_TRY(auto body, co_await payload->read_all(kNotificationBytesMax));
   CO_TRY(auto notifications, parse_notifications(std::move(body), service.options.event_targets, service.rng));
   CO_TRY(const auto before, co_await read_notifications(service, request));
-  set_beginnings(request, notifications, before, service.clock.wall());
+  objects::Listener journals(service.layer, request);
+  CO_TRY(const auto heads, co_await journals.subscription_start());
+  set_beginnings(request, notifications, before, service.clock.wall(), heads);
   // An empty text: there is to be none.
   CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_NOTIFICATION, notifications.SerializeAsString()));
   co_await request.exchange.respond(200, {});

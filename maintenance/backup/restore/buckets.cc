@@ -10,6 +10,7 @@
 #include "gateway/links/store.h"
 #include "gateway/objects/container.pb.h"
 #include "gateway/objects/container_secrets.h"
+#include "gateway/upkeep/notifications.pb.h"
 #include "gateway/usage/books.h"
 
 namespace gabion::backup::restore {
@@ -18,6 +19,14 @@ namespace {
 bool is_rule(metadata::DocumentKind kind) {
   return kind == metadata::DOCUMENT_LIFECYCLE || kind == metadata::DOCUMENT_NOTIFICATION ||
          kind == metadata::DOCUMENT_REPLICATION || kind == metadata::DOCUMENT_INVENTORY;
+}
+
+// The journals of a restored bucket have other sequences.
+std::string without_journal_heads(const metadata::Document& document) {
+  gateway::upkeep::Notifications all;
+  if (document.kind() != metadata::DOCUMENT_NOTIFICATION || !all.ParseFromString(document.content())) return document.content();
+  for (gateway::upkeep::Notification& notification : *all.mutable_notifications()) notification.clear_start();
+  return all.SerializeAsString();
 }
 
 task<Result<std::string>> seal_container(const Services& services, std::string content, std::string tenant, std::string name) {
@@ -113,7 +122,7 @@ task<Result<void>> apply_rules(const Services& services, const metadata::Bucket&
     metadata::SetDocument& set = *command.mutable_set_document();
     set.set_bucket(rules.id());
     set.set_kind(document.kind());
-    set.set_content(document.content());
+    set.set_content(without_journal_heads(document));
     set.set_revision(0);
     CO_CHECK(co_await services.metadata.commit(services.soon(), std::move(command)));
   }

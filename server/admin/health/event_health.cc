@@ -11,7 +11,38 @@ task<Result<boost::json::object>> EventHealth::answer(Context, std::string, std:
   co_return Error(Errc::not_found, "there is no route " + path);
 }
 
+task<Result<EventHealth::Unconfigured>> EventHealth::find_unconfigured(Context ctx) {
+  Unconfigured found;
+  {
+    const std::lock_guard lock(mutex_);
+    found = unconfigured_;
+  }
+  CO_TRY(const auto changes, co_await metadata_.directory_changes(ctx, found.directory));
+  if (changes.known && changes.changed.empty() && changes.removed.empty()) co_return found;
+  found = {changes.position, {}};
+  CO_TRY(const auto buckets, co_await metadata_.buckets(ctx));
+  for (const metadata::Bucket& bucket : buckets) {
+    if (std::ranges::count(bucket.documents(), metadata::DOCUMENT_NOTIFICATION, &metadata::Document::kind) == 0) continue;
+    const auto document = co_await metadata_.document(ctx, bucket.id(), metadata::DOCUMENT_NOTIFICATION);
+    if (!document && document.error().code != Errc::not_found) co_return document.error();
+    gateway::upkeep::Notifications all;
+    if (!document || !all.ParseFromString(document->content())) continue;
+    for (const gateway::upkeep::Notification& one : all.notifications()) {
+      if (std::ranges::count(targets_, one.target()) == 0) found.buckets.emplace(one.target(), bucket.name());
+    }
+  }
+  const std::lock_guard lock(mutex_);
+  unconfigured_ = found;
+  co_return found;
+}
+
 task<Result<void>> EventHealth::report(Context ctx, ClusterView& view) {
+  CO_TRY(const Unconfigured unconfigured, co_await find_unconfigured(ctx));
+  for (const auto& [target, bucket] : unconfigured.buckets) {
+    view.reported.push_back({Health::warn, "EVENTS_FAILING",
+                             fmt::format("the bucket {} subscribes to {}, which this node's settings lack", bucket, target),
+                             "configure that target on every node, or remove the subscription; events wait for up to a week"});
+  }
   for (const std::string& target : targets_) {
     CO_TRY(const auto records,
            co_await records_.read<gateway::upkeep::DeliveryStatus>(ctx, fmt::format("events/{}/status", target)));

@@ -10,15 +10,25 @@ namespace gabion::serve {
 class EventHealth final : public AdminPart {
  public:
   EventHealth(metadata::Metadata& metadata, std::vector<std::string> targets)
-      : records_(metadata, "events/"), targets_(std::move(targets)) {}
+      : metadata_(metadata), records_(metadata, "events/"), targets_(std::move(targets)) {}
 
   bool serves(std::string_view) const override { return false; }
   task<Result<boost::json::object>> answer(Context, std::string, std::string path, boost::json::object) override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
 
  private:
+  // A bucket for each target that is subscribed to and not configured.
+  struct Unconfigured {
+    metadata::ChangePosition directory;
+    std::map<std::string, std::string> buckets;
+  };
+  task<Result<Unconfigured>> find_unconfigured(Context ctx);
+
+  metadata::Metadata& metadata_;
   gateway::data::HealthRecords records_;
   const std::vector<std::string> targets_;
+  std::mutex mutex_;
+  Unconfigured unconfigured_;  // guarded by mutex_
 };
 
 }  // namespace gabion::serve

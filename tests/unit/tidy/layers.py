@@ -101,7 +101,7 @@ LAYERS = {
                                        "gateway/objects/encryption.pb.h", "gateway/upkeep", "maintenance/backup/repository",
                                        "maintenance/health_records.h", "maintenance/jobs", "maintenance/remotes"],
     "maintenance/backup/restore": DATA_PATH + ["gateway/iam", "gateway/links", "gateway/objects", "gateway/upkeep/claims.h",
-                                               "gateway/favorites",
+                                               "gateway/favorites", "gateway/upkeep/notifications.pb.h",
                                                "gateway/policy/policy.h",
                                                "gateway/usage/books.h", "maintenance/backup", "maintenance/backup/repository",
                                                "maintenance/health_records.h", "maintenance/loader", "maintenance/remotes",
