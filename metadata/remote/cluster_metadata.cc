@@ -130,6 +130,12 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
       Context limited = ctx;
       limited.deadline = alone() ? give_up : std::min(give_up, options_.clock->now() + options_.attempt);
       Result<Value> result = co_await ask(*chosen->metadata, limited);
+      // A failed retry says nothing about the earlier attempt, and the caller would erase the blocks of a committed object.
+      // `moved` is decided by the group, which remembers that attempt.
+      if (sent && !result && !passing(result.error().code) && result.error().code != Errc::moved) {
+        failed = result.error();
+        break;
+      }
       if (result || !passing(result.error().code)) {
         if (!alone()) learn(*chosen, nullptr);
         co_return result;

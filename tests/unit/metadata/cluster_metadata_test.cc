@@ -101,6 +101,18 @@ TEST_CASE("a command whose answer was lost is decided once") {
   CHECK(group.commit(create_bucket("b"))->outcome() == BUCKET_EXISTS);
 }
 
+TEST_CASE("a command whose answer was lost stays undecided when its retry fails") {
+  for (const Errc code : {Errc::denied, Errc::corrupt, Errc::internal}) {
+    Group group;
+    REQUIRE(group.commit(create_bucket("first")).has_value());
+    group.member(4).lose_next = true;
+    group.world.at(group.world.now_ns() + 1, [&] { group.state.fail_next_commit(Error(code, "the retry fails"), false); });
+    const auto made = group.commit(create_bucket("b"));
+    REQUIRE_FALSE(made.has_value());
+    CHECK(made.error().code == Errc::unknown_outcome);
+  }
+}
+
 TEST_CASE("over a change of the leader callers see no error") {
   Group group;
   REQUIRE(group.commit(create_bucket("b")).has_value());
