@@ -80,6 +80,15 @@ def check_headers(server, redirect_port):
     check_equal(secure.getresponse().getheader("Strict-Transport-Security"), "max-age=3600", "HSTS")
 
 
+def check_bench(server, directory):
+    command = [*server.command, "bench", "--endpoint", f"https://127.0.0.1:{server.port}", "--op", "get", "--size", "1KiB-3MiB",
+               "--objects", "8", "--once", "--verify"]
+    keys = {"AWS_ACCESS_KEY_ID": ROOT.access_key, "AWS_SECRET_ACCESS_KEY": ROOT.secret_key}
+    for trust, code, text in (({}, 69, "certificate"), ({"SSL_CERT_FILE": str(directory / "chain.pem")}, 0, "")):
+        done = subprocess.run(command, env=keys | trust, capture_output=True, text=True, timeout=120, check=False)
+        check(done.returncode == code and text in done.stderr, f"bench over TLS: {done}")
+
+
 def body(directory):
     other = directory / "other"
     other.mkdir()
@@ -97,6 +106,7 @@ def body(directory):
         data = bytes(range(256)) * 8192
         check(client.put("first", "k", data).ok and client.get("first", "k").body == data, "bytes over TLS")
         check_admin(server, directory)
+        check_bench(server, directory)
         check_headers(server, redirect_port)
         check_equal(served_certificate(server.port, host="other.example"), pem(other), "the certificate of another host")
         check_equal(served_certificate(server.port, host="else.example"), first, "the certificate of a host that has none")

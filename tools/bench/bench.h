@@ -1,4 +1,4 @@
-// `gabion bench`: a load generator for any S3 endpoint over HTTP. It shares the machine with the server more
+// `gabion bench`: a load generator for any S3 endpoint. It shares the machine with the server more
 // often than not, so it is made to cost little: one keep-alive connection a worker, signatures with cached
 // keys, payloads that are slices of one random pool, and bodies that are discarded in the kernel where
 // nothing looks at them.

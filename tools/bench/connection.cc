@@ -6,6 +6,7 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
+#include <csignal>
 #include <optional>
 
 #include "common/text.h"
@@ -15,6 +16,7 @@ namespace {
 
 constexpr std::size_t kBufferBytes = 128 * KiB;
 constexpr std::size_t kHeadBytesMax = 64 * KiB;
+constexpr Duration kConnectTime = std::chrono::seconds(30);
 constexpr auto kNothrow = asio::as_tuple(asio::use_awaitable);
 
 Error network_error(std::string_view what, const boost::system::error_code& code) {
@@ -60,18 +62,34 @@ Result<ResponseHead> parse_head(std::string_view text, bool& keep) {
 
 }  // namespace
 
-Connection::Connection(Executor executor, asio::ip::tcp::endpoint peer)
-    : socket_(std::move(executor)), peer_(std::move(peer)), buffer_(kBufferBytes) {}
+Result<TlsPeer> tls_peer_of(const Endpoint& endpoint) {
+  if (!endpoint.secure) return TlsPeer();
+  std::signal(SIGPIPE, SIG_IGN);  // OpenSSL writes without MSG_NOSIGNAL
+  TRY(auto context, net::make_web_context());
+  return TlsPeer{endpoint.host, std::move(context)};
+}
+
+Connection::Connection(Executor executor, asio::ip::tcp::endpoint peer, TlsPeer tls)
+    : socket_(std::move(executor)), peer_(std::move(peer)), tls_(std::move(tls)), buffer_(kBufferBytes) {}
 
 void Connection::close() {
   boost::system::error_code ignored;
   socket_.close(ignored);
+  secure_.reset();
   begin_ = end_ = 0;
   body_done_ = true;
 }
 
 task<Result<void>> Connection::connect() {
   close();
+  if (tls_.context) {
+    const TimePoint deadline = clock_.now() + kConnectTime;
+    auto made = co_await net::connect_web(tls_.host, peer_.port(), tls_.context, clock_, sweeper_, deadline);
+    if (!made) co_return Error(Errc::unavailable, made.error().message);  // `denied` would blame the credentials
+    secure_ = *std::move(made);
+    secure_->set_deadline(TimePoint::max());
+    co_return Result<void>();
+  }
   auto [code] = co_await socket_.async_connect(peer_, kNothrow);
   if (code) {
     close();
@@ -84,7 +102,7 @@ task<Result<void>> Connection::connect() {
 
 task<Result<ResponseHead>> Connection::request(std::string head, std::span<const asio::const_buffer> body) {
   if (!body_done_ || !keep_) close();
-  const bool reused = socket_.is_open();
+  const bool reused = socket_.is_open() || secure_;
   if (!reused) CO_CHECK(co_await connect());
   answered_ = false;
   auto sent = co_await send(head, body);
@@ -104,6 +122,11 @@ task<Result<ResponseHead>> Connection::request(std::string head, std::span<const
 }
 
 task<Result<void>> Connection::send(std::string_view head, std::span<const asio::const_buffer> body) {
+  if (secure_) {
+    std::vector<ByteView> pieces(1, as_bytes(head));
+    for (const asio::const_buffer& piece : body) pieces.emplace_back(static_cast<const std::byte*>(piece.data()), piece.size());
+    co_return co_await secure_->write_all(pieces);
+  }
   std::vector<asio::const_buffer> all;
   all.reserve(body.size() + 1);
   all.emplace_back(head.data(), head.size());
@@ -122,10 +145,14 @@ task<Result<void>> Connection::receive() {
     begin_ = 0;
   }
   if (end_ == buffer_.size()) co_return malformed("a response line is not terminated");
-  const auto room = asio::buffer(buffer_.data() + end_, buffer_.size() - end_);
-  auto [code, count] = co_await socket_.async_receive(room, kNothrow);
-  if (code) co_return network_error("receive", code);
-  end_ += count;
+  if (secure_) {
+    CO_TRY(const std::size_t count, co_await secure_->read_some(MutableBytes(buffer_).subspan(end_)));
+    end_ += count;
+  } else {
+    auto [code, count] = co_await socket_.async_receive(asio::buffer(buffer_) + end_, kNothrow);
+    if (code) co_return network_error("receive", code);
+    end_ += count;
+  }
   answered_ = true;
   co_return Result<void>();
 }
@@ -208,7 +235,7 @@ task<Result<ByteView>> Connection::read_some() {
 
 task<Result<void>> Connection::discard_body() {
   while (!body_done_) {
-    if (chunked_ || begin_ < end_) {
+    if (secure_ || chunked_ || begin_ < end_) {
       CO_TRY(const ByteView piece, co_await read_some());
       static_cast<void>(piece);
       continue;

@@ -1,5 +1,5 @@
 // One keep-alive HTTP/1.1 connection of the load generator, which must take less CPU time than the server that it measures: a
-// request is written in one gathered write, its response's body is read piece by piece or thrown away. Plain TCP only.
+// request is written in one gathered write, its response's body is read piece by piece or thrown away.
 // Lives on one executor; one request at a time.
 #pragma once
 
@@ -11,7 +11,9 @@
 #include <string_view>
 #include <vector>
 
+#include "client/s3/endpoint.h"
 #include "common/bytes.h"
+#include "common/net/tls.h"
 #include "common/result.h"
 #include "common/task.h"
 
@@ -24,9 +26,15 @@ struct ResponseHead {
   std::string etag;
 };
 
+struct TlsPeer {
+  std::string host;
+  std::shared_ptr<ssl_ctx_st> context;  // null: plain TCP
+};
+Result<TlsPeer> tls_peer_of(const Endpoint& endpoint);
+
 class Connection {
  public:
-  Connection(Executor executor, asio::ip::tcp::endpoint peer);
+  Connection(Executor executor, asio::ip::tcp::endpoint peer, TlsPeer tls = {});
 
   // Sends a request and reads the response's head. Connects first where there is no connection, and once more
   // when a kept connection turns out to be closed before the first byte of the answer. `head` ends with the
@@ -50,6 +58,10 @@ class Connection {
 
   asio::ip::tcp::socket socket_;
   asio::ip::tcp::endpoint peer_;
+  TlsPeer tls_;
+  RealClock clock_;
+  net::DeadlineSweeper sweeper_{clock_};     // never runs: a request has no deadline
+  std::unique_ptr<net::ByteStream> secure_;  // instead of socket_
   std::vector<std::byte> buffer_;
   std::size_t begin_ = 0;  // of what is received and not used
   std::size_t end_ = 0;

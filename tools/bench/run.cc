@@ -23,6 +23,7 @@ namespace gabion::bench {
 namespace {
 
 constexpr Duration kTick = std::chrono::milliseconds(100);
+constexpr Duration kEndTick = std::chrono::milliseconds(5);  // the error of a run that is timed to its end
 // After the run workers get this long to finish what they have begun.
 constexpr Duration kGrace = std::chrono::seconds(30);
 constexpr std::uint64_t kObjectsByDefault = 1000;
@@ -141,6 +142,9 @@ task<bool> Run::prepare() {
   auto peer = resolve(shared_.endpoint);
   if (peer.has_error()) co_return fail(EX_NOHOST, peer.error().message);
   shared_.peer = *peer;
+  auto tls = tls_peer_of(shared_.endpoint);
+  if (!tls) co_return fail(EX_CONFIG, tls.error().message);
+  shared_.tls = *std::move(tls);
   for (unsigned i = 0; i < options_.threads; ++i) threads_.emplace_back();
   for (unsigned i = 0; i < options_.concurrency; ++i) {
     LoadThread& thread = threads_[i % threads_.size()];
@@ -233,7 +237,7 @@ task<void> Run::watch(std::string_view phase, std::optional<Duration> duration) 
     if (duration && elapsed >= *duration) break;
     if (!duration && prefilling_ == 0 && loading_ == 0) break;
     progress(phase, elapsed);
-    co_await clock_.sleep(duration ? std::min(kTick, *duration - elapsed) : kTick);
+    co_await clock_.sleep(duration ? std::min(kTick, *duration - elapsed) : kEndTick);
   }
   if (isatty(STDERR_FILENO)) fmt::print(stderr, "\r\033[K");
 }
@@ -285,11 +289,9 @@ int run_bench(const BenchOptions& options) {
   if (sizes.has_error()) return usage(sizes.error().message);
   auto endpoint = parse_endpoint(options.endpoint);
   if (endpoint.has_error()) return usage(endpoint.error().message);
-  if (endpoint->secure) return usage("https endpoints are not supported by bench; give the server's http endpoint");
   if (options.metrics) {
     const auto metrics = parse_endpoint(*options.metrics);
     if (metrics.has_error()) return usage("--metrics: " + metrics.error().message);
-    if (metrics->secure) return usage("--metrics: https endpoints are not supported by bench");
   }
   if (options.access_key.empty() || options.secret_key.empty()) {
     return usage("no credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to those of the server");

@@ -32,7 +32,8 @@ task<Result<double>> read_cpu_seconds(std::string url) {
   CO_TRY(const Endpoint endpoint, parse_endpoint(url));
   auto executor = co_await asio::this_coro::executor;
   CO_TRY(const auto peer, resolve(endpoint));
-  Connection connection(executor, peer);
+  CO_TRY(TlsPeer tls, tls_peer_of(endpoint));
+  Connection connection(executor, peer, std::move(tls));
   const std::string path = endpoint.path.empty() ? "/metrics" : endpoint.path;
   CO_TRY(const ResponseHead head,
          co_await connection.request(

@@ -49,7 +49,7 @@ Result<asio::ip::tcp::endpoint> resolve(const Endpoint& endpoint) {
 Worker::Worker(Executor executor, Shared& shared, ThreadStats& stats, std::uint64_t seed)
     : shared_(shared),
       stats_(stats),
-      connection_(std::move(executor), shared.peer),
+      connection_(std::move(executor), shared.peer, shared.tls),
       signer_({shared.options.access_key, shared.options.secret_key, shared.options.region}),
       sha256_(DigestKind::sha256),
       rng_(seed) {}

@@ -25,6 +25,7 @@ struct Shared {
   Clock& clock;
   Endpoint endpoint;
   asio::ip::tcp::endpoint peer;
+  TlsPeer tls;
   Sizes sizes;
   Pool pool;
   std::uint64_t seed = 0;
