@@ -1,5 +1,6 @@
 """Gabion and its peers: how each is installed, started and stopped, and what its processes use."""
 
+import contextlib
 import json
 import os
 import subprocess
@@ -10,8 +11,9 @@ from unittest import mock
 import minio_server
 from cluster import Cluster
 from conda import conda_prefix
+from nginx import make_certificate
 from outcome import check, wait_until
-from s3 import S3, Credentials, Unknown
+from s3 import S3, Credentials, Unknown, unverified_tls
 from server import ROOT, Server, binary, clean_environment, free_port
 
 # Each peer's program and package.
@@ -36,14 +38,24 @@ class Contender:
     host = "127.0.0.1"
     settle_seconds = 3  # between the start and the first measurement
     credentials = Credentials("GK" + "ab" * 12, "cd" * 32)  # the only form that Garage accepts
+    has_tls = True
 
-    def __init__(self, program, directory):
+    def __init__(self, program, directory, tls=False):
         self.program, self.directory = program, directory
         self.port, self.pids = free_port(), []
         directory.mkdir()
+        self.scheme = "https" if tls else "http"
+        self.chain, self.key = make_certificate(directory) if tls else (None, None)
 
     def s3(self):
-        return S3(self.host, self.port, self.credentials, timeout=120)
+        return S3(self.host, self.port, self.credentials, timeout=120, tls=unverified_tls() if self.chain else None)
+
+    def evict_page_cache(self):
+        """Of this server's files. Pages that it has mapped stay, as do its own caches."""
+        for folder, _, names in os.walk(self.directory):
+            for path in filter(Path.is_file, (Path(folder, name) for name in names)):
+                with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
+                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
     def cpu_seconds(self):
         after_names = [Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split() for pid in self.pids]
@@ -58,7 +70,8 @@ class GabionNode(Contender):
     credentials = ROOT
 
     def start(self):
-        self.server = Server(self.directory, command=[str(self.program)])
+        tls = [] if self.chain is None else ["--tls-certificate", str(self.chain), "--tls-key", str(self.key)]
+        self.server = Server(self.directory, arguments=tls, command=[str(self.program)])
         self.server.start()
         self.port, self.pids = self.server.port, [self.server.pid()]
 
@@ -81,8 +94,8 @@ class GabionCluster(Contender):
 
 
 class Peer(Contender):
-    def __init__(self, program, directory):
-        super().__init__(program, directory)
+    def __init__(self, program, directory, tls=False):
+        super().__init__(program, directory, tls)
         self.processes, self.log = [], directory / "log"
         self.environment = clean_environment(directory)
 
@@ -112,8 +125,8 @@ class Peer(Contender):
 
 
 class MinioNode(Peer):
-    def __init__(self, program, directory):
-        super().__init__(program, directory)
+    def __init__(self, program, directory, tls=False):
+        super().__init__(program, directory, tls)
         self.environment.update(minio_server.OFFLINE_SETTINGS, MINIO_STORAGE_CLASS_STANDARD="EC:2",
                                 MINIO_ROOT_USER=self.credentials.access_key, MINIO_ROOT_PASSWORD=self.credentials.secret_key)
 
@@ -121,11 +134,16 @@ class MinioNode(Peer):
         self.serve([self.port], [self.directory / f"drive{i}" for i in range(6)])
 
     def serve(self, ports, drives):
+        if self.chain:
+            certificates = self.directory / ".minio" / "certs"
+            certificates.mkdir(parents=True)
+            (certificates / "public.crt").hardlink_to(self.chain)
+            (certificates / "private.key").hardlink_to(self.key)
         for port in ports:
             self.spawn("server", "--quiet", "--address", f"{self.host}:{port}", *drives)
         for port in ports:
-            health = f"http://{self.host}:{port}/minio/health/cluster"
-            self.wait(lambda url=health: urllib.request.urlopen(url, timeout=5).status == 200)
+            health = f"{self.scheme}://{self.host}:{port}/minio/health/cluster"
+            self.wait(lambda url=health: urllib.request.urlopen(url, timeout=5, context=unverified_tls()).status == 200)
         self.wait_for_s3()
 
 
@@ -149,6 +167,8 @@ class SeaweedFs(Peer):
         settings = {"dir": self.directory, "ip": self.host, "ip.bind": self.host, "master.telemetry": "false",
                     "master.volumeSizeLimitMB": 2000, "volume.max": 200, "s3": "true", "s3.config": identities,
                     "s3.port": self.port, "s3.port.grpc": free_port(), "s3.port.iceberg": 0}
+        if self.chain:
+            settings.update({"s3.cert.file": self.chain, "s3.key.file": self.key})
         for part in ("master", "volume", "filer"):
             settings.update({f"{part}.port": free_port(), f"{part}.port.grpc": free_port()})
         self.spawn("server", *(f"-{name}={value}" for name, value in settings.items()))
@@ -156,6 +176,8 @@ class SeaweedFs(Peer):
 
 
 class Garage(Peer):
+    has_tls = False
+
     def start(self):
         rpc = f"{self.host}:{free_port()}"
         settings = {"metadata_dir": str(self.directory / "metadata"), "data_dir": str(self.directory / "data"),

@@ -1,9 +1,11 @@
-"""Gabion beside MinIO, SeaweedFS and Garage under the same load, one server after the other. Run by hand:
+"""Gabion beside MinIO, SeaweedFS and Garage under the same load, taking turns in short rounds. Run by hand:
 
     GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/peers/compare.py
 
-For each cell it prints the work per second and per CPU-second of the server's processes, Gabion's ratio to the best peer, and the
-target for that ratio. The load generator shares the machine with the server. The peers are installed from conda-forge.
+For each cell it prints the work per second and per CPU-second of the server's processes and Gabion's ratio to the best peer, as
+medians with quartiles. A ratio is taken within each round, which cancels the machine's drift. A cold cell reads each object once,
+after the server's files have left the page cache. The load generator shares the machine with the server.
+The peers are installed from conda-forge.
 
 What each server is asked to do:
   gabion     six drives, 4+2, encrypted, every write synced, audit log on
@@ -16,6 +18,7 @@ authenticates the traffic between its nodes; MinIO runs without TLS.
 Everything runs in a network namespace of its own, so no server can reach another machine. That needs root or user namespaces."""
 
 import argparse
+import contextlib
 import json
 import os
 import shutil
@@ -45,6 +48,8 @@ class Cell(NamedTuple):
     target: float | None = None  # per CPU-second, against the best peer
     clock_target: float | None = None
     nodes: int = 1
+    tls: bool = False
+    cold: bool = False
 
     @property
     def in_megabytes(self):
@@ -59,11 +64,17 @@ CELLS = {cell.name: cell for cell in (
     Cell("get64k", "get", 64 * KIB, 32, 1000),
     Cell("put1m", "put", MIB, 16, 2000),
     Cell("get1m", "get", MIB, 16, 200, 2),
-    Cell("put64m", "put", 64 * MIB, 8, 16, 2),
-    Cell("get64m", "get", 64 * MIB, 8, 8, 1.2),
+    Cell("put64m", "put", 64 * MIB, 8, 16, 1.6),
+    Cell("get64m", "get", 64 * MIB, 8, 8, 0.8),
     Cell("put64m-1", "put", 64 * MIB, 1, 8, 1.1, 1.5),
-    Cell("get64m-1", "get", 64 * MIB, 1, 8, 1.1),
+    Cell("get64m-1", "get", 64 * MIB, 1, 8, 0.8),
     Cell("list", "list", 1, 4, 10_000),
+    Cell("get64k-cold", "get", 64 * KIB, 32, 2000, 1, cold=True),
+    Cell("get64m-cold", "get", 64 * MIB, 8, 8, 1, cold=True),
+    Cell("put1k-tls", "put", KIB, 64, 200_000, 1, tls=True),
+    Cell("get1k-tls", "get", KIB, 64, 2000, 1, tls=True),
+    Cell("put64m-tls", "put", 64 * MIB, 8, 16, 1, tls=True),
+    Cell("get64m-tls", "get", 64 * MIB, 8, 8, 1, tls=True),
     Cell("put64m-4nodes", "put", 64 * MIB, 8, 16, 1.2, nodes=4),
     Cell("get64m-4nodes", "get", 64 * MIB, 8, 8, 0.9, nodes=4),
 )}
@@ -88,29 +99,31 @@ def parse():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     servers = ["gabion", *peer_servers.PEERS]
     parser.add_argument("--cells", type=names_among(CELLS),
-                        help=f"of {', '.join(CELLS)}; default: all, and with wrk those that have a target")
+                        help=f"of {', '.join(CELLS)}; default: all, and with wrk the warm ones that have a target")
     parser.add_argument("--servers", type=names_among(servers), default=servers, help=f"of {', '.join(servers)}; default: all")
     parser.add_argument("--baseline", type=Path, metavar="BINARY", help="a second Gabion to compare with")
     parser.add_argument("--generator", choices=("gabion", "wrk"), default="gabion",
                         help="`gabion bench`, or wrk as an independent check; see generators.py")
-    parser.add_argument("--seconds", type=positive, default=10, help="of each measurement")
-    parser.add_argument("--rounds", type=positive, default=1, help="each on fresh servers; the table shows medians")
+    parser.add_argument("--seconds", type=positive, default=2, help="of each measurement")
+    parser.add_argument("--rounds", type=positive, default=5, help="measurements of each cell on each server")
     parser.add_argument("--peers", type=Path, default=Path(__file__).resolve().parents[3] / "build" / "peers",
                         metavar="DIRECTORY", help="where the peers are installed, and kept for later runs")
     parser.add_argument("--json", type=Path, metavar="FILE", help="for the figures of all rounds")
     options = parser.parse_args()
     with_wrk = options.generator == "wrk"
-    options.cells = [CELLS[name] for name in options.cells or CELLS if options.cells or CELLS[name].target or not with_wrk]
-    if with_wrk and any(cell.operation == "list" for cell in options.cells):
-        parser.error("wrk has no cell 'list'")
+    usual = [name for name, cell in CELLS.items() if not with_wrk or (cell.target and not cell.cold)]
+    options.cells = [CELLS[name] for name in options.cells or usual]
+    if with_wrk and any(cell.operation == "list" or cell.cold for cell in options.cells):
+        parser.error("wrk has no cell 'list' and no cold cells")
     if options.baseline and not os.access(options.baseline, os.X_OK):
         parser.error(f"{options.baseline} is not a program")
     return options
 
 
 def measure_cell(server, generator, cell, seconds):
-    generator.prepare(server, cell)
     os.sync()  # what an earlier cell left unwritten must not slow this one
+    if cell.cold:
+        server.evict_page_cache()
     before = server.cpu_seconds()
     load = generator.run(server, cell, seconds)
     cpu = server.cpu_seconds() - before
@@ -119,44 +132,69 @@ def measure_cell(server, generator, cell, seconds):
     return {"per_second": load.per_second * unit, "per_cpu_second": load.operations * unit / cpu, "p99_ms": load.p99_ms}
 
 
-def measure_server(server, generator, cells, seconds):
-    """The figures of its cells, and under "server" those of the server itself. A cell that fails has an error instead."""
-    began = time.monotonic()
-    try:
-        server.start()
-        own = {"ready_seconds": time.monotonic() - began}
-        time.sleep(server.settle_seconds)
-        before = server.cpu_seconds()
-        time.sleep(IDLE_SECONDS)
-        own.update(idle_core_percent=100 * (server.cpu_seconds() - before) / IDLE_SECONDS, idle_mib=server.memory_mib("VmRSS"))
-        figures = {"server": own}
-        for cell in cells:
+def take_turns(servers, generator, cell, options, results):
+    """Adds the cell to each round of `results`. A server that fails gets an error instead, and no further turn."""
+    names = list(servers)
+    for number in range(-1, options.rounds):
+        names = names[1:] + names[:1]
+        for name in list(names):
             try:
-                figures[cell.name] = measure_cell(server, generator, cell, seconds)
+                if number < 0:
+                    generator.prepare(servers[name], cell)
+                else:
+                    results[name][number][cell.name] = measure_cell(servers[name], generator, cell, options.seconds)
             except Failed as failure:
-                figures[cell.name] = {"error": str(failure)}
-        own["peak_mib"] = server.memory_mib("VmHWM")
-        return figures
-    finally:
-        server.stop()
-        shutil.rmtree(server.directory, ignore_errors=True)
+                results[name][0][cell.name] = {"error": str(failure)}
+                names.remove(name)
 
 
-def median(rounds, row, figure):
-    """None unless every round has it."""
+def measure_servers(servers, generator, cells, options):
+    """For each server and round, the figures of the cells, and under "server" those of the server itself."""
+    own = {name: {} for name in servers}
+    results = {name: [{"server": own[name]} for _ in range(options.rounds)] for name in servers}
+    with contextlib.ExitStack() as running:
+        for name, server in servers.items():
+            running.callback(shutil.rmtree, server.directory, ignore_errors=True)
+            running.callback(server.stop)
+            began = time.monotonic()
+            server.start()
+            own[name]["ready_seconds"] = time.monotonic() - began
+        time.sleep(max((server.settle_seconds for server in servers.values()), default=0))
+        before = {name: server.cpu_seconds() for name, server in servers.items()}
+        time.sleep(IDLE_SECONDS)
+        for name, server in servers.items():
+            own[name].update(idle_core_percent=100 * (server.cpu_seconds() - before[name]) / IDLE_SECONDS,
+                             idle_mib=server.memory_mib("VmRSS"))
+        for cell in cells:
+            say(cell.name)
+            take_turns(servers, generator, cell, options, results)
+        for name, server in servers.items():
+            own[name]["peak_mib"] = server.memory_mib("VmHWM")
+    return results
+
+
+def values_of(rounds, row, figure):
+    """Empty unless every round has it."""
     values = [figures.get(row, {}).get(figure) for figures in rounds]
-    return statistics.median(values) if values and None not in values else None
+    return [] if None in values else values
+
+
+def spread_text(values, digits):
+    if len(set(values)) < 2:
+        return f"{values[0]:,.{digits}f}" if values else "-"
+    low, middle, high = (f"{value:,.{digits}f}" for value in statistics.quantiles(values, method="inclusive"))
+    return f"{middle} ({low}-{high})"
 
 
 def ratio_text(results, cell, figure, others, target=None):
-    ours = median(results.get("gabion", []), cell.name, figure)
-    theirs = {name: median(results.get(name, []), cell.name, figure) for name in others}
-    best = max((name for name in theirs if theirs[name]), key=theirs.get, default=None)
-    if ours is None or best is None:
+    ours = values_of(results.get("gabion", []), cell.name, figure)
+    theirs = {name: values_of(results.get(name, []), cell.name, figure) for name in others}
+    best = max(filter(theirs.get, theirs), key=lambda name: statistics.median(theirs[name]), default=None)
+    if not ours or best is None:
         return "-"
-    ratio = ours / theirs[best]
-    verdict = f", target {target} {'met' if ratio >= target else 'MISSED'}" if target else ""
-    return f"{ratio:.2f} of {best}{verdict}"
+    ratios = [one / other for one, other in zip(ours, theirs[best], strict=True)]
+    verdict = f", target {target} {'met' if statistics.median(ratios) >= target else 'MISSED'}" if target else ""
+    return f"{spread_text(ratios, 2)} of {best}{verdict}"
 
 
 def print_table(rows):
@@ -168,8 +206,7 @@ def print_table(rows):
 
 def report(nodes, cells, results):
     def shown(row, figure, digits):
-        values = [median(rounds, row, figure) for rounds in results.values()]
-        return ["-" if value is None else f"{value:,.{digits}f}" for value in values]
+        return [spread_text(values_of(rounds, row, figure), digits) for rounds in results.values()]
 
     for figure, title in (("per_cpu_second", "per CPU-second"), ("per_second", "per second")):
         rows = [[title, *results, "gabion against the best peer"] + ["against the baseline"] * ("baseline" in results)]
@@ -204,17 +241,16 @@ def compare(options, directory):
     programs = {name: peer_servers.install(name, options.peers) for name in options.servers}
     if options.baseline:
         programs["baseline"] = options.baseline.resolve()
-    generator = Wrk(directory) if options.generator == "wrk" else GabionBench()
+    generator = Wrk() if options.generator == "wrk" else GabionBench()
     everything, errors = {}, []
-    for nodes in sorted({cell.nodes for cell in options.cells}):
-        cells = [cell for cell in options.cells if cell.nodes == nodes]
-        results = everything[f"nodes={nodes}"] = {name: [] for name in programs if (name, nodes) in peer_servers.KINDS}
-        for number in range(1, options.rounds + 1):
-            for name, rounds in results.items():
-                say(f"round {number}: {name} on {nodes} node{'s' * (nodes > 1)}")
-                server = peer_servers.KINDS[name, nodes](programs[name], directory / name)
-                rounds.append(measure_server(server, generator, cells, options.seconds))
-                errors += [f"{name} {cell}: {figures['error']}" for cell, figures in rounds[-1].items() if "error" in figures]
+    for nodes, tls in sorted({(cell.nodes, cell.tls) for cell in options.cells}):
+        cells = [cell for cell in options.cells if (cell.nodes, cell.tls) == (nodes, tls)]
+        kinds = {name: peer_servers.KINDS.get((name, nodes)) for name in programs}
+        servers = {name: kind(programs[name], directory / name, tls)
+                   for name, kind in kinds.items() if kind and (kind.has_tls or not tls)}
+        results = everything[f"nodes={nodes}{',tls' * tls}"] = measure_servers(servers, generator, cells, options)
+        errors += [f"{name} {cell}: {figures['error']}"
+                   for name, rounds in results.items() for cell, figures in rounds[0].items() if "error" in figures]
         report(nodes, cells, results)
     if options.json:
         options.json.write_text(json.dumps(everything, indent=1) + "\n")

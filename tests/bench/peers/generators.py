@@ -16,6 +16,7 @@ from server import binary
 
 WARM_UP_SECONDS = 1
 PATIENCE_SECONDS = 600
+LONG_PUT_BYTES = 16 << 20
 TOO_SHORT = "no request was completed in time; raise --seconds"
 
 
@@ -42,22 +43,28 @@ class GabionBench:
         if not cell.in_megabytes:
             self.bench(server, cell, WARM_UP_SECONDS)
             return
-        self.bench(server, cell, None, objects=min(cell.objects, 8 * cell.connections) if cell.operation == "put" else None)
+        self.bench(server, cell, None, objects=min(cell.objects, 2 * cell.connections) if cell.operation == "put" else None)
         if cell.operation == "get":
             self.bench(server, cell, None, "--no-prefill")
 
     def run(self, server, cell, seconds):
-        figures = self.bench(server, cell, seconds, *([] if cell.operation == "put" else ["--no-prefill"]))
+        # Large PUTs can outlast a short round, so a fixed number of them is timed.
+        is_put = cell.operation == "put"
+        objects = max(cell.connections, 2 * seconds) if is_put and cell.size > LONG_PUT_BYTES else None
+        once = cell.cold or objects is not None
+        figures = self.bench(server, cell, None if once else seconds, *([] if is_put else ["--no-prefill"]), objects=objects)
         # Each connection completes one more request after the time is up.
-        return Load(figures["count"] + cell.connections, figures["operations_per_second"], figures["latency_ms"]["p99"])
+        return Load(figures["count"] + (0 if once else cell.connections), figures["operations_per_second"], figures["latency_ms"]["p99"])
 
     def bench(self, server, cell, seconds, *more, objects=None):
         """Without `seconds`, it makes one request for each object."""
-        command = [binary(), "bench", "--json", "--endpoint", f"http://{server.host}:{server.port}", "--bucket", cell.name,
+        command = [binary(), "bench", "--json", "--endpoint", f"{server.scheme}://{server.host}:{server.port}", "--bucket", cell.name,
                    "--op", cell.operation, "--size", cell.size, "--concurrency", cell.connections,
                    "--objects", objects or cell.objects, *more,
                    *(["--warmup", 0, "--duration", seconds] if seconds else ["--once"])]
         environment = {"AWS_ACCESS_KEY_ID": server.credentials.access_key, "AWS_SECRET_ACCESS_KEY": server.credentials.secret_key}
+        if server.chain:
+            environment["SSL_CERT_FILE"] = str(server.chain)
         result = json.loads(output_of(command, seconds or 0, environment, lambda output: output.startswith("{")))
         check(result["error_count"] == 0, f"requests failed: {result['errors']}")
         check(result["operations"], TOO_SHORT)
@@ -74,9 +81,6 @@ class Wrk:
     KEYS_MAX = 20_000
     REQUEST_BYTES_MAX = 512 << 20  # wrk keeps every request in memory, with its body
 
-    def __init__(self, directory):
-        self.heads, self.body = directory / "heads", directory / "body"
-
     def prepare(self, server, cell):
         is_put = cell.operation == "put"
         count = min(cell.objects, self.KEYS_MAX, self.REQUEST_BYTES_MAX // cell.size) if is_put else cell.objects
@@ -89,20 +93,20 @@ class Wrk:
                 read = pool.map(lambda i: server.s3().get(cell.name, str(i % count)).ok, range(2 * count))
                 check(all(read), "the objects cannot be read")
         method, payload_hash = cell.operation.upper(), hashlib.sha256(body).hexdigest() if is_put else EMPTY_SHA256
-        with open(self.heads, "w", encoding="ascii") as heads:
+        with open(server.directory / "heads", "w", encoding="ascii") as heads:
             for i in range(count):
                 target, headers = client.head_of(method, f"/{cell.name}/{i}", payload_hash=payload_hash)
                 if is_put:
                     headers["content-length"] = len(body)
                 lines = [f"{method} {target} HTTP/1.1", *(f"{name}: {value}" for name, value in headers.items())]
                 heads.write("\t".join(lines) + "\n")
-        self.body.write_bytes(body)
+        (server.directory / "body").write_bytes(body)
         self.run(server, cell, WARM_UP_SECONDS)
 
     def run(self, server, cell, seconds):
         command = ["wrk", "--threads", 1, "--connections", cell.connections, "--duration", seconds, "--timeout", PATIENCE_SECONDS,
-                   "--script", Path(__file__).with_name("replay.lua"), f"http://{server.host}:{server.port}", "--", self.heads,
-                   self.body]
+                   "--script", Path(__file__).with_name("replay.lua"), f"{server.scheme}://{server.host}:{server.port}", "--",
+                   server.directory / "heads", server.directory / "body"]
         result = json.loads(output_of(command, seconds).splitlines()[-1])
         check(result["errors"] == 0, f"{result['errors']} requests failed")
         by_bytes = cell.operation == "get" and cell.in_megabytes
