@@ -14,6 +14,8 @@ namespace {
 constexpr Duration kDestroyInterval = std::chrono::seconds(2);
 constexpr std::size_t kObjectsAtOnce = 1000;
 constexpr Duration kFollowInterval = std::chrono::seconds(15);
+// The change feed (gateway/objects/disks/feed.cc) ends at a change by this author, so that sync clients keep their files.
+constexpr const char* kDestructionAuthor = "(destruction)";
 
 metadata::DeleteObject& add(metadata::Command& command, const metadata::Bucket& bucket, const std::string& key) {
   metadata::DeleteObject& object = *command.mutable_delete_objects()->add_objects();
@@ -233,6 +235,7 @@ task<Result<void>> Destroyer::remove_objects(Context ctx, Destruction& what, con
     more = page.more;
     if (page.command.delete_objects().objects_size() == 0) continue;
     if (!what.bucket().empty()) CO_CHECK(co_await note_keys(ctx, what, page.command.delete_objects()));
+    if (what.object().empty() && metadata::is_disk(bucket.id())) page.command.mutable_origin()->set_author(kDestructionAuthor);
     CO_TRY(const auto result, co_await metadata_.commit(ctx, std::move(page.command)));
     CO_CHECK(check_removed(result));
     what.set_objects(what.objects() + page.objects);

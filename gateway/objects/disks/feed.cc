@@ -60,6 +60,11 @@ std::optional<metadata::TreePosition> parse_cursor(const Call& call, std::string
   return position;
 }
 
+// maintenance/destroyer.cc empties a disk as this author before it deletes it. A client must not copy those changes.
+bool shows_destruction(const metadata::TreePage& page) {
+  return std::ranges::any_of(page.changes(), [](const auto& entry) { return entry.origin().author() == "(destruction)"; });
+}
+
 task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call, const std::string& shown, std::size_t limit) {
   const std::string cursor = plain_cursor(call, shown);
   const auto after = parse_cursor(call, cursor);
@@ -73,7 +78,15 @@ task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call,
   CO_TRY(auto page, answered(call, std::move(read)));
   if (!equal_in_constant_time(cursor, cursor_text(call, page, *after))) co_return Failure(kForeignCursor);
   if (after->number() < page.trimmed()) co_return Failure(kCursorExpired);
-  if (page.list_again()) co_return Failure(kListAgain);
+  if (shows_destruction(page)) co_return Failure(kNoSuchDisk);
+  if (page.list_again()) {
+    // The client would take all that the listing lacks for deleted.
+    metadata::TreeRequest newest = tree_request(call.bucket, metadata::TREE_ACTIVITY);
+    newest.clear_within();
+    newest.set_limit(1);
+    CO_TRY(const auto latest, answered(call, co_await backend.metadata.tree(call.context, std::move(newest))));
+    co_return Failure(shows_destruction(latest) ? kNoSuchDisk : kListAgain);
+  }
   ChangePage out;
   out.cursor = shown_cursor(backend, call, page);
   out.more = page.next().number() < page.head();
