@@ -2,7 +2,6 @@
 // the content has now: s3:GetObject while it is the file's current content, and s3:GetObjectVersion afterwards.
 #include "gateway/disk/rendering.h"
 #include "gateway/disk/routes.h"
-#include "gateway/edge/edge_exchange.h"
 #include "gateway/http/ranges.h"
 #include "gateway/links/sender.h"
 #include "gateway/links/subtree.h"
@@ -70,9 +69,8 @@ task<Outcome<>> send_content(const objects::Objects& store, Request& request, ob
   std::unique_ptr<objects::Reader> reader;
   Bytes piece;
   if (range.length != 0) {
-    CO_TRY(reader, co_await edge::read_or_refer(store, request, object, range));
-  }
-  if (reader) {
+    // Never from an edge cache: the client cannot verify a range.
+    CO_TRY(reader, co_await store.read_once(request, object, range));
     CO_TRY(piece, co_await reader->next());
   }
   http::Exchange& exchange = request.exchange;
@@ -81,7 +79,7 @@ task<Outcome<>> send_content(const objects::Objects& store, Request& request, ob
   exchange.set_header("ETag", etag);
   exchange.set_header("x-gabion-revision", revision);
   if (ranges) exchange.set_header("Content-Range", http::content_range(range, size));
-  if (!co_await exchange.begin(ranges ? 206 : 200, reader ? range.length : 0)) co_return Failure(links::kClientGone);
+  if (!co_await exchange.begin(ranges ? 206 : 200, range.length)) co_return Failure(links::kClientGone);
   while (!piece.empty()) {
     if (!co_await exchange.write(std::move(piece))) co_return Failure(links::kClientGone);
     CO_TRY(piece, co_await reader->next());

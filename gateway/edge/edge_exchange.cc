@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/crypto/digest.h"
+#include "common/digest_parts.h"
 #include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/objects/versions.h"
@@ -50,6 +51,14 @@ bool is_repeatable(const http::RequestHead& head, const metadata::Version& versi
   return true;
 }
 
+// nginx does not verify its files, and the sync client would upload damaged bytes with the user's next edit.
+bool is_unverifiable_sync(const http::RequestHead& head, const metadata::Version& version) {
+  if (!head.get("user-agent").starts_with("gabion-sync")) return false;
+  const std::uint64_t parts = digest_part_count(version.size());
+  const std::uint64_t suffix = version.checksum().composite() ? version.etag_parts() : 0;
+  return version.checksum().algorithm() != metadata::SHA256 || suffix != (parts == 1 ? 0 : parts);
+}
+
 // A cluster that was put back uses bucket ids and sequence numbers again, but not with the same microsecond and digest.
 std::string content_identity(const objects::OpenObject& object, objects::ByteRange range) {
   const metadata::Version& version = object.version();
@@ -86,7 +95,8 @@ EdgeExchange::EdgeExchange(http::Exchange& inner, const Edge& edge, OpenedConten
 task<ReaderOutcome> EdgeExchange::open_body(const objects::Objects& store, const objects::Call& call, objects::OpenObject& object,
                                             objects::ByteRange range, std::string ticket) {
   content_.clear();
-  if (!may_store(edge_, object) || !is_worth_storing(edge_, head(), range) || !is_repeatable(head(), object.version())) {
+  if (!may_store(edge_, object) || !is_worth_storing(edge_, head(), range) || !is_repeatable(head(), object.version()) ||
+      is_unverifiable_sync(head(), object.version())) {
     co_return co_await store.read_once(call, object, range);
   }
   std::string content = content_identity(object, range);

@@ -237,17 +237,24 @@ def website(site):
 def sync_client(site):
     disk, contents = site.tenant.api.create("disk"), {"small": OLD, "large": NEW * 10}
     for name, data in contents.items():
-        succeeds(disk.s3.put("disk", name, data))
-    for name in ("first", "second"):
-        computer = Computer(site.directory / name)
+        succeeds(disk.s3.put("disk", name, data, {"x-amz-checksum-sha256": base64.b64encode(hashlib.sha256(data).digest()).decode()}))
+    computers = [Computer(site.directory / name) for name in ("first", "second")]
+    for computer in computers:
         computer.add(f"{site.edge.endpoint}/disk", site.tenant.root)
         site.link.reset()
         computer.sync()
-        check(computer.tree() == contents, f"the files of the {name} computer")
+        check(computer.tree() == contents, "a computer has other files")
     check(site.link.received < 50_000, f"the second computer fetched {site.link.received} bytes")
     (node,) = [each for each in disk.pages("nodes", "nodes") if each["name"] == "small"]
     query = [("node", node["id"]), ("content", node["content"])]
-    cached(lambda: site.s3.request("GET", f"{PREFIX}/disk/content", query, {"range": "bytes=0-131071"}), OLD[:131072])
+    succeeds(disk.s3.put("disk", "no digest", OLD))
+    for computer in computers:
+        site.link.reset()
+        computer.sync()
+        check(site.link.received > len(OLD), "a file that the client cannot verify came from the cache")
+        site.link.reset()
+        succeeds(site.s3.request("GET", f"{PREFIX}/disk/content", query, {"range": "bytes=0-131071"}))
+        check(site.link.received > 131072, "a range of a file on demand came from the cache")
 
 
 def bad_settings(site):

@@ -20,8 +20,6 @@ from outcome import at_end, can_mount, check, check_equal, leave_out, need, run_
 from protocols import PROTOCOLS, WebDavProtocol
 from s3 import Unknown, unverified_tls
 from server import ROOT, free_port
-from sync_client import Scene
-from sync_mount import mounted, need_mounts
 
 TRUSTED = "127.0.0.8"
 
@@ -157,19 +155,6 @@ def full_drive(site):
     return cached(site.get, OLD)
 
 
-def files_on_demand(site):
-    need_mounts()
-    data, scene = os.urandom(100 << 20), Scene(site.directory, site.tenant, "disk")
-    succeeds(site.origin.put("disk", "film", data))
-    for name in ("first", "second"):
-        computer = mounted(scene, name=name, url=f"{site.edge.endpoint}/disk")
-        site.link.reset()
-        check(computer.read("film") == data, f"the file on the {name} computer")
-        computer.stop()
-    # While the read-ahead grows, its ranges depend on timing.
-    check(site.link.received < len(data) // 2, f"the second computer fetched {site.link.received} bytes")
-
-
 def cluster(site):
     first = founder(site.directory / "first", 1)
     second = joiner(first, site.directory / "second", 1, "--roles", "gateway").start()
@@ -189,8 +174,7 @@ def cluster(site):
     first.stop()
 
 
-CASES = [contract, records, destruction, tls_and_balancer, client_addresses, frozen_peer, damaged_cache, full_drive, cluster,
-         files_on_demand]
+CASES = [contract, records, destruction, tls_and_balancer, client_addresses, frozen_peer, damaged_cache, full_drive, cluster]
 
 if __name__ == "__main__":
     need("/usr/sbin/nginx", "openssl")
