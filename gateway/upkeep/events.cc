@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/text.h"
 
@@ -126,6 +127,30 @@ bool is_wanted(const Notification& notification, const metadata::JournalEntry& e
          wants_event(notification, name_of(entry));
 }
 
+// Heads only grow, and so does their sum.
+std::uint64_t start_position(const Notification& notification) {
+  std::uint64_t sum = 0;
+  for (const Told::Journal& head : notification.start().journals()) sum += head.sequence() + 1;
+  return sum;
+}
+
+std::vector<metadata::JournalEntry> with_folder_moves(std::vector<metadata::JournalEntry> entries) {
+  std::vector<metadata::JournalEntry> out;
+  out.reserve(entries.size());
+  for (metadata::JournalEntry& entry : entries) {
+    if (entry.internal() && !entry.former_key().empty()) {
+      entry.clear_internal();
+      entry.clear_version_id();
+      entry.set_etag(md5({}));  // an implied folder has none, like a delete marker
+      metadata::JournalEntry& removal = out.emplace_back(entry);
+      removal.set_kind(metadata::JOURNAL_DELETE);
+      removal.set_key(entry.former_key());
+    }
+    out.push_back(std::move(entry));
+  }
+  return out;
+}
+
 bool overlap(const Notification& one, const Notification& other) {
   if (!one.prefix().starts_with(other.prefix()) && !other.prefix().starts_with(one.prefix())) return false;
   if (!one.suffix().ends_with(other.suffix()) && !other.suffix().ends_with(one.suffix())) return false;
@@ -163,7 +188,7 @@ boost::json::object listener_record(const EventSource& source, const Notificatio
 std::string listener_lines(const EventSource& source, const Notification& notification,
                            const std::vector<metadata::JournalEntry>& entries) {
   std::string out;
-  for (const metadata::JournalEntry& entry : entries) {
+  for (const metadata::JournalEntry& entry : with_folder_moves(entries)) {
     if (!is_wanted(notification, entry)) continue;
     out.append(R"({"Records":[)").append(boost::json::serialize(listener_record(source, notification, entry))).append("]}\n");
   }

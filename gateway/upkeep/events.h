@@ -24,6 +24,10 @@ inline constexpr std::string_view kEvents[] = {
     "s3:LifecycleTransition", "s3:ObjectTagging:*", "s3:ObjectTagging:Put", "s3:ObjectTagging:Delete", "s3:ObjectAcl:Put"};
 
 bool is_wanted(const Notification& notification, const metadata::JournalEntry& entry);
+// Orders subscriptions by their start; 0 without one.
+std::uint64_t start_position(const Notification& notification);
+// A folder's move is one entry, and two events: its old key is removed and its new one created.
+std::vector<metadata::JournalEntry> with_folder_moves(std::vector<metadata::JournalEntry> entries);
 // Whether there can be an event that both want.
 bool overlap(const Notification& one, const Notification& other);
 

@@ -38,16 +38,6 @@ std::optional<metadata::BucketId> subscribed_bucket(const std::string& name) {
   return name == subscribed_name(bucket) ? std::optional(bucket) : std::nullopt;
 }
 
-// Empty if any of them has no start. Heads only grow, and so does their sum.
-Told earliest_start(const std::vector<Notification>& wanted) {
-  const auto position = [](const Notification& notification) {
-    std::uint64_t sum = 0;
-    for (const Told::Journal& head : notification.start().journals()) sum += head.sequence() + 1;
-    return sum;
-  };
-  return std::ranges::min_element(wanted, {}, position)->start();
-}
-
 const metadata::Document* document_of(const metadata::Bucket& bucket) {
   for (const metadata::Document& document : bucket.documents()) {
     if (document.kind() == metadata::DOCUMENT_NOTIFICATION) return &document;
@@ -231,15 +221,22 @@ task<Result<Notifier::Subscription>> Notifier::read_subscription(Context ctx, me
                          options_.version_ids};
   const auto document = co_await metadata_.document(ctx, bucket.id(), metadata::DOCUMENT_NOTIFICATION);
   if (!document) co_return document.error();  // if it was removed meanwhile, the next look tells whether its bucket was too
+  take_document(*document, subscription);
+  co_return subscription;
+}
+
+void Notifier::take_document(const metadata::Document& document, Subscription& subscription) const {
   Notifications all;
-  if (!all.ParseFromString(document->content())) {
-    LOG(error, "events", "the notifications of a bucket cannot be read", field("bucket", bucket.name()));
+  if (!all.ParseFromString(document.content())) {
+    LOG(error, "events", "the notifications of a bucket cannot be read", field("tenant", subscription.source.owner),
+        field("bucket", subscription.source.bucket));
   }
-  subscription.revision = document->revision();
+  subscription.revision = document.revision();
+  subscription.progress.page.clear();
+  subscription.wanted.clear();
   for (const Notification& notification : all.notifications()) {
     if (notification.target() == options_.target) subscription.wanted.push_back(notification);
   }
-  co_return subscription;
 }
 
 task<Result<void>> Notifier::keep_subscription(Context ctx, metadata::BucketId bucket, const Subscription& subscription) {
@@ -286,6 +283,11 @@ class Notifier::Delivery final : public Follower::Sink {
 
   task<Result<bool>> deliver(std::vector<metadata::JournalEntry> entries) override {
     entries_ += entries.size();
+    // These entries may be for a configuration that is newer than the last look at the directory.
+    const auto document = co_await notifier_.metadata_.document(ctx_, bucket_, metadata::DOCUMENT_NOTIFICATION);
+    if (!document && document.error().code != Errc::not_found) co_return document.error();
+    if (document && document->revision() != subscription_.revision) notifier_.take_document(*document, subscription_);
+    entries = with_folder_moves(std::move(entries));
     std::erase_if(entries, [this](const metadata::JournalEntry& entry) {
       return std::ranges::none_of(subscription_.wanted, [&](const Notification& one) { return is_wanted(one, entry); });
     });
@@ -322,7 +324,8 @@ task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, Subscr
   CO_TRY(const auto groups, co_await follower_.read_groups(ctx, bucket));
   WallMicros since = UINT64_MAX;
   for (const Notification& notification : subscription.wanted) since = std::min<WallMicros>(since, notification.since_us());
-  CO_TRY(Told told, co_await follower_.cursor(ctx, bucket, since, groups, earliest_start(subscription.wanted)));
+  const Told start = std::ranges::min_element(subscription.wanted, {}, start_position)->start();
+  CO_TRY(Told told, co_await follower_.cursor(ctx, bucket, since, groups, start));
   if (options_.send) CO_CHECK(co_await send_tests(ctx, bucket, subscription, told));
   Delivery delivery(*this, ctx, bucket, subscription);
   CO_TRY(const bool complete, co_await follower_.follow(ctx, bucket, std::move(told), groups, delivery));

@@ -72,6 +72,7 @@ class Notifier {
   task<bool> are_subscriptions_current(Context ctx);
   task<void> note_changes(Context ctx);
   task<Result<Subscription>> read_subscription(Context ctx, metadata::Bucket bucket);
+  void take_document(const metadata::Document& document, Subscription& subscription) const;
   task<Result<void>> keep_subscription(Context ctx, metadata::BucketId bucket, const Subscription& subscription);
   std::optional<Subscription> recall_subscription(const Claims::Claim& claim) const;
   task<Result<void>> forget_others(Context ctx);

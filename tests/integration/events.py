@@ -7,6 +7,7 @@ import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
 from disaster import Repository, flush, moment, restore
+from operator_cli import admin
 from outcome import check_equal, run_test, say, wait_until
 from server import ROOT, Server
 from shifted import SharedShift
@@ -40,7 +41,7 @@ class Take(BaseHTTPRequestHandler):
             for record in message["Records"]:
                 entry = record["s3"]["object"]
                 self.server.etags[record["eventName"]] = entry.get("eTag")
-                self.server.told[entry["sequencer"]] = (record["eventName"], entry["key"])
+                self.server.told[entry["sequencer"], entry["key"]] = (record["eventName"], entry["key"])
         self.send_response(503 if self.server.away else 204)
         self.send_header("Content-Length", "0")
         self.end_headers()
@@ -49,25 +50,43 @@ class Take(BaseHTTPRequestHandler):
         pass
 
 
-def subscribed_while_clock_is_ahead(directory):
+def subscribe(s3, bucket, *kinds):
+    wanted = "<Queue>arn:gabion:sqs::hook:webhook</Queue>" + "".join(f"<Event>s3:Object{kind}:*</Event>" for kind in kinds)
+    document = f"<NotificationConfiguration><QueueConfiguration>{wanted}</QueueConfiguration></NotificationConfiguration>"
+    check_equal(s3.request("PUT", f"/{bucket}", [("notification", "")], body=document.encode()).status, 200, "the subscription")
+
+
+def changing_subscriptions(directory):
     hook, clock = Webhook(), SharedShift(directory / "shift")
     arguments = ["--events-webhook", f"hook=http://127.0.0.1:{hook.server_port}/events"]
-    with Server(directory / "ahead", drives=1, arguments=arguments, environment=clock.environment) as server:
+
+    def expect(what, *events):
+        wait_until(lambda: len(hook.told) >= len(events), PATIENCE, what)
+        check_equal(hook.events(), list(events), what)
+        hook.told.clear()
+
+    with Server(directory / "changing", drives=1, arguments=arguments, environment=clock.environment) as server:
         s3 = server.s3()
-        s3.create_bucket(BUCKET)
+        admin(server, "disk", "create", "team")
         clock.set(600)
-        s3.put(BUCKET, "before", b"1")
-        wanted = "<Queue>arn:gabion:sqs::hook:webhook</Queue><Event>s3:ObjectCreated:*</Event>"
-        document = f"<NotificationConfiguration><QueueConfiguration>{wanted}</QueueConfiguration></NotificationConfiguration>"
-        check_equal(s3.request("PUT", f"/{BUCKET}", [("notification", "")], body=document.encode()).status, 200, "the subscription")
+        s3.put("team", "a/before", b"1")
+        subscribe(s3, "team", "Created")
         clock.set(0)
-        s3.put(BUCKET, "after", b"2")
-        wait_until(hook.events, PATIENCE, "an event arrives after the clock is corrected")
-        check_equal(hook.events(), [("ObjectCreated:Put", "after")], "the events")
+        s3.put("team", "after", b"2")
+        expect("the events after the clock is corrected", ("ObjectCreated:Put", "after"))
+        hook.away = True
+        s3.put("team", "waits", b"3")
+        subscribe(s3, "team", "Created")
+        hook.away = False
+        expect("the events that waited while it was saved again", ("ObjectCreated:Put", "waits"))
+        subscribe(s3, "team", "Created", "Removed")
+        moved = s3.request("PUT", "/team/b/", [("renameObject", "")], {"x-amz-rename-source": "a/"})
+        check_equal(moved.status, 200, "the move")
+        expect("the events of a folder's move", ("ObjectRemoved:Delete", "a/"), ("ObjectCreated:Put", "b/"))
 
 
 def body(directory):
-    subscribed_while_clock_is_ahead(directory)
+    changing_subscriptions(directory)
     hook = Webhook()
     arguments = ["--events-webhook", f"hook=http://127.0.0.1:{hook.server_port}/events"]
     with Server(directory / "server", drives=3, arguments=arguments) as server:

@@ -5,6 +5,7 @@
 #include "gateway/s3/bucket/notification_body.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
+#include "gateway/upkeep/events.h"
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -29,6 +30,16 @@ std::string without_beginning(upkeep::Notification notification) {
   return notification.SerializeAsString();
 }
 
+// Events that still wait for `old` must not be dropped when it is saved again with another ID, filter or list of events.
+void inherit_start(const upkeep::Notification& old, upkeep::Notification& notification) {
+  if (!old.has_start()) {
+    notification.clear_start();
+    notification.set_since_us(std::min(notification.since_us(), old.since_us()));
+  } else if (upkeep::start_position(old) < upkeep::start_position(notification)) {
+    *notification.mutable_start() = old.start();
+  }
+}
+
 // What was wanted before goes on to be told from where it is; for the rest it begins now, with a test.
 void set_beginnings(const Request& request, upkeep::Notifications& next, const upkeep::Notifications& before, WallMicros now,
                     const objects::Listener::Heads& heads) {
@@ -45,7 +56,8 @@ void set_beginnings(const Request& request, upkeep::Notifications& next, const u
       notification.mutable_test()->set_host_id(request.exchange.host_id());
     }
     for (const upkeep::Notification& old : before.notifications()) {
-      if (old.id() == notification.id() && without_beginning(old) == wanted) notification = old;
+      if (without_beginning(old) == wanted) notification = old;
+      else if (old.target() == notification.target() && upkeep::overlap(old, notification)) inherit_start(old, notification);
     }
   }
 }
