@@ -59,11 +59,12 @@ def subscribe(s3, bucket, *kinds):
 def changing_subscriptions(directory):
     hook, clock = Webhook(), SharedShift(directory / "shift")
     arguments = ["--events-webhook", f"hook=http://127.0.0.1:{hook.server_port}/events"]
+    expected = []
 
     def expect(what, *events):
-        wait_until(lambda: len(hook.told) >= len(events), PATIENCE, what)
-        check_equal(hook.events(), list(events), what)
-        hook.told.clear()
+        expected.extend(events)
+        wait_until(lambda: len(hook.told) >= len(expected), PATIENCE, what)
+        check_equal(hook.events(), expected, what)
 
     with Server(directory / "changing", drives=1, arguments=arguments, environment=clock.environment) as server:
         s3 = server.s3()
