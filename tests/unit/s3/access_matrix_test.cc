@@ -229,6 +229,7 @@ class Matrix {
                                       operation.body ? std::optional<std::string>(operation.body) : std::nullopt);
     world_.sender = test::kAccessKey;
     if (name == "DeleteObjects" || name == "RenameObject") world_.put("/b/key", "text");
+    if (name == "RestoreObject" && answer.body.find("InvalidObjectState") != std::string::npos) return true;  // also a 403
     return answer.status != 403 && answer.status != 405 && answer.body.find("AccessDenied") == std::string::npos;
   }
 
