@@ -53,13 +53,14 @@ Error refusal(const metadata::CommandResult& result) {
   const std::string& detail = result.detail();
   switch (result.outcome()) {
     case metadata::NO_SUCH_BUCKET: return {Errc::not_found, "the bucket does not exist"};
+    case metadata::NO_SUCH_VERSION: return {Errc::conflict, "the version was deleted meanwhile"};
     case metadata::LOCKED: return {Errc::conflict, fmt::format("the version that it would replace is locked ({})", detail)};
     case metadata::NAME_TAKEN: return {Errc::conflict, fmt::format("'{}' is in the way", detail)};
     case metadata::NODE_MISMATCH: return {Errc::conflict, "another file or folder has its path or its id"};
     default: break;
   }
   if (detail == "level") return {Errc::conflict, "this needs feature level 1: run `gabion admin upgrade finish`"};
-  if (detail == "after") return {Errc::conflict, "the key was written meanwhile"};
+  if (detail == "after" || detail == "version") return {Errc::conflict, "the key was written meanwhile"};
   if (detail == "order") return {Errc::conflict, "the key was written meanwhile, or its current version is missing"};
   return {Errc::unavailable,
           fmt::format("the cluster changed during the write (outcome {})", static_cast<int>(result.outcome()))};
@@ -103,6 +104,7 @@ class Loader::Load {
   task<Result<Piece>> store(Content& content, std::uint64_t offset, std::uint64_t length) const;
   task<Result<metadata::CommandResult>> put(Content& content);
   task<Result<metadata::CommandResult>> put_pieces(Content& content, std::string upload);
+  task<Result<metadata::CommandResult>> repair();
   task<Result<metadata::CommandResult>> write();
 
   const Loader& loader_;
@@ -111,6 +113,7 @@ class Loader::Load {
   metadata::Version& version_;
   objects::Encryption encryption_;
   std::uint64_t bytes_ = 0;
+  metadata::ManifestId repaired_manifest_ = 0;
 };
 
 metadata::Versioning Loader::Load::versioning() const {
@@ -123,6 +126,7 @@ Result<void> Loader::Load::prepare() {
   if (!encryption_.stored.ParseFromString(version_.encryption())) return Error(Errc::invalid, "its encryption cannot be read");
   if (!version_.storage_class().empty() && !loader_.data_.has_class(version_.storage_class())) version_.clear_storage_class();
   if (version_.owner().empty()) version_.set_owner(bucket_.owner());
+  repaired_manifest_ = version_.manifest();
   version_.clear_manifest();
   version_.clear_tier();
   version_.clear_restored_until_us();
@@ -162,7 +166,8 @@ task<Result<bool>> Loader::Load::is_there() const {
 task<Result<metadata::CommandResult>> Loader::Load::commit(metadata::Command command, data::Writer* writer) const {
   if (item_.cause != metadata::CAUSE_PLAIN) command.mutable_origin()->set_cause(item_.cause);
   auto result = co_await loader_.metadata_.commit(soon(), std::move(command));
-  const bool may_be_own = result && result->outcome() == metadata::STALE && (is_loaded(*result) || result->detail() == "after");
+  const bool may_be_own = result && result->outcome() == metadata::STALE &&
+                          (is_loaded(*result) || result->detail() == "after" || result->detail() == "version");
   if (writer != nullptr && (data::may_have_committed(result) || may_be_own)) writer->release();
   co_return result;
 }
@@ -206,7 +211,7 @@ task<Result<Loader::Load::Piece>> Loader::Load::store(Content& content, std::uin
   const Context ctx = background(loader_.clock_, kPieceTime);
   std::string key = objects::key_name(bucket_, encryption_);
   auto scope = objects::scope_of_bucket(loader_.accounts_, bucket_, item_.key);
-  if (has_customer_key() || offset >= objects::kDeduplicatedMax) scope.reset();
+  if (!item_.deduplicates || has_customer_key() || offset >= objects::kDeduplicatedMax) scope.reset();
   const std::string& storage_class = version_.storage_class();
   const bool compress = !has_customer_key() && objects::compresses(loader_.accounts_, bucket_);
   auto opening = scope      ? loader_.data_.write_deduplicated(ctx, std::move(key), length, storage_class, *std::move(scope))
@@ -275,7 +280,25 @@ task<Result<metadata::CommandResult>> Loader::Load::put_pieces(Content& content,
   co_return co_await commit(std::move(completion));
 }
 
+task<Result<metadata::CommandResult>> Loader::Load::repair() {
+  Content content(item_, false);
+  CO_TRY(Piece piece, co_await store(content, 0, version_.size()));
+  CO_CHECK(co_await content.finish());
+  metadata::Command command;
+  metadata::TransitionVersion& transition = *command.mutable_transition_version();
+  transition.set_bucket(bucket_.id());
+  transition.set_key(item_.key);
+  transition.set_version_id(version_.version_id());
+  transition.set_sequence(version_.sequence());
+  transition.set_manifest(repaired_manifest_);
+  transition.set_storage_class(version_.storage_class());
+  *transition.mutable_bytes() = std::move(piece.written.manifest);
+  for (metadata::RepairIntent& intent : piece.written.intents) *transition.add_intents() = std::move(intent);
+  co_return co_await commit(std::move(command), piece.writer.get());
+}
+
 task<Result<metadata::CommandResult>> Loader::Load::write() {
+  if (item_.identity == Identity::repaired) co_return co_await repair();
   if (version_.delete_marker()) {
     const bool takes_markers = bucket_.versioning() != metadata::VERSIONING_NEVER && !metadata::is_disk(bucket_.id());
     auto deletion = is_original() || takes_markers ? commit(put_command()) : delete_key();

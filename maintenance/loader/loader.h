@@ -28,6 +28,8 @@ struct VersionRef {
   std::string version_id;
 };
 
+inline constexpr std::uint64_t kRepairedBytesMax = 5 * GiB;
+
 enum class Identity {
   // It keeps its sequence and version id, and so its place among the versions of its key. Loading it again changes nothing.
   // The versions of a key may come in any order; on a disk the current one must come first.
@@ -36,6 +38,8 @@ enum class Identity {
   fresh,
   // The same, as the null version.
   fresh_null,
+  // `version` is a stored one, of at most kRepairedBytesMax, and only its blocks are replaced.
+  repaired,
 };
 
 struct Item {
@@ -57,6 +61,7 @@ struct Item {
   OpenContent content;  // not called if the version has no bytes, is there already, or shares its bytes
   // The ETag need not be a digest of the content. Otherwise content that matches neither ETag nor checksum is corrupt.
   bool opaque_etag = false;
+  bool deduplicates = true;                       // false where the stored pieces of this content may be damaged
   metadata::Cause cause = metadata::CAUSE_PLAIN;  // for the journal
 };
 

@@ -100,7 +100,13 @@ Result<CommandResult> transition_version(Transaction& tx, const Step& step, Tran
   const bool is_it = version.sequence() == command.sequence() && version.manifest() == command.manifest();
   if (!is_it || version.delete_marker()) return refuse(STALE, "version");
   if (placed_by_dropped_ring(tx, command.bytes())) return refuse(STALE, "ring");
-  if (version.tier() != 0 && command.tier() == 0) {
+  // No lifecycle rule leads to STANDARD: these bytes come from a backup, for blocks that are lost.
+  const bool is_repair = command.storage_class().empty() && !command.has_tier() && command.offset() == 0 &&
+                         command.bytes().size() == version.size();
+  if (is_repair) {
+    TRY_OK(count_tiered(tx, version, -1));
+    version.clear_tier();
+  } else if (version.tier() != 0 && command.tier() == 0) {
     TRY(const bool is_away, has_tier_blocks(tx, version.manifest()));
     if (is_away || !command.has_tier()) return refuse(STALE, "tier");
   }

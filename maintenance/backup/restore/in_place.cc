@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "maintenance/backup/restore/damage.h"
 #include "maintenance/backup/restore/pass.h"
 #include "maintenance/backup/restore/rights.h"
 #include "maintenance/backup/restore/window.h"
@@ -45,6 +46,7 @@ class InPlace {
         dry_run_(tracker.job().dry_run()),
         began_(tracker.job().started_us()),
         pass_(services, tracker, source, source.buckets.front()),
+        damage_(services, target.id(), tracker.job().exact()),
         window_(services, tracker) {}
 
   task<Result<void>> run(bool deletes) {
@@ -59,6 +61,11 @@ class InPlace {
   task<Result<std::optional<metadata::Version>>> newest_version(std::string key) const;
   task<Result<Yield>> remove(std::string key) const;
   task<Result<Yield>> write(repository::Entry entry) const;
+  task<Result<void>> load(const repository::Entry& entry, loader::Item item, Yield& yield) const;
+  // What became of a stored version with the entry's content. `counted`: `yield` has it as restored or as failed.
+  enum class Repair { needless, counted, impossible };
+  task<Result<Repair>> repair(const repository::Entry& entry, std::string version_id, Yield& yield) const;
+  task<Result<Yield>> repair_noncurrent(repository::Entry entry) const;
   loader::Item new_version(const repository::Entry& entry, const std::optional<metadata::Version>& live) const;
 
   const Services& services_;
@@ -67,6 +74,7 @@ class InPlace {
   const bool dry_run_;
   const WallMicros began_;
   Pass pass_;
+  DamageCheck damage_;
   Window window_;
 };
 
@@ -107,13 +115,17 @@ task<Result<void>> InPlace::feed_deletions() {
 
 task<Result<void>> InPlace::feed_writes() {
   CO_CHECK(co_await pass_.open(tracker_.job().prefix(), tracker_.progress().after(), false));
+  CO_CHECK(co_await damage_.load());
+  CO_TRY(auto next, co_await pass_.next());
   for (;;) {
-    CO_TRY(auto entry, co_await next_object());
     window_.carry(pass_.take_damage());
-    if (!entry) co_return Result<void>();
-    const std::string key = entry->key;
-    const std::uint64_t size = entry->row.version().size();
-    CO_TRY(const Window::Ticket ticket, co_await window_.add(key, size, write(*std::move(entry))));
+    if (!next) co_return Result<void>();
+    repository::Entry entry = *std::move(next);
+    CO_TRY(next, co_await pass_.next());
+    const std::string key = entry.key, ends = next && next->key == key ? std::string() : key;
+    const std::uint64_t size = entry.row.version().size();
+    auto work = is_current_object(entry) ? write(std::move(entry)) : repair_noncurrent(std::move(entry));
+    CO_TRY(const Window::Ticket ticket, co_await window_.add(ends, size, std::move(work)));
     // A file that came first would give its folder another node id.
     if (metadata::is_disk(target_.id()) && key.ends_with('/')) CO_CHECK(co_await window_.wait_for(ticket));
   }
@@ -164,6 +176,47 @@ loader::Item InPlace::new_version(const repository::Entry& entry, const std::opt
   return item;
 }
 
+// The version keeps its id, time and lock.
+task<Result<InPlace::Repair>> InPlace::repair(const repository::Entry& entry, std::string version_id, Yield& yield) const {
+  const metadata::Version& saved = entry.row.version();
+  if (saved.size() == 0) co_return Repair::needless;
+  const auto found =
+      co_await services_.metadata.version(services_.soon(), target_.id(), entry.key, std::move(version_id), With::manifest);
+  if (!found && is_passing(found.error())) co_return found.error();
+  if (!found) co_return found.error().code == Errc::not_found ? Repair::needless : Repair::impossible;
+  const metadata::Version& stored = found->version;
+  if (stored.size() != saved.size() || stored.etag() != saved.etag() || stored.encryption() != saved.encryption())
+    co_return Repair::needless;
+  CO_TRY(const bool is_unreadable, co_await damage_.is_unreadable(entry.key, stored));
+  if (!is_unreadable) co_return Repair::needless;
+  if (stored.size() > loader::kRepairedBytesMax) co_return Repair::impossible;
+  loader::Item item = Pass::item_of(entry);
+  item.version = stored;
+  item.identity = loader::Identity::repaired;
+  item.deduplicates = false;
+  CO_CHECK(co_await load(entry, std::move(item), yield));
+  co_return Repair::counted;
+}
+
+task<Result<Yield>> InPlace::repair_noncurrent(repository::Entry entry) const {
+  Yield yield;
+  CO_TRY(const Repair done, co_await repair(entry, entry.row.version().version_id(), yield));
+  if (done == Repair::impossible)
+    pass_.fail(entry, "this version is unreadable and cannot be repaired in place: use --to", yield);
+  co_return yield;
+}
+
+task<Result<void>> InPlace::load(const repository::Entry& entry, loader::Item item, Yield& yield) const {
+  if (!pass_.admits(entry, yield)) co_return Result<void>();
+  if (dry_run_) {
+    yield.report(Finding::WOULD_WRITE, target_.name(), entry.key);
+    yield.count_restored(entry.row.version());
+  } else {
+    CO_CHECK(co_await pass_.load(target_, entry, std::move(item), yield));
+  }
+  co_return Result<void>();
+}
+
 task<Result<Yield>> InPlace::write(repository::Entry entry) const {
   Yield yield;
   metadata::Version& saved = *entry.row.mutable_version();
@@ -179,19 +232,20 @@ task<Result<Yield>> InPlace::write(repository::Entry entry) const {
   if (live && live->entry().mode() != 0 && saved.entry().mode() == 0) saved.mutable_entry()->set_mode(live->entry().mode());
   const WallMicros now = services_.clock.wall();
   const bool is_same = live && appearance(*live, now) == appearance(saved, now), is_later = live && live->modified_us() >= began_;
-  if (is_same && is_later) {
-    yield.count_restored(saved);  // before an interruption
-  } else if (is_same || is_later) {
-    yield.tally.set_unchanged(1);
-  } else if (pass_.admits(entry, yield)) {
-    if (dry_run_) {
-      yield.report(Finding::WOULD_WRITE, target_.name(), entry.key);
-      yield.count_restored(saved);
-    } else {
-      loader::Item item = new_version(entry, live);
-      CO_CHECK(co_await pass_.load(target_, std::move(entry), std::move(item), yield));
-    }
+  if (is_later) {
+    if (is_same)
+      yield.count_restored(saved);  // before an interruption
+    else
+      yield.tally.set_unchanged(1);
+    co_return yield;
   }
+  CO_TRY(const Repair repaired, co_await repair(entry, is_same ? live->version_id() : saved.version_id(), yield));
+  if (is_same && repaired == Repair::needless) yield.tally.set_unchanged(1);
+  if (is_same && repaired != Repair::impossible) co_return yield;
+  loader::Item item = new_version(entry, live);
+  if (repaired != Repair::needless) item.same_as.reset();
+  item.deduplicates = repaired == Repair::needless && !damage_.knows_damage();
+  CO_CHECK(co_await load(entry, std::move(item), yield));
   co_return yield;
 }
 
