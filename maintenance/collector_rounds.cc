@@ -14,7 +14,6 @@
 #include "common/planted_bugs.h"
 #include "gateway/data/group_walk.h"
 #include "maintenance/collector.h"
-#include "maintenance/destroyer.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -159,17 +158,14 @@ task<Result<void>> Collector::read_round(Context ctx, Pass& pass, Round& round) 
   co_return Result<void>();
 }
 
-// A snapshot of the drives does not include the remote, so deleted blocks stay there for a while, unless a receipt waits for
-// them.
+// A snapshot of the drives does not include the remote, so deleted blocks stay there for a while.
 bool Collector::is_held_in_tier(const metadata::Doomed& doomed) const {
   if (doomed.reserved()) return core_.pins.pinned(doomed.pinned_as());
   const auto view = core_.deps.placement.view();
   const metadata::Tier* const tier = view->tier(doomed.tier());
   if (tier == nullptr) return true;
   const WallMicros kept_until = doomed.doomed_us() + wall_span(std::chrono::seconds(tier->keep_deleted_seconds()));
-  if (tier->abandoned() || kept_until <= core_.deps.clock.believed()) return false;
-  const auto known = core_.deps.keys.known();
-  return std::ranges::none_of(known->destructions, [&](const auto& order) { return awaits_erasure(*order.second, doomed); });
+  return !tier->abandoned() && kept_until > core_.deps.clock.believed();
 }
 
 bool Collector::take_page(Pass& pass, Round& round, const std::vector<metadata::Doomed>& page) const {

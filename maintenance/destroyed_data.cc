@@ -127,11 +127,6 @@ bool Destroyer::note_master_keys(Destruction& what) const {
   return true;
 }
 
-bool awaits_erasure(const Destruction& what, const metadata::Doomed& doomed) {
-  if (what.tenant().empty() || what.removed_us() == 0 || what.released_us() != 0) return false;
-  return doomed.doomed_us() <= what.removed_us() + kSlack;
-}
-
 task<Result<bool>> Destroyer::has_doomed(Context ctx, const Destruction& what) {
   GroupWalk groups(metadata_);
   for (;;) {
@@ -141,7 +136,7 @@ task<Result<bool>> Destroyer::has_doomed(Context ctx, const Destruction& what) {
       CO_TRY(const auto page, co_await metadata_.doomed(ctx, *group, last, kDoomedPage));
       if (page.empty()) break;
       for (const metadata::Doomed& doomed : page) {
-        if (awaits_erasure(what, doomed)) co_return true;
+        if (doomed.doomed_us() <= what.removed_us() + kSlack) co_return true;
       }
       last = page.back().manifest();
     }

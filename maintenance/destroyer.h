@@ -21,9 +21,6 @@ namespace gabion::gateway::data {
 // denied while a bucket of the tenant has object lock: without its key, versions would be lost that must be kept.
 task<Result<void>> check_locks(Context ctx, metadata::Metadata& metadata, std::string tenant);
 
-// The receipt of the order says that its blocks are erased only after these are.
-bool awaits_erasure(const Destruction& what, const metadata::Doomed& doomed);
-
 class Destroyer {
  public:
   struct DestroyerOptions {

@@ -7,6 +7,7 @@
 #include <pugixml.hpp>
 
 #include "common/encoding.h"
+#include "common/storage_classes.h"
 #include "common/text.h"
 
 namespace gabion::s3client {
@@ -242,6 +243,25 @@ Result<std::string> parse_field(std::string_view body, const char* root, const c
   const std::string_view text = trim(load_root(document, body, root).child_value(name));
   if (text.empty()) return senseless(fmt::format("it is no {} document with its {}", root, name));
   return std::string(text);
+}
+
+bool expires_or_archives(std::string_view lifecycle, std::string_view prefix) {
+  pugi::xml_document document;
+  document.load_buffer(lifecycle.data(), lifecycle.size());
+  for (const pugi::xml_node rule : document.document_element().children("Rule")) {
+    pugi::xml_node filter = rule;
+    for (const char* const inner : {"Filter", "And"}) {
+      if (!filter.child(inner).empty()) filter = filter.child(inner);
+    }
+    const std::string_view below = filter.child_value("Prefix");
+    if (std::string_view(rule.child_value("Status")) != "Enabled" || !filter.child("Tag").empty()) continue;
+    if (!prefix.starts_with(below) && !below.starts_with(prefix)) continue;
+    if (!rule.child("Expiration").child("Days").empty() || !rule.child("Expiration").child("Date").empty()) return true;
+    for (const pugi::xml_node transition : rule.children("Transition")) {
+      if (is_archive_class(transition.child_value("StorageClass"))) return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace gabion::s3client

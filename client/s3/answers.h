@@ -30,4 +30,7 @@ Result<std::string> parse_buckets(std::string_view body, std::vector<ListedBucke
 // The text of a child of the root element, which must not be empty.
 Result<std::string> parse_field(std::string_view body, const char* root, const char* name);
 
+// Whether a lifecycle configuration takes away current objects without tags below the prefix.
+bool expires_or_archives(std::string_view lifecycle, std::string_view prefix);
+
 }  // namespace gabion::s3client

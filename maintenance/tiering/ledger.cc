@@ -9,6 +9,9 @@
 namespace gabion::tiering {
 namespace {
 
+constexpr std::string_view kAbandonedRecords = "tiers/abandoned/";
+constexpr std::string_view kContestedPrefix = "contested ";
+
 std::string record_key(std::uint64_t tier, std::string_view name) { return fmt::format("tiers/{:016x}/{}", tier, name); }
 
 bool expects(const Owner& owner, const std::string& token) {
@@ -62,6 +65,14 @@ task<Result<void>> Ledger::renew_token(Context ctx, Tier tier) {
   };
   CO_CHECK(co_await edit(ctx, tier.id(), "owner", confirm));
   co_return Result<void>();
+}
+
+task<Result<void>> Ledger::contest(Context ctx, Tier tier) {
+  CO_TRY(const std::string token, co_await remotes_.read_token(ctx, tier));
+  CO_TRY(const auto owner, co_await read<Owner>(ctx, tier.id(), "owner"));
+  if (token.empty() || token.starts_with(kContestedPrefix) || expects(owner.value, token)) co_return Result<void>();
+  co_return co_await remotes_.write_token(ctx, std::move(tier),
+                                          std::string(kContestedPrefix) + BlockId::random(core_.deps.rng).to_hex());
 }
 
 task<Result<void>> Ledger::accept(Context ctx, Tier tier) {
@@ -118,6 +129,19 @@ task<Result<void>> Ledger::finish_verification(Context ctx, std::uint64_t tier, 
   };
   CO_CHECK(co_await edit(ctx, tier, "verification", finish));
   co_return Result<void>();
+}
+
+task<Result<void>> Ledger::note_abandoned(Context ctx, Tier tier) {
+  Abandoned record;
+  record.set_location(metadata::location_of(tier));
+  co_return co_await records_.write(ctx, fmt::format("{}{:016x}", kAbandonedRecords, tier.id()), record.SerializeAsString());
+}
+
+task<Result<std::vector<std::string>>> Ledger::abandoned_locations(Context ctx) {
+  CO_TRY(const auto found, co_await records_.read<Abandoned>(ctx, std::string(kAbandonedRecords)));
+  std::vector<std::string> out;
+  std::ranges::transform(found, std::back_inserter(out), [](const auto& record) { return record.value.location(); });
+  co_return out;
 }
 
 task<Result<void>> Ledger::forget(Context ctx, std::uint64_t tier) {

@@ -20,6 +20,8 @@ class Ledger {
   task<Result<void>> check_token(Context ctx, Tier tier);
   // After check_token().
   task<Result<void>> renew_token(Context ctx, Tier tier);
+  // After a mismatch: spoils the token, so that a copy of the cluster that has taken it stops too.
+  task<Result<void>> contest(Context ctx, Tier tier);
   // Takes the remote as it is now, and orders a verification.
   task<Result<void>> accept(Context ctx, Tier tier);
 
@@ -30,6 +32,9 @@ class Ledger {
   task<Result<Verification>> verification(Context ctx, std::uint64_t tier);
   task<Result<void>> order_verification(Context ctx, std::uint64_t tier, std::uint64_t read_percent);
   task<Result<void>> finish_verification(Context ctx, std::uint64_t tier, Verification result);
+
+  task<Result<void>> note_abandoned(Context ctx, Tier tier);
+  task<Result<std::vector<std::string>>> abandoned_locations(Context ctx);
 
   task<Result<void>> forget(Context ctx, std::uint64_t tier);
 

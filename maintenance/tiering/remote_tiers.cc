@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "client/s3/answers.h"
 #include "client/s3/probe.h"
 #include "common/crypto/crc.h"
 #include "common/crypto/digest.h"
@@ -172,6 +173,22 @@ task<Result<void>> RemoteTiers::erase(Context ctx, Tier tier, std::string name) 
   co_return co_await run(ctx, tier, name, kAnswerPatience, step);
 }
 
+task<Result<void>> RemoteTiers::check_rules(Context ctx, Tier tier) {
+  bool is_harmful = false;
+  const Step step = [&](Request& request) -> task<Result<void>> {
+    s3client::Request question("GET", s3client::ObjectName(request.object.bucket, ""));
+    question.query["lifecycle"] = "";
+    CO_TRY(const auto answer, co_await request.client->call(std::move(question)));
+    is_harmful = s3client::expires_or_archives(answer.body, request.object.key);
+    co_return Result<void>();
+  };
+  // Many credentials may not read the rules, and many servers have none.
+  co_await run(ctx, tier, {}, kAnswerPatience, step);
+  if (!is_harmful) co_return Result<void>();
+  co_return Error(Errc::conflict, fmt::format("a lifecycle rule at {} deletes or archives the blocks of {}: remove that rule",
+                                              metadata::location_of(tier), tier.storage_class()));
+}
+
 task<Result<void>> RemoteTiers::probe(Context ctx, Tier tier) {
   const Step step = [](Request& request) -> task<Result<void>> {
     s3client::Probe wanted;
@@ -181,6 +198,7 @@ task<Result<void>> RemoteTiers::probe(Context ctx, Tier tier) {
     co_return Result<void>();
   };
   CO_CHECK(co_await run(ctx, tier, "probe", kAnswerPatience, step));
+  CO_CHECK(co_await check_rules(ctx, tier));
   CO_CHECK(co_await write(ctx, tier, "probe", Bytes::copy_of("probe")));
   co_return co_await erase(ctx, tier, "probe");
 }

@@ -27,6 +27,8 @@ class RemoteTiers final : public data::TierStore {
   task<Result<void>> erase(Context ctx, Tier tier, std::string name);
   // Tries every operation that a tier needs.
   task<Result<void>> probe(Context ctx, Tier tier);
+  // Fails if the remote shows a lifecycle rule that would delete or archive the blocks.
+  task<Result<void>> check_rules(Context ctx, Tier tier);
   // The first names in the tier's folder.
   task<Result<std::vector<std::string>>> list(Context ctx, Tier tier);
 

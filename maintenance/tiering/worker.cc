@@ -43,6 +43,7 @@ data::Collector::CollectorOptions Worker::collector_options() {
 
 void Worker::start(const Executor& executor) {
   spawn(executor, gate_, "tier token", repeat(&Worker::keep_token, 0));
+  spawn(executor, gate_, "tier rules", repeat(&Worker::watch_rules, 0));
   spawn(executor, gate_, "tier moves", repeat(&Worker::move, 0));
   spawn(executor, gate_, "tier recall", repeat(&Worker::recall, 10));
   spawn(executor, gate_, "tier verification", repeat(&Worker::verify_if_due, 0));
@@ -84,8 +85,9 @@ task<void> Worker::keep_token(Context ctx, Tier tier) {
   Result<void> outcome;
   if (!tier.abandoned()) outcome = co_await needs_.ledger.check_token(ctx, tier);
   if (outcome) has_mismatch_ = false;
-  if (!outcome && outcome.error().code == Errc::denied && !has_mismatch_) {
-    has_mismatch_ = (co_await needs_.ledger.order_verification(ctx, id_, 0)).has_value();
+  if (!outcome && outcome.error().code == Errc::denied) {
+    co_await needs_.ledger.contest(ctx, tier);  // tried again at the next check
+    if (!has_mismatch_) has_mismatch_ = (co_await needs_.ledger.order_verification(ctx, id_, 0)).has_value();
   }
   if (outcome && tier.removed()) {
     const auto retired = co_await retire(core_, needs_.remotes, needs_.ledger, ctx, tier);
@@ -101,6 +103,14 @@ task<void> Worker::keep_token(Context ctx, Tier tier) {
   has_checked_ = true;
   check_at_ = now + (outcome ? kCheckInterval : kFailedCheckInterval);
   co_await report(ctx, "contact", outcome);
+}
+
+task<void> Worker::watch_rules(Context ctx, Tier tier) {
+  if (core_.deps.clock.now() < rules_at_) co_return;
+  Result<void> outcome;
+  if (!tier.removed()) outcome = co_await needs_.remotes.check_rules(ctx, tier);
+  rules_at_ = core_.deps.clock.now() + (outcome ? kRenewInterval : kCheckInterval);
+  co_await report(ctx, "rules", outcome);
 }
 
 task<void> Worker::move(Context ctx, Tier tier) {
@@ -159,6 +169,19 @@ task<void> Worker::verify_if_due(Context ctx, Tier tier) {
   co_await needs_.ledger.finish_verification(ctx, id_, *std::move(result));
 }
 
+// A check of sizes and ETags must not acquit what a read has found damaged.
+task<Result<void>> Worker::suspect_lost_objects(Context ctx, std::set<metadata::ManifestId>& suspects) {
+  data::HealthRecords records(core_.deps.metadata);
+  CO_TRY(const auto all, co_await records.read<data::LostObject>(ctx, std::string(data::kLostRecords)));
+  for (const auto& record : all) {
+    const data::LostObject& lost = record.value;
+    const auto found = co_await core_.deps.metadata.version(ctx, lost.bucket_id(), lost.key(), lost.version_id(),
+                                                            metadata::Metadata::With::version);
+    if (found && found->version.tier() == id_) suspects.insert(found->version.manifest());
+  }
+  co_return Result<void>();
+}
+
 task<Result<Verification>> Worker::verify(Context ctx, std::uint64_t read_percent) {
   data::TierFindings findings;
   data::ObjectScrubber::Scan scan;
@@ -180,6 +203,7 @@ task<Result<Verification>> Worker::verify(Context ctx, std::uint64_t read_percen
       co_await data::check_tier_blocks(core_, ctx, std::move(page), read_percent, scan.may_continue, findings);
     }
   }
+  CO_CHECK(co_await suspect_lost_objects(ctx, findings.suspects));
   data::ScrubReport objects;
   if (findings.has_more_suspects) CO_CHECK(co_await needs_.objects.note_overflow(ctx, false));
   if (!findings.suspects.empty()) CO_CHECK(co_await needs_.objects.scan(ctx, std::move(scan), objects));

@@ -35,10 +35,12 @@ class Worker {
   task<void> report(Context ctx, std::string work, Result<void> outcome);
 
   task<void> keep_token(Context ctx, Tier tier);
+  task<void> watch_rules(Context ctx, Tier tier);
   task<void> move(Context ctx, Tier tier);
   task<void> recall(Context ctx, Tier tier);
   task<void> verify_if_due(Context ctx, Tier tier);
   task<Result<Verification>> verify(Context ctx, std::uint64_t read_percent);
+  task<Result<void>> suspect_lost_objects(Context ctx, std::set<metadata::ManifestId>& suspects);
   task<Result<void>> erase(Context ctx, std::vector<data::Discard> blocks);
 
   const Needs needs_;
@@ -49,6 +51,7 @@ class Worker {
   StopFlag stop_;
   Gate gate_;
   TimePoint check_at_ = TimePoint::min(), renew_at_ = TimePoint::min();  // of the token
+  TimePoint rules_at_ = TimePoint::min();
   bool has_checked_ = false, has_mismatch_ = false;
 };
 

@@ -1,18 +1,21 @@
 """Remote classes in real life: other features, snapshots, clones, a wrong clock, a cluster, and remotes that misbehave.
 Arguments select scenarios by name."""
 
+import base64
+import hashlib
 import itertools
 import json
 import os
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from datetime import date, timedelta
 
 from disaster import Repository, flush
 from meddler import Exchange, Meddler
 from operator_cli import admin, admin_json, joiner, wait_code, wait_code_gone, wait_status
 from outcome import check, check_equal, run_test, say, wait_until
-from replication import MIB, add_remote, drain, histories, must, put_rules, rule, versioned_bucket
+from replication import MIB, add_remote, drain, histories, must, put_document, put_rules, rule, versioned_bucket
 from server import Server, free_port, pause
 from shifted import SharedShift
 from tiers import COLD, PATIENCE, QUICK, blocks, check_reads, define, retire, set_rule, shown, wait_remote
@@ -34,6 +37,10 @@ def wait_blocks(far, count):
 
 def keep_deleted(server, time):
     admin(server, "class", "set", COLD, "--remote", "far/cold/site one", "--keep-deleted", time)
+
+
+def receipt(server, order):
+    return json.loads(admin(server, "destroy", "receipt", order).stdout)
 
 
 def disk_with_savings(server, far, _):
@@ -102,7 +109,10 @@ def secure_deletion(server, far, proxy):
     keep_deleted(server, "7d")
     fill(server, "secret")
     proxy.rule = Exchange.hang_up
-    admin(server, "destroy", "bucket", "data", "--confirm", "data")
+    order = json.loads(admin(server, "destroy", "bucket", "data", "--confirm", "data").stdout)["id"]
+    wait_until(lambda: "blocksErasedBy" in receipt(server, order), PATIENCE, "the objects are removed", step=0.3)
+    check(receipt(server, order)["blocksErasedBy"] > str(date.today() + timedelta(days=6)), "the receipt ignores --keep-deleted")
+    keep_deleted(server, "0")
     wait_code(server, "TIER_FAILING")
     proxy.rule = Exchange.forward
     wait_blocks(far, 0)
@@ -119,6 +129,7 @@ def clone_and_put_back(server, far, _):
     wait_blocks(far, 2)
     with Server(server.directory / "clone", list(Snapshot(snapshot.copies.values(), server.directory / "copy").copies.values()), QUICK) as clone:
         wait_code(clone, "TIER_MISMATCH")
+        wait_code(server, "TIER_MISMATCH")
         must(clone.s3().delete("data", "a"))
         wait_until(lambda: any(line.get("work") == "erase" for line in clone.log_records()), PATIENCE, "the clone tries to erase")
     check_reads(server.s3(), "data", {"a": contents["a"]})
@@ -212,12 +223,63 @@ def remote_gone_for_good(server, _, proxy):
     fill(server, "a")
     proxy.rule = Exchange.hang_up
     admin(server, "class", "abandon", COLD, code=5)
-    must(server.s3().delete("data", "a"))
+    order = json.loads(admin(server, "destroy", "bucket", "data", "--confirm", "data").stdout)["id"]
+    wait_remote(server, 0)
     admin(server, "class", "rm", COLD, "--yes")
     wait_status(server, lambda status: "class abandon" in json.dumps(status), "health names the way out")
     admin(server, "class", "abandon", COLD)
     wait_until(lambda: admin(server, "remote", "rm", "far", code=None).returncode == 0, PATIENCE, "the remote is unused", step=0.3)
     wait_code_gone(server, "TIER_FAILING")
+    check_equal(receipt(server, order)["blocksMayRemainAt"], ["far/cold/site one"], "the receipt's remotes")
+
+
+def repair_from_backup(server, far, proxy):
+    s3, versions = server.s3(), {}
+    admin(server, "dedup", "set", "on", "--tenant", "default")
+    admin(server, "disk", "create", "team")
+    must(s3.request("PUT", "/locked", headers={"x-amz-bucket-object-lock-enabled": "true"}))
+    for bucket in ("data", "team", "team", "locked", "locked"):
+        content = os.urandom(MIB)
+        headers = {"content-md5": base64.b64encode(hashlib.md5(content).digest()).decode()}
+        if bucket == "locked":
+            headers |= {"x-amz-object-lock-mode": "COMPLIANCE", "x-amz-object-lock-retain-until-date": "2099-01-01T00:00:00Z"}
+        versions[bucket, must(s3.put(bucket, "key", content, headers)).headers.get("x-amz-version-id", "null")] = content
+        set_rule(s3, bucket)
+        wait_remote(server, len(versions) * MIB)
+    for bucket in ("data", "team", "locked"):
+        must(s3.request("DELETE", f"/{bucket}", [("lifecycle", "")]))
+    Repository(server.directory).add(server)
+    flush(server)
+
+    def repair(bucket):
+        admin(server, "backup", "restore", "main", "--bucket", bucket, "--in-place", "--at", "latest", "--yes", "--wait")
+
+    proxy.rule = Exchange.hang_up
+    repair("data")
+    proxy.rule = Exchange.forward
+    for key in blocks(far.s3()):
+        must(far.s3().delete("cold", key))
+    admin(server, "class", "verify", COLD, code=10)
+    repair("team")
+    repair("locked")
+    for (bucket, version), content in versions.items():
+        check(must(server.s3().request("GET", f"/{bucket}/key", [("versionId", version)])).body == content, f"{bucket} {version}")
+    flush(server)
+    admin(server, "class", "verify", COLD)
+    wait_code_gone(server, "OBJECTS_LOST")
+    admin(server, "backup", "verify", "main")
+    retire(server, far.s3())
+
+
+def expiring_remote(server, far, _):
+    expiry = "<Rule><Status>Enabled</Status><Filter><Prefix>site</Prefix></Filter><Expiration><Days>9</Days></Expiration></Rule>"
+    must(put_document(far.s3(), "/cold", "lifecycle", f"<LifecycleConfiguration>{expiry}</LifecycleConfiguration>"))
+    check("lifecycle rule" in admin(server, "class", "set", "GLACIER_IR", "--remote", "far/cold/site", code=6).stderr, "no cause")
+    admin(server, "class", "set", "GLACIER_IR", "--remote", "far/cold/other")
+    server.restart()
+    wait_code(server, "TIER_FAILING")
+    must(far.s3().request("DELETE", "/cold", [("lifecycle", "")]))
+    wait_until(lambda: not shown(server)["problems"], PATIENCE, "the warning ends", step=1)
 
 
 def cluster(server, far, _):
@@ -238,7 +300,7 @@ def cluster(server, far, _):
 
 
 SCENARIOS = (disk_with_savings, backup_and_replication, secure_deletion, clone_and_put_back, remote_put_back, scrub, wrong_clock,
-             throttled_full_and_hanging, remote_gone_for_good, cluster)  # fmt: skip
+             throttled_full_and_hanging, remote_gone_for_good, repair_from_backup, expiring_remote, cluster)  # fmt: skip
 
 
 def body(directory):

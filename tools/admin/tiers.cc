@@ -68,7 +68,9 @@ int follow_verification(Session& session, const TierWish& wish, const Answer& st
     const int shown = print_tier(session, tier);
     if (number_of(last, "lostObjects") != 0) {
       if (!session.options.json) repair_lost(session);
-      return session.fail(Exit::job_failed, "objects are unreadable; restore or delete what `gabion admin repair lost` lists");
+      return session.fail(Exit::job_failed,
+                          "objects are unreadable. Check that the remote is the right server, then restore in place what `gabion "
+                          "admin repair lost` lists");
     }
     return number_of(last, "uncheckedBlocks") == 0 ? shown : session.fail(Exit::partial, "not all blocks could be checked");
   };

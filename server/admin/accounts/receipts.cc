@@ -59,7 +59,8 @@ void add_traces(const ReceiptFacts& facts, object& out) {
 // The ciphertext, which is erased as the drives get to it.
 void add_blocks(const Destruction& what, const ReceiptFacts& facts, object& out) {
   out["removed"] = iso_date(what.removed_us());
-  const WallMicros released = what.released_us() != 0 ? what.released_us() : later_by(what.removed_us(), facts.grace);
+  const WallMicros released =
+      what.released_us() != 0 ? what.released_us() : std::max(facts.now, later_by(what.removed_us(), facts.grace));
   if (what.erased_us() != 0) out["blocksErased"] = iso_date(what.erased_us());
   else out["blocksErasedBy"] = iso_date(later_by(released, facts.erase_within));
 }

@@ -229,6 +229,9 @@ task<Result<object>> show_receipt(KeysCall& call) {
   CO_TRY(object backups, co_await call.options.backups(call.ctx, *what));
   const auto known = call.options.keys->known();
   ReceiptFacts facts{*known, {}, call.options.grace, call.options.erase_within, call.options.clock->wall(), std::move(backups)};
+  for (const metadata::Tier& tier : current.state.tiers()) {
+    facts.grace = std::max<Duration>(facts.grace, std::chrono::seconds(tier.keep_deleted_seconds()));
+  }
   if (call.options.parts != nullptr) {
     CO_TRY(facts.copies, co_await call.options.parts->receipt_members(call.ctx, *what));
   }

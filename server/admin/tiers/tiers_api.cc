@@ -42,7 +42,7 @@ task<Result<std::vector<Problem>>> tier_problems(tiering::Ledger& ledger, Contex
   std::vector<Problem> out;
   if (const auto mismatch = std::ranges::find_if(failing, &tiering::Problem::mismatch); mismatch != failing.end()) {
     out.push_back({Health::error, "TIER_MISMATCH", mismatch->text(),
-                   fmt::format("nothing is written or erased there. Stop any copy of this cluster and check the remote's "
+                   fmt::format("no block is written or erased there. Stop any copy of this cluster and check the remote's "
                                "address, then: gabion admin class accept {}{}",
                                name, way_out)});
     co_return out;
@@ -176,8 +176,7 @@ TierAnswer set_tier(TierCall& call) {
   CO_CHECK(define(current.state));
   if (is_untried) {
     const auto tried = co_await probe_tier(call, tier);
-    if (!tried)
-      co_return Error(Errc::conflict, "the remote cannot be used: " + tried.error().message);
+    if (!tried) co_return Error(Errc::conflict, "the remote cannot be used: " + tried.error().message);
   }
   CO_CHECK(co_await metadata::cluster::edit_state(call.metadata, call.ctx, define));
   // So that a lifecycle rule can name the class as soon as the answer is there.
@@ -249,6 +248,10 @@ TierAnswer accept_tier(TierCall& call) {
 }
 
 TierAnswer abandon_tier(TierCall& call) {
+  CO_TRY(const auto current, co_await call.metadata.cluster_state(call.ctx));
+  for (const Tier& tier : current.state.tiers()) {
+    if (tier.removed() && tier.storage_class() == call.name) CO_CHECK(co_await call.ledger.note_abandoned(call.ctx, tier));
+  }
   const metadata::cluster::Edit abandon = [&](metadata::ClusterState& state) {
     Result<void> found =
         Error(Errc::denied, fmt::format("only a removed class can be abandoned; first: gabion admin class rm {}", call.name));
@@ -311,6 +314,12 @@ task<Result<void>> TiersApi::report(Context ctx, ClusterView& view) {
     view.reported.insert(view.reported.end(), problems.begin(), problems.end());
   }
   CO_CHECK(totals);
+  co_return Result<void>();
+}
+
+task<Result<void>> TiersApi::add_to_receipt(Context ctx, const gateway::data::Destruction&, boost::json::object& receipt) {
+  CO_TRY(const auto locations, co_await needs_.ledger.abandoned_locations(ctx));
+  if (!locations.empty()) receipt["blocksMayRemainAt"] = boost::json::array(locations.begin(), locations.end());
   co_return Result<void>();
 }
 

@@ -24,6 +24,7 @@ class TiersApi final : public AdminPart {
   bool serves(std::string_view path) const override;
   task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
+  task<Result<void>> add_to_receipt(Context ctx, const gateway::data::Destruction&, boost::json::object& receipt) override;
   // As Remotes::User.
   task<Result<std::vector<std::string>>> uses_of(Context ctx, std::string remote) const;
 

@@ -24,6 +24,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     GABION_CHECK(!listing || !listing->truncated || !listing->next.empty(), "a truncated listing can be continued");
   }
   std::vector<ListedBucket> buckets;
+  expires_or_archives(answer.body, "cold/");
   const bool is_result = parse_buckets(answer.body, buckets).has_value() ||
                          parse_field(answer.body, "InitiateMultipartUploadResult", "UploadId").has_value();
   GABION_CHECK(is_result || is_error_document(answer.body) || error_code(refusal.error).empty(), "only errors have a code");
