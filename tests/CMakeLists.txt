@@ -22,6 +22,7 @@ set(slow_scripts fault.restore_faults integration.restore_scopes fault.recorded_
   compat.iam fault.aged_store web.uploads web.tenant
   integration.tiering_events integration.tiering_peers
   integration.sync_on_demand integration.sync_on_demand_events integration.sync_on_demand_programs integration.sync_on_demand_tray
+  integration.sync_on_demand_keeping
   integration.sync_windows integration.sync_windows_desktop
   fault.on_demand_power_cuts
   fault.link_upgrade integration.haproxy integration.install compat.s3cmd compat.duplicity compat.s3fs

@@ -12,8 +12,9 @@ import subprocess
 import sys
 import threading
 import urllib.parse
+from concurrent.futures import ThreadPoolExecutor
 
-from disk_api import DiskApi
+from disk_api import DiskApi, parsed
 from disk_tenant import Tenant, succeeds
 from outcome import can_mount, check, check_equal, need, run_test, wait_until
 from relay import Relay
@@ -176,6 +177,19 @@ def disk_made_again(scene):
     laptop.add(scene.url, scene.tenant.root)
     laptop.sync()
     check_same_tree(disk.contents(), FILES, "the disk after the folder was added again")
+
+
+def feed_of_destroyed_disk(scene):
+    """The disk is emptied in several steps, and no client may see one."""
+    disk = scene.disk
+    disk.fill({str(number): b"x" for number in range(1100)})
+    cursor = disk.head()
+    with ThreadPoolExecutor() as pool:
+        destruction = pool.submit(scene.tenant.admin, "destroy", "bucket", disk.name, "--confirm", disk.name)
+        while (response := disk.call("GET", "changes", cursor=cursor, wait="1", limit="1")).ok and not destruction.done():
+            check_equal(parsed(response)["changes"], [], "the changes of a disk that is being destroyed")
+        destruction.result()
+    check_equal(disk.call("GET", "changes", cursor=cursor).status, 404, "the feed of a destroyed disk")
 
 
 def refused_download(scene):
@@ -431,10 +445,10 @@ def login_to_another_tenant(scene):
     check_equal([list(disk.contents()) for disk in disks], [["salaries"], []], "the two disks")
 
 
-CASES = [rules_come_first, filed_before_its_folder_was_deleted, login_to_another_tenant,
-         missing_folder, unreadable_folder, unmounted_and_full_drive, lost_or_damaged_database, database_fails_while_running,
-         restored_server, disk_made_again, refused_download, trash_gives_way, mass_deletion,
-         full_quota, revoked_key, server_away, hostile_server]
+CASES = [rules_come_first, filed_before_its_folder_was_deleted, login_to_another_tenant, missing_folder, unreadable_folder,
+         unmounted_and_full_drive, lost_or_damaged_database, database_fails_while_running, restored_server, disk_made_again,
+         feed_of_destroyed_disk, refused_download, trash_gives_way, mass_deletion, full_quota, revoked_key, server_away,
+         hostile_server]
 
 
 def body(directory):

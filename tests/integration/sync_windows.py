@@ -86,6 +86,17 @@ def colliding_names(scene):
     check_equal(len(windows.tree()), len(linux.tree()), "the entries after the advice is followed")
 
 
+def colliding_moves(scene):
+    windows, linux = synced_pair(scene, {"dot": b"dot", "c1": b"c1", "box/a": b"a", "loose": b"loose"})
+    linux.write({"BOX/deep/b": b"b"})
+    (linux.folder / "c1").rename(linux.folder / "DOT")
+    (linux.folder / "loose").rename(linux.folder / "BOX/deep/loose")
+    linux.sync()
+    output = windows.sync(code=1)
+    for text in ('c1: It cannot be named "DOT" beside "dot"', 'loose: It waits to be moved to "BOX/deep/loose"'):
+        check(text in output, f"{text!r} is not in: {output}")
+
+
 def changes_of_case(scene):
     windows, linux = synced_pair(scene, {"readme": b"r", "left": b"1", "right": b"2", "photos/a": b"a", "docs/b": b"b"})
     (linux.folder / "Photos").mkdir()
@@ -224,7 +235,7 @@ def cases_of(module, *left_out):
 
 # Left out: what needs the permissions, names, locks, signals or mounts of Linux.
 GROUPS = [
-    [selftest, forbidden_names, colliding_names, changes_of_case, links, open_files, save_during_an_upload,
+    [selftest, forbidden_names, colliding_names, colliding_moves, changes_of_case, links, open_files, save_during_an_upload,
      executable_bit_and_times, stored_keys, proxy_of_the_system, over_tls],
     cases_of(sync_files, "times_and_executable_bit", "open_database", "wrong_clock", "odd_names", "git_checkout_and_build"),
     cases_of(sync_traffic, "private_ca"),

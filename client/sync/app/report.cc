@@ -63,11 +63,8 @@ json::array warnings_of(const Report& report) {
 json::object usage_json(const FolderSettings& folder, const mount::Usage& usage) {
   json::array programs;
   for (const auto& [name, bytes] : usage.programs) programs.push_back(json::object{{"name", name}, {"bytes", bytes}});
-  return {{"cache_limit", folder.cache_bytes},
-          {"cached_bytes", usage.cached},
-          {"pinned_bytes", usage.pinned},
-          {"unsynced_bytes", usage.unsynced},
-          {"programs", std::move(programs)}};
+  return {{"cache_limit", folder.cache_bytes}, {"cached_bytes", usage.cached}, {"pinned_bytes", usage.pinned},
+          {"unsynced_bytes", usage.unsynced},  {"has_trash", usage.has_trash}, {"programs", std::move(programs)}};
 }
 
 }  // namespace

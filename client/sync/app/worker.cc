@@ -215,6 +215,7 @@ Phase Worker::phase() const { return on_demand_ ? on_demand_->amend(open_->engin
 std::uint64_t Worker::generation() const { return open_->engine->generation() + (on_demand_ ? on_demand_->generation() : 0); }
 
 void Worker::close() {
+  if (on_demand_) on_demand_->set_connected(false);
   std::unique_ptr<OpenFolder> closing;  // is destroyed after the lock is released
   const std::lock_guard lock(mutex_);
   closing = std::move(open_);
@@ -237,6 +238,7 @@ Result<> Worker::serve() {
       }
     }
     if (is_stopping()) break;  // the step may have failed for no other reason
+    if (on_demand_) on_demand_->set_connected(readiness && is_active_ && (phase() == Phase::idle || phase() == Phase::syncing));
     limit = std::min(limit, publish_if_due(readiness));
     const FolderWait folder = open_->files->tend();
     waker_.wait(std::min(limit, folder.limit), {folder.descriptor, kNoHandle});

@@ -1,4 +1,6 @@
 // The executor's changes of the local folder.
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "client/sync/engine/executor.h"
@@ -16,6 +18,20 @@ bool takes_rules_away(const Op& op) {
   if (item.kind != Kind::file || !item.local || !item.local->place.name.starts_with(kSharedIgnoreFile)) return false;
   if (op.type == Op::Type::download) return item.remote->size == 0;
   return op.type == Op::Type::delete_locally || op.type == Op::Type::move_locally || op.type == Op::Type::park;
+}
+
+// A failure is listed under the item's present path, which says nothing of the names that clash.
+Error with_names(Error error, const Ports& ports, const Item& item, const Place& target) {
+  if (error.code != Errc::invalid || (item.local && item.local->place == target)) return error;
+  std::string beside;
+  ports.store.for_children(Side::local, target.parent, [&](const ItemPtr& other) {
+    const std::string& name = other->local->place.name;
+    if (other->key != item.key && ports.files.is_same_name(name, target.name)) beside = fmt::format(" beside \"{}\"", name);
+    return beside.empty();
+  });
+  if (item.local || !beside.empty())
+    error.message = fmt::format("It cannot be named \"{}\"{}. {}", target.name, beside, error.message);
+  return error;
 }
 
 }  // namespace
@@ -83,7 +99,8 @@ void Executor::apply(const LocalChange& change) {
   } else {
     const bool is_blocked = changed.error().code == Errc::invalid && leaving_namesake(item);
     if (is_blocked) blocked_.insert(item.key);
-    failures_.add(item, is_blocked ? Error(Errc::conflict, changed.error().message) : changed.error());
+    failures_.add(item, is_blocked ? Error(Errc::conflict, changed.error().message)
+                                   : with_names(changed.error(), ports_, item, change.target));
     if (item.synced && change.base_place) item.synced->place = *change.base_place;
     // An earlier operation may have given the folder in which the server deleted it another key.
     if (change.type == Op::Type::delete_locally && item.synced && item.local && !item.remote &&

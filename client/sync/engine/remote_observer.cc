@@ -164,7 +164,7 @@ Result<> RemoteObserver::merge_with_foreign_disk() {
     return Error(
         Errc::conflict,
         "The disk has none of the files that were synced, so it may be another one of the same name. To merge the folder "
-        "with it, run \"gabion-sync remove\" and \"gabion-sync add\".");
+        "with it, run \"gabion-sync remove\" and \"gabion-sync add\", without --on-demand.");
   }
   tree_.edit_all([&](Item& item) {
     const std::optional<Synced> base = std::exchange(item.synced, std::nullopt);

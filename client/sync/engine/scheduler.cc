@@ -19,6 +19,16 @@ void retry_at(Scheduler::Findings& findings, TimePoint at, bool soon) {
   findings.retries_soon |= soon;
 }
 
+// The server has moved the item into a folder that cannot be made here.
+bool awaits_failed_folder(const Tree& tree, const Failures& failures, const Item& item) {
+  if (!item.local || !item.remote || !tree.path(Side::remote, item)) return false;
+  for (ItemPtr above = tree.get(item.remote->place.parent); above && above->key != kRoot && above->remote && !above->local;
+       above = tree.get(above->remote->place.parent)) {
+    if (const auto retry = failures.find(*above); retry && retry->is_shown) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Scheduler::Scheduler(Tree& tree, Executor& executor, Failures& failures, Guards guards, const Clock& clock,
@@ -109,6 +119,10 @@ bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) 
     return false;
   }
   if (op.type == Op::Type::wait) {
+    if (awaits_failed_folder(tree_, failures_, planned)) {
+      const std::string target = tree_.path(Side::remote, planned).value_or("");
+      add_problem(findings.failures, tree_, planned, "It waits to be moved to \"" + target + "\", whose folder cannot be made.");
+    }
     add_problem(findings.waiting, tree_, planned, "It waits for another change that cannot be made.");
     return false;
   }

@@ -5,67 +5,159 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "client/sync/mount/confirmation.h"
 #include "client/sync/mount/fuse_mount.h"
 #include "client/sync/mount/on_demand.h"
 #include "client/sync/names.h"
 #include "client/sync/platform/system.h"
 #include "client/sync/remote/content_fetcher.h"
+#include "client/sync/state/database.h"
 
 namespace gabion::sync::mount {
 namespace {
 
 namespace fs = std::filesystem;
 
-// Returns the name that it has used. A hard link needs no space.
-Result<fs::path> link_or_copy(const fs::path& from, const fs::path& wanted) {
-  std::error_code error;
-  fs::path to = wanted;
-  for (int label = 2; path_exists(to); ++label) {
-    if (fs::equivalent(from, to, error)) return to;
-    to.replace_filename(labelled_name(wanted.filename().native(), false, std::to_string(label)));
+// std::filesystem::copy_file reports a full drive as an I/O error.
+Result<> copy_bytes(const fs::path& from, const FileHandle& target, std::uint64_t size) {
+  const FileHandle source(::open(from.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!source) return file_error(errno, "open the file");
+  std::vector<std::byte> buffer;
+  for (std::uint64_t offset = 0; offset < size; offset += buffer.size()) {
+    buffer.resize(std::min<std::uint64_t>(MiB, size - offset));
+    TRY_OK(read_exactly(source.get(), offset, buffer));
+    TRY_OK(write_exactly(target.get(), offset, buffer));
   }
-  fs::create_directories(to.parent_path(), error);
-  if (!error && ::link(from.c_str(), to.c_str()) != 0 && !fs::copy_file(from, to, error)) ::unlink(to.c_str());
-  if (error) return errno_error(error.value(), "Cannot write", to.native());
-  return to;
+  return {};
 }
+
+class Exporter {
+ public:
+  Exporter(Volume& volume, fs::path top) : volume_(volume), catalog_(volume.catalog()), top_(std::move(top)) {}
+
+  Result<> run(Exported& out) {
+    const std::optional<Row> root = catalog_.get(kRootInode);
+    if (!root) return catalog_.state();
+    std::string missing;
+    for (const Inode inode : catalog_.subtree(*root)) {
+      const std::optional<Row> row = catalog_.get(inode);
+      if (!row || row->is_folder()) continue;
+      const bool is_on_server = out.confirmation && row->has_source() && row->backing == Backing::server;
+      if (is_on_server && row->shelf() != Shelf::pinned) continue;
+      TRY(const bool is_whole, complete(*row));
+      if (is_whole) {
+        TRY_OK(link_or_copy(*row));
+      } else {
+        ++out.missing;
+        missing += catalog_.path_of(*row) + "\n";
+      }
+    }
+    TRY_OK(catalog_.state());
+    out.kept = files_.size();
+    if (!missing.empty()) {
+      out.missing_list = top_ / kPrivateFolder / "missing.txt";
+      TRY_OK(make_folder(top_ / kPrivateFolder));
+      TRY_OK(replace_whole_file(out.missing_list, missing));
+    }
+    if (files_.empty()) return {};
+    const FileHandle folder(::open(top_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!folder || ::syncfs(folder.get()) != 0) return errno_error(errno, "Cannot write", top_.native());
+    set_attributes();
+    return {};
+  }
+
+  // The folder can only be mounted again if it is empty.
+  void undo() const {
+    for (const auto& [inode, path] : files_) ::unlink(path.c_str());
+    for (const fs::path& path : folders_) {
+      if (path != top_) ::rmdir(path.c_str());
+    }
+  }
+
+ private:
+  // The cache may have all blocks of a placeholder.
+  Result<bool> complete(const Row& row) {
+    if (row.is_local || row.block_bytes == 0) return row.is_local;
+    const Waiter waiter;
+    TRY_OK(volume_.acquire(row, Volume::Use::read));
+    const bool is_whole = volume_.make_local(lock_, row.inode, &waiter).has_value();
+    volume_.release(row.inode, Volume::Use::read);
+    return is_whole;
+  }
+
+  Result<> make_folder(const fs::path& path) {
+    folders_.insert(top_);
+    for (fs::path above = path; folders_.insert(above).second;) above = above.parent_path();
+    std::error_code error;
+    fs::create_directories(path, error);
+    if (error) return errno_error(error.value(), "Cannot create", path.native());
+    return {};
+  }
+
+  // A hard link needs no space.
+  Result<> link_or_copy(const Row& row) {
+    const fs::path from = volume_.local_path(row.inode);
+    fs::path to = top_ / catalog_.path_of(row);
+    TRY_OK(make_folder(to.parent_path()));
+    std::error_code ignored;
+    for (int label = 2; path_exists(to) && !fs::equivalent(from, to, ignored); ++label) {
+      to.replace_filename(labelled_name(row.name, false, std::to_string(label)));
+    }
+    if (fs::equivalent(from, to, ignored) || ::link(from.c_str(), to.c_str()) == 0) {
+      files_.emplace_back(row.inode, to);
+      return {};
+    }
+    const FileHandle target(::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    if (!target) return errno_error(errno, "Cannot write", to.native());
+    files_.emplace_back(row.inode, to);
+    const Result<> copied = copy_bytes(from, target, row.size);
+    if (!copied) return Error(copied.error().code, to.native() + ": " + copied.error().message);
+    return {};
+  }
+
+  // Last, as this also changes the volume's own files. A private folder is closed before its files become readable.
+  void set_attributes() {
+    for (const fs::path& path : folders_) {
+      const std::optional<Row> row = catalog_.resolve(path == top_ ? "" : path.lexically_relative(top_).native());
+      std::error_code ignored;
+      if (row) fs::permissions(path, static_cast<fs::perms>(~row->mode & (S_IRWXG | S_IRWXO)), fs::perm_options::remove, ignored);
+    }
+    for (const auto& [inode, path] : files_) {
+      const std::optional<Row> row = catalog_.get(inode);
+      if (!row) continue;
+      const timespec times[] = {timespec_of(row->atime_ns), timespec_of(row->mtime_ns)};
+      ::utimensat(AT_FDCWD, path.c_str(), times, 0);
+      ::chmod(path.c_str(), row->mode & ACCESSPERMS);
+    }
+  }
+
+  Volume& volume_;
+  Volume::Lock lock_ = volume_.lock();
+  Catalog& catalog_;
+  const fs::path top_;
+  std::vector<std::pair<Inode, fs::path>> files_;
+  std::set<fs::path, std::greater<>> folders_;  // children first
+};
 
 }  // namespace
 
-Result<std::uint64_t> export_local_files(const std::string& directory, const std::string& mount_point) {
-  TRY_OK(clear_dead_mount(mount_point));
+Result<Exported> export_local_files(const OnDemand::Options& options, const Result<remote::Server>& server) {
+  TRY_OK(clear_dead_mount(options.mount_point));
   const RealClock clock;
   SystemRng rng;
   remote::Traffic traffic(clock);
   remote::ContentFetcher offline("", traffic, clock);
-  TRY(const auto volume, Volume::open({directory, UINT64_MAX}, {offline, [](const auto& task) { task(); }, clock, rng}));
-  Volume::Lock lock = volume->lock();
-  Catalog& catalog = volume->catalog();
-  std::vector<std::pair<Inode, fs::path>> exported;
-  const auto export_row = [&](const Row& row) -> Result<> {
-    // The cache may have all blocks of a placeholder.
-    const Waiter waiter;
-    TRY_OK(volume->acquire(row, Volume::Use::read));
-    const bool is_whole = volume->make_local(lock, row.inode, &waiter).has_value();
-    volume->release(row.inode, Volume::Use::read);
-    if (!is_whole) return {};
-    TRY(fs::path path, link_or_copy(volume->local_path(row.inode), fs::path(mount_point) / catalog.path_of(row)));
-    exported.emplace_back(row.inode, std::move(path));
-    return {};
-  };
-  for (const Shelf shelf : {Shelf::unsynced, Shelf::pinned}) TRY_OK(catalog.for_shelf(shelf, export_row));
-  if (exported.empty()) return 0;
-  const FileHandle folder(::open(mount_point.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!folder || ::syncfs(folder.get()) != 0) return errno_error(errno, "Cannot write", mount_point);
-  // Last, as this also changes the volume's own files.
-  for (const auto& [inode, path] : exported) {
-    const std::optional<Row> row = catalog.get(inode);
-    if (!row) continue;
-    const timespec times[] = {timespec_of(row->atime_ns), timespec_of(row->mtime_ns)};
-    ::utimensat(AT_FDCWD, path.c_str(), times, 0);
-    ::chmod(path.c_str(), row->mode & S_IRWXU);
-  }
-  return exported.size();
+  const VolumeOptions keeping{.directory = options.directory, .cache_bytes = UINT64_MAX, .spare_bytes = 0, .may_evict = false};
+  ::unlink((options.directory + "/ballast").c_str());  // the drive may be full
+  TRY(const auto volume, Volume::open(keeping, {offline, [](const auto& task) { task(); }, clock, rng}));
+  const auto store = open_database(options.directory + "/state.db");
+  Exported exported;
+  exported.confirmation = store ? confirm_disk(server, options.disk, **store, clock) : Result<>(store.error());
+  Exporter exporter(*volume, options.mount_point);
+  const Result<> done = exporter.run(exported);
+  if (done) return exported;
+  exporter.undo();
+  return done.error();
 }
 
 }  // namespace gabion::sync::mount

@@ -56,6 +56,12 @@ Result<> prepare_mount_point(const std::string& path) {
   return Error(Errc::invalid, fmt::format("{} is not empty, and the mount would hide its files. Move them elsewhere.", path));
 }
 
+Result<> check_fuse_device() {
+  const FileHandle device(::open("/dev/fuse", O_RDWR | O_CLOEXEC));
+  if (!device) return errno_error(errno, "Cannot use", "/dev/fuse");
+  return {};
+}
+
 FuseMount::FuseMount(Volume& volume)
     : volume_(volume),
       context_(new FuseContext{FileSystem(volume), volume.directory(), ::getuid(), ::getgid()}),
@@ -63,7 +69,7 @@ FuseMount::FuseMount(Volume& volume)
 
 Result<std::unique_ptr<FuseMount>> FuseMount::start(Volume& volume, const std::string& path) {
   TRY_OK(prepare_mount_point(path));
-  if (::access("/dev/fuse", R_OK | W_OK) != 0) return errno_error(errno, "Cannot use", "/dev/fuse");
+  TRY_OK(check_fuse_device());
   if (libfuse().new_session == nullptr) return Error(Errc::unavailable, "libfuse3 has no fuse_session_new.");
   raise_descriptor_limit();
   std::unique_ptr<FuseMount> mount(new FuseMount(volume));

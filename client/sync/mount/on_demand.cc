@@ -4,10 +4,12 @@
 
 #include <tuple>
 
+#include "client/sync/mount/confirmation.h"
 #include "client/sync/mount/fuse_mount.h"
 #include "client/sync/mount/pin_fetcher.h"
 #include "client/sync/mount/placeholder_jobs.h"
 #include "client/sync/mount/tracking_store.h"
+#include "client/sync/names.h"
 #include "client/sync/remote/content_fetcher.h"
 #include "common/text.h"
 
@@ -20,7 +22,7 @@ constexpr std::size_t kProgramsShown = 3;
 constexpr std::chrono::seconds kUpkeepInterval(1);
 
 constexpr std::pair<std::string_view, std::string_view> kNotices[] = {
-    {kRecoveredFolder, "These files were found without a record, and may not be on the server. Move them out, or delete them."},
+    {kRecoveredFolder, "These files are damaged or have no record, and may not be on the server. Move them out, or delete them."},
     {kLostFolder, "The content of these files is neither here nor on the server. Delete the folder when you have seen them."}};
 
 std::string describe_row(const Row& row) {
@@ -39,7 +41,8 @@ class OnDemandFolder final : public OnDemand {
 
   Result<> open(const Clock& clock, Rng& rng) {
     const Spawn spawn = [this](std::function<void()> task) { fetches_.run(std::move(task)); };
-    TRY(volume_, Volume::open({options_.directory, options_.cache_bytes}, {fetcher_, spawn, clock, rng}));
+    const VolumeOptions options{.directory = options_.directory, .cache_bytes = options_.cache_bytes, .may_evict = false};
+    TRY(volume_, Volume::open(options, {fetcher_, spawn, clock, rng}));
     pins_.emplace(*volume_, kPinThreads);
     repeat([this](Volume::Lock& lock) { pins_->run_if_due(lock); });
     repeat([this, told = std::uint64_t{0}](Volume::Lock&) mutable {
@@ -63,6 +66,7 @@ class OnDemandFolder final : public OnDemand {
   }
 
   void configure(const Result<remote::Server>& server, std::uint64_t cache_bytes, bool syncs) override {
+    server_ = server;
     fetcher_.set_server(server);
     const Volume::Lock lock = volume_->lock();
     volume_->set_cache_limit(cache_bytes);
@@ -72,6 +76,7 @@ class OnDemandFolder final : public OnDemand {
   }
 
   Result<Ports> attach(Store& store) override {
+    store_ = &store;
     Ports ports;
     ports.store = make_tracking_store(store, *volume_);
     if (!mount_ && !options_.mount_point.empty()) {
@@ -85,6 +90,11 @@ class OnDemandFolder final : public OnDemand {
     return ports;
   }
 
+  void set_connected(bool is_connected) override {
+    const Volume::Lock lock = volume_->lock();
+    volume_->allow_eviction(is_connected);
+  }
+
   Result<> check() override {
     if (mount_ && !mount_->is_mounted()) return Error(Errc::unavailable, "The folder was unmounted, and is being mounted again.");
     const Volume::Lock lock = volume_->lock();
@@ -92,6 +102,11 @@ class OnDemandFolder final : public OnDemand {
   }
 
   Result<QueueSize> keep(const std::string& path, Keep how) override {
+    if (how == Keep::free) {
+      if (const Result<> confirmed = confirm_disk(server_, options_.disk, *store_, volume_->clock()); !confirmed) {
+        return Error(Errc::unavailable, "Nothing is freed, as the server may lack the files. " + confirmed.error().message);
+      }
+    }
     const Volume::Lock lock = volume_->lock();
     const std::optional<Row> row = volume_->catalog().resolve(path);
     TRY_OK(volume_->catalog().state());
@@ -106,6 +121,8 @@ class OnDemandFolder final : public OnDemand {
 
   void retry_pins() override {
     const Volume::Lock lock = volume_->lock();
+    const Result<> checked = volume_->catalog().for_shelf(Shelf::pinned, [&](Row row) { return volume_->check_presence(row); });
+    if (!checked) volume_->catalog().fail(checked.error().message);
     pins_->retry();
     has_work_.notify_all();
   }
@@ -117,8 +134,15 @@ class OnDemandFolder final : public OnDemand {
 
   std::string describe(const std::string& path) override {
     const Volume::Lock lock = volume_->lock();
-    const std::optional<Row> row = volume_->catalog().resolve(path);
-    return row ? describe_row(*row) : "";
+    if (std::optional<Row> row = volume_->catalog().resolve(path)) {
+      const Result<> checked = volume_->check_presence(*row);
+      return checked ? describe_row(*row) : checked.error().message;
+    }
+    for (const std::string_view folder : {kTrashFolder, kLostFolder}) {
+      const std::string aside = join_path(folder, path);
+      if (volume_->catalog().resolve(aside)) return fmt::format("It was moved to \"{}\".", aside);
+    }
+    return {};
   }
 
   Phase amend(Phase phase) override {
@@ -138,7 +162,7 @@ class OnDemandFolder final : public OnDemand {
     status.failures.count += missing.count;
     if (status.failures.first.empty()) status.failures.first = missing.first;
     for (const auto& [path, reason] : kNotices) {
-      if (const auto folder = catalog.resolve(path); !folder || !catalog.has_children(folder->inode)) continue;
+      if (!has_entries(path)) continue;
       ++status.failures.count;
       status.failures.first.insert(status.failures.first.begin(), {std::string(path), std::string(reason)});
     }
@@ -148,7 +172,11 @@ class OnDemandFolder final : public OnDemand {
     const Volume::Lock lock = volume_->lock();
     const auto bytes = [&](Shelf shelf) { return volume_->catalog().total(shelf).bytes; };
     const auto& fetched = volume_->fetched_by_program();
-    Usage usage{bytes(Shelf::cached), bytes(Shelf::pinned), bytes(Shelf::unsynced), {fetched.begin(), fetched.end()}};
+    Usage usage{bytes(Shelf::cached),
+                bytes(Shelf::pinned),
+                bytes(Shelf::unsynced),
+                has_entries(kTrashFolder),
+                {fetched.begin(), fetched.end()}};
     std::ranges::sort(usage.programs, std::greater(), [](const auto& program) { return program.second; });
     usage.programs.resize(std::min(usage.programs.size(), kProgramsShown));
     return usage;
@@ -160,6 +188,11 @@ class OnDemandFolder final : public OnDemand {
   }
 
  private:
+  bool has_entries(std::string_view path) const {
+    const std::optional<Row> folder = volume_->catalog().resolve(path);
+    return folder && volume_->catalog().has_children(folder->inode);
+  }
+
   std::uint64_t version() const {
     std::uint64_t sum = volume_->catalog().version();
     for (const auto& [program, bytes] : volume_->fetched_by_program()) sum += bytes;
@@ -176,6 +209,8 @@ class OnDemandFolder final : public OnDemand {
   }
 
   const Options options_;
+  Result<remote::Server> server_;
+  Store* store_ = nullptr;
   remote::ContentFetcher fetcher_;
   std::unique_ptr<Volume> volume_;
   TaskPool fetches_{kFetchThreadsMax};

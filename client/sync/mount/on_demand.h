@@ -24,6 +24,7 @@ struct Usage {
   std::uint64_t cached = 0;
   std::uint64_t pinned = 0;
   std::uint64_t unsynced = 0;
+  bool has_trash = false;
   std::vector<std::pair<std::string, std::uint64_t>> programs;  // the few that have fetched most since the start
 };
 
@@ -50,11 +51,14 @@ class OnDemand {
   virtual void configure(const Result<remote::Server>& server, std::uint64_t cache_bytes, bool syncs) = 0;
   // Mounts the folder unless it is mounted. `store` must outlive the result.
   virtual Result<Ports> attach(Store& store) = 0;
+  // Whether an engine is following the disk. Nothing is evicted otherwise, as the server may have lost it.
+  virtual void set_connected(bool is_connected) = 0;
   // After a failure, destroy it and open it again.
   virtual Result<> check() = 0;
 
-  // Of the path and all below it. For Keep::free, returns what must stay.
+  // Of the path and all below it. Keep::free asks the server, needs the attached store, and returns what must stay.
   virtual Result<QueueSize> keep(const std::string& path, Keep how) = 0;
+  // Also finds the pinned files that have vanished from the state directory.
   virtual void retry_pins() = 0;
   virtual bool has(const std::string& path) = 0;
   // A sentence about what of the path is on this computer; may be empty.
@@ -75,8 +79,18 @@ Result<std::unique_ptr<OnDemand>> open_on_demand(OnDemand::Options options, remo
 // Creates the folder. Fails unless it is empty and libfuse3 is installed.
 Result<> prepare_mount_point(const std::string& path);
 
+// Fails if this user cannot open the FUSE device.
+Result<> check_fuse_device();
+
+struct Exported {
+  std::uint64_t kept = 0;
+  std::uint64_t missing = 0;  // files that are not here, and that the server may lack
+  std::string missing_list;   // the path of a file with their names
+  Result<> confirmation;      // that the server has what is synced
+};
+
 // For a folder that is being removed and is not open: puts its pinned files, and those that the server may lack, into the mount
-// point as plain files. Returns their number.
-Result<std::uint64_t> export_local_files(const std::string& directory, const std::string& mount_point);
+// point as plain files.
+Result<Exported> export_local_files(const OnDemand::Options& options, const Result<remote::Server>& server);
 
 }  // namespace gabion::sync::mount

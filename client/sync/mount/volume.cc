@@ -52,7 +52,17 @@ void Volume::record_name(const Row& row) const {
   if (row.is_local) ::setxattr(local_path(row.inode).c_str(), kNameAttribute, row.name.data(), row.name.size(), 0);
 }
 
+// An editor's save and a conflict both take a file away before its successor comes.
+void Volume::leave_pin(const Row& row) {
+  constexpr std::chrono::minutes kSuccessorWait(1);
+  if (!row.is_pinned) return;
+  if (const auto folder = catalog_->get(row.parent); folder && !folder->is_pinned) {
+    left_pins_[{row.parent, row.name}] = clock().now() + kSuccessorWait;
+  }
+}
+
 void Volume::link(Row& row, Inode parent, std::string name) {
+  leave_pin(row);
   const Inode former = std::exchange(row.parent, parent);
   row.name = std::move(name);
   row.ctime_ns = now_ns();
@@ -60,9 +70,9 @@ void Volume::link(Row& row, Inode parent, std::string name) {
   record_name(row);
   touch_folder(parent);
   note_change(former);
-  if (former == parent) return;
-  touch_folder(former);
-  if (const auto folder = catalog_->get(parent); folder && folder->is_pinned) {
+  if (former != parent) touch_folder(former);
+  const std::optional<Row> entered = former == parent ? std::nullopt : catalog_->get(parent);
+  if (left_pins_.erase({parent, row.name}) != 0 || (entered && entered->is_pinned)) {
     row.is_pinned = true;
     set_pinned(row, true);
   }
@@ -70,6 +80,7 @@ void Volume::link(Row& row, Inode parent, std::string name) {
 
 // Its bytes stay until that is durable.
 void Volume::unlink(Row row, Inode parent) {
+  leave_pin(row);
   touch_folder(row.parent);
   note_change(row.parent);
   if (!is_open(row.inode) && !row.is_local && row.block_bytes == 0) return catalog_->erase(row.inode);

@@ -25,6 +25,7 @@ struct VolumeOptions {
   std::string directory;
   std::uint64_t cache_bytes = 0;
   std::uint64_t spare_bytes = 64 * MiB;  // of the drive, which only the databases may use
+  bool may_evict = true;
 };
 
 class Volume {
@@ -54,7 +55,7 @@ class Volume {
   std::int64_t now_ns();
   Stamp stamp_of(const Row& row) const;
   Row new_row(std::uint32_t mode);
-  // Saves a new or moved row under a free name. It inherits the folder's pin.
+  // Saves a new or moved row under a free name. It inherits the pin of the folder, or of what has just left the name.
   void link(Row& row, Inode parent, std::string name);
   // `parent` is kUnlinked or kSuperseded.
   void unlink(Row row, Inode parent);
@@ -70,7 +71,7 @@ class Volume {
 
   // volume_content.cc: the bytes of files. Reads and changes come between acquire() and release().
   std::string local_path(Inode inode) const;
-  Result<> acquire(const Row& row, Use use);
+  Result<> acquire(Row row, Use use);
   void release(Inode inode, Use use);
   bool is_open(Inode inode) const { return open_.contains(inode); }
   bool has_writer(Inode inode) const;
@@ -86,11 +87,16 @@ class Volume {
   Result<> unseal_if_stranded(Inode inode);
   const std::map<std::string, std::uint64_t>& fetched_by_program() const { return fetched_; }
 
+  // volume_damage.cc. Makes it a placeholder if it has a source, and its local file was deleted or resized from outside.
+  Result<> check_presence(Row& row);
+
   // volume_space.cc
+  // Without a server that confirms the disk, the cache may have the last copy of a file.
+  void allow_eviction(bool may_evict) { options_.may_evict = may_evict; }
   void set_cache_limit(std::uint64_t bytes) { options_.cache_bytes = bytes; }
   // Evicts until the drive has room for these bytes. Errc::exhausted.
   Result<> make_room(std::uint64_t bytes);
-  // Evicts what may be evicted at and below the row, and returns what stays.
+  // Evicts what may be evicted at and below the row, and returns what stays. The caller has asked the server.
   Result<QueueSize> evict_below(const Row& top);
   // Commits, deletes what has neither a name nor a reader, and enforces the limits. Call it every second.
   Result<> clean_up();
@@ -99,6 +105,7 @@ class Volume {
   struct OpenFile {
     int handles = 0;
     int writers = 0;
+    bool is_verified = false;
     FileHandle local;
     std::shared_ptr<BlockReader> blocks;
     std::string program = Waiter().program;  // that last waited for it
@@ -110,6 +117,7 @@ class Volume {
   std::string blocks_path(Inode inode) const;
   Result<Row> row_of(Inode inode);
   void touch_folder(Inode folder);
+  void leave_pin(const Row& row);
   void record_name(const Row& row) const;
 
   Result<> recover();
@@ -126,6 +134,10 @@ class Volume {
   Result<Row> begin_write(Inode inode);
   void end_write(Row row, std::uint64_t size);
 
+  Result<> make_writable(Lock& lock, Inode inode, const Waiter* waiter);
+  Result<> verify(Lock& lock, Inode inode, const Waiter* waiter);
+  Result<> set_damaged_aside(Row& row, std::uint64_t size);
+
   std::uint64_t free_bytes() const;
   bool is_drive_full() const { return free_bytes() < options_.spare_bytes; }
   bool evict_until(const std::function<bool()>& is_enough);
@@ -140,6 +152,7 @@ class Volume {
   FileHandle signals_;
   std::unordered_map<Inode, OpenFile> open_;
   std::set<Inode> changes_;
+  std::map<std::pair<Inode, std::string>, TimePoint> left_pins_;  // by folder and name, with their expiry
   std::map<std::string, std::uint64_t> fetched_;
   std::optional<std::int64_t> flushes_at_start_;  // until they are checked
   std::int64_t ticks_ = 0;

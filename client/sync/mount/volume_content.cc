@@ -50,9 +50,10 @@ Result<> Volume::open_local(Inode inode, OpenFile& file) {
   return file_error(cause, "open the file");
 }
 
-Result<> Volume::acquire(const Row& row, Use use) {
+Result<> Volume::acquire(Row row, Use use) {
   const Inode inode = row.inode;
   if (!is_open(inode)) {
+    TRY_OK(check_presence(row));
     OpenFile file;
     if (row.is_local) {
       TRY_OK(open_local(inode, file));
@@ -205,6 +206,13 @@ Result<> Volume::replace_blocks(Row row, const std::string& from) {
   return catalog_->state();
 }
 
+Result<> Volume::make_writable(Lock& lock, Inode inode, const Waiter* waiter) {
+  OpenFile& file = open_.at(inode);
+  if (!file.is_verified) TRY_OK(verify(lock, inode, waiter));
+  file.is_verified = true;
+  return make_local(lock, inode, waiter);
+}
+
 Result<Row> Volume::begin_write(Inode inode) {
   TRY(Row row, row_of(inode));
   if (!row.has_source()) return row;
@@ -224,7 +232,7 @@ void Volume::end_write(Row row, std::uint64_t size) {
 }
 
 Result<> Volume::write(Lock& lock, Inode inode, std::uint64_t offset, ByteView bytes, const Waiter* waiter) {
-  TRY_OK(make_local(lock, inode, waiter));
+  TRY_OK(make_writable(lock, inode, waiter));
   TRY_OK(make_room(bytes.size()));
   TRY(const Row row, begin_write(inode));
   const int file = open_.at(inode).local.get();
@@ -240,7 +248,7 @@ Result<> Volume::resize(Lock& lock, Inode inode, std::uint64_t size, const Waite
     TRY_OK(make_room(0));
     TRY_OK(replace_blocks(row, {}));
   }
-  TRY_OK(make_local(lock, inode, waiter));
+  if (size != 0) TRY_OK(make_writable(lock, inode, waiter));
   TRY(row, begin_write(inode));
   const int cause = ::ftruncate(open_.at(inode).local.get(), static_cast<off_t>(size)) == 0 ? 0 : errno;
   end_write(row, cause == 0 ? size : row.size);

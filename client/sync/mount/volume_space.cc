@@ -30,6 +30,7 @@ void Volume::evict(Row row) {
 
 bool Volume::evict_until(const std::function<bool()>& is_enough) {
   if (is_enough()) return true;
+  if (!options_.may_evict) return false;
   for (auto page = catalog_->shelved(Shelf::cached, {}); !page.empty(); page = catalog_->shelved(Shelf::cached, page.back())) {
     for (const Row& row : page) {
       if (!is_open(row.inode)) evict(row);
@@ -80,6 +81,7 @@ Result<> Volume::delete_nameless() {
 }
 
 Result<> Volume::clean_up() {
+  std::erase_if(left_pins_, [now = clock().now()](const auto& pin) { return pin.second < now; });
   // The ballast lets the databases work when other programs have filled the drive.
   if (make_room(0) && !std::exchange(has_ballast_, true)) {
     const FileHandle ballast(::open(ballast_path().c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));

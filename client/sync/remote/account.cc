@@ -139,6 +139,16 @@ Result<DiskEntry> Account::find_node(const std::string& disk, const std::string&
   return for_command(read_entry(document));
 }
 
+Result<FeedPage> Account::changes(const std::string& disk, const std::string& cursor) {
+  Request request("GET", api_path(disk, "changes"), Access::read);
+  request.query = {{"cursor", cursor}, {"limit", "2000"}};
+  request.stall_timeout = std::chrono::seconds(10);
+  const auto document = parts_->caller.attempt_for_json(request);
+  if (document) return for_command(read_changes(*document));
+  if (auto refused = refused_page(document.error())) return *std::move(refused);
+  return command_error(document.error());
+}
+
 Result<> Account::create_folder(const std::string& disk, const std::string& path) {
   return parts_->run(disk, {{"op", "mkdir"}, {"path", path}});
 }

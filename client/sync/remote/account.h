@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "client/sync/feed.h"
 #include "client/sync/node.h"
 #include "client/sync/remote/server.h"
 #include "common/clock.h"
@@ -86,6 +87,8 @@ class Account {
 
   Result<DiskEntry> find(const std::string& disk, const std::string& path);
   Result<DiskEntry> find_node(const std::string& disk, const std::string& id);
+  // One short attempt.
+  Result<FeedPage> changes(const std::string& disk, const std::string& cursor);
   // With the folders above it.
   Result<> create_folder(const std::string& disk, const std::string& path);
   Result<Link> create_link(const std::string& disk, const std::string& path, const LinkOptions& options);

@@ -72,12 +72,8 @@ Result<FeedPage> ChangeFeed::changes(const std::string& cursor) {
   request.query["cursor"] = cursor;
   const auto document = reader_.send_for_json(request);
   if (!document) {
-    FeedPage refused;
-    if (document.error().reason == "CursorExpired") refused.refusal = FeedPage::Refusal::expired;
-    if (document.error().reason == "ForeignCursor") refused.refusal = FeedPage::Refusal::foreign;
-    if (document.error().reason == "ListAgain") refused.refusal = FeedPage::Refusal::list_again;
-    if (refused.refusal == FeedPage::Refusal::none) return feed_error(document.error());
-    return refused;
+    if (auto refused = refused_page(document.error())) return *std::move(refused);
+    return feed_error(document.error());
   }
   TRY(FeedPage page, read_changes(*document));
   if (page.cursor != cursor) return page;

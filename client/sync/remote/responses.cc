@@ -174,6 +174,15 @@ Outcome<ListingPage> read_listing(const json::object& document) {
   return page;
 }
 
+std::optional<FeedPage> refused_page(const Failure& failure) {
+  FeedPage refused;
+  if (failure.reason == "CursorExpired") refused.refusal = FeedPage::Refusal::expired;
+  if (failure.reason == "ForeignCursor") refused.refusal = FeedPage::Refusal::foreign;
+  if (failure.reason == "ListAgain") refused.refusal = FeedPage::Refusal::list_again;
+  if (refused.refusal == FeedPage::Refusal::none) return std::nullopt;
+  return refused;
+}
+
 Outcome<FeedPage> read_changes(const json::object& document) {
   FeedPage page;
   TRY(page.changes, read_nodes(document, "changes"));

@@ -33,6 +33,8 @@ std::optional<Refusal> refusal_in(const json::object& document, int status);
 
 Outcome<ListingPage> read_listing(const json::object& document);
 Outcome<FeedPage> read_changes(const json::object& document);
+// Absent unless the failure is the refusal of a cursor.
+std::optional<FeedPage> refused_page(const Failure& failure);
 // Of a batch of `count` operations.
 Outcome<std::vector<Outcome<>>> read_results(const json::object& document, std::size_t count);
 

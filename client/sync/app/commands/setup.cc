@@ -190,20 +190,32 @@ Result<> set_up_on_demand(const Arguments& arguments, FolderSettings& folder) {
   return {};
 }
 
+std::string describe_export(const mount::Exported& exported) {
+  const std::string kept = counted(exported.kept, "file");
+  const std::string missing = exported.missing == 0 ? ""
+                                                    : fmt::format(" {} names what is not here and may be lost: {}.",
+                                                                  exported.missing_list, counted(exported.missing, "file"));
+  if (exported.confirmation)
+    return fmt::format("It keeps what was pinned or not uploaded: {}.{} The rest is on the server.", kept, missing);
+  return fmt::format("It keeps all that was on this computer, as the server may lack it: {}.{} {}", kept, missing,
+                     exported.confirmation.error().message);
+}
+
 // The state of a removed on-demand folder may have the only copy of a file. After a failure the folder is added again.
-Result<std::string> keep_local_files(const Profile& profile, const FolderSettings& folder, const std::vector<AccessKey>& keys) {
+Result<std::string> keep_local_files(const Profile& profile, const FolderSettings& folder, const std::vector<AccessKey>& keys,
+                                     const Result<remote::Server>& server) {
   if (!folder.is_on_demand()) return "Its files stay, here and on the server.";
-  Result<std::uint64_t> count = 0;
-  if constexpr (!kIsWindows) count = mount::export_local_files(profile.directory_of(folder), folder.path);
-  if (count)
-    return fmt::format("It keeps what was pinned or not uploaded: {}. The rest is on the server.", counted(*count, "file"));
+  Result<mount::Exported> exported;
+  if constexpr (!kIsWindows)
+    exported = mount::export_local_files({profile.directory_of(folder), folder.path, folder.disk}, server);
+  if (exported) return describe_export(*exported);
   TRY_OK(change_settings(profile, [&](Settings& settings) -> Result<> {
     settings.folders.push_back(folder);
     settings.keys.insert(settings.keys.end(), keys.begin(), keys.end());
     return {};
   }));
-  return Error(count.error().code,
-               fmt::format("The folder is not removed, as its files cannot be kept. {}", count.error().message));
+  return Error(exported.error().code,
+               fmt::format("The folder is not removed, as its files cannot be kept. {}", exported.error().message));
 }
 
 // The daemon has closed it.
@@ -350,6 +362,10 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
   if (wanted.flow != Flow::both) print_line(fmt::format("It is {}.", kFlowNames.at(static_cast<std::size_t>(wanted.flow))));
   if (wanted.is_on_demand()) {
     print_line(fmt::format("It is mounted while gabion-sync runs, with a cache of {}.", format_size(wanted.cache_bytes)));
+    if constexpr (!kIsWindows) {
+      const Result<> usable = mount::check_fuse_device();
+      if (!usable) print_error("This user cannot mount it yet. " + usable.error().message);
+    }
   }
   if (moved_from) print_line(fmt::format("It was moved from {}, and keeps its state.", *moved_from));
   if (is_repaired) print_line("The folder's marker is repaired. Both sides are merged, and nothing is deleted.");
@@ -360,6 +376,7 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
 Result<Exit> remove_folder(const Profile& profile, const Arguments& arguments) {
   TRY(const std::string path, real_path(arguments.path));
   FolderSettings removed;
+  Result<remote::Server> server;
   std::vector<AccessKey> keys;
   TRY_OK(change_settings(profile, [&](Settings& settings) -> Result<> {
     const auto folder = std::ranges::find_if(settings.folders, [&](const FolderSettings& each) {
@@ -367,13 +384,14 @@ Result<Exit> remove_folder(const Profile& profile, const Arguments& arguments) {
     });
     if (folder == settings.folders.end()) return Error(Errc::not_found, fmt::format("{} is not a synced folder.", path));
     removed = *folder;
+    server = settings.server(removed);
     settings.folders.erase(folder);
     const auto is_its_key = [&](const AccessKey& key) { return key.folder == removed.id; };
     std::ranges::copy_if(settings.keys, std::back_inserter(keys), is_its_key);
     std::erase_if(settings.keys, is_its_key);
     return {};
   }));
-  TRY(const std::string kept, keep_local_files(profile, removed, keys));
+  TRY(const std::string kept, keep_local_files(profile, removed, keys, server));
   delete_state(profile, removed);
   print_line(fmt::format("{} is not synced any more. {}", removed.path, kept));
   return Exit::done;
