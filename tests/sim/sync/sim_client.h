@@ -48,7 +48,8 @@ class SimClient final : public Feed, public Jobs, public Filter {
 
   // What the user is advised to do if two sides have chosen names that differ only in case.
   void resolve_namesakes(const Status& status, Token& unique) {
-    if (std::ranges::count(status.failures.first, "differs in case", &Problem::reason) == 0) return;
+    const auto is_clash = [](const Problem& problem) { return problem.reason.ends_with("differs in case"); };
+    if (std::ranges::none_of(status.failures.first, is_clash)) return;
     for (const Node& node : std::vector(server_.nodes.all)) {
       const auto collides = [&](const auto& local) {
         return local.first != server_.nodes.path(node) && equals_ignoring_case(local.first, server_.nodes.path(node));
