@@ -20,7 +20,7 @@ set(slow_scripts fault.restore_faults integration.restore_scopes fault.recorded_
   web.edges integration.edge_cache_more
   integration.import_minio integration.replication_minio compat.keystone web.files_more web.everyday_more
   compat.iam fault.aged_store web.uploads web.tenant
-  integration.tiering_events integration.tiering_peers
+  integration.tiering_events integration.tiering_peers integration.restore_lost
   integration.sync_on_demand integration.sync_on_demand_events integration.sync_on_demand_programs integration.sync_on_demand_tray
   integration.sync_on_demand_keeping
   integration.sync_windows integration.sync_windows_desktop

@@ -83,7 +83,7 @@ def changing_subscriptions(directory):
         subscribe(s3, "team", "Created", "Removed")
         moved = s3.request("PUT", "/team/b/", [("renameObject", "")], {"x-amz-rename-source": "a/"})
         check_equal(moved.status, 200, "the move")
-        expect("the events of a folder's move", ("ObjectRemoved:Delete", "a/"), ("ObjectCreated:Put", "b/"))
+        expect("the events of a folder's move", ("ObjectRemoved:Delete", "a/"), ("ObjectCreated:Copy", "b/"))
 
 
 def body(directory):

@@ -40,7 +40,7 @@ def keep_deleted(server, time):
 
 
 def receipt(server, order):
-    return json.loads(admin(server, "destroy", "receipt", order).stdout)
+    return json.loads(admin(server, "receipt", "show", order).stdout)
 
 
 def disk_with_savings(server, far, _):
