@@ -1,7 +1,6 @@
 #include "maintenance/backup/restore/damage.h"
 
 #include "gateway/data/data_store.h"
-#include "maintenance/health_records.h"
 
 namespace gabion::backup::restore {
 
@@ -11,8 +10,7 @@ task<Result<void>> DamageCheck::load() {
   CO_TRY(const auto lost, co_await records.read<data::LostObject>(services_.soon(), std::string(data::kLostRecords)));
   for (const auto& record : lost) {
     if (record.value.bucket_id() != bucket_) continue;
-    versions_.emplace(record.value.key(), record.value.version_id());
-    if (record.value.content() != 0) contents_.insert(record.value.content());
+    listed_.emplace(std::pair(record.value.key(), record.value.version_id()), record);
   }
   CO_TRY(const std::size_t overflows, co_await records.count(services_.soon(), std::string(data::kLostOverflowRecord)));
   reads_all_ = reads_all_ || overflows != 0;
@@ -21,11 +19,18 @@ task<Result<void>> DamageCheck::load() {
 
 task<Result<bool>> DamageCheck::is_unreadable(std::string key, metadata::Version version) const {
   if (version.size() == 0) co_return false;
-  if (versions_.contains({key, version.version_id()}) || contents_.contains(version.entry().content())) co_return true;
+  if (listed_.contains({key, version.version_id()})) co_return true;
   if (!reads_all_ && version.tier() == 0) co_return false;
   const auto done = co_await read(std::move(key), version.version_id());
   if (!done && (done.error().code == Errc::exhausted || done.error().code == Errc::cancelled)) co_return done.error();
   co_return !done;
+}
+
+task<Result<void>> DamageCheck::unlist(std::string key, metadata::Version version) const {
+  const auto found = listed_.find({key, version.version_id()});
+  if (found == listed_.end()) co_return Result<void>();
+  gateway::data::HealthRecords records(services_.metadata);
+  co_return co_await records.erase(services_.soon(), found->second.key, found->second.revision);
 }
 
 task<Result<void>> DamageCheck::read(std::string key, std::string version_id) const {

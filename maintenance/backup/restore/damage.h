@@ -2,9 +2,10 @@
 // load(); the services outlive it.
 #pragma once
 
-#include <set>
+#include <map>
 
 #include "maintenance/backup/restore/services.h"
+#include "maintenance/health_records.h"
 
 namespace gabion::backup::restore {
 
@@ -15,19 +16,22 @@ class DamageCheck {
 
   // Reads the list of lost objects.
   task<Result<void>> load();
-  bool knows_damage() const { return !versions_.empty(); }
+  bool knows_damage() const { return !listed_.empty(); }
   // Whether the version is on that list, or a read fails: of its first byte in a remote class, and of all bytes with `reads_all`
   // or if the list is incomplete.
   task<Result<bool>> is_unreadable(std::string key, metadata::Version version) const;
+  // Takes a repaired version off the list, which would otherwise notice only a new sequence.
+  task<Result<void>> unlist(std::string key, metadata::Version version) const;
 
  private:
+  using Listed = gateway::data::HealthRecords::Stored<gateway::data::LostObject>;
+
   task<Result<void>> read(std::string key, std::string version_id) const;
 
   const Services& services_;
   const metadata::BucketId bucket_;
   bool reads_all_;
-  std::set<std::pair<std::string, std::string>> versions_;  // key and version id
-  std::set<std::uint64_t> contents_;                        // of a disk, whose files move
+  std::map<std::pair<std::string, std::string>, Listed> listed_;  // by key and version id
 };
 
 }  // namespace gabion::backup::restore

@@ -61,7 +61,7 @@ class InPlace {
   task<Result<std::optional<metadata::Version>>> newest_version(std::string key) const;
   task<Result<Yield>> remove(std::string key) const;
   task<Result<Yield>> write(repository::Entry entry) const;
-  task<Result<void>> load(const repository::Entry& entry, loader::Item item, Yield& yield) const;
+  task<Result<bool>> load(const repository::Entry& entry, loader::Item item, Yield& yield) const;
   // What became of a stored version with the entry's content. `counted`: `yield` has it as restored or as failed.
   enum class Repair { needless, counted, impossible };
   task<Result<Repair>> repair(const repository::Entry& entry, std::string version_id, Yield& yield) const;
@@ -194,7 +194,8 @@ task<Result<InPlace::Repair>> InPlace::repair(const repository::Entry& entry, st
   item.version = stored;
   item.identity = loader::Identity::repaired;
   item.deduplicates = false;
-  CO_CHECK(co_await load(entry, std::move(item), yield));
+  CO_TRY(const bool is_repaired, co_await load(entry, std::move(item), yield));
+  if (is_repaired) CO_CHECK(co_await damage_.unlist(entry.key, stored));
   co_return Repair::counted;
 }
 
@@ -206,15 +207,13 @@ task<Result<Yield>> InPlace::repair_noncurrent(repository::Entry entry) const {
   co_return yield;
 }
 
-task<Result<void>> InPlace::load(const repository::Entry& entry, loader::Item item, Yield& yield) const {
-  if (!pass_.admits(entry, yield)) co_return Result<void>();
-  if (dry_run_) {
-    yield.report(Finding::WOULD_WRITE, target_.name(), entry.key);
-    yield.count_restored(entry.row.version());
-  } else {
-    CO_CHECK(co_await pass_.load(target_, entry, std::move(item), yield));
-  }
-  co_return Result<void>();
+// Returns whether it was stored.
+task<Result<bool>> InPlace::load(const repository::Entry& entry, loader::Item item, Yield& yield) const {
+  if (!pass_.admits(entry, yield)) co_return false;
+  if (!dry_run_) co_return co_await pass_.load(target_, entry, std::move(item), yield);
+  yield.report(Finding::WOULD_WRITE, target_.name(), entry.key);
+  yield.count_restored(entry.row.version());
+  co_return false;
 }
 
 task<Result<Yield>> InPlace::write(repository::Entry entry) const {
