@@ -49,12 +49,12 @@ def body(directory):
     minio = Minio(installed(sys.argv[1]), directory / "minio").start()
     with Server(directory / "far", 1) as far, Server(directory / "near", 6, QUICK) as server:
         relay, theirs, ours = Relay(far.port), S3("127.0.0.1", minio.port, MINIO_ROOT), server.s3()
-        for s3, bucket in ((far.s3(), "cold"), (far.s3(), "minio"), (theirs, "data"), (ours, "data")):
+        for s3, bucket in ((far.s3(), "cold"), (far.s3(), "theirs"), (theirs, "data"), (ours, "data")):
             must(s3.create_bucket(bucket))
         define(server, relay.endpoint)
         set_rule(ours, "data", "old")
         keys = ("--access-key", ROOT.access_key, "--secret-key", ROOT.secret_key)
-        minio.mc("ilm", "tier", "add", "minio", "minio", "FAR", "--endpoint", relay.endpoint, *keys, "--bucket", "minio")
+        minio.mc("ilm", "tier", "add", "minio", "minio", "FAR", "--endpoint", relay.endpoint, *keys, "--bucket", "theirs")
         minio.mc("ilm", "rule", "add", "minio/data", "--prefix", "old", "--transition-days", "0", "--transition-tier", "FAR")
         results = {"Gabion": [], "MinIO": []}
         for number in range(1, ROUNDS + 1):

@@ -24,7 +24,7 @@ def body(directory):
         for bucket in ("plain", "other", "acme:backups"):
             restore(server, "--bucket", bucket, "--in-place", "--at", "latest", "--yes")
         wait_until(lambda: not lost(admin), PATIENCE, "no object is listed as lost", step=0.5)
-        check_equal(scrub(admin, "--deep", code=None)["verifiedObjects"], count, "the verified objects")
+        check_equal(scrub(admin, "--deep")["verifiedObjects"], count, "the verified objects")
 
 
 run_test(body)
