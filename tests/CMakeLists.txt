@@ -17,7 +17,7 @@ set(slow_scripts fault.restore_faults integration.restore_scopes fault.recorded_
   web.upgrade web.operator_pages_more web.hostile_files_firefox web.family_firefox
   integration.events_kafka integration.events_nats integration.events_amqp integration.events_expired
   compat.mc compat.terraform compat.pyarrow compat.deltalake compat.hadoop-s3a compat.pgbackrest compat.docker-registry
-  web.edges integration.edge_cache_more
+  web.edges web.remote_class integration.edge_cache_more
   integration.import_minio integration.replication_minio compat.keystone web.files_more web.everyday_more
   compat.iam fault.aged_store web.uploads web.tenant
   integration.tiering_events integration.tiering_peers integration.restore_lost

@@ -352,8 +352,8 @@ export const t = defineTexts({
   // Storage classes
   classes: ["Storage classes", "存储类别"],
   classesHint: [
-    "A class names an erasure code: data shards + parity shards. All classes share the same drives.",
-    "每个类别对应一种纠删码：数据分片数 + 校验分片数。所有类别共用同一组硬盘。",
+    "A class is an erasure code (data shards + parity shards) on the shared drives, or a place on another S3 server.",
+    "每个类别对应共用硬盘上的一种纠删码（数据分片数 + 校验分片数），或另一台 S3 服务器上的位置。",
   ],
   erasureCode: ["Code", "纠删码"],
   classObjects: ["Objects", "对象数"],
