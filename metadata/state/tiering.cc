@@ -218,7 +218,7 @@ namespace gabion::metadata::reads {
 
 Result<TierPage> tiering(const KvStore& store, const TierRequest& request) {
   constexpr std::size_t kMovesMax = 1000;
-  const Error damage(Errc::corrupt, "a row of the tiering queue is damaged");
+  Error damage(Errc::corrupt, "a row of the tiering queue is damaged");
   TierPage page;
   TRY(const Row totals, store.get(Table::other, keys::tier_totals(), ReadMode::wait));
   if (!totals) return page;

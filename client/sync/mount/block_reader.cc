@@ -97,7 +97,7 @@ std::shared_ptr<BlockReader::Run> BlockReader::run_with(std::uint64_t block) con
 
 std::shared_ptr<BlockReader::Run> BlockReader::start_run(Lock& lock, std::uint64_t first, std::uint64_t count, bool must_store) {
   auto run = std::make_shared<Run>(Run{first, first + 1, must_store});
-  // Runs end at aligned blocks, so that all computers ask an edge cache for the same ranges.
+  // A run ends at a block that is aligned to its length.
   while (run->end % std::bit_floor(count) != 0 && is_missing(run->end, must_store)) ++run->end;
   runs_.push_back(run);
   lock.unlock();

@@ -63,7 +63,10 @@ class TierNode final : rpc::Handler, s3client::Client {
   metadata::Metadata& metadata() { return gateway_.metadata(); }
 
  private:
-  bool step() { return steps_ != 0 && --steps_ != 0; }
+  bool step() {
+    if (is_alive()) --steps_;
+    return is_alive();
+  }
 
   task<Result<rpc::Reply>> handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) override {
     const bool is_command = method == rpc::Method::metadata_commit;
