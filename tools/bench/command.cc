@@ -35,7 +35,8 @@ std::chrono::milliseconds duration_of(const char* option, const std::string& tex
 }
 
 void add_target_options(CLI::App& command, BenchOptions& options) {
-  command.add_option("--endpoint", options.endpoint, "server, http[s]://HOST:PORT; SSL_CERT_FILE names a private CA")->capture_default_str();
+  command.add_option("--endpoint", options.endpoint, "server, http[s]://HOST:PORT; SSL_CERT_FILE names a private CA")
+      ->capture_default_str();
   command.add_option("--bucket", options.bucket, "bucket; created if it does not exist")->capture_default_str();
   command.add_option("--prefix", options.prefix, "prefix of all object keys")->capture_default_str();
   command.add_option("--region", options.region, "region for request signatures")
