@@ -78,7 +78,10 @@ void BlockWrite::send(unsigned index, std::size_t drive) {
 task<void> BlockWrite::put_shard(std::shared_ptr<BlockWrite> self, unsigned index, SharedView view, std::size_t drive) {
   std::vector<Bytes> pieces(1, self->shards_[index].bytes);
   const chunkserver::ShardKey key{self->block_.id, static_cast<std::uint8_t>(index)};
+  const bool is_large = self->block_.length == kBlockBytes;
+  if (is_large) ++self->core_.large_puts;
   const auto result = co_await view->drives[drive].store->put(self->ctx_, key, std::move(pieces));
+  if (is_large) --self->core_.large_puts;
   self->put_done(index, view, drive, result);
 }
 
