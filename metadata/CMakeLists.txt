@@ -9,6 +9,7 @@ if(GABION_PCH)
     target_precompile_headers(${name} PRIVATE <metadata/pch.h>)
   endforeach()
   target_compile_options(cold_pch PRIVATE -O0)
+  set_target_properties(cold_pch PROPERTIES GABION_COLD TRUE)
 endif()
 
 gabion_component(metadata FOLDERS local log raft state store
