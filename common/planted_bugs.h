@@ -50,6 +50,9 @@ enum class Bug {
   collect_pinned,            // garbage collection erases blocks that are being read
   collect_pinned_elsewhere,  // it ignores readers at other gateways
   collect_shared,            // it ignores references from other groups
+  collect_without_traces,    // a group that connects other holders forgets its links
+  collect_without_recheck,   // an entry is not read again after the other groups were asked
+  collect_out_of_order,      // an entry is left to a group that has an older one
   collect_unconfirmed,       // it does not check references a second time
   remove_unverified,         // a misplaced shard is removed before its copy is verified
   orphans_without_fence,     // the orphan scan starts without a fence

@@ -20,6 +20,7 @@
 #include "common/context.h"
 #include "common/result.h"
 #include "metadata/records.pb.h"
+#include "metadata/sharing.pb.h"
 
 namespace gabion::metadata {
 
@@ -358,6 +359,12 @@ class Metadata {
   // The group's objects that have expired and are not deleted yet, the earliest first.
   virtual task<Result<ExpiredPage>> expired(Context, GroupId, ExpiredRequest) {
     co_return Error(Errc::internal, "the expiry index is not served here");
+  }
+
+  // --- From kLevelLinks on. ---
+  // What the group has of these contents, and which other groups may hold them.
+  virtual task<Result<SharingPage>> sharing(Context, GroupId, SharingRequest) {
+    co_return Error(Errc::internal, "links between groups are not served here");
   }
 
   // --- Of use from kLevelHints on. With the defaults, callers do what they would do without them. ---

@@ -73,6 +73,7 @@ gateway::data::Collector::CollectorOptions NodeMaintenance::collector_options() 
   collect.grace = std::chrono::seconds(needs_.config.gc_grace_seconds);
   collect.interval = std::min(collect.interval, collect.grace);
   collect.collects_here = [this] { return needs_.duties().collects_here(); };
+  collect.led_groups = [this] { return needs_.duties().led_groups(); };
   collect.is_full = [this] { return has_full_drive(); };
   collect.pinned_elsewhere = [this](Context ctx) { return needs_.duties().pinned_elsewhere(ctx); };
   return collect;

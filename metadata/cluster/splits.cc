@@ -102,6 +102,7 @@ Result<PendingSplit> begin_split(ClusterState& state, std::string at) {
     return Error(Errc::denied, fmt::format("the cluster already has the maximum of {} groups", kGroupsMax));
   }
   TRY_OK(check_room_for_child(state, range.group));
+  if (state.last_group() == 0 && state.level() >= kLevelLinks) state.mutable_tracking();  // nothing is shared yet
   state.set_last_group(state.last_group() + 1);
   PendingSplit& split = *state.add_splits();
   split.set_parent(range.group);

@@ -7,6 +7,7 @@
 #include "metadata/state/directory_reads.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/reads.h"
+#include "metadata/state/sharing.h"
 #include "metadata/state/tiering.h"
 #include "metadata/state/transaction.h"
 #include "metadata/state/tree_reads.h"
@@ -259,6 +260,12 @@ task<Result<std::vector<Metadata::ListedManifest>>> LocalGroup::manifests(Contex
                                                                           std::size_t limit) {
   return read<std::vector<ListedManifest>>(ctx, Where::reader, [after, limit](const reads::State& state, ReadMode) {
     return reads::manifests(state.store, after, limit);
+  });
+}
+
+task<Result<SharingPage>> LocalGroup::sharing(Context ctx, GroupId, SharingRequest wanted) {
+  return read<SharingPage>(ctx, Where::reader, [wanted = std::move(wanted)](const reads::State& state, ReadMode) {
+    return reads::sharing(state, wanted);
   });
 }
 

@@ -283,6 +283,10 @@ task<Result<std::vector<Metadata::ListedManifest>>> ClusterMetadata::manifests(C
       ctx, Kind::read, [group, after, limit](Metadata& to, Context c) { return to.manifests(c, group, after, limit); });
 }
 
+task<Result<SharingPage>> ClusterMetadata::sharing(Context ctx, GroupId group, SharingRequest wanted) {
+  return persist<SharingPage>(ctx, Kind::read, [group, wanted](Metadata& to, Context c) { return to.sharing(c, group, wanted); });
+}
+
 task<Result<std::vector<ManifestId>>> ClusterMetadata::live_manifests(Context ctx, GroupId group, std::vector<ManifestId> ids) {
   return persist<std::vector<ManifestId>>(ctx, Kind::read, [group, ids = std::move(ids)](Metadata& to, Context c) {
     return to.live_manifests(c, group, ids);

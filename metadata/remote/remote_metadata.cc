@@ -197,6 +197,12 @@ task<Result<std::vector<Metadata::ListedManifest>>> RemoteMetadata::manifests(Co
   return read<std::vector<ListedManifest>, ManifestList>(ctx, std::move(request));
 }
 
+task<Result<SharingPage>> RemoteMetadata::sharing(Context ctx, GroupId, SharingRequest wanted) {
+  ReadRequest request;
+  *request.mutable_sharing() = std::move(wanted);
+  return read<SharingPage, SharingPage>(ctx, std::move(request));
+}
+
 task<Result<std::vector<ManifestId>>> RemoteMetadata::live_manifests(Context ctx, GroupId, std::vector<ManifestId> ids) {
   ReadRequest request;
   request.mutable_live()->mutable_ids()->Add(ids.begin(), ids.end());

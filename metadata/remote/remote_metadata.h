@@ -42,6 +42,7 @@ class RemoteMetadata final : public Metadata {
   task<Result<std::vector<Doomed>>> doomed(Context ctx, GroupId group, ManifestId after, std::size_t limit) override;
   task<Result<std::vector<ListedManifest>>> manifests(Context ctx, GroupId group, ManifestId after,
                                                       std::size_t limit) override;
+  task<Result<SharingPage>> sharing(Context ctx, GroupId group, SharingRequest request) override;
   task<Result<std::vector<ManifestId>>> live_manifests(Context ctx, GroupId group, std::vector<ManifestId> ids) override;
   task<Result<std::vector<BucketUsage>>> usage(Context ctx, GroupId group, UsagePosition after, std::size_t limit) override;
   task<Result<VersionedClusterState>> cluster_state(Context ctx) override;

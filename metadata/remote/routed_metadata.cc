@@ -192,6 +192,10 @@ task<Result<std::vector<Metadata::ListedManifest>>> RoutedMetadata::manifests(Co
   return group(group_id).manifests(ctx, group_id, after, limit);
 }
 
+task<Result<SharingPage>> RoutedMetadata::sharing(Context ctx, GroupId group_id, SharingRequest wanted) {
+  return group(group_id).sharing(ctx, group_id, std::move(wanted));
+}
+
 task<Result<std::vector<ManifestId>>> RoutedMetadata::live_manifests(Context ctx, GroupId group_id,
                                                                      std::vector<ManifestId> ids) {
   return group(group_id).live_manifests(ctx, group_id, std::move(ids));

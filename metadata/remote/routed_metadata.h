@@ -60,6 +60,7 @@ class RoutedMetadata final : public Metadata {
   task<Result<std::vector<Doomed>>> doomed(Context ctx, GroupId group, ManifestId after, std::size_t limit) override;
   task<Result<std::vector<ListedManifest>>> manifests(Context ctx, GroupId group, ManifestId after,
                                                       std::size_t limit) override;
+  task<Result<SharingPage>> sharing(Context ctx, GroupId group, SharingRequest request) override;
   task<Result<std::vector<ManifestId>>> live_manifests(Context ctx, GroupId group, std::vector<ManifestId> ids) override;
   task<Result<std::vector<BucketUsage>>> usage(Context ctx, GroupId group, UsagePosition after, std::size_t limit) override;
   task<Result<VersionedClusterState>> cluster_state(Context ctx) override;
@@ -84,6 +85,7 @@ class RoutedMetadata final : public Metadata {
   struct Loan {
     GroupId group = kRootGroup;
     std::string id;
+    ManifestId manifest = 0;
   };
   // A part of a bucket, and who may have it.
   struct Closing {
@@ -135,6 +137,8 @@ class RoutedMetadata final : public Metadata {
   // nullopt: it is gone.
   task<Result<std::optional<Manifest>>> borrow(Context ctx, const Slice& share, std::vector<Loan>& loans);
   task<Result<void>> adopt(Context ctx, GroupId from, std::vector<ManifestId> ids, Adopted& adopted);
+  // Records in the lending groups which groups may adopt the contents. APPLIED, or what keeps the copy from being made.
+  task<Result<Outcome>> link_copy(Context ctx, const Table& known, Command& command, const std::vector<Loan>& loans);
   task<void> give_back(Context ctx, std::vector<Loan> loans);
 
   // One page of the entries of a request out of those of the ranges. `ask` gives a group's.

@@ -231,6 +231,7 @@ JournalPage decode(JournalList message) {
 }
 
 TreePage decode(TreePage message) { return message; }
+SharingPage decode(SharingPage message) { return message; }
 TierPage decode(TierPage message) { return message; }
 VersionLogPage decode(VersionLogPage message) { return message; }
 

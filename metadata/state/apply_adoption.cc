@@ -1,4 +1,5 @@
 #include "metadata/state/apply.h"
+#include "metadata/state/sharing.h"
 #include "metadata/wrapped_keys.h"
 
 namespace gabion::metadata::apply {
@@ -44,14 +45,14 @@ Result<Adoptable> Adoptable::of(Transaction& tx, const Step& step, const Adopted
   if (step.time_us < refused_before) return adoptable;
   for (const AdoptedManifest& each : adopted) {
     const bool own = each.id() >> kManifestIndexBits == step.made >> kManifestIndexBits;
-    if (!own || each.id() < step.made) adoptable.manifests_.emplace(each.id(), &each.manifest());
+    if (!own || each.id() < step.made) adoptable.manifests_.emplace(each.id(), &each);
   }
   return adoptable;
 }
 
 const Manifest* Adoptable::find(ManifestId id) const {
   const auto found = manifests_.find(id);
-  return found == manifests_.end() ? nullptr : found->second;
+  return found == manifests_.end() ? nullptr : &found->second->manifest();
 }
 
 Result<CommandResult> refuse_copies(Transaction& tx, const Step& step, RefuseCopies& command) {
@@ -89,6 +90,7 @@ Result<bool> refer_to(Transaction& tx, const Adoptable& adoptable, ManifestId id
     slice.clear_group();
     TRY_OK(refer_to(tx, adoptable, slice.manifest()));
   }
+  TRY_OK(link_lender(tx, adoptable.at(id)));
   TRY_OK(take_in(tx, id, manifest));
   return true;
 }

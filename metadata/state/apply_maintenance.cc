@@ -5,6 +5,7 @@
 #include "metadata/level.h"
 #include "metadata/state/apply.h"
 #include "metadata/state/journal_bounds.h"
+#include "metadata/state/sharing.h"
 #include "metadata/state/version_log.h"
 
 namespace gabion::metadata::apply {
@@ -65,16 +66,31 @@ Result<CommandResult> confirm_doomed(Transaction& tx, const Step& step, ConfirmD
   return result;
 }
 
-Result<CommandResult> finish_doomed(Transaction& tx, const Step& step, FinishDoomed& command) {
-  for (const ManifestId id : command.manifests()) {
-    Doomed doomed;
-    TRY(const bool found, tx.read(Table::other, keys::doomed(id), doomed));
-    if (!found) continue;
-    TRY(const bool alive, contents_live(tx, id));  // it came back from another group
-    if (!alive && !doomed.confirmed()) continue;
-    tx.erase(Table::other, keys::doomed(id));
-    --tx.totals().doomed;
+namespace {
+
+// `release` is null for contents that were erased. Of those the group may have only a trace.
+Result<void> finish_entry(Transaction& tx, ManifestId id, const FinishDoomed::Release* release) {
+  Doomed doomed;
+  TRY(const bool found, tx.read(Table::other, keys::doomed(id), doomed));
+  TRY(const bool alive, contents_live(tx, id));  // it came back from another group
+  if (!found) return alive || release != nullptr ? Result<void>() : erase_links(tx, id);
+  if (release != nullptr && release->doomed_us() != doomed.doomed_us()) return {};
+  if (!alive && !doomed.confirmed()) return {};
+  if (!alive && release == nullptr) TRY_OK(erase_links(tx, id));
+  if (!alive && release != nullptr) {
+    TRY(const bool is_current, release_links(tx, *release));
+    if (!is_current) return {};
   }
+  tx.erase(Table::other, keys::doomed(id));
+  --tx.totals().doomed;
+  return {};
+}
+
+}  // namespace
+
+Result<CommandResult> finish_doomed(Transaction& tx, const Step& step, FinishDoomed& command) {
+  for (const ManifestId id : command.manifests()) TRY_OK(finish_entry(tx, id, nullptr));
+  for (const FinishDoomed::Release& release : command.released()) TRY_OK(finish_entry(tx, release.contents(), &release));
   return CommandResult();
 }
 

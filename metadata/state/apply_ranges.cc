@@ -1,4 +1,5 @@
 #include "metadata/state/apply.h"
+#include "metadata/state/sharing.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -75,6 +76,7 @@ Result<CommandResult> split_range(Transaction& tx, const Step& step, SplitRange&
   child.set_group(command.child());
   tx.set_range(own);
   begin_trimming(tx);
+  TRY_OK(link_all_contents(tx, command.child()));
   return result;
 }
 

@@ -32,6 +32,7 @@ constexpr char kCount = 'o';
 constexpr char kOwnedBucket = 'O';
 constexpr char kCompleted = 'k';
 constexpr char kCompletedOrder = 'K';
+constexpr char kLinks = '&';
 constexpr char kLoan = 'l';
 constexpr char kRemembered = 'm';
 constexpr char kRememberedPlace = 'M';
@@ -265,6 +266,9 @@ std::string owned_bucket(std::string_view owner, std::string_view name) { return
 
 std::string all_buckets() { return {kBucketByName}; }
 std::string all_owned_buckets() { return {kOwnedBucket}; }
+std::string split_links() { return {kLinks}; }
+std::string copy_links(ManifestId contents) { return numbered(kLinks, contents); }
+std::string all_links() { return {kLinks}; }
 std::string all_doomed() { return {kDoomed}; }
 std::string all_references() { return {kReferences}; }
 std::string all_records() { return {kRecord}; }

@@ -107,6 +107,10 @@ std::string version_log_of(BucketId bucket);                                    
 std::string tier_move(ManifestId manifest);
 std::string tier_totals();
 std::string tier_queue(std::uint64_t tier, WallMicros due, ManifestId manifest);
+// See sharing.h.
+std::string split_links();
+std::string copy_links(ManifestId contents);
+std::string all_links();  // the prefix of both
 // The indexes of a disk. The values of the first two are stored keys (tree_rows.h).
 std::string node(BucketId disk, std::string_view id);             // of each live file and folder
 std::string folder(BucketId disk, std::uint64_t number);          // of each folder that has a row

@@ -2,6 +2,7 @@
 
 #include "metadata/state/apply.h"
 #include "metadata/state/counts.h"
+#include "metadata/state/sharing.h"
 #include "metadata/state/tiering.h"
 #include "metadata/state/tree.h"
 #include "metadata/state/version_log.h"
@@ -13,6 +14,7 @@ namespace {
 Result<CommandResult> skip_lost_numbers(Transaction& tx) {
   constexpr std::uint64_t kLostNumbersMax = std::uint64_t{1} << 36;  // a week of 100,000 commands a second
   TRY_OK(apply::remove_all_followers(tx));
+  TRY_OK(apply::link_all_contents(tx, kEveryGroup));  // the lost commands may have lent anything
   tx.set_skipped(tx.skipped() + kLostNumbersMax);
   tx.totals().sequence += kLostNumbersMax;
   return CommandResult();
@@ -82,7 +84,7 @@ Result<CommandResult> decide(Transaction& tx, const apply::Step& step, Command& 
   TRY(const bool fenced, apply::brings_fenced_key(tx, command));
   if (fenced) return apply::refuse(STALE, "key");
   TRY(const bool is_tiered, apply::shares_tier_blocks(tx, command));
-  if (is_tiered) return apply::refuse(SOURCE_GONE);
+  if (is_tiered || apply::is_unlinked_copy(tx, command)) return apply::refuse(SOURCE_GONE);
   if (command.has_within()) {
     TRY(const bool is_there, apply::Tree::is_at(tx, command.within()));
     if (!is_there) return apply::refuse(NODE_MISMATCH, "share");
@@ -179,6 +181,7 @@ Result<void> become_child(KvStore& store, const SplitRange& split, std::uint64_t
   if (!due) return Error(Errc::invalid, "the state is not that of the parent before the split");
   TRY_OK(apply::leave_past_to_parent(tx, split.at()));
   apply::leave_count_to_parent(tx, split.at());
+  TRY_OK(apply::link_all_contents(tx, tx.range()->group));
   OwnRange own;
   own.set_group(split.child());
   own.set_from(split.at());

@@ -47,6 +47,7 @@ void be_answered(const std::string& payload) {
   (void)world.run(remote.list_parts(ctx, 1, "k", "u", 0, 10));
   (void)world.run(remote.journal(ctx, kRootGroup, 1, 0, 10));
   (void)world.run(remote.repairs(ctx, kRootGroup, "", 10));
+  (void)world.run(remote.sharing(ctx, kRootGroup, {}));
   (void)world.run(remote.doomed(ctx, kRootGroup, 0, 10));
   (void)world.run(remote.manifests(ctx, kRootGroup, 0, 10));
   (void)world.run(remote.cluster_state(ctx));

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -83,12 +84,15 @@ class MemoryGroups final : public rpc::Handler {
   unsigned lose_one_in = 0;  // answers to commands; 0: none
   // What others do between the asking and the answer, and before who asked has it.
   std::function<task<void>(metadata::ReadRequest)> before_read, after_read;
+  std::function<task<void>(metadata::Command)> before_commit;
+  std::set<GroupId> unreachable;
 
   task<Result<rpc::Reply>> handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) override {
     co_await travel();
     metadata::ReadRequest read;
     const bool asked = method == rpc::Method::metadata_read && read.ParseFromString(header);
     if (asked && before_read) co_await before_read(read);
+    if (metadata::Command sent; before_commit && !asked && sent.ParseFromString(header)) co_await before_commit(std::move(sent));
     auto reply = co_await service_.handle(ctx, peer, method, std::move(header), std::move(payload));
     if (asked && after_read) co_await after_read(std::move(read));
     co_await travel();
@@ -102,7 +106,7 @@ class MemoryGroups final : public rpc::Handler {
  private:
   metadata::Metadata* find(GroupId group) {
     const auto it = groups_.find(group);
-    return it == groups_.end() ? nullptr : it->second.get();
+    return it == groups_.end() || unreachable.contains(group) ? nullptr : it->second.get();
   }
   void add(GroupId id, std::unique_ptr<MemoryMetadata> group) {
     group->on_split = [this](const metadata::SplitRange& split, std::shared_ptr<metadata::MemoryImage> image) {

@@ -15,6 +15,7 @@
 #include "metadata/state/directory_reads.h"
 #include "metadata/state/reads.h"
 #include "metadata/state/state_machine.h"
+#include "metadata/state/sharing.h"
 #include "metadata/state/tiering.h"
 #include "metadata/state/tree_reads.h"
 #include "metadata/state/version_log.h"
@@ -150,6 +151,9 @@ class MemoryMetadata : public metadata::Metadata {
   task<Result<std::vector<metadata::ManifestId>>> live_manifests(Context, metadata::GroupId,
                                                                  std::vector<metadata::ManifestId> ids) override {
     co_return metadata::reads::live_manifests(kv_, std::move(ids));
+  }
+  task<Result<metadata::SharingPage>> sharing(Context, metadata::GroupId, metadata::SharingRequest request) override {
+    co_return metadata::reads::sharing(state(), request);
   }
   task<Result<VersionedClusterState>> cluster_state(Context) override {
     co_return metadata::reads::cluster_state(state(), ReadMode::wait);
