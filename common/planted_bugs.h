@@ -60,6 +60,8 @@ enum class Bug {
   orphans_late_note,         // drive positions are recorded after the fence
   orphans_of_one_group,      // it reads the manifests of group 0 only
   orphans_deleted,           // it ignores the garbage collection queue
+  orphans_trust_index,       // it reads a block index that was not rewritten after the fence
+  rebalance_last_ring_only,  // a rebalance compares the ring with only the newest of the previous ones
 
   // Sync client
   sync_upload_unconditionally,  // an upload does not name the revision that it replaces

@@ -1,5 +1,6 @@
 # metadata: the replicated state machine over RocksDB and its log. The gateway includes metadata.h and records.pb.h only.
-gabion_protobuf(metadata_records SOURCES records.proto sharing.proto tiering.proto tree.proto version_log.proto remote/rpc.proto)
+gabion_protobuf(metadata_records
+  SOURCES records.proto block_index.proto sharing.proto tiering.proto tree.proto version_log.proto remote/rpc.proto)
 
 if(GABION_PCH)
   file(CONFIGURE OUTPUT pch.cc CONTENT "")

@@ -40,6 +40,8 @@ inline constexpr Level kLevelLinks = 2;
 inline constexpr Level kLevelEdges = 2;
 // Also level 2: attached repositories, Object Lock on backups, and restores of a tenant, of one key or against an order.
 inline constexpr Level kLevelRestores = 2;
+// Also level 2: the block index, and jobs that work by partition.
+inline constexpr Level kLevelBlockIndex = 2;
 
 // Also level 2: storage classes on other S3 servers.
 inline constexpr Level kLevelTiers = 2;

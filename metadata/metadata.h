@@ -34,6 +34,8 @@ class VersionLogRequest;  // version_log.proto
 class VersionLogPage;
 class TierRequest;  // tiering.proto
 class TierPage;
+class BlockRequest;  // block_index.proto
+class BlockPage;
 // Group 0 has the cluster's state and the directory of buckets; and keys like any other, as far as they were not split off.
 using GroupId = std::uint32_t;
 inline constexpr GroupId kRootGroup = 0;
@@ -349,6 +351,8 @@ class Metadata {
   virtual task<Result<VersionLogPage>> version_log(Context ctx, VersionLogRequest request) = 0;
   // From kLevelTiers on. Callers include metadata/tiering.pb.h.
   virtual task<Result<TierPage>> tiering(Context ctx, GroupId group, TierRequest request) = 0;
+  // Release 0.2.0 answers Errc::invalid too. Callers include metadata/block_index.pb.h.
+  virtual task<Result<BlockPage>> blocks(Context ctx, GroupId group, BlockRequest request) = 0;
   // Both are answered from the leader's memory, and include every change that was acknowledged before the call.
   virtual task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) = 0;
   virtual task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) = 0;

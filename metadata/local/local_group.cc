@@ -4,6 +4,7 @@
 #include "common/disk/drive_full.h"
 #include "common/log.h"
 #include "metadata/loans.h"
+#include "metadata/state/block_index.h"
 #include "metadata/state/directory_reads.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/reads.h"
@@ -309,6 +310,11 @@ task<Result<TreePage>> LocalGroup::tree(Context ctx, TreeRequest request) {
 task<Result<TierPage>> LocalGroup::tiering(Context ctx, GroupId, TierRequest wanted) {
   return read<TierPage>(ctx, Where::reader,
                         [wanted](const reads::State& state, ReadMode) { return reads::tiering(state.store, wanted); });
+}
+
+task<Result<BlockPage>> LocalGroup::blocks(Context ctx, GroupId, BlockRequest wanted) {
+  return read<BlockPage>(ctx, Where::reader,
+                         [wanted](const reads::State& state, ReadMode) { return reads::blocks(state, wanted); });
 }
 
 task<Result<VersionLogPage>> LocalGroup::version_log(Context ctx, VersionLogRequest request) {

@@ -7,6 +7,7 @@
 
 #include "common/backoff.h"
 #include "common/check.h"
+#include "metadata/block_index.pb.h"
 #include "metadata/remote/remote_metadata.h"
 #include "metadata/tiering.pb.h"
 #include "metadata/tree.pb.h"
@@ -320,6 +321,10 @@ task<Result<TreePage>> ClusterMetadata::tree(Context ctx, TreeRequest request) {
 
 task<Result<TierPage>> ClusterMetadata::tiering(Context ctx, GroupId group, TierRequest wanted) {
   return persist<TierPage>(ctx, Kind::read, [group, wanted](Metadata& to, Context c) { return to.tiering(c, group, wanted); });
+}
+
+task<Result<BlockPage>> ClusterMetadata::blocks(Context ctx, GroupId group, BlockRequest wanted) {
+  return persist<BlockPage>(ctx, Kind::read, [group, wanted](Metadata& to, Context c) { return to.blocks(c, group, wanted); });
 }
 
 task<Result<VersionLogPage>> ClusterMetadata::version_log(Context ctx, VersionLogRequest request) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "metadata/block_index.pb.h"
 #include "metadata/remote/rpc_values.h"
 #include "metadata/tiering.pb.h"
 
@@ -247,6 +248,12 @@ task<Result<TierPage>> RemoteMetadata::tiering(Context ctx, GroupId, TierRequest
   ReadRequest request;
   *request.mutable_tiering() = std::move(wanted);
   return read<TierPage, TierPage>(ctx, std::move(request));
+}
+
+task<Result<BlockPage>> RemoteMetadata::blocks(Context ctx, GroupId, BlockRequest wanted) {
+  ReadRequest request;
+  *request.mutable_blocks() = std::move(wanted);
+  return read<BlockPage, BlockPage>(ctx, std::move(request));
 }
 
 task<Result<VersionLogPage>> RemoteMetadata::version_log(Context ctx, VersionLogRequest wanted) {

@@ -51,6 +51,7 @@ class RemoteMetadata final : public Metadata {
   task<Result<TreePage>> tree(Context ctx, TreeRequest request) override;
   task<Result<VersionLogPage>> version_log(Context ctx, VersionLogRequest request) override;
   task<Result<TierPage>> tiering(Context ctx, GroupId group, TierRequest request) override;
+  task<Result<BlockPage>> blocks(Context ctx, GroupId group, BlockRequest request) override;
   task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) override;
   task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) override;
   task<Result<Revisions>> revisions(Context ctx) override;

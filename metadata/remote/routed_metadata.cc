@@ -5,6 +5,7 @@
 #include "common/async.h"
 #include "common/check.h"
 #include "common/log.h"
+#include "metadata/block_index.pb.h"
 #include "metadata/cluster/splits.h"
 #include "metadata/deduplicated.h"
 #include "metadata/level.h"
@@ -157,6 +158,10 @@ task<Result<TreePage>> RoutedMetadata::tree(Context ctx, TreeRequest request) {
 
 task<Result<TierPage>> RoutedMetadata::tiering(Context ctx, GroupId group_id, TierRequest wanted) {
   return group(group_id).tiering(ctx, group_id, std::move(wanted));
+}
+
+task<Result<BlockPage>> RoutedMetadata::blocks(Context ctx, GroupId group_id, BlockRequest wanted) {
+  return group(group_id).blocks(ctx, group_id, std::move(wanted));
 }
 
 task<Result<VersionLogPage>> RoutedMetadata::version_log(Context ctx, VersionLogRequest request) {

@@ -65,6 +65,7 @@ Revisions decode(const RevisionsAnswer& message);
 TreePage decode(TreePage message);
 SharingPage decode(SharingPage message);
 TierPage decode(TierPage message);
+BlockPage decode(BlockPage message);
 VersionLogPage decode(VersionLogPage message);
 CommandResult decode(CommandResult message);
 

@@ -4,6 +4,7 @@
 #include "common/bytes.h"
 #include "metadata/level.h"
 #include "metadata/state/apply.h"
+#include "metadata/state/block_index.h"
 #include "metadata/state/journal_bounds.h"
 #include "metadata/state/sharing.h"
 #include "metadata/state/version_log.h"
@@ -81,6 +82,7 @@ Result<void> finish_entry(Transaction& tx, ManifestId id, const FinishDoomed::Re
     TRY(const bool is_current, release_links(tx, *release));
     if (!is_current) return {};
   }
+  if (!alive) unindex_doomed(tx, doomed);
   tx.erase(Table::other, keys::doomed(id));
   --tx.totals().doomed;
   return {};

@@ -21,6 +21,8 @@ constexpr char kKeyFence = 'F';
 constexpr char kOwnRange = 'g';
 constexpr char kSkipped = 'G';
 constexpr char kDigest = 'H';
+constexpr char kIndexedBlock = 'h';
+constexpr char kBlockIndexState = 'W';
 constexpr char kUncounted = 'i';
 constexpr char kTrimMark = 'j';
 constexpr char kFollowers = 'J';
@@ -251,6 +253,15 @@ std::string expiry_from(WallMicros sweep_at) { return numbered(kExpiry, sweep_at
 std::string expiry(WallMicros sweep_at, BucketId bucket, std::string_view key) {
   return expiry_from(sweep_at) + rows_from(bucket, key);
 }
+
+std::string indexed_block(std::string_view block, ManifestId manifest) {
+  std::string out = all_indexed_blocks();
+  out.append(block);
+  append_be64(out, manifest);
+  return out;
+}
+std::string all_indexed_blocks() { return std::string(1, kIndexedBlock); }
+std::string block_index_state() { return std::string(1, kBlockIndexState); }
 
 std::string tier_move(ManifestId manifest) { return numbered(kTierMove, manifest); }
 std::string tier_totals() { return std::string(1, kTierTotals); }

@@ -103,6 +103,10 @@ std::string trim_mark(BucketId bucket);                                         
 std::string followers(BucketId bucket);                                          // see version_log.h, as the next two
 std::string version_log(BucketId bucket, std::uint64_t order);
 std::string version_log_of(BucketId bucket);                                     // prefix
+// See block_index.h.
+std::string indexed_block(std::string_view block, ManifestId manifest);
+std::string all_indexed_blocks();
+std::string block_index_state();
 // See tiering.h.
 std::string tier_move(ManifestId manifest);
 std::string tier_totals();

@@ -2,6 +2,7 @@
 #include <unordered_set>
 
 #include "metadata/state/apply.h"
+#include "metadata/state/block_index.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -112,6 +113,7 @@ Result<void> doom_blocks(Transaction& tx, const Step& step, ManifestId id, Manif
   for (Block& block : *manifest.mutable_blocks()) {
     if (live.contains(block.id())) {
       TRY_OK(pass_repair_on(tx, step, block.id()));
+      unindex_block(tx, id, block);
       continue;
     }
     TRY_OK(forget_repair(tx, block.id()));

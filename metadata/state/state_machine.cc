@@ -1,6 +1,7 @@
 #include "metadata/state/state_machine.h"
 
 #include "metadata/state/apply.h"
+#include "metadata/state/block_index.h"
 #include "metadata/state/counts.h"
 #include "metadata/state/sharing.h"
 #include "metadata/state/tiering.h"
@@ -62,6 +63,7 @@ Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command
     case Command::kDropSlices: return apply::drop_slices(tx, step, *command.mutable_drop_slices());
     case Command::kRaiseLevel: return apply::raise_level(tx, command.raise_level());
     case Command::kCountCurrent: return apply::count_current(tx, command.count_current());
+    case Command::kIndexBlocks: return apply::index_blocks(tx, command.index_blocks());
     case Command::kFollowBucket: return apply::follow_bucket(tx, step, command.follow_bucket());
     case Command::kSkipLostNumbers: return skip_lost_numbers(tx);
     case Command::kReserveBlocks: return apply::reserve_blocks(tx, step, command.reserve_blocks().move());

@@ -278,6 +278,7 @@ void ClusterDuties::order(const Orders& orders) {
     assignment.paused = work->paused;
     assignment.movers_settled = work->movers_settled;
     assignment.writers_settled = work->writers_settled;
+    assignment.by_partition = work->by_partition;
     move = assignment;
   }
   workers_->rebalancer.assign(move);

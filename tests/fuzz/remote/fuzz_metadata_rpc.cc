@@ -54,6 +54,7 @@ void be_answered(const std::string& payload) {
   (void)world.run(remote.statistics(ctx));
   (void)world.run(remote.bucket_page(ctx, "", 10));
   (void)world.run(remote.tree(ctx, {}));
+  (void)world.run(remote.blocks(ctx, kRootGroup, {}));
   (void)world.run(remote.changed_buckets(ctx, kRootGroup, 0));
   (void)world.run(remote.directory_changes(ctx, 0));
 }

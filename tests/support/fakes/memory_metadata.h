@@ -12,6 +12,7 @@
 #include "common/check.h"
 #include "metadata/loans.h"
 #include "metadata/metadata.h"
+#include "metadata/state/block_index.h"
 #include "metadata/state/directory_reads.h"
 #include "metadata/state/reads.h"
 #include "metadata/state/state_machine.h"
@@ -170,6 +171,9 @@ class MemoryMetadata : public metadata::Metadata {
   task<Result<metadata::TreePage>> tree(Context, metadata::TreeRequest request) override {
     if (on_read) on_read("tree");
     co_return metadata::reads::tree(state(), request, ReadMode::wait);
+  }
+  task<Result<metadata::BlockPage>> blocks(Context, metadata::GroupId, metadata::BlockRequest request) override {
+    co_return metadata::reads::blocks(state(), request);
   }
   task<Result<metadata::TierPage>> tiering(Context, metadata::GroupId, metadata::TierRequest request) override {
     co_return metadata::reads::tiering(state().store, request);
