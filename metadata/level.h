@@ -38,6 +38,8 @@ inline constexpr Level kLevelEventHealth = 2;
 inline constexpr Level kLevelLinks = 2;
 // Also level 2: edge caches, which an older node would leave out of receipts.
 inline constexpr Level kLevelEdges = 2;
+// Also level 2: ranges that merge.
+inline constexpr Level kLevelMerges = 2;
 // Also level 2: attached repositories, Object Lock on backups, and restores of a tenant, of one key or against an order.
 inline constexpr Level kLevelRestores = 2;
 // Also level 2: the block index, and jobs that work by partition.

@@ -47,6 +47,7 @@ Purpose purpose_of(const Command& command) {
     case Command::kChangeRecords:    // whoever is shut out must be so on full drives too
     case Command::kSetClusterState:  // replacing a drive must be possible on full ones
       return Purpose::frees_space;
+    case Command::kMergeRange: return command.merge_range().has_rows() ? Purpose::takes_space : Purpose::frees_space;
     case Command::kSetDocument:
       return command.set_document().kind() == DOCUMENT_LIFECYCLE ? Purpose::frees_space : Purpose::takes_space;
     default: return Purpose::takes_space;
@@ -59,6 +60,7 @@ bool store_failed(const Error& error) {
 }
 
 Error being_replaced() { return {Errc::unavailable, "the metadata state of this node is being replaced"}; }
+Error being_merged() { return {Errc::moved, "the metadata group is being merged into another one"}; }
 Error not_open() { return {Errc::not_leader, "this node is not a member of the group"}; }
 
 }  // namespace
@@ -147,6 +149,7 @@ task<Result<Value>> LocalGroup::read(Context ctx, Where where, Read read) {
     auto view = host.current();
     if (view == nullptr) view = co_await run_on(options_.commit, settled(host));
     if (view == nullptr) co_return being_replaced();
+    if (view->range->frozen) co_return being_merged();
     const reads::State state{*view->store, *view->range};
     Result<Value> result = where == Where::cached_first ? read(state, ReadMode::cached_only) : Error(Errc::would_block, "");
     if (!result && result.error().code == Errc::would_block) {
@@ -331,6 +334,7 @@ task<Result<std::shared_ptr<const RecentChanges>>> LocalGroup::recent_changes(Co
   auto view = host.current();
   if (view == nullptr) view = co_await run_on(options_.commit, settled(host));
   if (view == nullptr) co_return being_replaced();
+  if (view->range->frozen) co_return being_merged();
   co_return view->changes;
 }
 

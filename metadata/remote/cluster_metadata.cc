@@ -127,6 +127,10 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
   bool sent = false;  // it may have been carried out
   std::optional<Error> failed;
   for (unsigned attempt = 0;; ++attempt) {
+    if (retired_.load()) {
+      if (sent) break;
+      co_return Error(Errc::moved, "the metadata group was merged into another one");
+    }
     if (const auto chosen = choose(attempt, avoided)) {
       Context limited = ctx;
       limited.deadline = alone() ? give_up : std::min(give_up, options_.clock->now() + options_.attempt);

@@ -43,6 +43,8 @@ class ClusterMetadata final : public Metadata {
 
   // The nodes that may lead the group, in the order in which they are asked. This one is among them or not.
   void set_members(std::vector<NodeId> members);
+  // The group was merged away: calls end with `moved` instead of looking for its leader.
+  void retire() { retired_.store(true); }
   // Who leads, as far as this node knows. 0: unknown.
   NodeId leader() const;
   // Whether calls are answered by this node's own member, as far as this node knows.
@@ -106,6 +108,7 @@ class ClusterMetadata final : public Metadata {
 
   const ClusterMetadataOptions options_;
   std::atomic<bool> alone_{options_.local != nullptr};  // there is a local member, and no remote one
+  std::atomic<bool> retired_{false};
   mutable std::mutex mutex_;
   std::vector<std::shared_ptr<RemoteMetadata>> remotes_;
   std::vector<NodeId> members_;

@@ -118,8 +118,11 @@ task<Result<std::optional<Manifest>>> RoutedMetadata::borrow(Context ctx, const 
   lend.mutable_lend_manifest()->set_manifest(share.manifest());
   lend.mutable_lend_manifest()->set_loan(loan.id);
   loans.push_back(std::move(loan));
-  CO_TRY(const auto lent, co_await commit(ctx, std::move(lend)));
-  if (lent.outcome() != APPLIED) co_return std::optional<Manifest>();
+  const auto lent = co_await commit(ctx, std::move(lend));
+  // A group that is being merged away has lent nothing, and the caller reads the source again.
+  if (has_moved(lent)) loans.pop_back();
+  else if (!lent) co_return lent.error();
+  if (!lent || lent->outcome() != APPLIED) co_return std::optional<Manifest>();
   CO_TRY(auto found, co_await manifest(ctx, share.group(), share.manifest()));
   co_return std::optional(std::move(found));
 }

@@ -37,7 +37,13 @@ void RoutedMetadata::follow(const VersionedClusterState& current) {
         field("error", table.error().message));
     return;
   }
-  if (*table != *table_.load()) table_.store(std::make_shared<const Table>(*std::move(table)));
+  const auto before = table_.load();
+  if (*table == *before) return;
+  const auto after = std::make_shared<const Table>(*std::move(table));
+  table_.store(after);
+  for (const GroupId id : before->groups()) {
+    if (after->heir(id) != id) group(id).retire();
+  }
 }
 
 task<Result<void>> RoutedMetadata::pause(Context ctx, Attempts& attempts) {
@@ -145,7 +151,14 @@ task<Result<std::vector<GroupId>>> RoutedMetadata::groups_of(Context ctx, std::v
 }
 
 task<Result<Manifest>> RoutedMetadata::manifest(Context ctx, GroupId group_id, ManifestId id) {
-  return group(group_id).manifest(ctx, group_id, id);
+  Attempts attempts;
+  for (;;) {
+    const auto held = table();
+    const GroupId heir = held->heir(group_id);
+    auto found = co_await group(heir).manifest(ctx, heir, id);
+    if (!has_moved(found)) co_return found;
+    CO_CHECK(co_await look_again(ctx, *held, attempts));
+  }
 }
 
 // No range begins inside a disk, so the group of its first key has all of it.

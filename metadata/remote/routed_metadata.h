@@ -1,6 +1,6 @@
 // RoutedMetadata is the Metadata that gateways use: it knows from the cluster's state which group has which keys, asks that
-// group, and when the keys have moved meanwhile, the one that has them now. Nobody who uses it ever sees `moved`; what is left to
-// them is what ClusterMetadata leaves to them.
+// group, and when the keys have moved meanwhile, the one that has them now. Callers see `moved` only when they name a group
+// that is being merged away, or has been; otherwise what ClusterMetadata leaves to them.
 // What goes over several groups is put together here: listings, the deletion of many objects or of a bucket, copies from one
 // group to another. With one group it costs nothing but the look at the table.
 // Thread-safe. Everything in the options outlives it.

@@ -19,6 +19,7 @@ Result<OwnRange> own_range(Transaction& tx) {
 }  // namespace
 
 bool belongs_elsewhere(const GroupRange& range, const Command& command) {
+  if (range.frozen) return !command.has_merge_range();
   switch (command.op_case()) {
     case Command::kPutObject: return elsewhere(range, command.put_object());
     case Command::kRenameObject: return elsewhere(range, command.rename_object());
@@ -59,6 +60,7 @@ Result<CommandResult> decide_split(Transaction& tx, const SplitRange& command, b
     return child.start() == command.at() ? CommandResult() : refuse(STALE, "the group was split off elsewhere");
   }
   const GroupRange& range = *tx.range();
+  if (range.frozen) return refuse(MOVED);
   if (command.child() == range.group) return refuse(STALE, "a group cannot be split off from itself");
   if (command.at() <= range.from || !range.owns(command.at())) return refuse(STALE, "it is not within the range of the group");
   due = true;

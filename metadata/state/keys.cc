@@ -304,6 +304,48 @@ std::string all_usage() { return {kUsage}; }
 std::string all_ended_usage() { return {kEndedUsage}; }
 std::string all_counts() { return {kCount}; }
 
+InMerge in_merge(char kind) {
+  switch (kind) {
+    case kTotals:
+    case kOwnRange:
+    case kSkipped:
+    case kKeyFence:
+    case kRemembered:
+    case kRememberedPlace:
+    case kCompleted:
+    case kCompletedOrder:
+    case kReferences:
+    case kContents:
+    case kBlockOf:
+    case kDeduplicated:
+    case kCompressed:
+    case kIndexedBlock:
+    case kBlockIndexState:
+    case kTierQueue:
+    case kTierTotals: return InMerge::dropped;
+    case kNullVersion:
+    case kExpiry:
+    case kPendingKey:
+    case kUploadOrder:
+    case kEndedUsage:
+    case kDigest:
+    case kNode:
+    case kFolder:
+    case kMovedContent: return InMerge::copied;
+    case kAccess: return InMerge::access;
+    case kUsage: return InMerge::usage;
+    case kCount: return InMerge::count;
+    case kTrimMark: return InMerge::trim_mark;
+    case kFollowers: return InMerge::followers;
+    case kUpload: return InMerge::upload;
+    case kPart: return InMerge::part;
+    case kTierMove: return InMerge::tier_move;
+    case kCopiesRefused: return InMerge::copies_refused;
+    case kLinks: return InMerge::links;
+    default: return InMerge::waits;
+  }
+}
+
 std::optional<UploadOrder> parse_upload_order(std::string_view row) {
   if (row.size() < 1 + kBucketSize || row[0] != kUploadOrder) return std::nullopt;
   row.remove_prefix(1 + kBucketSize);

@@ -152,6 +152,16 @@ std::string all_trim_marks();
 std::string all_followers();
 std::string all_version_logs();
 
+// What a merge does with a row of the table `other`, by its first byte. See docs/design/range-merges.md.
+enum class InMerge {
+  waits,    // until the source has no such row
+  dropped,  // the target rebuilds it, has its own, or does not need it
+  copied,
+  // These have a rule of their own.
+  access, usage, count, trim_mark, followers, upload, part, tier_move, copies_refused, links,
+};
+InMerge in_merge(char kind);
+
 // The parts of upload_order(): nullopt when it is not one.
 struct UploadOrder {
   std::string_view key;

@@ -3,6 +3,7 @@
 #include "metadata/state/apply.h"
 #include "metadata/state/block_index.h"
 #include "metadata/state/counts.h"
+#include "metadata/state/merge.h"
 #include "metadata/state/sharing.h"
 #include "metadata/state/tiering.h"
 #include "metadata/state/tree.h"
@@ -48,6 +49,7 @@ Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command
     case Command::kOpenBucket: return apply::open_bucket(tx, step, *command.mutable_open_bucket());
     case Command::kSplitRange: return apply::split_range(tx, step, *command.mutable_split_range());
     case Command::kTrimRange: return apply::trim_range(tx, step, *command.mutable_trim_range());
+    case Command::kMergeRange: return apply::merge_range(tx, step, command.merge_range());
     case Command::kSetRings: return apply::set_rings(tx, step, *command.mutable_set_rings());
     case Command::kLendManifest: return apply::lend_manifest(tx, step, *command.mutable_lend_manifest());
     case Command::kEndLoan: return apply::end_loan(tx, step, *command.mutable_end_loan());
@@ -155,8 +157,8 @@ Result<std::string> StateMachine::apply(std::uint64_t index, std::string_view co
     TRY(const CommandResult decided, decide(tx_, step, command_));
     TRY_OK(apply::log_versions(tx_, step));
     result = decided.SerializeAsString();
-    // Who is sent on to another group says the same there, and perhaps here again.
-    if (decided.outcome() != MOVED) TRY_OK(apply::remember(tx_, command_.id(), *result));
+    // Who is sent on to another group says the same there, and perhaps here again. A merge keeps its own record.
+    if (decided.outcome() != MOVED && !command_.has_merge_range()) TRY_OK(apply::remember(tx_, command_.id(), *result));
   }
   tx_.totals().index = index;
   return *std::move(result);

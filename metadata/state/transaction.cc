@@ -20,7 +20,7 @@ constexpr std::size_t kNumbersOffset = 8 + 16;
 constexpr std::string_view kPastAllRows = "\xff";  // no bucket id and no kind of row begins with this byte
 
 std::shared_ptr<const GroupRange> range_of(const OwnRange& own) {
-  return std::make_shared<const GroupRange>(GroupRange{own.group(), own.from(), own.to()});
+  return std::make_shared<const GroupRange>(GroupRange{own.group(), own.from(), own.to(), own.verdict() == OwnRange::FROZEN});
 }
 
 }  // namespace

@@ -450,6 +450,7 @@ Level level_needed(const Command& command) {
     return kLevelImports;
   }
   switch (command.op_case()) {
+    case Command::kMergeRange: return kLevelMerges;
     case Command::kSkipLostNumbers:
     case Command::kFollowBucket: return kLevelFollowers;
     case Command::kSetClusterState: {

@@ -79,6 +79,9 @@ class MemoryGroups final : public rpc::Handler {
     }
   }
 
+  // Its replicas are gone after a merge. Requests that are under way may still use it.
+  void drop(GroupId group) { dropped_.push_back(std::move(groups_.extract(group).mapped())); }
+
   // --- Faults ---
   Duration slowest{};        // of the way in, and of the way out
   unsigned lose_one_in = 0;  // answers to commands; 0: none
@@ -93,6 +96,7 @@ class MemoryGroups final : public rpc::Handler {
     const bool asked = method == rpc::Method::metadata_read && read.ParseFromString(header);
     if (asked && before_read) co_await before_read(read);
     if (metadata::Command sent; before_commit && !asked && sent.ParseFromString(header)) co_await before_commit(std::move(sent));
+    if (asked && find(read.group()) != nullptr && at(read.group()).range().frozen) co_return Error(Errc::moved, "it is frozen");
     auto reply = co_await service_.handle(ctx, peer, method, std::move(header), std::move(payload));
     if (asked && after_read) co_await after_read(std::move(read));
     co_await travel();
@@ -128,6 +132,7 @@ class MemoryGroups final : public rpc::Handler {
 
   sim::SimWorld& world_;
   std::map<GroupId, std::unique_ptr<MemoryMetadata>> groups_;
+  std::vector<std::unique_ptr<MemoryMetadata>> dropped_;
   metadata::MetadataService service_;
 };
 
