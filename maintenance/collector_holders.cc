@@ -70,6 +70,9 @@ class HolderSearch {
     for (GcCandidate* const candidate : candidates) walks_.push_back({.entry = candidate, .last_use = candidate->doomed_us});
     std::ranges::stable_sort(walks_, {}, [](const HolderWalk& walk) { return walk.entry->contents; });
     for (const GroupId group : needs_.table.groups) heirs_[group] = group;
+    for (const metadata::RangeInfo& range : needs_.table.state.ranges()) {
+      for (const GroupId ended : range.absorbed()) heirs_[ended] = range.group();
+    }
   }
 
   task<Result<void>> run() {

@@ -317,7 +317,7 @@ task<void> Collector::erase_traces(Context ctx, Batch& batch) {
     std::erase_if(ids, [&](ManifestId id) { return !std::ranges::binary_search(batch.dead, id); });
     if (!ids.empty() && !failures_.contains(group)) {
       metadata::Command command;
-      command.mutable_finish_doomed()->mutable_manifests()->Add(ids.begin(), ids.end());
+      command.mutable_finish_doomed()->mutable_erased()->Add(ids.begin(), ids.end());
       const auto done = co_await repeat_in(ctx, group, std::move(command));
       if (done) continue;
       failures_.add(group, done.error());
@@ -337,7 +337,7 @@ task<Result<void>> Collector::finish_batch(Context ctx, Pass& pass, Batch& batch
   if (batch.dead.empty() && batch.living.empty()) co_return Result<void>();
   metadata::Command command;
   metadata::FinishDoomed& finish = *command.mutable_finish_doomed();
-  finish.mutable_manifests()->Add(batch.dead.begin(), batch.dead.end());
+  (batch.has_links ? finish.mutable_erased() : finish.mutable_manifests())->Add(batch.dead.begin(), batch.dead.end());
   for (const GcCandidate& entry : batch.living) {
     if (batch.has_links)
       *finish.add_released() = release_of(entry);

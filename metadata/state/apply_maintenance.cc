@@ -69,12 +69,24 @@ Result<CommandResult> confirm_doomed(Transaction& tx, const Step& step, ConfirmD
 
 namespace {
 
-// `release` is null for contents that were erased. Of those the group may have only a trace.
+Result<void> finish_erased(Transaction& tx, ManifestId id) {
+  Doomed doomed;
+  TRY(const bool found, tx.read(Table::other, keys::doomed(id), doomed));
+  if (found && !doomed.confirmed()) return {};
+  if (found) {
+    unindex_doomed(tx, doomed);
+    tx.erase(Table::other, keys::doomed(id));
+    --tx.totals().doomed;
+  }
+  return erase_links(tx, id);
+}
+
+// `release` is null for a collector below kLevelLinks.
 Result<void> finish_entry(Transaction& tx, ManifestId id, const FinishDoomed::Release* release) {
   Doomed doomed;
   TRY(const bool found, tx.read(Table::other, keys::doomed(id), doomed));
+  if (!found) return {};
   TRY(const bool alive, contents_live(tx, id));  // it came back from another group
-  if (!found) return alive || release != nullptr ? Result<void>() : erase_links(tx, id);
   if (release != nullptr && release->doomed_us() != doomed.doomed_us()) return {};
   if (!alive && !doomed.confirmed()) return {};
   if (!alive && release == nullptr) TRY_OK(erase_links(tx, id));
@@ -92,6 +104,7 @@ Result<void> finish_entry(Transaction& tx, ManifestId id, const FinishDoomed::Re
 
 Result<CommandResult> finish_doomed(Transaction& tx, const Step& step, FinishDoomed& command) {
   for (const ManifestId id : command.manifests()) TRY_OK(finish_entry(tx, id, nullptr));
+  for (const ManifestId id : command.erased()) TRY_OK(finish_erased(tx, id));
   for (const FinishDoomed::Release& release : command.released()) TRY_OK(finish_entry(tx, release.contents(), &release));
   return CommandResult();
 }

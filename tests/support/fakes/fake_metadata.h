@@ -87,6 +87,8 @@ class FakeMetadata final : public BareMetadata {
         break;
       case metadata::Command::kFinishDoomed:
         for (const ManifestId id : command.finish_doomed().manifests()) doomed_.erase(id);
+        for (const ManifestId id : command.finish_doomed().erased()) doomed_.erase(id);
+        for (const auto& release : command.finish_doomed().released()) doomed_.erase(release.contents());
         break;
       case metadata::Command::kReplaceBlocks:
         result.set_outcome(replace(command.replace_blocks()));
