@@ -99,7 +99,8 @@ class Collector {
   task<std::vector<metadata::GroupId>> read_backlog(Context ctx);
   // Repeats the command while there is more to do, until `until`. One command at a time in a group, so clients keep their share
   // of the commits.
-  task<Result<void>> repeat_in(Context ctx, metadata::GroupId group, metadata::Command command, TimePoint until = TimePoint::max());
+  task<Result<void>> repeat_in(Context ctx, metadata::GroupId group, metadata::Command command,
+                               TimePoint until = TimePoint::max());
   // What deduplicated writes kept that commit nothing, and what large objects that are gone referred to.
   task<Result<void>> end_abandoned(Context ctx);
   task<void> drop_slices(Context ctx);
