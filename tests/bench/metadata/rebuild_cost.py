@@ -15,7 +15,7 @@ from pathlib import Path
 
 from many_objects import MIB, RATIO_MAX, Store
 from operator_cli import admin
-from outcome import check, run_test, say
+from outcome import check, run_test, say, wait_until
 from server import Server
 
 LARGE = 64 * MIB
@@ -35,6 +35,7 @@ class RebuiltStore(Store):
             client.create_bucket("large")
             for number in range(len(client.list("large")), self.drive_bytes * DATA_SHARDS // LARGE):
                 check(client.put("large", str(number), content).ok, "storing a large object")
+            wait_until(lambda: self.server.metric_sum("gabion_block_index_complete"), 1800, "the index is complete", step=0.5)
 
     def rebuild(self):
         """CPU-seconds."""
