@@ -2,46 +2,19 @@
 disk's change feed continue, and a recent split stays."""
 
 import os
-from datetime import datetime, timedelta, timezone
-from unittest import mock
 
+from aging_cluster import PATIENCE, replicas, shared_clock, split, start_cluster, wait_healthy
 from backups import check_saved
 from disaster import Repository, flush
 from disk_api import DiskApi
 from disk_tenant import succeeds
 from one_of_everything import set_versioning, upload, versions_of
-from operator_cli import admin, admin_json, joiner, wait_code, wait_status
+from operator_cli import admin, admin_json, wait_code
 from outcome import check, check_equal, run_test, say, wait_until
 from s3 import xml_text
-from server import Server, free_port
-from shifted import DAY, SharedShift
+from shifted import DAY
 
 BUCKETS = ("cut", "whole", "limited")
-PATIENCE = 400
-
-
-def start_cluster(directory, clock):
-    first = Server(directory / "n1", drives=2, arguments=["--cluster-listen", f"127.0.0.1:{free_port()}"])
-    nodes = []
-    for number in (1, 2, 3):
-        node = joiner(first, directory / f"n{number}", 2) if nodes else first
-        node.environment.update(clock.environment)
-        node.admin_environment = clock.environment
-        nodes.append(node.start())
-    wait_healthy(first)
-    return nodes
-
-
-def wait_healthy(server):
-    wait_status(server, lambda status: status["health"] == "ok" and not server.open_jobs(), "the cluster is healthy", PATIENCE)
-
-
-def split(server, bucket, *key):
-    return admin_json(server, "range", "split", "--bucket", bucket, *key, "--yes", "--wait=120")["group"]
-
-
-def replicas(server):
-    return {int(path.name) for drive in server.drives for path in drive.glob("metadata/groups/*")}
 
 
 def fill(server):
@@ -123,9 +96,7 @@ def merge(directory, clock):
 
 
 def body(directory):
-    clock = SharedShift(directory / "shift")
-    with mock.patch("s3.datetime") as signing:
-        signing.now = lambda _zone: datetime.now(timezone.utc) + timedelta(seconds=clock.seconds)
+    with shared_clock(directory) as clock:
         merge(directory, clock)
 
 
