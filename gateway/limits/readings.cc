@@ -173,11 +173,14 @@ task<Result<void>> Readings::refresh_directory(Context ctx) {
 task<Result<void>> Readings::refresh_group(Context ctx, metadata::GroupId group) {
   GroupUsage& usage = groups_.try_emplace(group, group, &tallies_).first->second;
   const auto read_all = co_await usage.refresh(ctx, *options_.metadata);
-  // The source of a merge is idle, so its copy holds until drop_merged_groups().
-  const bool is_merging = !read_all && read_all.error().code == Errc::moved && read_once_.contains(group);
-  if (!read_all && !is_merging) co_return read_all.error();
+  if (!read_all) {
+    if (read_all.error().code != Errc::moved) co_return read_all.error();
+    // Until its merge has ended, two groups may have its rows. Afterwards drop_merged_groups() takes them out.
+    CO_TRY(const auto existing, co_await options_.metadata->groups(soon()));
+    if (std::ranges::binary_search(existing, group)) co_return Error(Errc::unavailable, "a key range is being merged");
+  }
   read_once_.insert(group);
-  may_have_split_ = may_have_split_ || is_merging || *read_all;
+  may_have_split_ = may_have_split_ || !read_all || *read_all;
   co_return Result<void>();
 }
 

@@ -19,7 +19,8 @@ Result<OwnRange> own_range(Transaction& tx) {
 }  // namespace
 
 bool belongs_elsewhere(const GroupRange& range, const Command& command) {
-  if (range.frozen) return !command.has_merge_range();
+  // The recovery from one member needs the other two.
+  if (range.frozen) return !command.has_merge_range() && !command.has_raise_level() && !command.has_skip_lost_numbers();
   switch (command.op_case()) {
     case Command::kPutObject: return elsewhere(range, command.put_object());
     case Command::kRenameObject: return elsewhere(range, command.rename_object());

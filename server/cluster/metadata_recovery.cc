@@ -156,8 +156,8 @@ Result<void> check_has_range(const ClusterState& state, const metadata::LocalGro
   const auto view = group.state().current();
   if (view == nullptr) return Error(Errc::unavailable, fmt::format("metadata group {} has no state", group.id()));
   if (!metadata::cluster::has_missed_merge(state, group.id(), view->range->to)) return {};
-  return Error(Errc::invalid, fmt::format("this node's copy of metadata group {} lacks a range that was merged into it: restore a "
-                                          "backup instead",
+  return Error(Errc::invalid, fmt::format("this node's copy of metadata group {} lacks a range that was merged into it: "
+                                          "restore a backup instead",
                                           group.id()));
 }
 

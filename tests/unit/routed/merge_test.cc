@@ -201,6 +201,22 @@ TEST_CASE("only old and small ranges of a healthy, quiet cluster are merged") {
   CHECK(cluster::merge_candidates(state, facts, now).empty());
 }
 
+TEST_CASE("a frozen group takes the commands of a recovery, and no maintenance") {
+  TwoRanges w;
+  w.merging.age();
+  Command freeze, skip, fence;
+  freeze.mutable_merge_range()->set_step(MergeRange::FREEZE);
+  freeze.mutable_merge_range()->set_id(1);
+  freeze.mutable_merge_range()->set_idle_since_us(UINT64_MAX);
+  skip.mutable_skip_lost_numbers();
+  fence.mutable_refuse_copies();
+  for (const Command& command : {freeze, raise_level(kNewestLevel), skip}) {
+    CHECK(w.groups.at(1).apply(command).outcome() == APPLIED);
+  }
+  CHECK(w.groups.at(1).apply(fence).outcome() == MOVED);
+  CHECK(w.groups.at(1).apply(GroupMachine::split_range(2, keys::rows_from(w.bucket, "y"))).outcome() == MOVED);
+}
+
 TEST_CASE("a replica that has missed a merge is recognized by the end of its range") {
   TwoRanges w;
   const std::string old_end = w.groups.at(kRootGroup).range().to;
