@@ -16,10 +16,15 @@ constexpr Duration kMergeRetryMax = std::chrono::hours(6);
 }  // namespace
 
 task<Result<bool>> Merger::advance(Metadata::VersionedClusterState current, PlacementFacts facts) {
+  if (current.state.recovered_us() != reconciled_) {
+    CO_TRY(const bool corrected, co_await reconcile(current, facts));
+    if (corrected) co_return true;
+  }
   if (current.state.has_merge()) {
     CO_CHECK(co_await carry_out(current.state.merge()));
     co_return true;
   }
+  if (current.state.recovered_us() != reconciled_) co_return false;
   if (policy_in_force(current.state).automatic() && date_ranges(current.state, clock_.wall())) {
     CO_CHECK(co_await store(std::move(current)));
     co_return true;
@@ -33,6 +38,24 @@ task<Result<bool>> Merger::advance(Metadata::VersionedClusterState current, Plac
   retry.pause = std::min(2 * retry.pause, kMergeRetryMax);
   CO_CHECK(co_await begin(std::move(current), *due));
   co_return true;
+}
+
+// In the order of the keys, so that a group which has ended leaves the table before it would be asked.
+task<Result<bool>> Merger::reconcile(Metadata::VersionedClusterState current, PlacementFacts facts) {
+  for (int place = 0; current.state.level() >= kLevelMerges && place < current.state.ranges_size(); ++place) {
+    const GroupId group = current.state.ranges(place).group();
+    if (!facts.groups.contains(group)) co_return false;
+    Command check;
+    check.set_group(group);
+    check.mutable_merge_range()->set_step(MergeRange::CHECK);
+    CO_TRY(const CommandResult checked, co_await commit(std::move(check)));
+    if (!correct_merges(current.state, place, checked.rows().range(), current.version)) continue;
+    LOG(info, "cluster", "catching up with a merge of key ranges after a recovery", field("group", group));
+    CO_CHECK(co_await store(std::move(current)));
+    co_return true;
+  }
+  if (!current.state.has_merge()) reconciled_ = current.state.recovered_us();
+  co_return false;
 }
 
 // The check spares all nodes a change of the cluster's state for each range that is still in use.

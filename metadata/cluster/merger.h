@@ -24,6 +24,8 @@ class Merger {
     std::string reason;  // that was logged last
   };
 
+  // Whether it has changed the state.
+  task<Result<bool>> reconcile(Metadata::VersionedClusterState current, PlacementFacts facts);
   task<Result<void>> begin(Metadata::VersionedClusterState current, PendingMerge merge);
   task<Result<void>> carry_out(PendingMerge merge);
   task<Result<CommandResult>> hand_over(PendingMerge merge, RangeRows rows);
@@ -37,6 +39,7 @@ class Merger {
   Metadata& metadata_;
   Clock& clock_;
   std::map<GroupId, Retry> retries_;  // by source
+  WallMicros reconciled_ = 0;         // the recovery after which all groups have agreed with the state
 };
 
 }  // namespace gabion::metadata::cluster

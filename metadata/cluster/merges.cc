@@ -79,6 +79,32 @@ void finish_merge(ClusterState& state, std::uint64_t id, bool absorbed) {
   state.clear_merge();
 }
 
+bool correct_merges(ClusterState& state, int place, const OwnRange& own, std::uint64_t id) {
+  const GroupId group = state.ranges(place).group();
+  const auto record_merge = [&](int source) {
+    state.mutable_merge()->set_id(id);
+    state.mutable_merge()->set_source(state.ranges(source).group());
+    state.mutable_merge()->set_target(state.ranges(source - 1).group());
+  };
+  if (place + 1 < state.ranges_size()) {
+    const RangeInfo& next = state.ranges(place + 1);
+    const bool is_child = std::ranges::count(own.children(), next.group(), &RangeInfo::group) != 0;
+    if (is_child && (own.to().empty() || next.start() < own.to())) {
+      record_merge(place + 1);
+      finish_merge(state, id, true);
+      return true;
+    }
+  }
+  const bool takes_part = state.has_merge() && (state.merge().source() == group || state.merge().target() == group);
+  if (takes_part && own.merge() > state.merge().id()) {
+    state.clear_merge();
+    return true;
+  }
+  if (own.verdict() != OwnRange::FROZEN || state.has_merge() || place == 0) return false;
+  record_merge(place);
+  return true;
+}
+
 RangeInfo ended_placement() {
   RangeInfo placement;
   placement.add_members(0);  // no node

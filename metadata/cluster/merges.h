@@ -21,6 +21,10 @@ std::vector<PendingMerge> merge_candidates(const ClusterState& state, const Plac
 // Ends the pending merge if it has this id. With `absorbed`, its source leaves the table.
 void finish_merge(ClusterState& state, std::uint64_t id, bool absorbed);
 
+// After a recovery the state may lack steps of a merge that the group at `place` in the table has taken, as `own` shows. Makes
+// one correction, with `id` for a merge that has to be resumed, or returns false. The preceding group must agree with the state.
+bool correct_merges(ClusterState& state, int place, const OwnRange& own, std::uint64_t id);
+
 // The placement of a group that was merged away. It makes every node drop its replica.
 RangeInfo ended_placement();
 

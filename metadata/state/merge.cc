@@ -17,10 +17,28 @@ void record_verdict(Transaction& tx, OwnRange own, const MergeRange& command, Ow
 }
 
 Result<CommandResult> freeze_source(Transaction& tx, const OwnRange& own, const MergeRange& command) {
-  if (command.id() == own.merge()) return tx.range()->frozen ? export_range(tx, UINT64_MAX) : refuse(STALE, kMergeGivenUp);
-  TRY(CommandResult result, export_range(tx, command.idle_since_us()));
-  record_verdict(tx, own, command, result.outcome() == APPLIED ? OwnRange::FROZEN : OwnRange::DECLINED);
+  const bool was_frozen = tx.range()->frozen;
+  if (command.id() == own.merge() && !was_frozen) return refuse(STALE, kMergeGivenUp);
+  TRY(CommandResult result, export_range(tx, was_frozen ? UINT64_MAX : command.idle_since_us()));
+  if (result.has_rows()) *result.mutable_rows()->mutable_range() = own;
+  record_verdict(tx, own, command, was_frozen || result.has_rows() ? OwnRange::FROZEN : OwnRange::DECLINED);
   return result;
+}
+
+// The source, and the groups that it had absorbed, count as children from now on. A child whose start the group owns has thus
+// been merged into it, which tells a merge from a split that a recovered replica has missed.
+void extend_own_range(OwnRange& own, const OwnRange& source) {
+  own.set_to(source.to());
+  const auto add_child = [&own](GroupId group, const std::string& start) {
+    if (std::ranges::count(own.children(), group, &RangeInfo::group) != 0) return;
+    RangeInfo& child = *own.add_children();
+    child.set_group(group);
+    child.set_start(start);
+  };
+  add_child(source.group(), source.from());
+  for (const RangeInfo& child : source.children()) {
+    if (source.to().empty() || child.start() < source.to()) add_child(child.group(), child.start());
+  }
 }
 
 Result<CommandResult> extend_target(Transaction& tx, const Step& step, OwnRange own, const MergeRange& command) {
@@ -30,7 +48,7 @@ Result<CommandResult> extend_target(Transaction& tx, const Step& step, OwnRange 
     TRY(result, absorb_range(tx, step, command.rows()));
   }
   const bool absorbed = result.outcome() == APPLIED;
-  if (absorbed) own.set_to(command.rows().range().to());
+  if (absorbed) extend_own_range(own, command.rows().range());
   record_verdict(tx, std::move(own), command, absorbed ? OwnRange::ABSORBED : OwnRange::DECLINED);
   return result;
 }
@@ -38,13 +56,14 @@ Result<CommandResult> extend_target(Transaction& tx, const Step& step, OwnRange 
 }  // namespace
 
 Result<CommandResult> merge_range(Transaction& tx, const Step& step, const MergeRange& command) {
+  OwnRange own;
+  TRY_OK(tx.read(Table::other, keys::own_range(), own));
   if (command.step() == MergeRange::CHECK) {
     TRY(CommandResult result, export_range(tx, command.idle_since_us()));
     result.clear_rows();
+    *result.mutable_rows()->mutable_range() = std::move(own);
     return result;
   }
-  OwnRange own;
-  TRY_OK(tx.read(Table::other, keys::own_range(), own));
   if (command.id() < own.merge()) return refuse(REPEATED);
   switch (command.step()) {
     case MergeRange::FREEZE: return freeze_source(tx, own, command);

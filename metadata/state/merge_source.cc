@@ -56,9 +56,6 @@ Result<CommandResult> export_range(Transaction& tx, WallMicros idle_since) {
   if (journal->valid()) return refuse(STALE, kSourceInUse);
   CommandResult result;
   RangeRows& rows = *result.mutable_rows();
-  rows.mutable_range()->set_group(tx.range()->group);
-  rows.mutable_range()->set_from(tx.range()->from);
-  rows.mutable_range()->set_to(tx.range()->to);
   rows.set_totals(encode_totals(tx.totals()));
   rows.set_index(tx.totals().index + 1 + tx.skipped());
   std::size_t bytes = 0;

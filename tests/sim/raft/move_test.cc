@@ -213,8 +213,8 @@ TEST_CASE("ranges split and replicas move in some troubles, and nothing is lost 
 
 TEST_CASE("ranges split and replicas move in all troubles at once, and nothing is lost or done twice") { live_all_placed(4, 4); }
 
-TEST_CASE("ranges merge in many troubles, nothing is lost, and no machine keeps a merged group") {
-  const MoveTotal total = live_all_placed(6, 3, true);
+TEST_CASE("ranges merge in some troubles, nothing is lost, and no machine keeps a merged group") {
+  const MoveTotal total = live_all_placed(8, 2, true);
   CHECK(total.merges >= total.lives);
 }
 

@@ -87,6 +87,41 @@ TEST_CASE("a merge survives the death of its merger at every message, and that m
   CHECK(messages > 12);
 }
 
+TEST_CASE("a cluster state that is recovered from before or during merges catches up with them") {
+  const int known_steps = GENERATE(0, 1);
+  for (int messages = 0; messages < 40; ++messages) {
+    CAPTURE(known_steps, messages);
+    RoutedWorld w;
+    Merging merging(w);
+    const BucketId bucket = w.make_bucket("b");
+    for (const char* key : {"y", "x", "m"}) {
+      w.groups.split(bucket, key);
+      w.commit(put(bucket, key, key));
+    }
+    merging.age();
+    w.commit(put(bucket, "n", "keeps its range out of group 0"));
+    run_merger(w, merging, w.groups, 1 + known_steps);
+    Command recover;
+    ClusterState& old = *recover.mutable_set_cluster_state()->mutable_state();
+    old = w.groups.state().state;
+    old.set_recovered_us(1);
+    old.add_jobs()->set_kind(JOB_REBALANCE);
+    DyingLink link(w.groups, messages);
+    run_merger(w, merging, link, 6);
+    for (const GroupId group : w.groups.all()) {
+      if (heir_group(group, w.groups.state().state) != group) w.groups.drop(group);
+    }
+    if (messages == 39) REQUIRE(w.groups.all().size() == 2);
+    recover.mutable_set_cluster_state()->set_expected_version(w.groups.state().version);
+    REQUIRE(w.groups.at(kRootGroup).apply(recover).outcome() == APPLIED);
+    merging.merge();
+    for (const char* key : {"m", "x", "y"}) {
+      REQUIRE(serving_groups(w.groups, bucket, key) == 1);
+      REQUIRE(w.text(bucket, key) == key);
+    }
+  }
+}
+
 // Each month ranges split, and objects are copied and deleted. Then they merge while everything else runs.
 class MergeMonths : public CopyWorld {
  public:

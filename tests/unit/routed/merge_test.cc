@@ -217,6 +217,14 @@ TEST_CASE("a frozen group takes the commands of a recovery, and no maintenance")
   CHECK(w.groups.at(1).apply(GroupMachine::split_range(2, keys::rows_from(w.bucket, "y"))).outcome() == MOVED);
 }
 
+TEST_CASE("a recovered replica that has missed a split is not taken for the target of a merge") {
+  TwoRanges w;
+  ClusterState state = w.groups.state().state;
+  OwnRange everything;
+  everything.set_verdict(OwnRange::ABSORBED);
+  CHECK(!cluster::correct_merges(state, 0, everything, 1));
+}
+
 TEST_CASE("a replica that has missed a merge is recognized by the end of its range") {
   TwoRanges w;
   const std::string old_end = w.groups.at(kRootGroup).range().to;
