@@ -167,7 +167,7 @@ task<Result<Outcome>> RoutedMetadata::link_copy(Context ctx, const Table& known,
     lend.mutable_borrowers()->Add(owners.begin(), owners.end());
     *command.mutable_borrowers() = lend.borrowers();
     CO_TRY(const auto linked, co_await commit(ctx, std::move(link)));
-    if (linked.outcome() != APPLIED) co_return SOURCE_GONE;
+    if (linked.outcome() != APPLIED) co_return Error(Errc::unavailable, "the copy outlasted its lease on the source; try again");
   }
   co_return APPLIED;
 }
