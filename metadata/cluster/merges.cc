@@ -32,6 +32,16 @@ const GroupReport* report_if_healthy(const RangeInfo& range, const PlacementFact
   return static_cast<std::size_t>(std::ranges::count_if(report.members(), is_healthy)) >= kVotersWanted ? &report : nullptr;
 }
 
+void remove_absorbed(ClusterState& state, GroupId group) {
+  auto& ranges = *state.mutable_ranges();
+  const auto source = std::ranges::find(ranges, group, &RangeInfo::group);
+  GABION_CHECK(source != ranges.begin() && source != ranges.end(), "the source of a merge follows its target");
+  RangeInfo& target = *std::prev(source);
+  target.add_absorbed(source->group());
+  target.mutable_absorbed()->MergeFrom(source->absorbed());
+  ranges.erase(source);
+}
+
 }  // namespace
 
 bool date_ranges(ClusterState& state, WallMicros now) {
@@ -67,41 +77,32 @@ std::vector<PendingMerge> merge_candidates(const ClusterState& state, const Plac
 
 void finish_merge(ClusterState& state, std::uint64_t id, bool absorbed) {
   if (!state.has_merge() || state.merge().id() != id) return;
-  if (absorbed) {
-    auto& ranges = *state.mutable_ranges();
-    const auto source = std::ranges::find(ranges, state.merge().source(), &RangeInfo::group);
-    GABION_CHECK(source != ranges.begin() && source != ranges.end(), "the source of a merge follows its target");
-    RangeInfo& target = *std::prev(source);
-    target.add_absorbed(source->group());
-    target.mutable_absorbed()->MergeFrom(source->absorbed());
-    ranges.erase(source);
-  }
+  if (absorbed) remove_absorbed(state, state.merge().source());
   state.clear_merge();
 }
 
 bool correct_merges(ClusterState& state, int place, const OwnRange& own, std::uint64_t id) {
   const GroupId group = state.ranges(place).group();
-  const auto record_merge = [&](int source) {
-    state.mutable_merge()->set_id(id);
-    state.mutable_merge()->set_source(state.ranges(source).group());
-    state.mutable_merge()->set_target(state.ranges(source - 1).group());
+  const auto takes_part = [&state](GroupId one) {
+    return state.has_merge() && (state.merge().source() == one || state.merge().target() == one);
   };
   if (place + 1 < state.ranges_size()) {
     const RangeInfo& next = state.ranges(place + 1);
     const bool is_child = std::ranges::count(own.children(), next.group(), &RangeInfo::group) != 0;
     if (is_child && (own.to().empty() || next.start() < own.to())) {
-      record_merge(place + 1);
-      finish_merge(state, id, true);
+      if (takes_part(next.group())) state.clear_merge();
+      remove_absorbed(state, next.group());
       return true;
     }
   }
-  const bool takes_part = state.has_merge() && (state.merge().source() == group || state.merge().target() == group);
-  if (takes_part && own.merge() > state.merge().id()) {
+  if (takes_part(group) && own.merge() > state.merge().id()) {
     state.clear_merge();
     return true;
   }
   if (own.verdict() != OwnRange::FROZEN || state.has_merge() || place == 0) return false;
-  record_merge(place);
+  state.mutable_merge()->set_id(id);
+  state.mutable_merge()->set_source(group);
+  state.mutable_merge()->set_target(state.ranges(place - 1).group());
   return true;
 }
 
