@@ -26,6 +26,9 @@ task<Result<bool>> index_next_blocks(metadata::Metadata& metadata, Context ctx, 
   if (result.outcome() != metadata::APPLIED) {
     co_return Error(Errc::conflict, fmt::format("group {} cannot index its blocks now: {}", group, result.detail()));
   }
+  if (!result.detail().empty()) {
+    co_return Error(Errc::corrupt, fmt::format("group {} cannot read a row for its block index: {}", group, result.detail()));
+  }
   co_return result.more();
 }
 

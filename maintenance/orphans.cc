@@ -231,8 +231,8 @@ task<Result<void>> OrphanSweeper::rewrite_index(Context ctx, Assignment work, me
   const unsigned turns = work.share.owns_number(group) ? 1 : std::max(work.share.count, 1U);
   for (;;) {
     const auto more = co_await index_next_blocks(core_.deps.metadata, ctx, group, work.fence, rows);
-    if (!more && !is_drive_full(more.error())) co_return more.error();
-    // Removing orphans must work on full drives. The walk then scans the manifests.
+    if (!more && !is_drive_full(more.error()) && more.error().code != Errc::corrupt) co_return more.error();
+    // The walk then scans the manifests: that needs no space, and switches from a damaged copy of the state to another.
     if (!more || !*more) co_return Result<void>();
     for (unsigned turn = 0; turn < turns; ++turn) CO_CHECK(co_await take_turn(work.job, rows));
   }

@@ -58,11 +58,21 @@ Result<bool> index_stored_rows(Transaction& tx, BlockIndexState::Pass& pass, std
   return true;
 }
 
-// Returns whether more steps are needed.
-Result<bool> advance_block_index(Transaction& tx, std::uint64_t epoch, std::int64_t budget) {
+// The queue comes second: it has the manifests that were deleted before the pass reached them.
+Result<bool> continue_pass(Transaction& tx, BlockIndexState::Pass& pass, std::int64_t budget) {
+  TRY(const bool ended, index_stored_rows(tx, pass, budget));
+  if (!ended || pass.in_queue()) return ended;
+  pass.set_in_queue(true);
+  pass.clear_next();
+  return index_stored_rows(tx, pass, budget);
+}
+
+// A row that cannot be read stops this replica's pass, and is named in `detail`. To fail instead would stop the replica at every
+// replay of the command. Replicas may then differ in their index, on which no other command depends.
+Result<CommandResult> advance_block_index(Transaction& tx, std::uint64_t epoch, std::int64_t budget) {
   BlockIndexState state;
   TRY_OK(tx.read(Table::other, keys::block_index_state(), state));
-  if (state.has_epoch() && state.epoch() >= epoch) return false;
+  if (state.has_epoch() && state.epoch() >= epoch) return CommandResult();
   const bool begins = !state.has_pass() || state.pass().epoch() < epoch;
   BlockIndexState::Pass& pass = *state.mutable_pass();
   if (begins) {
@@ -70,19 +80,16 @@ Result<bool> advance_block_index(Transaction& tx, std::uint64_t epoch, std::int6
     pass.set_epoch(epoch);
     pass.set_began(tx.totals().index + tx.skipped() + 1);
   }
-  TRY(bool ended, index_stored_rows(tx, pass, budget));
-  // The queue comes second: it has the manifests that were deleted before the pass reached them.
-  if (ended && !pass.in_queue()) {
-    pass.set_in_queue(true);
-    pass.clear_next();
-    TRY(ended, index_stored_rows(tx, pass, budget));
-  }
-  if (ended) {
+  const Result<bool> ended = continue_pass(tx, pass, budget);
+  CommandResult result;
+  if (!ended) result.set_detail(ended.error().message);
+  result.set_more(!ended || !*ended);
+  if (!result.more()) {
     state.set_epoch(pass.epoch());
     state.clear_pass();
   }
   tx.write(Table::other, keys::block_index_state(), state);
-  return !ended;
+  return result;
 }
 
 }  // namespace
@@ -103,10 +110,7 @@ void unindex_block(Transaction& tx, ManifestId id, const Block& block) {
 Result<CommandResult> index_blocks(Transaction& tx, const IndexBlocks& command) {
   TRY_OK(tx.prepare_scans());
   const std::uint32_t limit = command.limit() == 0 ? kIndexedAtOnce : std::min(command.limit(), kIndexedAtOnce);
-  TRY(const bool more, advance_block_index(tx, command.epoch(), limit));
-  CommandResult result;
-  result.set_more(more);
-  return result;
+  return advance_block_index(tx, command.epoch(), limit);
 }
 
 Result<void> begin_block_index(Transaction& tx) {

@@ -1,12 +1,12 @@
 """A cluster of release 0.2.0 gets its block index in the background, across a split and a crash of all nodes. The orphan scan
-then removes only orphans, and a rebalance checks only the blocks that move."""
+then removes only orphans, and a rebalance leaves no shard misplaced."""
 
 import socket
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from drive_set import SECONDS, DriveSet, recordings, shift_for, unpack
-from outcome import check, check_equal, run_test, say, wait_until
+from outcome import check, check_equal, run_test, wait_until
 from payload import stream
 from server import ROOT
 
@@ -60,10 +60,7 @@ def body(directory):
     added = Path("added").resolve()
     added.mkdir()
     drives.admin("drive", "add", "n2", str(added), "--yes", WAIT)
-    job = max((job for job in drives.admin("job", "ls")["items"] if job["type"] == "rebalance"), key=lambda job: job["started"])
-    moved = total(drives, "gabion_rebalance_shards_total")
-    say(f"the rebalance moved {moved:.0f} shards: {job}")
-    check(moved > 0, "the new drive got no shards")
+    check(total(drives, "gabion_rebalance_shards_total") > 0, "the new drive got no shards")
 
     drives.admin("orphans", "start", WAIT)
     check(total(drives, "gabion_orphans_bytes_total") >= 4 << 20, "the shards of the unfinished upload were not removed")

@@ -47,7 +47,7 @@ TEST_CASE("a drive that was put back or lost its segments is rebuilt without a s
   for (std::uint64_t seed = 1; seed <= 2 * number_from("GABION_SIM_FACTOR", 1); ++seed) {
     CHECK(run_cluster_simulation({.seed = seed, .upgrades = seed % 2 == 0, .real_life = true}).value_or("nothing") == "nothing");
   }
-  CHECK(catch_with_seeds({.real_life = true, .ignores_lost_shards = true}) != "nothing");
+  CHECK(catch_with_seeds({.upgrades = true, .real_life = true, .ignores_lost_shards = true}) != "nothing");
 }
 
 TEST_CASE("a node that returns after its clone has run gets the clone's shards") {

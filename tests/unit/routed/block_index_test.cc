@@ -12,6 +12,7 @@
 #include "tests/unit/metadata/group_machine.h"
 #include "tests/unit/metadata/random_commands.h"
 #include "tests/unit/routed/copy_world.h"
+#include "tests/unit/routed/merging.h"
 
 namespace gabion::metadata::test {
 namespace {
@@ -221,6 +222,39 @@ TEST_CASE("walks scan the manifests until the indexer has completed the index, a
   for (const BlockId& block : held) local.add(block);
   local.seal();
   CHECK(w.walk(local.ranges(), {.kind = BlockQuery::Kind::referenced}) == held);
+  CHECK(w.scans == 0);
+}
+
+TEST_CASE("a damaged manifest stops the pass, but not the group") {
+  IndexWorld w;
+  const auto stored = w.add_manifests(3);
+  KvStore& store = w.groups.at(0).store();
+  const Object victim = w.get(w.bucket, "1").value();
+  const auto store_row = [&](std::string value) {
+    Changes changes;
+    changes[static_cast<std::size_t>(Table::manifests)][keys::manifest(victim.version.manifest())] = std::move(value);
+    REQUIRE(store.write(changes));
+  };
+  store_row(GENERATE(std::string("\xff"), std::string(8, '\0')));  // cannot be parsed; bound to another key
+  w.upgrade();
+  CHECK(w.world.run(index_next_blocks(w.gateway.metadata(), {}, 0, 0, 0)).error().code == Errc::corrupt);
+  CHECK_FALSE(has_usable_index({store, kEverything}));
+  CHECK(w.commit(put(w.bucket, "new", "inline")).outcome() == APPLIED);
+
+  store_row(victim.manifest.SerializeAsString());
+  CHECK_FALSE(w.world.run(index_next_blocks(w.gateway.metadata(), {}, 0, 0, 0)).value());
+  CHECK(w.walk(w.everything) == stored);
+  CHECK(w.scans == 0);
+}
+
+TEST_CASE("the blocks of a merged range are in the index of its heir") {
+  IndexWorld w;
+  Merging merging(w);
+  w.groups.split(w.bucket, "m");
+  w.put_bytes("x", w.text_of(20'000));
+  REQUIRE(w.walk(w.everything).empty());
+  REQUIRE(merging.age_and_merge() == 1);
+  CHECK(w.walk(w.everything) == std::set{w.block_of("x")});
   CHECK(w.scans == 0);
 }
 
