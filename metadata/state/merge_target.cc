@@ -55,6 +55,7 @@ class Absorption {
   // The range does not include the keys yet, so nothing enters a version log.
   Result<void> store(const Step& step) {
     for (const ManifestId id : references_) TRY_OK(refer(id));
+    for (const ManifestId id : rewrapped_) tx_.write(Table::manifests, keys::manifest(id), manifests_.at(id));
     for (const Pair& row : rows_.objects()) tx_.put(Table::objects, row.name(), row.value());
     for (const Version& version : versions_) TRY_OK(count_tiered(tx_, version, 1));
     for (const ManifestId id : restored_) TRY_OK(mark_restored(id));
@@ -115,7 +116,14 @@ class Absorption {
     expect(!is_queued, "its neighbour has garbage to collect");
     Manifest own;
     TRY(const bool is_here, tx_.read(Table::manifests, row.name(), own));
-    expect(!is_here || without_sealed_key(own) == without_sealed_key(manifest),
+    if (!is_here) return {};
+    // A copy between buckets has rewrapped it in one group only. The key of one bucket must not end the other bucket's object.
+    const bool was_of_one_bucket = own.wrapped_key().starts_with(kWrappedForOneBucket);
+    if (was_of_one_bucket != manifest.wrapped_key().starts_with(kWrappedForOneBucket)) {
+      own.set_wrapped_key(manifest.wrapped_key());
+      if (was_of_one_bucket) rewrapped_.push_back(id);
+    }
+    expect(without_sealed_key(own) == without_sealed_key(manifest),
            "it shares data with its neighbour, and the two store it differently");
     return {};
   }
@@ -278,6 +286,7 @@ class Absorption {
   Totals totals_;              // of the source
   std::map<ManifestId, Manifest> manifests_;
   std::vector<ManifestId> references_;  // one for each version and part
+  std::vector<ManifestId> rewrapped_;   // the target has them, and takes the source's wrapped key
   std::vector<Version> versions_;
   std::vector<ManifestId> restored_;  // from a remote class
   std::map<std::string, std::string> other_, links_;

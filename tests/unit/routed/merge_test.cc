@@ -5,6 +5,7 @@
 #include <string>
 
 #include "metadata/state/merge.h"
+#include "metadata/wrapped_keys.h"
 #include "tests/unit/metadata/group_machine.h"
 #include "tests/unit/metadata/random_commands.h"
 #include "tests/unit/metadata/swift_commands.h"
@@ -107,6 +108,22 @@ TEST_CASE("versions, counts and uploads continue after a merge, whatever numbers
   Command late_copy = copy(w.bucket, "c", read_before.version);
   late_copy.mutable_put_object()->mutable_share()->set_group(1);
   CHECK(w.commit(late_copy).outcome() == SOURCE_GONE);
+}
+
+TEST_CASE("a manifest that either group shares between buckets is not left under the key of one bucket") {
+  TwoRanges w;
+  const std::string of_bucket(40, kWrappedForOneBucket), shared(40, kWrappedById);
+  Command original = put_blocks(w.bucket, "b", "block", 1000);
+  original.mutable_put_object()->mutable_manifest()->set_wrapped_key(of_bucket);
+  Command rewrap;
+  rewrap.set_group(GENERATE(0, 1));
+  RewrapKeys::Key& key = *rewrap.mutable_rewrap_keys()->add_keys();
+  key.set_manifest(w.commit(copy(w.bucket, "y", w.commit(original).version())).version().manifest());
+  key.set_from(of_bucket);
+  key.set_to(shared);
+  REQUIRE(w.commit(rewrap).outcome() == APPLIED);
+  REQUIRE(w.merging.age_and_merge() == 1);
+  CHECK(w.get(w.bucket, "y").value().manifest.wrapped_key() == shared);
 }
 
 TEST_CASE("a bucket that one of two merged groups has closed stays closed") {
