@@ -7,6 +7,7 @@
 #include "common/planted_bugs.h"
 #include "metadata/cluster/each_group.h"
 #include "metadata/cluster/edit_state.h"
+#include "metadata/every_group.h"
 #include "metadata/level.h"
 #include "metadata/loans.h"
 #include "metadata/sharing.pb.h"
@@ -41,6 +42,20 @@ WallMicros last_use_of(const Holding& holding) {
   return std::clamp(holding.copies().lent_us(), holding.doomed_us(), holding.doomed_us() + kDelayMax);
 }
 
+// The group may have forgotten that it connected other holders, even of contents that it does not have.
+bool has_lost_links(const SharingPage& page) {
+  const auto& links = page.splits().links();
+  return std::ranges::count(links, metadata::kEveryGroup, &metadata::SplitLinks::Link::group) != 0;
+}
+
+std::vector<GroupId> links_of(const Holding& holding, const SharingPage& page) {
+  std::vector<GroupId> groups(holding.copies().groups().begin(), holding.copies().groups().end());
+  for (const auto& link : page.splits().links()) {
+    if (holding.copies().since() < link.index()) groups.push_back(link.group());
+  }
+  return groups;
+}
+
 // What is known about one candidate.
 struct HolderWalk {
   GcCandidate* entry = nullptr;
@@ -50,7 +65,7 @@ struct HolderWalk {
   std::size_t neighbours = 0;        // the first of `linked`, to which the entry's own group has a link
   bool asks_all = false;
   bool all_are_neighbours = false;
-  unsigned neighbours_present = 0;
+  unsigned present = 0, neighbours_present = 0;
   bool is_open = true;  // the verdict is not final
   bool is_held = false;
 
@@ -87,7 +102,8 @@ class HolderSearch {
     CO_CHECK(co_await ask_all_groups());
     for (HolderWalk& walk : walks_) {
       if (!walk.is_open || !walk.is_held) continue;
-      const bool connects_others = walk.neighbours_present > 1 && !planted(Bug::collect_without_traces);
+      const unsigned degree = walk.all_are_neighbours ? walk.present : walk.neighbours_present;
+      const bool connects_others = degree > 1 && !planted(Bug::collect_without_traces);
       walk.entry->keeps_trace = connects_others && is_tracked(walk.entry->contents, needs_.table.state);
       walk.close(GcVerdict::release);
     }
@@ -109,7 +125,8 @@ class HolderSearch {
   void take_own_links(HolderWalk& walk, GroupId group, const Holding* holding, const SharingPage& page) {
     check_unchanged(walk, group, holding, page);
     if (!walk.is_open) return;
-    add_links(walk, *holding, page);
+    for (const GroupId named : links_of(*holding, page)) add_link(walk, named);
+    if (walk.asks_others() && has_lost_links(page)) walk.asks_all = true;
     walk.last_use = last_use_of(*holding);
     walk.neighbours = walk.linked.size();
     walk.all_are_neighbours = walk.asks_all;
@@ -117,6 +134,7 @@ class HolderSearch {
   }
 
   void take_holding(HolderWalk& walk, GroupId group, const Holding* holding, const SharingPage& page) {
+    if (has_lost_links(page)) walk.asks_all = walk.all_are_neighbours = true;
     if (holding == nullptr) return;
     GcCandidate& entry = *walk.entry;
     // Of the equal entries that a split leaves, the child's counts as older. It has fewer neighbours, and so needs no trace.
@@ -124,15 +142,15 @@ class HolderSearch {
     if (holding->kind() == Holding::QUEUED && is_older && !planted(Bug::collect_out_of_order)) walk.close(GcVerdict::older_first);
     if (holding->kind() == Holding::TRACE) entry.traces.push_back(group);
     walk.is_held = walk.is_held || holding->kind() != Holding::TRACE;
-    if (walk.all_are_neighbours || walk.is_among_first(walk.neighbours, group)) ++walk.neighbours_present;
-    add_links(walk, *holding, page);
-  }
-
-  void add_links(HolderWalk& walk, const Holding& holding, const SharingPage& page) const {
-    for (const GroupId group : holding.copies().groups()) add_link(walk, group);
-    for (const auto& link : page.splits().links()) {
-      if (holding.copies().since() < link.index()) add_link(walk, link.group());
+    ++walk.present;
+    // Contents travel only between groups that link to each other. A link that a child has inherited goes one way.
+    bool links_back = false;
+    for (const GroupId named : links_of(*holding, page)) {
+      const auto heir = heirs_.find(named);
+      links_back = links_back || heir == heirs_.end() || heir->second == entry.group;
+      add_link(walk, named);
     }
+    if (links_back && walk.is_among_first(walk.neighbours, group)) ++walk.neighbours_present;
   }
 
   void add_link(HolderWalk& walk, GroupId named) const {

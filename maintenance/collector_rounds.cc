@@ -5,6 +5,7 @@
 //   2. all nodes report their readers     4. the drives erase
 #include <algorithm>
 #include <map>
+#include <unordered_set>
 #include <utility>
 
 #include "common/for_each_index.h"
@@ -92,6 +93,9 @@ struct Collector::Pass {
   ManifestId after = 0;     // everything up to here was read
   Duration grace{}, shared_grace{};
   bool skip_tried = false;  // entries that an earlier pass confirmed
+  // The entries of the two rounds in work, below kLevelLinks. There the order of entries does not hold for a delayed deletion, so
+  // contents are in work for one group at a time.
+  std::unordered_set<ManifestId> erasing, preparing;
   bool has_released = false, waits_for_older = false;
   std::uint64_t erased = 0;
   std::int64_t lag_seconds = 0;
@@ -118,6 +122,7 @@ task<Result<void>> Collector::run_pass(Context ctx, Pass& pass) {
   while (!background_.stopping() && !own_groups().empty()) {
     Round next;
     const std::uint64_t erased_before = pass.erased;
+    pass.erasing = std::exchange(pass.preparing, {});
     std::vector<task<Result<void>>> stages;
     if (!ready.batches.empty()) stages.push_back(erase_round(ctx, pass, ready));
     if (pass.current < pass.groups.size()) stages.push_back(prepare_round(ctx, pass, next));
@@ -184,6 +189,7 @@ bool Collector::take_page(Pass& pass, Round& round, const std::vector<metadata::
     const Batch* const last = round.batches.empty() ? nullptr : &round.batches.back();
     const bool needs_batch = last == nullptr || last->group != group || fills(1, last->entries.size(), last->block_count);
     if (needs_batch && fills(options_.round_batches, round.entries, round.blocks)) return false;
+    if (pass.erasing.contains(doomed.manifest()) || pass.preparing.contains(doomed.manifest())) return false;
     pass.after = doomed.manifest();
     // An entry that outlived its first attempt is most likely shared. It is not read again until that can be decided.
     const bool was_tried = doomed.confirmed() && table_.was_split();
@@ -196,6 +202,7 @@ bool Collector::take_page(Pass& pass, Round& round, const std::vector<metadata::
     batch.entries.push_back(queue_entry(doomed));
     batch.block_count += batch.entries.back().blocks.size();
     batch.entries.back().group = group;
+    if (!table_.has_links()) pass.preparing.insert(doomed.manifest());
     ++round.entries;
     round.blocks += batch.entries.back().blocks.size();
   }

@@ -18,14 +18,6 @@ Result<void> take_in(Transaction& tx, ManifestId id, const Manifest& manifest) {
   return add_intents(tx, id, intents);
 }
 
-Result<std::uint64_t> copies_refused_before(Transaction& tx) {
-  std::string row;
-  TRY(const bool found, tx.get(Table::other, keys::copies_refused(), row));
-  if (!found) return std::uint64_t{0};
-  if (row.size() != sizeof(std::uint64_t)) return Error(Errc::corrupt, "the copy cutoff record is damaged");
-  return load_le<std::uint64_t>(row.data());
-}
-
 // Slices refer to what has none itself.
 Result<bool> has_slice(Transaction& tx, const Adoptable& adoptable, const Slice& slice) {
   Manifest stored;

@@ -69,7 +69,7 @@ Result<CommandResult> confirm_doomed(Transaction& tx, const Step& step, ConfirmD
 
 namespace {
 
-Result<void> finish_erased(Transaction& tx, ManifestId id) {
+Result<void> finish_erased(Transaction& tx, ManifestId id, bool may_have_links) {
   Doomed doomed;
   TRY(const bool found, tx.read(Table::other, keys::doomed(id), doomed));
   if (found && !doomed.confirmed()) return {};
@@ -78,7 +78,7 @@ Result<void> finish_erased(Transaction& tx, ManifestId id) {
     tx.erase(Table::other, keys::doomed(id));
     --tx.totals().doomed;
   }
-  return erase_links(tx, id);
+  return may_have_links ? erase_links(tx, id) : Result<void>();
 }
 
 // `release` is null for a collector below kLevelLinks.
@@ -104,7 +104,9 @@ Result<void> finish_entry(Transaction& tx, ManifestId id, const FinishDoomed::Re
 
 Result<CommandResult> finish_doomed(Transaction& tx, const Step& step, FinishDoomed& command) {
   for (const ManifestId id : command.manifests()) TRY_OK(finish_entry(tx, id, nullptr));
-  for (const ManifestId id : command.erased()) TRY_OK(finish_erased(tx, id));
+  TRY(const bool has_split_links, tx.exists(Table::other, keys::split_links()));
+  const bool may_have_links = has_split_links || !tx.range()->covers({}, {});
+  for (const ManifestId id : command.erased()) TRY_OK(finish_erased(tx, id, may_have_links));
   for (const FinishDoomed::Release& release : command.released()) TRY_OK(finish_entry(tx, release.contents(), &release));
   return CommandResult();
 }

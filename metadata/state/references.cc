@@ -3,6 +3,7 @@
 
 #include "metadata/state/apply.h"
 #include "metadata/state/block_index.h"
+#include "metadata/state/sharing.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -131,7 +132,7 @@ Result<void> doom_blocks(Transaction& tx, const Step& step, ManifestId id, Manif
   TRY(const bool again, tx.exists(Table::other, row));  // it had come back meanwhile
   if (!again) ++tx.totals().doomed;
   tx.write(Table::other, std::move(row), doomed);
-  return {};
+  return order_after_fence(tx, doomed);
 }
 
 void count_for_domain(Transaction& tx, ManifestId id, const Manifest& manifest) {

@@ -113,6 +113,21 @@ bool is_unlinked_copy(const Transaction& tx, const Command& command) {
          std::ranges::count(command.borrowers(), tx.range()->group) == 0;
 }
 
+Result<std::uint64_t> copies_refused_before(Transaction& tx) {
+  std::string row;
+  TRY(const bool found, tx.get(Table::other, keys::copies_refused(), row));
+  if (!found) return std::uint64_t{0};
+  if (row.size() != sizeof(std::uint64_t)) return Error(Errc::corrupt, "the copy cutoff record is damaged");
+  return load_le<std::uint64_t>(row.data());
+}
+
+Result<void> order_after_fence(Transaction& tx, const Doomed& entry) {
+  if (tx.totals().level < kLevelLinks || tx.range()->covers({}, {})) return {};
+  TRY(const WallMicros fence, copies_refused_before(tx));
+  if (entry.doomed_us() >= fence) return {};
+  return add_copy_links(tx, entry.manifest(), std::array<GroupId, 0>(), index_of_contents(entry.manifest()), fence);
+}
+
 Result<bool> release_links(Transaction& tx, const FinishDoomed::Release& release) {
   if (release.keeps_trace()) {
     TRY_OK(add_copy_links(tx, release.contents(), std::array<GroupId, 0>(), index_of_contents(release.contents())));

@@ -2,15 +2,12 @@
 // For the thread that applies commands; the read is thread-safe.
 #pragma once
 
-#include <limits>
-
+#include "metadata/every_group.h"
 #include "metadata/sharing.pb.h"
 #include "metadata/state/apply.h"
 #include "metadata/state/reads.h"
 
 namespace gabion::metadata {
-
-inline constexpr GroupId kEveryGroup = std::numeric_limits<GroupId>::max();
 
 namespace apply {
 
@@ -23,6 +20,11 @@ Result<void> link_lender(Transaction& tx, const AdoptedManifest& adopted);
 // The command is a copy whose source has no link to this group.
 bool is_unlinked_copy(const Transaction& tx, const Command& command);
 
+// The time of the group's fence: see RefuseCopies.
+Result<std::uint64_t> copies_refused_before(Transaction& tx);
+// For a new GC entry. If its command is older than the fence, a collector may have left the contents to this group meanwhile, and
+// the entry is made to count as younger than that collector's.
+Result<void> order_after_fence(Transaction& tx, const Doomed& entry);
 // Updates the links for an entry that is to leave the queue without being erased. False: the decision is out of date.
 Result<bool> release_links(Transaction& tx, const FinishDoomed::Release& release);
 // For contents that are neither live nor queued here any more.

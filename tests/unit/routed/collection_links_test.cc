@@ -2,6 +2,7 @@
 #include <catch2/generators/catch_generators.hpp>
 
 #include "common/planted_bugs.h"
+#include "maintenance/destroyer.h"
 #include "tests/unit/routed/link_world.h"
 
 namespace gabion::metadata::test {
@@ -33,7 +34,7 @@ struct FourGroups : LinkWorld {
     groups.before_read = nullptr;
     return asked;
   }
-  bool is_empty() { return shards() == 0 && queued() == 0 && link_rows() == 0; }
+  bool is_empty() { return shards() == 0 && queued() == 0 && link_rows().empty(); }
 
   const std::string content = text_of(20'000);
 };
@@ -52,7 +53,7 @@ TEST_CASE("collection asks only the groups that a split or a copy has linked") {
   w.trim_all();
   w.collect_all();
   CHECK(w.is_intact("c9"));
-  CHECK(w.link_rows() == 0);
+  CHECK(w.link_rows().empty());
   CHECK(w.asked_for("c9") == GroupSet{2, child});
   CHECK(w.is_empty());
 }
@@ -76,6 +77,59 @@ TEST_CASE("collection asks every group about contents from before the upgrade or
   CHECK(w.is_empty());
 }
 
+TEST_CASE("collection finds the copies of contents that a recovered group has forgotten") {
+  const bool returns = GENERATE(false, true);
+  FourGroups w;
+  w.add("a1");
+  const ManifestId id = w.get(w.bucket, "a1")->version.manifest();
+  for (const char* key : {"b1", "c1"}) w.add_copy("a1", key);
+  w.asked_for("a1");
+  Command forget, skip;
+  forget.mutable_finish_doomed()->add_erased(id);
+  skip.mutable_skip_lost_numbers();
+  for (const Command& command : {forget, skip}) w.groups.at(0).apply(command);
+  const std::string next = returns ? "a2" : "d2";
+  w.add_copy("b1", next);
+  w.asked_for("b1");
+  w.asked_for(next);
+  CHECK(w.is_intact("c1"));
+  w.asked_for("c1");
+  CHECK(w.is_empty());
+}
+
+TEST_CASE("collection leaves no traces when a group splits twice within the grace period") {
+  FourGroups w;
+  for (const char* key : {"c1", "c5", "c9"}) w.add(key);
+  for (const char* boundary : {"c7", "c3", "c8"}) {
+    w.groups.split(w.bucket, boundary);
+    w.trim_all();
+    w.world.run_for(std::chrono::minutes(1));
+  }
+  w.collect_all();
+  CHECK(w.link_rows().empty());
+  for (const char* key : {"c1", "c5", "c9"}) CHECK(w.is_intact(key));
+}
+
+TEST_CASE("collection erases contents whose deletion was delayed until they were left to its group") {
+  FourGroups w;
+  w.add("a1");
+  w.add_copy("a1", "b1");
+  Command delayed = remove(w.bucket, "b1");
+  delayed.set_time_us(w.world.clock().wall());
+  w.world.run_for(std::chrono::seconds(1));
+  w.erase("a1");
+  w.pass_grace();
+  Collector other(w.store, {.led_groups = [] { return std::vector<GroupId>{1}; }});
+  bool has_stalled = false;
+  w.groups.before_commit = [&](Command command) -> task<void> {
+    if (!command.has_finish_doomed() || std::exchange(has_stalled, true)) co_return;
+    w.groups.at(1).apply(delayed);
+    CHECK((co_await other.run_once(Context())).has_value());
+  };
+  w.collect_all();
+  CHECK(w.is_empty());
+}
+
 TEST_CASE("collection follows links through a merge and a later split") {
   FourGroups w;
   for (int i = 0; i < 50; ++i) w.commit(put(w.bucket, "c0", "the source's index is ahead of the target's"));
@@ -91,6 +145,23 @@ TEST_CASE("collection follows links through a merge and a later split") {
   CHECK(w.asked_for("c1") == GroupSet{1, child});
   w.asked_for("c2");
   CHECK(w.is_empty());
+}
+
+TEST_CASE("a destruction waits until the other side of a split has queued its blocks") {
+  FourGroups w;
+  w.add("c9");
+  w.groups.split(w.bucket, "c5");
+  Destroyer destroyer(w.gateway.metadata(), w.keys, w.world.clock(), w.world.rng(), {});
+  Destruction what;
+  what.set_tenant(w.world.run(w.gateway.metadata().bucket(Context(), "b"))->owner());
+  what.set_bucket("b");
+  what.set_object("c9");
+  const auto id = w.world.run(destroyer.order(Context(), what)).value();
+  CHECK_FALSE(w.world.run(destroyer.run_once(Context())).value());
+  CHECK(w.keys.known()->destructions.at(id)->removed_us() == 0);
+  w.trim_all();
+  CHECK(w.world.run(destroyer.run_once(Context())).value());
+  CHECK(w.keys.known()->destructions.at(id)->shared_bytes() == 0);
 }
 
 TEST_CASE("collection postpones only what an unreachable group may hold") {

@@ -59,17 +59,17 @@ struct LinkWorld : CopyWorld {
     gateway.metadata().follow(groups.state());
     return true;
   }
-  // In all groups; without the row that is named by the prefix alone.
-  std::size_t rows_under(const std::string& prefix) {
-    std::size_t count = 0;
+  // The content ids of the rows of one kind, in all groups.
+  std::vector<ManifestId> ids_under(const std::string& prefix) {
+    std::vector<ManifestId> ids;
     for (const GroupId group : groups.all()) {
       const auto rows = groups.at(group).store().iterate(Table::other, metadata::keys::successor(prefix));
-      for (rows->seek(prefix + '\0'); rows->valid(); rows->next()) ++count;
+      for (rows->seek(prefix + '\0'); rows->valid(); rows->next()) ids.push_back(load_be64(rows->key().data() + prefix.size()));
     }
-    return count;
+    return ids;
   }
-  std::size_t queued() { return rows_under(metadata::keys::all_doomed()); }
-  std::size_t link_rows() { return rows_under(metadata::keys::all_links()); }
+  std::size_t queued() { return ids_under(metadata::keys::all_doomed()).size(); }
+  std::vector<ManifestId> link_rows() { return ids_under(metadata::keys::all_links()); }
 
   std::uint64_t merges = 0;
 };
