@@ -3,6 +3,7 @@
 #include "metadata/state/apply.h"
 #include "metadata/state/block_index.h"
 #include "metadata/state/counts.h"
+#include "metadata/state/journal_bounds.h"
 #include "metadata/state/merge.h"
 #include "metadata/state/sharing.h"
 #include "metadata/state/tiering.h"
@@ -14,7 +15,6 @@ namespace gabion::metadata {
 namespace {
 
 Result<CommandResult> skip_lost_numbers(Transaction& tx) {
-  constexpr std::uint64_t kLostNumbersMax = std::uint64_t{1} << 36;  // a week of 100,000 commands a second
   TRY_OK(apply::remove_all_followers(tx));
   TRY_OK(apply::link_all_contents(tx, kEveryGroup));  // the lost commands may have lent anything
   tx.set_skipped(tx.skipped() + kLostNumbersMax);

@@ -1,4 +1,4 @@
-"""How long requests pause while a range of nearly the largest size is merged, on three nodes."""
+"""How long requests pause while a range with thousands of objects is merged, on three nodes."""
 
 import time
 from concurrent.futures import ThreadPoolExecutor

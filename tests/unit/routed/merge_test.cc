@@ -126,6 +126,22 @@ TEST_CASE("a manifest that either group shares between buckets is not left under
   CHECK(w.get(w.bucket, "y").value().manifest.wrapped_key() == shared);
 }
 
+TEST_CASE("the change feed of a disk keeps its identity in a merge, and loses it in a recovery") {
+  TwoRanges w;
+  Command create = create_bucket("disk"), skip;
+  create.mutable_create_bucket()->set_disk(true);
+  skip.mutable_skip_lost_numbers();
+  TreeRequest request;
+  request.set_bucket(w.commit(create).bucket().id());
+  request.set_read(TREE_CHANGES);
+  const auto identity = [&] { return w.world.run(w.gateway.metadata().tree(Context(), request)).value().cluster(); };
+  const std::string before = identity();
+  REQUIRE(w.merging.age_and_merge() == 1);
+  CHECK(identity() == before);
+  w.commit(skip);
+  CHECK(identity() != before);
+}
+
 TEST_CASE("a bucket that one of two merged groups has closed stays closed") {
   TwoRanges w;
   const GroupId last = w.groups.split(w.bucket, "y");
