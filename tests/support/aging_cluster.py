@@ -33,7 +33,10 @@ def start_cluster(directory, clock):
 
 
 def wait_healthy(server):
-    wait_status(server, lambda status: status["health"] == "ok" and not server.open_jobs(), "the cluster is healthy", PATIENCE)
+    def is_healthy(status):
+        return status["health"] == "ok" and all(job["state"] != "running" for job in admin_json(server, "job", "ls")["items"])
+
+    wait_status(server, is_healthy, "the cluster is healthy", PATIENCE)
 
 
 def split(server, bucket, *key):

@@ -138,7 +138,9 @@ class MergeMonths : public CopyWorld {
     tasks.push_back(merge_for_a_while());
     tasks.push_back(use());
     tasks.push_back(collect_for_a_while());
-    for (const auto& done : world.run(gather(std::move(tasks)))) REQUIRE(done.has_value());
+    for (const auto& done : world.run(gather(std::move(tasks)))) {
+      if (!done) FAIL(done.error().message);
+    }
     groups.slowest = {};
     groups.lose_one_in = 0;
     merging_.merge();
@@ -195,7 +197,7 @@ class MergeMonths : public CopyWorld {
     }
     co_return Result<void>();
   }
-  // No request fails, and each sees every object once.
+  // No read fails, and each sees every object once.
   task<Result<void>> use() {
     for (int i = 0; i < 15; ++i) {
       CountRequest request{{bucket}};
@@ -205,7 +207,12 @@ class MergeMonths : public CopyWorld {
       CHECK(listed.objects.size() == stored_.size());
       if (below(6) != 0) continue;
       const std::string key = any_key();
-      CO_CHECK(co_await gateway.metadata().commit(Context(), remove(bucket, key)));
+      auto removed = co_await gateway.metadata().commit(Context(), remove(bucket, key));
+      // The answer of a group that has ended since was lost.
+      if (!removed && removed.error().code == Errc::unknown_outcome) {
+        removed = co_await gateway.metadata().commit(Context(), remove(bucket, key));
+      }
+      CO_CHECK(removed);
       stored_.erase(key);
     }
     co_return Result<void>();
