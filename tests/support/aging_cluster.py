@@ -8,7 +8,7 @@ from operator_cli import admin_json, joiner, wait_status
 from server import Server, free_port
 from shifted import SharedShift
 
-PATIENCE = 400
+PATIENCE = 1200  # a merge waits for several rounds of garbage collection, and doubles its pause after each attempt
 
 
 @contextmanager
