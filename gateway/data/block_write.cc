@@ -72,22 +72,23 @@ void BlockWrite::send(unsigned index, std::size_t drive) {
   shard.asked = view_->drives[drive].id;
   shard.late_at = core_.deps.clock.now() + shard.patience;
   shard.elsewhere |= view_->home(block_.id, index) != drive;
-  if (!spawn(executor_, core_.gate, "put shard", put_shard(shared_from_this(), index, view_, drive))) --shard.pending;
+  if (block_.length == kBlockBytes) ++core_.large_puts;
+  if (spawn(executor_, core_.gate, "put shard", put_shard(shared_from_this(), index, view_, drive))) return;
+  --shard.pending;
+  if (block_.length == kBlockBytes) --core_.large_puts;
 }
 
 task<void> BlockWrite::put_shard(std::shared_ptr<BlockWrite> self, unsigned index, SharedView view, std::size_t drive) {
   std::vector<Bytes> pieces(1, self->shards_[index].bytes);
   const chunkserver::ShardKey key{self->block_.id, static_cast<std::uint8_t>(index)};
-  const bool is_large = self->block_.length == kBlockBytes;
-  if (is_large) ++self->core_.large_puts;
   const auto result = co_await view->drives[drive].store->put(self->ctx_, key, std::move(pieces));
-  if (is_large) --self->core_.large_puts;
   self->put_done(index, view, drive, result);
 }
 
 void BlockWrite::put_done(unsigned index, const SharedView& view, std::size_t drive, const Result<void>& result) {
   Shard& shard = shards_[index];
   --shard.pending;
+  if (block_.length == kBlockBytes) --core_.large_puts;
   if (shard.asked == view->drives[drive].id) shard.asked.reset();
   // By the ring that the block goes by now. A drive that is not in it any more does not count.
   const auto now = view == view_ ? std::optional(drive) : view_->find(view->drives[drive].id);
