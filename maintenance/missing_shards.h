@@ -1,4 +1,4 @@
-// Compares what some drives hold with the blocks of their partitions. No shard is read.
+// Walks over all manifests that compare them with what the drives hold. They read no shard.
 #pragma once
 
 #include <cstdint>
