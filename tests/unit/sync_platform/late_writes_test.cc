@@ -138,6 +138,18 @@ TEST_CASE("a file in the trash is watched for as long as a program has it open f
   CHECK(texts_in(rig.contents()) == std::multiset<std::string>{"old and more"});
 }
 
+TEST_CASE("a file that takes the trash name of one that was deleted there stays in the trash") {
+  FolderRig rig;
+  const bool replaces = GENERATE(true, false);
+  REQUIRE(displace(rig, rig.write("a", "first"), replaces));
+  rig.pass(GENERATE(0s, 2s));
+  if (GENERATE(true, false)) rig.restart();
+  fs::remove_all(rig.root / ".gabion/trash");
+  REQUIRE(displace(rig, rig.write("a", "the second"), replaces));
+  rig.pass(2min);
+  CHECK(rig.contents() == (replaces ? Contents{{"a", "remote"}} : Contents{}));
+}
+
 TEST_CASE("a file that takes the trash name of one that came back stays in the trash") {
   FolderRig rig;
   rig.calls.has_leases = false;

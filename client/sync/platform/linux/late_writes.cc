@@ -83,6 +83,11 @@ std::vector<JournalRecord> decode_journal(std::string_view bytes) {
 
 Result<LateWrites::Ticket> LateWrites::announce(const FolderTree& tree, const Displaced& file) {
   const TimePoint now = clock_.now();
+  // The name is free, so a file that had it was deleted from the trash. Its record would take this file for a late write.
+  const std::size_t place = std::hash<std::string>()(file.trash_path);
+  for (const auto& [name, earlier] : journals_) {
+    if (earlier.watched.contains(place)) check(tree, name, false);
+  }
   std::vector<std::string> changed;
   TRY(const FileHandle folder, tree.make_folders(kJournalsPath, changed));
   if (!journals_.contains(current_) || now - current_since_ >= kFirstCheckAfter || current_size_ >= kJournalFullAt) {
@@ -93,7 +98,10 @@ Result<LateWrites::Ticket> LateWrites::announce(const FolderTree& tree, const Di
     current_size_ = 0;
     changed.emplace_back(kJournalsPath);
   }
-  journals_[current_] = {now, current_since_ + kFirstCheckAfter};
+  Journal& state = journals_[current_];
+  state.last_record = now;
+  state.due = current_since_ + kFirstCheckAfter;
+  state.watched.insert(place);
   const FileHandle journal(::openat(folder.get(), current_.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!journal) return file_error(errno, "write to .gabion");
   const std::string line = encode_displaced(file);
@@ -153,9 +161,12 @@ bool LateWrites::check(const FolderTree& tree, const std::string& name, bool is_
   const Result<std::string> bytes = read_small_file(folder->get(), name.c_str(), kJournalBytesMax, "a journal");
   if (!bytes) return bytes.error().code == Errc::unavailable;
   bool is_needed = !is_final;
+  auto& watched = journals_.at(name).watched;
+  watched.clear();
   for (const JournalRecord& record : decode_journal(*bytes)) {
     const Finding finding = examine(tree, record.file, is_final);
     if (finding == Finding::settled) settle_record(tree, name, record.offset);
+    if (finding != Finding::settled) watched.insert(std::hash<std::string>()(record.file.trash_path));
     is_needed = is_needed || finding == Finding::undecided;
   }
   if (!is_needed) ::unlinkat(folder->get(), name.c_str(), 0);

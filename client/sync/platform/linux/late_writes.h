@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <unordered_set>
 #include <vector>
 
 #include "client/sync/platform/linux/flusher.h"
@@ -56,6 +57,7 @@ class LateWrites {
   struct Journal {
     TimePoint last_record;
     TimePoint due;
+    std::unordered_set<std::size_t> watched = {};  // hashes of the trash paths of its open records
   };
   enum class Finding { unchanged, undecided, settled };
 
