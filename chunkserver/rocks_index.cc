@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 
+#include "chunkserver/dense_lookup.h"
 #include "common/log.h"
 #include "common/rocks/retrying_env.h"
 
@@ -280,10 +281,16 @@ Result<std::vector<std::optional<IndexEntry>>> RocksIndex::find_many(std::span<c
   {
     const std::shared_lock lock(mutex_);
     TRY_OK(usable());
+    const auto take = [&](std::size_t i, std::string_view value) -> Result<void> {
+      TRY(entries[i], parse_entry(value));
+      return {};
+    };
+    TRY(const std::size_t first, find_dense(*db_, index_scan_options(), slices, take));
+    if (first == keys.size()) return entries;
     std::vector<rocksdb::PinnableSlice> values(keys.size());
-    db_->MultiGet(index_scan_options(), db_->DefaultColumnFamily(), keys.size(), slices.data(), values.data(), statuses.data(),
-                  std::ranges::is_sorted(keys));
-    for (std::size_t i = 0; i < keys.size(); ++i) {
+    db_->MultiGet(index_scan_options(), db_->DefaultColumnFamily(), keys.size() - first, &slices[first], &values[first],
+                  &statuses[first], std::ranges::is_sorted(keys));
+    for (std::size_t i = first; i < keys.size(); ++i) {
       if (!statuses[i].ok()) continue;
       TRY(entries[i], parse_entry(values[i].ToStringView()));
     }

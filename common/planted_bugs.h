@@ -50,6 +50,9 @@ enum class Bug {
   collect_pinned,            // garbage collection erases blocks that are being read
   collect_pinned_elsewhere,  // it ignores readers at other gateways
   collect_shared,            // it ignores references from other groups
+  collect_without_traces,    // a group that connects other holders forgets its links
+  collect_without_recheck,   // an entry is not read again after the other groups were asked
+  collect_out_of_order,      // an entry is left to a group that has an older one
   collect_unconfirmed,       // it does not check references a second time
   remove_unverified,         // a misplaced shard is removed before its copy is verified
   orphans_without_fence,     // the orphan scan starts without a fence
@@ -57,6 +60,8 @@ enum class Bug {
   orphans_late_note,         // drive positions are recorded after the fence
   orphans_of_one_group,      // it reads the manifests of group 0 only
   orphans_deleted,           // it ignores the garbage collection queue
+  orphans_trust_index,       // it reads a block index that was not rewritten after the fence
+  rebalance_last_ring_only,  // a rebalance compares the ring with only the newest of the previous ones
 
   // Sync client
   sync_upload_unconditionally,  // an upload does not name the revision that it replaces

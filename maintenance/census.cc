@@ -11,6 +11,7 @@
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/jobs.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -34,7 +35,9 @@ std::string conditions_signature(const metadata::ClusterState& state) {
   for (const metadata::Job& job : state.jobs()) {
     if (job.kind() == metadata::JOB_REENCODE && !metadata::cluster::active(job)) reencoded = job.id();
   }
-  return fmt::format("ring={} settled={} reencoded={} level={}", state.ring_epoch(), state.previous_rings().empty(), reencoded,
+  // A ring that changes no class changes no count. Below this level, the state does not tell such a ring from others.
+  const std::uint64_t epoch = state.level() >= metadata::kLevelBlockIndex ? state.classes_epoch() : state.ring_epoch();
+  return fmt::format("ring={} settled={} reencoded={} level={}", epoch, metadata::cluster::oldest_ring(state) >= epoch, reencoded,
                      state.level());
 }
 
@@ -180,7 +183,8 @@ task<Result<void>> CensusTaker::start_reencoding(Context ctx, metadata::ClusterS
   const std::string reason = underprotected_ != 0 ? "old data is less protected than its storage class"
                                                   : "small objects are stored as copies and take less space erasure-coded";
   const auto start = [&](metadata::ClusterState& now) -> Result<void> {
-    if (conditions_signature(now) != conditions_signature(state) || !metadata::cluster::may_start_protecting(now, facts.now_us)) {
+    const bool changed = now.ring_epoch() != state.ring_epoch() || conditions_signature(now) != conditions_signature(state);
+    if (changed || !metadata::cluster::may_start_protecting(now, facts.now_us)) {
       return Error(Errc::cancelled, "the cluster changed during the census");
     }
     job = metadata::cluster::start_job(now, metadata::JOB_REENCODE, reason, facts);

@@ -1,11 +1,9 @@
 #include "maintenance/collector.h"
 
 #include <algorithm>
-#include <set>
 
 #include "common/log.h"
 #include "common/planted_bugs.h"
-#include "metadata/cluster/each_group.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -40,11 +38,11 @@ void Collector::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_gc_entries_total", "Deleted manifests whose blocks were erased by garbage collection.",
                "", erased_entries_);
   registry.add("gabion_gc_discarded_blocks_total", "Blocks of abandoned writes that were erased.", "", erased_blocks_);
-  registry.add("gabion_gc_postponed_total", "Times garbage collection of an entry had to wait for a reader or a drive.",
-               "", postponed_);
+  registry.add("gabion_gc_postponed_total", "Times garbage collection of an entry had to wait for a reader, a drive or a "
+               "metadata group.", "", postponed_);
   registry.add("gabion_gc_backlog_entries",
-               "Deleted manifests that wait for garbage collection, including those in their grace period. Reported by the node "
-               "that collects; 0 on the others.",
+               "Deleted manifests that wait for garbage collection, including those in their grace period. Each node reports "
+               "the groups that it collects.",
                "", backlog_);
   registry.add("gabion_gc_lag_seconds", "How long the oldest entry of the latest pass had waited beyond its grace period.", "",
                lag_seconds_);
@@ -59,44 +57,45 @@ task<void> Collector::cycle() {
 }
 
 task<Result<std::uint64_t>> Collector::run_once(Context ctx) {
-  if (options_.tier != 0) co_return co_await collect_groups(ctx);
+  failures_ = {};
+  if (options_.tier != 0) {
+    CO_TRY(table_, co_await GroupTable::read(ctx, core_.deps.metadata));
+    co_return co_await collect_groups(ctx);
+  }
   const std::uint64_t discarded = co_await collect_discards(ctx);
   const auto ended = co_await end_abandoned(ctx);
   if (!ended) LOG(info, "gc", "cannot release the blocks of abandoned writes, will retry", field("error", ended.error().message));
-  if (!collects_here()) {
+  if (collects_here() || (options_.led_groups && !options_.led_groups().empty())) {
+    CO_TRY(table_, co_await GroupTable::read(ctx, core_.deps.metadata));
+  }
+  if (own_groups().empty()) {
     backlog_.set(0);
     lag_seconds_.set(0);
     co_return discarded;
   }
-  CO_CHECK(co_await drop_slices(ctx));
+  Result<void> tracked;
+  if (collects_here() && table_.has_links() && table_.was_split() && !table_.state.has_tracking()) {
+    tracked = co_await begin_tracking(ctx, core_.deps.metadata, table_);
+  }
+  co_await drop_slices(ctx);
   // The journals are trimmed even while collection fails, as it does while any node is down.
   const auto erased = co_await collect_groups(ctx);
-  const auto cleaned = co_await clean_up_groups(ctx);
+  const TimePoint until = core_.deps.clock.now() + kCleanUpTime;
+  co_await failures_.for_each(own_groups(), [&](metadata::GroupId group) { return clean_up(ctx, group, until); });
   if (!erased) co_return erased.error();
-  if (!cleaned) co_return cleaned.error();
+  CO_CHECK(failures_.first());
+  CO_CHECK(tracked);
   co_return discarded + *erased;
 }
 
-// A copy from one group to another that was begun before its source was doomed may still come, however late: what it brings along
-// is not taken in any more from here on. Groups never take that back, so it is no later than it must be, whatever the clock here
-// says.
-task<Result<void>> Collector::refuse_late_copies(Context ctx, WallMicros doomed) {
-  metadata::Command command;
-  command.mutable_refuse_copies()->set_begun_before_us(doomed + 1);
-  const GroupStep refuse = [this, ctx, command](metadata::GroupId group) {
-    return repeat_in(ctx, group, command, TimePoint::max());
-  };
-  co_return co_await for_all_groups(ctx, refuse);
-}
-
-task<Result<void>> Collector::for_all_groups(Context ctx, GroupStep step) {
-  for (std::set<metadata::GroupId> done;;) {
-    CO_TRY(auto groups, co_await core_.deps.metadata.groups(ctx));
-    if (groups.size() == 1) co_return Result<void>();
-    std::erase_if(groups, [&done](metadata::GroupId group) { return !done.insert(group).second; });
-    if (groups.empty()) co_return Result<void>();
-    CO_CHECK(co_await metadata::cluster::for_each_group(std::move(groups), step));
+// Only the leader of group 0 knows that a drive is full.
+std::vector<metadata::GroupId> Collector::own_groups() const {
+  if (!options_.led_groups || !table_.has_links() || is_full()) {
+    return collects_here() ? table_.groups : std::vector<metadata::GroupId>();
   }
+  auto led = options_.led_groups();
+  std::erase_if(led, [this](metadata::GroupId group) { return !std::ranges::binary_search(table_.groups, group); });
+  return led;
 }
 
 // Whoever walks all groups meets here what was live at the beginning, wherever it went: see orphans.h. Nobody walks before the
@@ -107,28 +106,6 @@ task<Result<bool>> Collector::orphans_are_sought(Context ctx) {
     const bool open = job.state() == metadata::JOB_RUNNING || job.state() == metadata::JOB_PAUSED;
     return job.kind() == metadata::JOB_ORPHANS && job.epoch() != 0 && open;
   });
-}
-
-// Of `ids`, in order, those on the group's list of what is to be erased: as few pages of it as have them.
-task<Result<std::vector<metadata::ManifestId>>> Collector::doomed_in(Context ctx, metadata::GroupId group,
-                                                                   std::vector<metadata::ManifestId> ids) {
-  std::vector<metadata::ManifestId> doomed;
-  for (auto id = ids.begin(); id != ids.end();) {
-    CO_TRY(const auto page, co_await core_.deps.metadata.doomed(ctx, group, *id - 1, options_.batch));
-    if (page.empty()) break;
-    const auto before = [](const metadata::Doomed& entry, metadata::ManifestId wanted) { return entry.manifest() < wanted; };
-    for (; id != ids.end() && *id <= page.back().manifest(); ++id) {
-      const auto at = std::lower_bound(page.begin(), page.end(), *id, before);
-      if (at->manifest() == *id) doomed.push_back(*id);
-    }
-  }
-  co_return doomed;
-}
-
-task<Result<void>> Collector::commit_in(Context ctx, std::vector<metadata::GroupId> groups, metadata::Command command,
-                                        TimePoint until) {
-  const GroupStep repeat = [&](metadata::GroupId group) { return repeat_in(ctx, group, command, until); };
-  co_return co_await metadata::cluster::for_each_group(std::move(groups), repeat);
 }
 
 task<Result<void>> Collector::repeat_in(Context ctx, metadata::GroupId group, metadata::Command command, TimePoint until) {
@@ -146,46 +123,62 @@ task<Result<void>> Collector::end_abandoned(Context ctx) {
   const auto writes = core_.abandoned_writes.take();
   if (writes.empty()) co_return Result<void>();
   CO_TRY(const auto groups, co_await core_.deps.metadata.groups(ctx));
+  GroupFailures failures;
   for (const std::string& write : writes) {
     metadata::Command end;
     end.mutable_end_write()->set_write(write);
     end.mutable_end_write()->set_limit(kRowsAtOnce);
-    CO_CHECK(co_await commit_in(ctx, groups, std::move(end)));
+    co_await failures.for_each(groups, [&](metadata::GroupId group) { return repeat_in(ctx, group, end); });
   }
-  co_return Result<void>();
+  co_return failures.first();
 }
 
-task<Result<void>> Collector::drop_slices(Context ctx) {
-  CO_TRY(const metadata::Statistics known, co_await core_.deps.metadata.statistics(ctx));
-  backlog_.set(static_cast<std::int64_t>(known.doomed_pending));
-  if (known.slices_pending == 0) co_return Result<void>();
+task<std::vector<metadata::GroupId>> Collector::read_backlog(Context ctx) {
+  std::vector<metadata::GroupId> with_slices;
+  if (!table_.has_links() || !table_.was_split()) {
+    const auto known = co_await core_.deps.metadata.statistics(ctx);
+    if (known) backlog_.set(static_cast<std::int64_t>(known->doomed_pending));
+    co_return known && known->slices_pending != 0 ? table_.groups : with_slices;
+  }
+  std::uint64_t queued = 0;
+  const auto count = [&](metadata::GroupId group) -> task<Result<void>> {
+    CO_TRY(const auto page, co_await core_.deps.metadata.sharing(ctx, group, metadata::SharingRequest()));
+    queued += page.queued();
+    if (page.has_slices_aside()) with_slices.push_back(group);
+    co_return Result<void>();
+  };
+  co_await failures_.for_each(own_groups(), count);
+  backlog_.set(static_cast<std::int64_t>(queued));
+  co_return with_slices;
+}
+
+task<void> Collector::drop_slices(Context ctx) {
+  auto groups = co_await read_backlog(ctx);
   metadata::Command drop;
   drop.mutable_drop_slices();
-  CO_TRY(auto groups, co_await core_.deps.metadata.groups(ctx));
-  co_return co_await commit_in(ctx, std::move(groups), std::move(drop));
+  co_await failures_.for_each(std::move(groups), [&](metadata::GroupId group) { return repeat_in(ctx, group, drop); });
 }
 
-task<Result<void>> Collector::clean_up_groups(Context ctx) {
+task<Result<void>> Collector::clean_up(Context ctx, metadata::GroupId group, TimePoint until) {
   const WallMicros now = core_.deps.clock.believed();
-  if (now >= cleaned_up_at_ && now < cleaned_up_at_ + micros_of(options_.loan_age) / 4) co_return Result<void>();
+  const WallMicros last = cleaned_up_at_[group];
+  if (now >= last && now < last + micros_of(options_.loan_age) / 4) co_return Result<void>();
   const auto before = [now](Duration age) { return now - std::min(now, micros_of(age)); };
-  CO_TRY(auto groups, co_await core_.deps.metadata.groups(ctx));
-  const TimePoint until = core_.deps.clock.now() + kCleanUpTime;
   metadata::Command trim;
   trim.mutable_trim_journal()->set_before_us(before(options_.journal_age));
   trim.mutable_trim_journal()->set_disks_before_us(before(options_.disk_journal_age));
   trim.mutable_trim_journal()->set_limit(kRowsAtOnce);
-  CO_CHECK(co_await commit_in(ctx, groups, std::move(trim), until));
+  CO_CHECK(co_await repeat_in(ctx, group, std::move(trim), until));
   const bool trimmed = core_.deps.clock.now() < until;
   metadata::Command end_writes;
   end_writes.mutable_end_write()->set_before_us(before(options_.kept_age));
   end_writes.mutable_end_write()->set_limit(kRowsAtOnce);
-  CO_CHECK(co_await commit_in(ctx, groups, std::move(end_writes)));
+  CO_CHECK(co_await repeat_in(ctx, group, std::move(end_writes)));
   metadata::Command end;
   end.mutable_end_loan()->set_before_us(before(options_.loan_age));
   end.mutable_end_loan()->set_limit(kRowsAtOnce);
-  if (groups.size() > 1) CO_CHECK(co_await commit_in(ctx, std::move(groups), std::move(end)));
-  if (trimmed) cleaned_up_at_ = now;
+  if (table_.was_split()) CO_CHECK(co_await repeat_in(ctx, group, std::move(end)));
+  if (trimmed) cleaned_up_at_[group] = now;
   else background_.wake();
   co_return Result<void>();
 }

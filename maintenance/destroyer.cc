@@ -7,6 +7,7 @@
 #include "common/log.h"
 #include "gateway/data/keys/key_edits.h"
 #include "gateway/upkeep/version_feed.h"
+#include "gateway/data/group_walk.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -59,8 +60,24 @@ Result<void> check_lock(const metadata::Bucket& bucket) {
   return Error(Errc::denied, fmt::format("the bucket '{}' has object lock: its objects may be under retention", bucket.name()));
 }
 
+// The other side of a split has the deleted objects until it is trimmed, and only then queues their blocks.
+task<Result<void>> check_trimmed(Context ctx, metadata::Metadata& metadata) {
+  for (GroupWalk groups(metadata);;) {
+    CO_TRY(const auto group, co_await groups.next(ctx));
+    if (!group || !groups.several()) co_return Result<void>();
+    metadata::Command trim;
+    trim.set_group(*group);
+    trim.mutable_trim_range();
+    CO_TRY(const auto result, co_await metadata.commit(ctx, std::move(trim)));
+    if (result.outcome() != metadata::APPLIED || result.more()) {
+      co_return Error(Errc::unavailable, fmt::format("metadata group {} is still removing the rows that a split left", *group));
+    }
+  }
+}
+
 // The pieces of a large object are there, with their blocks, until the collector has dropped its slices.
 task<Result<void>> check_taken_apart(Context ctx, metadata::Metadata& metadata) {
+  CO_CHECK(co_await check_trimmed(ctx, metadata));
   CO_TRY(const auto statistics, co_await metadata.statistics(ctx));
   if (statistics.slices_pending != 0) co_return Error(Errc::unavailable, "a large object is still being deleted");
   co_return Result<void>();

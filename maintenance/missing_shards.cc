@@ -2,15 +2,15 @@
 
 #include "gateway/data/group_walk.h"
 #include "gateway/data/shard_presence.h"
+#include "maintenance/block_walk.h"
 
 namespace gabion::gateway::data {
 namespace {
 
-constexpr std::size_t kManifestsComparedAtOnce = 256;
 constexpr int kIntentsInCommand = 500;
 constexpr Duration kComparisonStepTime = std::chrono::seconds(3);
 
-using ManifestVisitor = std::function<task<Result<void>>(const std::vector<metadata::Metadata::ListedManifest>&)>;
+using BlockVisitor = std::function<task<Result<void>>(const BlockWalk::Page&)>;
 
 Context comparison_step(const Core& core) {
   Context ctx;
@@ -18,16 +18,14 @@ Context comparison_step(const Core& core) {
   return ctx;
 }
 
-task<Result<void>> for_all_manifests(Core& core, const ManifestVisitor& visit) {
+task<Result<void>> for_blocks_on(Core& core, const std::set<DriveId>& drives, const BlockVisitor& visit) {
+  const BlockRanges ranges = partitions_on(*core.deps.placement.view()->ring, drives);
   GroupWalk groups(core.deps.metadata);
   for (;;) {
     CO_TRY(const auto group, co_await groups.next(comparison_step(core)));
     if (!group) co_return Result<void>();
-    for (metadata::ManifestId after = 0;;) {
-      CO_TRY(const auto page,
-             co_await core.deps.metadata.manifests(comparison_step(core), *group, after, kManifestsComparedAtOnce));
-      if (page.empty()) break;
-      after = page.back().id;
+    for (BlockWalk blocks(core.deps.metadata, *group, ranges, {}); !blocks.done();) {
+      CO_TRY(const auto page, co_await blocks.next(comparison_step(core)));
       CO_CHECK(co_await visit(page));
     }
   }
@@ -38,14 +36,13 @@ class MissingShardSearch {
   MissingShardSearch(Core& core, std::set<DriveId> drives, std::function<bool()> stopping)
       : core_(core), drives_(std::move(drives)), stopping_(std::move(stopping)) {}
 
-  task<Result<void>> search(const std::vector<metadata::Metadata::ListedManifest>& page) {
-    for (const metadata::Metadata::ListedManifest& entry : page) {
-      for (int i = 0; i < entry.manifest.blocks_size(); ++i) {
-        if (stopping_()) co_return Error(Errc::cancelled, "the node is stopping");
-        if (const auto block = block_ref(entry.manifest, entry.id, i)) CO_CHECK(co_await search_block(*block));
-        if (repairs_.intents_size() >= kIntentsInCommand) CO_CHECK(co_await commit());
-      }
+  task<Result<void>> search(const BlockWalk::Page& page) {
+    for (const BlockWalk::Found& each : page.found) {
+      if (stopping_()) break;
+      CO_CHECK(co_await search_block(each.block));
+      if (repairs_.intents_size() >= kIntentsInCommand) CO_CHECK(co_await commit());
     }
+    if (stopping_()) co_return Error(Errc::cancelled, "the node is stopping");
     co_return co_await commit();
   }
   std::uint64_t found() const { return found_; }
@@ -105,35 +102,35 @@ task<bool> is_lost_with(Core& core, Context ctx, BlockRef block, const std::set<
   co_return is_concerned&& present < layout.needed();
 }
 
-task<Result<void>> count_page(Core& core, Context ctx, const std::vector<metadata::Metadata::ListedManifest>& page,
-                              const std::set<DriveId>& drives, LossCount& count) {
-  for (const metadata::Metadata::ListedManifest& entry : page) {
-    for (int i = 0; i < entry.manifest.blocks_size(); ++i) {
-      const auto block = block_ref(entry.manifest, entry.id, i);
-      const bool is_lost = block && co_await is_lost_with(core, ctx, *block, drives);
-      if (core.deps.clock.now() >= ctx.deadline) co_return Error(Errc::deadline, "the count took too long");
-      if (!is_lost) continue;
-      ++count.manifests;
-      count.bytes += entry.manifest.size();
-      break;
-    }
+task<Result<void>> count_page(Core& core, Context ctx, const BlockWalk::Page& page, const std::set<DriveId>& drives,
+                              std::set<metadata::ManifestId>& lost, LossCount& count) {
+  for (const BlockWalk::Found& each : page.found) {
+    if (lost.contains(each.block.manifest)) continue;
+    const bool is_lost = co_await is_lost_with(core, ctx, each.block, drives);
+    if (core.deps.clock.now() >= ctx.deadline) break;
+    if (!is_lost) continue;
+    lost.insert(each.block.manifest);
+    ++count.manifests;
+    count.bytes += each.manifest_size;
   }
+  if (core.deps.clock.now() >= ctx.deadline) co_return Error(Errc::deadline, "the count took too long");
   co_return Result<void>();
 }
 
 }  // namespace
 
 task<Result<std::uint64_t>> queue_missing_shards(Core& core, std::set<DriveId> drives, std::function<bool()> stopping) {
-  MissingShardSearch search(core, std::move(drives), std::move(stopping));
-  const ManifestVisitor visit = [&](const auto& page) { return search.search(page); };
-  CO_CHECK(co_await for_all_manifests(core, visit));
+  MissingShardSearch search(core, drives, std::move(stopping));
+  const BlockVisitor visit = [&](const auto& page) { return search.search(page); };
+  CO_CHECK(co_await for_blocks_on(core, drives, visit));
   co_return search.found();
 }
 
 task<LossCount> count_losses(Core& core, Context ctx, std::set<DriveId> drives) {
   LossCount count;
-  const ManifestVisitor visit = [&](const auto& page) { return count_page(core, ctx, page, drives, count); };
-  count.complete = (co_await for_all_manifests(core, visit)).has_value();
+  std::set<metadata::ManifestId> lost;
+  const BlockVisitor visit = [&](const auto& page) { return count_page(core, ctx, page, drives, lost, count); };
+  count.complete = (co_await for_blocks_on(core, drives, visit)).has_value();
   co_return count;
 }
 

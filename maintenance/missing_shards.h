@@ -1,4 +1,4 @@
-// Walks over all manifests that compare them with what the drives hold. They read no shard.
+// Compares what some drives hold with the blocks of their partitions. No shard is read.
 #pragma once
 
 #include <cstdint>

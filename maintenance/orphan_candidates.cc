@@ -37,6 +37,15 @@ void OrphanCandidates::seal() {
   live_.assign(blocks_.size(), false);
 }
 
+BlockRanges OrphanCandidates::ranges() const {
+  BlockRanges out;
+  for (const Prefix prefix : blocks_) {
+    if (out.empty() || out.back().first / kSmallestPartition != prefix / kSmallestPartition) out.push_back({prefix, prefix});
+    out.back().last = prefix;
+  }
+  return out;
+}
+
 std::size_t OrphanCandidates::find(const BlockId& block) const {
   const Prefix prefix = prefix_of(block);
   const auto at = std::lower_bound(blocks_.begin(), blocks_.end(), prefix);

@@ -9,6 +9,7 @@
 
 #include "common/bytes.h"
 #include "common/ids.h"
+#include "maintenance/block_ranges.h"
 
 namespace gabion::gateway::data {
 
@@ -30,6 +31,8 @@ class OrphanCandidates {
   bool reaches_end() const { return last_ == std::numeric_limits<Prefix>::max(); }
   std::size_t size() const { return blocks_.size(); }
   bool empty() const { return blocks_.empty(); }
+  // Once sealed: ranges that cover every block that was added, and no partition without one.
+  BlockRanges ranges() const;
   // It was added and not found live.
   bool orphan(const BlockId& block) const;
 

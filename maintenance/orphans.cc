@@ -2,15 +2,19 @@
 
 #include <algorithm>
 
+#include "common/disk/drive_full.h"
 #include "common/log.h"
 #include "common/planted_bugs.h"
 #include "gateway/data/group_walk.h"
+#include "maintenance/block_indexer.h"
+#include "maintenance/block_walk.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::data {
 namespace {
 
 constexpr std::size_t kOrphansPerPage = 1024;
-constexpr std::size_t kEntriesPerPage = 256;  // of the metadata
+constexpr std::uint64_t kIndexStepsPerSecond = 20;
 constexpr Duration kPausePoll = std::chrono::milliseconds(500);
 
 chunkserver::ShardKey first_key(OrphanCandidates::Prefix prefix) {
@@ -24,15 +28,6 @@ std::optional<chunkserver::ShardKey> next_page(const chunkserver::ShardPage& pag
 }
 
 Error interrupted() { return {Errc::cancelled, "the job was interrupted"}; }
-
-Result<void> mark_all(OrphanCandidates& candidates, const google::protobuf::RepeatedPtrField<metadata::Block>& blocks) {
-  for (const metadata::Block& block : blocks) {
-    const auto id = BlockId::from_raw(block.id());
-    if (!id) return Error(Errc::corrupt, "the metadata has a block with an invalid ID");
-    candidates.mark_live(*id);
-  }
-  return {};
-}
 
 }  // namespace
 
@@ -208,32 +203,48 @@ task<Result<void>> OrphanSweeper::collect(Context ctx, std::uint64_t job, Drives
 }
 
 task<Result<void>> OrphanSweeper::mark_live(Context ctx, std::uint64_t job, OrphanCandidates& candidates) {
+  const auto work = work_.current();
+  if (!work || work->job != job) co_return interrupted();
+  CO_TRY(const auto current, co_await core_.deps.metadata.cluster_state(ctx));
+  const bool rewrites = current.state.level() >= metadata::kLevelBlockIndex && !planted(Bug::orphans_trust_index);
+  if (rewrites) {
+    CO_TRY(const auto all, co_await core_.deps.metadata.groups(ctx));
+    for (const metadata::GroupId group : all) {
+      if (work->share.owns_number(group)) CO_CHECK(co_await rewrite_index(ctx, *work, group));
+    }
+  }
+  const BlockRanges ranges = candidates.ranges();
   GroupWalk groups(core_.deps.metadata);
   for (;;) {
     CO_TRY(const auto group, co_await groups.next(ctx));
     if (!group) co_return Result<void>();
     if (planted(Bug::orphans_of_one_group) && *group != metadata::kRootGroup) continue;
-    CO_CHECK(co_await mark_group(ctx, job, *group, candidates));
+    if (rewrites) CO_CHECK(co_await rewrite_index(ctx, *work, *group));
+    CO_CHECK(co_await mark_group(ctx, *work, *group, ranges, candidates));
   }
 }
 
-task<Result<void>> OrphanSweeper::mark_group(Context ctx, std::uint64_t job, metadata::GroupId group,
-                                             OrphanCandidates& candidates) {
-  for (metadata::ManifestId after = 0;;) {
-    CO_TRY(const auto page, co_await core_.deps.metadata.manifests(ctx, group, after, kEntriesPerPage));
-    if (page.empty()) break;
-    CO_CHECK(co_await take_turn(job, page.size()));
-    after = page.back().id;
-    for (const auto& entry : page) CO_CHECK(mark_all(candidates, entry.manifest.blocks()));
+// All members advance the same pass, so a group is rewritten once in a job. Those that only wait for it are together as fast as
+// the one whose share it is.
+task<Result<void>> OrphanSweeper::rewrite_index(Context ctx, Assignment work, metadata::GroupId group) {
+  const auto rows = static_cast<std::uint32_t>(options_.entries_per_second / kIndexStepsPerSecond);
+  const unsigned turns = work.share.owns_number(group) ? 1 : std::max(work.share.count, 1U);
+  for (;;) {
+    const auto more = co_await index_next_blocks(core_.deps.metadata, ctx, group, work.fence, rows);
+    if (!more && !is_drive_full(more.error()) && more.error().code != Errc::corrupt) co_return more.error();
+    // The walk then scans the manifests: that needs no space, and switches from a damaged copy of the state to another.
+    if (!more || !*more) co_return Result<void>();
+    for (unsigned turn = 0; turn < turns; ++turn) CO_CHECK(co_await take_turn(work.job, rows));
   }
-  if (planted(Bug::orphans_deleted)) co_return Result<void>();
-  // Afterwards: what was deleted meanwhile is here.
-  for (metadata::ManifestId after = 0;;) {
-    CO_TRY(const auto page, co_await core_.deps.metadata.doomed(ctx, group, after, kEntriesPerPage));
-    if (page.empty()) break;
-    CO_CHECK(co_await take_turn(job, page.size()));
-    after = page.back().manifest();
-    for (const metadata::Doomed& entry : page) CO_CHECK(mark_all(candidates, entry.blocks()));
+}
+
+task<Result<void>> OrphanSweeper::mark_group(Context ctx, Assignment work, metadata::GroupId group, const BlockRanges& ranges,
+                                             OrphanCandidates& candidates) {
+  const BlockQuery query{.kind = BlockQuery::Kind::referenced, .epoch = planted(Bug::orphans_trust_index) ? 0 : work.fence};
+  for (BlockWalk blocks(core_.deps.metadata, group, ranges, query); !blocks.done();) {
+    CO_TRY(const auto page, co_await blocks.next(ctx));
+    CO_CHECK(co_await take_turn(work.job, page.entries));
+    for (const BlockWalk::Found& each : page.found) candidates.mark_live(each.block.id);
   }
   co_return Result<void>();
 }

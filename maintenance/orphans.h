@@ -13,6 +13,8 @@
 //      block that was live at the beginning was in some group then, and stays in that one's manifests or, once deleted there,
 //      on its list of what is to be erased. It leaves the list when it has been erased; and what lives on in another group, or
 //      comes back to this one, stays on it while such a job is not over (Collector). So the walk meets it, wherever it goes.
+//      The walk reads only the partitions that this node has shards of, from the group's block index, which covers both lists.
+//      It does so only if the index was rewritten from them after the fence stood, so that a missing row erases nothing.
 //   4. That the job was not over when the walk ended is read from the cluster's state.
 //   5. Whatever is old and was not met is dead, and stays so: its shards may go at any time, whoever stored them when.
 // Whatever cannot be read, a drive, a group, the state, ends the attempt, or leaves the drive out; nothing is removed on a guess.
@@ -41,7 +43,7 @@ struct SweepWork {
   std::uint64_t fence = 0;  // its epoch; 0: it is made once every member has noted its moment
   bool stands = false;
   bool paused = false;
-  Share share = {};  // for the report alone: each member sweeps its own drives
+  Share share = {};  // of the groups whose index is rewritten. Each member sweeps its own drives
   bool continues(const SweepWork& other) const { return job == other.job; }
   friend bool operator==(const SweepWork&, const SweepWork&) = default;
 };
@@ -105,7 +107,9 @@ class OrphanSweeper {
   task<Result<void>> sweep_slice(Context ctx, std::uint64_t job, Drives& drives, OrphanCandidates& candidates);
   task<Result<void>> collect(Context ctx, std::uint64_t job, Drives& drives, OrphanCandidates& candidates);
   task<Result<void>> mark_live(Context ctx, std::uint64_t job, OrphanCandidates& candidates);
-  task<Result<void>> mark_group(Context ctx, std::uint64_t job, metadata::GroupId group, OrphanCandidates& candidates);
+  task<Result<void>> rewrite_index(Context ctx, Assignment work, metadata::GroupId group);
+  task<Result<void>> mark_group(Context ctx, Assignment work, metadata::GroupId group, const BlockRanges& ranges,
+                                OrphanCandidates& candidates);
   task<Result<void>> remove_orphans(Context ctx, std::uint64_t job, Drives& drives, const OrphanCandidates& candidates);
   void leave_out(const DriveId& drive, const Error& why);
   task<Result<void>> take_turn(std::uint64_t job, std::uint64_t entries);

@@ -6,16 +6,30 @@
 #include "common/log.h"
 #include "common/planted_bugs.h"
 #include "gateway/data/group_walk.h"
+#include "maintenance/block_walk.h"
 
 namespace gabion::gateway::data {
 namespace {
 
-constexpr std::size_t kBlocksMovedPerPage = 256;
+constexpr std::size_t kBlocksInBatch = 1024;
 constexpr unsigned kShardsUrgent = 2;  // of a block that are lost
 
 chunkserver::ShardKey key_of(const BlockRef& block, unsigned shard) { return {block.id, static_cast<std::uint8_t>(shard)}; }
 
 Error ring_changed_in_move() { return {Errc::conflict, "the ring changed while a block was moved"}; }
+
+// The rings before the job's are kept until it ends, so every view has all partitions that the job moves.
+BlockRanges ranges_to_settle(const Placement::View& view, const RebalanceWork& work, unsigned shards_lost) {
+  BlockRanges ranges = work.by_partition ? moved_partitions(view) : BlockRanges();
+  if (ranges.empty()) ranges = all_partitions(*view.ring);
+  if (shards_lost != 0) {
+    std::erase_if(ranges, [&](const BlockRange& range) { return view.shards_lost(range.first_block()) < shards_lost; });
+  }
+  return work.by_partition ? share_of_ranges(ranges, work.share) : ranges;
+}
+
+// Of a block in those ranges. Workers of older releases divide a job by hash.
+bool is_own_block(const RebalanceWork& work, const BlockId& block) { return work.by_partition || work.share.owns(block); }
 
 }  // namespace
 
@@ -99,7 +113,7 @@ task<Result<void>> Rebalancer::carry_out(Context ctx, Assignment begun) {
   CO_TRY(auto late, co_await walk(ctx, begun, walked, 0));
   left.add(std::move(late));
   for (bool more = true; more;) {
-    const bool all = co_await settle_left(ctx, begun, std::exchange(left, {}));
+    const bool all = co_await settle_left(ctx, begun, walked, std::exchange(left, {}));
     if (!all) co_return interrupted;
     // A group that was divided meanwhile had not all of those any more: the new one has them.
     CO_TRY(more, co_await has_new_group(ctx, walked));
@@ -116,6 +130,9 @@ task<Result<void>> Rebalancer::carry_out(Context ctx, Assignment begun) {
 
 task<Result<bool>> Rebalancer::has_new_group(Context ctx, const Walked& walked) {
   CO_TRY(const auto groups, co_await core_.deps.metadata.groups(ctx));
+  for (const auto& [group, last] : walked) {
+    if (!std::ranges::binary_search(groups, group)) co_return Error(Errc::moved, "a metadata group was merged into another");
+  }
   co_return std::any_of(groups.begin(), groups.end(), [&](metadata::GroupId group) { return !walked.contains(group); });
 }
 
@@ -124,7 +141,7 @@ void Rebalancer::Left::add(Left other) {
   lost.insert(lost.end(), other.lost.begin(), other.lost.end());
 }
 
-task<bool> Rebalancer::settle_left(Context ctx, Assignment begun, Left left) {
+task<bool> Rebalancer::settle_left(Context ctx, Assignment begun, const Walked& walked, Left left) {
   bool second_chance = true;
   for (;;) {
     if (left.failed.empty() && second_chance) {
@@ -138,6 +155,8 @@ task<bool> Rebalancer::settle_left(Context ctx, Assignment begun, Left left) {
     co_await core_.deps.clock.sleep(options_.retry);
     const bool on = co_await may_go_on(begun);
     if (!on) co_return false;
+    const auto groups = co_await has_new_group(ctx, walked);
+    if (!groups && groups.error().code == Errc::moved) co_return false;
     Left again = co_await settle_all(ctx, begun, std::exchange(left.failed, {}));
     left.add(std::move(again));
   }
@@ -156,11 +175,12 @@ task<void> Rebalancer::settle_urgent(Context ctx, Assignment begun) {
 task<Result<Rebalancer::Left>> Rebalancer::walk(Context ctx, Assignment begun, Walked& walked, unsigned shards_lost) {
   Left left;
   std::optional<Error> unanswered;
+  const BlockRanges ranges = ranges_to_settle(*core_.deps.placement.view(), begun, shards_lost);
   GroupWalk groups(core_.deps.metadata);
   for (;;) {
     CO_TRY(const auto group, co_await groups.next(ctx));
     if (!group) break;
-    auto one = co_await walk_group(ctx, begun, *group, walked[*group], shards_lost);
+    auto one = co_await walk_group(ctx, begun, *group, walked[*group], ranges);
     if (!one) {
       if (!goes_on(begun)) co_return one.error();
       unanswered = one.error();  // the blocks of other groups do not wait for this one
@@ -182,54 +202,45 @@ task<Result<Rebalancer::Left>> Rebalancer::walk(Context ctx, Assignment begun, W
 
 task<Result<std::uint64_t>> Rebalancer::count(Context ctx, Assignment begun) {
   std::uint64_t sum = 0;
+  const auto view = core_.deps.placement.view();
+  const BlockRanges ranges = ranges_to_settle(*view, begun, 0);
+  const BlockRanges urgent = ranges_to_settle(*view, begun, kShardsUrgent);
   GroupWalk groups(core_.deps.metadata);
   for (;;) {
     CO_TRY(const auto group, co_await groups.next(ctx));
     if (!group) co_return sum;
-    for (metadata::ManifestId last = 0;;) {
+    for (BlockWalk blocks(core_.deps.metadata, *group, ranges, {.kind = BlockQuery::Kind::estimate}); !blocks.done();) {
       const bool on = co_await may_go_on(begun);
       if (!on) co_return Error(Errc::cancelled, "the job was interrupted");
-      CO_TRY(const auto page, co_await core_.deps.metadata.manifests(ctx, *group, last, kBlocksMovedPerPage));
-      if (page.empty()) break;
-      last = page.back().id;
-      const auto view = core_.deps.placement.view();
-      for (const auto& entry : page) {
-        for (int i = 0; i < entry.manifest.blocks_size(); ++i) {
-          const auto block = block_ref(entry.manifest, entry.id, i);
-          if (!block || !begun.share.owns(block->id)) continue;
-          sum += view->shards_lost(block->id) < kShardsUrgent ? 1 : 2;
-        }
+      CO_TRY(const auto page, co_await blocks.next(ctx));
+      for (const BlockWalk::Found& each : page.found) {
+        if (is_own_block(begun, each.block.id)) sum += is_in_ranges(urgent, each.block.id) ? 2 : 1;
       }
     }
   }
 }
 
 task<Result<Rebalancer::Left>> Rebalancer::walk_group(Context ctx, Assignment begun, metadata::GroupId group,
-                                                      metadata::ManifestId& last_own, unsigned shards_lost) {
+                                                      metadata::ManifestId& last_own, const BlockRanges& ranges) {
   Left left;
-  const metadata::ManifestId end_of_own = metadata::manifest_id(group + 1, 0);
-  for (metadata::ManifestId last = last_own;;) {
-    const bool on = co_await may_go_on(begun);
-    if (!on) co_return Error(Errc::cancelled, "the job was interrupted");
-    CO_TRY(auto page, co_await core_.deps.metadata.manifests(ctx, group, last, kBlocksMovedPerPage));
-    if (page.empty()) break;
-    last = page.back().id;
+  BlockWalk blocks(core_.deps.metadata, group, ranges, {.after = last_own});
+  while (!blocks.done()) {
     std::deque<Item> items;
-    const auto view = core_.deps.placement.view();
-    for (const auto& entry : page) {
-      if (entry.id < end_of_own) last_own = entry.id;
-      for (int i = 0; i < entry.manifest.blocks_size(); ++i) {
-        const auto block = block_ref(entry.manifest, entry.id, i);
-        if (!block || !begun.share.owns(block->id)) continue;
-        if (shards_lost != 0 && view->shards_lost(block->id) < shards_lost) continue;
-        items.push_back({group, entry.id, *block});
+    for (std::size_t lane = 0; lane < BlockWalk::kLanes && !blocks.done() && items.size() < kBlocksInBatch; ++lane) {
+      const bool on = co_await may_go_on(begun);
+      if (!on) co_return Error(Errc::cancelled, "the job was interrupted");
+      CO_TRY(const auto page, co_await blocks.next(ctx));
+      for (const BlockWalk::Found& each : page.found) {
+        if (is_own_block(begun, each.block.id)) items.push_back({group, each.block.manifest, each.block});
       }
     }
+    // This mixes the partitions, so that many drives work at once.
+    std::stable_sort(items.begin(), items.end(), [](const Item& a, const Item& b) { return a.manifest < b.manifest; });
     auto again = co_await settle_all(ctx, begun, std::move(items));
     left.add(std::move(again));
-    if (left.failed.size() > options_.failed_max) break;
+    if (left.failed.size() > options_.failed_max) co_return left;
   }
-  last_own = std::max(last_own, metadata::manifest_id(group, 0));
+  last_own = blocks.covered();
   co_return left;
 }
 

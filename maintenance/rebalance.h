@@ -1,6 +1,7 @@
-// Rebalancer carries out this member's share of a job that brings every shard to its home of the current ring: it walks all
-// manifests, and for each block copies what is missing at home from where previous rings had it, or has it reconstructed
-// when it is nowhere, reads it back, and only then removes it from where it was.
+// Rebalancer carries out this member's share of a job that brings every shard to its home of the current ring: it lists the
+// blocks of the partitions that move, and for each copies what is missing at home from where previous rings had it, or has it
+// reconstructed when it is nowhere, reads it back, and only then removes it from where it was. If no partition moves, or the job
+// was started below kLevelBlockIndex, it checks all blocks.
 //
 // The walk begins when no member moves shards by an older ring any more, so that two members never each take the other's copy
 // for the stray one. When several drives are lost, blocks that lost several shards come first. At its end it waits until no
@@ -15,6 +16,7 @@
 #include <optional>
 
 #include "maintenance/assigned_work.h"
+#include "maintenance/block_ranges.h"
 #include "maintenance/repair.h"
 
 namespace gabion::gateway::data {
@@ -28,6 +30,7 @@ struct RebalanceWork {
   // As the leader has heard from all members: nobody moves, and nobody writes, by a ring older than the job's.
   bool movers_settled = true;
   bool writers_settled = true;
+  bool by_partition = false;  // see Job
   bool continues(const RebalanceWork& other) const { return job == other.job && epoch == other.epoch && share == other.share; }
   friend bool operator==(const RebalanceWork&, const RebalanceWork&) = default;
 };
@@ -79,7 +82,7 @@ class Rebalancer {
   // As goes_on(), once the job is not paused any more: the work goes on where it was.
   task<bool> may_go_on(const Assignment& begun);
   task<Result<void>> carry_out(Context ctx, Assignment begun);
-  // How many blocks will be looked at, those that are urgent twice.
+  // About how many blocks will be looked at, those that are urgent twice.
   task<Result<std::uint64_t>> count(Context ctx, Assignment begun);
   // How far each group was gone through: to which of the manifests that it made itself. What is adopted from another group after
   // the ring has changed is on the list of repairs.
@@ -88,11 +91,12 @@ class Rebalancer {
   // With `shards_lost` only those of which so many shards are on no drive that works.
   task<Result<Left>> walk(Context ctx, Assignment begun, Walked& walked, unsigned shards_lost);
   task<Result<Left>> walk_group(Context ctx, Assignment begun, metadata::GroupId group, metadata::ManifestId& last_own,
-                                unsigned shards_lost);
+                                const BlockRanges& ranges);
+  // Fails if a group that was walked has been merged into another, which has its blocks now.
   task<Result<bool>> has_new_group(Context ctx, const Walked& walked);
   task<void> settle_urgent(Context ctx, Assignment begun);
   // Again and again, until no block fails for now; those that are lost get a second chance. False when interrupted.
-  task<bool> settle_left(Context ctx, Assignment begun, Left left);
+  task<bool> settle_left(Context ctx, Assignment begun, const Walked& walked, Left left);
   task<Left> settle_all(Context ctx, Assignment begun, std::deque<Item> items);
   task<bool> settle_some(Context ctx, Assignment begun, std::deque<Item>& items, Left& left);
   task<Outcome> settle(Context ctx, Item item);

@@ -4,6 +4,7 @@
 #include "gateway/data/group_walk.h"
 #include "gateway/data/keys/key_edits.h"
 #include "maintenance/destroyer.h"
+#include "metadata/lineage.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -15,6 +16,12 @@ constexpr Duration kAbandonedInterval = std::chrono::hours(1);
 constexpr std::size_t kAbandonedMax = 1000;  // that wait until there is another reason to go through everything
 
 Error rewrapping_interrupted() { return {Errc::cancelled, "rewrapping was interrupted"}; }
+
+task<Result<int>> count_merges(metadata::Metadata& metadata, Context ctx) {
+  const auto current = co_await metadata.cluster_state(ctx);
+  if (!current && current.error().code != Errc::not_found) co_return current.error();
+  co_return current ? metadata::merged_groups(current->state) : 0;
+}
 
 }  // namespace
 
@@ -56,8 +63,12 @@ task<Result<void>> Rewrapper::run_once(Context ctx) {
   }
   if (unused_.size() == old.size() && settled.empty()) co_return Result<void>();
   const TimePoint begun = clock_.now();
+  CO_TRY(const int merges_before, co_await count_merges(metadata_, ctx));
   CO_CHECK(co_await fence(ctx, settled));
   CO_TRY(const Versions met, co_await walk(ctx));
+  // The walk does not notice a group that was both split off and merged back meanwhile.
+  CO_TRY(const int merges, co_await count_merges(metadata_, ctx));
+  if (merges != merges_before) co_return Error(Errc::conflict, "key ranges were merged meanwhile");
   for (const auto& version : old) {
     if (met.contains(version)) {
       unused_.erase(version);

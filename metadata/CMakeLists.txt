@@ -1,5 +1,6 @@
 # metadata: the replicated state machine over RocksDB and its log. The gateway includes metadata.h and records.pb.h only.
-gabion_protobuf(metadata_records SOURCES records.proto tiering.proto tree.proto version_log.proto remote/rpc.proto)
+gabion_protobuf(metadata_records
+  SOURCES records.proto block_index.proto sharing.proto tiering.proto tree.proto version_log.proto remote/rpc.proto)
 
 if(GABION_PCH)
   file(CONFIGURE OUTPUT pch.cc CONTENT "")
@@ -9,6 +10,7 @@ if(GABION_PCH)
     target_precompile_headers(${name} PRIVATE <metadata/pch.h>)
   endforeach()
   target_compile_options(cold_pch PRIVATE -O0)
+  set_target_properties(cold_pch PROPERTIES GABION_COLD TRUE)
 endif()
 
 gabion_component(metadata FOLDERS local log raft state store

@@ -34,10 +34,16 @@ inline constexpr Level kLevelRingGrowth = 1;
 inline constexpr Level kLevelRights = 2;
 // Also level 2: the record in which the delivery of events reports its failures, and Notification.start.
 inline constexpr Level kLevelEventHealth = 2;
+// Also level 2: links between the groups that share a manifest, and garbage collection by the leader of each group.
+inline constexpr Level kLevelLinks = 2;
 // Also level 2: edge caches, which an older node would leave out of receipts.
 inline constexpr Level kLevelEdges = 2;
+// Also level 2: ranges that merge.
+inline constexpr Level kLevelMerges = 2;
 // Also level 2: attached repositories, Object Lock on backups, and restores of a tenant, of one key or against an order.
 inline constexpr Level kLevelRestores = 2;
+// Also level 2: the block index, and jobs that work by partition.
+inline constexpr Level kLevelBlockIndex = 2;
 
 // Also level 2: storage classes on other S3 servers.
 inline constexpr Level kLevelTiers = 2;

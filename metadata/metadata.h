@@ -20,6 +20,7 @@
 #include "common/context.h"
 #include "common/result.h"
 #include "metadata/records.pb.h"
+#include "metadata/sharing.pb.h"
 
 namespace gabion::metadata {
 
@@ -33,6 +34,8 @@ class VersionLogRequest;  // version_log.proto
 class VersionLogPage;
 class TierRequest;  // tiering.proto
 class TierPage;
+class BlockRequest;  // block_index.proto
+class BlockPage;
 // Group 0 has the cluster's state and the directory of buckets; and keys like any other, as far as they were not split off.
 using GroupId = std::uint32_t;
 inline constexpr GroupId kRootGroup = 0;
@@ -348,6 +351,8 @@ class Metadata {
   virtual task<Result<VersionLogPage>> version_log(Context ctx, VersionLogRequest request) = 0;
   // From kLevelTiers on. Callers include metadata/tiering.pb.h.
   virtual task<Result<TierPage>> tiering(Context ctx, GroupId group, TierRequest request) = 0;
+  // Release 0.2.0 answers Errc::invalid too. Callers include metadata/block_index.pb.h.
+  virtual task<Result<BlockPage>> blocks(Context ctx, GroupId group, BlockRequest request) = 0;
   // Both are answered from the leader's memory, and include every change that was acknowledged before the call.
   virtual task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) = 0;
   virtual task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) = 0;
@@ -358,6 +363,12 @@ class Metadata {
   // The group's objects that have expired and are not deleted yet, the earliest first.
   virtual task<Result<ExpiredPage>> expired(Context, GroupId, ExpiredRequest) {
     co_return Error(Errc::internal, "the expiry index is not served here");
+  }
+
+  // --- From kLevelLinks on. ---
+  // What the group has of these contents, and which other groups may hold them.
+  virtual task<Result<SharingPage>> sharing(Context, GroupId, SharingRequest) {
+    co_return Error(Errc::internal, "links between groups are not served here");
   }
 
   // --- Of use from kLevelHints on. With the defaults, callers do what they would do without them. ---

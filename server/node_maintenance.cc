@@ -44,6 +44,7 @@ void NodeMaintenance::attach(gateway::data::BlockStore& blocks) {
   gateway::data::CensusTaker::CensusOptions census;
   census.leads = [this] { return needs_.duties().collects_here(); };
   census.destroyed = [this](std::string_view wrapped) { return needs_.keys.is_destroyed(wrapped); };
+  indexer_ = std::make_unique<gateway::data::BlockIndexer>(needs_.metadata, needs_.clock, census.leads);
   census_ = std::make_unique<gateway::data::CensusTaker>(needs_.metadata, *health_records_, needs_.clock, std::move(census));
   repairer_ = std::make_unique<gateway::data::Repairer>(*blocks_, gateway::data::Repairer::RepairOptions{});
   rebalancer_ = std::make_unique<gateway::data::Rebalancer>(*blocks_, *repairer_, gateway::data::Rebalancer::RebalanceOptions{});
@@ -73,6 +74,7 @@ gateway::data::Collector::CollectorOptions NodeMaintenance::collector_options() 
   collect.grace = std::chrono::seconds(needs_.config.gc_grace_seconds);
   collect.interval = std::min(collect.interval, collect.grace);
   collect.collects_here = [this] { return needs_.duties().collects_here(); };
+  collect.led_groups = [this] { return needs_.duties().led_groups(); };
   collect.is_full = [this] { return has_full_drive(); };
   collect.pinned_elsewhere = [this](Context ctx) { return needs_.duties().pinned_elsewhere(ctx); };
   return collect;
@@ -95,6 +97,7 @@ void NodeMaintenance::add_to(MetricsRegistry& registry) {
   rebalancer_->add_to(registry);
   reencoder_->add_to(registry);
   census_->add_to(registry);
+  indexer_->add_to(registry);
   loss_watch_->add_to(registry);
   collector_->add_to(registry);
   sweeper_->add_to(registry);
@@ -121,12 +124,13 @@ void NodeMaintenance::start_timed() {
   lifecycle_->start(needs_.moving);
   expirer_->start(needs_.moving);
   census_->start(needs_.moving);
+  indexer_->start(needs_.moving);
   loss_watch_->start(needs_.moving);
 }
 
 void NodeMaintenance::begin_stop(Gate& needing_the_lead, Gate& moving_data) {
   const auto stop_all = [this](Gate& gate, auto&... parts) { (spawn(needs_.background, gate, "stop", parts->stop()), ...); };
-  stop_all(needing_the_lead, traces_, destroyer_, rewrapper_, lifecycle_, expirer_, census_);
+  stop_all(needing_the_lead, traces_, destroyer_, rewrapper_, lifecycle_, expirer_, census_, indexer_);
   stop_all(moving_data, collector_, sweeper_, scrubber_, reencoder_, rebalancer_, repairer_, loss_watch_);
 }
 

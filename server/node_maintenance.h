@@ -7,6 +7,7 @@
 
 #include "gateway/upkeep/expirer.h"
 #include "gateway/upkeep/lifecycle.h"
+#include "maintenance/block_indexer.h"
 #include "maintenance/census.h"
 #include "maintenance/collector.h"
 #include "maintenance/destroyer.h"
@@ -82,6 +83,7 @@ class NodeMaintenance {
   std::unique_ptr<TraceEraser> traces_;
   std::unique_ptr<gateway::data::HealthRecords> health_records_;
   std::unique_ptr<gateway::data::CensusTaker> census_;
+  std::unique_ptr<gateway::data::BlockIndexer> indexer_;
   std::unique_ptr<gateway::data::Repairer> repairer_;
   std::unique_ptr<gateway::data::Rebalancer> rebalancer_;
   std::unique_ptr<gateway::data::Reencoder> reencoder_;

@@ -25,7 +25,7 @@ set(slow_scripts fault.restore_faults integration.restore_scopes fault.recorded_
   integration.sync_on_demand_keeping
   integration.sync_windows integration.sync_windows_desktop
   fault.on_demand_power_cuts
-  fault.link_upgrade integration.haproxy integration.install compat.s3cmd compat.duplicity compat.s3fs
+  fault.index_upgrade fault.link_upgrade integration.haproxy integration.install compat.s3cmd compat.duplicity compat.s3fs
   integration.sync_programs)
 set(central_cluster_scripts fault.cluster_faults fault.cluster_linear integration.cluster_from_one fault.disk_model
   fault.nodes_put_back fault.outage fault.survival)

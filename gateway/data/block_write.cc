@@ -72,7 +72,10 @@ void BlockWrite::send(unsigned index, std::size_t drive) {
   shard.asked = view_->drives[drive].id;
   shard.late_at = core_.deps.clock.now() + shard.patience;
   shard.elsewhere |= view_->home(block_.id, index) != drive;
-  if (!spawn(executor_, core_.gate, "put shard", put_shard(shared_from_this(), index, view_, drive))) --shard.pending;
+  if (block_.length == kBlockBytes) ++core_.large_puts;
+  if (spawn(executor_, core_.gate, "put shard", put_shard(shared_from_this(), index, view_, drive))) return;
+  --shard.pending;
+  if (block_.length == kBlockBytes) --core_.large_puts;
 }
 
 task<void> BlockWrite::put_shard(std::shared_ptr<BlockWrite> self, unsigned index, SharedView view, std::size_t drive) {
@@ -85,6 +88,7 @@ task<void> BlockWrite::put_shard(std::shared_ptr<BlockWrite> self, unsigned inde
 void BlockWrite::put_done(unsigned index, const SharedView& view, std::size_t drive, const Result<void>& result) {
   Shard& shard = shards_[index];
   --shard.pending;
+  if (block_.length == kBlockBytes) --core_.large_puts;
   if (shard.asked == view->drives[drive].id) shard.asked.reset();
   // By the ring that the block goes by now. A drive that is not in it any more does not count.
   const auto now = view == view_ ? std::optional(drive) : view_->find(view->drives[drive].id);

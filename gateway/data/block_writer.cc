@@ -99,6 +99,8 @@ void BlockWriter::begin_placing() {
 
 task<Result<void>> BlockWriter::begin_block() {
   CO_CHECK(co_await settle(kBlocksInMemory - 1));
+  // While every drive has a shard waiting behind the one that it writes, a second buffer would only lengthen the queues.
+  if (!in_flight_.empty() && core_.large_puts > 2 * core_.deps.placement.view()->drives.size()) CO_CHECK(co_await settle(0));
   if (!mark_) begin_placing();
   Filling filling;
   filling.capacity = next_capacity();

@@ -83,6 +83,7 @@ struct Core {
   const Options options;
   Gate gate;  // reads and writes under way, also those nobody waits for any more
   Alarms alarms;
+  std::atomic<std::size_t> large_puts{0};  // shards of full blocks that drives have not answered yet
   Pins pins;
   RingsInUse write_rings;  // by which blocks were placed that are not committed yet
   RingsInUse move_rings;   // by which repair and rebalance put and remove shards now

@@ -1,22 +1,35 @@
 #include "gateway/data/memory.h"
 
 #include <fmt/format.h>
+#include <sys/mman.h>
 
+#include <deque>
 #include <new>
 
 #include "common/check.h"
 #include "common/fair_line.h"
 #include "common/text.h"
+#include "gateway/data/layout.h"
 
 namespace gabion::gateway::data {
 namespace {
 
-constexpr std::size_t kPooledFrom = 64 * KiB;  // smaller buffers come from the allocator and go back to it
+constexpr std::size_t kRoundedFrom = 64 * KiB;
+// Block buffers are mapped: huge pages make direct I/O cheaper, and the allocator would keep freed ones for each of its arenas.
+constexpr std::size_t kMappedFrom = kBlockBytes;
 
 std::byte* allocate_aligned(std::size_t bytes) {
-  return static_cast<std::byte*>(::operator new(bytes, std::align_val_t{64}));
+  if (bytes < kMappedFrom) return static_cast<std::byte*>(::operator new(bytes, std::align_val_t{64}));
+  void* memory = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (memory == MAP_FAILED) throw std::bad_alloc();
+  ::madvise(memory, bytes, MADV_HUGEPAGE);  // a kernel without them refuses the hint
+  return static_cast<std::byte*>(memory);
 }
-void free_aligned(std::byte* memory) { ::operator delete(memory, std::align_val_t{64}); }
+
+void free_aligned(std::byte* memory, std::size_t bytes) {
+  if (bytes < kMappedFrom) ::operator delete(memory, std::align_val_t{64});
+  else ::munmap(memory, bytes);
+}
 
 }  // namespace
 
@@ -30,9 +43,7 @@ struct MemoryBudget::Waiter {
 struct MemoryBudget::State {
   explicit State(std::size_t total) : capacity(total) {}
   ~State() {
-    for (auto& [size, list] : pool) {
-      for (std::byte* memory : list) free_aligned(memory);
-    }
+    for (const MutableBytes buffer : pool) free_aligned(buffer.data(), buffer.size());
   }
 
   void release(std::uint32_t tenant, std::size_t bytes) {
@@ -67,12 +78,12 @@ struct MemoryBudget::State {
     line.take(tenant, bytes);
   }
   std::byte* take_memory(std::size_t size) {
-    {
+    if (size >= kMappedFrom) {
       const std::lock_guard lock(mutex);
-      const auto it = pool.find(size);
-      if (it != pool.end() && !it->second.empty()) {
-        std::byte* memory = it->second.back();
-        it->second.pop_back();
+      const auto it = std::ranges::find_if(pool, [size](MutableBytes buffer) { return buffer.size() == size; });
+      if (it != pool.end()) {
+        std::byte* memory = it->data();
+        pool.erase(it);
         pooled -= size;
         return memory;
       }
@@ -80,15 +91,18 @@ struct MemoryBudget::State {
     return allocate_aligned(size);
   }
   void return_memory(std::byte* memory, std::size_t size) {
+    if (size < kMappedFrom) return free_aligned(memory, size);
+    std::vector<MutableBytes> evicted;
     {
       const std::lock_guard lock(mutex);
-      if (size >= kPooledFrom && pooled + size <= kPooledMax) {
-        pool[size].push_back(memory);
-        pooled += size;
-        return;
+      pool.emplace_back(memory, size);
+      pooled += size;
+      // Under load the pool may be as large as what is in use, within the budget.
+      for (; pooled > std::max(kPooledMax, std::min(used, capacity - used)); pool.pop_front()) {
+        pooled -= evicted.emplace_back(pool.front()).size();
       }
     }
-    free_aligned(memory);
+    for (const MutableBytes buffer : evicted) free_aligned(buffer.data(), buffer.size());
   }
 
   const std::size_t capacity;
@@ -97,7 +111,7 @@ struct MemoryBudget::State {
   std::size_t used_max = 0;
   std::uint64_t refused = 0;
   FairLine<Waiter> line;
-  std::map<std::size_t, std::vector<std::byte*>> pool;
+  std::deque<MutableBytes> pool;  // mapped buffers, in the order of their return
   std::size_t pooled = 0;
 };
 
@@ -161,7 +175,7 @@ MemoryBudget::MemoryBudget(Clock& clock, std::size_t capacity, Duration patience
     : clock_(clock), patience_(patience), alarms_(clock), state_(std::make_shared<State>(capacity)) {}
 
 std::size_t MemoryBudget::footprint(std::size_t bytes) {
-  if (bytes < kPooledFrom) return bytes;
+  if (bytes < kRoundedFrom) return bytes;
   // Sixteen sizes to each power of two: at most 1/16 is wasted.
   const std::size_t step = std::bit_floor(bytes) / 16;
   return (bytes + step - 1) / step * step;

@@ -35,11 +35,15 @@ task<Result<bool>> GroupUsage::refresh(Context ctx, metadata::Metadata& metadata
     for (const metadata::BucketId bucket : wanted) drop(bucket);
   } else {
     CO_TRY(fresh, co_await read_all(ctx, metadata));
-    while (!buckets_.empty()) drop(buckets_.begin()->first);
+    clear();
   }
   take(std::move(fresh));
   if (changed) position_ = changed->position;
   co_return !known;
+}
+
+void GroupUsage::clear() {
+  while (!buckets_.empty()) drop(buckets_.begin()->first);
 }
 
 void GroupUsage::drop(metadata::BucketId bucket) {

@@ -31,6 +31,8 @@ class GroupUsage {
   // True: everything was read, as it is after a split.
   task<Result<bool>> refresh(Context ctx, metadata::Metadata& metadata);
   const Buckets& buckets() const { return buckets_; }
+  // Takes its rows out of the tallies.
+  void clear();
 
  private:
   task<Result<Buckets>> read_all(Context ctx, metadata::Metadata& metadata) const;

@@ -1,6 +1,7 @@
 #include "gateway/limits/readings.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "common/log.h"
@@ -58,6 +59,7 @@ task<void> Readings::follow() {
 // Readings for requests run between its steps. A group that does not answer holds up no other.
 task<Result<void>> Readings::sweep() {
   CO_TRY(const auto groups, co_await options_.metadata->groups(lagging(soon())));
+  if (!std::ranges::includes(groups, read_once_)) may_have_split_ = true;
   Result<void> outcome;
   for (const metadata::GroupId group : groups) {
     if (stopping_) break;
@@ -170,9 +172,15 @@ task<Result<void>> Readings::refresh_directory(Context ctx) {
 
 task<Result<void>> Readings::refresh_group(Context ctx, metadata::GroupId group) {
   GroupUsage& usage = groups_.try_emplace(group, group, &tallies_).first->second;
-  CO_TRY(const bool read_all, co_await usage.refresh(ctx, *options_.metadata));
+  const auto read_all = co_await usage.refresh(ctx, *options_.metadata);
+  if (!read_all) {
+    if (read_all.error().code != Errc::moved) co_return read_all.error();
+    // Until its merge has ended, two groups may have its rows. Afterwards drop_merged_groups() takes them out.
+    CO_TRY(const auto existing, co_await options_.metadata->groups(soon()));
+    if (std::ranges::binary_search(existing, group)) co_return Error(Errc::unavailable, "a key range is being merged");
+  }
   read_once_.insert(group);
-  may_have_split_ = may_have_split_ || read_all;
+  may_have_split_ = may_have_split_ || !read_all || *read_all;
   co_return Result<void>();
 }
 
@@ -180,9 +188,26 @@ task<Result<void>> Readings::refresh_group(Context ctx, metadata::GroupId group)
 task<Result<void>> Readings::add_new_groups(Context ctx) {
   while (may_have_split_) {
     CO_TRY(auto groups, co_await options_.metadata->groups(ctx));
+    if (!std::ranges::includes(groups, read_once_)) CO_CHECK(co_await drop_merged_groups(ctx, groups));
     std::erase_if(groups, [this](metadata::GroupId group) { return read_once_.contains(group); });
     for (const metadata::GroupId group : groups) CO_CHECK(co_await refresh_group(ctx, group));
     may_have_split_ = !groups.empty();
+  }
+  co_return Result<void>();
+}
+
+// The groups that have their rows now are read first, so that a failure never leaves the tallies too low.
+task<Result<void>> Readings::drop_merged_groups(Context ctx, std::vector<metadata::GroupId> existing) {
+  std::vector<metadata::GroupId> merged;
+  std::ranges::set_difference(read_once_, existing, std::back_inserter(merged));
+  for (const metadata::GroupId group : merged) {
+    std::vector<metadata::BucketId> buckets;
+    for (const auto& [bucket, rows] : groups_.at(group).buckets()) buckets.push_back(bucket);
+    CO_TRY(const auto owners, co_await options_.metadata->groups_of(ctx, std::move(buckets)));
+    for (const metadata::GroupId owner : owners) CO_CHECK(co_await refresh_group(ctx, owner));
+    groups_.at(group).clear();
+    groups_.erase(group);
+    read_once_.erase(group);
   }
   co_return Result<void>();
 }

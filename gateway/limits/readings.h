@@ -57,6 +57,7 @@ class Readings {
   task<Result<void>> refresh_directory(Context ctx);
   task<Result<void>> refresh_group(Context ctx, metadata::GroupId group);
   task<Result<void>> add_new_groups(Context ctx);
+  task<Result<void>> drop_merged_groups(Context ctx, std::vector<metadata::GroupId> existing);
   Context soon() const;
 
   const Options options_;

@@ -62,7 +62,7 @@ task<Result<void>> Listener::add_new_groups(std::vector<metadata::GroupId> group
   if (!std::ranges::all_of(groups, has_cursor)) {
     CO_TRY(const auto current, co_await backend_.metadata.cluster_state(call_.context));
     for (const metadata::GroupId group : groups) {
-      const auto ancestor = metadata::ancestor_group(group, current.state, has_cursor);
+      const auto ancestor = metadata::predecessor_group(group, current.state, has_cursor);
       cursors.try_emplace(group, ancestor ? cursors[*ancestor] : 0);
     }
   }

@@ -32,7 +32,7 @@ void add_journal(Told& told, metadata::GroupId group, std::uint64_t sequence) {
 // record of the parent, and then more entries are delivered twice.
 std::uint64_t inherited_sequence(Told& told, metadata::GroupId group, const metadata::ClusterState& state) {
   const auto has_journal = [&told](metadata::GroupId other) { return find_journal(told, other) != nullptr; };
-  const auto parent = metadata::ancestor_group(group, state, has_journal);
+  const auto parent = metadata::predecessor_group(group, state, has_journal);
   if (const Told::Journal* const journal = parent ? find_journal(told, *parent) : nullptr) return journal->sequence();
   std::uint64_t least = UINT64_MAX;
   for (const Told::Journal& journal : told.journals()) least = std::min(least, journal.sequence());
@@ -63,7 +63,13 @@ task<Result<Told>> Follower::cursor(Context ctx, metadata::BucketId bucket, Wall
       add_journal(told, group, inherited_sequence(told, group, current.state));
     }
   }
-  if (is_new) CO_CHECK(co_await store(ctx, bucket, told));
+  // A group that has lost the bucket may get it back in a merge, and its old position would then look expired.
+  auto& journals = *told.mutable_journals();
+  const auto has_left = [&groups](const Told::Journal& journal) { return std::ranges::count(groups, journal.group()) == 0; };
+  const auto left = std::remove_if(journals.begin(), journals.end(), has_left);
+  const bool has_changed = is_new || left != journals.end();
+  journals.erase(left, journals.end());
+  if (has_changed) CO_CHECK(co_await store(ctx, bucket, told));
   co_return told;
 }
 

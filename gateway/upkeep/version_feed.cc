@@ -50,11 +50,30 @@ void take_items(metadata::VersionLogPage& page, std::vector<FeedItem>& items) {
 
 // A group that was split off goes on from its parent's position.
 void divide_span(FeedCursor& cursor, int place, const std::string& end) {
-  if (end.empty() || (place + 1 < cursor.spans_size() && cursor.spans(place + 1).start() <= end)) return;
+  if (end.empty() || std::ranges::count(cursor.spans(), end, &FeedCursor::Span::start) != 0) return;
   FeedCursor::Span child = cursor.spans(place);
   child.set_start(end);
   *cursor.add_spans() = std::move(child);
-  for (int i = cursor.spans_size() - 1; i > place + 1; --i) cursor.mutable_spans()->SwapElements(i, i - 1);
+  for (int i = cursor.spans_size() - 1; cursor.spans(i - 1).start() > end; --i) cursor.mutable_spans()->SwapElements(i, i - 1);
+}
+
+// The span at `place` has read the log of a group that ends at `end`. Spans that were merged into it stay until it has passed
+// their positions.
+void join_spans(FeedCursor& cursor, int place, const std::string& end) {
+  const FeedCursor::Span& first = cursor.spans(place);
+  while (place + 1 < cursor.spans_size()) {
+    const FeedCursor::Span& next = cursor.spans(place + 1);
+    if (next.start() == end || next.order() > first.order() || next.sequence() > first.sequence()) return;
+    cursor.mutable_spans()->DeleteSubrange(place + 1, 1);
+  }
+}
+
+// The cursor is older than the one that was released in a range which has been merged away since.
+bool lacks_merged_changes(const FeedCursor& cursor, const metadata::VersionLogPage& page) {
+  return std::ranges::any_of(page.merged(), [&cursor](const metadata::MergedSpan& merged) {
+    const auto next = std::ranges::upper_bound(cursor.spans(), merged.start(), {}, &FeedCursor::Span::start);
+    return next == cursor.spans().begin() || std::prev(next)->order() < merged.released();
+  });
 }
 
 }  // namespace
@@ -114,12 +133,13 @@ task<Result<FeedBatch>> VersionFeed::next(Context ctx, FeedCursor cursor, std::s
     request.set_after(cursor.spans(place).order());
     request.set_limit(static_cast<std::uint32_t>(limit));
     CO_TRY(auto page, co_await metadata_.version_log(ctx, std::move(request)));
-    if (page.expired()) co_return co_await begin_scan(ctx, limit, true);
+    if (page.expired() || lacks_merged_changes(cursor, page)) co_return co_await begin_scan(ctx, limit, true);
     divide_span(cursor, place, page.end());
     if (page.entries().empty()) continue;
     FeedCursor::Span& span = *cursor.mutable_spans(place);
     span.set_order(page.entries().rbegin()->order());
     span.set_sequence(page.entries().rbegin()->sequence());
+    join_spans(cursor, place, page.end());
     if (page.more()) {
       batch.reached = batch.caught_up ? span.order() : std::min<std::uint64_t>(batch.reached, span.order());
       batch.caught_up = false;
@@ -131,7 +151,7 @@ task<Result<FeedBatch>> VersionFeed::next(Context ctx, FeedCursor cursor, std::s
   co_return batch;
 }
 
-// A range never grows, so the group that has the start of a span has no key of another span.
+// A group ignores the release of a span that was merged into it.
 task<Result<void>> VersionFeed::release(Context ctx, FeedCursor cursor) const {
   for (const FeedCursor::Span& span : cursor.spans()) {
     FollowBucket follow = command(FollowBucket::RELEASE);

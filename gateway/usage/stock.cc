@@ -49,6 +49,7 @@ task<Result<std::string>> division(metadata::Metadata& metadata, Context ctx) {
   if (!current && current.error().code == Errc::not_found) co_return std::string();
   if (!current) co_return current.error();
   if (current->state.splits_size() != 0) co_return Error(Errc::conflict, "a range of keys is being split");
+  if (current->state.has_merge()) co_return Error(Errc::conflict, "two ranges of keys are being merged");
   std::string out;
   for (const metadata::RangeInfo& range : current->state.ranges()) out += std::to_string(range.group()) + "\n";
   co_return out;
@@ -91,7 +92,7 @@ task<Result<StockPage>> take_stock(metadata::Metadata& metadata, Context ctx, Wa
   std::map<metadata::BucketId, metadata::Bucket> records;
   for (const metadata::Bucket& record : all) records.emplace(record.id(), record);
   CO_TRY(const std::string after, co_await division(metadata, ctx));
-  if (after != before) co_return Error(Errc::conflict, "a range of keys was split meanwhile");
+  if (after != before) co_return Error(Errc::conflict, "a range of keys was split or merged meanwhile");
   co_return page_of(buckets, records, at);
 }
 

@@ -31,6 +31,7 @@ Worker::Worker(Needs needs, std::uint64_t tier)
 data::Collector::CollectorOptions Worker::collector_options() {
   data::Collector::CollectorOptions options = needs_.collection;
   options.is_full = nullptr;
+  options.led_groups = nullptr;
   options.tier = id_;
   options.erase_in_tier = [this](Context ctx, std::vector<data::Discard> blocks) -> task<bool> {
     if (!has_checked_) co_return false;

@@ -66,6 +66,7 @@ Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& 
     work.paused = orders.paused || job.state() == JOB_PAUSED;
     work.movers_settled = reply.movers_ring() >= job.epoch();
     work.writers_settled = reply.writers_ring() >= job.epoch();
+    work.by_partition = job.by_partition();
     work.fence_stands = (job.kind() == JOB_ORPHANS || job.kind() == JOB_REENCODE) && fence_stands(state, job);
     work.protects = job.kind() == JOB_REENCODE && job.id() != state.narrowing().job();
     if (work.protects && is_rebalancing(state)) work.paused = true;

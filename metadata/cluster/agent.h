@@ -30,6 +30,7 @@ struct Orders {
     bool paused = false;
     bool movers_settled = false;   // nobody moves shards by a ring older than the job's
     bool writers_settled = false;  // nobody may commit blocks that were placed by one
+    bool by_partition = false;     // see Job
     bool fence_stands = false;     // of a job that looks for orphans or codes anew, see fence.h
     bool protects = false;         // re-encoding: into a safer or smaller form, not a narrower one. It pauses during a rebalance
     bool deep = false;             // scrub

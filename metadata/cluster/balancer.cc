@@ -30,8 +30,13 @@ task<Result<bool>> Balancer::look() {
   Context ctx;
   ctx.deadline = options_.clock->now() + kBalancePatience;
   CO_TRY(auto current, co_await options_.metadata->cluster_state(lagging(ctx)));
-  const std::vector<std::string> changes = plan_ranges(current.state, placement_facts(options_.nodes()));
-  if (changes.empty()) co_return !current.state.splits().empty() || std::ranges::any_of(current.state.ranges(), is_moving);
+  PlacementFacts facts = placement_facts(options_.nodes());
+  const std::vector<std::string> changes = plan_ranges(current.state, facts);
+  if (changes.empty()) {
+    const bool busy = !current.state.splits().empty() || std::ranges::any_of(current.state.ranges(), is_moving);
+    CO_TRY(const bool merges, co_await merger_.advance(std::move(current), std::move(facts)));
+    co_return busy || merges;
+  }
   Command command;
   *command.mutable_set_cluster_state()->mutable_state() = std::move(current.state);
   command.mutable_set_cluster_state()->set_expected_version(current.version);

@@ -24,12 +24,13 @@ void HintBoard::hear(const Heartbeat& heartbeat, TimePoint now) {
 void HintBoard::set_revisions(const Revisions& revisions, std::size_t groups, TimePoint asked) {
   revisions_ = revisions;
   asked_ = asked;
-  std::size_t without_repairs = 0;
+  std::size_t reporting = 0, without_repairs = 0;  // a group that was merged away stays silent
   for (auto& [id, group] : groups_) {
     if (asked - group.heard > kSilenceMax) set(group, 0);
+    if (group.quiet_after != 0) ++reporting;
     if (group.quiet_after != 0 && group.no_repairs) ++without_repairs;
   }
-  no_repairs_ = without_repairs == std::max(groups, groups_.size());
+  no_repairs_ = without_repairs == std::max(groups, reporting);
 }
 
 void HintBoard::add_to(HeartbeatReply& reply, std::uint64_t seen, TimePoint now) const {

@@ -47,6 +47,9 @@ Result<RangeTable> RangeTable::of(const ClusterState& state) {
   RangeTable table;
   table.ranges_.clear();
   for (KeyRange& range : known) table.ranges_.push_back({std::move(range.start), std::move(range.end), {range.group}});
+  for (const RangeInfo& range : state.ranges()) {
+    for (const GroupId absorbed : range.absorbed()) table.heirs_[absorbed] = range.group();
+  }
   for (const PendingSplit& split : state.splits()) {
     if (split.at().size() < kBucketBytes) return damaged("a split begins with no bucket");
     const auto parent = std::find_if(table.ranges_.begin(), table.ranges_.end(), [&](const OwnedRange& range) {
@@ -80,6 +83,11 @@ std::vector<GroupId> RangeTable::groups() const {
   std::set<GroupId> all{kRootGroup};
   for (const OwnedRange& range : ranges_) all.insert(range.owners.begin(), range.owners.end());
   return {all.begin(), all.end()};
+}
+
+GroupId RangeTable::heir(GroupId group) const {
+  const auto found = heirs_.find(group);
+  return found == heirs_.end() ? group : found->second;
 }
 
 std::string end_of_rows(BucketId bucket, std::string_view prefix) {

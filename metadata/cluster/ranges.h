@@ -2,6 +2,7 @@
 // table are the parent's until the parent says that they have moved, and then the child's. Pure; it never changes.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,10 +32,13 @@ class RangeTable {
   const OwnedRange& find(std::string_view row) const;
   // Those that have a range or may have one soon, and group 0; ascending.
   std::vector<GroupId> groups() const;
+  // The group that this one was merged into; itself if it was not.
+  GroupId heir(GroupId group) const;
   friend bool operator==(const RangeTable&, const RangeTable&) = default;
 
  private:
   std::vector<OwnedRange> ranges_;
+  std::map<GroupId, GroupId> heirs_;
 };
 
 // The first row key behind all those of the bucket whose keys begin like this.

@@ -94,6 +94,10 @@ Result<PendingSplit> begin_split(ClusterState& state, std::string at) {
     return Error(Errc::conflict, fmt::format("group {} is being split now, for group {}; wait until that is done: gabion admin "
                                              "range ls", range.group, pending.child()));
   }
+  if (state.has_merge() && (state.merge().source() == range.group || state.merge().target() == range.group)) {
+    return Error(Errc::conflict, fmt::format("group {} is being merged into group {} now; try again when that is done",
+                                             state.merge().source(), state.merge().target()));
+  }
   if (state.splits_size() >= kSplitsMax) {
     return Error(Errc::conflict, fmt::format("{} splits are under way already; wait until one is done: gabion admin range ls",
                                              state.splits_size()));
@@ -102,6 +106,7 @@ Result<PendingSplit> begin_split(ClusterState& state, std::string at) {
     return Error(Errc::denied, fmt::format("the cluster already has the maximum of {} groups", kGroupsMax));
   }
   TRY_OK(check_room_for_child(state, range.group));
+  if (state.last_group() == 0 && state.level() >= kLevelLinks) state.mutable_tracking();  // nothing is shared yet
   state.set_last_group(state.last_group() + 1);
   PendingSplit& split = *state.add_splits();
   split.set_parent(range.group);

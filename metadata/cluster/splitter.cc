@@ -7,6 +7,7 @@
 #include "common/log.h"
 #include "metadata/cluster/deletions.h"
 #include "metadata/cluster/edit_state.h"
+#include "metadata/cluster/merges.h"
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -79,8 +80,9 @@ task<Result<void>> Splitter::carry_out(Context ctx, PendingSplit split) {
   // It answers when most of its members have its state: whoever is sent there from now on is served.
   std::vector<ManifestId> any = {manifest_id(split.child(), 1)};
   CO_CHECK(co_await options_.metadata->live_manifests(ctx, split.child(), std::move(any)));
-  const auto finish = [child = split.child()](ClusterState& state) -> Result<void> {
+  const auto finish = [child = split.child(), now = options_.clock->wall()](ClusterState& state) -> Result<void> {
     finish_split(state, child);
+    date_ranges(state, now);
     return {};
   };
   CO_CHECK(co_await edit_state(*options_.metadata, ctx, finish));

@@ -4,9 +4,11 @@
 #include "common/disk/drive_full.h"
 #include "common/log.h"
 #include "metadata/loans.h"
+#include "metadata/state/block_index.h"
 #include "metadata/state/directory_reads.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/reads.h"
+#include "metadata/state/sharing.h"
 #include "metadata/state/tiering.h"
 #include "metadata/state/transaction.h"
 #include "metadata/state/tree_reads.h"
@@ -45,6 +47,7 @@ Purpose purpose_of(const Command& command) {
     case Command::kChangeRecords:    // whoever is shut out must be so on full drives too
     case Command::kSetClusterState:  // replacing a drive must be possible on full ones
       return Purpose::frees_space;
+    case Command::kMergeRange: return command.merge_range().has_rows() ? Purpose::takes_space : Purpose::frees_space;
     case Command::kSetDocument:
       return command.set_document().kind() == DOCUMENT_LIFECYCLE ? Purpose::frees_space : Purpose::takes_space;
     default: return Purpose::takes_space;
@@ -57,6 +60,7 @@ bool store_failed(const Error& error) {
 }
 
 Error being_replaced() { return {Errc::unavailable, "the metadata state of this node is being replaced"}; }
+Error being_merged() { return {Errc::moved, "the metadata group is being merged into another one"}; }
 Error not_open() { return {Errc::not_leader, "this node is not a member of the group"}; }
 
 }  // namespace
@@ -145,6 +149,7 @@ task<Result<Value>> LocalGroup::read(Context ctx, Where where, Read read) {
     auto view = host.current();
     if (view == nullptr) view = co_await run_on(options_.commit, settled(host));
     if (view == nullptr) co_return being_replaced();
+    if (view->range->frozen) co_return being_merged();
     const reads::State state{*view->store, *view->range};
     Result<Value> result = where == Where::cached_first ? read(state, ReadMode::cached_only) : Error(Errc::would_block, "");
     if (!result && result.error().code == Errc::would_block) {
@@ -262,6 +267,12 @@ task<Result<std::vector<Metadata::ListedManifest>>> LocalGroup::manifests(Contex
   });
 }
 
+task<Result<SharingPage>> LocalGroup::sharing(Context ctx, GroupId, SharingRequest wanted) {
+  return read<SharingPage>(ctx, Where::reader, [wanted = std::move(wanted)](const reads::State& state, ReadMode) {
+    return reads::sharing(state, wanted);
+  });
+}
+
 task<Result<std::vector<ManifestId>>> LocalGroup::live_manifests(Context ctx, GroupId, std::vector<ManifestId> ids) {
   return read<std::vector<ManifestId>>(ctx, Where::reader, [ids = std::move(ids)](const reads::State& state, ReadMode) {
     return reads::live_manifests(state.store, ids);
@@ -304,6 +315,11 @@ task<Result<TierPage>> LocalGroup::tiering(Context ctx, GroupId, TierRequest wan
                         [wanted](const reads::State& state, ReadMode) { return reads::tiering(state.store, wanted); });
 }
 
+task<Result<BlockPage>> LocalGroup::blocks(Context ctx, GroupId, BlockRequest wanted) {
+  return read<BlockPage>(ctx, Where::reader,
+                         [wanted](const reads::State& state, ReadMode) { return reads::blocks(state, wanted); });
+}
+
 task<Result<VersionLogPage>> LocalGroup::version_log(Context ctx, VersionLogRequest request) {
   return read<VersionLogPage>(ctx, Where::reader, [request = std::move(request)](const reads::State& state, ReadMode) {
     return reads::version_log(state, request);
@@ -318,6 +334,7 @@ task<Result<std::shared_ptr<const RecentChanges>>> LocalGroup::recent_changes(Co
   auto view = host.current();
   if (view == nullptr) view = co_await run_on(options_.commit, settled(host));
   if (view == nullptr) co_return being_replaced();
+  if (view->range->frozen) co_return being_merged();
   co_return view->changes;
 }
 

@@ -63,7 +63,7 @@ task<void> LocalMetadata::drop_replica(GroupId id) {
         if (stopped_ || node_->failure()) co_return;
         co_await options_.clock->sleep(options_.timing.tick);
       }
-      LOG(info, "metadata", "dropped the replica of a group that has moved to other nodes", field("group", id));
+      LOG(info, "metadata", "dropped the replica of a group that has moved to other nodes or was merged", field("group", id));
       uncleared_.insert(id);
     }
   }

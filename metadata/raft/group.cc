@@ -127,6 +127,7 @@ bool NodeGroup::ignores_since_drop(const Message& message) const {
 // A node gets a vote again only after it has stored the entry that adds it. Entries of older terms beyond the removal are not in
 // the log of the leader that reported it, so they were not committed.
 bool NodeGroup::is_removed(const Removal& removal) const {
+  if (removal.index == kGroupEnded) return true;
   const auto [committed, uncommitted] = library_.members_version();
   return !leads_ && (std::max(committed, uncommitted) <= removal.index || newest_term_ < removal.term);
 }

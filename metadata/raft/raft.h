@@ -50,6 +50,9 @@ struct Removal {
   std::uint64_t index = 0;
 };
 
+// As the term and index of a Removal: the group has ended, and even its leader drops it.
+inline constexpr std::uint64_t kGroupEnded = std::uint64_t{1} << 62;
+
 // Carries messages to other members. May lose, delay, double and reorder them. Called on the node's executor; never waits.
 class Transport {
  public:

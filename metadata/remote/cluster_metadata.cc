@@ -7,6 +7,7 @@
 
 #include "common/backoff.h"
 #include "common/check.h"
+#include "metadata/block_index.pb.h"
 #include "metadata/remote/remote_metadata.h"
 #include "metadata/tiering.pb.h"
 #include "metadata/tree.pb.h"
@@ -126,6 +127,10 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
   bool sent = false;  // it may have been carried out
   std::optional<Error> failed;
   for (unsigned attempt = 0;; ++attempt) {
+    if (retired_.load()) {
+      if (sent) break;
+      co_return Error(Errc::moved, "the metadata group was merged into another one");
+    }
     if (const auto chosen = choose(attempt, avoided)) {
       Context limited = ctx;
       limited.deadline = alone() ? give_up : std::min(give_up, options_.clock->now() + options_.attempt);
@@ -283,6 +288,10 @@ task<Result<std::vector<Metadata::ListedManifest>>> ClusterMetadata::manifests(C
       ctx, Kind::read, [group, after, limit](Metadata& to, Context c) { return to.manifests(c, group, after, limit); });
 }
 
+task<Result<SharingPage>> ClusterMetadata::sharing(Context ctx, GroupId group, SharingRequest wanted) {
+  return persist<SharingPage>(ctx, Kind::read, [group, wanted](Metadata& to, Context c) { return to.sharing(c, group, wanted); });
+}
+
 task<Result<std::vector<ManifestId>>> ClusterMetadata::live_manifests(Context ctx, GroupId group, std::vector<ManifestId> ids) {
   return persist<std::vector<ManifestId>>(ctx, Kind::read, [group, ids = std::move(ids)](Metadata& to, Context c) {
     return to.live_manifests(c, group, ids);
@@ -316,6 +325,10 @@ task<Result<TreePage>> ClusterMetadata::tree(Context ctx, TreeRequest request) {
 
 task<Result<TierPage>> ClusterMetadata::tiering(Context ctx, GroupId group, TierRequest wanted) {
   return persist<TierPage>(ctx, Kind::read, [group, wanted](Metadata& to, Context c) { return to.tiering(c, group, wanted); });
+}
+
+task<Result<BlockPage>> ClusterMetadata::blocks(Context ctx, GroupId group, BlockRequest wanted) {
+  return persist<BlockPage>(ctx, Kind::read, [group, wanted](Metadata& to, Context c) { return to.blocks(c, group, wanted); });
 }
 
 task<Result<VersionLogPage>> ClusterMetadata::version_log(Context ctx, VersionLogRequest request) {

@@ -43,6 +43,8 @@ class ClusterMetadata final : public Metadata {
 
   // The nodes that may lead the group, in the order in which they are asked. This one is among them or not.
   void set_members(std::vector<NodeId> members);
+  // The group was merged away: calls end with `moved` instead of looking for its leader.
+  void retire() { retired_.store(true); }
   // Who leads, as far as this node knows. 0: unknown.
   NodeId leader() const;
   // Whether calls are answered by this node's own member, as far as this node knows.
@@ -72,6 +74,7 @@ class ClusterMetadata final : public Metadata {
   task<Result<std::vector<Doomed>>> doomed(Context ctx, GroupId group, ManifestId after, std::size_t limit) override;
   task<Result<std::vector<ListedManifest>>> manifests(Context ctx, GroupId group, ManifestId after,
                                                       std::size_t limit) override;
+  task<Result<SharingPage>> sharing(Context ctx, GroupId group, SharingRequest request) override;
   task<Result<std::vector<ManifestId>>> live_manifests(Context ctx, GroupId group, std::vector<ManifestId> ids) override;
   task<Result<std::vector<BucketUsage>>> usage(Context ctx, GroupId group, UsagePosition after, std::size_t limit) override;
   task<Result<VersionedClusterState>> cluster_state(Context ctx) override;
@@ -80,6 +83,7 @@ class ClusterMetadata final : public Metadata {
   task<Result<TreePage>> tree(Context ctx, TreeRequest request) override;
   task<Result<VersionLogPage>> version_log(Context ctx, VersionLogRequest request) override;
   task<Result<TierPage>> tiering(Context ctx, GroupId group, TierRequest request) override;
+  task<Result<BlockPage>> blocks(Context ctx, GroupId group, BlockRequest request) override;
   task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) override;
   task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) override;
   task<Result<Revisions>> revisions(Context ctx) override;
@@ -104,6 +108,7 @@ class ClusterMetadata final : public Metadata {
 
   const ClusterMetadataOptions options_;
   std::atomic<bool> alone_{options_.local != nullptr};  // there is a local member, and no remote one
+  std::atomic<bool> retired_{false};
   mutable std::mutex mutex_;
   std::vector<std::shared_ptr<RemoteMetadata>> remotes_;
   std::vector<NodeId> members_;

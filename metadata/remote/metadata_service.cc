@@ -69,8 +69,10 @@ task<Result<std::string>> MetadataService::read(Context ctx, Metadata& member, R
       const auto& of = request.bucket_page();
       co_return co_await encoded(member.bucket_page(ctx, of.after(), limited(of.limit())));
     }
+    case ReadRequest::kSharing: co_return co_await serialized(member.sharing(ctx, request.group(), request.sharing()));
     case ReadRequest::kTree: co_return co_await serialized(member.tree(ctx, std::move(*request.mutable_tree())));
     case ReadRequest::kTiering: co_return co_await serialized(member.tiering(ctx, request.group(), request.tiering()));
+    case ReadRequest::kBlocks: co_return co_await serialized(member.blocks(ctx, request.group(), request.blocks()));
     case ReadRequest::kVersionLog:
       co_return co_await serialized(member.version_log(ctx, std::move(*request.mutable_version_log())));
     case ReadRequest::kChangedBuckets:

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "metadata/block_index.pb.h"
 #include "metadata/remote/rpc_values.h"
 #include "metadata/tiering.pb.h"
 
@@ -197,6 +198,12 @@ task<Result<std::vector<Metadata::ListedManifest>>> RemoteMetadata::manifests(Co
   return read<std::vector<ListedManifest>, ManifestList>(ctx, std::move(request));
 }
 
+task<Result<SharingPage>> RemoteMetadata::sharing(Context ctx, GroupId, SharingRequest wanted) {
+  ReadRequest request;
+  *request.mutable_sharing() = std::move(wanted);
+  return read<SharingPage, SharingPage>(ctx, std::move(request));
+}
+
 task<Result<std::vector<ManifestId>>> RemoteMetadata::live_manifests(Context ctx, GroupId, std::vector<ManifestId> ids) {
   ReadRequest request;
   request.mutable_live()->mutable_ids()->Add(ids.begin(), ids.end());
@@ -241,6 +248,12 @@ task<Result<TierPage>> RemoteMetadata::tiering(Context ctx, GroupId, TierRequest
   ReadRequest request;
   *request.mutable_tiering() = std::move(wanted);
   return read<TierPage, TierPage>(ctx, std::move(request));
+}
+
+task<Result<BlockPage>> RemoteMetadata::blocks(Context ctx, GroupId, BlockRequest wanted) {
+  ReadRequest request;
+  *request.mutable_blocks() = std::move(wanted);
+  return read<BlockPage, BlockPage>(ctx, std::move(request));
 }
 
 task<Result<VersionLogPage>> RemoteMetadata::version_log(Context ctx, VersionLogRequest wanted) {

@@ -42,6 +42,7 @@ class RemoteMetadata final : public Metadata {
   task<Result<std::vector<Doomed>>> doomed(Context ctx, GroupId group, ManifestId after, std::size_t limit) override;
   task<Result<std::vector<ListedManifest>>> manifests(Context ctx, GroupId group, ManifestId after,
                                                       std::size_t limit) override;
+  task<Result<SharingPage>> sharing(Context ctx, GroupId group, SharingRequest request) override;
   task<Result<std::vector<ManifestId>>> live_manifests(Context ctx, GroupId group, std::vector<ManifestId> ids) override;
   task<Result<std::vector<BucketUsage>>> usage(Context ctx, GroupId group, UsagePosition after, std::size_t limit) override;
   task<Result<VersionedClusterState>> cluster_state(Context ctx) override;
@@ -50,6 +51,7 @@ class RemoteMetadata final : public Metadata {
   task<Result<TreePage>> tree(Context ctx, TreeRequest request) override;
   task<Result<VersionLogPage>> version_log(Context ctx, VersionLogRequest request) override;
   task<Result<TierPage>> tiering(Context ctx, GroupId group, TierRequest request) override;
+  task<Result<BlockPage>> blocks(Context ctx, GroupId group, BlockRequest request) override;
   task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) override;
   task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) override;
   task<Result<Revisions>> revisions(Context ctx) override;

@@ -117,7 +117,9 @@ task<Result<bool>> RoutedMetadata::open_bucket(Context ctx, GroupId group_id, Bu
     Command open;
     open.mutable_open_bucket()->set_bucket(bucket);
     open.mutable_open_bucket()->set_generation(raised.bucket().generation());
-    CO_TRY(const auto opened, co_await group(group_id).commit(ctx, std::move(open)));
+    auto answer = co_await group(group_id).commit(ctx, std::move(open));
+    if (has_moved(answer)) co_return true;  // it is being merged, as the caller's next attempt finds
+    CO_TRY(const auto opened, std::move(answer));
     if (opened.outcome() == APPLIED) co_return true;
     if (opened.outcome() == NO_SUCH_BUCKET) co_return false;  // it was deleted since
     // Somebody who deletes the bucket has closed it by a later generation: again, until one of us is first in group 0.

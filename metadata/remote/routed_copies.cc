@@ -1,5 +1,5 @@
 // Copies whose source and destination are in different groups: the source is lent, which keeps it and its leaves where they are,
-// the command that makes the copy brings along what it refers to, and then the loan ends.
+// its group records the destination, the command that makes the copy brings along what it refers to, and then the loan ends.
 #include <set>
 
 #include "common/async.h"
@@ -41,6 +41,12 @@ bool has_alone(const std::vector<GroupId>& owners, const Slice& share) {
   return owners.size() == 1 && owners.front() == share.group();
 }
 
+template <class Ranges>
+const std::vector<GroupId>& destinations_of(const Ranges& known, const Command& command) {
+  return command.has_put_object() ? known.find(command.put_object().bucket(), command.put_object().key()).owners
+                                  : known.find(command.put_part().bucket(), command.put_part().key()).owners;
+}
+
 }  // namespace
 
 task<Result<CommandResult>> RoutedMetadata::commit_copy(Context ctx, Command command) {
@@ -58,7 +64,8 @@ task<Result<CommandResult>> RoutedMetadata::commit_copy_by(Context ctx, const Ta
   std::vector<Loan> loans;
   // From before anything is borrowed: what comes when the loans may be over is refused (loans.h).
   if (command.time_us() == 0) command.set_time_us(options_.clock->wall());
-  const auto borrowed = co_await borrow_sources(ctx, known, command, loans);
+  auto borrowed = co_await borrow_sources(ctx, known, command, loans);
+  if (borrowed && *borrowed == APPLIED && !loans.empty()) borrowed = co_await link_copy(ctx, known, command, loans);
   Result<CommandResult> result = CommandResult();
   if (!borrowed) result = borrowed.error();
   else if (*borrowed != APPLIED) result->set_outcome(*borrowed);
@@ -71,10 +78,8 @@ task<Result<CommandResult>> RoutedMetadata::commit_copy_by(Context ctx, const Ta
 
 task<Result<Outcome>> RoutedMetadata::borrow_sources(Context ctx, const Table& known, Command& command,
                                                      std::vector<Loan>& loans) {
-  const bool whole = command.has_put_object();
-  const auto& owners = whole ? known.find(command.put_object().bucket(), command.put_object().key()).owners
-                             : known.find(command.put_part().bucket(), command.put_part().key()).owners;
-  if (!whole) co_return co_await borrow_parts(ctx, owners, *command.mutable_put_part(), loans);
+  const auto& owners = destinations_of(known, command);
+  if (!command.has_put_object()) co_return co_await borrow_parts(ctx, owners, *command.mutable_put_part(), loans);
   PutObject& put = *command.mutable_put_object();
   if (has_alone(owners, put.share())) co_return APPLIED;
   CO_TRY(auto lent, co_await borrow(ctx, put.share(), loans));
@@ -82,6 +87,7 @@ task<Result<Outcome>> RoutedMetadata::borrow_sources(Context ctx, const Table& k
   CO_CHECK(co_await adopt(ctx, put.share().group(), leaves_of(lent->slices()), *put.mutable_adopted()));
   AdoptedManifest& adopted = *put.add_adopted();
   adopted.set_id(put.share().manifest());
+  adopted.set_lender(put.share().group());
   *adopted.mutable_manifest() = *std::move(lent);
   co_return APPLIED;
 }
@@ -105,15 +111,18 @@ task<Result<Outcome>> RoutedMetadata::borrow_parts(Context ctx, const std::vecto
 }
 
 task<Result<std::optional<Manifest>>> RoutedMetadata::borrow(Context ctx, const Slice& share, std::vector<Loan>& loans) {
-  Loan loan{share.group(), std::string(16, '\0')};
+  Loan loan{share.group(), std::string(16, '\0'), share.manifest()};
   options_.rng->fill(std::as_writable_bytes(std::span(loan.id)));
   Command lend;
   lend.set_group(loan.group);
   lend.mutable_lend_manifest()->set_manifest(share.manifest());
   lend.mutable_lend_manifest()->set_loan(loan.id);
   loans.push_back(std::move(loan));
-  CO_TRY(const auto lent, co_await commit(ctx, std::move(lend)));
-  if (lent.outcome() != APPLIED) co_return std::optional<Manifest>();
+  const auto lent = co_await commit(ctx, std::move(lend));
+  // A group that is being merged away has lent nothing, and the caller reads the source again.
+  if (has_moved(lent)) loans.pop_back();
+  else if (!lent) co_return lent.error();
+  if (!lent || lent->outcome() != APPLIED) co_return std::optional<Manifest>();
   CO_TRY(auto found, co_await manifest(ctx, share.group(), share.manifest()));
   co_return std::optional(std::move(found));
 }
@@ -129,10 +138,38 @@ task<Result<void>> RoutedMetadata::adopt(Context ctx, GroupId from, std::vector<
       if (!one) co_return one.error();
       AdoptedManifest& next = *adopted.Add();
       next.set_id(ids[i]);
+      next.set_lender(from);
       *next.mutable_manifest() = *std::move(one);
     }
   }
   co_return Result<void>();
+}
+
+// After the manifests were read, so that the links are those of exactly the contents that the copy brings along.
+task<Result<Outcome>> RoutedMetadata::link_copy(Context ctx, const Table& known, Command& command,
+                                                const std::vector<Loan>& loans) {
+  const auto& owners = destinations_of(known, command);
+  const Adopted& adopted = command.has_put_object() ? command.put_object().adopted() : command.put_part().adopted();
+  std::set<GroupId> lenders;
+  for (const Loan& loan : loans) {
+    if (!lenders.insert(loan.group).second) continue;
+    Command link;
+    link.set_group(loan.group);
+    link.set_time_us(command.time_us());
+    LendManifest& lend = *link.mutable_lend_manifest();
+    for (const AdoptedManifest& each : adopted) {
+      if (each.lender() != loan.group || each.manifest().blocks().empty()) continue;
+      lend.add_contents(each.manifest().contents() != 0 ? each.manifest().contents() : each.id());
+    }
+    if (lend.contents().empty()) continue;
+    lend.set_manifest(loan.manifest);
+    lend.set_loan(loan.id);
+    lend.mutable_borrowers()->Add(owners.begin(), owners.end());
+    *command.mutable_borrowers() = lend.borrowers();
+    CO_TRY(const auto linked, co_await commit(ctx, std::move(link)));
+    if (linked.outcome() != APPLIED) co_return Error(Errc::unavailable, "the copy outlasted its lease on the source; try again");
+  }
+  co_return APPLIED;
 }
 
 task<void> RoutedMetadata::give_back(Context ctx, std::vector<Loan> loans) {

@@ -1,6 +1,6 @@
 // The counts of buckets: the sum of the terms of all groups that have any of their keys (metadata/state/counts.h). Each group
 // says where its keys end and the next one is asked from there, so a split meanwhile neither adds a term twice nor leaves one
-// out.
+// out. A merge would, so the sum starts again when the table changes.
 #include <algorithm>
 #include <map>
 
@@ -24,10 +24,16 @@ task<Result<CountPage>> RoutedMetadata::counts(Context ctx, CountRequest request
   for (const BucketId bucket : request.buckets) sums.try_emplace(bucket);
   Attempts attempts;
   std::string reached;
+  auto held = table();
   for (auto left = sums.begin(); left != sums.end();) {
+    if (auto now = table(); now != held) {
+      held = std::move(now);
+      for (auto& [bucket, sum] : sums) sum = {};
+      left = sums.begin();
+      reached.clear();
+    }
     CountRequest part{{}, std::max(reached, cluster::boundary_at(left->first, {}))};
     for (auto sum = left; sum != sums.end(); ++sum) part.buckets.push_back(sum->first);
-    const auto held = table();
     const Table& known = *held;
     const std::vector<GroupId>& owners = known.find(part.range_from).owners;
     Result<CountPage> terms = Error(Errc::moved, "");

@@ -5,6 +5,7 @@
 #include "common/async.h"
 #include "common/check.h"
 #include "common/log.h"
+#include "metadata/block_index.pb.h"
 #include "metadata/cluster/splits.h"
 #include "metadata/deduplicated.h"
 #include "metadata/level.h"
@@ -36,7 +37,13 @@ void RoutedMetadata::follow(const VersionedClusterState& current) {
         field("error", table.error().message));
     return;
   }
-  if (*table != *table_.load()) table_.store(std::make_shared<const Table>(*std::move(table)));
+  const auto before = table_.load();
+  if (*table == *before) return;
+  const auto after = std::make_shared<const Table>(*std::move(table));
+  table_.store(after);
+  for (const GroupId id : before->groups()) {
+    if (after->heir(id) != id) group(id).retire();
+  }
 }
 
 task<Result<void>> RoutedMetadata::pause(Context ctx, Attempts& attempts) {
@@ -144,7 +151,14 @@ task<Result<std::vector<GroupId>>> RoutedMetadata::groups_of(Context ctx, std::v
 }
 
 task<Result<Manifest>> RoutedMetadata::manifest(Context ctx, GroupId group_id, ManifestId id) {
-  return group(group_id).manifest(ctx, group_id, id);
+  Attempts attempts;
+  for (;;) {
+    const auto held = table();
+    const GroupId heir = held->heir(group_id);
+    auto found = co_await group(heir).manifest(ctx, heir, id);
+    if (!has_moved(found)) co_return found;
+    CO_CHECK(co_await look_again(ctx, *held, attempts));
+  }
 }
 
 // No range begins inside a disk, so the group of its first key has all of it.
@@ -157,6 +171,10 @@ task<Result<TreePage>> RoutedMetadata::tree(Context ctx, TreeRequest request) {
 
 task<Result<TierPage>> RoutedMetadata::tiering(Context ctx, GroupId group_id, TierRequest wanted) {
   return group(group_id).tiering(ctx, group_id, std::move(wanted));
+}
+
+task<Result<BlockPage>> RoutedMetadata::blocks(Context ctx, GroupId group_id, BlockRequest wanted) {
+  return group(group_id).blocks(ctx, group_id, std::move(wanted));
 }
 
 task<Result<VersionLogPage>> RoutedMetadata::version_log(Context ctx, VersionLogRequest request) {
@@ -190,6 +208,10 @@ task<Result<std::vector<Doomed>>> RoutedMetadata::doomed(Context ctx, GroupId gr
 task<Result<std::vector<Metadata::ListedManifest>>> RoutedMetadata::manifests(Context ctx, GroupId group_id, ManifestId after,
                                                                               std::size_t limit) {
   return group(group_id).manifests(ctx, group_id, after, limit);
+}
+
+task<Result<SharingPage>> RoutedMetadata::sharing(Context ctx, GroupId group_id, SharingRequest wanted) {
+  return group(group_id).sharing(ctx, group_id, std::move(wanted));
 }
 
 task<Result<std::vector<ManifestId>>> RoutedMetadata::live_manifests(Context ctx, GroupId group_id,

@@ -1,6 +1,6 @@
 // RoutedMetadata is the Metadata that gateways use: it knows from the cluster's state which group has which keys, asks that
-// group, and when the keys have moved meanwhile, the one that has them now. Nobody who uses it ever sees `moved`; what is left to
-// them is what ClusterMetadata leaves to them.
+// group, and when the keys have moved meanwhile, the one that has them now. Callers see `moved` only when they name a group
+// that is being merged away, or has been; otherwise what ClusterMetadata leaves to them.
 // What goes over several groups is put together here: listings, the deletion of many objects or of a bucket, copies from one
 // group to another. With one group it costs nothing but the look at the table.
 // Thread-safe. Everything in the options outlives it.
@@ -60,6 +60,7 @@ class RoutedMetadata final : public Metadata {
   task<Result<std::vector<Doomed>>> doomed(Context ctx, GroupId group, ManifestId after, std::size_t limit) override;
   task<Result<std::vector<ListedManifest>>> manifests(Context ctx, GroupId group, ManifestId after,
                                                       std::size_t limit) override;
+  task<Result<SharingPage>> sharing(Context ctx, GroupId group, SharingRequest request) override;
   task<Result<std::vector<ManifestId>>> live_manifests(Context ctx, GroupId group, std::vector<ManifestId> ids) override;
   task<Result<std::vector<BucketUsage>>> usage(Context ctx, GroupId group, UsagePosition after, std::size_t limit) override;
   task<Result<VersionedClusterState>> cluster_state(Context ctx) override;
@@ -68,6 +69,7 @@ class RoutedMetadata final : public Metadata {
   task<Result<TreePage>> tree(Context ctx, TreeRequest request) override;
   task<Result<VersionLogPage>> version_log(Context ctx, VersionLogRequest request) override;
   task<Result<TierPage>> tiering(Context ctx, GroupId group, TierRequest request) override;
+  task<Result<BlockPage>> blocks(Context ctx, GroupId group, BlockRequest request) override;
   task<Result<ChangedBuckets>> changed_buckets(Context ctx, GroupId group, ChangePosition since) override;
   task<Result<DirectoryChanges>> directory_changes(Context ctx, ChangePosition since) override;
   task<Result<Revisions>> revisions(Context ctx) override;
@@ -84,6 +86,7 @@ class RoutedMetadata final : public Metadata {
   struct Loan {
     GroupId group = kRootGroup;
     std::string id;
+    ManifestId manifest = 0;
   };
   // A part of a bucket, and who may have it.
   struct Closing {
@@ -135,6 +138,8 @@ class RoutedMetadata final : public Metadata {
   // nullopt: it is gone.
   task<Result<std::optional<Manifest>>> borrow(Context ctx, const Slice& share, std::vector<Loan>& loans);
   task<Result<void>> adopt(Context ctx, GroupId from, std::vector<ManifestId> ids, Adopted& adopted);
+  // Records in the lending groups which groups may adopt the contents. APPLIED, or what keeps the copy from being made.
+  task<Result<Outcome>> link_copy(Context ctx, const Table& known, Command& command, const std::vector<Loan>& loans);
   task<void> give_back(Context ctx, std::vector<Loan> loans);
 
   // One page of the entries of a request out of those of the ranges. `ask` gives a group's.

@@ -231,7 +231,9 @@ JournalPage decode(JournalList message) {
 }
 
 TreePage decode(TreePage message) { return message; }
+SharingPage decode(SharingPage message) { return message; }
 TierPage decode(TierPage message) { return message; }
+BlockPage decode(BlockPage message) { return message; }
 VersionLogPage decode(VersionLogPage message) { return message; }
 
 RepairList encode(const std::vector<RepairIntent>& value) {

@@ -63,7 +63,9 @@ ChangedBuckets decode(const ChangedBucketsAnswer& message);
 DirectoryChanges decode(DirectoryChangesAnswer message);
 Revisions decode(const RevisionsAnswer& message);
 TreePage decode(TreePage message);
+SharingPage decode(SharingPage message);
 TierPage decode(TierPage message);
+BlockPage decode(BlockPage message);
 VersionLogPage decode(VersionLogPage message);
 CommandResult decode(CommandResult message);
 

@@ -166,9 +166,10 @@ class Adoptable {
   using Adopted = google::protobuf::RepeatedPtrField<AdoptedManifest>;
   static Result<Adoptable> of(Transaction& tx, const Step& step, const Adopted& adopted);
   const Manifest* find(ManifestId id) const;
+  const AdoptedManifest& at(ManifestId id) const { return *manifests_.at(id); }
 
  private:
-  std::unordered_map<ManifestId, const Manifest*> manifests_;
+  std::unordered_map<ManifestId, const AdoptedManifest*> manifests_;
 };
 // A manifest that is here, or can be adopted with all that it refers to; false when it is neither.
 Result<bool> find_shared(Transaction& tx, const Adoptable& adoptable, ManifestId id, Manifest& manifest);

@@ -1,4 +1,5 @@
 #include "metadata/state/apply.h"
+#include "metadata/state/sharing.h"
 #include "metadata/wrapped_keys.h"
 
 namespace gabion::metadata::apply {
@@ -15,14 +16,6 @@ Result<void> take_in(Transaction& tx, ManifestId id, const Manifest& manifest) {
   google::protobuf::RepeatedPtrField<RepairIntent> intents;
   add_stale_placements(tx, manifest, intents);
   return add_intents(tx, id, intents);
-}
-
-Result<std::uint64_t> copies_refused_before(Transaction& tx) {
-  std::string row;
-  TRY(const bool found, tx.get(Table::other, keys::copies_refused(), row));
-  if (!found) return std::uint64_t{0};
-  if (row.size() != sizeof(std::uint64_t)) return Error(Errc::corrupt, "the copy cutoff record is damaged");
-  return load_le<std::uint64_t>(row.data());
 }
 
 // Slices refer to what has none itself.
@@ -44,14 +37,14 @@ Result<Adoptable> Adoptable::of(Transaction& tx, const Step& step, const Adopted
   if (step.time_us < refused_before) return adoptable;
   for (const AdoptedManifest& each : adopted) {
     const bool own = each.id() >> kManifestIndexBits == step.made >> kManifestIndexBits;
-    if (!own || each.id() < step.made) adoptable.manifests_.emplace(each.id(), &each.manifest());
+    if (!own || each.id() < step.made) adoptable.manifests_.emplace(each.id(), &each);
   }
   return adoptable;
 }
 
 const Manifest* Adoptable::find(ManifestId id) const {
   const auto found = manifests_.find(id);
-  return found == manifests_.end() ? nullptr : found->second;
+  return found == manifests_.end() ? nullptr : &found->second->manifest();
 }
 
 Result<CommandResult> refuse_copies(Transaction& tx, const Step& step, RefuseCopies& command) {
@@ -89,6 +82,7 @@ Result<bool> refer_to(Transaction& tx, const Adoptable& adoptable, ManifestId id
     slice.clear_group();
     TRY_OK(refer_to(tx, adoptable, slice.manifest()));
   }
+  TRY_OK(link_lender(tx, adoptable.at(id)));
   TRY_OK(take_in(tx, id, manifest));
   return true;
 }

@@ -81,6 +81,14 @@ Result<bool> is_within_quotas(Transaction& tx, const CreateBucket& command) {
   return made < command.maker_quota();
 }
 
+bool has_same_classes(const ClusterState& a, const ClusterState& b) {
+  const auto same_code = [](const auto& x, const auto& y) {
+    return x.data_shards() == y.data_shards() && x.parity_shards() == y.parity_shards();
+  };
+  const auto same_class = [&](const StorageClass& x, const StorageClass& y) { return x.name() == y.name() && same_code(x, y); };
+  return same_code(a, b) && std::ranges::equal(a.classes(), b.classes(), same_class);
+}
+
 }  // namespace
 
 Result<bool> takes_bucket(Transaction& tx, BucketId id) {
@@ -251,6 +259,10 @@ Result<CommandResult> set_cluster_state(Transaction& tx, const Step& step, SetCl
   }
   // A ring that changes without moving anything is not kept, and what was placed by the one before is still in place.
   if (drops_ring(before, command.state())) tx.totals().oldest_ring = oldest_ring(command.state());
+  if (version != 0 && command.state().level() >= kLevelBlockIndex) {
+    const bool same = before.level() == command.state().level() && has_same_classes(before, command.state());
+    command.mutable_state()->set_classes_epoch(same ? before.classes_epoch() : command.state().ring_epoch());
+  }
   row.assign(8, '\0');
   store_le(row.data(), step.index);
   tx.put(Table::other, keys::cluster_state(), row + command.state().SerializeAsString());

@@ -1,4 +1,5 @@
 #include "metadata/state/apply.h"
+#include "metadata/state/sharing.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -44,6 +45,8 @@ Result<CommandResult> end_old_loans(Transaction& tx, const Step& step, const End
 }  // namespace
 
 Result<CommandResult> lend_manifest(Transaction& tx, const Step& step, LendManifest& command) {
+  TRY(const bool linked, link_borrowers(tx, step, command));
+  if (!linked) return refuse(SOURCE_GONE);
   std::string row = keys::loan(command.loan());
   TRY(const bool lent, tx.exists(Table::other, row));
   if (lent) return CommandResult();

@@ -4,7 +4,9 @@
 #include "common/bytes.h"
 #include "metadata/level.h"
 #include "metadata/state/apply.h"
+#include "metadata/state/block_index.h"
 #include "metadata/state/journal_bounds.h"
+#include "metadata/state/sharing.h"
 #include "metadata/state/version_log.h"
 
 namespace gabion::metadata::apply {
@@ -65,16 +67,47 @@ Result<CommandResult> confirm_doomed(Transaction& tx, const Step& step, ConfirmD
   return result;
 }
 
-Result<CommandResult> finish_doomed(Transaction& tx, const Step& step, FinishDoomed& command) {
-  for (const ManifestId id : command.manifests()) {
-    Doomed doomed;
-    TRY(const bool found, tx.read(Table::other, keys::doomed(id), doomed));
-    if (!found) continue;
-    TRY(const bool alive, contents_live(tx, id));  // it came back from another group
-    if (!alive && !doomed.confirmed()) continue;
+namespace {
+
+Result<void> finish_erased(Transaction& tx, ManifestId id, bool may_have_links) {
+  Doomed doomed;
+  TRY(const bool found, tx.read(Table::other, keys::doomed(id), doomed));
+  if (found && !doomed.confirmed()) return {};
+  if (found) {
+    unindex_doomed(tx, doomed);
     tx.erase(Table::other, keys::doomed(id));
     --tx.totals().doomed;
   }
+  return may_have_links ? erase_links(tx, id) : Result<void>();
+}
+
+// `release` is null for a collector below kLevelLinks.
+Result<void> finish_entry(Transaction& tx, ManifestId id, const FinishDoomed::Release* release) {
+  Doomed doomed;
+  TRY(const bool found, tx.read(Table::other, keys::doomed(id), doomed));
+  if (!found) return {};
+  TRY(const bool alive, contents_live(tx, id));  // it came back from another group
+  if (release != nullptr && release->doomed_us() != doomed.doomed_us()) return {};
+  if (!alive && !doomed.confirmed()) return {};
+  if (!alive && release == nullptr) TRY_OK(erase_links(tx, id));
+  if (!alive && release != nullptr) {
+    TRY(const bool is_current, release_links(tx, *release));
+    if (!is_current) return {};
+  }
+  if (!alive) unindex_doomed(tx, doomed);
+  tx.erase(Table::other, keys::doomed(id));
+  --tx.totals().doomed;
+  return {};
+}
+
+}  // namespace
+
+Result<CommandResult> finish_doomed(Transaction& tx, const Step& step, FinishDoomed& command) {
+  for (const ManifestId id : command.manifests()) TRY_OK(finish_entry(tx, id, nullptr));
+  TRY(const bool has_split_links, tx.exists(Table::other, keys::split_links()));
+  const bool may_have_links = has_split_links || !tx.range()->covers({}, {});
+  for (const ManifestId id : command.erased()) TRY_OK(finish_erased(tx, id, may_have_links));
+  for (const FinishDoomed::Release& release : command.released()) TRY_OK(finish_entry(tx, release.contents(), &release));
   return CommandResult();
 }
 

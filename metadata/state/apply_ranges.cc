@@ -1,4 +1,5 @@
 #include "metadata/state/apply.h"
+#include "metadata/state/sharing.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -18,6 +19,8 @@ Result<OwnRange> own_range(Transaction& tx) {
 }  // namespace
 
 bool belongs_elsewhere(const GroupRange& range, const Command& command) {
+  // The recovery from one member needs the other two.
+  if (range.frozen) return !command.has_merge_range() && !command.has_raise_level() && !command.has_skip_lost_numbers();
   switch (command.op_case()) {
     case Command::kPutObject: return elsewhere(range, command.put_object());
     case Command::kRenameObject: return elsewhere(range, command.rename_object());
@@ -58,6 +61,7 @@ Result<CommandResult> decide_split(Transaction& tx, const SplitRange& command, b
     return child.start() == command.at() ? CommandResult() : refuse(STALE, "the group was split off elsewhere");
   }
   const GroupRange& range = *tx.range();
+  if (range.frozen) return refuse(MOVED);
   if (command.child() == range.group) return refuse(STALE, "a group cannot be split off from itself");
   if (command.at() <= range.from || !range.owns(command.at())) return refuse(STALE, "it is not within the range of the group");
   due = true;
@@ -75,6 +79,7 @@ Result<CommandResult> split_range(Transaction& tx, const Step& step, SplitRange&
   child.set_group(command.child());
   tx.set_range(own);
   begin_trimming(tx);
+  TRY_OK(link_all_contents(tx, command.child()));
   return result;
 }
 

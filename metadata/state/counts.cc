@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "metadata/state/block_index.h"
 #include "metadata/state/reads.h"
 
 namespace gabion::metadata {
@@ -71,8 +72,11 @@ Result<void> count_change(Transaction& tx, BucketId bucket, std::string_view key
 
 // The level changes last: a scan writes the totals of the commands before this one.
 Result<CommandResult> raise_level(Transaction& tx, const RaiseLevel& command) {
+  const bool begins_index = tx.totals().level < kLevelBlockIndex && command.level() >= kLevelBlockIndex;
+  if (begins_index) TRY_OK(tx.prepare_scans());
   if (tx.totals().level < kLevelSwift && command.level() >= kLevelSwift) TRY_OK(count_rows(tx, kCountedAtOnce));
   tx.totals().level = std::max<std::uint64_t>(tx.totals().level, command.level());
+  if (begins_index) TRY_OK(begin_block_index(tx));
   return CommandResult();
 }
 

@@ -1,5 +1,5 @@
 // GroupRange is what a group knows of itself: its number and the keys that it has. Row keys are as in RangeInfo: a bucket's id,
-// big-endian, and an object key, which contains no 0x00. A group's range never grows. Pure.
+// big-endian, and an object key, which contains no 0x00. Only a merge makes a range grow. Pure.
 #pragma once
 
 #include <string>
@@ -14,6 +14,7 @@ struct GroupRange {
   GroupId group = kRootGroup;
   std::string from;  // empty: from the first key on
   std::string to;    // empty: up to the last
+  bool frozen = false;  // for a merge: it answers every read and command with `moved`
 
   bool owns(std::string_view row) const { return row >= from && (to.empty() || row < to); }
   bool owns(BucketId bucket, std::string_view key) const;
@@ -26,6 +27,10 @@ struct GroupRange {
   // The key of the bucket at which the range ends; empty: it ends at none.
   std::string end_in(BucketId bucket) const {
     return !to.empty() && load_be64(to.data()) == bucket ? to.substr(sizeof(BucketId)) : std::string();
+  }
+  // An owned key that follows other keys of the bucket in this range.
+  bool is_inner(BucketId bucket, std::string_view key) const {
+    return !key.empty() && (from.empty() || load_be64(from.data()) != bucket || from.substr(sizeof(BucketId)) != key);
   }
   friend bool operator==(const GroupRange&, const GroupRange&) = default;
 };

@@ -10,6 +10,9 @@
 
 namespace gabion::metadata {
 
+// What SkipLostNumbers skips: a week of 100,000 commands a second.
+inline constexpr std::uint64_t kLostNumbersMax = std::uint64_t{1} << 36;
+
 struct JournalBounds {
   std::uint64_t trimmed = 0;  // the sequence of the last entry that was trimmed
   WallMicros trimmed_at = 0;  // and its time

@@ -21,6 +21,8 @@ constexpr char kKeyFence = 'F';
 constexpr char kOwnRange = 'g';
 constexpr char kSkipped = 'G';
 constexpr char kDigest = 'H';
+constexpr char kIndexedBlock = 'h';
+constexpr char kBlockIndexState = 'W';
 constexpr char kUncounted = 'i';
 constexpr char kTrimMark = 'j';
 constexpr char kFollowers = 'J';
@@ -32,6 +34,7 @@ constexpr char kCount = 'o';
 constexpr char kOwnedBucket = 'O';
 constexpr char kCompleted = 'k';
 constexpr char kCompletedOrder = 'K';
+constexpr char kLinks = '&';
 constexpr char kLoan = 'l';
 constexpr char kRemembered = 'm';
 constexpr char kRememberedPlace = 'M';
@@ -251,6 +254,15 @@ std::string expiry(WallMicros sweep_at, BucketId bucket, std::string_view key) {
   return expiry_from(sweep_at) + rows_from(bucket, key);
 }
 
+std::string indexed_block(std::string_view block, ManifestId manifest) {
+  std::string out = all_indexed_blocks();
+  out.append(block);
+  append_be64(out, manifest);
+  return out;
+}
+std::string all_indexed_blocks() { return std::string(1, kIndexedBlock); }
+std::string block_index_state() { return std::string(1, kBlockIndexState); }
+
 std::string tier_move(ManifestId manifest) { return numbered(kTierMove, manifest); }
 std::string tier_totals() { return std::string(1, kTierTotals); }
 std::string tier_queue(std::uint64_t tier, WallMicros due, ManifestId manifest) {
@@ -265,6 +277,9 @@ std::string owned_bucket(std::string_view owner, std::string_view name) { return
 
 std::string all_buckets() { return {kBucketByName}; }
 std::string all_owned_buckets() { return {kOwnedBucket}; }
+std::string split_links() { return {kLinks}; }
+std::string copy_links(ManifestId contents) { return numbered(kLinks, contents); }
+std::string all_links() { return {kLinks}; }
 std::string all_doomed() { return {kDoomed}; }
 std::string all_references() { return {kReferences}; }
 std::string all_records() { return {kRecord}; }
@@ -288,6 +303,48 @@ std::string usage_of(BucketId bucket) { return numbered(kUsage, bucket); }
 std::string all_usage() { return {kUsage}; }
 std::string all_ended_usage() { return {kEndedUsage}; }
 std::string all_counts() { return {kCount}; }
+
+InMerge in_merge(char kind) {
+  switch (kind) {
+    case kTotals:
+    case kOwnRange:
+    case kSkipped:
+    case kKeyFence:
+    case kRemembered:
+    case kRememberedPlace:
+    case kCompleted:
+    case kCompletedOrder:
+    case kReferences:
+    case kContents:
+    case kBlockOf:
+    case kDeduplicated:
+    case kCompressed:
+    case kIndexedBlock:
+    case kBlockIndexState:
+    case kTierQueue:
+    case kTierTotals: return InMerge::dropped;
+    case kNullVersion:
+    case kExpiry:
+    case kPendingKey:
+    case kUploadOrder:
+    case kEndedUsage:
+    case kDigest:
+    case kNode:
+    case kFolder:
+    case kMovedContent: return InMerge::copied;
+    case kAccess: return InMerge::access;
+    case kUsage: return InMerge::usage;
+    case kCount: return InMerge::count;
+    case kTrimMark: return InMerge::trim_mark;
+    case kFollowers: return InMerge::followers;
+    case kUpload: return InMerge::upload;
+    case kPart: return InMerge::part;
+    case kTierMove: return InMerge::tier_move;
+    case kCopiesRefused: return InMerge::copies_refused;
+    case kLinks: return InMerge::links;
+    default: return InMerge::waits;
+  }
+}
 
 std::optional<UploadOrder> parse_upload_order(std::string_view row) {
   if (row.size() < 1 + kBucketSize || row[0] != kUploadOrder) return std::nullopt;

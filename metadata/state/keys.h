@@ -103,10 +103,18 @@ std::string trim_mark(BucketId bucket);                                         
 std::string followers(BucketId bucket);                                          // see version_log.h, as the next two
 std::string version_log(BucketId bucket, std::uint64_t order);
 std::string version_log_of(BucketId bucket);                                     // prefix
+// See block_index.h.
+std::string indexed_block(std::string_view block, ManifestId manifest);
+std::string all_indexed_blocks();
+std::string block_index_state();
 // See tiering.h.
 std::string tier_move(ManifestId manifest);
 std::string tier_totals();
 std::string tier_queue(std::uint64_t tier, WallMicros due, ManifestId manifest);
+// See sharing.h.
+std::string split_links();
+std::string copy_links(ManifestId contents);
+std::string all_links();  // the prefix of both
 // The indexes of a disk. The values of the first two are stored keys (tree_rows.h).
 std::string node(BucketId disk, std::string_view id);             // of each live file and folder
 std::string folder(BucketId disk, std::uint64_t number);          // of each folder that has a row
@@ -143,6 +151,16 @@ std::string all_counts();
 std::string all_trim_marks();
 std::string all_followers();
 std::string all_version_logs();
+
+// What a merge does with a row of the table `other`, by its first byte. See docs/design/range-merges.md.
+enum class InMerge {
+  waits,    // until the source has no such row
+  dropped,  // the target rebuilds it, has its own, or does not need it
+  copied,
+  // These have a rule of their own.
+  access, usage, count, trim_mark, followers, upload, part, tier_move, copies_refused, links,
+};
+InMerge in_merge(char kind);
 
 // The parts of upload_order(): nullopt when it is not one.
 struct UploadOrder {

@@ -2,6 +2,8 @@
 #include <unordered_set>
 
 #include "metadata/state/apply.h"
+#include "metadata/state/block_index.h"
+#include "metadata/state/sharing.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -112,6 +114,7 @@ Result<void> doom_blocks(Transaction& tx, const Step& step, ManifestId id, Manif
   for (Block& block : *manifest.mutable_blocks()) {
     if (live.contains(block.id())) {
       TRY_OK(pass_repair_on(tx, step, block.id()));
+      unindex_block(tx, id, block);
       continue;
     }
     TRY_OK(forget_repair(tx, block.id()));
@@ -129,7 +132,7 @@ Result<void> doom_blocks(Transaction& tx, const Step& step, ManifestId id, Manif
   TRY(const bool again, tx.exists(Table::other, row));  // it had come back meanwhile
   if (!again) ++tx.totals().doomed;
   tx.write(Table::other, std::move(row), doomed);
-  return {};
+  return order_after_fence(tx, doomed);
 }
 
 void count_for_domain(Transaction& tx, ManifestId id, const Manifest& manifest) {

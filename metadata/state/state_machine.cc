@@ -1,7 +1,11 @@
 #include "metadata/state/state_machine.h"
 
 #include "metadata/state/apply.h"
+#include "metadata/state/block_index.h"
 #include "metadata/state/counts.h"
+#include "metadata/state/journal_bounds.h"
+#include "metadata/state/merge.h"
+#include "metadata/state/sharing.h"
 #include "metadata/state/tiering.h"
 #include "metadata/state/tree.h"
 #include "metadata/state/version_log.h"
@@ -11,8 +15,8 @@ namespace gabion::metadata {
 namespace {
 
 Result<CommandResult> skip_lost_numbers(Transaction& tx) {
-  constexpr std::uint64_t kLostNumbersMax = std::uint64_t{1} << 36;  // a week of 100,000 commands a second
   TRY_OK(apply::remove_all_followers(tx));
+  TRY_OK(apply::link_all_contents(tx, kEveryGroup));  // the lost commands may have lent anything
   tx.set_skipped(tx.skipped() + kLostNumbersMax);
   tx.totals().sequence += kLostNumbersMax;
   return CommandResult();
@@ -45,6 +49,7 @@ Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command
     case Command::kOpenBucket: return apply::open_bucket(tx, step, *command.mutable_open_bucket());
     case Command::kSplitRange: return apply::split_range(tx, step, *command.mutable_split_range());
     case Command::kTrimRange: return apply::trim_range(tx, step, *command.mutable_trim_range());
+    case Command::kMergeRange: return apply::merge_range(tx, step, command.merge_range());
     case Command::kSetRings: return apply::set_rings(tx, step, *command.mutable_set_rings());
     case Command::kLendManifest: return apply::lend_manifest(tx, step, *command.mutable_lend_manifest());
     case Command::kEndLoan: return apply::end_loan(tx, step, *command.mutable_end_loan());
@@ -60,6 +65,7 @@ Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command
     case Command::kDropSlices: return apply::drop_slices(tx, step, *command.mutable_drop_slices());
     case Command::kRaiseLevel: return apply::raise_level(tx, command.raise_level());
     case Command::kCountCurrent: return apply::count_current(tx, command.count_current());
+    case Command::kIndexBlocks: return apply::index_blocks(tx, command.index_blocks());
     case Command::kFollowBucket: return apply::follow_bucket(tx, step, command.follow_bucket());
     case Command::kSkipLostNumbers: return skip_lost_numbers(tx);
     case Command::kReserveBlocks: return apply::reserve_blocks(tx, step, command.reserve_blocks().move());
@@ -82,7 +88,7 @@ Result<CommandResult> decide(Transaction& tx, const apply::Step& step, Command& 
   TRY(const bool fenced, apply::brings_fenced_key(tx, command));
   if (fenced) return apply::refuse(STALE, "key");
   TRY(const bool is_tiered, apply::shares_tier_blocks(tx, command));
-  if (is_tiered) return apply::refuse(SOURCE_GONE);
+  if (is_tiered || apply::is_unlinked_copy(tx, command)) return apply::refuse(SOURCE_GONE);
   if (command.has_within()) {
     TRY(const bool is_there, apply::Tree::is_at(tx, command.within()));
     if (!is_there) return apply::refuse(NODE_MISMATCH, "share");
@@ -151,8 +157,8 @@ Result<std::string> StateMachine::apply(std::uint64_t index, std::string_view co
     TRY(const CommandResult decided, decide(tx_, step, command_));
     TRY_OK(apply::log_versions(tx_, step));
     result = decided.SerializeAsString();
-    // Who is sent on to another group says the same there, and perhaps here again.
-    if (decided.outcome() != MOVED) TRY_OK(apply::remember(tx_, command_.id(), *result));
+    // Who is sent on to another group says the same there, and perhaps here again. A merge keeps its own record.
+    if (decided.outcome() != MOVED && !command_.has_merge_range()) TRY_OK(apply::remember(tx_, command_.id(), *result));
   }
   tx_.totals().index = index;
   return *std::move(result);
@@ -179,6 +185,7 @@ Result<void> become_child(KvStore& store, const SplitRange& split, std::uint64_t
   if (!due) return Error(Errc::invalid, "the state is not that of the parent before the split");
   TRY_OK(apply::leave_past_to_parent(tx, split.at()));
   apply::leave_count_to_parent(tx, split.at());
+  TRY_OK(apply::link_all_contents(tx, tx.range()->group));
   OwnRange own;
   own.set_group(split.child());
   own.set_from(split.at());

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/planted_bugs.h"
+#include "metadata/state/block_index.h"
 #include "metadata/state/bound_rows.h"
 #include "metadata/version_log.pb.h"
 
@@ -19,7 +20,7 @@ constexpr std::size_t kNumbersOffset = 8 + 16;
 constexpr std::string_view kPastAllRows = "\xff";  // no bucket id and no kind of row begins with this byte
 
 std::shared_ptr<const GroupRange> range_of(const OwnRange& own) {
-  return std::make_shared<const GroupRange>(GroupRange{own.group(), own.from(), own.to()});
+  return std::make_shared<const GroupRange>(GroupRange{own.group(), own.from(), own.to(), own.verdict() == OwnRange::FROZEN});
 }
 
 }  // namespace
@@ -176,6 +177,11 @@ void Transaction::put(Table table, std::string key, std::string value) {
   empty_[static_cast<std::size_t>(table)].note_row(key);
   changes_[static_cast<std::size_t>(table)].insert_or_assign(std::move(key), std::move(value));
   pending_ = changed_ = true;
+}
+
+void Transaction::write(Table table, std::string key, const Manifest& manifest) {
+  if (table == Table::manifests) apply::index_manifest(*this, load_be64(key.data()), manifest);
+  put(table, std::move(key), manifest.SerializeAsString());
 }
 
 void Transaction::erase(Table table, std::string key) {

@@ -69,6 +69,8 @@ class Transaction {
   void write(Table table, std::string key, const Message& message) {
     put(table, std::move(key), message.SerializeAsString());
   }
+  // Also adds its blocks to the block index, so that no command can forget that.
+  void write(Table table, std::string key, const Manifest& manifest);
   void erase(Table table, std::string key);
   // All rows whose keys begin with `prefix`. Only before the command has changed anything: what earlier commands changed is
   // written first, so that the store alone has it all.

@@ -87,7 +87,10 @@ class FeedReader {
     page_.set_trimmed(bounds.trimmed);
     // Once the end of the log may have been lost, this is another history, as that of a restored cluster is.
     TRY(const Row skipped, store_.get(Table::other, keys::skipped(), ReadMode::wait));
-    page_.set_cluster(std::string(totals.cluster.raw()) + skipped.value_or(""));
+    page_.set_cluster(std::string(totals.cluster.raw()));
+    // A merge skips numbers too, but far fewer, and the history stays the same.
+    const std::uint64_t numbers = skipped && skipped->size() == sizeof(std::uint64_t) ? load_be64(skipped->data()) : 0;
+    if (numbers >= kLostNumbersMax) append_be64(*page_.mutable_cluster(), numbers - numbers % kLostNumbersMax);
     // So is that of a folder which was erased, and made again with the same id.
     if (!request_.within().empty())
       append_be64(page_.mutable_cluster()->append(request_.within()), top_.version().entry().folder());

@@ -436,6 +436,8 @@ Result<void> validate(const Command& command) {
 Level level_needed(const Command& command) {
   if (command.change_version().has_if_posted_us() || command.put_object().absorbs() || command.has_within()) return kLevelRights;
   if (needs_tiers(command)) return kLevelTiers;
+  if (command.has_index_blocks()) return kLevelBlockIndex;
+  if (command.finish_doomed().released_size() + command.finish_doomed().erased_size() != 0) return kLevelLinks;
   if (needs_clients(command)) return kLevelClients;
   if (needs_compression(command)) return kLevelCompression;
   if (command.set_document().kind() == DOCUMENT_REPLICATION ||
@@ -448,6 +450,7 @@ Level level_needed(const Command& command) {
     return kLevelImports;
   }
   switch (command.op_case()) {
+    case Command::kMergeRange: return kLevelMerges;
     case Command::kSkipLostNumbers:
     case Command::kFollowBucket: return kLevelFollowers;
     case Command::kSetClusterState: {

@@ -143,6 +143,12 @@ Result<bool> settle_followers(Transaction& tx, const Step& step, BucketId bucket
   return front.more;
 }
 
+void forget_passed_merges(Followers::Follower& follower) {
+  auto& spans = *follower.mutable_merged();
+  const auto is_passed = [&follower](const MergedSpan& span) { return span.merged_at() < follower.released(); };
+  spans.erase(std::remove_if(spans.begin(), spans.end(), is_passed), spans.end());
+}
+
 // The order of the first entry behind `after`; UINT64_MAX: there is none.
 Result<std::uint64_t> next_order(Transaction& tx, BucketId bucket, std::uint64_t after) {
   const std::string prefix = keys::version_log_of(bucket);
@@ -219,9 +225,11 @@ Result<CommandResult> follow_bucket(Transaction& tx, const Step& step, const Fol
     }
   } else if (follower != followers.end() && command.action() == FollowBucket::STOP) {
     followers.erase(follower);
-  } else if (follower != followers.end()) {
+  } else if (follower != followers.end() && !tx.range()->is_inner(command.bucket(), command.key())) {
+    // The position of a span that was merged away says nothing about this log.
     follower->set_released(std::max(follower->released(), std::min<std::uint64_t>(command.released(), tx.totals().order)));
     follower->set_heard_us(step.time_us);
+    forget_passed_merges(*follower);
   }
   TRY(const bool more, settle_followers(tx, step, command.bucket(), row));
   result.set_more(more);

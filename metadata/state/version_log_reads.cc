@@ -31,13 +31,17 @@ Result<void> scan_stored_versions(const KvStore& store, const VersionLogRequest&
   return rows->status();
 }
 
-Result<bool> can_continue(const KvStore& store, const VersionLogRequest& request) {
-  TRY(const Row stored, store.get(Table::other, keys::followers(request.bucket()), ReadMode::wait));
+Result<bool> can_continue(const State& state, const VersionLogRequest& request, VersionLogPage& page) {
+  TRY(const Row stored, state.store.get(Table::other, keys::followers(request.bucket()), ReadMode::wait));
   Followers row;
   if (stored && !row.ParseFromString(*stored)) return Error(Errc::corrupt, "the followers of a bucket are damaged");
-  return std::ranges::any_of(row.followers(), [&request](const Followers::Follower& follower) {
-    return follower.name() == request.follower() && follower.released() <= request.after();
-  });
+  const auto follower = std::ranges::find(row.followers(), request.follower(), &Followers::Follower::name);
+  if (follower == row.followers().end()) return false;
+  for (const MergedSpan& span : follower->merged()) {
+    if (state.range.owns(request.bucket(), span.start())) *page.add_merged() = span;
+  }
+  // The range may have been split off again where it was merged. The caller compares its position with that span's.
+  return follower->released() <= request.after() || std::ranges::count(page.merged(), request.key(), &MergedSpan::start) != 0;
 }
 
 // After a split both groups have the earlier entries, and each reports the changes of its own keys.
@@ -73,9 +77,11 @@ Result<VersionLogPage> version_log(const State& state, const VersionLogRequest& 
     TRY_OK(scan_stored_versions(state.store, request, page));
     return page;
   }
+  // The span was merged away. Its changes come with those of the group's first span.
+  if (state.range.is_inner(request.bucket(), request.key())) return page;
   // The follower is checked last: it is removed or advanced no later than the entries that it needed.
   TRY_OK(read_logged_changes(state.store, request, page));
-  TRY(const bool complete, can_continue(state.store, request));
+  TRY(const bool complete, can_continue(state, request, page));
   if (!complete) page.clear_entries();
   page.set_expired(!complete);
   return page;

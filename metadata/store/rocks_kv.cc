@@ -337,8 +337,14 @@ Result<void> RocksKv::write(const Changes& changes) {
   rocksdb::WriteBatch batch(batch_bytes(changes));
   const std::string records = keys::all_records();
   bool has_buckets = false, has_erased = false;
+  std::vector<const TableChanges::value_type*> rows;
   for (std::size_t i = 0; i < kTables; ++i) {
-    for (const auto& [key, value] : changes[i]) {
+    // In the order of their keys, each insert into the memtable starts where the previous one ended.
+    rows.clear();
+    for (const auto& row : changes[i]) rows.push_back(&row);
+    std::ranges::sort(rows, {}, &TableChanges::value_type::first);
+    for (const auto* const row : rows) {
+      const auto& [key, value] = *row;
       has_buckets |= is_bucket_row(static_cast<Table>(i), key);
       has_erased |= !value;
       if (!value && key.starts_with(records)) records_replaced_ = true;

@@ -34,6 +34,10 @@ ClusterDuties::ClusterDuties(Options options)
   controller.scrub_every = std::chrono::seconds(options_.config.scrub_interval_seconds);
   controller_ = std::make_unique<metadata::cluster::Controller>(std::move(controller));
   options_.port.router().add({rpc::Method::heartbeat}, *controller_);
+  pins_ = std::make_unique<metadata::cluster::PinService>(metadata::cluster::PinService::Needs{
+      *controller_, options_.port, options_.clock, [this] { return options_.metadata.leader(); },
+      [this] { return workers_->core.pins.all(); }});
+  options_.port.router().add({rpc::Method::pinned}, *pins_);
   metadata::cluster::SplitterOptions splitter;
   splitter.metadata = &options_.metadata.metadata();
   splitter.leads = [controller = controller_.get()] { return controller->leads(); };
@@ -108,7 +112,15 @@ std::vector<metadata::GroupId> ClusterDuties::trimming(const metadata::ClusterSt
 
 task<Result<std::vector<metadata::ManifestId>>> ClusterDuties::pinned_elsewhere(Context ctx) {
   GABION_CHECK(controller_ != nullptr, "only metadata members run garbage collection");
-  return controller_->pinned(ctx);
+  return pins_->pinned(ctx);
+}
+
+std::vector<metadata::GroupId> ClusterDuties::led_groups() const {
+  std::vector<metadata::GroupId> led;
+  for (const auto& status : groups()) {
+    if (status.leads) led.push_back(status.group);
+  }
+  return led;
 }
 
 task<Heartbeat> ClusterDuties::report() {
@@ -266,6 +278,7 @@ void ClusterDuties::order(const Orders& orders) {
     assignment.paused = work->paused;
     assignment.movers_settled = work->movers_settled;
     assignment.writers_settled = work->writers_settled;
+    assignment.by_partition = work->by_partition;
     move = assignment;
   }
   workers_->rebalancer.assign(move);

@@ -19,6 +19,7 @@
 #include "metadata/cluster/agent.h"
 #include "metadata/cluster/balancer.h"
 #include "metadata/cluster/controller.h"
+#include "metadata/cluster/pin_service.h"
 #include "metadata/cluster/splitter.h"
 #include "metadata/local/range_gauge.h"
 #include "server/cluster/cluster_layout.h"
@@ -70,6 +71,7 @@ class ClusterDuties {
   std::vector<metadata::GroupId> trimming(const metadata::ClusterState& state) const;
   // For the collector, see CollectorOptions.
   bool collects_here() const { return controller_ != nullptr && controller_->leads(); }
+  std::vector<metadata::GroupId> led_groups() const;
   task<Result<std::vector<metadata::ManifestId>>> pinned_elsewhere(Context ctx);
 
  private:
@@ -91,6 +93,7 @@ class ClusterDuties {
   std::unique_ptr<Workers> workers_;
   Keep keep_;
   std::unique_ptr<metadata::cluster::Controller> controller_;
+  std::unique_ptr<metadata::cluster::PinService> pins_;
   std::unique_ptr<metadata::cluster::Splitter> splitter_;
   std::unique_ptr<metadata::cluster::Balancer> balancer_;
   std::unique_ptr<metadata::RangeGauge> gauge_;

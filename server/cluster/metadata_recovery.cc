@@ -14,9 +14,11 @@
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/layout.h"
 #include "metadata/cluster/members.h"
+#include "metadata/cluster/merges.h"
 #include "metadata/cluster/ranges.h"
 #include "metadata/cluster/splits.h"
 #include "metadata/level.h"
+#include "metadata/lineage.h"
 #include "metadata/raft/last_member.h"
 #include "server/cluster/enrolment.h"
 #include "server/cluster/fence_watch.h"
@@ -149,6 +151,16 @@ Result<std::string> check_has_groups(const Membership& membership, const std::ve
                                           *unknown.begin()));
 }
 
+// A replica that has missed a merge lacks old objects too, whose blocks would then count as orphans.
+Result<void> check_has_range(const ClusterState& state, const metadata::LocalGroup& group) {
+  const auto view = group.state().current();
+  if (view == nullptr) return Error(Errc::unavailable, fmt::format("metadata group {} has no state", group.id()));
+  if (!metadata::cluster::has_missed_merge(state, group.id(), view->range->to)) return {};
+  return Error(Errc::invalid, fmt::format("this node's copy of metadata group {} lacks a range that was merged into it: "
+                                          "restore a backup instead",
+                                          group.id()));
+}
+
 std::string describe_losses(const Membership& membership, const std::vector<LoggedGroup>& groups, const std::set<NodeId>& lost) {
   std::string text = fmt::format("Surviving member: {}. Lost members: {}.\n", to_string(node_of(membership)), names_of(lost));
   for (const LoggedGroup& group : groups) {
@@ -185,7 +197,8 @@ class MetadataRecovery {
   Result<std::string> check(const std::vector<std::string>& names) {
     TRY_OK(open());
     TRY(const auto log, open_log());
-    TRY(const auto groups, wait(metadata::raft::survey_groups(*log, worker_.executor(), clock_)));
+    TRY(auto groups, wait(metadata::raft::survey_groups(*log, worker_.executor(), clock_)));
+    std::erase_if(groups, [this](const auto& one) { return metadata::heir_group(one.group, membership_.state()) != one.group; });
     for (const std::string& name : names) {
       TRY(const NodeId node, find_lost_node(membership_, groups, trim(name)));
       lost_.insert(node);
@@ -284,6 +297,7 @@ class MetadataRecovery {
       if (group == nullptr) co_return Error(Errc::unavailable, fmt::format("metadata group {} cannot be opened", id));
       CO_CHECK(co_await commit_in(*group, raise));
       CO_CHECK(co_await commit_in(*group, skip));
+      CO_CHECK(check_has_range(membership_.state(), *group));
     }
     if (groups_.front() != metadata::kRootGroup) {
       for (const NodeId node : lost_) membership_.add_lost_nodes(static_cast<std::uint32_t>(node));

@@ -9,6 +9,7 @@
 #include "common/async.h"
 #include "metadata/cluster/layout.h"
 #include "metadata/cluster/members.h"
+#include "metadata/cluster/merges.h"
 
 namespace gabion::serve {
 namespace {
@@ -156,7 +157,10 @@ void NodeMetadata::follow(const metadata::Metadata::VersionedClusterState& curre
   root_->set_members(members);
   {
     const std::unique_lock lock(mutex_);
-    for (const metadata::RangeInfo& range : current.state.ranges()) exist_[range.group()] = range;
+    for (const metadata::RangeInfo& range : current.state.ranges()) {
+      exist_[range.group()] = range;
+      for (const metadata::GroupId absorbed : range.absorbed()) exist_[absorbed] = metadata::cluster::ended_placement();
+    }
     for (const metadata::PendingSplit& split : current.state.splits()) {
       metadata::RangeInfo& child = exist_[split.child()];
       child.set_start(split.at());
@@ -177,7 +181,7 @@ metadata::RangeInfo NodeMetadata::range_of(metadata::GroupId id) const {
 // Until a group has settled on its wanted members, any other node may still lead it.
 std::vector<NodeId> NodeMetadata::nodes_to_ask(metadata::GroupId id) const {
   const auto range = exist_.find(id);
-  if (range == exist_.end()) return members_;
+  if (range == exist_.end() || range->second.settled_index() == metadata::raft::kGroupEnded) return members_;
   const std::vector<NodeId> wanted = metadata::cluster::wanted_members(range->second);
   std::vector<NodeId> nodes = wanted;
   if (range->second.settled_index() != 0) return nodes;

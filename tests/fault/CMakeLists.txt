@@ -65,6 +65,9 @@ gabion_fault(cluster_stranger)
 gabion_fault(cluster_linear)
 gabion_fault(cluster_changes_linear)
 gabion_fault(cluster_mixed)
+gabion_fault(cluster_range_merges)
+set_tests_properties(fault.cluster_range_merges PROPERTIES TIMEOUT 2400)
+gabion_fault(cluster_collection)
 gabion_fault(cluster_ranges)
 gabion_fault(cluster_ranges_linear)
 gabion_fault(cluster_spread)
@@ -84,11 +87,11 @@ list(REMOVE_DUPLICATES drive_sets)
 list(REMOVE_ITEM more_drive_sets ${drive_sets})
 gabion_script_test(fault.recorded_drives fault ${upgrade}/recorded_drives.py ${drive_sets})
 gabion_script_test(fault.recorded_drives_more fault ${upgrade}/recorded_drives.py ${more_drive_sets})
-foreach(name recorded_backup recorded_sync released_interface released_sync cluster_upgrade link_upgrade)
+foreach(name recorded_backup recorded_sync released_interface released_sync cluster_upgrade link_upgrade index_upgrade)
   gabion_script_test(fault.${name} fault ${upgrade}/${name}.py)
 endforeach()
 gabion_script_test(fault.cluster_upgrade_0_1 fault ${upgrade}/cluster_upgrade.py 0.1.0)
-set_tests_properties(fault.recorded_drives fault.recorded_drives_more fault.recorded_backup fault.recorded_sync
+set_tests_properties(fault.recorded_drives fault.recorded_drives_more fault.recorded_backup fault.recorded_sync fault.index_upgrade
   PROPERTIES RESOURCE_LOCK fixed_addresses)
 # The first run of these builds a release.
 set_tests_properties(fault.released_sync fault.cluster_upgrade fault.cluster_upgrade_0_1 fault.link_upgrade

@@ -49,6 +49,7 @@ std::string apply_all(std::string_view bytes) {
       continue;
     }
     GABION_CHECK(group->machine->apply(group->machine->applied() + 1, normal).has_value(), "a valid command is applied");
+    if (command.merge_range().has_rows()) break;  // later commands may find that such rows contradict each other
   }
   GABION_CHECK(group->machine->commit().has_value(), "a store in memory takes everything");
   return group->store.dump();

@@ -47,12 +47,14 @@ void be_answered(const std::string& payload) {
   (void)world.run(remote.list_parts(ctx, 1, "k", "u", 0, 10));
   (void)world.run(remote.journal(ctx, kRootGroup, 1, 0, 10));
   (void)world.run(remote.repairs(ctx, kRootGroup, "", 10));
+  (void)world.run(remote.sharing(ctx, kRootGroup, {}));
   (void)world.run(remote.doomed(ctx, kRootGroup, 0, 10));
   (void)world.run(remote.manifests(ctx, kRootGroup, 0, 10));
   (void)world.run(remote.cluster_state(ctx));
   (void)world.run(remote.statistics(ctx));
   (void)world.run(remote.bucket_page(ctx, "", 10));
   (void)world.run(remote.tree(ctx, {}));
+  (void)world.run(remote.blocks(ctx, kRootGroup, {}));
   (void)world.run(remote.changed_buckets(ctx, kRootGroup, 0));
   (void)world.run(remote.directory_changes(ctx, 0));
 }

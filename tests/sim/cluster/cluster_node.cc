@@ -273,6 +273,7 @@ void ClusterNode::obey(const metadata::cluster::Orders& orders) {
     move->paused = work->paused;
     move->movers_settled = work->movers_settled;
     move->writers_settled = work->writers_settled;
+    move->by_partition = work->by_partition;
   }
   rebalancer_->assign(move);
   std::optional<Reencoder::Assignment> recode;

@@ -6,16 +6,11 @@
 
 #include "common/log.h"
 #include "common/planted_bugs.h"
-#include "common/text.h"
 #include "tests/sim/data/data_simulation.h"
+#include "tests/support/sim/seeds.h"
 
 namespace gabion::test {
 namespace {
-
-std::uint64_t number_from(const char* name, std::uint64_t otherwise) {
-  const char* value = std::getenv(name);
-  return value == nullptr ? otherwise : parse_u64(value).value_or(otherwise);
-}
 
 TEST_CASE("no acknowledged write is lost or changed under random faults, repair converges, and nothing leaks") {
   log::set_level(log::Level::error);

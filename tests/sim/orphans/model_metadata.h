@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include "common/disk/drive_full.h"
 #include "tests/support/fakes/bare_metadata.h"
 #include "tests/support/sim/sim.h"
 
@@ -26,6 +27,9 @@ class ModelMetadata final : public BareMetadata {
     std::map<ManifestId, Held> manifests;
     std::map<ManifestId, metadata::Doomed> doomed;
     TimePoint out_of_reach = TimePoint::min();  // until then
+    TimePoint full = TimePoint::min();          // likewise
+    std::optional<std::uint64_t> index_epoch;   // absent: the block index is incomplete
+    std::set<ManifestId> unindexed;             // whose rows the index has lost
   };
 
   explicit ModelMetadata(sim::SimWorld& world) : world_(world) { groups_[metadata::kRootGroup]; }
@@ -100,6 +104,35 @@ class ModelMetadata final : public BareMetadata {
     co_await pass_time();
     co_return out;
   }
+  task<Result<metadata::CommandResult>> commit(Context, metadata::Command command) override {
+    if (!command.has_index_blocks()) co_return not_faked();
+    co_await pass_time();
+    CO_CHECK(reach(command.group()));
+    Group& group = groups_.at(command.group());
+    if (world_.clock().now() < group.full) co_return drive_full("a metadata drive");
+    if (group.index_epoch < command.index_blocks().epoch() && world_.rng().below(4) == 0) {
+      group.index_epoch = command.index_blocks().epoch();
+      group.unindexed.clear();
+    }
+    metadata::CommandResult result;
+    result.set_more(group.index_epoch < command.index_blocks().epoch());
+    co_return result;
+  }
+  task<Result<metadata::BlockPage>> blocks(Context, GroupId id, metadata::BlockRequest request) override {
+    co_await pass_time();
+    CO_CHECK(reach(id));
+    metadata::BlockPage page;
+    page.set_usable(groups_.at(id).index_epoch >= request.epoch());
+    if (!page.usable()) co_return page;
+    for (const std::string& block : indexed_blocks(groups_.at(id), request)) {
+      if (page.ids_size() == kPage) {
+        page.set_next(block);
+        break;
+      }
+      page.add_ids(block);
+    }
+    co_return page;
+  }
   task<Result<VersionedClusterState>> cluster_state(Context) override {
     co_await pass_time();
     auto out = state_;
@@ -122,6 +155,21 @@ class ModelMetadata final : public BareMetadata {
   static constexpr std::size_t kPage = 8;
   static constexpr std::uint64_t kSlowness = 150'000'000;
 
+  static std::set<std::string> indexed_blocks(const Group& group, const metadata::BlockRequest& request) {
+    std::set<std::string> out;
+    const auto add = [&](ManifestId id, const auto& blocks) {
+      for (const metadata::Block& block : blocks) {
+        if (group.unindexed.contains(id) || block.id() < request.from()) continue;
+        const std::uint64_t prefix = load_be64(block.id().data());
+        for (int i = 0; i < request.ranges_size(); i += 2) {
+          if (request.ranges(i) <= prefix && prefix <= request.ranges(i + 1)) out.insert(block.id());
+        }
+      }
+    };
+    for (const auto& [id, held] : group.manifests) add(id, held.manifest.blocks());
+    for (const auto& [id, entry] : group.doomed) add(id, entry.blocks());
+    return out;
+  }
   Result<void> reach(GroupId group) const {
     if (world_.clock().now() < groups_.at(group).out_of_reach) return Error(Errc::unavailable, "the group does not answer");
     return {};

@@ -38,7 +38,7 @@ TEST_CASE("no live block loses a shard while orphans are removed, and none is le
   const std::uint64_t count = number_from("GABION_SIM_SEEDS", 10);
   std::uint64_t removed = 0, refused = 0, jobs = 0;
   for (std::uint64_t seed = first; seed < first + count; ++seed) {
-    const auto outcome = run_orphan_simulation({.seed = seed});
+    const auto outcome = run_orphan_simulation({.seed = seed, .indexed = seed % 2 == 0});
     INFO("GABION_SIM_FIRST=" << seed << " GABION_SIM_SEEDS=1: " << outcome.violation.value_or("nothing"));
     REQUIRE(!outcome.violation);
     removed += outcome.removed;
@@ -70,6 +70,10 @@ TEST_CASE("a walk that leaves groups out is caught") {
 TEST_CASE("a walk that does not look at what was deleted meanwhile is caught") {
   const PlantedBug bug(Bug::orphans_deleted);
   CHECK(catch_with_seeds({}) != "nothing");
+}
+TEST_CASE("a walk that trusts an index from before the fence is caught") {
+  const PlantedBug bug(Bug::orphans_trust_index);
+  CHECK(catch_with_seeds({.indexed = true}).starts_with("shard"));
 }
 TEST_CASE("a collector that forgets, during the walk, what lives on in another group is caught") {
   CHECK(catch_with_seeds({.forget_deleted = true}) != "nothing");

@@ -6,6 +6,7 @@
 
 #include "maintenance/orphans.h"
 #include "metadata/cluster/fence.h"
+#include "metadata/level.h"
 #include "tests/sim/orphans/model_metadata.h"
 #include "tests/sim/orphans/small_drives.h"
 #include "tests/support/sim/data_tasks.h"
@@ -42,6 +43,10 @@ class Simulation {
         store_({placement_, metadata_, keys_, memory_, world_.clock(), world_.rng()}, options()) {
     auto& state = metadata_.state();
     state.version = 1;
+    if (given_.indexed) {
+      state.state.set_level(metadata::kLevelBlockIndex);
+      if (chance(50)) metadata_.all().at(metadata::kRootGroup).index_epoch = 0;
+    }
     state.state.set_ring(placement_.view()->ring->encode());
     state.state.set_ring_epoch(placement_.view()->epoch());
     for (Gateway& gateway : gateways_) gateway.epoch = state.state.ring_epoch();
@@ -146,7 +151,16 @@ class Simulation {
       co_await drop_rings();
     }
   }
+  void damage_indexes() {
+    for (auto& [number, group] : metadata_.all()) {
+      if (chance(20)) group.full = world_.clock().now() + minutes(1);
+      for (const auto& [id, held] : group.manifests) {
+        if (chance(10)) group.unindexed.insert(id);
+      }
+    }
+  }
   void start_job() {
+    if (given_.indexed) damage_indexes();
     auto& state = metadata_.state().state;
     state.clear_jobs();
     metadata::Job& job = *state.add_jobs();
@@ -210,12 +224,14 @@ class Simulation {
     while (!over_ && !violation_) {
       const auto heard = metadata_.state();
       co_await pause(milliseconds(400));
-      auto& sweeper = sweepers_[rng().below(kSweepers)];
+      const auto number = static_cast<unsigned>(rng().below(kSweepers));
+      auto& sweeper = sweepers_[number];
       std::optional<SweepWork> work;
       for (const metadata::Job& job : heard.state.jobs()) {
         if (!cluster::active(job)) continue;
         work.emplace();
         work->job = job.id();
+        work->share = {number, kSweepers};
         work->fence = job.epoch();
         work->stands = cluster::fence_stands(heard.state, job);
         work->paused = job.state() == metadata::JOB_PAUSED;

@@ -20,6 +20,7 @@ namespace gabion::test {
 struct OrphanSimulation {
   std::uint64_t seed = 1;
   bool forget_deleted = false;  // what lives on in another group is taken off the list of what is to be erased at any time
+  bool indexed = false;         // the groups have a block index, which loses rows between jobs, and their drives fill up
 };
 
 struct OrphanOutcome {

@@ -15,33 +15,35 @@ namespace {
 using namespace std::chrono_literals;
 
 struct MoveTotal {
-  std::size_t acknowledged = 0, splits = 0, drops = 0, returns = 0, crashes = 0, lives = 0;
+  std::size_t acknowledged = 0, splits = 0, drops = 0, returns = 0, crashes = 0, lives = 0, merges = 0;
 };
 
 // Each trouble is armed with a chance of `in_four`/4. Returns the first broken promise.
-std::string live_placed(std::uint64_t seed, std::uint64_t in_four, MoveTotal& total) {
+std::string live_placed(std::uint64_t seed, std::uint64_t in_four, MoveTotal& total, bool merges = false) {
   be_quiet();
   SeededRng choices(seed * 37 + 11);
   const auto armed = [&choices, in_four] { return choices.below(4) < in_four; };
-  const SplitTroubles troubles{armed(), armed(), armed(), armed(), armed(), armed(), armed(), armed(), armed(), false, true};
+  SplitTroubles troubles{armed(), armed(), armed(), armed(), armed(), armed(), armed(), armed(), armed(), false, true};
+  troubles.merges = merges;
   auto cluster = std::make_unique<SplitCluster>(seed, troubles);
-  const bool closed = cluster->live({}, 20s);
+  const bool closed = cluster->live({}, merges ? 6s : 20s);
   std::string failure = !cluster->failure().empty() ? cluster->failure() : closed ? "" : "it does not stop";
   total.acknowledged += cluster->acknowledged();
   total.splits += cluster->splits();
   total.drops += cluster->drops();
   total.returns += cluster->returns();
   total.crashes += cluster->crashes();
+  total.merges += cluster->merges();
   ++total.lives;
   // NOLINTNEXTLINE(bugprone-unused-return-value): something in it still waits, so it must stay
   if (!closed) static_cast<void>(cluster.release());
   return failure;
 }
 
-MoveTotal live_all_placed(std::uint64_t usual, std::uint64_t in_four) {
+MoveTotal live_all_placed(std::uint64_t usual, std::uint64_t in_four, bool merges = false) {
   MoveTotal total;
   for (const std::uint64_t seed : raft::test::seeds(usual)) {
-    const std::string failure = live_placed(seed, in_four, total);
+    const std::string failure = live_placed(seed, in_four, total, merges);
     INFO("GABION_SIM_SEED=" << seed << ": " << failure);
     REQUIRE(failure.empty());
   }
@@ -210,6 +212,11 @@ TEST_CASE("ranges split and replicas move in some troubles, and nothing is lost 
 }
 
 TEST_CASE("ranges split and replicas move in all troubles at once, and nothing is lost or done twice") { live_all_placed(4, 4); }
+
+TEST_CASE("ranges merge in some troubles, nothing is lost, and no machine keeps a merged group") {
+  const MoveTotal total = live_all_placed(8, 2, true);
+  CHECK(total.merges >= total.lives);
+}
 
 TEST_CASE("the lives notice a replica that is dropped before its removal is committed") {
   const PlantedBug bug(Bug::drop_while_member);

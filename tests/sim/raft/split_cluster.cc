@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "metadata/lineage.h"
 #include "tests/unit/metadata/commands.h"
 
 namespace gabion::metadata::test {
@@ -232,7 +233,9 @@ std::string SplitCluster::new_id() {
 
 std::vector<GroupId> SplitCluster::all_groups() const {
   std::vector<GroupId> groups;
-  for (GroupId group = 0; group <= last_group_; ++group) groups.push_back(group);
+  for (GroupId group = 0; group <= last_group_; ++group) {
+    if (heir_group(group, state_) == group) groups.push_back(group);
+  }
   return groups;
 }
 
@@ -430,6 +433,24 @@ task<void> SplitCluster::check_all() {
   checked_ = true;
 }
 
+void SplitCluster::live_merges(const std::function<bool()>& calm) {
+  checked_ = false;
+  spawn_task(merge_all());
+  for (int strikes = 0; strikes < 100 && !checked_ && failure_.empty(); ++strikes) {
+    run_until([] { return false; }, std::chrono::milliseconds(10 + choices_.below(200)));
+    strike();
+    if (choices_.below(3) == 0) tend();
+    if (choices_.below(6) == 0) heal();
+  }
+  heal();
+  // A drive that has failed is cleared at the next start.
+  run_until([&] { return calm() && busy_.empty(); }, kSplitConvergence);
+  for (auto& machine : machines_) stop_machine(*machine);
+  const auto has_merged = [&] { return calm() && checked_ && has_only_root() && settled(); };
+  if (!run_until(has_merged, 5 * kSplitConvergence)) broken("the merged groups do not end" + describe());
+  if (failure_.empty()) equal();
+}
+
 bool SplitCluster::live(std::vector<std::string> places, Duration lasts) {
   for (auto& machine : machines_) start_machine(*machine);
   const auto found = [](SplitCluster& cluster) -> task<void> {
@@ -475,6 +496,7 @@ bool SplitCluster::live(std::vector<std::string> places, Duration lasts) {
     spawn_task(check_all());
     if (!run_until([this] { return checked_; }, kSplitConvergence)) broken("what was written cannot be read" + describe());
   }
+  if (troubles_.merges && failure_.empty()) live_merges(calm);
   over_ = true;
   bool closed = false;
   const auto close = [](SplitCluster& cluster, bool& done) -> task<void> {

@@ -29,6 +29,7 @@ struct SplitTroubles {
   bool transfers = true;
   bool members = true;       // there is a fourth machine, and each group has three or four of them
   bool placed = false;       // in place of `members`, the planner and an operator move replicas, and machines are drained
+  bool merges = false;       // with `placed`: then the troubles begin again, and all ranges are merged (split_merging.cc)
 };
 
 class SplitCluster {
@@ -44,6 +45,7 @@ class SplitCluster {
   std::size_t acknowledged() const { return written_.size(); }
   std::size_t reads() const { return reads_; }
   std::size_t splits() const { return splits_; }
+  std::size_t merges() const { return merges_; }
   std::size_t crashes() const { return crashes_; }
   std::size_t drops() const { return drops_; }
   std::size_t returns() const { return returns_; }  // of a group to a machine that had dropped it
@@ -114,6 +116,12 @@ class SplitCluster {
   void strike_placement(NodeId victim);
   bool has_come_to_rest();
 
+  // --- With `merges` ---
+  void live_merges(const std::function<bool()>& calm);
+  task<std::optional<CommandResult>> commit_in(GroupId group, Command command);
+  task<void> merge_all();
+  bool has_only_root();
+
   // Who has the group, as its leader knows; nobody while there is none.
   std::vector<SplitMachine*> members(GroupId group, std::uint64_t& last);
   bool settled();
@@ -141,7 +149,7 @@ class SplitCluster {
   cluster::PlacementFacts facts_;
   std::map<NodeId, Known> known_;
   std::map<GroupId, raft::GroupStatus> newest_members_;  // that any leader has committed
-  std::size_t drops_ = 0, returns_ = 0;
+  std::size_t drops_ = 0, returns_ = 0, merges_ = 0;
   bool operating_ = true;
   std::string failure_;
   Gate gate_, closing_;

@@ -5,8 +5,10 @@
 #include <algorithm>
 
 #include "metadata/cluster/members.h"
+#include "metadata/cluster/merges.h"
 #include "metadata/cluster/range_policy.h"
 #include "metadata/cluster/splits.h"
+#include "metadata/lineage.h"
 #include "tests/sim/raft/split_cluster.h"
 
 namespace gabion::metadata::test {
@@ -35,6 +37,7 @@ void SplitCluster::found_placement() {
 RangeInfo SplitCluster::placement_at(NodeId node, GroupId group) {
   const ClusterState& state = known_[node].state;
   if (const RangeInfo* const range = cluster::find_range(state, group)) return *range;
+  if (heir_group(group, state) != group) return cluster::ended_placement();
   RangeInfo pending;
   for (const PendingSplit& split : state.splits()) {
     const RangeInfo* const parent = cluster::find_range(state, split.parent());
@@ -108,7 +111,7 @@ void SplitCluster::note_drops(SplitMachine& machine) {
     if (group->state().applied() >= raft::kBaseIndex) returns_ += known.dropped.erase(group->id());
   }
   for (const GroupId group : std::exchange(known.open, open)) {
-    if (open.contains(group)) continue;
+    if (open.contains(group) || heir_group(group, state_) != group) continue;
     ++drops_;
     known.dropped.insert(group);
     const raft::Member voter{machine.id(), raft::MemberRole::voter};
@@ -139,6 +142,7 @@ task<void> SplitCluster::change_members(SplitMachine& machine) {
       const LocalGroup* const group = life->metadata->find(id);
       const ClusterState& state = known_[machine.id()].state;
       if (group == nullptr || !group->raft().status().leads || state.nodes().empty()) continue;
+      if (heir_group(id, state) != id) continue;
       std::vector<cluster::MemberCandidate> nodes;
       for (const NodeInfo& node : state.nodes()) {
         nodes.push_back({NodeId{node.id()}, facts_.up.contains(NodeId{node.id()}), node.draining()});

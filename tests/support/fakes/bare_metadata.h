@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "metadata/block_index.pb.h"
 #include "metadata/metadata.h"
 #include "metadata/tiering.pb.h"
 #include "metadata/tree.pb.h"
@@ -61,6 +62,9 @@ class BareMetadata : public metadata::Metadata {
   task<Result<metadata::BucketPage>> bucket_page(Context, std::string, std::size_t) override { co_return not_faked(); }
   task<Result<metadata::TreePage>> tree(Context, metadata::TreeRequest) override { co_return not_faked(); }
   task<Result<metadata::TierPage>> tiering(Context, metadata::GroupId, metadata::TierRequest) override { co_return not_faked(); }
+  task<Result<metadata::BlockPage>> blocks(Context, metadata::GroupId, metadata::BlockRequest) override {
+    co_return Error(Errc::invalid, "unknown metadata request type");  // as release 0.2.0
+  }
   task<Result<metadata::VersionLogPage>> version_log(Context, metadata::VersionLogRequest) override { co_return not_faked(); }
   task<Result<metadata::ChangedBuckets>> changed_buckets(Context, metadata::GroupId, metadata::ChangePosition) override {
     co_return not_faked();

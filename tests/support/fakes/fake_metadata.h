@@ -62,6 +62,7 @@ class FakeMetadata final : public BareMetadata {
   std::set<ManifestId> elsewhere;  // what a second group has, if it has any
   std::set<ManifestId> divided_off;  // what a second group has taken over from the first
   std::set<metadata::GroupId> silent;  // groups that do not tell what they have
+  std::set<metadata::GroupId> merged_away;
   std::function<void()> before_doomed;  // runs once, before the next look at what waits to be erased
   // It was deleted here, and is adopted from another group now.
   void come_back(ManifestId id, Manifest manifest) {
@@ -86,6 +87,8 @@ class FakeMetadata final : public BareMetadata {
         break;
       case metadata::Command::kFinishDoomed:
         for (const ManifestId id : command.finish_doomed().manifests()) doomed_.erase(id);
+        for (const ManifestId id : command.finish_doomed().erased()) doomed_.erase(id);
+        for (const auto& release : command.finish_doomed().released()) doomed_.erase(release.contents());
         break;
       case metadata::Command::kReplaceBlocks:
         result.set_outcome(replace(command.replace_blocks()));
@@ -117,6 +120,7 @@ class FakeMetadata final : public BareMetadata {
     co_return result;
   }
   task<Result<Manifest>> manifest(Context, metadata::GroupId group, ManifestId id) override {
+    if (merged_away.contains(group)) co_return Error(Errc::moved, "the group was merged into another");
     const auto it = manifests_.find(id);
     if (it == manifests_.end() || !has(group, id)) co_return Error(Errc::not_found, "no such manifest");
     co_return it->second;

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -78,17 +79,24 @@ class MemoryGroups final : public rpc::Handler {
     }
   }
 
+  // Its replicas are gone after a merge. Requests that are under way may still use it.
+  void drop(GroupId group) { dropped_.push_back(std::move(groups_.extract(group).mapped())); }
+
   // --- Faults ---
   Duration slowest{};        // of the way in, and of the way out
   unsigned lose_one_in = 0;  // answers to commands; 0: none
   // What others do between the asking and the answer, and before who asked has it.
   std::function<task<void>(metadata::ReadRequest)> before_read, after_read;
+  std::function<task<void>(metadata::Command)> before_commit;
+  std::set<GroupId> unreachable;
 
   task<Result<rpc::Reply>> handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) override {
     co_await travel();
     metadata::ReadRequest read;
     const bool asked = method == rpc::Method::metadata_read && read.ParseFromString(header);
     if (asked && before_read) co_await before_read(read);
+    if (metadata::Command sent; before_commit && !asked && sent.ParseFromString(header)) co_await before_commit(std::move(sent));
+    if (asked && find(read.group()) != nullptr && at(read.group()).range().frozen) co_return Error(Errc::moved, "it is frozen");
     auto reply = co_await service_.handle(ctx, peer, method, std::move(header), std::move(payload));
     if (asked && after_read) co_await after_read(std::move(read));
     co_await travel();
@@ -102,7 +110,7 @@ class MemoryGroups final : public rpc::Handler {
  private:
   metadata::Metadata* find(GroupId group) {
     const auto it = groups_.find(group);
-    return it == groups_.end() ? nullptr : it->second.get();
+    return it == groups_.end() || unreachable.contains(group) ? nullptr : it->second.get();
   }
   void add(GroupId id, std::unique_ptr<MemoryMetadata> group) {
     group->on_split = [this](const metadata::SplitRange& split, std::shared_ptr<metadata::MemoryImage> image) {
@@ -124,6 +132,7 @@ class MemoryGroups final : public rpc::Handler {
 
   sim::SimWorld& world_;
   std::map<GroupId, std::unique_ptr<MemoryMetadata>> groups_;
+  std::vector<std::unique_ptr<MemoryMetadata>> dropped_;
   metadata::MetadataService service_;
 };
 

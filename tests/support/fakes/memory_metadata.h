@@ -12,9 +12,11 @@
 #include "common/check.h"
 #include "metadata/loans.h"
 #include "metadata/metadata.h"
+#include "metadata/state/block_index.h"
 #include "metadata/state/directory_reads.h"
 #include "metadata/state/reads.h"
 #include "metadata/state/state_machine.h"
+#include "metadata/state/sharing.h"
 #include "metadata/state/tiering.h"
 #include "metadata/state/tree_reads.h"
 #include "metadata/state/version_log.h"
@@ -151,6 +153,9 @@ class MemoryMetadata : public metadata::Metadata {
                                                                  std::vector<metadata::ManifestId> ids) override {
     co_return metadata::reads::live_manifests(kv_, std::move(ids));
   }
+  task<Result<metadata::SharingPage>> sharing(Context, metadata::GroupId, metadata::SharingRequest request) override {
+    co_return metadata::reads::sharing(state(), request);
+  }
   task<Result<VersionedClusterState>> cluster_state(Context) override {
     co_return metadata::reads::cluster_state(state(), ReadMode::wait);
   }
@@ -166,6 +171,9 @@ class MemoryMetadata : public metadata::Metadata {
   task<Result<metadata::TreePage>> tree(Context, metadata::TreeRequest request) override {
     if (on_read) on_read("tree");
     co_return metadata::reads::tree(state(), request, ReadMode::wait);
+  }
+  task<Result<metadata::BlockPage>> blocks(Context, metadata::GroupId, metadata::BlockRequest request) override {
+    co_return metadata::reads::blocks(state(), request);
   }
   task<Result<metadata::TierPage>> tiering(Context, metadata::GroupId, metadata::TierRequest request) override {
     co_return metadata::reads::tiering(state().store, request);

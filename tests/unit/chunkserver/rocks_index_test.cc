@@ -58,6 +58,33 @@ void check_same(ShardIndex& a, ShardIndex& b) {
   CHECK(*a.find_many(keys) == *b.find_many(keys));
 }
 
+TEST_CASE("many sorted keys are found whether they are dense, sparse or among tombstones") {
+  TempDir dir;
+  RocksShared shared;
+  SeededRng rng(7);
+  const auto index = RocksIndex::open(dir.path() + "/index", DriveId::random(rng), shared).value();
+  std::vector<ShardKey> all(6000);
+  for (ShardKey& key : all) key = {BlockId::random(rng), 0};
+  std::ranges::sort(all);
+  IndexBatch stored, removed;
+  for (std::size_t i = 0; i < all.size() - 10; ++i) {
+    if (i % 3 != 0) stored.shards.emplace_back(all[i], IndexEntry{.segment = i});
+    if (i % 7 == 0 || (i > 3000 && i < 3300)) removed.shards.emplace_back(all[i], std::nullopt);
+  }
+  REQUIRE(index->apply(stored).has_value());
+  REQUIRE(index->flush().has_value());
+  REQUIRE(index->apply(removed).has_value());
+  for (const auto& [first, stride] : {std::pair(0U, 1U), std::pair(4000U, 1U), std::pair(0U, 20U)}) {
+    std::vector<ShardKey> keys;
+    std::vector<std::optional<IndexEntry>> expected;
+    for (std::size_t i = first; i < all.size(); i += stride) {
+      keys.insert(keys.end(), 2, all[i]);
+      expected.insert(expected.end(), 2, index->find(all[i], ReadMode::wait).value());
+    }
+    CHECK(index->find_many(keys).value() == expected);
+  }
+}
+
 TEST_CASE("the index on RocksDB and the one in memory answer alike") {
   TempDir dir;
   RocksShared shared;

@@ -4,6 +4,7 @@
 #include "health_world.h"
 #include "maintenance/reencode.h"
 #include "metadata/cluster/agent.h"
+#include "metadata/cluster/ring_change.h"
 
 namespace gabion::test {
 namespace {
@@ -131,6 +132,29 @@ TEST_CASE("copies of the previous release become shards after the upgrade, unles
   CHECK_FALSE(object.manifest.blocks(0).copies());
   w.lose_shards("copies", 2);
   CHECK((w.world.run(read_all(w.store, object.version.manifest(), object.manifest, 0, content.size())).value() == content));
+}
+
+TEST_CASE("a new ring outdates the census only if a class has changed, even if it was changed back") {
+  CensusWorld w(metadata::kLevelBlockIndex);
+  const auto take = [&] {
+    const auto never = [](std::string_view) { return false; };
+    return w.world.run(gateway::data::take_census(w.metadata, {}, w.state(), never, [](std::size_t) { return true; })).value();
+  };
+  const auto new_ring = [&](std::uint32_t data_shards) {
+    w.edit([&](metadata::ClusterState& state) {
+      state.set_data_shards(data_shards);
+      REQUIRE(cluster::renew_ring(state));
+    });
+  };
+  const CensusRecord first = take();
+  new_ring(4);
+  CHECK(gateway::data::census_is_current(first, w.state()));
+  new_ring(3);
+  new_ring(4);
+  CHECK_FALSE(gateway::data::census_is_current(first, w.state()));
+  const CensusRecord unsettled = take();
+  w.edit([](metadata::ClusterState& state) { state.clear_previous_rings(); });
+  CHECK_FALSE(gateway::data::census_is_current(unsettled, w.state()));
 }
 
 TEST_CASE("copies are not wasteful where shards would take as much") {

@@ -198,6 +198,24 @@ TEST_CASE("blocks that failed and went to a new group meanwhile are moved before
   CHECK(world.in_place());
 }
 
+TEST_CASE("blocks that failed in a group that was merged away meanwhile are moved before the end") {
+  ChangingWorld world;
+  world.put_objects();
+  for (const auto& [id, content] : world.contents) world.metadata.divided_off.insert(id);
+  world.change_ring();
+  world.drives[6]->faults.down = true;
+  Workers workers(world);
+  workers.rebalancer.assign(world.work());
+  world.world.run_for(seconds(30));
+  world.metadata.divided_off.clear();
+  world.metadata.merged_away = {1};
+  world.drives[6]->faults.down = false;
+  world.world.run(world.placement.refresh_failed(Context()));
+  world.world.run_for(seconds(60));
+  CHECK(workers.rebalancer.progress().finished);
+  CHECK(world.in_place());
+}
+
 TEST_CASE("a group that does not answer does not keep the blocks of others from being rebuilt") {
   ChangingWorld world;
   world.put_objects();

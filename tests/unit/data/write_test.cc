@@ -284,5 +284,24 @@ TEST_CASE("a writer holds two blocks of memory at the most") {
   CHECK(w.memory.used_max() > block);
 }
 
+task<Result<Written>> upload_whole(DataWorld& w, const std::string& content) {
+  CO_TRY(const auto writer, co_await w.store.write(Context(), "default", content.size()));
+  CO_CHECK(co_await writer->append(as_bytes(content)));
+  co_return co_await writer->finish();
+}
+
+TEST_CASE("writers hold one block each while the drives have a queue") {
+  constexpr std::size_t kWriters = 6;
+  DataWorld w({});
+  for (auto& drive : w.drives) drive->faults.delay_min = drive->faults.delay_max = std::chrono::milliseconds(50);
+  const std::string content(2 * kBlockBytes, 'x');
+  std::vector<task<Result<Written>>> uploads;
+  for (std::size_t i = 0; i < kWriters; ++i) uploads.push_back(upload_whole(w, content));
+  for (const auto& written : w.world.run(gather(std::move(uploads)))) CHECK(written.has_value());
+  const std::size_t block = MemoryBudget::footprint(BlockLayout({4, 2}, kBlockBytes, false).buffer_bytes());
+  CHECK(w.memory.used_max() <= (kWriters + 2) * block);
+  CHECK(w.store.core().large_puts == 0);
+}
+
 }  // namespace
 }  // namespace gabion::test

@@ -3,6 +3,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "metadata/block_index.pb.h"
 #include "metadata/state/apply.h"
 #include "metadata/state/stored_usage.h"
 #include "metadata/version_log.pb.h"
@@ -367,6 +368,26 @@ inline void check_domains(const KvStore& store, const std::map<ManifestId, Manif
   }
 }
 
+// A complete block index has exactly the blocks on drives that are in the manifests or in the GC queue.
+inline void check_block_index(const KvStore& store) {
+  BlockIndexState state;
+  REQUIRE(state.ParseFromString(store.get(Table::other, keys::block_index_state(), ReadMode::wait).value().value_or("")));
+  if (!state.has_epoch()) return;
+  std::set<std::string> expected, indexed;
+  const auto expect = [&](ManifestId id, const auto& holder) {
+    if (holder.tier() != 0) return;
+    for (const Block& block : holder.blocks()) expected.insert(keys::indexed_block(block.id(), id));
+  };
+  for_each<Manifest>(store, Table::manifests, "", 0,
+                     [&](const std::string& key, const Manifest& manifest) { expect(load_be64(key.data()), manifest); });
+  for_each<Doomed>(store, Table::other, keys::all_doomed(), 0, [&](const std::string&, const Doomed& entry) {
+    expect(entry.pinned_as() != 0 ? entry.pinned_as() : entry.manifest(), entry);
+  });
+  const auto rows = store.iterate(Table::other, keys::successor(keys::all_indexed_blocks()));
+  for (rows->seek(keys::all_indexed_blocks()); rows->valid(); rows->next()) indexed.emplace(rows->key());
+  REQUIRE(indexed == expected);
+}
+
 // Counts every reference by a full scan and compares.
 inline void check_references(const KvStore& store) {
   std::map<ManifestId, std::uint64_t> counted;
@@ -407,6 +428,7 @@ inline void check_references(const KvStore& store) {
     }
   }
   check_domains(store, manifests, counted);
+  check_block_index(store);
   std::size_t replaced = 0;
   for (const auto& [id, manifest] : manifests) {
     if (manifest.contents() == 0) continue;

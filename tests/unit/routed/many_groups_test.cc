@@ -5,6 +5,7 @@
 #include "gateway/objects/change_watcher.h"
 #include "gateway/upkeep/notifier.h"
 #include "metadata/level.h"
+#include "tests/unit/routed/merging.h"
 #include "tests/unit/routed/routed_world.h"
 
 namespace gabion::metadata::test {
@@ -141,7 +142,7 @@ TEST_CASE("the groups of a bucket are current, and the cluster's state is sent o
   CHECK(w.reads[ReadRequest::kClusterState] == 1);
 }
 
-TEST_CASE("a quota reading asks only the groups of its subject, and counts each object once across a split") {
+TEST_CASE("a quota reading asks only the groups of its subject, and counts each object once across splits and merges") {
   namespace limits = gateway::limits;
   ManyGroups w;
   auto subjects = std::make_shared<limits::Subjects>();
@@ -175,6 +176,8 @@ TEST_CASE("a quota reading asks only the groups of its subject, and counts each 
   w.beat();
   readings.note_written(w.buckets[7]);
   CHECK(read({}) == 3);
+  REQUIRE(Merging(w).age_and_merge() == 1);
+  CHECK(read({subject}) == 3);
   for (const char* key : {"a", "c", "z"}) w.commit(remove(w.buckets[7], key));
   REQUIRE(w.commit(delete_bucket("t7:b")).outcome() == APPLIED);
   CHECK(read({subject}) == 0);

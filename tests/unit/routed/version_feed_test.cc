@@ -12,6 +12,7 @@
 #include "metadata/level.h"
 #include "tests/unit/metadata/random_commands.h"
 #include "tests/unit/metadata/swift_commands.h"
+#include "tests/unit/routed/merging.h"
 #include "tests/unit/routed/routed_world.h"
 
 namespace gabion::metadata::test {
@@ -200,6 +201,58 @@ TEST_CASE("followers learn every version and every change, with its contents, th
   w.trim(0);
   CHECK(w.rows(Table::other, keys::all_version_logs()) + w.rows(Table::other, keys::all_followers()) == 0);
   for (const GroupId group : w.groups.all()) check_references(w.groups.at(group).store());
+}
+
+TEST_CASE("followers continue through merges without a scan, also when ranges split again") {
+  const std::uint64_t seed = GENERATE(range(0, 16));
+  CAPTURE(seed);
+  FeedWorld w(seed, seed % 8 == 7);
+  Merging merging(w);
+  FeedConsumer consumer(w, "backup");
+  const auto pull = [&] {
+    const FeedBatch batch = consumer.pull(1 + w.below(3));
+    REQUIRE_FALSE(batch.gap);
+    if (batch.caught_up) REQUIRE(consumer.known == w.stored());
+    consumer.release();
+    return batch.caught_up;
+  };
+  for (int month = 0; month < 12; ++month) {
+    for (std::uint64_t steps = w.below(20); steps > 0; --steps) {
+      if (w.below(2) == 0) w.change(VERSIONING_ENABLED);
+      if (w.below(2) == 0) w.divide();
+      if (w.below(4) == 0) pull();
+    }
+    while (w.pending) w.divide();
+    while (!pull()) continue;
+    merging.age();
+    merging.drain();
+    if (w.below(2) == 0) w.change(VERSIONING_ENABLED);  // a target may have changes that are not read yet
+    merging.merge();
+  }
+  while (!pull()) continue;
+  REQUIRE(merging.age_and_merge() == 1);
+  w.commit(put(w.bucket, "last", "1"));
+  REQUIRE(pull());
+  CHECK(consumer.cursor.spans_size() == 1);
+  CHECK(consumer.unheld == 0);
+}
+
+TEST_CASE("a cursor that was put back has expired, also when the changes that it lacks were in a merged range") {
+  FeedWorld w;
+  Merging merging(w);
+  FeedConsumer consumer(w, "backup");
+  const bool knows_the_split = GENERATE(false, true);
+  consumer.catch_up();
+  w.groups.split(w.bucket, "m");
+  if (knows_the_split) consumer.catch_up();
+  const FeedCursor old = consumer.cursor;
+  w.commit(put(w.bucket, "z", "1"));
+  consumer.catch_up();
+  consumer.release();
+  REQUIRE(merging.age_and_merge() == 1);
+  CHECK_FALSE(consumer.pull().gap);
+  consumer.cursor = old;
+  CHECK(consumer.pull().gap);
 }
 
 TEST_CASE("a version that becomes current again behind a scan is not missed") {

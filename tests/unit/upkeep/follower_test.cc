@@ -3,6 +3,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "tests/unit/routed/merging.h"
 #include "tests/unit/routed/routed_world.h"
 
 namespace gabion::metadata::test {
@@ -58,6 +59,22 @@ class FollowerWorld final : public RoutedWorld, Follower::Sink {
 };
 
 }  // namespace
+
+TEST_CASE("a merge neither repeats events nor loses any") {
+  for (const char* boundary : {"", "m"}) {
+    FollowerWorld w;
+    Merging merging(w);
+    w.write("a1");
+    CHECK(w.follow() == "a1 ");
+    w.groups.split(w.bucket, boundary);
+    w.write("x1");
+    CHECK(w.follow() == "x1 ");
+    REQUIRE(merging.age_and_merge() == 1);
+    w.write("x2");
+    w.write("a2");
+    CHECK(w.follow() == "x2 a2 ");
+  }
+}
 
 TEST_CASE("a new group starts at the cursor of its parent, however far behind other groups are") {
   FollowerWorld w;
