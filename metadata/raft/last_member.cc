@@ -24,15 +24,16 @@ Result<LoggedGroup> describe_logged(GroupId group, const Recovered& log) {
   out.group = group;
   out.last_index = log.first + log.entries.size() - 1;
   if (log.snapshot) out.members = log.snapshot->members;
-  const Entry* last = nullptr;
+  std::uint64_t index = log.first;
   for (const Entry& entry : log.entries) {
-    if (entry.type == EntryType::command) last = &entry;
-    if (entry.type != EntryType::members) continue;
-    TRY(out.members, decode_members_entry(entry.data));
+    if (entry.type == EntryType::members) {
+      TRY(out.members, decode_members_entry(entry.data));
+    } else if (entry.type == EntryType::command) {
+      TRY(auto commands, decode_commands(entry.data));
+      for (std::string& command : commands) out.commands.emplace(index, std::move(command));
+    }
+    ++index;
   }
-  if (last == nullptr) return out;
-  TRY(auto commands, decode_commands(last->data));
-  if (!commands.empty()) out.last_command = std::move(commands.back());
   return out;
 }
 

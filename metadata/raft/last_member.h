@@ -2,6 +2,7 @@
 // had are gone. Both functions work on the log of a stopped node, on `executor`, which must be one thread.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -15,7 +16,7 @@ struct LoggedGroup {
   GroupId group = 0;
   std::vector<Member> members;  // as the end of the log has them
   std::uint64_t last_index = 0;
-  std::string last_command;  // empty: the log was cut behind it
+  std::multimap<std::uint64_t, std::string> commands;  // that the log still has, by the index of their entry
 };
 
 // The groups of which this node has a state, ascending.

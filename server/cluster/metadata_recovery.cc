@@ -151,21 +151,28 @@ Result<std::string> check_has_groups(const Membership& membership, const std::ve
                                           *unknown.begin()));
 }
 
-// A replica that has missed a merge lacks old objects too, whose blocks would then count as orphans.
-Result<void> check_has_range(const ClusterState& state, const metadata::LocalGroup& group) {
-  const auto view = group.state().current();
-  if (view == nullptr) return Error(Errc::unavailable, fmt::format("metadata group {} has no state", group.id()));
-  if (!metadata::cluster::has_missed_merge(state, group.id(), view->range->to)) return {};
-  return Error(Errc::invalid, fmt::format("this node's copy of metadata group {} lacks a range that was merged into it: "
-                                          "restore a backup instead",
-                                          group.id()));
+// A replica that has missed a merge lacks old objects too, whose blocks would then count as orphans. A merge in the part of
+// `logged` that is not applied yet counts, because recovery commits it.
+Result<void> check_has_range(const ClusterState& state, const metadata::LocalGroup* group, const LoggedGroup& logged) {
+  const auto view = group == nullptr ? nullptr : group->state().current();
+  if (view == nullptr) return Error(Errc::unavailable, fmt::format("metadata group {} cannot be opened", logged.group));
+  std::string end = view->range->to;
+  for (const auto& [index, encoded] : logged.commands) {
+    metadata::Command command;
+    if (index <= group->state().applied() || !command.ParseFromString(encoded)) continue;
+    if (const auto& source = command.merge_range().rows().range(); source.from() == end) end = source.to();
+  }
+  if (!metadata::cluster::has_missed_merge(state, logged.group, end)) return {};
+  return Error(Errc::invalid, fmt::format("this node's copy of metadata group {} lacks a range that was merged into it. If the "
+                                          "drives of another member are left, recover from those; otherwise restore a backup",
+                                          logged.group));
 }
 
 std::string describe_losses(const Membership& membership, const std::vector<LoggedGroup>& groups, const std::set<NodeId>& lost) {
   std::string text = fmt::format("Surviving member: {}. Lost members: {}.\n", to_string(node_of(membership)), names_of(lost));
   for (const LoggedGroup& group : groups) {
     metadata::Command last;
-    const bool is_dated = last.ParseFromString(group.last_command) && last.time_us() != 0;
+    const bool is_dated = !group.commands.empty() && last.ParseFromString(group.commands.rbegin()->second) && last.time_us() != 0;
     text += fmt::format("Group {}: the log ends with entry {}. Changes acknowledged after {} may be lost.\n", group.group,
                         group.last_index, is_dated ? iso_date(last.time_us()) : "this node's last checkpoint");
   }
@@ -196,8 +203,7 @@ class MetadataRecovery {
   // Changes nothing, and describes the losses.
   Result<std::string> check(const std::vector<std::string>& names) {
     TRY_OK(open());
-    TRY(const auto log, open_log());
-    TRY(auto groups, wait(metadata::raft::survey_groups(*log, worker_.executor(), clock_)));
+    TRY(auto groups, survey());
     std::erase_if(groups, [this](const auto& one) { return metadata::heir_group(one.group, membership_.state()) != one.group; });
     for (const std::string& name : names) {
       TRY(const NodeId node, find_lost_node(membership_, groups, trim(name)));
@@ -212,6 +218,7 @@ class MetadataRecovery {
     for (const LoggedGroup& group : recovered) groups_.push_back(group.group);
     TRY(const std::string elsewhere, check_has_groups(membership_, groups, lost_));
     TRY_OK(wait(check_unreachable()));
+    TRY_OK(check_merges(recovered));
     return describe_losses(membership_, recovered, lost_) + elsewhere;
   }
 
@@ -261,6 +268,26 @@ class MetadataRecovery {
     return wait(metadata::MirroredLog::open(std::move(options), rng_));
   }
 
+  Result<std::vector<LoggedGroup>> survey() {
+    TRY(const auto log, open_log());
+    return wait(metadata::raft::survey_groups(*log, worker_.executor(), clock_));
+  }
+
+  // Opens the replicas as a start of the node does, but without a connection to any other node.
+  Result<void> check_merges(const std::vector<LoggedGroup>& groups) {
+    if (metadata::merged_groups(membership_.state()) == 0) return {};
+    MetricsRegistry registry;
+    ClusterPort isolated({network_.executor()}, worker_.executor(), clock_, registry);
+    NodeMetadata metadata({config_, isolated, drives_, worker_.executor(), readers_.executor(), clock_, rng_, registry});
+    TRY_OK(metadata.open_member(node_of(membership_), cluster_, NodeMetadata::Start::restart));
+    Result<void> checked;
+    for (const LoggedGroup& group : groups) {
+      if (checked) checked = check_has_range(membership_.state(), metadata.member()->find(group.group), group);
+    }
+    wait(metadata.stop());
+    return checked;
+  }
+
   Result<void> force_members() {
     TRY(const auto log, open_log());
     return wait(metadata::raft::become_only_member(*log, worker_.executor(), clock_, node_of(membership_), groups_));
@@ -297,7 +324,8 @@ class MetadataRecovery {
       if (group == nullptr) co_return Error(Errc::unavailable, fmt::format("metadata group {} cannot be opened", id));
       CO_CHECK(co_await commit_in(*group, raise));
       CO_CHECK(co_await commit_in(*group, skip));
-      CO_CHECK(check_has_range(membership_.state(), *group));
+      // The group may have declined a merge at the end of its log.
+      CO_CHECK(check_has_range(membership_.state(), group, {.group = id, .members = {}, .commands = {}}));
     }
     if (groups_.front() != metadata::kRootGroup) {
       for (const NodeId node : lost_) membership_.add_lost_nodes(static_cast<std::uint32_t>(node));
