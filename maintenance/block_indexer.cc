@@ -11,6 +11,8 @@ namespace gabion::gateway::data {
 namespace {
 
 constexpr Duration kIndexerPoll = std::chrono::seconds(5);
+// A replica whose pass stopped at a damaged row may come to lead its group.
+constexpr Duration kIndexerRecheck = std::chrono::minutes(10);
 constexpr int kIndexerPauseFactor = 3;  // its commands take at most a quarter of the time
 constexpr Duration kIndexerPauseMax = std::chrono::seconds(1);
 
@@ -45,7 +47,8 @@ void BlockIndexer::add_to(MetricsRegistry& registry) const {
 }
 
 task<void> BlockIndexer::cycle() {
-  if (complete_.load()) co_return;
+  if (complete_.load() && clock_.now() < checked_at_ + kIndexerRecheck) co_return;
+  checked_at_ = clock_.now();
   Context ctx;
   ctx.priority = Priority::background;
   const auto complete = co_await index_all(ctx);
@@ -80,6 +83,7 @@ task<Result<bool>> BlockIndexer::index_group(Context ctx, metadata::GroupId grou
   probe.set_limit(1);
   CO_TRY(const metadata::BlockPage page, co_await metadata_.blocks(ctx, group, std::move(probe)));
   if (page.usable()) co_return true;
+  complete_.store(false);
   for (;;) {
     const TimePoint began = clock_.now();
     CO_TRY(const bool more, co_await index_next_blocks(metadata_, ctx, group, 0, 0));

@@ -34,7 +34,8 @@ class BlockIndexer {
   Clock& clock_;
   const std::function<bool()> leads_;
   Background background_;
-  std::atomic<bool> complete_{false};  // splits and merges keep it so
+  std::atomic<bool> complete_{false};
+  TimePoint checked_at_;
   bool failing_ = false;
 };
 

@@ -5,6 +5,7 @@
 #include "common/planted_bugs.h"
 #include "maintenance/block_indexer.h"
 #include "maintenance/block_walk.h"
+#include "maintenance/census.h"
 #include "maintenance/missing_shards.h"
 #include "maintenance/orphan_candidates.h"
 #include "maintenance/rebalance.h"
@@ -240,9 +241,31 @@ TEST_CASE("a damaged manifest stops the pass, but not the group") {
   CHECK(w.world.run(index_next_blocks(w.gateway.metadata(), {}, 0, 0, 0)).error().code == Errc::corrupt);
   CHECK_FALSE(has_usable_index({store, kEverything}));
   CHECK(w.commit(put(w.bucket, "new", "inline")).outcome() == APPLIED);
+  // The census, which a new level starts, reads the row too. That fails the copy of the state, which reaches health.
+  const auto census = w.world.run(take_census(
+      w.gateway.metadata(), {}, w.groups.state().state, [](std::string_view) { return false; },
+      [](std::size_t) { return true; }));
+  REQUIRE_FALSE(census.has_value());
+  CHECK(census.error().code == Errc::corrupt);
 
   store_row(victim.manifest.SerializeAsString());
   CHECK_FALSE(w.world.run(index_next_blocks(w.gateway.metadata(), {}, 0, 0, 0)).value());
+  CHECK(w.walk(w.everything) == stored);
+  CHECK(w.scans == 0);
+}
+
+TEST_CASE("the indexer completes the index of a new leader whose pass had stopped") {
+  IndexWorld w;
+  const auto stored = w.add_manifests(3);
+  w.upgrade();
+  BlockIndexer indexer(w.gateway.metadata(), w.world.clock(), [] { return true; });
+  indexer.start(w.world.executor());
+  w.world.run_for(std::chrono::minutes(1));
+  for (const std::string& rows : {keys::block_index_state(), keys::all_indexed_blocks()}) {
+    erase_other_rows(w.groups.at(0).store(), rows);
+  }
+  w.world.run_for(std::chrono::minutes(10));
+  w.world.run(indexer.stop());
   CHECK(w.walk(w.everything) == stored);
   CHECK(w.scans == 0);
 }
