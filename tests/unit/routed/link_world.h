@@ -32,6 +32,12 @@ struct LinkWorld : CopyWorld {
   }
   // False: one of the groups declines.
   bool merge(GroupId source, GroupId target) {
+    if (!hand_over(source, target)) return false;
+    end_merge();
+    return true;
+  }
+  // Leaves the merge pending in the cluster state.
+  bool hand_over(GroupId source, GroupId target) {
     Command command;
     command.mutable_trim_journal()->set_before_us(UINT64_MAX);
     command.mutable_trim_journal()->set_limit(1000);
@@ -53,11 +59,13 @@ struct LinkWorld : CopyWorld {
       state.mutable_merge()->set_id(merges);
       state.mutable_merge()->set_source(source);
       state.mutable_merge()->set_target(target);
-      cluster::finish_merge(state, merges, true);
     });
-    groups.drop(source);
-    gateway.metadata().follow(groups.state());
     return true;
+  }
+  void end_merge() {
+    groups.drop(groups.state().state.merge().source());
+    change_state([this](ClusterState& state) { cluster::finish_merge(state, merges, true); });
+    gateway.metadata().follow(groups.state());
   }
   // The content ids of the rows of one kind, in all groups.
   std::vector<ManifestId> ids_under(const std::string& prefix) {
