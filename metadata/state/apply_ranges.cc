@@ -78,7 +78,8 @@ Result<CommandResult> split_range(Transaction& tx, const Step& step, SplitRange&
   child.set_start(command.at());
   child.set_group(command.child());
   tx.set_range(own);
-  begin_trimming(tx);
+  TRY(const bool trims_traces, is_trimming_traces(tx));  // all other kinds of rows follow those
+  if (!trims_traces) begin_trimming(tx);
   TRY_OK(link_all_contents(tx, command.child()));
   return result;
 }

@@ -1,6 +1,7 @@
 // What a split leaves behind: the rows of keys that the group does not own any more, and in a group that was split off those that
 // group 0 alone has. Each command looks at rows of one kind, in their order, and notes how far it came.
 #include "metadata/state/apply.h"
+#include "metadata/state/sharing.h"
 
 namespace gabion::metadata::apply {
 namespace {
@@ -9,6 +10,7 @@ constexpr std::uint32_t kTrimAtOnce = 10'000;
 
 // In the order in which they go. Part of the format: Trimming has the number.
 enum Kind : std::uint32_t { kObjects = 1, kUploads, kCompletions, kAccess, kDirectory, kUsage, kCounts, kTrimMarks, kDisks };
+constexpr std::uint32_t kInheritedTraces = 100;  // only in the child of a split, before kObjects
 
 // Rows of one kind that are to go: at most so many, from where the command before stopped.
 struct Leftovers {
@@ -163,8 +165,21 @@ Result<std::string> trim_disk_indexes(Transaction& tx, const std::string& from, 
   return std::string();
 }
 
+Result<std::string> trim_traces(Transaction& tx, const std::string& from, std::size_t limit) {
+  const auto names_contents = [](std::string_view row, std::string_view) { return row.size() == keys::copy_links(0).size(); };
+  TRY(auto found, find_if(tx, keys::all_links(), from, limit, names_contents));
+  for (std::string& row : found.rows) {
+    const ManifestId contents = load_be64(row.data() + keys::all_links().size());
+    TRY(const bool is_live, contents_live(tx, contents));
+    TRY(const bool is_queued, tx.exists(Table::other, keys::doomed(contents)));
+    if (!is_live && !is_queued) tx.erase(Table::other, std::move(row));
+  }
+  return std::move(found.next);
+}
+
 Result<std::string> trim(Transaction& tx, const Step& step, const Trimming& at, std::size_t limit) {
   switch (at.kind()) {
+    case kInheritedTraces: return trim_traces(tx, at.next(), limit);
     case kObjects: return trim_objects(tx, step, at.next(), limit);
     case kUploads: return trim_uploads(tx, step, at.next(), limit);
     case kCompletions: return trim_completions(tx, at.next(), limit);
@@ -186,15 +201,30 @@ void begin_trimming(Transaction& tx) {
   tx.write(Table::other, keys::trimming(), trimming);
 }
 
+Result<void> begin_trimming_traces(Transaction& tx) {
+  TRY(const auto links, tx.scan_unchanged(Table::other, keys::copy_links(0), keys::successor(keys::all_links())));
+  if (!links->valid()) return links->status();
+  Trimming trimming;
+  trimming.set_kind(kInheritedTraces);
+  tx.write(Table::other, keys::trimming(), trimming);
+  return {};
+}
+
+Result<bool> is_trimming_traces(Transaction& tx) {
+  Trimming at;
+  TRY_OK(tx.read(Table::other, keys::trimming(), at));
+  return at.kind() == kInheritedTraces;
+}
+
 Result<CommandResult> trim_range(Transaction& tx, const Step& step, TrimRange& command) {
   Trimming at;
   TRY(const bool due, tx.read(Table::other, keys::trimming(), at));
   if (!due) return CommandResult();
   TRY(auto next, trim(tx, step, at, std::clamp(command.limit(), 1u, kTrimAtOnce)));
-  if (next.empty()) at.set_kind(at.kind() + 1);
+  if (next.empty()) at.set_kind(at.kind() == kInheritedTraces ? kObjects : at.kind() + 1);
   at.set_next(std::move(next));
   CommandResult result;
-  result.set_more(at.kind() <= (tx.totals().level >= kLevelSwift ? kDisks : kUsage));
+  result.set_more(at.kind() == kInheritedTraces || at.kind() <= (tx.totals().level >= kLevelSwift ? kDisks : kUsage));
   if (result.more()) tx.write(Table::other, keys::trimming(), at);
   else tx.erase(Table::other, keys::trimming());
   return result;

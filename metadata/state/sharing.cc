@@ -130,6 +130,8 @@ Result<void> order_after_fence(Transaction& tx, const Doomed& entry) {
 
 Result<bool> release_links(Transaction& tx, const FinishDoomed::Release& release) {
   if (release.keeps_trace()) {
+    TRY(const bool would_be_trimmed, is_trimming_traces(tx));
+    if (would_be_trimmed) return false;
     TRY_OK(add_copy_links(tx, release.contents(), std::array<GroupId, 0>(), index_of_contents(release.contents())));
     return true;
   }

@@ -25,10 +25,15 @@ Result<std::uint64_t> copies_refused_before(Transaction& tx);
 // For a new GC entry. If its command is older than the fence, a collector may have left the contents to this group meanwhile, and
 // the entry is made to count as younger than that collector's.
 Result<void> order_after_fence(Transaction& tx, const Doomed& entry);
-// Updates the links for an entry that is to leave the queue without being erased. False: the decision is out of date.
+// Updates the links for an entry that is to leave the queue without being erased. False: it stays, and is judged again.
 Result<bool> release_links(Transaction& tx, const FinishDoomed::Release& release);
 // For contents that are neither live nor queued here any more.
 Result<void> erase_links(Transaction& tx, ManifestId contents);
+
+// The parent of a split keeps its traces, so the child's trimming first removes their clones. Until that has ended, the child
+// makes no trace of its own. Call this after begin_trimming().
+Result<void> begin_trimming_traces(Transaction& tx);
+Result<bool> is_trimming_traces(Transaction& tx);
 
 // A merge passes every row of the other group under keys::all_links(), and then that group's last index.
 Result<void> absorb_links(Transaction& tx, std::string_view key, std::string_view value);

@@ -192,6 +192,7 @@ Result<void> become_child(KvStore& store, const SplitRange& split, std::uint64_t
   own.set_to(tx.range()->to);
   tx.set_range(own);
   apply::begin_trimming(tx);
+  TRY_OK(apply::begin_trimming_traces(tx));
   tx.totals().buckets = 0;
   tx.totals().entry = entry;
   tx.totals().entry_end = tx.totals().index;

@@ -110,6 +110,44 @@ TEST_CASE("collection leaves no traces when a group splits twice within the grac
   for (const char* key : {"c1", "c5", "c9"}) CHECK(w.is_intact(key));
 }
 
+TEST_CASE("collection leaves no traces in the children of a group that has one") {
+  FourGroups w;
+  w.add("d1");
+  for (const char* key : {"a1", "b1"}) w.add_copy("d1", key);
+  w.asked_for("d1");
+  REQUIRE(w.link_rows().size() == 3);
+  for (const char* boundary : {"e", "f"}) w.groups.split(w.bucket, boundary);
+  for (const GroupId group : w.groups.all()) w.groups.trim(group, 1);
+  CHECK(w.link_rows().size() == 3);
+  w.asked_for("a1");
+  CHECK(w.is_intact("b1"));
+
+  bool has_split = false;
+  w.groups.before_commit = [&](Command command) -> task<void> {
+    if (command.has_finish_doomed() && !std::exchange(has_split, true)) w.groups.split(w.bucket, "d5");
+    co_return;
+  };
+  w.asked_for("b1");
+  REQUIRE(has_split);
+  w.trim_all();
+  CHECK(w.is_empty());
+}
+
+TEST_CASE("collection keeps copies connected through a child that is trimmed late") {
+  FourGroups w;
+  w.add("a1");
+  w.add_copy("a1", "d1");
+  w.groups.split(w.bucket, "e");
+  w.add("e1");
+  for (const char* key : {"b1", "c1"}) w.add_copy("e1", key);
+  w.asked_for("e1");
+  w.trim_all();
+  w.asked_for("b1");
+  CHECK(w.is_intact("c1"));
+  for (const char* key : {"a1", "c1", "d1"}) w.asked_for(key);
+  CHECK(w.is_empty());
+}
+
 TEST_CASE("collection erases contents whose deletion was delayed until they were left to its group") {
   FourGroups w;
   w.add("a1");

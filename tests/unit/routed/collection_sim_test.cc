@@ -124,20 +124,11 @@ class CollectionSimulation : LinkWorld {
     co_return Result<void>();
   }
 
-  // A split that coincides with the erasure of contents may copy a trace that the collector no longer finds.
-  void excuse_dead_links() {
-    for (const ManifestId id : link_rows()) {
-      const auto is_live = [&](GroupId group) { return !reads::live_manifests(groups.at(group).store(), {id})->empty(); };
-      if (std::ranges::none_of(groups.all(), is_live)) excused_.insert(id);
-    }
-  }
-
   task<void> split_slowly() {
     const auto child = groups.all().size() < 6 ? groups.decide(cluster::boundary_at(bucket, any_key())) : std::nullopt;
     if (!child) co_return;
     co_await pause(10);
     groups.carry_out(*child);
-    excuse_dead_links();
     co_await pause(10);
     groups.finish(*child);
   }
@@ -179,7 +170,7 @@ class CollectionSimulation : LinkWorld {
     world.run_for(std::chrono::hours(25));
     collect_all();
     const auto blocks = std::ranges::count_if(committed_, [this](const BlockId& block) { return drives[0]->has({block, 0}); });
-    const auto links = std::ranges::count_if(link_rows(), [this](ManifestId id) { return !excused_.contains(id); });
+    const auto links = link_rows().size();
     if (blocks == 0 && queued() == 0 && links == 0) return {};
     return fmt::format("{} blocks, {} entries and {} link rows remain", blocks, queued(), links);
   }
@@ -187,7 +178,6 @@ class CollectionSimulation : LinkWorld {
   const Manifest sample_;
   int clients_ = kNodes;
   std::set<BlockId> committed_;
-  std::set<ManifestId> excused_;
   std::string violation_;
 };
 
