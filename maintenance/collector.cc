@@ -188,6 +188,9 @@ task<Result<std::vector<metadata::ManifestId>>> Collector::pinned_elsewhere(Cont
   if (!options_.pinned_elsewhere || planted(Bug::collect_pinned_elsewhere)) {
     co_return std::vector<metadata::ManifestId>();
   }
+  // A single node need not wait for its own heartbeats. One that joins later cannot find what is confirmed by now.
+  CO_TRY(const auto current, co_await core_.deps.metadata.cluster_state(ctx));
+  if (current.state.nodes_size() == 1) co_return std::vector<metadata::ManifestId>();
   CO_TRY(auto pinned, co_await options_.pinned_elsewhere(ctx));
   std::sort(pinned.begin(), pinned.end());
   co_return pinned;

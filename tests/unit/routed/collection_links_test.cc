@@ -236,6 +236,24 @@ TEST_CASE("collection is divided among the leaders from level 2 on, unless a dri
   CHECK(w.world.run(first.run_once(Context())).value() == (!is_upgraded ? 4 : is_full ? 2 : 1));
 }
 
+TEST_CASE("collection waits for the readers of other nodes only if there are other nodes") {
+  const bool is_joined = GENERATE(false, true);
+  FourGroups w;
+  const auto add_node = [](ClusterState& state) { state.add_nodes()->set_id(state.nodes_size()); };
+  w.change_state(add_node);
+  w.add("a1");
+  w.erase("a1");
+  w.pass_grace();
+  w.groups.before_commit = [&](Command command) -> task<void> {
+    if (is_joined && command.has_confirm_doomed()) w.change_state(add_node);
+    co_return;
+  };
+  const auto silent = [](Context) -> task<Result<std::vector<ManifestId>>> { co_return Error(Errc::unavailable, "no report"); };
+  Collector node(w.store, {.pinned_elsewhere = silent});
+  CHECK(w.world.run(node.run_once(Context())).has_value() == !is_joined);
+  CHECK((w.shards() == 0) == !is_joined);
+}
+
 TEST_CASE("collection waits half an hour only for linked contents") {
   FourGroups w;
   for (const char* key : {"a1", "a2"}) w.add(key);
