@@ -143,6 +143,11 @@ Result<bool> settle_followers(Transaction& tx, const Step& step, BucketId bucket
   return front.more;
 }
 
+// The position of such a span says nothing about this log. Replicas of earlier releases do not check that.
+bool names_merged_span(const Transaction& tx, const FollowBucket& command) {
+  return tx.totals().level >= kLevelMerges && tx.range()->is_inner(command.bucket(), command.key());
+}
+
 void forget_passed_merges(Followers::Follower& follower) {
   auto& spans = *follower.mutable_merged();
   const auto is_passed = [&follower](const MergedSpan& span) { return span.merged_at() < follower.released(); };
@@ -225,8 +230,7 @@ Result<CommandResult> follow_bucket(Transaction& tx, const Step& step, const Fol
     }
   } else if (follower != followers.end() && command.action() == FollowBucket::STOP) {
     followers.erase(follower);
-  } else if (follower != followers.end() && !tx.range()->is_inner(command.bucket(), command.key())) {
-    // The position of a span that was merged away says nothing about this log.
+  } else if (follower != followers.end() && !names_merged_span(tx, command)) {
     follower->set_released(std::max(follower->released(), std::min<std::uint64_t>(command.released(), tx.totals().order)));
     follower->set_heard_us(step.time_us);
     forget_passed_merges(*follower);

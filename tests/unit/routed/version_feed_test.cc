@@ -255,6 +255,19 @@ TEST_CASE("a cursor that was put back has expired, also when the changes that it
   CHECK(consumer.pull().gap);
 }
 
+TEST_CASE("below level 2, a position inside a range is released as by a replica of release 0.2.0") {
+  const Level level = GENERATE(kLevelFollowers, kLevelMerges);
+  FeedWorld w;
+  w.groups.at(0).apply(raise_level(level));
+  FeedConsumer consumer(w, "backup");
+  consumer.catch_up();
+  w.commit(put(w.bucket, "z", "1"));
+  consumer.pull();
+  consumer.cursor.mutable_spans(0)->set_start("m");
+  consumer.release();
+  CHECK(w.rows(Table::other, keys::all_version_logs()) == (level == kLevelMerges ? 1 : 0));
+}
+
 TEST_CASE("a version that becomes current again behind a scan is not missed") {
   FeedWorld w;
   w.commit(under(VERSIONING_ENABLED, put(w.bucket, "k", "old")));
