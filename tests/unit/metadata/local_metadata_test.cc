@@ -135,6 +135,26 @@ TEST_CASE("a damaged state on one drive is passed over for a copy on another") {
   CHECK(value(subject, bucket, 49) == "value49");
 }
 
+TEST_CASE("a scan replaces the copy whose damaged row has stopped an index pass") {
+  RealSubject subject;
+  const BucketId bucket = fill(subject, 0);
+  const ManifestId id = subject.commit(put_blocks(bucket, "key", "block", 1000)).version().manifest();
+  subject.drive(subject.node().checkpoint());
+  const std::size_t first = primary(subject);
+  Changes damage;
+  damage[static_cast<std::size_t>(Table::manifests)][keys::manifest(id)] = "\xff";
+  REQUIRE(subject.node().root().state().current()->store->write(damage));
+  Command raise, pass;
+  raise.mutable_raise_level()->set_level(kLevelBlockIndex);
+  pass.mutable_index_blocks()->set_epoch(1);
+  subject.commit(raise);
+  REQUIRE(subject.commit(pass).more());
+
+  CHECK(subject.run(subject.metadata().manifests(Context(), kRootGroup, 0, 10)).has_value());
+  CHECK(!subject.node().status().state[first].healthy);
+  CHECK(!subject.commit(pass).more());
+}
+
 TEST_CASE("many commands at once are committed in few rounds, each with its own result") {
   RealSubject subject;
   const BucketId bucket = fill(subject, 0);

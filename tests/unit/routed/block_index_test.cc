@@ -241,7 +241,7 @@ TEST_CASE("a damaged manifest stops the pass, but not the group") {
   CHECK(w.world.run(index_next_blocks(w.gateway.metadata(), {}, 0, 0, 0)).error().code == Errc::corrupt);
   CHECK_FALSE(has_usable_index({store, kEverything}));
   CHECK(w.commit(put(w.bucket, "new", "inline")).outcome() == APPLIED);
-  // The census, which a new level starts, reads the row too. That fails the copy of the state, which reaches health.
+  // The census, which a new level starts, reads the row too. A real replica then gives up this copy of its state.
   const auto census = w.world.run(take_census(
       w.gateway.metadata(), {}, w.groups.state().state, [](std::string_view) { return false; },
       [](std::size_t) { return true; }));
