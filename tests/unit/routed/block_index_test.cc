@@ -248,6 +248,7 @@ TEST_CASE("a damaged manifest stops the pass, but not the group") {
   REQUIRE_FALSE(census.has_value());
   CHECK(census.error().code == Errc::corrupt);
 
+  w.scans = 0;
   store_row(victim.manifest.SerializeAsString());
   CHECK_FALSE(w.world.run(index_next_blocks(w.gateway.metadata(), {}, 0, 0, 0)).value());
   CHECK(w.walk(w.everything) == stored);

@@ -8,7 +8,7 @@ namespace gabion::metadata::test {
 TEST_CASE("key rotation keeps a version whose manifest was split off and merged back during its scan") {
   LinkWorld w;
   w.upgrade();
-  Command late = put(w.bucket, "x", "");
+  Command late = put(w.bucket, "x", "content");
   *late.mutable_put_object()->mutable_manifest() = w.write("content");
   const auto versions = [&w] { return w.keys.known()->named("default")->versions.size(); };
   REQUIRE(w.world.run(w.keys.rotate(Context(), w.keys.known()->named("default")->id)).has_value());
