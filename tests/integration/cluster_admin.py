@@ -146,6 +146,7 @@ def body(directory):
         check(cluster.s3().create_bucket("first").ok, "bucket")
         for number in range(20):
             check(cluster.s3().put("first", f"k{number}", b"x" * 30_000).ok, "put")
+        cluster.wait_repaired()  # a write during the first ring changes can leave a shard to move
         shows(cluster)
         changes(cluster)
         leadership(cluster)
