@@ -20,6 +20,7 @@ namespace {
 
 // Pieces that together fit one TLS record are copied into one: one record and one send for a small response.
 constexpr std::size_t kRecordBytes = 16 * KiB;
+constexpr long kBatchBytes = 129 * KiB;     // eight full records, which are sent together
 constexpr long kReadAheadBytes = 17 * KiB;  // a full record with its header and tag
 constexpr std::size_t kPemFileMax = 16 * MiB;
 
@@ -39,7 +40,7 @@ std::string name_entry(const X509_NAME* name, int kind) {
                      static_cast<std::size_t>(ASN1_STRING_length(value)));
 }
 
-// OpenSSL works on the socket itself, without buffers in between, and says when it wants to wait.
+// OpenSSL works on the socket itself, and says when it wants to wait.
 class TlsStream final : public SocketStream {
  public:
   TlsStream(Executor executor, DeadlineSweeper& sweeper, std::shared_ptr<SSL_CTX> context,
@@ -100,6 +101,7 @@ class TlsStream final : public SocketStream {
   task<Result<void>> write_all(std::span<const ByteView> pieces) override {
     std::size_t total = 0;
     for (const ByteView piece : pieces) total += piece.size();
+    if (total > 2 * kRecordBytes) co_return co_await write_batched(pieces);
     if (pieces.size() == 1 || total > kRecordBytes) {
       for (const ByteView piece : pieces) CO_CHECK(co_await write_piece(piece));
       co_return Result<void>();
@@ -208,6 +210,25 @@ class TlsStream final : public SocketStream {
       }
       CO_CHECK(co_await retry(result, "TLS write"));
     }
+    co_return Result<void>();
+  }
+
+  // OpenSSL sends each record with a system call of its own. The buffer that joins them exists only during the write, so an
+  // idle connection does not hold it. After an error it stays, as it may hold the rest of a record.
+  task<Result<void>> write_batched(std::span<const ByteView> pieces) {
+    CO_CHECK(usable());
+    BIO* const buffer = BIO_new(BIO_f_buffer());
+    BIO* const socket = BIO_new_socket(socket_.native_handle(), BIO_NOCLOSE);
+    const bool made = buffer != nullptr && socket != nullptr && BIO_set_write_buffer_size(buffer, kBatchBytes) == 1;
+    GABION_CHECK(made, "out of memory for a TLS connection");
+    SSL_set0_wbio(ssl_.get(), BIO_push(buffer, socket));
+    for (const ByteView piece : pieces) CO_CHECK(co_await write_piece(piece));
+    while (BIO_flush(buffer) != 1) {
+      if (!BIO_should_retry(buffer)) co_return io_error(errno, "TLS write");
+      if (const auto error = co_await wait_writable()) co_return io_error(error.value(), "TLS write");
+      CO_CHECK(usable());
+    }
+    SSL_set0_wbio(ssl_.get(), BIO_pop(buffer));
     co_return Result<void>();
   }
 
