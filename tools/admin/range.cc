@@ -76,7 +76,7 @@ std::string split_text(const boost::json::object& plan) {
   table.add({fmt::format("after  group {}, new", group), at, bound(range, "end")});
   out += table.aligned();
   out += fmt::format("objects       about {} in the range; no data moves\n", about(range));
-  return out + fmt::format("groups        {} of at most {} afterwards; ranges cannot be merged again\n",
+  return out + fmt::format("groups        {} of at most {} afterwards; only small, idle ranges merge again\n",
                            number_of(plan, "groupsAfter"), number_of(plan, "groupsMax"));
 }
 

@@ -339,7 +339,7 @@ TEST_CASE("a split is shown, decided and followed") {
         "after  group 0       -             photos/a%09b\n"
         "after  group 3, new  photos/a%09b  photos/2026/m\n"
         "objects       about 1000 in the range; no data moves\n"
-        "groups        4 of at most 64 afterwards; ranges cannot be merged again\n");
+        "groups        4 of at most 64 afterwards; only small, idle ranges merge again\n");
   rig.options.yes = true;
   CHECK(rig.admin(admin::range_split, "photos", "a") == Exit::ok);
   CHECK(rig.out == "3\n");
