@@ -75,6 +75,7 @@ task<void> LocalMetadata::check_space_now() {
     full_ = std::move(full);
   }
   if (stops_writes) co_await free_erased_rows();
+  retry_renewals();
   gate_.leave();
 }
 

@@ -14,6 +14,7 @@ namespace {
 constexpr Duration kUnknownPatience = std::chrono::seconds(3);
 constexpr Duration kOpeningPoll = std::chrono::milliseconds(10);
 constexpr Duration kOpeningRetry = std::chrono::seconds(1);
+constexpr Duration kRenewalRetry = std::chrono::minutes(1);
 
 std::unique_ptr<StateStorages> make_states(LocalMetadataOptions& options) {
   if (options.states) return std::move(options.states);
@@ -346,6 +347,34 @@ task<Result<PinnedState>> LocalMetadata::pin(GroupId group) {
   LocalGroup* const here = find(group);
   if (here == nullptr) co_return Error(Errc::not_found, "this node has no state of the group");
   co_return co_await here->pin();
+}
+
+std::vector<FailedStateCopy> LocalMetadata::failed_copies() const {
+  std::map<std::size_t, std::string> errors;  // by drive
+  for (const LocalGroup* group : groups()) {
+    const auto copies = group->state().status();
+    for (std::size_t i = 0; i < copies.size(); ++i) {
+      if (!copies[i].has_failed()) continue;
+      errors.emplace(i, copies[i].error.empty() ? "it is damaged and has not been replaced yet" : copies[i].error);
+    }
+  }
+  const auto log = log_->status();
+  std::vector<FailedStateCopy> failed;
+  for (const auto& [drive, error] : errors) {
+    if (log[drive].healthy) failed.push_back({options_.drives[drive].id, drive_name(drive), error});
+  }
+  return failed;
+}
+
+// An idle node would otherwise make no further checkpoint.
+void LocalMetadata::retry_renewals() {
+  const TimePoint now = options_.clock->now();
+  const auto is_due = [](const LocalGroup* group) {
+    return std::ranges::any_of(group->state().status(), &StateCopyStatus::needs_renewal);
+  };
+  if (now < next_renewal_ || std::ranges::none_of(groups(), is_due)) return;
+  next_renewal_ = now + kRenewalRetry;
+  node_->checkpoint_soon();
 }
 
 MetadataStatus LocalMetadata::status() const {

@@ -32,6 +32,13 @@ struct FullMetadataDrive {
   bool suspended = false;  // the node writes without it; false: the node rejects new objects
 };
 
+// A drive whose log works, but whose copy of some group's state is unusable or cannot be renewed.
+struct FailedStateCopy {
+  DriveId drive;
+  std::string name;
+  std::string error;
+};
+
 // Of all groups together.
 struct LocalMetadataMetrics {
   GroupMetrics group;
@@ -98,9 +105,10 @@ class LocalMetadata final : private SplitHost {
   // The owner noticed that a drive is gone or was wiped: go on without it.
   task<Result<void>> fail_drive(DriveId drive, std::string why);
   // Suspends the copy on a full drive if two others have room, and resumes it when the drive has room again. The owner calls this
-  // twice a second, one call at a time.
+  // twice a second, one call at a time. It also retries the renewal of damaged and stale copies.
   task<void> check_space();
   std::vector<FullMetadataDrive> full_drives() const;  // as the last check_space() found them
+  std::vector<FailedStateCopy> failed_copies() const;
   // Copies the states to all drives and cuts the log, now.
   task<void> checkpoint();
   // Nothing is left on the drives of this node of records that were erased or replaced before the call, nor of `manifests`, which
@@ -154,6 +162,7 @@ class LocalMetadata final : private SplitHost {
   task<void> resume_drive(std::size_t drive, std::uint64_t free);
   task<void> let_states_follow_log();
   task<void> free_erased_rows();
+  void retry_renewals();
   std::uint64_t full_below() const;
   std::uint64_t roomy_from() const;
   // `error`, with the name of the drive that is full. On any executor.
@@ -176,6 +185,7 @@ class LocalMetadata final : private SplitHost {
   bool started_ = false;
   bool stopped_ = false;
   TimePoint next_resume_ = TimePoint::min();
+  TimePoint next_renewal_ = TimePoint::min();
   std::set<GroupId> opening_;    // right now
   std::set<GroupId> coming_;     // as soon as they can be opened
   std::set<GroupId> preparing_;  // their states are being made by who is divided

@@ -84,6 +84,8 @@ class StateStorage {
   virtual Result<bool> split_off(std::size_t drive, StateStorage& child, const Change& change, std::uint64_t index) = 0;
   // Of the open store of this drive, and those of other groups on it.
   virtual Room room(std::size_t) { return Room::ample; }
+  // Durably makes mark() return corrupt until the drive's copy is replaced. The copy can still be opened, as the last resort.
+  virtual Result<void> set_damaged(std::size_t) { return {}; }
   // Makes the drive hold nothing.
   virtual Result<void> clear(std::size_t drive) = 0;
 };

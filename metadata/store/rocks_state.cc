@@ -15,6 +15,7 @@ const std::string kGroups = "metadata/groups";
 constexpr std::string_view kScratch = "scratch";
 constexpr std::string_view kIncoming = "incoming";  // a state that comes from another node
 constexpr std::string_view kOutgoing = "outgoing";  // one that goes to one, and its number
+const std::string kDamagedFile = "/damaged";        // in the numbered directory, so that it ends with that copy
 const std::string kBallast = kRootState + "/ballast";
 constexpr std::size_t kCopyChunk = MiB;
 constexpr std::uint64_t kOpeningBytes = 4 * MiB;   // RocksDB begins with new files of its own
@@ -143,7 +144,18 @@ Result<std::optional<StateMark>> RocksStateStorage::mark(std::size_t drive) {
   const std::lock_guard lock(slots_[drive].mutex);
   TRY(auto current, load(drive));
   if (!current) return std::optional<StateMark>();
+  const std::string directory = directory_path(current->directory);
+  if (places_[drive].disk->open(directory + kDamagedFile, OpenMode::read)) {
+    return Error(Errc::corrupt, full_path(drive, directory) + " is marked as damaged");
+  }
   return std::optional<StateMark>(current->mark);
+}
+
+Result<void> RocksStateStorage::set_damaged(std::size_t drive) {
+  const std::lock_guard lock(slots_[drive].mutex);
+  TRY(const auto current, load(drive));
+  if (!current) return {};
+  return replace_file(*places_[drive].disk, directory_path(current->directory) + kDamagedFile, std::string());
 }
 
 Result<std::shared_ptr<KvStore>> RocksStateStorage::open(std::size_t drive) {

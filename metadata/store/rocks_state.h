@@ -62,6 +62,7 @@ class RocksStateStorage final : public StateStorage {
   Result<std::unique_ptr<StateImport>> import_to(std::size_t drive) override;
   Result<bool> split_off(std::size_t drive, StateStorage& child, const Change& change, std::uint64_t index) override;
   Room room(std::size_t drive) override;
+  Result<void> set_damaged(std::size_t drive) override;
   Result<void> clear(std::size_t drive) override;
 
  private:

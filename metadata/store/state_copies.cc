@@ -63,11 +63,14 @@ task<void> StateHost::finish_checkpoint(Checkpoint checkpoint) {
     const std::lock_guard lock(mutex_);
     StateCopyStatus& copy = copies_[checkpoint.drives[i]];
     if (result) copy.covered = std::max(copy.covered, checkpoint.index);
+    if (result && copy.healthy) copy.damaged = false;
     if (!copy.healthy || copy.primary) continue;
     // A full drive keeps its old copy and the log beyond it: there is no other whole copy to lose. So does one whose copy was
     // overtaken by a split.
     if (!result && (result.error().code == Errc::exhausted || result.error().code == Errc::conflict)) continue;
+    if (!result && !copies_[checkpoint.primary].healthy) continue;  // the source failed, not this copy
     copy.error = result ? std::string() : result.error().message;
+    copy.stale = !result;
   }
   if (checkpoint.flushed) {
     const std::lock_guard lock(mutex_);
@@ -129,6 +132,7 @@ task<Result<void>> StateHost::replace(std::size_t drive, StateImport& import, st
   if (committed) {
     const std::lock_guard lock(mutex_);
     copies_[drive].covered = index;
+    copies_[drive].damaged = false;
   } else {
     LOG(error, "metadata", "cannot install the snapshot from another node",
         field("error", committed.error().message));

@@ -90,6 +90,7 @@ task<Result<void>> StateHost::load() {
     const std::lock_guard lock(mutex_);
     copies_[i].healthy = true;
     // A damaged copy holds nothing until it is made again.
+    copies_[i].damaged = !mark;
     copies_[i].covered = mark && *mark ? (*mark)->index : 0;
     copies_[i].primary = mark && *mark && (*mark)->primary;
   }
@@ -123,6 +124,9 @@ task<Result<void>> StateHost::open_best() {
     opened_ = std::move(opened->store);
     const std::lock_guard lock(mutex_);
     primary_ = drive;
+    // The open copy needs no renewal, and must keep the log.
+    copies_[drive].stale = false;
+    copies_[drive].error.clear();
     applied_ = machine_->entry();
     commands_ = machine_->applied();
     for (std::size_t i = 0; i < copies_.size(); ++i) copies_[i].primary = i == drive;
@@ -140,7 +144,7 @@ task<Result<void>> StateHost::open(MirroredLog& log, raft::EntryReader& entries)
 bool StateHost::copy_needed() const {
   const std::lock_guard lock(mutex_);
   return std::any_of(copies_.begin(), copies_.end(), [this](const StateCopyStatus& copy) {
-    return copy.healthy && !copy.primary && copy.covered + 1 < entries_->first();
+    return copy.needs_renewal() || (copy.healthy && !copy.primary && copy.covered + 1 < entries_->first());
   });
 }
 
@@ -193,7 +197,25 @@ task<Result<void>> StateHost::move(std::uint64_t last) {
     }
     auto replayed = co_await replay(last);
     set_applied();
+    if (replayed) co_await record_damage();
     if (replayed || copies_[primary_].healthy) co_return replayed;
+  }
+}
+
+// Makes the next start replace the copies that failed on working drives, instead of opening or counting them. A copy that may
+// hold more than the open one keeps its rank.
+task<void> StateHost::record_damage() {
+  for (std::size_t i = 0; i < copies_.size(); ++i) {
+    const StateCopyStatus& copy = copies_[i];
+    if (copy.healthy || copy.suspended || copy.damaged || !log_->healthy(i)) continue;
+    if (i == primary_ || applied_ < std::max(reached_, copy.covered)) continue;
+    const auto recorded = co_await run_for(i, options_.readers, [this, i] { return storage_.set_damaged(i); });
+    if (!recorded) {
+      LOG(error, "metadata", "cannot mark a copy of the state as damaged", field("group", options_.group), field("drive", i),
+          field("error", recorded.error().message));
+    }
+    const std::lock_guard lock(mutex_);
+    copies_[i].damaged = recorded.has_value();
   }
 }
 
@@ -336,7 +358,7 @@ task<Result<void>> StateHost::follow_log_now() {
 bool StateHost::can_continue_on(std::size_t drive) const {
   const std::lock_guard lock(mutex_);
   const StateCopyStatus& copy = copies_[drive];
-  return copy.healthy && copy.error.empty() && copy.covered + 1 >= entries_->first();
+  return !copy.has_failed() && copy.healthy && copy.error.empty() && copy.covered + 1 >= entries_->first();
 }
 
 task<Result<std::vector<std::string>>> StateHost::apply(std::uint64_t index, std::vector<std::string> commands) {

@@ -51,6 +51,10 @@ struct StateCopyStatus {
   std::uint64_t covered = 0;  // all entries up to here are durable in it
   std::string error;
   bool suspended = false;  // with the log on its drive, and resumes with it
+  bool damaged = false;    // its drive records that it must be replaced
+  bool stale = false;      // the last attempt to renew it failed
+  bool needs_renewal() const { return healthy && !primary && (damaged || stale); }
+  bool has_failed() const { return !suspended && (!healthy || damaged || stale); }
 };
 
 class StateHost final : public raft::ReplicatedState {
@@ -134,6 +138,7 @@ class StateHost final : public raft::ReplicatedState {
   // Applies what the log has up to `last`. An error of the state sets its drive failed; one of the log does not.
   task<Result<void>> replay(std::uint64_t last);
   task<Result<void>> move(std::uint64_t last);
+  task<void> record_damage();
   // Gives up the copies on drives that the log has given up.
   task<Result<void>> follow_log();
   task<Result<void>> fail_now(std::size_t drive, std::string why);

@@ -135,11 +135,21 @@ task<Heartbeat> ClusterDuties::report() {
   report_activity(heartbeat);
   if (const auto* const member = options_.metadata.member()) {
     const metadata::MetadataStatus status = member->status();
-    const auto& copies = status.log;
+    auto copies = status.log;
     const auto works = [](const auto& copy) { return copy.healthy; };
     heartbeat.set_metadata_failed(status.has_left_a_group || std::ranges::none_of(copies, works) ||
                                   std::ranges::none_of(status.state, works));
+    for (const metadata::FailedStateCopy& failed : member->failed_copies()) {
+      std::erase_if(copies, [&](const auto& copy) { return copy.drive == failed.drive; });
+      const auto is_lost = [&](const auto& drive) { return drive->id() == failed.drive && drive->store && !drive->up; };
+      if (std::ranges::any_of(options_.drives.all(), is_lost)) continue;  // reported as a drive that is down
+      auto* const report = heartbeat.add_failed_copies();
+      report->set_name(failed.name);
+      report->set_error(failed.error);
+    }
     heartbeat.set_metadata_copies(std::ranges::count_if(copies, works));
+    // Without one sound drive, the node may need any of the others, so the check before a drain must see them.
+    if (heartbeat.metadata_copies() == 0) copies = status.log;
     for (auto& drive : *heartbeat.mutable_drives()) {
       const auto is_here = [&](const auto& copy) { return copy.healthy && copy.drive.raw() == drive.id(); };
       drive.set_holds_log(std::ranges::any_of(copies, is_here));

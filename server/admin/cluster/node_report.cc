@@ -105,6 +105,7 @@ std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStat
     for (const auto& drive : status.last.full_metadata_drives()) {
       report.full_metadata_drives.push_back({drive.name(), drive.suspended()});
     }
+    for (const auto& copy : status.last.failed_copies()) report.failed_copies.push_back({copy.name(), copy.error()});
     report.silent_for = status.silent_for;
     for (const auto& group : status.last.groups()) report.groups.push_back(group_view(status.node, group));
     for (const auto& job : status.last.jobs()) report.jobs.push_back(job_report(job));

@@ -28,6 +28,12 @@ struct JobReport {
   std::uint64_t blocks_done = 0, blocks_total = 0, bytes_moved = 0, failed_blocks = 0;
 };
 
+// A copy of the metadata state that has failed on a working drive.
+struct FailedCopyReport {
+  std::string drive;
+  std::string error;
+};
+
 struct NodeReport {
   NodeId node{};
   bool up = false;
@@ -45,6 +51,7 @@ struct NodeReport {
   std::vector<RaftGroupView> groups;  // that it leads
   std::vector<DriveReport> drives;
   std::vector<JobReport> jobs;
+  std::vector<FailedCopyReport> failed_copies = {};
 };
 
 std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStatus>& nodes);

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "common/pki/server_certificate.h"
+#include "common/typed.h"
 #include "metadata/cluster/layout.h"
 #include "ring/ring.h"
 
@@ -52,6 +53,17 @@ NodeView node_view(const ClusterState& state, const metadata::NodeInfo& info, co
   out.clock_ahead = out.up ? report->clock_ahead : 0;
   if (out.up) out.full_metadata_drives = report->full_metadata_drives;
   return out;
+}
+
+void add_failed_copies(const NodeReport* report, std::vector<Problem>& problems) {
+  if (report == nullptr || !report->up) return;
+  for (const FailedCopyReport& copy : report->failed_copies) {
+    problems.push_back({Health::warn, "METADATA_COPY_FAILED",
+                        fmt::format("the copy of the metadata on {} has failed: {}", copy.drive, printable(copy.error)),
+                        fmt::format("restart {} with all its drives, which replaces the copy; "
+                                    "if it fails again, replace the drive",
+                                    to_string(report->node))});
+  }
 }
 
 DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info, const NodeReport* report) {
@@ -225,6 +237,7 @@ Result<ClusterView> view_of_state(const metadata::Metadata::VersionedClusterStat
   for (const auto& bytes : statistics.deduplicated) out.deduplicated.push_back({bytes.domain(), bytes.stored(), bytes.saved()});
   for (const auto& bytes : statistics.compressed) out.compressed.push_back({bytes.domain(), bytes.stored(), bytes.saved()});
   for (const auto& node : state.nodes()) out.nodes.push_back(node_view(state, node, report_of(reports, node.id())));
+  for (const auto& node : state.nodes()) add_failed_copies(report_of(reports, node.id()), out.reported);
   for (const auto& drive : state.drives()) out.drives.push_back(drive_view(state, drive, report_of(reports, drive.node())));
   for (const auto& job : state.jobs()) {
     out.jobs.push_back(job_view(job, reports, now));
