@@ -33,6 +33,7 @@ set(central_cluster_scripts fault.cluster_faults fault.cluster_linear integratio
 # Tests that take 20 s or more, the longest first. They start in this order, so that none of them runs alone at the end.
 set(long_tests raft_sim cluster_sim_test data_test metadata_test metadata_sim
   fault.syscall_sweep fault.aged_store fault.power_cuts compat.iam fault.startup_errors fault.recorded_drives compat.aws-cli
+  fault.metadata_copy
   fault.remedies fault.metadata_drive_full fault.bit_flips integration.keys integration.revoked_backups integration.acme fault.block_states
   integration.service_manager integration.master_key fault.released_interface compat.restic fault.failed_sync
   integration.sync_safety integration.sync_random integration.access_model integration.backup_repair)

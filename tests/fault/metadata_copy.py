@@ -1,0 +1,122 @@
+"""A copy of the metadata state is damaged, or cannot be renewed, on a drive that otherwise works. Status says so until the advice
+has been followed. Then that copy alone serves every object."""
+
+import json
+import shutil
+import struct
+
+from health import codes, settled, survives
+from load import KIB, check_sweep
+from outcome import check, check_equal, run_test, say, wait_until
+from scenario import filled
+from tenancy import Admin
+
+CODE = "METADATA_COPY_FAILED"
+PATIENCE = 120
+
+
+def status(server):
+    return json.loads(Admin(server).run("--json", "cluster", "status"))
+
+
+def alarms(server):
+    return [problem for problem in status(server)["problems"] if problem["code"] == CODE]
+
+
+def wait_alarm(server, drive, cause):
+    def is_reported():
+        return any(f"n1/{drive.name} " in alarm["message"] and cause in alarm["message"] for alarm in alarms(server))
+
+    wait_until(is_reported, PATIENCE, f"status reports {cause} on {drive.name}", step=0.2)
+
+
+def wait_survives(server, drives):
+    wait_until(lambda: survives(status(server)) == (0, drives), PATIENCE, f"every object survives {drives} drives", step=0.2)
+
+
+def wait_healthy(server):
+    wait_survives(server, 2)
+    wait_until(lambda: settled(status(server)), PATIENCE, "the store is healthy", step=0.2)
+
+
+def state_of(drive):
+    """The folder of the group that holds the objects."""
+    return drive / "metadata/state"
+
+
+def wipe(drive):
+    shutil.rmtree(drive)
+    drive.mkdir()
+
+
+def damaged_store(directory):
+    """A running server that has met a flipped byte, its ledger, and its metadata drives with the damaged one first."""
+    server, ledger = filled(directory, count=40, sizes=(2 * KIB, 30 * KIB))
+    wait_healthy(server)
+    server.stop()
+    drives = [drive for drive in server.drives if state_of(drive).exists()]
+    is_open = [struct.unpack_from("<Q", (state_of(drive) / "current").read_bytes(), 32)[0] for drive in drives]
+    check_equal(is_open, [1, 0, 0], "which copy was open")
+    table = max(state_of(drives[0]).glob("*/*.sst"), key=lambda path: path.stat().st_size)
+    content = bytearray(table.read_bytes())
+    content[len(content) // 2] ^= 0xFF
+    table.write_bytes(content)
+    server.start()
+    check_sweep(ledger, server.s3(), "with a damaged table")
+    server.wait_log("the state on a drive cannot be used")
+    wait_alarm(server, drives[0], table.name)
+    wait_survives(server, 1)
+    check_equal(codes(status(server)), {CODE}, "the problems")
+    check_equal(server.metric_sum("gabion_drive_up"), len(server.drives), "drives that serve shards")
+    say(json.dumps(alarms(server)))
+    return server, ledger, drives
+
+
+def check_serves_without(server, ledger, others):
+    server.kill()  # a clean stop would renew the copies
+    for drive in others:
+        wipe(drive)
+    server.start()
+    check_sweep(ledger, server.s3(), "from the replaced copy alone")
+    check_equal(alarms(server), [], "alarms about copies on drives that are down")
+    server.stop()
+
+
+def restart_replaces(directory, crash):
+    server, ledger, drives = damaged_store(directory)
+    check("restart n1" in alarms(server)[0]["action"], "the advice is not to restart")
+    if crash:
+        server.kill()
+    server.restart()
+    wait_healthy(server)
+    check_serves_without(server, ledger, drives[1:])
+
+
+def renewal_fails(directory):
+    server, ledger, (damaged, second, third) = damaged_store(directory)
+    server.kill()
+    for drive in (damaged, third):
+        (state_of(drive) / "current.new/obstacle").mkdir(parents=True)
+    server.start()
+    for drive in (damaged, third):
+        wait_alarm(server, drive, "current.new")
+    check_equal(survives(status(server)), (0, 0), "what every object survives with one sound copy")
+    check("replace the drive" in alarms(server)[0]["action"], "the advice is not to replace the drive")
+    shutil.rmtree(state_of(third) / "current.new")
+    server.stop()
+    wipe(damaged)
+    server.arguments = ["--replace", str(damaged)]
+    server.start()
+    server.arguments = []
+    wait_healthy(server)
+    check_serves_without(server, ledger, (second, third))
+
+
+def body(directory):
+    restart_replaces(directory / "stopped", crash=False)
+    restart_replaces(directory / "killed", crash=True)
+    renewal_fails(directory / "unwritable")
+
+
+if __name__ == "__main__":
+    run_test(body)
