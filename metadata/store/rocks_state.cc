@@ -1,11 +1,14 @@
 #include "metadata/store/rocks_state.h"
 
+#include <rocksdb/convenience.h>
+
 #include <filesystem>
 
 #include "common/check.h"
 #include "common/crypto/crc.h"
 #include "common/disk/shortage.h"
 #include "common/log.h"
+#include "common/rocks/retrying_env.h"
 
 namespace gabion::metadata {
 namespace {
@@ -27,6 +30,15 @@ constexpr std::size_t kHeaderSize = 16;
 constexpr std::size_t kFieldsSize = 8 + 8 + 8 + 16;
 
 Error missing_drive() { return {Errc::unavailable, "the drive is missing"}; }
+
+// A damaged table must not replace a sound one, or count as a further copy.
+Result<void> verify_table(const std::string& path) {
+  rocksdb::Options options;
+  options.env = retrying_env();
+  const rocksdb::Status status = rocksdb::VerifySstFileChecksum(options, rocksdb::EnvOptions(), path);
+  if (status.ok()) return {};
+  return Error(status.IsCorruption() ? Errc::corrupt : Errc::unavailable, "the state to copy: " + status.ToString());
+}
 
 }  // namespace
 
@@ -270,6 +282,7 @@ Result<void> RocksStateStorage::receive(std::size_t to, std::size_t from, const 
         if (!failure) continue;
       }
     }
+    if (name.ends_with(".sst")) TRY_OK(verify_table(source_path));
     TRY_OK(copy_file(from, scratch + "/" + name, to, directory + "/" + name));
   }
   TRY_OK(disk.sync_dir(directory));

@@ -58,8 +58,17 @@ task<StateHost::Checkpoint> StateHost::make_checkpoint() {
 
 task<void> StateHost::finish_checkpoint(Checkpoint checkpoint) {
   if (!checkpoint.begun) co_return;
+  // The source is damaged. It is given up only if another copy can take over: most of its rows are still readable.
+  const auto damage = std::ranges::find_if(checkpoint.results, [](const Result<void>& result) {
+    return !result && result.error().code == Errc::corrupt;
+  });
+  if (damage != checkpoint.results.end() &&
+      std::ranges::any_of(checkpoint.drives, [this](std::size_t drive) { return can_continue_on(drive); })) {
+    checkpoint.flushed = *damage;
+  }
   for (std::size_t i = 0; i < checkpoint.results.size(); ++i) {
     const Result<void>& result = checkpoint.results[i];
+    const bool can_continue = can_continue_on(checkpoint.drives[i]);
     const std::lock_guard lock(mutex_);
     StateCopyStatus& copy = copies_[checkpoint.drives[i]];
     if (result) copy.covered = std::max(copy.covered, checkpoint.index);
@@ -69,6 +78,7 @@ task<void> StateHost::finish_checkpoint(Checkpoint checkpoint) {
     // overtaken by a split.
     if (!result && (result.error().code == Errc::exhausted || result.error().code == Errc::conflict)) continue;
     if (!result && !copies_[checkpoint.primary].healthy) continue;  // the source failed, not this copy
+    if (!result && !checkpoint.flushed && can_continue) continue;  // likewise
     copy.error = result ? std::string() : result.error().message;
     copy.stale = !result;
   }

@@ -49,8 +49,8 @@ def wipe(drive):
     drive.mkdir()
 
 
-def damaged_store(directory):
-    """A running server that has met a flipped byte, its ledger, and its metadata drives with the damaged one first."""
+def flipped_store(directory):
+    """A stopped server, its ledger, its metadata drives, and the table on the first of them that has a flipped byte."""
     server, ledger = filled(directory, count=40, sizes=(2 * KIB, 30 * KIB))
     wait_healthy(server)
     server.stop()
@@ -61,6 +61,12 @@ def damaged_store(directory):
     content = bytearray(table.read_bytes())
     content[len(content) // 2] ^= 0xFF
     table.write_bytes(content)
+    return server, ledger, drives, table
+
+
+def damaged_store(directory):
+    """The same, after the server has met the damage."""
+    server, ledger, drives, table = flipped_store(directory)
     server.start()
     check_sweep(ledger, server.s3(), "with a damaged table")
     server.wait_log("the state on a drive cannot be used")
@@ -112,7 +118,20 @@ def renewal_fails(directory):
     check_serves_without(server, ledger, (second, third))
 
 
+def damage_is_not_copied(directory):
+    server, ledger, drives, table = flipped_store(directory)
+    wipe(drives[2])
+    server.arguments = ["--replace", str(drives[2])]
+    server.start()
+    server.arguments = []
+    wait_alarm(server, drives[0], table.name)
+    server.restart()
+    wait_healthy(server)
+    check_serves_without(server, ledger, drives[:2])
+
+
 def body(directory):
+    damage_is_not_copied(directory / "copied")
     restart_replaces(directory / "stopped", crash=False)
     restart_replaces(directory / "killed", crash=True)
     renewal_fails(directory / "unwritable")
