@@ -4,10 +4,15 @@
 
 Both stores are kept in DIRECTORY, and an interrupted run goes on where it was. Each has one drive, and its objects are tiny, so
 that the large one needs about 10 GB. The two are measured in alternating rounds, with default settings.
+
+A machine that reclaims idle pages makes the large store read from its drive, which the output shows. --lock-tables keeps the tables
+of both stores in the page cache; it needs root or a high `ulimit -l`.
 """
 
 import argparse
+import contextlib
 import json
+import mmap
 import os
 import shutil
 import statistics
@@ -27,6 +32,7 @@ STEP = 250_000  # objects that an interruption loses at most
 ARCHIVE_FILES = 1000
 MIB = 1 << 20
 RATIO_MAX = 1.3
+MAP_LOCKED = 0x2000
 MEMORY_GROWTH_MAX = 128 * MIB  # the cache and the write buffer, should the small store not fill them
 
 
@@ -47,6 +53,7 @@ class Store:
         self.objects = objects
         self.server = Server(directory / str(objects), drives=1)
         self.progress = self.server.directory / "filled"
+        self.locked = {}
 
     def bench(self, options):
         command = [binary(), "bench", "--endpoint", self.server.endpoint, "--bucket", BUCKET, "--size", str(SIZE), "--json"]
@@ -59,6 +66,16 @@ class Store:
 
     def cpu(self):
         return self.server.metric_sum("process_cpu_seconds_total")
+
+    def drive_reads(self):
+        counters = dict(line.split(": ") for line in Path(f"/proc/{self.server.pid()}/io").read_text().splitlines())
+        return int(counters["read_bytes"])
+
+    def lock_tables(self):
+        before, self.locked = self.locked, {}
+        for path in self.server.directory.rglob("*.sst"):
+            with contextlib.suppress(FileNotFoundError, ValueError), open(path, "rb") as file:  # just compacted, or still empty
+                self.locked[path] = before.get(path) or mmap.mmap(file.fileno(), 0, mmap.MAP_SHARED | MAP_LOCKED, mmap.PROT_READ)
 
     def store(self, numbers):
         """Swift's archive extraction takes less time than a request for each object."""
@@ -99,11 +116,11 @@ class Store:
         wait_until(idle, 1800, "the server is idle")
 
     def cost(self, options, seconds):
-        """Microseconds of server CPU time for one request."""
-        before = self.cpu()
+        """Microseconds of server CPU time for one request, and the bytes that it read from the drive."""
+        before, read = self.cpu(), self.drive_reads()
         count = self.bench(f"{options} --objects {self.objects} --no-prefill --duration {seconds} --warmup 0")
         self.wait_idle()
-        return (self.cpu() - before) / count * 1e6
+        return (self.cpu() - before) / count * 1e6, (self.drive_reads() - read) / count
 
 
 def loads():
@@ -115,7 +132,7 @@ def loads():
     }
 
 
-def measure(stores, rounds, seconds):
+def measure(stores, rounds, seconds, lock_tables):
     costs = {name: ([], []) for name in loads()}
     for store in stores:
         store.wait_idle()
@@ -123,12 +140,16 @@ def measure(stores, rounds, seconds):
     for _ in range(rounds):
         for name, options in loads().items():
             for store, samples in zip(stores, costs[name]):
+                if lock_tables:
+                    store.lock_tables()
                 samples.append(store.cost(options, seconds))
     ratios = {}
-    for name, (few, many) in costs.items():
+    for name, samples in costs.items():
+        (few, _), (many, read) = (zip(*each) for each in samples)
         ratios[name] = statistics.median(b / a for a, b in zip(few, many))
         say(f"{name}: {statistics.median(few):.0f} µs with {stores[0].objects} objects, "
-            f"{statistics.median(many):.0f} µs with {stores[1].objects}; ratio {ratios[name]:.2f}")
+            f"{statistics.median(many):.0f} µs and {statistics.median(read):.0f} bytes from the drive with {stores[1].objects}; "
+            f"ratio {ratios[name]:.2f}")
     return ratios
 
 
@@ -139,6 +160,7 @@ def body(_):
     parser.add_argument("--many", type=int, default=20_000_000)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=int, default=5)
+    parser.add_argument("--lock-tables", action="store_true")
     parser.add_argument("--fill-only", action="store_true")
     options = parser.parse_args()
     if not 0 < options.few < options.many:
@@ -149,7 +171,7 @@ def body(_):
     if options.fill_only:
         return
     with stores[0].server, stores[1].server:
-        ratios = measure(stores, options.rounds, options.seconds)
+        ratios = measure(stores, options.rounds, options.seconds, options.lock_tables)
         few, many = (store.server.memory()[1] for store in stores)
     say(f"peak memory: {few // MIB} MiB and {many // MIB} MiB")
     check(many < few + MEMORY_GROWTH_MAX, "memory grows with the number of objects")

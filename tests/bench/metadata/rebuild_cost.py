@@ -16,7 +16,6 @@ from pathlib import Path
 from many_objects import MIB, RATIO_MAX, Store
 from operator_cli import admin
 from outcome import check, run_test, say, wait_until
-from server import Server
 
 LARGE = 64 * MIB
 DATA_SHARDS = 2
@@ -25,12 +24,19 @@ DATA_SHARDS = 2
 class RebuiltStore(Store):
     def __init__(self, directory, objects, mib):
         super().__init__(directory / f"{mib}-mib", objects)
-        self.server = Server(self.server.directory, drives=3)
         self.drive_bytes = mib * MIB
 
     def fill(self):
+        """The tiny objects are stored while there is one drive, which is faster."""
         super().fill()
+        others = [self.server.directory / f"drive{number}" for number in (2, 3)]
+        self.server.drives += filter(Path.exists, others)
         with self.server:
+            for drive in others[len(self.server.drives) - 1:]:
+                drive.mkdir()
+                admin(self.server, "drive", "add", "n1", str(drive), "--yes", "--wait")
+                self.server.drives.append(drive)
+                self.wait_idle()
             client, content = self.server.s3(), os.urandom(LARGE)
             client.create_bucket("large")
             for number in range(len(client.list("large")), self.drive_bytes * DATA_SHARDS // LARGE):

@@ -50,6 +50,7 @@ class Cell(NamedTuple):
     nodes: int = 1
     tls: bool = False
     cold: bool = False
+    unread: bool = False  # the objects are written again for each round
 
     @property
     def in_megabytes(self):
@@ -71,6 +72,7 @@ CELLS = {cell.name: cell for cell in (
     Cell("list", "list", 1, 4, 10_000),
     Cell("get64k-cold", "get", 64 * KIB, 32, 2000, 1, cold=True),
     Cell("get64m-cold", "get", 64 * MIB, 8, 8, 1, cold=True),
+    Cell("get64m-first", "get", 64 * MIB, 8, 8, 1, cold=True, unread=True),
     Cell("put1k-tls", "put", KIB, 64, 200_000, 1, tls=True),
     Cell("get1k-tls", "get", KIB, 64, 2000, 1, tls=True),
     Cell("put64m-tls", "put", 64 * MIB, 8, 16, 1, tls=True),
@@ -121,6 +123,8 @@ def parse():
 
 
 def measure_cell(server, generator, cell, seconds):
+    if cell.unread:
+        generator.bench(server, cell._replace(operation="put"), None)
     os.sync()  # what an earlier cell left unwritten must not slow this one
     if cell.cold:
         server.evict_page_cache()
