@@ -103,6 +103,11 @@ def check_reported(server, job, bucket, wanted):
 
 def damage(server, repository, wanted):
     pack = repository.pack_of_large
+    # Before the drill, after which the backup replaces this pack.
+    shutil.move(pack, repository.path.parent / "pack")
+    check_reported(server, restore(server, "--bucket", "large", "--to", "missing", code=10), "missing", wanted["large"])
+    shutil.move(repository.path.parent / "pack", pack)
+
     flip(pack)
     arguments = ("--bucket", "large", "--to", "flipped")
     named = check_reported(server, restore(server, *arguments, code=10), "flipped", wanted["large"])
@@ -112,10 +117,6 @@ def damage(server, repository, wanted):
     flip(pack)
     restore(server, *arguments)
     check_equal(digests(server, "flipped"), wanted["large"], "the bucket after mending the repository and repeating the command")
-
-    shutil.move(pack, repository.path.parent / "pack")
-    check_reported(server, restore(server, "--bucket", "large", "--to", "missing", code=10), "missing", wanted["large"])
-    shutil.move(repository.path.parent / "pack", pack)
 
     table = repository.catalogue_of_many
     flip(table, 0.1)

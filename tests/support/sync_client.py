@@ -185,6 +185,7 @@ def run_scenes(directory, tenant, cases, chosen, make_scene=Scene):
         if chosen and case.__name__ not in chosen:
             continue
         say(case.__name__)
+        tenant.api.s3.close()  # the server closes a connection that was idle during a long case
         scene = make_scene(directory, tenant, case.__name__.replace("_", "-"))
         case(scene)
         for computer in scene.computers:

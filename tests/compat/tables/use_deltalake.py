@@ -32,3 +32,4 @@ table.create_checkpoint()
 assert len(table.vacuum(retention_hours=0, enforce_retention_duration=False, dry_run=False)) == 13
 assert ids() == list(range(10))
 print("passed files: delete, compact, checkpoint and vacuum", flush=True)
+os._exit(0)  # the libraries' threads can abort the process while the interpreter shuts down
