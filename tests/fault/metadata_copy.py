@@ -49,7 +49,7 @@ def wipe(drive):
     drive.mkdir()
 
 
-def flipped_store(directory):
+def flipped_store(directory, family):
     """A stopped server, its ledger, its metadata drives, and the table on the first of them that has a flipped byte."""
     server, ledger = filled(directory, count=40, sizes=(2 * KIB, 30 * KIB))
     wait_healthy(server)
@@ -57,7 +57,8 @@ def flipped_store(directory):
     drives = [drive for drive in server.drives if state_of(drive).exists()]
     is_open = [struct.unpack_from("<Q", (state_of(drive) / "current").read_bytes(), 32)[0] for drive in drives]
     check_equal(is_open, [1, 0, 0], "which copy was open")
-    table = max(state_of(drives[0]).glob("*/*.sst"), key=lambda path: path.stat().st_size)
+    tables = [path for path in state_of(drives[0]).glob("*/*.sst") if b"name" + family in path.read_bytes()]  # a table property
+    table = max(tables, key=lambda path: path.stat().st_size)
     content = bytearray(table.read_bytes())
     content[len(content) // 2] ^= 0xFF
     table.write_bytes(content)
@@ -66,7 +67,7 @@ def flipped_store(directory):
 
 def damaged_store(directory):
     """The same, after the server has met the damage."""
-    server, ledger, drives, table = flipped_store(directory)
+    server, ledger, drives, table = flipped_store(directory, b"manifests")
     server.start()
     check_sweep(ledger, server.s3(), "with a damaged table")
     server.wait_log("the state on a drive cannot be used")
@@ -119,12 +120,12 @@ def renewal_fails(directory):
 
 
 def damage_is_not_copied(directory):
-    server, ledger, drives, table = flipped_store(directory)
+    server, ledger, drives, _ = flipped_store(directory, b"objects")  # not read before the copy is made
     wipe(drives[2])
     server.arguments = ["--replace", str(drives[2])]
     server.start()
     server.arguments = []
-    wait_alarm(server, drives[0], table.name)
+    wait_alarm(server, drives[0], "the state to copy")
     server.restart()
     wait_healthy(server)
     check_serves_without(server, ledger, drives[:2])
