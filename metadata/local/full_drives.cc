@@ -76,6 +76,7 @@ task<void> LocalMetadata::check_space_now() {
   }
   if (stops_writes) co_await free_erased_rows();
   retry_renewals();
+  continue_scrub();
   gate_.leave();
 }
 

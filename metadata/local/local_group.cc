@@ -110,6 +110,24 @@ task<void> LocalGroup::move_away(StateHost& host, std::shared_ptr<const StateVie
   gate_.leave();
 }
 
+task<void> LocalGroup::note_damage(StateHost& host, std::size_t drive, std::string why) {
+  if (!gate_.enter()) co_return;
+  if (const auto noted = co_await host.note_damage(drive, std::move(why)); !noted) {
+    LOG(error, "metadata", "the metadata state cannot be read on any drive", field("group", id()),
+        field("error", noted.error().message));
+  }
+  gate_.leave();
+}
+
+task<Result<PinnedState>> LocalGroup::pin() {
+  StateHost& host = state();
+  CO_TRY(auto pinned, co_await run_on(options_.commit, host.pin()));
+  pinned.on_damage = [this, &host, drive = pinned.drive](std::string why) {
+    return run_on(options_.commit, note_damage(host, drive, std::move(why)));
+  };
+  co_return pinned;
+}
+
 task<std::shared_ptr<const StateView>> LocalGroup::settled(StateHost& host) {
   if (!gate_.enter()) co_return nullptr;
   auto view = co_await host.settled();

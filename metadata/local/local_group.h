@@ -31,6 +31,8 @@ class LocalGroup final : public Metadata {
   task<Result<void>> open(StateStorage& storage, MirroredLog& log, raft::RaftNode& node, std::vector<raft::Member> founders);
   // RaftNode::drop_group(), and closes the state. The group can be opened again.
   task<Result<void>> drop(raft::RaftNode& node, raft::Removal removal);
+  // StateHost::note_damage(), for a state of this group.
+  task<void> note_damage(StateHost& host, std::size_t drive, std::string why);
   // What still waits for the state ends. Before the node stops.
   task<void> close() { return gate_.close(); }
 
@@ -51,7 +53,7 @@ class LocalGroup final : public Metadata {
   };
   std::optional<Activity> activity() const;
   // The state as it is, for another member.
-  task<Result<PinnedState>> pin() { return run_on(options_.commit, state().pin()); }
+  task<Result<PinnedState>> pin();
 
   task<Result<CommandResult>> commit(Context ctx, Command command) override;
   task<Result<Bucket>> bucket(Context ctx, std::string name) override;

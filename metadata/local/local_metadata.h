@@ -105,7 +105,7 @@ class LocalMetadata final : private SplitHost {
   // The owner noticed that a drive is gone or was wiped: go on without it.
   task<Result<void>> fail_drive(DriveId drive, std::string why);
   // Suspends the copy on a full drive if two others have room, and resumes it when the drive has room again. The owner calls this
-  // twice a second, one call at a time. It also retries the renewal of damaged and stale copies.
+  // twice a second, one call at a time. It also verifies tables, and retries the renewal of damaged and stale copies.
   task<void> check_space();
   std::vector<FullMetadataDrive> full_drives() const;  // as the last check_space() found them
   std::vector<FailedStateCopy> failed_copies() const;
@@ -163,6 +163,9 @@ class LocalMetadata final : private SplitHost {
   task<void> let_states_follow_log();
   task<void> free_erased_rows();
   void retry_renewals();
+  // Verification of all tables (table_scrub.cc)
+  void continue_scrub();
+  task<void> scrub_table();
   std::uint64_t full_below() const;
   std::uint64_t roomy_from() const;
   // `error`, with the name of the drive that is full. On any executor.
@@ -186,6 +189,12 @@ class LocalMetadata final : private SplitHost {
   bool stopped_ = false;
   TimePoint next_resume_ = TimePoint::min();
   TimePoint next_renewal_ = TimePoint::min();
+  struct Scrub {
+    std::optional<TimePoint> due;
+    GroupId group = 0;
+    std::size_t drive = 0;
+    std::string table;  // the last one that was verified there
+  } scrub_;
   std::set<GroupId> opening_;    // right now
   std::set<GroupId> coming_;     // as soon as they can be opened
   std::set<GroupId> preparing_;  // their states are being made by who is divided

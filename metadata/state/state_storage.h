@@ -40,7 +40,7 @@ class StateExport {
   virtual ~StateExport() = default;
   virtual StateLineage lineage() const = 0;
   virtual const std::vector<StateFile>& files() const = 0;
-  // Thread-safe. `length` bytes, which the file must have there.
+  // Thread-safe. `length` bytes, which the file must have there. corrupt for the first bytes of a damaged table.
   virtual Result<Bytes> read(std::size_t file, std::uint64_t offset, std::size_t length) = 0;
 };
 
@@ -86,6 +86,9 @@ class StateStorage {
   virtual Room room(std::size_t) { return Room::ample; }
   // Durably makes mark() return corrupt until the drive's copy is replaced. The copy can still be opened, as the last resort.
   virtual Result<void> set_damaged(std::size_t) { return {}; }
+  // Verifies the drive's first table whose name sorts behind `after`, and returns its name; empty if there is none. corrupt: the
+  // table is damaged. A copy that is not open is then marked as by set_damaged().
+  virtual Result<std::string> verify_next(std::size_t, const std::string& /*after*/) { return std::string(); }
   // Makes the drive hold nothing.
   virtual Result<void> clear(std::size_t drive) = 0;
 };

@@ -437,6 +437,15 @@ Result<void> RocksKv::rewrite(Table table, const std::string& from, const std::s
 
 std::uint64_t RocksKv::unflushed_bytes() const { return unflushed_bytes_of(*db_); }
 
+std::vector<std::string> RocksKv::tables() const {
+  std::vector<rocksdb::LiveFileMetaData> files;
+  db_->GetLiveFilesMetaData(&files);
+  std::vector<std::string> names;
+  names.reserve(files.size());
+  for (const auto& file : files) names.push_back(file.relative_filename);
+  return names;
+}
+
 Result<void> RocksKv::checkpoint(const std::string& path) {
   rocksdb::Checkpoint* raw = nullptr;
   auto status = rocksdb::Checkpoint::Create(db_.get(), &raw);

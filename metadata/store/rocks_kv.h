@@ -79,6 +79,8 @@ class RocksKv final : public KvStore {
 
   // Flushes, and makes `path`, which must not exist, a directory of hard links to everything that is stored.
   Result<void> checkpoint(const std::string& path);
+  // The file names of the complete tables. The directory also has those that are being written.
+  std::vector<std::string> tables() const;
 
  private:
   class View;

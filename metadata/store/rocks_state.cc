@@ -1,14 +1,11 @@
 #include "metadata/store/rocks_state.h"
 
-#include <rocksdb/convenience.h>
-
 #include <filesystem>
 
 #include "common/check.h"
 #include "common/crypto/crc.h"
 #include "common/disk/shortage.h"
 #include "common/log.h"
-#include "common/rocks/retrying_env.h"
 
 namespace gabion::metadata {
 namespace {
@@ -18,7 +15,6 @@ const std::string kGroups = "metadata/groups";
 constexpr std::string_view kScratch = "scratch";
 constexpr std::string_view kIncoming = "incoming";  // a state that comes from another node
 constexpr std::string_view kOutgoing = "outgoing";  // one that goes to one, and its number
-const std::string kDamagedFile = "/damaged";        // in the numbered directory, so that it ends with that copy
 const std::string kBallast = kRootState + "/ballast";
 constexpr std::size_t kCopyChunk = MiB;
 constexpr std::uint64_t kOpeningBytes = 4 * MiB;   // RocksDB begins with new files of its own
@@ -30,15 +26,6 @@ constexpr std::size_t kHeaderSize = 16;
 constexpr std::size_t kFieldsSize = 8 + 8 + 8 + 16;
 
 Error missing_drive() { return {Errc::unavailable, "the drive is missing"}; }
-
-// A damaged table must not replace a sound one, or count as a further copy.
-Result<void> verify_table(const std::string& path) {
-  rocksdb::Options options;
-  options.env = retrying_env();
-  const rocksdb::Status status = rocksdb::VerifySstFileChecksum(options, rocksdb::EnvOptions(), path);
-  if (status.ok()) return {};
-  return Error(status.IsCorruption() ? Errc::corrupt : Errc::unavailable, "the state to copy: " + status.ToString());
-}
 
 }  // namespace
 
@@ -156,18 +143,9 @@ Result<std::optional<StateMark>> RocksStateStorage::mark(std::size_t drive) {
   const std::lock_guard lock(slots_[drive].mutex);
   TRY(auto current, load(drive));
   if (!current) return std::optional<StateMark>();
-  const std::string directory = directory_path(current->directory);
-  if (places_[drive].disk->open(directory + kDamagedFile, OpenMode::read)) {
-    return Error(Errc::corrupt, full_path(drive, directory) + " is marked as damaged");
-  }
+  TRY(const bool is_damaged, is_marked_damaged(drive, *current));
+  if (is_damaged) return Error(Errc::corrupt, full_path(drive, directory_path(current->directory)) + " is marked as damaged");
   return std::optional<StateMark>(current->mark);
-}
-
-Result<void> RocksStateStorage::set_damaged(std::size_t drive) {
-  const std::lock_guard lock(slots_[drive].mutex);
-  TRY(const auto current, load(drive));
-  if (!current) return {};
-  return replace_file(*places_[drive].disk, directory_path(current->directory) + kDamagedFile, std::string());
 }
 
 Result<std::shared_ptr<KvStore>> RocksStateStorage::open(std::size_t drive) {
@@ -262,6 +240,8 @@ Result<void> RocksStateStorage::receive(std::size_t to, std::size_t from, const 
   auto old = load(to);
   if (!old && old.error().code != Errc::corrupt) return old.error();
   const bool related = old && *old && (*old)->lineage == source.lineage;
+  const auto marked = related ? is_marked_damaged(to, **old) : Result<bool>(false);
+  if (!marked) return marked.error();
   Current next = source;
   next.mark.primary = false;
   next.directory = std::max(source.directory, old && *old ? (*old)->directory : 0) + 1;
@@ -277,11 +257,13 @@ Result<void> RocksStateStorage::receive(std::size_t to, std::size_t from, const 
     if (related && name.ends_with(".sst")) {
       const std::string have = full_path(to, directory_path((*old)->directory) + "/" + name);
       const auto have_size = std::filesystem::file_size(have, failure);
-      if (!failure && have_size == std::filesystem::file_size(source_path, failure) && !failure) {
+      const bool is_whole = !failure && have_size == std::filesystem::file_size(source_path, failure) && !failure;
+      if (is_whole && (!*marked || verify_table(have))) {
         std::filesystem::create_hard_link(have, full_path(to, directory + "/" + name), failure);
         if (!failure) continue;
       }
     }
+    // A damaged table must not replace a sound one, or count as a further copy.
     if (name.ends_with(".sst")) TRY_OK(verify_table(source_path));
     TRY_OK(copy_file(from, scratch + "/" + name, to, directory + "/" + name));
   }

@@ -63,6 +63,7 @@ class RocksStateStorage final : public StateStorage {
   Result<bool> split_off(std::size_t drive, StateStorage& child, const Change& change, std::uint64_t index) override;
   Room room(std::size_t drive) override;
   Result<void> set_damaged(std::size_t drive) override;
+  Result<std::string> verify_next(std::size_t drive, const std::string& after) override;
   Result<void> clear(std::size_t drive) override;
 
  private:
@@ -80,6 +81,10 @@ class RocksStateStorage final : public StateStorage {
     std::set<std::string> travelling;   // directories of exports and imports
     std::uint64_t exports = 0;          // ever, for their names
   };
+
+  // Damage (rocks_damage.cc)
+  static Result<void> verify_table(const std::string& path);
+  Result<bool> is_marked_damaged(std::size_t drive, const Current& current) const;
 
   Result<void> make_root(std::size_t drive);
   // For a store that is to be opened. The slot's mutex is held.

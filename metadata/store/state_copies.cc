@@ -58,13 +58,13 @@ task<StateHost::Checkpoint> StateHost::make_checkpoint() {
 
 task<void> StateHost::finish_checkpoint(Checkpoint checkpoint) {
   if (!checkpoint.begun) co_return;
-  // The source is damaged. It is given up only if another copy can take over: most of its rows are still readable.
+  // A damaged source is treated as in note_damage().
   const auto damage = std::ranges::find_if(checkpoint.results, [](const Result<void>& result) {
     return !result && result.error().code == Errc::corrupt;
   });
-  if (damage != checkpoint.results.end() &&
-      std::ranges::any_of(checkpoint.drives, [this](std::size_t drive) { return can_continue_on(drive); })) {
-    checkpoint.flushed = *damage;
+  if (damage != checkpoint.results.end()) {
+    if (has_standby()) checkpoint.flushed = *damage;
+    else if (checkpoint.primary == primary_) set_damaged(primary_, damage->error().message);
   }
   for (std::size_t i = 0; i < checkpoint.results.size(); ++i) {
     const Result<void>& result = checkpoint.results[i];
@@ -91,6 +91,33 @@ task<void> StateHost::finish_checkpoint(Checkpoint checkpoint) {
   }
 }
 
+bool StateHost::has_standby() const {
+  for (std::size_t i = 0; i < copies_.size(); ++i) {
+    if (i != primary_ && can_continue_on(i)) return true;
+  }
+  return false;
+}
+
+void StateHost::set_damaged(std::size_t drive, const std::string& why) {
+  const std::lock_guard lock(mutex_);
+  if (std::exchange(copies_[drive].damaged, true)) return;
+  LOG(error, "metadata", "a copy of the state is damaged", field("group", options_.group), field("drive", drive),
+      field("error", why));
+}
+
+task<Result<std::string>> StateHost::verify_next(std::size_t drive, std::string after) {
+  if (status()[drive].has_failed()) co_return std::string();
+  co_return co_await run_for(drive, options_.background, [this, drive, after] { return storage_.verify_next(drive, after); });
+}
+
+task<Result<void>> StateHost::note_damage(std::size_t drive, std::string why) {
+  const auto turn = co_await turn_.take();
+  if (machine_ == nullptr || !copies_[drive].healthy) co_return Result<void>();
+  if (drive == primary_ && has_standby()) co_return co_await fail_now(drive, std::move(why));
+  set_damaged(drive, why);
+  co_return Result<void>();
+}
+
 // A copy that could not be renewed does not keep the log: it is tried again with the next checkpoint.
 std::uint64_t StateHost::covered_by_all() const {
   std::uint64_t covered = UINT64_MAX - 1;
@@ -105,7 +132,7 @@ task<Result<PinnedState>> StateHost::pin() {
   if (machine_ == nullptr) co_return Error(Errc::unavailable, "this node has no metadata state");
   PinnedState pinned;
   pinned.index = machine_->entry();
-  const std::size_t drive = primary_;
+  const std::size_t drive = pinned.drive = primary_;
   CO_TRY(pinned.state, co_await run_for(drive, options_.background, [this, drive] { return storage_.export_open(drive); }));
   co_return pinned;
 }

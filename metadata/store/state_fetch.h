@@ -12,6 +12,10 @@ struct PinnedState {
   PinnedState() = default;
   std::uint64_t index = 0;
   std::unique_ptr<StateExport> state;
+  // Tells the owner that `state` is damaged, so that the next one comes from another drive.
+  using OnDamage = std::function<task<void>(std::string why)>;
+  OnDamage on_damage;
+  std::size_t drive = 0;
 };
 
 class StateFetch {

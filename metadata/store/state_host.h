@@ -51,7 +51,7 @@ struct StateCopyStatus {
   std::uint64_t covered = 0;  // all entries up to here are durable in it
   std::string error;
   bool suspended = false;  // with the log on its drive, and resumes with it
-  bool damaged = false;    // its drive records that it must be replaced
+  bool damaged = false;    // it must be replaced
   bool stale = false;      // the last attempt to renew it failed
   bool needs_renewal() const { return healthy && !primary && (damaged || stale); }
   bool has_failed() const { return !suspended && (!healthy || damaged || stale); }
@@ -105,6 +105,11 @@ class StateHost final : public raft::ReplicatedState {
   task<Result<void>> fail_drive(std::size_t drive, std::string why);
   // `seen` cannot be read: moves away from it, unless that was done already.
   task<Result<void>> move_away(std::shared_ptr<const StateView> seen, std::string why);
+  // StateStorage::verify_next(); empty also for a copy that is known to have failed.
+  task<Result<std::string>> verify_next(std::size_t drive, std::string after);
+  // A table of the drive's copy is damaged. The next checkpoint repairs a standby copy. The open copy is given up if another can
+  // take over; else it stays in use, as most of its rows are still readable, but counts as failed.
+  task<Result<void>> note_damage(std::size_t drive, std::string why);
   std::vector<StateCopyStatus> status() const;
   // The drive has a copy that the log can bring up to date. On the commit executor.
   bool can_continue_on(std::size_t drive) const;
@@ -139,6 +144,8 @@ class StateHost final : public raft::ReplicatedState {
   task<Result<void>> replay(std::uint64_t last);
   task<Result<void>> move(std::uint64_t last);
   task<void> record_damage();
+  bool has_standby() const;
+  void set_damaged(std::size_t drive, const std::string& why);
   // Gives up the copies on drives that the log has given up.
   task<Result<void>> follow_log();
   task<Result<void>> fail_now(std::size_t drive, std::string why);

@@ -80,7 +80,7 @@ task<Result<rpc::Reply>> StateSource::open(NodeId peer, raft::GroupId group, std
     listed.set_name(file.name);
     listed.set_size(file.size);
   }
-  leases_[number] = {peer, group, options_.clock->now() + options_.lease, std::move(pinned->state)};
+  leases_[number] = {peer, group, options_.clock->now() + options_.lease, std::move(pinned->state), pinned->on_damage};
   if (!watching_) watching_ = spawn(options_.executor, gate_, "leases of states", watch());
   rpc::Reply reply;
   reply.header = answer.SerializeAsString();
@@ -91,6 +91,7 @@ task<Result<rpc::Reply>> StateSource::read(NodeId peer, std::string header) {
   StateReadRequest request;
   if (!request.ParseFromString(header)) co_return Error(Errc::invalid, "malformed snapshot request");
   std::shared_ptr<StateExport> state;
+  PinnedState::OnDamage on_damage;
   {
     const std::lock_guard lock(mutex_);
     const auto at = leases_.find(request.lease());
@@ -98,6 +99,7 @@ task<Result<rpc::Reply>> StateSource::read(NodeId peer, std::string header) {
                                                                           "this snapshot is no longer available");
     at->second.expires = options_.clock->now() + options_.lease;
     state = at->second.state;
+    on_damage = at->second.on_damage;
     if (request.done()) leases_.erase(at);
   }
   if (request.done()) {
@@ -110,7 +112,9 @@ task<Result<rpc::Reply>> StateSource::read(NodeId peer, std::string header) {
                       request.offset() < state->files()[request.file()].size &&
                       request.length() <= state->files()[request.file()].size - request.offset();
   if (!within) co_return Error(Errc::invalid, "the state has no such piece");
-  co_return co_await read_piece(std::move(state), request.file(), request.offset(), request.length());
+  auto piece = co_await read_piece(std::move(state), request.file(), request.offset(), request.length());
+  if (!piece && piece.error().code == Errc::corrupt && on_damage) co_await on_damage(piece.error().message);
+  co_return piece;
 }
 
 task<Result<rpc::Reply>> StateSource::read_piece(std::shared_ptr<StateExport> state, std::size_t file, std::uint64_t offset,

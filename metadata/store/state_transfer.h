@@ -50,6 +50,7 @@ class StateSource final : public rpc::Handler {
     raft::GroupId group = 0;
     TimePoint expires;
     std::shared_ptr<StateExport> state;
+    PinnedState::OnDamage on_damage;
   };
   task<Result<rpc::Reply>> open(NodeId peer, raft::GroupId group, std::uint64_t index);
   task<Result<rpc::Reply>> read(NodeId peer, std::string header);

@@ -49,15 +49,15 @@ def wipe(drive):
     drive.mkdir()
 
 
-def flipped_store(directory, family):
-    """A stopped server, its ledger, its metadata drives, and the table on the first of them that has a flipped byte."""
+def flipped_store(directory, family, copy=0):
+    """A stopped server, its ledger, its metadata drives, and the table that has a flipped byte. Copy 0 is the open one."""
     server, ledger = filled(directory, count=40, sizes=(2 * KIB, 30 * KIB))
     wait_healthy(server)
     server.stop()
     drives = [drive for drive in server.drives if state_of(drive).exists()]
     is_open = [struct.unpack_from("<Q", (state_of(drive) / "current").read_bytes(), 32)[0] for drive in drives]
     check_equal(is_open, [1, 0, 0], "which copy was open")
-    tables = [path for path in state_of(drives[0]).glob("*/*.sst") if b"name" + family in path.read_bytes()]  # a table property
+    tables = [path for path in state_of(drives[copy]).glob("*/*.sst") if b"name" + family in path.read_bytes()]  # a property
     table = max(tables, key=lambda path: path.stat().st_size)
     content = bytearray(table.read_bytes())
     content[len(content) // 2] ^= 0xFF
@@ -125,17 +125,48 @@ def damage_is_not_copied(directory):
     server.arguments = ["--replace", str(drives[2])]
     server.start()
     server.arguments = []
-    wait_alarm(server, drives[0], "the state to copy")
+    wait_alarm(server, drives[0], "fails verification")
     server.restart()
     wait_healthy(server)
     check_serves_without(server, ledger, drives[:2])
 
 
+def last_copy_is_named(directory):
+    server, _, drives, _ = flipped_store(directory, b"objects")
+    for drive in drives[1:]:
+        shutil.rmtree(state_of(drive))
+    server.start()
+    wait_alarm(server, drives[0], "damaged")
+    wait_until(lambda: all("do not replace" in alarm["action"] for alarm in alarms(server)), PATIENCE, "the advice changes")
+    server.stop()
+
+
+def standby_is_repaired(server, ledger, drives, table):
+    server.wait_log("a copy of the state is damaged", PATIENCE)
+    wait_until(lambda: not table.exists(), PATIENCE, "the standby copy is renewed")
+    wait_healthy(server)
+    check_serves_without(server, ledger, (drives[0], drives[2]))
+
+
+def unread_damage_is_found(server, ledger, drives, table):
+    wait_alarm(server, drives[0], table.name)
+    check_sweep(ledger, server.s3(), "after the verification")
+    server.stop()
+
+
 def body(directory):
+    # These two idle until they verify their tables.
+    standby = flipped_store(directory / "standby", b"objects", copy=1)
+    unread = flipped_store(directory / "unread", b"objects")
+    standby[0].start()
+    unread[0].start()
+    last_copy_is_named(directory / "last")
     damage_is_not_copied(directory / "copied")
     restart_replaces(directory / "stopped", crash=False)
     restart_replaces(directory / "killed", crash=True)
     renewal_fails(directory / "unwritable")
+    standby_is_repaired(*standby)
+    unread_damage_is_found(*unread)
 
 
 if __name__ == "__main__":

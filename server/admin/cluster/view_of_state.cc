@@ -57,12 +57,15 @@ NodeView node_view(const ClusterState& state, const metadata::NodeInfo& info, co
 
 void add_failed_copies(const NodeReport* report, std::vector<Problem>& problems) {
   if (report == nullptr || !report->up) return;
+  const std::string node = to_string(report->node);
+  const std::string action =
+      report->metadata_copies == 0
+          ? fmt::format("do not replace a drive of {}, which has no sound copy left; make a backup, then restart it", node)
+          : fmt::format("restart {} with all its drives, which replaces the copy; if it fails again, replace the drive", node);
   for (const FailedCopyReport& copy : report->failed_copies) {
     problems.push_back({Health::warn, "METADATA_COPY_FAILED",
                         fmt::format("the copy of the metadata on {} has failed: {}", copy.drive, printable(copy.error)),
-                        fmt::format("restart {} with all its drives, which replaces the copy; "
-                                    "if it fails again, replace the drive",
-                                    to_string(report->node))});
+                        action});
   }
 }
 

@@ -3,6 +3,7 @@
 
 #include <catch2/catch_test_macros.hpp>
 #include <filesystem>
+#include <fstream>
 
 #include "metadata/remote/rpc.pb.h"
 #include "metadata/store/rocks_state.h"
@@ -123,7 +124,12 @@ struct Rig {
     PinnedState pinned;
     pinned.index = applied;
     CO_TRY(pinned.state, source->storage().export_open(0));
+    pinned.on_damage = [this](std::string why) { return note_damage(std::move(why)); };
     co_return pinned;
+  }
+  task<void> note_damage(std::string why) {
+    damage = std::move(why);
+    co_return;
   }
   StateFetcher fetcher() {
     StateFetcher::Options options;
@@ -154,6 +160,7 @@ struct Rig {
   SeededRng rng{17};
   gabion::test::TempDir source_dir, target_dir;
   std::uint64_t applied = 120;
+  std::string damage;
   std::unique_ptr<RocksStore> source, target;
   std::shared_ptr<KvStore> open;
   Spoiler spoiler;
@@ -343,6 +350,20 @@ TEST_CASE("questions that make no sense are refused") {
   CHECK(ask(kTarget, rpc::Method::snapshot_read, read.SerializeAsString()).error().code == Errc::invalid);
   CHECK(ask(kTarget, rpc::Method::snapshot_read, "\xff").error().code == Errc::invalid);
   CHECK(ask(kTarget, rpc::Method::heartbeat, "").error().code == Errc::invalid);
+}
+
+TEST_CASE("a damaged table is not sent to another node, and its owner is told") {
+  Rig rig;
+  fs::path table;
+  for (const auto& entry : fs::recursive_directory_iterator(rig.source_dir.path())) {
+    if (entry.path().extension() == ".sst" && entry.file_size() > MiB) table = entry.path();
+  }
+  REQUIRE((std::fstream(table, std::ios::in | std::ios::out).seekp(MiB) << "damage").good());
+  auto import = rig.target->storage().import_to(0).value();
+  const auto fetched = rig.fetch(*import);
+  REQUIRE_FALSE(fetched.has_value());
+  CHECK(fetched.error().code == Errc::corrupt);
+  CHECK(rig.damage.find(table.filename().string()) != std::string::npos);
 }
 
 TEST_CASE("a source that lies about its files is not believed") {

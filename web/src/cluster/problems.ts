@@ -80,8 +80,8 @@ const REMEDIES = {
   METADATA_TWO_MEMBERS: ADD_VOTERS,
   METADATA_TOO_FEW_VOTERS: ADD_VOTERS,
   METADATA_COPY_FAILED: [
-    "Restart the node with all its drives. If the copy fails again, replace the drive.",
-    "请在所有硬盘就位后重启节点。如果副本再次失效，请更换硬盘。",
+    "Restart the node with all its drives. If the copy fails again and the node has a sound one, replace the drive.",
+    "请在所有硬盘就位后重启节点。如果副本再次失效，且节点还有完好的副本，请更换硬盘。",
   ],
   METADATA_COPY_SUSPENDED: FREE_METADATA,
   METADATA_DRIVE_FULL: FREE_METADATA,

@@ -1,0 +1,62 @@
+// Finds damaged tables in a copy of the state, and records on its drive that the copy must be replaced.
+#include <rocksdb/convenience.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "common/rocks/retrying_env.h"
+#include "metadata/store/rocks_state.h"
+
+namespace gabion::metadata {
+namespace {
+
+constexpr const char* kDamagedFile = "/damaged";  // in the numbered directory, so that it ends with that copy
+
+}  // namespace
+
+// A table that exists but cannot be read counts as damaged. One that is gone does not: compaction may have replaced it.
+Result<void> RocksStateStorage::verify_table(const std::string& path) {
+  rocksdb::Options options;
+  options.env = retrying_env();
+  const rocksdb::Status status = rocksdb::VerifySstFileChecksum(options, rocksdb::EnvOptions(), path);
+  if (status.ok()) return {};
+  std::error_code failure;
+  const bool exists = std::filesystem::exists(path, failure);
+  return Error(exists ? Errc::corrupt : Errc::unavailable, "a table fails verification: " + status.ToString());
+}
+
+Result<bool> RocksStateStorage::is_marked_damaged(std::size_t drive, const Current& current) const {
+  const auto marker = places_[drive].disk->open(directory_path(current.directory) + kDamagedFile, OpenMode::read);
+  if (!marker && marker.error().code != Errc::not_found) return marker.error();
+  return marker.has_value();
+}
+
+Result<void> RocksStateStorage::set_damaged(std::size_t drive) {
+  const std::lock_guard lock(slots_[drive].mutex);
+  TRY(const auto current, load(drive));
+  if (!current) return {};
+  return replace_file(*places_[drive].disk, directory_path(current->directory) + kDamagedFile, std::string());
+}
+
+Result<std::string> RocksStateStorage::verify_next(std::size_t drive, const std::string& after) {
+  const std::lock_guard lock(slots_[drive].mutex);
+  TRY(const auto current, load(drive));
+  if (!current) return std::string();
+  const std::string directory = directory_path(current->directory);
+  // A former primary may have unfinished tables. The next checkpoint replaces all of it.
+  std::vector<std::string> names;
+  if (const auto open = slots_[drive].store.lock()) {
+    names = open->tables();
+  } else if (!current->mark.primary) {
+    TRY(names, places_[drive].disk->list(directory));
+  }
+  std::erase_if(names, [&](const std::string& name) { return name <= after || !name.ends_with(".sst"); });
+  if (names.empty()) return std::string();
+  const std::string name = std::ranges::min(names);
+  const auto verified = verify_table(full_path(drive, directory + "/" + name));
+  if (verified || verified.error().code != Errc::corrupt) return name;
+  if (!current->mark.primary) TRY_OK(replace_file(*places_[drive].disk, directory + kDamagedFile, std::string()));
+  return verified.error();
+}
+
+}  // namespace gabion::metadata
