@@ -9,6 +9,7 @@ namespace {
 
 constexpr int kIntentsInCommand = 500;
 constexpr Duration kComparisonStepTime = std::chrono::seconds(3);
+constexpr Duration kQueueSearchInterval = std::chrono::minutes(10);  // a third of the grace period of copied blocks
 
 using BlockVisitor = std::function<task<Result<void>>(const BlockWalk::Page&)>;
 
@@ -34,21 +35,56 @@ task<Result<void>> for_blocks_on(Core& core, const std::set<DriveId>& drives, co
 class MissingShardSearch {
  public:
   MissingShardSearch(Core& core, std::set<DriveId> drives, std::function<bool()> stopping)
-      : core_(core), drives_(std::move(drives)), stopping_(std::move(stopping)) {}
+      : core_(core), drives_(std::move(drives)), stopping_(std::move(stopping)), queues_searched_(core.deps.clock.now()) {}
 
   task<Result<void>> search(const BlockWalk::Page& page) {
     for (const BlockWalk::Found& each : page.found) {
       if (stopping_()) break;
-      CO_CHECK(co_await search_block(each.block));
-      if (repairs_.intents_size() >= kIntentsInCommand) CO_CHECK(co_await commit());
+      CO_TRY(const std::uint64_t missing, co_await search_block(each.block));
+      found_ += missing;
     }
     if (stopping_()) co_return Error(Errc::cancelled, "the node is stopping");
+    if (core_.deps.clock.now() - queues_searched_ >= kQueueSearchInterval) CO_CHECK(co_await search_queues());
     co_return co_await commit();
   }
+
+  // An object may move from a group that is searched late to one that was searched early. Its source is then in the GC queue.
+  task<Result<void>> search_queues() {
+    CO_TRY(const auto groups, co_await core_.deps.metadata.groups(comparison_step(core_)));
+    for (std::size_t i = 0; groups.size() > 1 && i < groups.size(); ++i) CO_CHECK(co_await search_queue(groups[i]));
+    queues_searched_ = core_.deps.clock.now();
+    co_return co_await commit();
+  }
+
   std::uint64_t found() const { return found_; }
 
  private:
-  task<Result<void>> search_block(BlockRef block) {
+  task<Result<void>> search_queue(metadata::GroupId group) {
+    for (metadata::ManifestId after = 0; !stopping_();) {
+      CO_TRY(auto page, co_await core_.deps.metadata.doomed(comparison_step(core_), group, after, kIntentsInCommand));
+      if (page.empty()) co_return Result<void>();
+      after = page.back().manifest();
+      for (metadata::Doomed& entry : page) {
+        if (entry.tier() == 0) CO_CHECK(co_await search_entry(std::move(entry)));
+      }
+    }
+    co_return Error(Errc::cancelled, "the node is stopping");
+  }
+
+  task<Result<void>> search_entry(metadata::Doomed entry) {
+    metadata::Manifest manifest;
+    manifest.set_data_shards(entry.data_shards());
+    manifest.set_parity_shards(entry.parity_shards());
+    manifest.mutable_blocks()->Swap(entry.mutable_blocks());
+    for (int i = 0; i < manifest.blocks_size(); ++i) {
+      CO_TRY(const BlockRef block, block_ref(manifest, entry.pinned_as() != 0 ? entry.pinned_as() : entry.manifest(), i));
+      CO_CHECK(co_await search_block(block));
+    }
+    co_return Result<void>();
+  }
+
+  // Returns the number of missing shards.
+  task<Result<std::uint64_t>> search_block(BlockRef block) {
     const auto view = core_.deps.placement.view();
     metadata::RepairIntent intent;
     for (unsigned shard = 0; shard < BlockLayout(block).shards(); ++shard) {
@@ -58,12 +94,13 @@ class MissingShardSearch {
       if (presence == Presence::unknown) co_return Error(Errc::unavailable, "a drive does not answer");
       if (presence == Presence::missing) intent.add_shards(shard);
     }
-    if (intent.shards().empty()) co_return Result<void>();
-    found_ += static_cast<std::uint64_t>(intent.shards_size());
+    const auto missing = static_cast<std::uint64_t>(intent.shards_size());
+    if (missing == 0) co_return missing;
     intent.set_block(std::string(block.id.raw()));
     intent.set_manifest(block.manifest);
     *repairs_.add_intents() = std::move(intent);
-    co_return Result<void>();
+    if (repairs_.intents_size() >= kIntentsInCommand) CO_CHECK(co_await commit());
+    co_return missing;
   }
 
   // To every group, as a split may have moved the manifest. A group ignores the intents of manifests that it does not have.
@@ -83,6 +120,7 @@ class MissingShardSearch {
   Core& core_;
   const std::set<DriveId> drives_;
   const std::function<bool()> stopping_;
+  TimePoint queues_searched_;
   metadata::AddRepairs repairs_;
   std::uint64_t found_ = 0;
 };
@@ -123,6 +161,7 @@ task<Result<std::uint64_t>> queue_missing_shards(Core& core, std::set<DriveId> d
   MissingShardSearch search(core, drives, std::move(stopping));
   const BlockVisitor visit = [&](const auto& page) { return search.search(page); };
   CO_CHECK(co_await for_blocks_on(core, drives, visit));
+  CO_CHECK(co_await search.search_queues());
   co_return search.found();
 }
 

@@ -1,5 +1,7 @@
 // Copies whose source and destination are in different groups: the source is lent, which keeps it and its leaves where they are,
 // its group records the destination, the command that makes the copy brings along what it refers to, and then the loan ends.
+#include <algorithm>
+#include <map>
 #include <set>
 
 #include "common/async.h"
@@ -10,6 +12,7 @@ namespace gabion::metadata {
 namespace {
 
 constexpr std::size_t kManifestsAtOnce = 64;
+constexpr std::size_t kRepairsAtOnce = 64;
 
 // The part of a manifest that is shared, as parts of its leaves.
 std::vector<Slice> cut(const Manifest& manifest, const Slice& share) {
@@ -45,6 +48,31 @@ template <class Ranges>
 const std::vector<GroupId>& destinations_of(const Ranges& known, const Command& command) {
   return command.has_put_object() ? known.find(command.put_object().bucket(), command.put_object().key()).owners
                                   : known.find(command.put_part().bucket(), command.put_part().key()).owners;
+}
+
+// Adds the pending repairs of the adopted blocks to a PutObject or PutPart. It costs one read if a lender has none, and at most
+// one for each block.
+template <class Put>
+task<Result<void>> bring_repairs(Metadata& metadata, Context ctx, Put& put) {
+  std::map<GroupId, std::set<std::string>> blocks_by_lender;
+  for (const AdoptedManifest& each : put.adopted()) {
+    for (const Block& block : each.manifest().blocks()) blocks_by_lender[each.lender()].insert(block.id());
+  }
+  for (const auto& [lender, blocks] : blocks_by_lender) {
+    std::string after;
+    for (auto next = blocks.begin(); next != blocks.end(); next = blocks.upper_bound(after)) {
+      after = std::max(after, next->substr(0, next->size() - 1));  // a prefix sorts before the id
+      CO_TRY(const auto page, co_await metadata.repairs(ctx, lender, after, kRepairsAtOnce));
+      if (page.empty()) break;
+      after = page.back().block();
+      for (const RepairIntent& intent : page) {
+        if (blocks.contains(intent.block())) *put.add_intents() = intent;
+      }
+    }
+  }
+  std::sort(put.mutable_intents()->begin(), put.mutable_intents()->end(),
+            [](const RepairIntent& a, const RepairIntent& b) { return a.manifest() < b.manifest(); });
+  co_return Result<void>();
 }
 
 }  // namespace
@@ -169,6 +197,9 @@ task<Result<Outcome>> RoutedMetadata::link_copy(Context ctx, const Table& known,
     CO_TRY(const auto linked, co_await commit(ctx, std::move(link)));
     if (linked.outcome() != APPLIED) co_return Error(Errc::unavailable, "the copy outlasted its lease on the source; try again");
   }
+  auto bring = command.has_put_object() ? bring_repairs(*this, ctx, *command.mutable_put_object())
+                                        : bring_repairs(*this, ctx, *command.mutable_put_part());
+  CO_CHECK(co_await std::move(bring));
   co_return APPLIED;
 }
 

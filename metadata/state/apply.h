@@ -218,6 +218,8 @@ Result<void> doom_blocks(Transaction& tx, const Step& step, ManifestId id, Manif
                          const std::unordered_set<std::string_view>& live);
 
 Result<void> add_intent(Transaction& tx, const RepairIntent& intent);
+// The repairs that a copy brings from the group of its source, which forgets them when the source is deleted.
+Result<void> adopt_repairs(Transaction& tx, const google::protobuf::RepeatedPtrField<RepairIntent>& intents);
 template <class Intents>
 Result<void> add_intents(Transaction& tx, ManifestId manifest, Intents& intents) {
   for (RepairIntent& intent : intents) {

@@ -19,16 +19,32 @@ Result<bool> may_be_followed(Transaction& tx, BucketId bucket) {
   return !access.gone();
 }
 
-Result<CommandResult> add_repairs(Transaction& tx, const Step& step, AddRepairs& command) {
-  for (const RepairIntent& intent : command.intents()) {
-    // Deleted since: there is nothing to repair, and nothing that would ever take the intent away.
-    Manifest manifest;
-    TRY(const bool there, tx.read(Table::manifests, keys::manifest(intent.manifest()), manifest));
-    const auto& blocks = manifest.blocks();
-    const bool has_block = std::any_of(blocks.begin(), blocks.end(),
-                                       [&](const Block& block) { return block.id() == intent.block(); });
-    if (there && has_block) TRY_OK(add_intent(tx, intent));
+namespace {
+
+// Leaves out the blocks that were deleted since: nothing would ever take their intents away.
+Result<void> add_live_intents(Transaction& tx, const google::protobuf::RepeatedPtrField<RepairIntent>& intents) {
+  ManifestId id = 0;
+  Manifest manifest;
+  for (const RepairIntent& intent : intents) {
+    if (std::exchange(id, intent.manifest()) != intent.manifest()) {
+      manifest.Clear();
+      TRY_OK(tx.read(Table::manifests, keys::manifest(id), manifest));
+    }
+    const auto is_named = [&](const Block& block) { return block.id() == intent.block(); };
+    if (std::any_of(manifest.blocks().begin(), manifest.blocks().end(), is_named)) TRY_OK(add_intent(tx, intent));
   }
+  return {};
+}
+
+}  // namespace
+
+Result<void> adopt_repairs(Transaction& tx, const google::protobuf::RepeatedPtrField<RepairIntent>& intents) {
+  if (tx.totals().level < kLevelLinks) return {};  // a replica of an older release would ignore them
+  return add_live_intents(tx, intents);
+}
+
+Result<CommandResult> add_repairs(Transaction& tx, const Step& step, AddRepairs& command) {
+  TRY_OK(add_live_intents(tx, command.intents()));
   return CommandResult();
 }
 

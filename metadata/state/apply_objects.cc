@@ -79,6 +79,7 @@ Result<CommandResult> put_object(Transaction& tx, const Step& step, PutObject& c
     TRY(const Adoptable adoptable, Adoptable::of(tx, step, command.adopted()));
     TRY(const bool there, refer_to(tx, adoptable, shared));
     if (!there) return refuse(SOURCE_GONE);
+    TRY_OK(adopt_repairs(tx, command.intents()));
     TRY_OK(wrap_as_adopted(tx, step, command.adopted()));
     TRY_OK(wrap_shared(tx, command.wrapped()));
     version.set_manifest(shared);

@@ -216,6 +216,7 @@ Result<CommandResult> put_part(Transaction& tx, const Step& step, PutPart& comma
     std::uint64_t size = 0;
     TRY(const auto manifest, share_bytes(tx, step, command, size));
     if (!manifest) return refuse(SOURCE_GONE);
+    TRY_OK(adopt_repairs(tx, command.intents()));
     TRY_OK(wrap_as_adopted(tx, step, command.adopted()));
     TRY_OK(wrap_shared(tx, command.wrapped()));
     part.set_manifest(*manifest);
