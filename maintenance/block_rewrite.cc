@@ -61,6 +61,9 @@ task<Result<void>> BlockRewrite::commit(Context ctx, metadata::GroupId group, co
   const auto now = co_await core_.deps.metadata.manifest(ctx, group, old.id);
   kept_ = !now || (!now->blocks().empty() && now->blocks(0).id() == manifest_.blocks(0).id());
   if (!now) co_return now.error();
+  if (!kept_ && result->detail() == "lent") {
+    co_return Error(Errc::conflict, "a copy to another range has a lease on the blocks, which ends within about an hour");
+  }
   if (!kept_) co_return Error(Errc::conflict, "the manifest or the ring changed during re-encoding");
   co_return Result<void>();
 }
