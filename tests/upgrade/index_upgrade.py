@@ -47,6 +47,9 @@ def body(directory):
     drives = DriveSet(directory / "set", manifest["nodes"], shift_for(manifest))
     drives.start()
     check(drives.client(KEYS).create_bucket(BUCKET).ok, "a bucket")
+    # A node that started before the others takes a moment longer than the leader to reach their drives.
+    clients = [drives.client(KEYS, node) for node in range(len(drives.servers))]
+    wait_until(lambda: all(client.put(BUCKET, "0000", stream(0, SIZE)).ok for client in clients), SECONDS, "every node writes")
     for_all_objects(drives, lambda client, key, data: client.put(BUCKET, key, data).ok)
 
     drives.admin("repair", "pause")
