@@ -36,7 +36,7 @@ task<void> LocalMetadata::scrub_table() {
   const auto table = co_await host.verify_next(scrub_.drive, scrub_.table);
   if (!table && table.error().code == Errc::corrupt) {
     co_await group.note_damage(host, scrub_.drive, table.error().message);
-    node_->checkpoint_soon();
+    if (host.copy_needed()) node_->checkpoint_soon();
   } else if (!table) {
     LOG(warn, "metadata", "cannot verify a copy of the state", field("group", group.id()),
         field("drive", drive_name(scrub_.drive)), field("error", table.error().message));

@@ -49,20 +49,31 @@ def wipe(drive):
     drive.mkdir()
 
 
-def flipped_store(directory, family, copy=0):
-    """A stopped server, its ledger, its metadata drives, and the table that has a flipped byte. Copy 0 is the open one."""
+def stopped_store(directory):
+    """A stopped server, its ledger and its metadata drives, of which the first has the open copy."""
     server, ledger = filled(directory, count=40, sizes=(2 * KIB, 30 * KIB))
     wait_healthy(server)
     server.stop()
     drives = [drive for drive in server.drives if state_of(drive).exists()]
     is_open = [struct.unpack_from("<Q", (state_of(drive) / "current").read_bytes(), 32)[0] for drive in drives]
     check_equal(is_open, [1, 0, 0], "which copy was open")
-    tables = [path for path in state_of(drives[copy]).glob("*/*.sst") if b"name" + family in path.read_bytes()]  # a property
+    return server, ledger, drives
+
+
+def flip_table(drive, family):
+    tables = [path for path in state_of(drive).glob("*/*.sst") if b"name" + family in path.read_bytes()]  # a table property
     table = max(tables, key=lambda path: path.stat().st_size)
     content = bytearray(table.read_bytes())
     content[len(content) // 2] ^= 0xFF
-    table.write_bytes(content)
-    return server, ledger, drives, table
+    with table.open("r+b") as file:
+        file.write(content)
+    return table
+
+
+def flipped_store(directory, family):
+    """The same, and the table of the open copy that has a flipped byte."""
+    server, ledger, drives = stopped_store(directory)
+    return server, ledger, drives, flip_table(drives[0], family)
 
 
 def damaged_store(directory):
@@ -131,14 +142,21 @@ def damage_is_not_copied(directory):
     check_serves_without(server, ledger, drives[:2])
 
 
-def last_copy_is_named(directory):
-    server, _, drives, _ = flipped_store(directory, b"objects")
-    for drive in drives[1:]:
-        shutil.rmtree(state_of(drive))
+def rotting_store(directory, copy, alone=False):
+    """A running server with damage that no read meets, as the rows are in its cache."""
+    server, ledger, drives = stopped_store(directory)
+    for drive in drives[1:] if alone else ():
+        wipe(drive)
     server.start()
+    check_sweep(ledger, server.s3(), "before the damage")
+    return server, ledger, drives, flip_table(drives[copy], b"objects")
+
+
+def last_copy_is_named(server, ledger, drives, _table):
     wait_alarm(server, drives[0], "damaged")
-    wait_until(lambda: all("do not replace" in alarm["action"] for alarm in alarms(server)), PATIENCE, "the advice changes")
-    server.stop()
+    check("do not replace" in alarms(server)[0]["action"], "the advice is to replace the last copy")
+    check_sweep(ledger, server.s3(), "from the damaged copy")
+    server.kill()
 
 
 def standby_is_repaired(server, ledger, drives, table):
@@ -148,25 +166,24 @@ def standby_is_repaired(server, ledger, drives, table):
     check_serves_without(server, ledger, (drives[0], drives[2]))
 
 
-def unread_damage_is_found(server, ledger, drives, table):
-    wait_alarm(server, drives[0], table.name)
+def unread_damage_is_found(server, ledger, drives, _table):
+    wait_alarm(server, drives[0], "fails verification")
     check_sweep(ledger, server.s3(), "after the verification")
     server.stop()
 
 
 def body(directory):
-    # These two idle until they verify their tables.
-    standby = flipped_store(directory / "standby", b"objects", copy=1)
-    unread = flipped_store(directory / "unread", b"objects")
-    standby[0].start()
-    unread[0].start()
-    last_copy_is_named(directory / "last")
+    # These idle until they verify their tables.
+    standby = rotting_store(directory / "standby", copy=1)
+    unread = rotting_store(directory / "unread", copy=0)
+    last = rotting_store(directory / "last", copy=0, alone=True)
     damage_is_not_copied(directory / "copied")
     restart_replaces(directory / "stopped", crash=False)
     restart_replaces(directory / "killed", crash=True)
     renewal_fails(directory / "unwritable")
     standby_is_repaired(*standby)
     unread_damage_is_found(*unread)
+    last_copy_is_named(*last)
 
 
 if __name__ == "__main__":
