@@ -27,6 +27,7 @@ constexpr Duration kWatchInterval = std::chrono::seconds(2);
 constexpr Duration kAskInterval = std::chrono::milliseconds(500);
 constexpr Duration kWaitInterval = std::chrono::seconds(5);  // between two log lines while there is no leader
 constexpr Duration kQuorumAttempt = std::chrono::seconds(3);
+constexpr Duration kProbeTimeout = std::chrono::seconds(2);
 constexpr const char* kTenant = "default";
 constexpr int kExitFenced = 78;  // EX_CONFIG: a restart does not help
 
@@ -36,6 +37,18 @@ std::size_t memory_budget(const Config& config) {
 }
 
 bool is_chunkserver(const Config& config) { return describe_node(config).chunkserver(); }
+
+task<std::set<DriveId>> probe_down_drives(gateway::data::Placement& placement, Clock& clock) {
+  Context ctx;
+  ctx.deadline = clock.now() + kProbeTimeout;
+  co_await placement.refresh(ctx);
+  const auto view = placement.view();
+  std::set<DriveId> down;
+  for (const auto& drive : view->drives) {
+    if (drive.state != gateway::data::DriveState::up) down.insert(drive.id);
+  }
+  co_return down;
+}
 
 }  // namespace
 
@@ -262,7 +275,11 @@ Result<void> Storage::open_drives(const metadata::ClusterState& state, bool fres
   for (const auto& drive : drives_.all()) {
     if (drive->up) drives.push_back(describe_drive(drive->open, self()));
   }
-  const auto announce = [&] { return announce_drives(metadata(), self(), drives, clock_); };
+  TRY_OK(layout_->apply(state));
+  const auto announce = [&]() -> task<Result<void>> {
+    std::set<DriveId> down = co_await probe_down_drives(layout_->placement(), clock_);
+    co_return co_await announce_drives(metadata(), self(), drives, std::move(down), clock_);
+  };
   return block_on(background_.executor(), retry_transient<void>(clock_, "add this node's drives", announce));
 }
 

@@ -121,6 +121,14 @@ Result<Change> set_class(ClusterState state, const std::string& name, erasure::P
   return with_classes(before, std::move(state), fmt::format("storage class {} is {}", name, erasure::to_string(profile)), facts);
 }
 
+Result<bool> widen_standard(ClusterState& state, const Facts& facts) {
+  const erasure::Profile fits = fitting_class(state, facts);
+  if (fits.total() <= profile_of(state).total()) return false;
+  TRY(Change change, with_classes(state, state, fmt::format("storage class becomes {}", erasure::to_string(fits)), facts));
+  state = std::move(change.state);
+  return true;
+}
+
 Result<void> set_tier(ClusterState& state, Tier tier) {
   const std::string name = tier.storage_class();
   if (state.level() < kLevelTiers) {

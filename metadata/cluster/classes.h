@@ -29,4 +29,7 @@ Result<void> set_tier(ClusterState& state, Tier tier);
 // REDUCED_REDUNDANCY follows STANDARD again. Whether a class is in use is the caller's to know.
 Result<Change> remove_class(ClusterState state, const std::string& name, const Facts& facts);
 
+// Catches up on a widening that was held back for unconfirmed drives. False: none is due.
+Result<bool> widen_standard(ClusterState& state, const Facts& facts);
+
 }  // namespace gabion::metadata::cluster

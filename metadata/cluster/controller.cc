@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "metadata/cluster/classes.h"
 #include "metadata/cluster/each_group.h"
 #include "metadata/cluster/fence.h"
 #include "metadata/cluster/jobs.h"
@@ -98,6 +99,20 @@ Facts Controller::facts() const {
   return facts;
 }
 
+Facts Controller::layout_facts(const ClusterState& state) const {
+  std::vector<DriveId> working;
+  for (const NodeStatus& node : registry_.nodes()) {
+    // A node that died just before the last change still counts as up, but has not reported that change.
+    if (!node.up || node.last.state_version() < state_.version) continue;
+    for (const DriveReport& drive : node.last.drives()) {
+      if (const auto id = DriveId::from_raw(drive.id()); id && !drive.failed()) working.push_back(*id);
+    }
+  }
+  Facts out = facts();
+  out.unconfirmed = drives_except(state, working);
+  return out;
+}
+
 task<Result<void>> Controller::look() {
   Context ctx;
   ctx.deadline = options_.clock->now() + kCommitPatience;
@@ -138,6 +153,7 @@ task<Result<void>> Controller::change(Metadata::VersionedClusterState current) {
   if (!changed) changed = take_back_needed(next);
   // In another round: what is told to the groups must not depend on a change that may not be committed.
   if (!changed) changed = care_for_jobs(next);
+  if (!changed) changed = widen_class(next);
   if (drops_ring(current.state, next)) {
     // Of a ring that comes with this nothing is told yet: it may not be committed.
     const std::uint64_t epoch = current.state.ring_epoch();
@@ -185,7 +201,6 @@ task<Result<void>> Controller::tell_rings_to(GroupId group, std::uint64_t epoch,
 // One at a time: each may change what is possible for the next.
 Result<bool> Controller::give_up_lost(ClusterState& state) {
   if (options_.out_after == Duration(0)) return false;
-  const Facts facts = this->facts();
   const auto give_up = [&](const std::string& what, Result<Change> change) {
     if (!change) {
       log_once(what + " cannot be marked out", change.error());
@@ -197,11 +212,11 @@ Result<bool> Controller::give_up_lost(ClusterState& state) {
   };
   for (const NodeStatus& node : registry_.nodes()) {
     if (node.up || node.down_for < options_.out_after) continue;
-    if (give_up("node " + to_string(node.node), mark_node_out(state, node.node, facts))) return true;
+    if (give_up("node " + to_string(node.node), mark_node_out(state, node.node, layout_facts(state)))) return true;
   }
   for (const auto& [drive, failed_for] : registry_.failed_drives()) {
     if (failed_for < options_.out_after) continue;
-    if (give_up("drive " + drive.to_hex(), mark_drive_out(state, drive, facts))) return true;
+    if (give_up("drive " + drive.to_hex(), mark_drive_out(state, drive, layout_facts(state)))) return true;
   }
   return false;
 }
@@ -224,13 +239,13 @@ bool Controller::take_back_needed(ClusterState& state) {
     return true;
   };
   for (const NodeId node : registry_.returned()) {
-    if (take_back("node " + to_string(node), undrain_node(state, node, facts()))) return true;
+    if (take_back("node " + to_string(node), undrain_node(state, node, layout_facts(state)))) return true;
   }
   for (const DriveId& drive : registry_.returned_drives()) {
     const DriveInfo* const known = find_drive(state, drive);
     if (known == nullptr || !known->out()) continue;
     if (const auto is_empty = drained(state, drive); is_empty && *is_empty) continue;
-    if (take_back("drive " + drive.to_hex(), undrain_drive(state, drive, facts()))) return true;
+    if (take_back("drive " + drive.to_hex(), undrain_drive(state, drive, layout_facts(state)))) return true;
   }
   return false;
 }
@@ -278,9 +293,19 @@ bool Controller::drop_rings_behind_fence(ClusterState& state) {
 }
 
 bool Controller::narrow_further(ClusterState& state) {
-  const auto carried_on = carry_on_narrowing(state, facts());
+  if (!state.has_narrowing()) return false;
+  const auto carried_on = carry_on_narrowing(state, layout_facts(state));
   if (!carried_on) log_once("reducing the storage class's k+m", carried_on.error());
   return carried_on && *carried_on;
+}
+
+bool Controller::widen_class(ClusterState& state) {
+  const auto widened = widen_standard(state, layout_facts(state));
+  if (!widened) log_once("widening the storage class", widened.error());
+  if (!widened || !*widened) return false;
+  LOG(info, "cluster", "widening the storage class, as enough drives work",
+      field("class", erasure::to_string({state.data_shards(), state.parity_shards()})));
+  return true;
 }
 
 bool Controller::start_due(ClusterState& state, JobKind kind, Duration every, WallMicros last) {

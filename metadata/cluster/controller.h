@@ -73,6 +73,7 @@ class Controller final : public rpc::Handler {
   // Every group knows these rings when it returns.
   task<Result<void>> tell_rings(std::uint64_t epoch, std::uint64_t oldest);
   task<Result<void>> tell_rings_to(GroupId group, std::uint64_t epoch, std::uint64_t oldest);
+  Facts layout_facts(const ClusterState& state) const;  // facts(), with the unconfirmed drives
   // What is to be changed. False: nothing.
   Result<bool> give_up_lost(ClusterState& state);
   bool take_back_needed(ClusterState& state);
@@ -80,6 +81,7 @@ class Controller final : public rpc::Handler {
   bool care_for_fence(ClusterState& state, Job& job, const std::vector<NodeStatus>& nodes);
   bool drop_rings_behind_fence(ClusterState& state);
   bool narrow_further(ClusterState& state);
+  bool widen_class(ClusterState& state);
   bool start_due(ClusterState& state, JobKind kind, Duration every, WallMicros last);
   bool care_for_job(ClusterState& state, Job& job, const std::vector<NodeStatus>& nodes);
   void log_once(const std::string& what, const Error& error);

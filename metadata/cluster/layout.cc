@@ -128,6 +128,15 @@ std::size_t metadata_copies_for(const ClusterState& state, std::size_t drives) {
   return drives == 0 ? 1 : std::min<std::size_t>(erasure::default_profile(drives).parity, state.parity_shards()) + 1;
 }
 
+std::set<DriveId> drives_except(const ClusterState& state, const std::vector<DriveId>& working) {
+  std::set<DriveId> out;
+  for (const DriveInfo& drive : state.drives()) {
+    if (const auto id = DriveId::from_raw(drive.id())) out.insert(*id);
+  }
+  for (const DriveId& id : working) out.erase(id);
+  return out;
+}
+
 bool in_use(const ClusterState& state, const DriveInfo& drive) {
   const NodeInfo* const node = find_node(state, NodeId{drive.node()});
   return node != nullptr && !node->draining() && !node->out() && !drive.draining() && !drive.out() && drive.weight() > 0;

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,7 @@ struct Facts {
   std::uint64_t stored_bytes = 0;  // on all drives, for the estimate
   std::vector<NodeId> workers;     // chunk servers that are up; none: all that are not out
   std::uint32_t partitions = 0;    // that the operator wants the ring to have; 0: as many as the drives need
+  std::set<DriveId> unconfirmed;   // drives that are not known to work now: STANDARD does not widen for them
 };
 
 struct Plan {
@@ -83,6 +85,8 @@ const NodeInfo* find_node(const ClusterState& state, NodeId node);
 const DriveInfo* find_drive(const ClusterState& state, const DriveId& drive);
 std::string drive_name(const DriveInfo& drive);  // "n3/disk1"
 std::string drive_name(NodeId node, std::string_view path);
+// For Facts::unconfirmed.
+std::set<DriveId> drives_except(const ClusterState& state, const std::vector<DriveId>& working);
 // It takes new data.
 bool in_use(const ClusterState& state, const DriveInfo& drive);
 // How many of a node's `drives` are to hold its metadata.

@@ -6,7 +6,6 @@
 #include <map>
 
 #include "common/log.h"
-#include "common/text.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/ring_change.h"
 
@@ -21,12 +20,30 @@ bool too_wide(const std::vector<std::size_t>& nodes, erasure::Profile profile) {
   return !most || (nodes.size() >= kEnoughNodes && *most > profile.parity);
 }
 
-std::string summary_of(const Plan& plan, const ClusterState& state, const Facts& facts) {
+template <class Predicate>
+std::vector<std::size_t> count_by_node(const ClusterState& state, Predicate is_counted) {
+  std::map<std::uint32_t, std::size_t> counts;
+  for (const DriveInfo& drive : state.drives()) {
+    if (in_use(state, drive) && is_counted(drive)) ++counts[drive.node()];
+  }
+  std::vector<std::size_t> out;
+  for (const auto& [node, count] : counts) out.push_back(count);
+  return out;
+}
+
+std::vector<std::size_t> working_by_node(const ClusterState& state, const Facts& facts) {
+  return count_by_node(state, [&](const DriveInfo& drive) {
+    const auto id = DriveId::from_raw(drive.id());
+    return id && !facts.unconfirmed.contains(*id) && !find_node(state, NodeId{drive.node()})->fenced();
+  });
+}
+
+// Without an amount: Facts::stored_bytes lags behind writes, and includes classes that are not re-encoded.
+std::string summary_of(const Plan& plan, const ClusterState& state) {
   if (plan.profile_before == profile_of(state)) {
     return fmt::format("blocks that are wider than their storage class are re-encoded; {}", plan.summary);
   }
-  return fmt::format("storage class becomes {}, {} are re-encoded; {}", erasure::to_string(profile_of(state)),
-                     format_size(facts.stored_bytes), plan.summary);
+  return fmt::format("storage class becomes {}, its data is re-encoded; {}", erasure::to_string(profile_of(state)), plan.summary);
 }
 
 // `change` has the ring by whose epoch the job is fenced off from what was coded before.
@@ -80,21 +97,20 @@ Result<void> finish_narrowing(ClusterState& state, const Facts& facts) {
 }  // namespace
 
 std::vector<std::size_t> drives_by_node(const ClusterState& state) {
-  std::map<std::uint32_t, std::size_t> counts;
-  for (const DriveInfo& drive : state.drives()) {
-    if (in_use(state, drive)) ++counts[drive.node()];
-  }
-  std::vector<std::size_t> out;
-  for (const auto& [node, count] : counts) out.push_back(count);
-  return out;
+  return count_by_node(state, [](const DriveInfo&) { return true; });
 }
 
-erasure::Profile fitting_class(const ClusterState& state) {
+erasure::Profile fitting_class(const ClusterState& state, const Facts& facts) {
   const erasure::Profile is = profile_of(state);
   if (!state.automatic_class() || state.has_narrowing()) return is;
   const std::vector<std::size_t> nodes = drives_by_node(state);
   const erasure::Profile fits = erasure::default_profile(nodes);
-  if (fits.total() > is.total()) return fits;
+  if (fits.total() > is.total()) {
+    const erasure::Profile working = erasure::default_profile(working_by_node(state, facts));
+    if (working.total() <= is.total()) return is;
+    // Fewer nodes can have a wider default, as a single one need not survive the loss of a node.
+    return working.total() < fits.total() ? working : fits;
+  }
   // What is stored more than once stays so.
   return fits.total() < is.total() && fits.parity != 0 && too_wide(nodes, is) ? fits : is;
 }
@@ -114,7 +130,7 @@ Result<Change> begin_narrowing(const ClusterState& before, const ClusterState& w
   drain_noted(then, then.narrowing());
   TRY(const Change last, with_narrow_ring(before, std::move(then), plan.summary, facts));
   change.plan = last.plan;
-  change.plan.summary = summary_of(plan, change.state, facts);
+  change.plan.summary = summary_of(plan, change.state);
   change.plan.bytes_to_move += facts.stored_bytes;
   change.plan.job = 0;
   TRY_OK(renew_ring(change.state));
@@ -124,7 +140,7 @@ Result<Change> begin_narrowing(const ClusterState& before, const ClusterState& w
 }
 
 Result<void> narrow_later(Change& change, const Facts& facts) {
-  change.plan.summary = summary_of(change.plan, change.state, facts);
+  change.plan.summary = summary_of(change.plan, change.state);
   change.plan.bytes_to_move += facts.stored_bytes;
   if (change.plan.job == 0) TRY_OK(renew_ring(change.state));
   start_recoding(change, facts);

@@ -17,7 +17,8 @@ namespace gabion::metadata::cluster {
 // For each node how many of its drives take data; those without any are left out.
 std::vector<std::size_t> drives_by_node(const ClusterState& state);
 // STANDARD as it is to be for the drives that take data: it becomes wider where they allow that, and narrower where it must.
-erasure::Profile fitting_class(const ClusterState& state);
+// Unconfirmed drives and fenced nodes do not count for widening, and are no reason to narrow.
+erasure::Profile fitting_class(const ClusterState& state, const Facts& facts);
 
 // The first step where `wanted` has fewer drives than a row of the ring, so that the change itself has to wait for the third.
 // conflict while the class is becoming narrower already.

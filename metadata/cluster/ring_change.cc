@@ -162,7 +162,7 @@ Result<Change> with_ring(const ClusterState& before, ClusterState state, std::st
                          FollowClass follow) {
   TRY(const ring::Ring old, current_ring(before));
   const erasure::Profile was = profile_of(state);
-  erasure::Profile is = fitting_class(state);
+  erasure::Profile is = fitting_class(state, facts);
   if (is.total() < was.total() && follow == FollowClass::wider_only) is = was;
   set_profile(state, is);
   const std::size_t left = count_in_use(state);
@@ -185,7 +185,8 @@ Result<Change> with_ring(const ClusterState& before, ClusterState state, std::st
 Result<Change> with_narrow_ring(const ClusterState& before, ClusterState state, std::string summary, const Facts& facts) {
   TRY(const ring::Ring old, current_ring(before));
   // Never narrower: that is stored.
-  if (const erasure::Profile fits = fitting_class(state); fits.total() > profile_of(state).total()) set_profile(state, fits);
+  const erasure::Profile fits = fitting_class(state, facts);
+  if (fits.total() > profile_of(state).total()) set_profile(state, fits);
   const std::size_t left = count_in_use(state);
   if (left < profile_of(state).total()) return too_few_drives(state, left);
   TRY_OK(check_classes(state, left));

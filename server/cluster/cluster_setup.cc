@@ -12,8 +12,9 @@ namespace {
 
 namespace cluster = metadata::cluster;
 
-cluster::Facts facts_at(Clock& clock) {
+cluster::Facts facts_at(Clock& clock, std::set<DriveId> unconfirmed) {
   cluster::Facts facts;
+  facts.unconfirmed = std::move(unconfirmed);
   facts.now_us = clock.wall();
   return facts;
 }
@@ -56,7 +57,7 @@ task<Result<void>> found_cluster(metadata::Metadata& metadata, const Config& con
     state.set_parity_shards(profile.parity);
     metadata::NodeInfo node = describe_node(config);
     node.set_id(1);
-    TRY(auto change, cluster::found(std::move(state), std::move(node), drives, facts_at(clock)));
+    TRY(auto change, cluster::found(std::move(state), std::move(node), drives, facts_at(clock, {})));
     state = std::move(change.state);
     return {};
   };
@@ -68,7 +69,7 @@ task<Result<void>> found_cluster(metadata::Metadata& metadata, const Config& con
 }
 
 task<Result<void>> announce_drives(metadata::Metadata& metadata, NodeId node, std::vector<metadata::DriveInfo> drives,
-                                   Clock& clock) {
+                                   std::set<DriveId> down, Clock& clock) {
   const auto announce = [&](metadata::ClusterState& state) -> Result<void> {
     std::vector<metadata::DriveInfo> unknown;
     for (const metadata::DriveInfo& drive : drives) {
@@ -77,7 +78,7 @@ task<Result<void>> announce_drives(metadata::Metadata& metadata, NodeId node, st
       if (!known) unknown.push_back(drive);
     }
     if (unknown.empty()) return {};
-    TRY(auto change, cluster::add_drives(std::move(state), node, std::move(unknown), facts_at(clock)));
+    TRY(auto change, cluster::add_drives(std::move(state), node, std::move(unknown), facts_at(clock, down)));
     state = std::move(change.state);
     return {};
   };
@@ -100,7 +101,8 @@ task<Result<void>> announce_paths(metadata::Metadata& metadata, metadata::Cluste
 
 task<Result<void>> replace_drive(metadata::Metadata& metadata, DriveId lost, metadata::DriveInfo fresh, Clock& clock) {
   const auto replace = [&](metadata::ClusterState& state) -> Result<void> {
-    TRY(auto change, cluster::replace_drive(std::move(state), lost, fresh, facts_at(clock)));
+    const cluster::Facts facts = facts_at(clock, cluster::drives_except(state, {}));
+    TRY(auto change, cluster::replace_drive(std::move(state), lost, fresh, facts));
     state = std::move(change.state);
     return {};
   };
@@ -111,7 +113,8 @@ task<Result<void>> replace_drive(metadata::Metadata& metadata, DriveId lost, met
 
 task<Result<void>> describe_anew(metadata::Metadata& metadata, metadata::NodeInfo now, Clock& clock) {
   const auto describe = [&](metadata::ClusterState& state) -> Result<void> {
-    TRY(auto change, cluster::describe_anew(std::move(state), now, facts_at(clock)));
+    const cluster::Facts facts = facts_at(clock, cluster::drives_except(state, {}));
+    TRY(auto change, cluster::describe_anew(std::move(state), now, facts));
     state = std::move(change.state);
     return {};
   };

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,9 +23,10 @@ metadata::DriveInfo describe_drive(const OpenDrive& drive, NodeId node);
 task<Result<void>> found_cluster(metadata::Metadata& metadata, const Config& config, ClusterId cluster, erasure::Profile profile,
                                  std::vector<metadata::DriveInfo> drives, Clock& clock);
 
-// Those that the cluster does not know yet. They take data at once, and get their share of what there is.
+// Those that the cluster does not know yet. They take data at once, and get their share of what there is. The drives in `down`
+// do not count for widening the class.
 task<Result<void>> announce_drives(metadata::Metadata& metadata, NodeId node, std::vector<metadata::DriveInfo> drives,
-                                   Clock& clock);
+                                   std::set<DriveId> down, Clock& clock);
 
 // Records where this node's drives are mounted now, if `state` says otherwise.
 task<Result<void>> announce_paths(metadata::Metadata& metadata, metadata::ClusterState state, NodeId node,

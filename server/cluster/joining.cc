@@ -194,6 +194,7 @@ task<Result<JoinReply>> JoinService::admit(Context ctx, JoinRequest request) {
     request.mutable_node()->set_id(reply.node());
     metadata::cluster::Facts facts;
     facts.now_us = clock_.wall();
+    facts.unconfirmed = metadata::cluster::drives_except(state, {});
     TRY(auto change, metadata::cluster::add_node(std::move(state), request.node(), {}, facts));
     state = std::move(change.state);
     return {};

@@ -89,6 +89,22 @@ task<void> leave_out_internal(metadata::Metadata& metadata, Context ctx, metadat
   for (const metadata::BucketCount& count : counted->counts) all.objects -= std::min(all.objects, count.objects);
 }
 
+// Waits for a fresh heartbeat from every node that is up. Returns those that sent none.
+task<std::vector<NodeId>> wait_for_heartbeats(Clock& clock, std::function<std::vector<NodeReport>()> reports) {
+  const TimePoint asked = clock.now();
+  std::vector<NodeId> silent;
+  for (;;) {
+    const Duration waited = clock.now() - asked;
+    silent.clear();
+    for (const NodeReport& report : reports()) {
+      if (report.up && (!report.heard || report.silent_for > waited)) silent.push_back(report.node);
+    }
+    if (silent.empty() || waited >= kHeartbeatWait) break;
+    co_await clock.sleep(kHeartbeatPoll);
+  }
+  co_return silent;
+}
+
 }  // namespace
 
 // --- Looking ---
@@ -123,17 +139,7 @@ task<Result<ClusterView>> NodeClusterControl::view(Context ctx) {
 }
 
 task<Result<ClusterView>> NodeClusterControl::confirmed_view(Context ctx) {
-  const TimePoint asked = options_.clock->now();
-  std::vector<NodeId> silent;
-  for (;;) {
-    const Duration waited = options_.clock->now() - asked;
-    silent.clear();
-    for (const NodeReport& report : options_.reports()) {
-      if (report.up && (!report.heard || report.silent_for > waited)) silent.push_back(report.node);
-    }
-    if (silent.empty() || waited >= kHeartbeatWait) break;
-    co_await options_.clock->sleep(kHeartbeatPoll);
-  }
+  const std::vector<NodeId> silent = co_await wait_for_heartbeats(*options_.clock, options_.reports);
   CO_TRY(ClusterView seen, co_await view(ctx));
   for (NodeView& node : seen.nodes) node.silent = std::find(silent.begin(), silent.end(), node.id) != silent.end();
   co_return seen;
@@ -265,6 +271,7 @@ PlanFacts NodeClusterControl::facts(const ClusterState& state, std::uint64_t ver
     const metadata::NodeInfo* node = cluster::find_node(state, report.node);
     if (report.up && node != nullptr && node->chunkserver() && !node->out()) out.facts.workers.push_back(report.node);
   }
+  out.facts.unconfirmed = cluster::drives_except(state, out.working);
   return out;
 }
 
@@ -356,6 +363,11 @@ task<Result<PlannedChange>> NodeClusterControl::planned(Context ctx, metadata::M
 
 task<Result<Plan>> NodeClusterControl::plan(Context ctx, Change change) {
   CO_TRY(auto current, co_await options_.metadata->cluster_state(ctx));
+  // The new class depends on which drives work, and one that was added a moment ago has not been reported yet.
+  if (change.kind == ChangeKind::add_drive && !facts(current.state, current.version).facts.unconfirmed.empty()) {
+    co_await wait_for_heartbeats(*options_.clock, options_.reports);
+    CO_TRY(current, co_await options_.metadata->cluster_state(ctx));
+  }
   CO_TRY(PlannedChange planned_change, co_await planned(ctx, std::move(current), std::move(change), Drive::look));
   co_return std::move(planned_change.plan);
 }

@@ -2,6 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/bytes.h"
+#include "metadata/cluster/classes.h"
 #include "metadata/cluster/fence.h"
 #include "metadata/cluster/narrowing.h"
 #include "tests/unit/cluster/states.h"
@@ -48,7 +49,7 @@ TEST_CASE("a cluster of more nodes than the class is wide shrinks below it: nine
     const bool narrows = node == 6;
     CHECK(state.has_narrowing() == narrows);
     if (narrows) {
-      CHECK(change->plan.summary == "storage class becomes 2+2, 10.0 GiB are re-encoded; node n6 drained: 1 drive");
+      CHECK(change->plan.summary == "storage class becomes 2+2, its data is re-encoded; node n6 drained: 1 drive");
       CHECK(change->plan.profile_before == erasure::Profile{4, 2});
       CHECK(change->plan.profile_after == erasure::Profile{2, 2});
       CHECK(change->plan.drives_after == 5);
@@ -170,6 +171,31 @@ TEST_CASE("what is stored more than once is not brought down to once") {
   const auto change = drain_drive(state, drive_id(2), {});
   REQUIRE_FALSE(change.has_value());
   CHECK(change.error().code == Errc::denied);
+}
+
+TEST_CASE("a drive counts for widening only while it works") {
+  Facts facts;
+  facts.unconfirmed = {drive_id(2)};
+  ClusterState state = add_drives(cluster_of(1, 3), NodeId{1}, drive_infos(4, 1), facts)->state;
+  CHECK(width_of(state) == erasure::Profile{2, 1});
+  CHECK(mark_drive_out(state, drive_id(2), facts).has_value());
+  CHECK_FALSE(widen_standard(state, facts).value());
+  CHECK(widen_standard(state, {}).value());
+  CHECK(width_of(state) == erasure::Profile{2, 2});
+  check_fits(state);
+}
+
+TEST_CASE("a fenced node does not count for widening") {
+  ClusterState state = cluster_of(3, 1);
+  state.mutable_nodes(0)->set_fenced(true);
+  CHECK(width_of(add_node(state, node_info(), drive_infos(4, 1), {})->state) == erasure::Profile{1, 1});
+}
+
+TEST_CASE("nodes that are down never make the class wider than it would be with them") {
+  const ClusterState state = cluster_of(2, 1);
+  Facts facts;
+  facts.unconfirmed = drives_except(state, {});
+  CHECK(width_of(add_node(state, node_info(), drive_infos(3, 12), facts)->state) == erasure::Profile{1, 1});
 }
 
 TEST_CASE("a drive or node that is lost narrows nothing by itself") {
