@@ -7,8 +7,10 @@ import struct
 
 from health import codes, settled, survives
 from load import KIB, check_sweep
+from operator_cli import joiner
 from outcome import check, check_equal, run_test, say, wait_until
 from scenario import filled
+from server import free_port
 from tenancy import Admin
 
 CODE = "METADATA_COPY_FAILED"
@@ -49,9 +51,9 @@ def wipe(drive):
     drive.mkdir()
 
 
-def stopped_store(directory):
+def stopped_store(directory, arguments=()):
     """A stopped server, its ledger and its metadata drives, of which the first has the open copy."""
-    server, ledger = filled(directory, count=40, sizes=(2 * KIB, 30 * KIB))
+    server, ledger = filled(directory, count=40, sizes=(2 * KIB, 30 * KIB), arguments=list(arguments))
     wait_healthy(server)
     server.stop()
     drives = [drive for drive in server.drives if state_of(drive).exists()]
@@ -142,9 +144,9 @@ def damage_is_not_copied(directory):
     check_serves_without(server, ledger, drives[:2])
 
 
-def rotting_store(directory, copy, alone=False):
+def rotting_store(directory, copy, alone=False, arguments=()):
     """A running server with damage that no read meets, as the rows are in its cache."""
-    server, ledger, drives = stopped_store(directory)
+    server, ledger, drives = stopped_store(directory, arguments)
     for drive in drives[1:] if alone else ():
         wipe(drive)
     server.start()
@@ -172,11 +174,33 @@ def unread_damage_is_found(server, ledger, drives, _table):
     server.stop()
 
 
+def begin_join(directory):
+    listen = ("--cluster-listen", f"127.0.0.1:{free_port()}")
+    first, ledger, drives, _ = rotting_store(directory / "first", copy=0, arguments=listen)
+    second = joiner(first, directory / "second", 1)
+    second.start(wait=False)
+    wait_alarm(first, drives[0], "outgoing")  # the folder of a snapshot
+    return first, second, ledger
+
+
+def sound_snapshot_arrives(first, second, ledger):
+    def has_caught_up():
+        members = json.loads(Admin(first).run("--json", "raft", "status"))["items"][0]["members"]
+        return [member.get("behind") for member in members] == [0, 0]
+
+    wait_until(has_caught_up, PATIENCE, "the new node has the metadata", step=0.5)
+    second.wait_ready(PATIENCE)
+    check_sweep(ledger, second.s3(), "through the new node")
+    second.kill()
+    first.kill()
+
+
 def body(directory):
     # These idle until they verify their tables.
     standby = rotting_store(directory / "standby", copy=1)
     unread = rotting_store(directory / "unread", copy=0)
     last = rotting_store(directory / "last", copy=0, alone=True)
+    joining = begin_join(directory / "joined")
     damage_is_not_copied(directory / "copied")
     restart_replaces(directory / "stopped", crash=False)
     restart_replaces(directory / "killed", crash=True)
@@ -184,6 +208,7 @@ def body(directory):
     standby_is_repaired(*standby)
     unread_damage_is_found(*unread)
     last_copy_is_named(*last)
+    sound_snapshot_arrives(*joining)
 
 
 if __name__ == "__main__":
