@@ -1,5 +1,6 @@
 // Any bytes as the body of a request: every parser of bodies either refuses them or gives values that keep its promises,
 // and what it gives can be written as XML and read again. The first byte chooses the parser.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -18,6 +19,12 @@ namespace {
 using namespace gabion;
 using namespace gabion::gateway::s3;
 
+bool fits_xml(std::string_view text) {
+  const auto is_forbidden = [](unsigned char c) { return c < ' ' && c != '\t' && c != '\n' && c != '\r'; };
+  return std::ranges::none_of(text, is_forbidden) && text.find("\uFFFE") == std::string_view::npos &&
+         text.find("\uFFFF") == std::string_view::npos;
+}
+
 void check_delete(std::string body) {
   const auto parsed = parse_delete(std::move(body));
   if (!parsed) return;
@@ -27,7 +34,9 @@ void check_delete(std::string body) {
     XmlWriter xml("Root");
     xml.text("Key", key.key);
     const auto again = XmlDocument::parse(std::move(xml).finish(), "Root");
-    if (again) GABION_CHECK(again->root().child("Key").text() == key.key, "a key comes back as it was");
+    if (!again) continue;
+    const bool is_same = again->root().child("Key").text() == key.key;
+    GABION_CHECK(is_same == fits_xml(key.key), "a key comes back as it was, unless XML cannot hold it");
   }
 }
 
