@@ -20,9 +20,9 @@ class ParsedUrl {
   // Empty if the URL has no such part.
   std::string get(CURLUPart part, unsigned flags = 0) const {
     char* text = nullptr;
-    if (curl_url_get(url_.get(), part, &text, flags) != CURLUE_OK) return {};
-    const std::unique_ptr<char, decltype(&curl_free)> owned(text, curl_free);
-    return text;
+    const CURLUcode code = curl_url_get(url_.get(), part, &text, flags);
+    const std::unique_ptr<char, decltype(&curl_free)> owned(text, curl_free);  // also set when Punycode fails
+    return code == CURLUE_OK ? text : "";
   }
 
  private:
