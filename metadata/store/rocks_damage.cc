@@ -52,7 +52,7 @@ Result<std::string> RocksStateStorage::verify_next(std::size_t drive, const std:
   }
   std::erase_if(names, [&](const std::string& name) { return name <= after || !name.ends_with(".sst"); });
   if (names.empty()) return std::string();
-  const std::string name = std::ranges::min(names);
+  std::string name = std::ranges::min(names);
   const auto verified = verify_table(full_path(drive, directory + "/" + name));
   if (verified || verified.error().code != Errc::corrupt) return name;
   if (!current->mark.primary) TRY_OK(replace_file(*places_[drive].disk, directory + kDamagedFile, std::string()));
