@@ -34,6 +34,10 @@ task<void> LocalMetadata::scrub_table() {
   StateHost& host = group.state();
   if (group.id() != scrub_.group) scrub_ = {scrub_.due, group.id(), 0, {}};
   const auto table = co_await host.verify_next(scrub_.drive, scrub_.table);
+  if (!table && table.error().code == Errc::would_block) {
+    scrub_.due = began;
+    co_return;
+  }
   if (!table && table.error().code == Errc::corrupt) {
     co_await group.note_damage(host, scrub_.drive, table.error().message);
     if (host.copy_needed()) node_->checkpoint_soon();

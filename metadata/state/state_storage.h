@@ -86,8 +86,9 @@ class StateStorage {
   virtual Room room(std::size_t) { return Room::ample; }
   // Durably makes mark() return corrupt until the drive's copy is replaced. The copy can still be opened, as the last resort.
   virtual Result<void> set_damaged(std::size_t) { return {}; }
-  // Verifies the drive's first table whose name sorts behind `after`, and returns its name; empty if there is none. corrupt: the
-  // table is damaged. A copy that is not open is then marked as by set_damaged().
+  // Verifies the table that follows `after`, and returns its name; empty if there is none. Names descend, so that new tables
+  // cannot prolong a pass. would_block: the copy is being written. corrupt: the table is damaged. A copy that is not open is then
+  // marked as by set_damaged().
   virtual Result<std::string> verify_next(std::size_t, const std::string& /*after*/) { return std::string(); }
   // Makes the drive hold nothing.
   virtual Result<void> clear(std::size_t drive) = 0;

@@ -39,7 +39,9 @@ Result<void> RocksStateStorage::set_damaged(std::size_t drive) {
 }
 
 Result<std::string> RocksStateStorage::verify_next(std::size_t drive, const std::string& after) {
-  const std::lock_guard lock(slots_[drive].mutex);
+  // Waiting for a large copy to arrive would make the drive look hung.
+  const std::unique_lock lock(slots_[drive].mutex, std::try_to_lock);
+  if (!lock) return Error(Errc::would_block, "the copy is being written");
   TRY(const auto current, load(drive));
   if (!current) return std::string();
   const std::string directory = directory_path(current->directory);
@@ -50,9 +52,9 @@ Result<std::string> RocksStateStorage::verify_next(std::size_t drive, const std:
   } else if (!current->mark.primary) {
     TRY(names, places_[drive].disk->list(directory));
   }
-  std::erase_if(names, [&](const std::string& name) { return name <= after || !name.ends_with(".sst"); });
+  std::erase_if(names, [&](const std::string& name) { return (!after.empty() && name >= after) || !name.ends_with(".sst"); });
   if (names.empty()) return std::string();
-  std::string name = std::ranges::min(names);
+  std::string name = std::ranges::max(names);
   const auto verified = verify_table(full_path(drive, directory + "/" + name));
   if (verified || verified.error().code != Errc::corrupt) return name;
   if (!current->mark.primary) TRY_OK(replace_file(*places_[drive].disk, directory + kDamagedFile, std::string()));

@@ -4,6 +4,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <filesystem>
 #include <fstream>
+#include <future>
 
 #include "metadata/remote/rpc.pb.h"
 #include "metadata/store/rocks_state.h"
@@ -364,6 +365,26 @@ TEST_CASE("a damaged table is not sent to another node, and its owner is told") 
   REQUIRE_FALSE(fetched.has_value());
   CHECK(fetched.error().code == Errc::corrupt);
   CHECK(rig.damage.find(table.filename().string()) != std::string::npos);
+}
+
+TEST_CASE("verification is not prolonged by new tables, and does not wait for a copy") {
+  Rig rig;
+  StateStorage& storage = rig.source->storage();
+  std::string table = storage.verify_next(0, "").value();
+  put(*rig.open, 0, 10, "later ");
+  REQUIRE(rig.open->flush().has_value());
+  int verified = 0;
+  for (; !table.empty(); table = storage.verify_next(0, table).value()) ++verified;
+  CHECK(verified == 2);
+
+  std::future<Result<std::string>> during;
+  storage.copy(0, {}, 1, [&] {
+    during = std::async(std::launch::async, [&] { return storage.verify_next(0, ""); });
+    return during.wait_for(60s) == std::future_status::ready;
+  });
+  const auto result = during.get();
+  REQUIRE_FALSE(result.has_value());
+  CHECK(result.error().code == Errc::would_block);
 }
 
 TEST_CASE("a source that lies about its files is not believed") {
