@@ -29,6 +29,7 @@ class Collector {
   struct CollectorOptions {
     Duration interval = std::chrono::seconds(60);
     Duration grace = std::chrono::hours(1);  // at least 30 minutes for contents that other groups may hold
+    Duration moved_grace = std::chrono::minutes(30);  // of contents that another group uses, also while a drive is full
     Duration loan_age = metadata::kLoanAge;  // of manifests lent for a copy that was never ended
     Duration kept_age = std::chrono::hours(24);  // of blocks kept for a write that has neither committed nor ended since
     Duration journal_age = std::chrono::hours(7 * 24);  // who follows the journals has so long to hear of a change

@@ -68,6 +68,7 @@ struct HolderWalk {
   unsigned present = 0, neighbours_present = 0;
   bool is_open = true;  // the verdict is not final
   bool is_held = false;
+  bool is_live = false;  // in another group
 
   void close(GcVerdict verdict) {
     if (std::exchange(is_open, false)) entry->verdict = verdict;
@@ -101,6 +102,7 @@ class HolderSearch {
     co_await follow_links();
     CO_CHECK(co_await ask_all_groups());
     for (HolderWalk& walk : walks_) {
+      if (walk.is_live && walk.last_use > needs_.moved_due_us) walk.close(GcVerdict::too_young);
       if (!walk.is_open || !walk.is_held) continue;
       const unsigned degree = walk.all_are_neighbours ? walk.present : walk.neighbours_present;
       const bool connects_others = degree > 1 && !planted(Bug::collect_without_traces);
@@ -142,6 +144,7 @@ class HolderSearch {
     if (holding->kind() == Holding::QUEUED && is_older && !planted(Bug::collect_out_of_order)) walk.close(GcVerdict::older_first);
     if (holding->kind() == Holding::TRACE) entry.traces.push_back(group);
     walk.is_held = walk.is_held || holding->kind() != Holding::TRACE;
+    walk.is_live = walk.is_live || holding->kind() == Holding::LIVE;
     ++walk.present;
     // Contents travel only between groups that link to each other. A link that a child has inherited goes one way.
     bool links_back = false;

@@ -60,6 +60,7 @@ struct HolderSearchNeeds {
   const GroupTable& table;  // read after the entries were confirmed
   GroupFailures& failures;
   WallMicros shared_due_us;  // shared contents that were in use after this time are too young
+  WallMicros moved_due_us;   // likewise if they live in another group; the check of a drive needs their entries
   std::size_t page_size;
   std::function<bool()> is_stopping;
 };

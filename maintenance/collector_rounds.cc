@@ -252,7 +252,8 @@ task<Result<void>> Collector::judge_round(Context ctx, const Pass& pass, Round& 
   for (Batch& batch : round.batches) batch.has_links = table.has_links();
   const WallMicros now = core_.deps.clock.believed(), due = now - std::min(now, wall_span(pass.shared_grace));
   const auto is_stopping = [this] { return background_.stopping(); };
-  const HolderSearchNeeds needs{core_.deps.metadata, table, failures_, due, options_.batch, is_stopping};
+  const WallMicros moved_due = now - std::min(now, wall_span(options_.moved_grace));
+  const HolderSearchNeeds needs{core_.deps.metadata, table, failures_, due, moved_due, options_.batch, is_stopping};
   CO_CHECK(co_await find_holders(ctx, needs, std::move(confirmed)));
   // The collector of an earlier release drops an entry after its grace period without waiting for older ones.
   if (table.was_split() && !table.has_links() && core_.deps.clock.wall() - began > wall_span(pass.shared_grace) / 2) {

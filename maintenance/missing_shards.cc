@@ -3,6 +3,7 @@
 #include "gateway/data/group_walk.h"
 #include "gateway/data/shard_presence.h"
 #include "maintenance/block_walk.h"
+#include "maintenance/record_repairs.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -103,18 +104,10 @@ class MissingShardSearch {
     co_return missing;
   }
 
-  // To every group, as a split may have moved the manifest. A group ignores the intents of manifests that it does not have.
   task<Result<void>> commit() {
     if (repairs_.intents().empty()) co_return Result<void>();
-    metadata::Command command;
-    command.mutable_add_repairs()->Swap(&repairs_);
-    GroupWalk groups(core_.deps.metadata);
-    for (;;) {
-      CO_TRY(const auto group, co_await groups.next(comparison_step(core_)));
-      if (!group) co_return Result<void>();
-      command.set_group(*group);
-      CO_CHECK(co_await core_.deps.metadata.commit(comparison_step(core_), command));
-    }
+    const auto context = [this] { return comparison_step(core_); };
+    co_return co_await record_repairs(core_.deps.metadata, context, std::exchange(repairs_, {}));
   }
 
   Core& core_;

@@ -5,6 +5,7 @@
 #include "common/log.h"
 #include "gateway/data/encode.h"
 #include "gateway/data/group_walk.h"
+#include "maintenance/record_repairs.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -77,21 +78,11 @@ task<void> Repairer::cycle() {
 task<Result<void>> Repairer::flush(Context ctx) {
   const auto intents = core_.repairs.take();
   if (intents.empty()) co_return Result<void>();
-  const auto recorded = co_await record(ctx, intents);
+  metadata::AddRepairs repairs;
+  repairs.mutable_intents()->Add(intents.begin(), intents.end());
+  const auto recorded = co_await record_repairs(core_.deps.metadata, [ctx] { return ctx; }, std::move(repairs));
   if (!recorded) core_.repairs.put_back(intents);
   co_return recorded;
-}
-
-task<Result<void>> Repairer::record(Context ctx, std::vector<metadata::RepairIntent> intents) {
-  metadata::Command command;
-  for (metadata::RepairIntent& intent : intents) *command.mutable_add_repairs()->add_intents() = std::move(intent);
-  GroupWalk groups(core_.deps.metadata);
-  for (;;) {
-    CO_TRY(const auto group, co_await groups.next(ctx));
-    if (!group) co_return Result<void>();
-    command.set_group(*group);
-    CO_CHECK(co_await core_.deps.metadata.commit(ctx, command));
-  }
 }
 
 void Repairer::set_share(Share share) {

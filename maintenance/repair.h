@@ -63,8 +63,6 @@ class Repairer {
   enum class Outcome { done, gone, kept, lost };
 
   task<void> cycle();
-  // In all groups: one that does not have the manifest of an intent leaves it.
-  task<Result<void>> record(Context ctx, std::vector<metadata::RepairIntent> intents);
   // Nothing has changed since the intent had to be left: its homes are dead as they were.
   bool hopeless(const metadata::RepairIntent& intent);
   // Nothing but what is beyond repair was left, in this member's share.

@@ -50,14 +50,19 @@ const std::vector<GroupId>& destinations_of(const Ranges& known, const Command& 
                                   : known.find(command.put_part().bucket(), command.put_part().key()).owners;
 }
 
-// Adds the pending repairs of the adopted blocks to a PutObject or PutPart. It costs one read if a lender has none, and at most
-// one for each block.
-template <class Put>
-task<Result<void>> bring_repairs(Metadata& metadata, Context ctx, Put& put) {
-  std::map<GroupId, std::set<std::string>> blocks_by_lender;
-  for (const AdoptedManifest& each : put.adopted()) {
-    for (const Block& block : each.manifest().blocks()) blocks_by_lender[each.lender()].insert(block.id());
+using BlocksByLender = std::map<GroupId, std::set<std::string>>;
+
+BlocksByLender adopted_blocks(const Command& command) {
+  BlocksByLender blocks;
+  for (const AdoptedManifest& each : command.has_put_object() ? command.put_object().adopted() : command.put_part().adopted()) {
+    for (const Block& block : each.manifest().blocks()) blocks[each.lender()].insert(block.id());
   }
+  return blocks;
+}
+
+// It costs one read if a lender has no pending repairs, and at most one for each block.
+task<Result<AddRepairs>> pending_repairs(Metadata& metadata, Context ctx, BlocksByLender blocks_by_lender) {
+  AddRepairs pending;
   for (const auto& [lender, blocks] : blocks_by_lender) {
     std::string after;
     for (auto next = blocks.begin(); next != blocks.end(); next = blocks.upper_bound(after)) {
@@ -66,12 +71,24 @@ task<Result<void>> bring_repairs(Metadata& metadata, Context ctx, Put& put) {
       if (page.empty()) break;
       after = page.back().block();
       for (const RepairIntent& intent : page) {
-        if (blocks.contains(intent.block())) *put.add_intents() = intent;
+        if (blocks.contains(intent.block())) *pending.add_intents() = intent;
       }
     }
   }
-  std::sort(put.mutable_intents()->begin(), put.mutable_intents()->end(),
+  std::sort(pending.mutable_intents()->begin(), pending.mutable_intents()->end(),
             [](const RepairIntent& a, const RepairIntent& b) { return a.manifest() < b.manifest(); });
+  co_return pending;
+}
+
+// For the repairs that were recorded while the copy's command was on its way. The loans keep them in the lenders until now.
+task<Result<void>> forward_repairs(Metadata& metadata, Context ctx, BlocksByLender blocks, std::vector<GroupId> destinations) {
+  Command command;
+  CO_TRY(*command.mutable_add_repairs(), co_await pending_repairs(metadata, ctx, std::move(blocks)));
+  if (command.add_repairs().intents().empty()) co_return Result<void>();
+  for (const GroupId group : destinations) {
+    command.set_group(group);
+    CO_CHECK(co_await metadata.commit(ctx, command));
+  }
   co_return Result<void>();
 }
 
@@ -94,10 +111,20 @@ task<Result<CommandResult>> RoutedMetadata::commit_copy_by(Context ctx, const Ta
   if (command.time_us() == 0) command.set_time_us(options_.clock->wall());
   auto borrowed = co_await borrow_sources(ctx, known, command, loans);
   if (borrowed && *borrowed == APPLIED && !loans.empty()) borrowed = co_await link_copy(ctx, known, command, loans);
+  BlocksByLender blocks = adopted_blocks(command);
+  const auto& destinations = destinations_of(known, command);
   Result<CommandResult> result = CommandResult();
   if (!borrowed) result = borrowed.error();
   else if (*borrowed != APPLIED) result->set_outcome(*borrowed);
   else result = co_await commit_by_key(ctx, std::move(command));
+  if (result && result->outcome() == APPLIED && !blocks.empty()) {
+    const auto forwarded = co_await forward_repairs(*this, ctx, std::move(blocks), destinations);
+    if (!forwarded) {
+      // The loans stay until they expire, and with them the lenders' intents.
+      LOG(info, "metadata", "cannot check a copy for pending repairs", field("error", forwarded.error().message));
+      co_return result;
+    }
+  }
   // It may be applied later, and needs what was lent until then: the collector ends what nobody ended.
   const bool decided = result || result.error().code != Errc::unknown_outcome;
   if (decided) co_await give_back(ctx, std::move(loans));
@@ -197,9 +224,9 @@ task<Result<Outcome>> RoutedMetadata::link_copy(Context ctx, const Table& known,
     CO_TRY(const auto linked, co_await commit(ctx, std::move(link)));
     if (linked.outcome() != APPLIED) co_return Error(Errc::unavailable, "the copy outlasted its lease on the source; try again");
   }
-  auto bring = command.has_put_object() ? bring_repairs(*this, ctx, *command.mutable_put_object())
-                                        : bring_repairs(*this, ctx, *command.mutable_put_part());
-  CO_CHECK(co_await std::move(bring));
+  CO_TRY(const AddRepairs pending, co_await pending_repairs(*this, ctx, adopted_blocks(command)));
+  if (command.has_put_object()) command.mutable_put_object()->mutable_intents()->MergeFrom(pending.intents());
+  else command.mutable_put_part()->mutable_intents()->MergeFrom(pending.intents());
   co_return APPLIED;
 }
 

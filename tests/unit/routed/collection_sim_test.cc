@@ -110,7 +110,8 @@ class CollectionSimulation : LinkWorld {
 
   // A full store has the shortest grace period. Below level 2 only one node collects.
   task<Result<void>> run_collector(int node) {
-    Collector own(store, {.loan_age = std::chrono::minutes(1),
+    Collector own(store, {.moved_grace = std::chrono::minutes(node == 2 ? 30 : 0),
+                          .loan_age = std::chrono::minutes(1),
                           .kept_age = std::chrono::minutes(1),
                           .batch = 3,
                           .round_batches = 2,

@@ -15,10 +15,10 @@ struct MovingWorld : LinkWorld {
     put_parts("z", text_of(kSize), text_of(kSize));
     drives[0]->wipe();
   }
-  void check_drive(std::function<bool()> stopping) {
-    const DriveId drive = placement.view()->ring->drives()[0].id;
-    REQUIRE(world.run(queue_missing_shards(store.core(), {drive}, std::move(stopping))).has_value());
+  task<Result<std::uint64_t>> queue_repairs(std::function<bool()> stopping) {
+    return queue_missing_shards(store.core(), {placement.view()->ring->drives()[0].id}, std::move(stopping));
   }
+  void check_drive(std::function<bool()> stopping) { REQUIRE(world.run(queue_repairs(std::move(stopping))).has_value()); }
   std::size_t repaired_shards() {
     REQUIRE(world.run(Repairer(store, {}).run_once({})).value());
     return drives[0]->shards().size();
@@ -37,6 +37,58 @@ TEST_CASE("a copy to another group takes the pending repairs of its blocks along
   }
   w.erase("z");
   CHECK(w.repaired_shards() == 2);
+}
+
+TEST_CASE("a repair that is recorded during a copy reaches the copy's group") {
+  MovingWorld w;
+  const Command copy = w.copy_of("z", "a");
+  bool has_crossed = false;
+  SECTION("while the copy's command is on its way") {
+    w.groups.before_commit = [&](Command command) -> task<void> {
+      if (!command.has_put_object()) co_return;
+      has_crossed = (co_await w.queue_repairs([] { return false; })).has_value();
+    };
+    REQUIRE(w.commit(copy).outcome() == APPLIED);
+  }
+  SECTION("when the whole copy falls between the commands to the two groups") {
+    w.groups.before_commit = [&](Command command) -> task<void> {
+      if (!command.has_add_repairs() || command.group() == kRootGroup || has_crossed) co_return;
+      has_crossed = (co_await w.gateway.metadata().commit({}, copy)).has_value();
+    };
+    w.check_drive([] { return false; });
+  }
+  REQUIRE(has_crossed);
+  w.erase("z");
+  CHECK(w.repaired_shards() == 2);
+}
+
+TEST_CASE("a copy finds its pending repairs among many others") {
+  MovingWorld w;
+  for (int i = 0; i < 300; ++i) w.put_bytes("y" + std::to_string(i), std::string(20'000, 'y'));
+  w.drives[0]->wipe();
+  w.check_drive([] { return false; });
+  const auto pending = [&](GroupId group) { return w.world.run(w.gateway.metadata().repairs({}, group, {}, 1000))->size(); };
+  REQUIRE(pending(w.groups.all().back()) > 100);
+  REQUIRE(w.commit(w.copy_of("z", "a")).outcome() == APPLIED);
+  CHECK(pending(kRootGroup) == 2);
+}
+
+TEST_CASE("a full store keeps the GC entries of a moved object for the check of a drive, until the object is deleted") {
+  MovingWorld w;
+  Collector full(w.store, {.is_full = [] { return true; }});
+  const auto collect_soon = [&] {
+    for (int pass = 0; pass < 3; ++pass) {
+      w.world.run_for(std::chrono::seconds(11));
+      REQUIRE(w.world.run(full.run_once({})).has_value());
+    }
+  };
+  REQUIRE(w.commit(w.copy_of("z", "a")).outcome() == APPLIED);
+  w.erase("z");
+  collect_soon();
+  CHECK(w.queued() == 2);
+  w.erase("a");
+  collect_soon();
+  CHECK(w.shards() == 0);
 }
 
 TEST_CASE("the check of a drive finds an object that moves to a group which it has passed") {
