@@ -20,6 +20,7 @@ namespace gabion::metadata {
 struct StateMark {
   std::uint64_t index = 0;
   bool primary = false;
+  bool has_damaged_table = false;  // it can still be opened
 };
 
 // What there is space for: anything, only commands that lead to more of it, or nothing.

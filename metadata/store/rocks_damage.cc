@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "common/log.h"
 #include "common/rocks/retrying_env.h"
 #include "metadata/store/rocks_state.h"
 
@@ -11,6 +12,8 @@ namespace gabion::metadata {
 namespace {
 
 constexpr const char* kDamagedFile = "/damaged";  // in the numbered directory, so that it ends with that copy
+constexpr const char* kSuspectFile = "/suspect";
+constexpr std::size_t kTableNameMax = 255;
 
 }  // namespace
 
@@ -23,6 +26,23 @@ Result<void> RocksStateStorage::verify_table(const std::string& path) {
   std::error_code failure;
   const bool exists = std::filesystem::exists(path, failure);
   return Error(exists ? Errc::corrupt : Errc::unavailable, "a table fails verification: " + status.ToString());
+}
+
+Result<void> RocksStateStorage::verify_and_record(std::size_t drive, const std::string& directory, const std::string& name) {
+  auto verified = verify_table(full_path(drive, directory + "/" + name));
+  if (verified || verified.error().code != Errc::corrupt) return verified;
+  if (const auto recorded = replace_file(*places_[drive].disk, root_ + kSuspectFile, name); !recorded) {
+    LOG(warn, "metadata", "cannot record the name of a damaged table", field("error", recorded.error().message));
+  }
+  return verified;
+}
+
+// The table is read again, so the result follows the data, also after a read error that has ended.
+bool RocksStateStorage::has_damaged_table(std::size_t drive, const Current& current) const {
+  const auto name = read_file(*places_[drive].disk, root_ + kSuspectFile, kTableNameMax);
+  if (!name || !name->ends_with(".sst")) return false;
+  const auto verified = verify_table(full_path(drive, directory_path(current.directory) + "/" + *name));
+  return !verified && verified.error().code == Errc::corrupt;
 }
 
 Result<bool> RocksStateStorage::is_marked_damaged(std::size_t drive, const Current& current) const {
@@ -55,7 +75,7 @@ Result<std::string> RocksStateStorage::verify_next(std::size_t drive, const std:
   std::erase_if(names, [&](const std::string& name) { return (!after.empty() && name >= after) || !name.ends_with(".sst"); });
   if (names.empty()) return std::string();
   std::string name = std::ranges::max(names);
-  const auto verified = verify_table(full_path(drive, directory + "/" + name));
+  const auto verified = verify_and_record(drive, directory, name);
   if (verified || verified.error().code != Errc::corrupt) return name;
   if (!current->mark.primary) TRY_OK(replace_file(*places_[drive].disk, directory + kDamagedFile, std::string()));
   return verified.error();

@@ -145,6 +145,7 @@ Result<std::optional<StateMark>> RocksStateStorage::mark(std::size_t drive) {
   if (!current) return std::optional<StateMark>();
   TRY(const bool is_damaged, is_marked_damaged(drive, *current));
   if (is_damaged) return Error(Errc::corrupt, full_path(drive, directory_path(current->directory)) + " is marked as damaged");
+  current->mark.has_damaged_table = has_damaged_table(drive, *current);
   return std::optional<StateMark>(current->mark);
 }
 
@@ -264,7 +265,7 @@ Result<void> RocksStateStorage::receive(std::size_t to, std::size_t from, const 
       }
     }
     // A damaged table must not replace a sound one, or count as a further copy.
-    if (name.ends_with(".sst")) TRY_OK(verify_table(source_path));
+    if (name.ends_with(".sst")) TRY_OK(verify_and_record(from, scratch, name));
     TRY_OK(copy_file(from, scratch + "/" + name, to, directory + "/" + name));
   }
   TRY_OK(disk.sync_dir(directory));

@@ -84,6 +84,9 @@ class RocksStateStorage final : public StateStorage {
 
   // Damage (rocks_damage.cc)
   static Result<void> verify_table(const std::string& path);
+  // For a table of the drive's copy, or a link to one. The name of a damaged table is recorded for the next start.
+  Result<void> verify_and_record(std::size_t drive, const std::string& directory, const std::string& name);
+  bool has_damaged_table(std::size_t drive, const Current& current) const;
   Result<bool> is_marked_damaged(std::size_t drive, const Current& current) const;
 
   Result<void> make_root(std::size_t drive);

@@ -31,7 +31,7 @@ class RocksStateStorage::Export final : public StateExport {
   const std::vector<StateFile>& files() const override { return files_; }
   Result<Bytes> read(std::size_t file, std::uint64_t offset, std::size_t length) override {
     const bool begins_table = offset == 0 && files_[file].name.ends_with(".sst");
-    if (begins_table) TRY_OK(verify_table(storage_.full_path(drive_, path(files_[file].name))));
+    if (begins_table) TRY_OK(storage_.verify_and_record(drive_, directory_, files_[file].name));
     TRY(auto in, disk().open(path(files_[file].name), OpenMode::read));
     const Buffer buffer(length);
     TRY(const std::size_t n, in->read(offset, buffer.span(), ReadMode::wait));

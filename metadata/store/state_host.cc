@@ -90,7 +90,7 @@ task<Result<void>> StateHost::load() {
     const std::lock_guard lock(mutex_);
     copies_[i].healthy = true;
     // A damaged copy holds nothing until it is made again.
-    copies_[i].damaged = !mark;
+    copies_[i].damaged = !mark || (*mark && (*mark)->has_damaged_table);
     copies_[i].covered = mark && *mark ? (*mark)->index : 0;
     copies_[i].primary = mark && *mark && (*mark)->primary;
   }
@@ -138,7 +138,9 @@ task<Result<void>> StateHost::open(MirroredLog& log, raft::EntryReader& entries)
   log_ = &log;
   entries_ = &entries;
   const auto turn = co_await turn_.take();
-  co_return co_await move(entries.committed_at_open());
+  CO_CHECK(co_await move(entries.committed_at_open()));
+  if (copies_[primary_].damaged && has_standby()) co_return co_await fail_now(primary_, "a table fails verification");
+  co_return Result<void>();
 }
 
 bool StateHost::copy_needed() const {

@@ -5,12 +5,13 @@ import json
 import shutil
 import struct
 
+from disaster import Repository
 from health import codes, settled, survives
 from load import KIB, check_sweep
 from operator_cli import joiner
 from outcome import check, check_equal, run_test, say, wait_until
 from scenario import filled
-from server import free_port
+from server import Server, free_port
 from tenancy import Admin
 
 CODE = "METADATA_COPY_FAILED"
@@ -144,21 +145,36 @@ def damage_is_not_copied(directory):
     check_serves_without(server, ledger, drives[:2])
 
 
-def rotting_store(directory, copy, alone=False, arguments=()):
+def rotting_store(directory, copy, arguments=()):
     """A running server with damage that no read meets, as the rows are in its cache."""
     server, ledger, drives = stopped_store(directory, arguments)
-    for drive in drives[1:] if alone else ():
-        wipe(drive)
     server.start()
     check_sweep(ledger, server.s3(), "before the damage")
     return server, ledger, drives, flip_table(drives[copy], b"objects")
 
 
-def last_copy_is_named(server, ledger, drives, _table):
+def rotting_last_copy(directory):
+    server, ledger, drives = stopped_store(directory)
+    for drive in drives[1:]:
+        wipe(drive)
+    server.start()
+    repository = Repository(directory)
+    repository.add(server)
+    check_sweep(ledger, server.s3(), "before the damage")
+    flip_table(drives[0], b"objects")
+    return server, ledger, drives, repository
+
+
+def last_copy_is_named(server, ledger, drives, repository):
     wait_alarm(server, drives[0], "damaged")
     check("do not replace" in alarms(server)[0]["action"], "the advice is to replace the last copy")
+    check("restore a backup" in alarms(server)[0]["action"], "the advice is not to restore")
     check_sweep(ledger, server.s3(), "from the damaged copy")
     server.kill()
+    with Server(server.directory.parent / "restored", drives=1) as restored:
+        repository.restore(restored, "--yes", "--wait")
+        check_sweep(ledger, restored.s3(), "after the restore")
+        check_equal(alarms(restored), [], "alarms after the restore")
 
 
 def standby_is_repaired(server, ledger, drives, table):
@@ -199,7 +215,7 @@ def body(directory):
     # These idle until they verify their tables.
     standby = rotting_store(directory / "standby", copy=1)
     unread = rotting_store(directory / "unread", copy=0)
-    last = rotting_store(directory / "last", copy=0, alone=True)
+    last = rotting_last_copy(directory / "last")
     joining = begin_join(directory / "joined")
     damage_is_not_copied(directory / "copied")
     restart_replaces(directory / "stopped", crash=False)

@@ -365,6 +365,11 @@ TEST_CASE("a damaged table is not sent to another node, and its owner is told") 
   REQUIRE_FALSE(fetched.has_value());
   CHECK(fetched.error().code == Errc::corrupt);
   CHECK(rig.damage.find(table.filename().string()) != std::string::npos);
+
+  // What the next start finds.
+  CHECK(rig.source->storage().mark(0).value().value().has_damaged_table);
+  fs::remove(table);
+  CHECK_FALSE(rig.source->storage().mark(0).value().value().has_damaged_table);
 }
 
 TEST_CASE("verification is not prolonged by new tables, and does not wait for a copy") {
