@@ -243,6 +243,7 @@ Result<void> RocksStateStorage::receive(std::size_t to, std::size_t from, const 
   const bool related = old && *old && (*old)->lineage == source.lineage;
   const auto marked = related ? is_marked_damaged(to, **old) : Result<bool>(false);
   if (!marked) return marked.error();
+  const bool is_suspect = *marked || (related && has_damaged_table(to, **old));
   Current next = source;
   next.mark.primary = false;
   next.directory = std::max(source.directory, old && *old ? (*old)->directory : 0) + 1;
@@ -259,7 +260,7 @@ Result<void> RocksStateStorage::receive(std::size_t to, std::size_t from, const 
       const std::string have = full_path(to, directory_path((*old)->directory) + "/" + name);
       const auto have_size = std::filesystem::file_size(have, failure);
       const bool is_whole = !failure && have_size == std::filesystem::file_size(source_path, failure) && !failure;
-      if (is_whole && (!*marked || verify_table(have))) {
+      if (is_whole && (!is_suspect || verify_table(have))) {
         std::filesystem::create_hard_link(have, full_path(to, directory + "/" + name), failure);
         if (!failure) continue;
       }

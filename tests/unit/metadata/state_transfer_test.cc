@@ -64,6 +64,15 @@ std::string row(const KvStore& store, int i) {
   return store.get(Table::objects, "key" + std::to_string(i), ReadMode::wait).value().value();
 }
 
+fs::path damage_a_table(const std::string& drive) {
+  fs::path table;
+  for (const auto& entry : fs::recursive_directory_iterator(drive)) {
+    if (entry.path().extension() == ".sst" && entry.file_size() > MiB) table = entry.path();
+  }
+  REQUIRE((std::fstream(table, std::ios::in | std::ios::out).seekp(MiB) << "damage").good());
+  return table;
+}
+
 // Between the network and the source, to spoil what passes.
 struct Spoiler final : rpc::Handler {
   rpc::Handler* inner = nullptr;
@@ -355,11 +364,7 @@ TEST_CASE("questions that make no sense are refused") {
 
 TEST_CASE("a damaged table is not sent to another node, and its owner is told") {
   Rig rig;
-  fs::path table;
-  for (const auto& entry : fs::recursive_directory_iterator(rig.source_dir.path())) {
-    if (entry.path().extension() == ".sst" && entry.file_size() > MiB) table = entry.path();
-  }
-  REQUIRE((std::fstream(table, std::ios::in | std::ios::out).seekp(MiB) << "damage").good());
+  const fs::path table = damage_a_table(rig.source_dir.path());
   auto import = rig.target->storage().import_to(0).value();
   const auto fetched = rig.fetch(*import);
   REQUIRE_FALSE(fetched.has_value());
@@ -370,6 +375,24 @@ TEST_CASE("a damaged table is not sent to another node, and its owner is told") 
   CHECK(rig.source->storage().mark(0).value().value().has_damaged_table);
   fs::remove(table);
   CHECK_FALSE(rig.source->storage().mark(0).value().value().has_damaged_table);
+}
+
+TEST_CASE("a standby copy's damaged table is replaced, also if a crash prevented the marker") {
+  const gabion::test::TempDir first, second;
+  const auto primary = PosixDisk::open_root(first.path()).value(), standby = PosixDisk::open_root(second.path()).value();
+  SeededRng rng(1);
+  RocksStates states({{primary.get(), first.path()}, {standby.get(), second.path()}}, {}, rng);
+  StateStorage& storage = states.of(0);
+  const auto open = storage.open(0).value();
+  put(*open, 0, 5000, "new ");
+  REQUIRE(open->flush().has_value());
+  const auto renew = [&] { REQUIRE(storage.copy(0, {1}, 1, [] { return true; })[0].has_value()); };
+  renew();
+  const fs::path table = damage_a_table(second.path());
+  REQUIRE_FALSE(storage.verify_next(1, "").has_value());
+  REQUIRE(fs::remove(table.parent_path() / "damaged"));
+  renew();
+  CHECK(storage.verify_next(1, "").value() == table.filename());
 }
 
 TEST_CASE("verification is not prolonged by new tables, and does not wait for a copy") {
