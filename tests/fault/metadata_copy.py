@@ -168,7 +168,7 @@ def rotting_last_copy(directory):
 def last_copy_is_named(server, ledger, drives, repository):
     wait_alarm(server, drives[0], "damaged")
     check("do not replace" in alarms(server)[0]["action"], "the advice is to replace the last copy")
-    check("restore a backup" in alarms(server)[0]["action"], "the advice is not to restore")
+    check("copy out what is readable and restore a backup" in alarms(server)[0]["action"], "the advice is not to restore")
     check_sweep(ledger, server.s3(), "from the damaged copy")
     server.kill()
     with Server(server.directory.parent / "restored", drives=1) as restored:

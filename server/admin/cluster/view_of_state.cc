@@ -60,8 +60,10 @@ void add_failed_copies(const NodeReport* report, std::vector<Problem>& problems)
   const std::string node = to_string(report->node);
   const std::string action =
       report->metadata_copies == 0
-          ? fmt::format("do not replace a drive of {}, which has no sound copy left; replace the node if the other metadata "
-                        "nodes are healthy, or else restore a backup on empty drives", node)
+          ? fmt::format(
+                "do not replace a drive of {}, which has no sound copy left; replace the node if the other metadata "
+                "nodes are healthy, or else copy out what is readable and restore a backup on empty drives",
+                node)
           : fmt::format("restart {} with all its drives, which replaces the copy; if it fails again, replace the drive", node);
   for (const FailedCopyReport& copy : report->failed_copies) {
     problems.push_back({Health::warn, "METADATA_COPY_FAILED",
