@@ -30,11 +30,19 @@ struct MovingWorld : LinkWorld {
 TEST_CASE("a copy to another group takes the pending repairs of its blocks along") {
   MovingWorld w;
   w.check_drive([] { return false; });
+  // The source's group stops answering, so only the copy's own command can bring the repairs.
+  const GroupId lender = w.groups.all().back();
+  w.groups.before_commit = [&](Command command) -> task<void> {
+    if (command.has_put_object() || command.has_put_part()) w.groups.unreachable.insert(lender);
+    co_return;
+  };
   SECTION("as an object") { REQUIRE(w.commit(w.copy_of("z", "a")).outcome() == APPLIED); }
   SECTION("as a part") {
     REQUIRE(w.commit(create_upload(w.bucket, "a", "copy")).outcome() == APPLIED);
     REQUIRE(w.commit(w.part_copy("z", "a", 1, kSize - 10, 20)).outcome() == APPLIED);
   }
+  REQUIRE(w.groups.unreachable.erase(lender) == 1);
+  CHECK(w.world.run(w.gateway.metadata().repairs({}, kRootGroup, {}, 10))->size() == 2);
   w.erase("z");
   CHECK(w.repaired_shards() == 2);
 }
