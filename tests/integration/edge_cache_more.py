@@ -22,6 +22,8 @@ from s3 import Unknown, unverified_tls
 from server import ROOT, free_port
 
 TRUSTED = "127.0.0.8"
+# nginx closes a connection unannounced if the origin refuses a request before its body has arrived. These clients do not retry.
+ONE_REQUEST = "keepalive_timeout 0;"
 
 
 def contract(site):
@@ -32,7 +34,8 @@ def contract(site):
 
             class Through(protocol):
                 def __init__(self, server, tenant, credentials):
-                    self.edge = Edge(site.directory / str(free_port()), add_edge(server, os.urandom(4).hex(), tenant))
+                    self.edge = Edge(site.directory / str(free_port()), add_edge(server, os.urandom(4).hex(), tenant),
+                                     more=ONE_REQUEST)
                     front = copy.copy(server)
                     front.port = self.edge.port
                     super().__init__(front, tenant, credentials)

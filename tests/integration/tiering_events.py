@@ -31,6 +31,15 @@ def fill(server, *keys):
     return contents
 
 
+def wait_deduplicated(server, size, objects):
+    """The last piece of each object may be small enough to stay inline."""
+    def has_moved():
+        tier = shown(server)
+        return size - objects * 8192 < tier["remoteBytes"] <= size and tier["waitingObjects"] == 0
+
+    wait_until(has_moved, PATIENCE, f"about {size} bytes are at the remote", step=0.2)
+
+
 def wait_blocks(far, count):
     wait_until(lambda: len(blocks(far.s3())) == count, PATIENCE, f"the remote has {count} blocks", step=0.3)
 
@@ -53,7 +62,7 @@ def disk_with_savings(server, far, _):
         must(s3.put("team", key, content))
     must(s3.delete("team", "gone"))
     set_rule(s3, "team", noncurrent=True)
-    wait_remote(server, 7 * MIB)
+    wait_deduplicated(server, 7 * MIB, 2)
     check(shown(server)["remoteStoredBytes"] < 5 * MIB, "the blocks are not compressed at the remote")
     must(s3.request("PUT", "/team/moved", [("renameObject", "")], {"x-amz-rename-source": "a/doc"}))
     admin(server, "kms", "rotate", "default")
@@ -66,6 +75,7 @@ def disk_with_savings(server, far, _):
     check_reads(s3, "team", {"same": old})
     far.start()
     must(s3.request("DELETE", "/team", [("lifecycle", "")]))
+    admin(server, "dedup", "set", "off", "--tenant", "default")
     kept = fill(server, "other")
     admin(server, "class", "recall", COLD, "--bucket", "team")
     check_equal(shown(server)["remoteBytes"], MIB, "the bytes of the other bucket")
@@ -245,7 +255,7 @@ def repair_from_backup(server, far, proxy):
             headers |= {"x-amz-object-lock-mode": "COMPLIANCE", "x-amz-object-lock-retain-until-date": "2099-01-01T00:00:00Z"}
         versions[bucket, must(s3.put(bucket, "key", content, headers)).headers.get("x-amz-version-id", "null")] = content
         set_rule(s3, bucket)
-        wait_remote(server, len(versions) * MIB)
+        wait_deduplicated(server, len(versions) * MIB, len(versions))
     for bucket in ("data", "team", "locked"):
         must(s3.request("DELETE", f"/{bucket}", [("lifecycle", "")]))
     Repository(server.directory).add(server)
