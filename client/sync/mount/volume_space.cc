@@ -11,6 +11,7 @@ namespace gabion::sync::mount {
 namespace {
 
 constexpr std::uint64_t kSpareBytesPerBallast = 8;
+constexpr std::uint64_t kSpareBytesPerLog = 3;  // above the 16 MiB at which the catalog checkpoints and reuses its log
 
 }  // namespace
 
@@ -86,6 +87,10 @@ Result<> Volume::clean_up() {
   if (make_room(0) && !std::exchange(has_ballast_, true)) {
     const FileHandle ballast(::open(ballast_path().c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
     ::fallocate(ballast.get(), 0, 0, static_cast<off_t>(options_.spare_bytes / kSpareBytesPerBallast));
+    // A program that keeps writing takes the released ballast too, and the user must still be able to delete files.
+    // SQLite holds no POSIX lock on its log, so closing this descriptor releases none.
+    const FileHandle log(::open((catalog_path() + "-wal").c_str(), O_WRONLY | O_CLOEXEC));
+    ::fallocate(log.get(), FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(options_.spare_bytes / kSpareBytesPerLog));
   }
   TRY_OK(delete_nameless());
   evict_until([&] { return catalog_->total(Shelf::cached).bytes <= options_.cache_bytes; });
