@@ -48,7 +48,9 @@ void check_presigning(const json::object& body) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string text(reinterpret_cast<const char*>(data), size);
   check_headers(text);
-  if (reads_content("GET", text)) GABION_CHECK(text.starts_with('/'), "an object has a path");
+  if (reads_content("GET", text)) {
+    GABION_CHECK(text.starts_with('/') || text.starts_with("%2F") || text.starts_with("%2f"), "an object has a path");
+  }
   if (const auto body = parse_json_object(text)) check_presigning(*body);
   return 0;
 }

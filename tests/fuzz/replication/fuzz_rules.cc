@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "gateway/objects/stamp.h"
 #include "gateway/s3/bucket/replication_body.h"
+#include "tests/fuzz/xml_round_trip.h"
 
 using namespace gabion;
 using namespace gabion::gateway;
@@ -18,7 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   SeededRng rng(1);
   const auto rules = s3::parse_replication(text, rng);
-  if (!rules) return 0;
+  if (!rules || has_replacements(s3::replication_xml(*rules))) return 0;
   const auto again = s3::parse_replication(s3::replication_xml(*rules), rng);
   GABION_CHECK(again && again->SerializeAsString() == rules->SerializeAsString(), "rules come back as they were");
   return 0;

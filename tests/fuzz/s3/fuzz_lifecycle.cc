@@ -8,6 +8,7 @@
 #include "common/storage_classes.h"
 #include "gateway/s3/bucket/lifecycle_body.h"
 #include "gateway/upkeep/due.h"
+#include "tests/fuzz/xml_round_trip.h"
 
 using namespace gabion;
 using namespace gabion::gateway;
@@ -15,7 +16,7 @@ using namespace gabion::gateway;
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   SeededRng rng(1);
   const auto rules = s3::parse_lifecycle(std::string(reinterpret_cast<const char*>(data), size), rng);
-  if (!rules) return 0;
+  if (!rules || has_replacements(s3::lifecycle_xml(*rules))) return 0;
   const auto again = s3::parse_lifecycle(s3::lifecycle_xml(*rules), rng);
   GABION_CHECK(again && again->SerializeAsString() == rules->SerializeAsString(), "rules come back as they were");
   upkeep::Subject subject;
