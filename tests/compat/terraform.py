@@ -63,6 +63,7 @@ def body(directory):
         passed("identities", "Terraform applies users, groups, roles and policies")
         app = apply(client, PREFIX / "bin/tofu", "second")
         passed("settings", "OpenTofu changes them")
+        app.close()  # the next command can outlast the server's idle timeout
         client.run(PREFIX / "bin/tofu", "destroy", "-auto-approve", timeout=SECONDS)
         check(b"<Bucket>" not in s3_of(server).request("GET", "/").body, "no bucket is left")
         check_equal(app.request("GET", "/").error_code(), "InvalidAccessKeyId", "the user's key")
