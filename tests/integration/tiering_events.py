@@ -52,6 +52,16 @@ def receipt(server, order):
     return json.loads(admin(server, "receipt", "show", order).stdout)
 
 
+def small_last_piece(server, _far, _proxy):
+    """A run of one byte value is cut at the largest size of a piece, which leaves 700 bytes to stay inline."""
+    admin(server, "dedup", "set", "on", "--tenant", "default")
+    content = b"x" * (4 * MIB) + os.urandom(700)
+    must(server.s3().put("data", "key", content))
+    wait_deduplicated(server, len(content), 1)
+    check_equal(shown(server)["remoteBytes"], 4 * MIB, "the bytes at the remote")
+    check_reads(server.s3(), "data", {"key": content})
+
+
 def disk_with_savings(server, far, _):
     s3 = server.s3()
     for saving in ("dedup", "compression"):
@@ -310,7 +320,7 @@ def cluster(server, far, _):
 
 
 SCENARIOS = (disk_with_savings, backup_and_replication, secure_deletion, clone_and_put_back, remote_put_back, scrub, wrong_clock,
-             throttled_full_and_hanging, remote_gone_for_good, repair_from_backup, expiring_remote, cluster)  # fmt: skip
+             throttled_full_and_hanging, remote_gone_for_good, repair_from_backup, expiring_remote, cluster, small_last_piece)  # fmt: skip
 
 
 def body(directory):

@@ -1,4 +1,6 @@
 // An object that moves to another group, by a copy and a delete, still gets its missing shards.
+#include <catch2/generators/catch_generators.hpp>
+
 #include "maintenance/missing_shards.h"
 #include "maintenance/repair.h"
 #include "tests/unit/routed/link_world.h"
@@ -49,11 +51,13 @@ TEST_CASE("a copy to another group takes the pending repairs of its blocks along
 
 TEST_CASE("a repair that is recorded during a copy reaches the copy's group") {
   MovingWorld w;
-  const Command copy = w.copy_of("z", "a");
+  const bool is_part = GENERATE(false, true);
+  if (is_part) REQUIRE(w.commit(create_upload(w.bucket, "a", "copy")).outcome() == APPLIED);
+  const Command copy = is_part ? w.part_copy("z", "a", 1, kSize - 10, 20) : w.copy_of("z", "a");
   bool has_crossed = false;
   SECTION("while the copy's command is on its way") {
     w.groups.before_commit = [&](Command command) -> task<void> {
-      if (!command.has_put_object()) co_return;
+      if (!command.has_put_object() && !command.has_put_part()) co_return;
       has_crossed = (co_await w.queue_repairs([] { return false; })).has_value();
     };
     REQUIRE(w.commit(copy).outcome() == APPLIED);
