@@ -149,7 +149,7 @@ def body(directory):
     repository.catalogue_of_many = files_of(repository, "tables")[0]
     say("kills")
     kills(directory, repository, wanted)
-    shutil.copytree(repository.path, directory / "copy" / "repository")
+    repository.snapshot(server, directory / "copy" / "repository")
     for case in (damage, waits_and_cancel):
         say(case.__name__)
         case(server, repository, wanted)

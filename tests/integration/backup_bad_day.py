@@ -1,7 +1,6 @@
 """What an operator needs on the bad day: several repositories, a deleted tenant, one file, and a new passphrase."""
 
 import json
-import shutil
 import subprocess
 
 from disaster import Repository, flush, moment, restore
@@ -129,7 +128,7 @@ def modes_and_links(server, *_):
 
 def new_passphrase(server, repository, directory):
     directory.mkdir()
-    other = shutil.copytree(repository.path, directory / "other-disk")
+    other = repository.snapshot(server, directory / "other-disk")
     second, third = directory / "second", directory / "third"
     second.write_text("the second passphrase")
     third.write_text("the third passphrase")

@@ -38,7 +38,7 @@ def put(server, objects, bucket, key):
 
 
 def disks_in_rotation(server, repository, objects, directory):
-    other = shutil.copytree(repository.path, directory / "other")
+    other = repository.snapshot(server, directory / "other")
     for day in ("tuesday", "wednesday"):
         put(server, objects, "docs", day)
         put(server, objects, day, "x")
@@ -63,7 +63,7 @@ def copy_lacks_newest_head(server, repository, objects, directory):
     put(server, objects, "docs", "in-the-newest-head")
     flush(server)
     copy = Repository(directory)
-    shutil.copytree(repository.path, copy.path, dirs_exist_ok=True)
+    repository.snapshot(server, copy.path)
     for head in set(repository.path.glob("heads/*-*/*")) - before:
         (copy.path / head.relative_to(repository.path)).unlink(missing_ok=True)
     with Server(directory / "empty", drives=1) as empty:

@@ -74,7 +74,7 @@ class World:
         return done.returncode == 0 and json.loads(done.stdout)["state"] == "current"
 
     def check_recovery(self):
-        aside = shutil.copytree(self.repository.path, self.directory / "recovered" / "repository", ignore=shutil.ignore_patterns("*.tmp"))
+        aside = self.repository.snapshot(self.server, self.directory / "recovered" / "repository")
         with Server(self.directory / "recovered", drives=1) as new:
             admin(new, "backup", "restore", "--cluster", "--from", str(aside), "--passphrase-file", str(self.repository.passphrase), "--yes", "--wait")
             s3, got = new.s3(), Ledger()
@@ -90,7 +90,7 @@ class World:
 
 
 def repository_put_back(world):
-    older = shutil.copytree(world.repository.path, world.directory / world.fresh("copy"), ignore=shutil.ignore_patterns("*.tmp"))
+    older = world.repository.snapshot(world.server, world.directory / world.fresh("copy"))
     world.work()
     world.is_current()
     world.repository.path.rename(world.directory / world.fresh("away"))

@@ -5,6 +5,7 @@ import json
 import os
 import random
 import shutil
+import signal
 import time
 from contextlib import contextmanager
 from datetime import datetime, timedelta, timezone
@@ -37,6 +38,14 @@ class Repository:
     def add(self, server, *scope):
         admin(server, "backup", "add", "main", str(self.path), "--passphrase-file", str(self.passphrase), *scope)
         flush(server)
+
+    def snapshot(self, server, target):
+        """Suspends the server meanwhile: even an idle backup compacts, and the copy could get a head without its tables."""
+        server.signal(signal.SIGSTOP)
+        try:
+            return shutil.copytree(self.path, target, ignore=shutil.ignore_patterns("*.tmp"), dirs_exist_ok=True)
+        finally:
+            server.signal(signal.SIGCONT)
 
     def restore(self, server, *more, code=0):
         source = ("--from", str(self.path), "--passphrase-file", str(self.passphrase))
