@@ -35,7 +35,8 @@ def boot(root, kernel):
     image = root.with_name("initrd")
     with open(image, "wb") as file:
         subprocess.run("find . | cpio --quiet -o -H newc", shell=True, cwd=root, stdout=file, check=True)
-    machine = "-machine virt -cpu cortex-a76 -m 3G -nic none -nographic -no-reboot".split()
+    # The clock advances 1 ns for each instruction, so that a slow host does not use up the decoder's limit of CPU time.
+    machine = "-machine virt -cpu cortex-a76 -icount shift=0 -m 3G -nic none -nographic -no-reboot".split()
     command = ["qemu-system-aarch64", *machine, "-kernel", kernel, "-initrd", image, "-append", "loglevel=1 panic=-1"]
     return subprocess.check_output(command, stdin=subprocess.DEVNULL, text=True, errors="replace", timeout=550)
 
