@@ -10,7 +10,7 @@ from outcome import check
 
 def conda_prefix(directory, *packages):
     """`directory`, with these packages ("name=version") installed below it by micromamba, unless they are there already."""
-    directory = Path(directory)
+    directory = Path(directory).absolute()  # callers run the programs in other working directories
     stamp, wanted = directory / "installed.txt", " ".join(packages)
     directory.parent.mkdir(parents=True, exist_ok=True)
     with open(f"{directory}.lock", "w", encoding="utf-8") as lock:
