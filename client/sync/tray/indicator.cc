@@ -50,10 +50,18 @@ void update_submenu(GtkWidget* item, std::vector<ListRow> rows, std::vector<List
   shown = std::move(rows);
 }
 
+// Debian 13's libayatana-appindicator deprecates all its constructors and has no replacement for them.
+AppIndicator* new_indicator() {
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+  return app_indicator_new("gabion-sync", "gabion-sync-paused", APP_INDICATOR_CATEGORY_APPLICATION_STATUS);
+#pragma GCC diagnostic pop
+}
+
 }  // namespace
 
 Indicator::Indicator(TrayActions& actions, const std::string& icons, const std::function<void(Keeping)>& change_keeping)
-    : indicator_(app_indicator_new("gabion-sync", "gabion-sync-paused", APP_INDICATOR_CATEGORY_APPLICATION_STATUS)) {
+    : indicator_(new_indicator()) {
   const auto showing = [&actions](Tab tab) { return [&actions, tab] { actions.show_status(tab); }; };
   headline_ = append_item(menu_, "");
   progress_ = append_item(menu_, "");
