@@ -5,6 +5,7 @@
 #include <deque>
 
 #include "tests/sim/sync/sim_client.h"
+#include "tests/sim/sync/sim_users.h"
 
 namespace gabion::sync::sim {
 namespace {
@@ -15,9 +16,7 @@ constexpr int kPhases = 3;
 constexpr int kStepsMax = 3000;
 constexpr std::uint64_t kGuardedDeletes = 3;
 
-// f: new file, d: new folder, e: edit, s: save by rename, t: edit that keeps the time, x: chmod and touch, m: move, w: swap two
-// names, b: save and keep a backup, o: move over another file, r: remove, u: restore from the server's trash. Each run draws one
-// mix.
+// Actions of SimUsers::act. Each run draws one mix.
 constexpr std::array<std::string_view, 6> kMixes = {"ffffdddeeesstxmmmmmrrwou", "ffssssssssmmmmmmww", "ffeeesssswwwwwwrrt",
                                                     "dddmmmmmmmmmmwwwf",        "fffdddrrrmmmeuo",    "ffeeesst"};
 // The seed itself chooses this one, so that the other seeds keep their runs.
@@ -132,105 +131,12 @@ class World {
     if (has_windows_ && environment_.chance(50)) faults.open_file = 30;
   }
 
-  // Returns the action that it tried.
   char act(Replica& side, std::string_view actions) {
-    const char action = actions[environment_.below(actions.size())];
-    Nodes& nodes = side.nodes;
-    const auto pick = [&](Kind kind) {
-      const std::size_t start = environment_.below(nodes.all.size());
-      for (std::size_t i = 0; i < nodes.all.size(); ++i) {
-        if (const Node& node = nodes.all[(start + i) % nodes.all.size()]; node.kind == kind) return node.number;
-      }
-      return kNone;
-    };
-    const Number folder = pick(Kind::folder);
-    const Number file = pick(Kind::file);
-    const Node node = nodes.all[environment_.below(nodes.all.size())];
-    const std::string name(1, (has_windows_ ? "abAB" : "abcd")[environment_.below(4)]);
-    if (const auto* local = dynamic_cast<SimFolder*>(&side); local && (!local->is_mounted || local->unreadable != kNone))
-      return ' ';
-
-    if ((action == 'f' || action == 'd') && !nodes.namesake(folder, name)) {
-      side.create(folder, name, action == 'f' ? Kind::file : Kind::folder, action == 'f' ? new_token() : 0);
-    } else if ((action == 'e' || action == 's' || action == 't') && file != kNone) {
-      alive_.erase(nodes.find(file)->token);
-      using How = Replica::How;
-      if (is_backup(*nodes.find(file))) backups_.insert(tokens_ + 1);
-      side.write(file, new_token(), action == 'e' ? How::in_place : action == 's' ? How::by_rename : How::keeping_time);
-    } else if (action == 'b' && file != kNone && &side != &server_) {
-      const Node saved = *nodes.find(file);
-      if (const Node* backup = nodes.namesake(saved.parent, saved.name + ".bak")) {
-        if (backup->kind == Kind::file) check_visible(backup->name, backup->token);
-        remove_tree(side, backup->number);
-      }
-      side.move(file, saved.parent, saved.name + ".bak");
-      side.create(saved.parent, saved.name, Kind::file, new_token());
-      may_be_twice_.insert(saved.token);
-      backups_.insert(saved.token);
-      if (is_backup(saved)) backups_.insert(tokens_);
-    } else if (action == 'x' && file != kNone) {
-      side.set_attributes(file, {environment_.wall_ns() + 1, !nodes.find(file)->stamp.attributes.executable});
-      written_.insert(nodes.find(file)->token);
-    } else if (action == 'u' && &side == &server_ && !has_windows_) {
-      may_be_twice_.insert(server_.undelete());
-    } else if (node.number != kTop && node.kind != Kind::other) {
-      rearrange(side, action, node, {folder, file, name});
-    }
+    const char action = users_.act(side, actions);
+    if (action == ' ') return action;
     if (environment_.trace) note(fmt::format("user: {}", action));
     show();
     return action;
-  }
-
-  struct Choice {
-    Number folder;
-    Number file;
-    std::string name;
-  };
-
-  void rearrange(Replica& side, char action, const Node& node, const Choice& choice) {
-    Nodes& nodes = side.nodes;
-    if (action == 'm' && !nodes.at(choice.folder, choice.name) && !nodes.namesake(choice.folder, choice.name, node.number) &&
-        !nodes.is_within(choice.folder, node.number)) {
-      // A backup that gets its old name back is the same version as before, which a save on another side replaces.
-      if (is_backup(node) && may_be_twice_.contains(node.token)) alive_.erase(node.token);
-      note_move(side, node.number);
-      side.move(node.number, choice.folder, choice.name);
-    } else if (const Node* sibling = nodes.at(node.parent, choice.name);
-               action == 'w' && sibling && sibling->number != node.number) {
-      const Number other = sibling->number;
-      if (is_backup(node)) backups_.insert(sibling->token);
-      side.move(node.number, node.parent, "swapping");
-      side.move(other, node.parent, node.name);
-      side.move(node.number, node.parent, choice.name);
-    } else if (action == 'o' && node.kind == Kind::file && choice.file != node.number) {
-      const Node replaced = *nodes.find(choice.file);
-      remove_tree(side, replaced.number);
-      note_move(side, node.number);
-      side.move(node.number, replaced.parent, replaced.name);
-    } else if (action == 'r' && (&side != &server_ || !nodes.is_within(top_, node.number))) {
-      has_removed_folder_ |= node.kind == Kind::folder;
-      remove_tree(side, node.number);
-    }
-  }
-
-  void note_move(Replica& side, Number number) {
-    for (const Node& node : side.nodes.all) {
-      if (side.nodes.is_within(node.number, number)) moved_.insert(node.token);
-    }
-  }
-
-  void remove_tree(Replica& side, Number number) {
-    while (side.nodes.has_children(number)) remove_tree(side, std::ranges::find(side.nodes.all, number, &Node::parent)->number);
-    alive_.erase(side.nodes.find(number)->token);
-    if (number != kTop) side.remove(number);
-  }
-
-  static bool is_backup(const Node& node) { return node.name.ends_with(".bak"); }
-
-  Token new_token() {
-    alive_.insert(++tokens_);
-    written_.insert(tokens_);
-    return tokens_;
   }
 
   // Steps a client that has a reason to, or else lets the time pass until one has.
@@ -279,7 +185,7 @@ class World {
         agrees = false;
         if (!status.failures.first.empty())
           note(status.failures.first.front().path + ": " + status.failures.first.front().reason);
-        if (round >= 3) client.resolve_namesakes(status, tokens_);
+        if (round >= 3) client.resolve_namesakes(status, users_.tokens);
         client.engine().approve_deletes().value();
         client.due_at = {};
       }
@@ -346,7 +252,7 @@ class World {
       environment_.faults.crashes = 0;
     const std::set<std::string> ids = server_ids();
     const int transfers = server_.transfers;
-    written_.clear();
+    users_.written.clear();
     std::string done;
     for (std::size_t i = 1 + environment_.below(7); i > 0; --i) done.push_back(act(side, actions));
     Picture wanted = side.nodes.picture();
@@ -368,7 +274,8 @@ class World {
   void check_times() {
     for (const Node& remote : server_.nodes.all) {
       // Of two files with one content, the other may have been merged, which leaves each side its time.
-      if (!written_.contains(remote.token) || std::ranges::count(server_.nodes.all, remote.token, &Node::token) > 1) continue;
+      if (!users_.written.contains(remote.token) || std::ranges::count(server_.nodes.all, remote.token, &Node::token) > 1)
+        continue;
       for (SimClient& client : clients_) {
         const Node& local = *client.folder.nodes.resolve(server_.nodes.path(remote));
         const std::int64_t behind = remote.stamp.attributes.mtime_ns - local.stamp.attributes.mtime_ns;
@@ -386,11 +293,11 @@ class World {
   void delete_everything() {
     note("== mass deletion");
     const Picture before = server_.nodes.picture();
-    const std::set<Token> alive = alive_;
+    const std::set<Token> alive = users_.alive;
     const int deleted = deletions();
     Replica& side = any_replica();
     environment_.faults.lost_event = 0;
-    remove_tree(side, kTop);
+    users_.remove_tree(side, kTop);
     for (int steps = 0; steps < 100 && !is_everybody_idle(); ++steps) step();
     end_faults();
     run_until_idle();
@@ -401,7 +308,7 @@ class World {
     }
     for (SimClient& client : clients_) client.engine().reject_deletes().value();
     settle();
-    alive_ = alive;
+    users_.alive = alive;
     require(server_.nodes.picture() == before, "I7: rejected deletions are undone");
   }
 
@@ -456,9 +363,9 @@ class World {
     }
     if (accident == Accident::linked && victim.number != kTop) {
       // The user moves it out of the folder, and leaves a symbolic link.
-      const std::set<Token> alive = alive_;
-      remove_tree(folder, victim.number);
-      alive_ = alive;
+      const std::set<Token> alive = users_.alive;
+      users_.remove_tree(folder, victim.number);
+      users_.alive = alive;
       folder.create(victim.parent, victim.name, Kind::other, 0);
       environment_.faults.lost_event = 0;
       folder.report_lost_events();
@@ -512,7 +419,7 @@ class World {
     client.is_reader = flow == Flow::both;
     const int requested = client.requested_changes, changes = client.folder.changes;
     may_duplicate_ = true;
-    written_.clear();
+    users_.written.clear();
     change_all_sides();
     for (int steps = 0; steps < 150 && !is_everybody_idle(); ++steps) step();
     end_faults();
@@ -533,12 +440,6 @@ class World {
     settle();
   }
 
-  // The next save deletes a backup, and nobody looks into it before.
-  void check_visible(std::string_view path, Token token) const {
-    require(!path.ends_with(".bak") || backups_.contains(token) || !alive_.contains(token),
-            "I14: an edit that nobody has replaced is not in a backup");
-  }
-
   Picture synced_part() {
     Picture picture = server_.nodes.picture();
     if (top_ == kTop) return picture;
@@ -551,25 +452,12 @@ class World {
   }
 
   void check_agreement() {
-    const Picture picture = server_.nodes.picture(), synced = synced_part();
+    const Picture synced = synced_part();
     for (SimClient& client : clients_) {
       require(client.folder.nodes.picture() == synced, "I12: all sides end up the same");
       require(client.store.size_of(Queue::placing).items == 0, "I12: no intent is left");
     }
-    std::set<Token> found;
-    for (const auto& [path, leaf] : picture) {
-      if (leaf.kind != Kind::file) continue;
-      check_visible(path, leaf.token);
-      require(leaf.token != kGarbage, "I1: a damaged download is never uploaded");
-      // A file that two sides have moved out of a folder which is then deleted is kept in both places.
-      const bool was_rescued = has_removed_folder_ && moved_.contains(leaf.token);
-      require(found.insert(leaf.token).second || may_duplicate_ || may_be_twice_.contains(leaf.token) || was_rescued,
-              "I2: no version is there twice");
-    }
-    for (const Token token : alive_) {
-      if (!found.contains(token)) note(fmt::format("{} is lost", token));
-      require(found.contains(token), "I1: no version is lost");
-    }
+    users_.check_versions(may_duplicate_);
   }
 
   Environment environment_;
@@ -579,16 +467,10 @@ class World {
   const std::uint64_t theme_;
   const bool has_windows_;
   Number top_ = kTop;  // the folder on the server that the clients sync
+  SimUsers users_{environment_, server_, top_, has_windows_};
   bool is_guarded_ = false;
   bool is_other_disk_ = false;
 
-  Token tokens_ = 0;
-  std::set<Token> alive_;  // written, and neither overwritten nor deleted by a user who had it
-  std::set<Token> written_;
-  std::set<Token> may_be_twice_;
-  std::set<Token> moved_;
-  bool has_removed_folder_ = false;
-  std::set<Token> backups_;  // that a user has given such a name, or written under it
   // Without a merge base, inode numbers or events, a file that was moved on two sides is kept in both places.
   bool may_duplicate_ = false;
   std::array<std::string, 4> shown_;
