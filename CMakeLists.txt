@@ -30,7 +30,7 @@ set(GABION_SANITIZE "" CACHE STRING "Sanitizers to build with, as -fsanitize= ta
 add_compile_options(-Wall -Wextra -Wshadow -Wno-unused-parameter -g1 -fno-omit-frame-pointer)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_compile_options(-Wno-gnu-zero-variadic-macro-arguments)
-  add_compile_options("SHELL:-Xclang -fno-pch-timestamp")  # or one from ccache is refused after an update of system headers
+  add_compile_options("SHELL:-Xclang -fno-pch-timestamp")  # a header that is installed again has not changed
 endif()
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
   # Nodes of both architectures must compute the same: as on x86-64, char is signed, and a product is rounded before it is added.
@@ -59,6 +59,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_link_options(-fuse-ld=lld)
 endif()
 include(cmake/profile.cmake)
+include(cmake/system_files.cmake)
 
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
 find_package(OpenSSL 3.0 REQUIRED)
@@ -93,15 +94,7 @@ else()
   set(gabion_rocksdb RocksDB::rocksdb-shared)
   set(gabion_jemalloc PkgConfig::jemalloc)
 endif()
-# Older releases of libraft lose acknowledged entries.
-pkg_check_modules(raft IMPORTED_TARGET raft>=0.22)
-if(NOT raft_FOUND)
-  message(FATAL_ERROR "libraft 0.22 or newer is needed. Debian 12 has it in bookworm-backports: run tools/setup.")
-endif()
-if(GABION_STATIC)  # so that the package installs on Debian 12 without backports
-  find_library(gabion_raft libraft.a HINTS ${raft_LIBRARY_DIRS} REQUIRED)
-  set_target_properties(PkgConfig::raft PROPERTIES INTERFACE_LINK_LIBRARIES ${gabion_raft})
-endif()
+include(cmake/libraft.cmake)
 
 file(REAL_PATH ${PROJECT_SOURCE_DIR} gabion_root)
 include(cmake/components.cmake)

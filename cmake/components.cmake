@@ -30,7 +30,7 @@ function(gabion_translation_units out name)
 endfunction()
 
 # A static library of all .cc files in FOLDERS (default: this folder). ALONE names files that need compiler options of their own.
-# tests/unit/tidy/layers.py decides what a folder may include.
+# tests/lint/layers.py decides what a folder may include.
 #
 # A COLD library is not optimised, which halves its build time. That is for code that no read or write of an object runs.
 #
@@ -97,7 +97,7 @@ function(gabion_protobuf name)
     COMMAND ${CMAKE_COMMAND} -E make_directory ${generated}
     COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR} --cpp_out=${generated} ${protos}
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
-    DEPENDS ${inputs} VERBATIM)
+    DEPENDS ${inputs} ${gabion_system_generation} VERBATIM)
   # Only this target runs protoc, so that no two targets do it at once.
   add_custom_target(${name}_headers DEPENDS ${outputs})
   add_dependencies(generated_headers ${name}_headers)
