@@ -1,13 +1,13 @@
 """One arm64 node and two native ones form a cluster. With any one killed, the other two read everything and accept writes."""
 
 from emulated import ARM64, check_objects, write_objects
-from health import settled, survives
-from operator_cli import founder, joiner, wait_status
+from health import survives, wait_settled
+from operator_cli import founder, joiner
 from outcome import run_test, say, wait_until
 
 
 def wait_healthy(node):
-    wait_status(node, lambda status: settled(status) and survives(status)[0] == 1, "the cluster survives the loss of a node", 300)
+    wait_settled(node, lambda status: survives(status)[0] == 1)
 
 
 def body(directory):

@@ -11,6 +11,7 @@ from outcome import check_equal, run_test, say, wait_until
 from payload import stream
 from s3 import S3
 from server import ROOT, Server, pause
+from sources import source_seed
 
 KIB = 1 << 10
 SIZES = (100, 20 * KIB, 300 * KIB)
@@ -36,7 +37,7 @@ def first_pass(server, repository):
 
 
 def body(directory):
-    seed = random.randrange(1 << 32)
+    seed = source_seed()
     say(f"seed {seed}")
     rng, repository = random.Random(seed), Repository(directory)
     with Server(directory / "server", drives=3, arguments=["--backup-interval", "1s", "--gc-grace", "1s"]) as server:

@@ -2,7 +2,7 @@
 
 from datetime import datetime, timedelta, timezone
 
-from health import codes, settled
+from health import codes, wait_settled
 from operator_cli import admin, wait_status
 from outcome import check, check_equal, run_test, say, wait_until
 from server import ROOT, Server, pause
@@ -50,7 +50,7 @@ def main(directory):
         pause(0.5)
     store.check_guarded("five steps of 23 hours")
     store.clock.set(0)
-    wait_status(store.server, settled, "the warning ends when the clock is corrected")
+    wait_settled(store.server)
 
     store.server.kill()
     store.clock.set(400 * DAY)

@@ -4,8 +4,8 @@ without a quorum postpones only what it may share."""
 import http.client
 import os
 
-from health import settled
-from operator_cli import admin, admin_json, joiner, wait_code, wait_status
+from health import wait_settled
+from operator_cli import admin, admin_json, joiner, wait_code
 from outcome import check, check_equal, run_test, say, wait_until
 from server import ROOT, Server, free_port
 from shifted import SharedShift, ShiftedClient
@@ -33,7 +33,7 @@ class Site:
         for key in GROUPS[1:]:
             admin(self.first, "range", "split", "--bucket", BUCKET, "--key", key, "--yes", "--wait")
         self.add(joiner(self.first, directory / "n4", 2, "--roles", "metadata"))
-        wait_status(self.first, lambda status: status["nodesUp"] == 4 and settled(status), "the fourth node has joined")
+        wait_settled(self.first, lambda status: status["nodesUp"] == 4)
         admin(self.first, "range", "move", "1", "--from", "n1", "--to", "n4", "--wait")
 
     def add(self, node):

@@ -7,6 +7,7 @@ import subprocess
 from pathlib import Path
 
 from cluster import Cluster, ClusterLoad, check_cluster, fill, filled
+from health import wait_settled
 from load import KIB, MIB
 from outcome import at_end, can_mount, check, check_equal, run_test, say
 
@@ -22,7 +23,7 @@ def step(cluster, ledger, directory, when, change):
     change()
     cluster.wait_jobs(300)
     load.stop()
-    cluster.wait_repaired()
+    wait_settled(cluster, healthy=False)
     ledger.quiesce()
     check_cluster(cluster, ledger, when)
 

@@ -10,6 +10,7 @@ from pathlib import Path
 import payload
 from cluster import Cluster, ClusterLoad, check_cluster, filled
 from faults import can_partition
+from health import wait_settled
 from ledger import judge
 from load import KIB, MIB
 from outcome import can_mount, check, run_test, say, wait_until
@@ -176,7 +177,7 @@ def body(directory):
         pause(1)
         load.stop()
         say("the longest that a client went without a success: " + ", ".join(f"{k} {v:.1f} s" for k, v in faults.gaps.items()))
-        cluster.wait_repaired()
+        wait_settled(cluster, healthy=False)
         ledger.quiesce()
         check(ledger.acks > 200, f"only {ledger.acks} acknowledged operations prove little")
         check_cluster(cluster, ledger, "after all faults")

@@ -4,7 +4,7 @@ the leader. Then the first node can be down: everything is readable, status is a
 import json
 
 from cluster import Cluster, check_cluster, filled
-from health import codes, settled, summary, survives
+from health import codes, summary, survives, wait_settled
 from load import KIB
 from outcome import check, check_equal, run_test, say, wait_until
 
@@ -52,7 +52,7 @@ def body(directory):
         cluster.start(leader)
         cluster.wait_up()
         cluster.admin("repair", "set-rate", "auto")
-        status = wait_status(cluster, settled, "the old data is re-encoded")
+        status = wait_settled(cluster)
         check_equal(summary(status), "every object survives 1 node or 2 drives", "the summary")
         say("2+1 became 4+2")
 

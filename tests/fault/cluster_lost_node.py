@@ -2,6 +2,7 @@
 comes back an operator takes it in again, with what it has."""
 
 from cluster import REQUEST_SECONDS, Cluster, ClusterLoad, check_cluster, filled
+from health import wait_settled
 from load import KIB, MIB
 from outcome import check, run_test, say, wait_until
 from server import pause
@@ -23,7 +24,7 @@ def body(directory):
         wait_until(lambda: state_of(cluster, number) == "out", 40, "the lost node is given up", step=0.3)
         cluster.wait_jobs()
         load.stop()
-        cluster.wait_repaired()
+        wait_settled(cluster, healthy=False)
         ledger.quiesce()
         left = [name for name in cluster.nodes if name != "n7"]
         check_cluster(cluster, ledger, "with a node given up", names=left)

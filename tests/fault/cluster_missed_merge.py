@@ -2,9 +2,10 @@
 
 import shutil
 
-from aging_cluster import PATIENCE, replicas, shared_clock, split, start_cluster, wait_healthy
+from aging_cluster import PATIENCE, replicas, shared_clock, split, start_cluster
 from disaster import Repository
 from disk_tenant import succeeds
+from health import wait_settled
 from operator_cli import admin, recover, wait_code
 from outcome import check, check_equal, run_test, say, wait_until
 from server import Server
@@ -21,7 +22,7 @@ def merge_and_lose(directory, clock, repository):
     for drive in behind.drives:
         shutil.copytree(drive / "metadata", directory / "earlier" / drive.name)
     behind.start()
-    wait_healthy(first)
+    wait_settled(first)
     clock.set(91 * DAY)
     wait_code(first, "CLOCK_JUMPED")
     admin(first, "clock", "accept", "--yes")

@@ -7,6 +7,7 @@ import time
 
 from cluster import Cluster, ClusterLoad, check_cluster, filled
 from faults import can_partition, strike
+from health import wait_settled
 from load import KIB, MIB
 from outcome import check, run_test, say
 from rounds import how_many
@@ -28,7 +29,7 @@ def body(directory):
         ledger.quiesce()
         check(count > 0 and ledger.acks > 50, f"{count} faults and {ledger.acks} acknowledged operations prove little")
         check_cluster(cluster, ledger, f"after {count} faults")
-        cluster.wait_repaired()
+        wait_settled(cluster, healthy=False)
         check_cluster(cluster, ledger, "with all repaired")
         say(f"{ledger.acks} acknowledged, {ledger.unknowns} unknown")
 

@@ -3,6 +3,7 @@ stored is coded anew by those that are up, the drain that had to wait follows by
 keys are in two metadata groups that share manifests."""
 
 from cluster import Cluster, ClusterLoad, check_cluster, filled
+from health import wait_settled
 from load import KIB, MIB
 from outcome import check, check_equal, run_test, say, wait_until
 from server import pause
@@ -59,7 +60,7 @@ def body(directory):
         cluster.admin("node", "remove", cluster.number_of("n6"), "--yes")
         cluster.kill("n6", signal="TERM")
         del cluster.nodes["n6"]
-        cluster.wait_repaired()
+        wait_settled(cluster, healthy=False)
         ledger.quiesce()
         check_cluster(cluster, ledger, "five nodes")
 

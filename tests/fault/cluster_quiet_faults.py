@@ -4,7 +4,7 @@ after changes of the metadata only."""
 import shutil
 import signal
 
-from health import settled
+from health import wait_settled
 from operator_cli import admin, joiner, wait_code, wait_status
 from outcome import check, check_equal, run_test, say
 from server import Server, free_port, pause
@@ -61,7 +61,7 @@ def main(directory):
     nodes = start_trio(directory, 2)
     for case in (voter_without_a_log, clone_started_first, put_back_after_a_few_changes):
         say(case.__name__)
-        wait_status(nodes[0], settled, "the cluster is well", 120)
+        wait_settled(nodes[0])
         case(nodes, directory / case.__name__)
 
 

@@ -3,11 +3,12 @@ disk's change feed continue, and a recent split stays."""
 
 import os
 
-from aging_cluster import PATIENCE, replicas, shared_clock, split, start_cluster, wait_healthy
+from aging_cluster import PATIENCE, replicas, shared_clock, split, start_cluster
 from backups import check_saved
 from disaster import Repository, flush
 from disk_api import DiskApi
 from disk_tenant import succeeds
+from health import wait_settled
 from one_of_everything import set_versioning, upload, versions_of
 from operator_cli import admin, admin_json, wait_code
 from outcome import check, check_equal, run_test, say, wait_until
@@ -90,7 +91,7 @@ def merge(directory, clock):
     for node in nodes:
         node.kill()
         node.start()
-    wait_healthy(first)
+    wait_settled(first)
     check_equal(first.s3().get("cut", "z").body, b"after the merge", "an object")
     check_equal([replicas(node) for node in nodes], [{recent, again}] * 3, "the replicas")
 

@@ -9,7 +9,7 @@ from cluster import Cluster, ClusterLoad, check_cluster, filled
 from faults import can_partition
 from load import KIB, MIB
 from outcome import check, check_equal, run_test, say, wait_until
-from ranges import begin_split, ranges, wait_settled
+from ranges import begin_split, ranges, wait_ranges
 from server import pause
 
 BUCKET = "data"
@@ -38,7 +38,7 @@ class Trouble:
         return self.name_of(item["leader"])
 
     def end(self, what):
-        wait_settled(self.cluster, self.count)
+        wait_ranges(self.cluster, self.count)
         say(f"{what}: the split was carried out, {self.count} ranges")
 
     def killed(self, victim, delay, what):
@@ -98,7 +98,7 @@ def absent_member(trouble):
     cluster.kill(absent)
     for _ in range(3):
         trouble.begin_patiently(absent)
-    wait_settled(cluster, trouble.count)
+    wait_ranges(cluster, trouble.count)
     cluster.start(absent)
     cluster.wait_up()
     number = cluster.number_of(absent)
@@ -111,7 +111,7 @@ def absent_member(trouble):
     wait_until(caught_up, 60, f"{absent} has caught up in all groups", step=0.5)
     other = next(name for name in map(trouble.name_of, members) if name != absent)
     cluster.kill(other)
-    wait_settled(cluster, trouble.count)
+    wait_ranges(cluster, trouble.count)
     say(f"{absent} was away during three splits, and is needed now that {other} is")
     return other
 
@@ -169,7 +169,7 @@ def body(directory):
             cluster.kill(name)
         cluster.start(*cluster.nodes)
         cluster.wait_up()
-        wait_settled(cluster, trouble.count)
+        wait_ranges(cluster, trouble.count)
         check_cluster(cluster, ledger, "after every node was killed at once")
 
 

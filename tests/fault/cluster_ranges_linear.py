@@ -10,7 +10,7 @@ from cluster_linear import BUCKET, KEYS, check_linearizable, clients_at_work
 from faults import can_partition, strike
 from histories import selftest
 from outcome import check, run_test, say
-from ranges import wait_settled
+from ranges import wait_ranges
 from rounds import how_many
 from server import pause
 
@@ -37,7 +37,7 @@ def body(directory):
             count = strike(cluster, rng, end)
         cluster.wait_up()
         made = len(cluster.admin_json("range", "ls")["items"]) + len(cluster.admin_json("range", "ls")["splits"])
-        wait_settled(cluster, made)
+        wait_ranges(cluster, made)
         check(made > 3, f"only {made - 1} splits prove little")
         total = check_linearizable(histories, directory)
         say(f"{total} operations ({histories.operations}) over {count} faults and {made - 1} splits are linearizable")

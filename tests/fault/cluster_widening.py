@@ -4,7 +4,7 @@ is back."""
 import subprocess
 
 from cluster import Cluster, check_cluster, fill, filled
-from health import settled
+from health import wait_settled
 from load import KIB
 from outcome import check_equal, run_test, wait_until
 from server import binary
@@ -15,10 +15,6 @@ METADATA = [f'n{number}:cluster.roles=["metadata","chunkserver","gateway"]' for 
 
 def status(cluster):
     return cluster.admin_json("cluster", "status")
-
-
-def wait_settled(cluster):
-    wait_until(lambda: settled(status(cluster)), 90, "the cluster is healthy", step=0.3)
 
 
 def replace(cluster, *lost):

@@ -24,7 +24,7 @@ from disk_operations import Operations, overlaps
 from disk_reference import Node, Refused, Tree, is_within
 from disk_replica import Replica
 from outcome import Failed, check, check_equal, run_test, say, wait_until
-from ranges import wait_settled
+from ranges import wait_ranges
 from rounds import how_many
 from s3 import S3, Credentials, NotSent, Unknown
 from server import pause
@@ -285,7 +285,7 @@ def body(directory):
             stop.set()
         for writer in writers:
             writer.result()
-        wait_settled(cluster, len(DISKS))
+        wait_ranges(cluster, len(DISKS))
         outcomes = sum((model.outcomes for model in models), Counter())
         say(f"{count} faults, {sum(model.replica.applied for model in models)} changes: {dict(sorted(outcomes.items()))}")
         check(outcomes["unknown"] + outcomes["repeated"] > 0 and outcomes["refused"] > 10, "the operations prove too little")

@@ -4,7 +4,7 @@ re-encoded. The same follows an operator's class change. In the end every object
 import json
 import shutil
 
-from health import codes, settled, summary, survives
+from health import codes, summary, survives, wait_settled
 from load import KIB, MIB, check_sweep
 from outcome import check, check_equal, run_test, say, wait_until
 from payload import stream
@@ -44,7 +44,7 @@ def grow(server, admin):
     server.restart()
     check_underprotected(admin, IN_BLOCKS, "after a restart")
     admin.run("repair", "resume")
-    wait_until(lambda: settled(status(admin)), PATIENCE, "the old data is re-encoded", step=0.3)
+    wait_settled(server)
     check_equal(summary(status(admin)), "every object survives 2 drives, but not the loss of a node", "the summary")
 
 
@@ -57,7 +57,7 @@ def change_class(server, admin):
     admin.run("class", "set", "STANDARD_IA", "2+2", "--yes")
     check_underprotected(admin, len(RARELY_READ), "after the class change")
     admin.run("repair", "resume")
-    wait_until(lambda: settled(status(admin)), PATIENCE, "the data of the class is re-encoded", step=0.3)
+    wait_settled(server)
     check_equal(survives(status(admin)), (0, 2), "what every object survives")
 
 

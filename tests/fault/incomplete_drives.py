@@ -4,7 +4,7 @@ import os
 import re
 import shutil
 
-from health import codes, settled, survives
+from health import codes, survives, wait_settled
 from load import KIB, check_sweep, put_all
 from operator_cli import admin, wait_status
 from outcome import check, check_equal, run_test, say, wait_until
@@ -21,7 +21,7 @@ def segments(drive):
 def check_claim(server, ledger, lost, when):
     """Takes away the drives that the status allows."""
     admin(server, "node", "ok-to-stop", "n1", code=None)  # waits for a new heartbeat
-    status = wait_status(server, settled, f"{when}: the status is OK again")
+    status = wait_settled(server)
     check_equal(survives(status)[1], len(lost), f"{when}: the drives that may be lost")
     server.stop()
     for drive in lost:
@@ -62,7 +62,7 @@ def older_drives(server, ledger, directory):
 
 
 def removed_metadata(server, ledger, _):
-    wait_status(server.start(), settled, "the node is well")
+    wait_settled(server.start())
     shutil.rmtree(server.drives[1] / "metadata")
     status = wait_status(server, lambda status: "DRIVE_DOWN" in codes(status), "the missing folder is reported")
     check(survives(status)[1] < 2, f"the status promises too much: {status['redundancy']}")
@@ -70,7 +70,7 @@ def removed_metadata(server, ledger, _):
 
 
 def swapped_while_running(server, ledger, directory):
-    wait_status(server.start(), settled, "the node is well")
+    wait_settled(server.start())
     folders = [server.drives[1] / "metadata", server.drives[5]]
     copies = Snapshot(folders, directory).copies
     put_all(ledger, server.s3(), BUCKET, SIZES, prefix="before-the-swap")
@@ -82,7 +82,7 @@ def swapped_while_running(server, ledger, directory):
 
 
 def removed_master_key(server, ledger, _):
-    wait_status(server.start(), settled, "the node is well")
+    wait_settled(server.start())
     for drives in (server.drives[:2], server.drives[:3]):
         keys = [drive / "master.key" for drive in drives]
         for key in keys:
@@ -103,7 +103,7 @@ def only_a_stale_metadata_drive(server, ledger, _):
         put_all(ledger, server.start().s3(), BUCKET, SIZES, prefix="without-the-first")
         server.kill()
 
-    wait_status(server.start(), settled, "all drives are up to date")
+    wait_settled(server.start())
     server.stop()
     run_without(server.drives[:1], write)
     run_without(server.drives[1:3], lambda: check(server.start(wait=False).wait_exit() != 0, "the node started"))
@@ -131,7 +131,7 @@ def older_metadata(server, ledger, directory):
     server.arguments += ["--accept-older-metadata", refusal()]
     s3 = server.start().s3()
     check_equal((s3.get(BUCKET, "newest/300-0").status, s3.get(BUCKET, "newer/300-0").status), (404, 200), "the older state")
-    wait_status(server, settled, "the node is well")
+    wait_settled(server)
     del server.arguments[-2:]
     admin(server.restart(), "health")
     server.stop()

@@ -6,7 +6,7 @@ import shutil
 import struct
 
 from disaster import Repository
-from health import codes, settled, survives
+from health import codes, survives, wait_settled
 from load import KIB, check_sweep
 from operator_cli import joiner
 from outcome import check, check_equal, run_test, say, wait_until
@@ -38,8 +38,7 @@ def wait_survives(server, drives):
 
 
 def wait_healthy(server):
-    wait_survives(server, 2)
-    wait_until(lambda: settled(status(server)), PATIENCE, "the store is healthy", step=0.2)
+    wait_settled(server, lambda now: survives(now) == (0, 2))
 
 
 def state_of(drive):

@@ -3,10 +3,10 @@
 import re
 import signal
 
-from health import settled, survives
+from health import survives, wait_settled
 from ledger import Ledger
 from load import KIB, check_sweep, put_all
-from operator_cli import admin, recover, wait_status
+from operator_cli import admin, recover
 from outcome import check, check_equal, run_test, say, wait_until
 from s3 import NotSent
 from server import Server, free_port, pause
@@ -28,7 +28,7 @@ def snapshot_of_running(nodes, directory):
 
 
 def wait_well(node):
-    return wait_status(node, lambda status: settled(status) and survives(status)[0] == 1, "the cluster is well", 120)
+    return wait_settled(node, lambda status: survives(status)[0] == 1)
 
 
 def one_put_back(nodes, ledger, directory):

@@ -3,7 +3,7 @@
 import os
 import shutil
 
-from health import codes, settled
+from health import codes, wait_settled
 from operator_cli import admin, wait_status
 from outcome import check, check_equal, run_test, say
 from s3 import Unknown
@@ -53,7 +53,7 @@ def main(directory):
     wait_status(first, lambda _: all(content_of(s3, name) == files[name] for name in files), "all files are back")
     second.drives[2].mkdir(exist_ok=True)
     admin(first, "drive", "replace", "n2/drive3", "--with", str(second.drives[2]), "--yes")
-    wait_status(first, settled, "the cluster is well again", 150)
+    wait_settled(first)
 
 
 run_test(main)

@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from backups import JOB_FAILED
 from disaster import Repository, flush
-from health import codes, settled
+from health import codes, wait_settled
 from load import KIB, MIB, check_sweep
 from operator_cli import admin, admin_json, wait_code, wait_code_gone, wait_status
 from outcome import at_end, can_mount, check, run_test, say, wait_until
@@ -24,7 +24,7 @@ SIZES = (300, 200 * KIB)
 
 
 def wait_well(server):
-    wait_status(server, settled, "the health is OK")
+    wait_settled(server)
 
 
 def on_clock(clock, directory, *arguments):

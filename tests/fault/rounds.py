@@ -2,12 +2,12 @@
 
 import os
 import random
-import subprocess
 
 from ledger import Ledger
 from load import KIB, MIB, Load, sweep
 from outcome import Failed, check, say, wait_until
 from server import pause
+from sources import source_seed
 
 BUCKET = "rounds"
 ROUND_ACKS = 4  # with fewer a cut proves little; a busy machine takes its time
@@ -21,13 +21,12 @@ def how_many(variable, default):
 
 
 def third_of(points):
-    """Every third point. The commit's hash chooses which, so that a few commits cover all. GABION_POINTS is 0, 1, 2 or all."""
+    """Every third point. The sources choose which, so that a few changes cover all. GABION_POINTS is 0, 1, 2 or all."""
     chosen = os.environ.get("GABION_POINTS")
     if chosen == "all":
         return points
     if chosen is None:
-        head = subprocess.run(["git", "rev-parse", "HEAD"], cwd=os.path.dirname(__file__), capture_output=True, text=True, check=False)
-        chosen = int(head.stdout, 16) % 3 if head.returncode == 0 else 0
+        chosen = source_seed() % 3
     say(f"a third of the points: GABION_POINTS={chosen}")
     return points[int(chosen)::3]
 

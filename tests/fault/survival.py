@@ -12,7 +12,7 @@ import signal
 import time
 from pathlib import Path
 
-from health import codes, settled, summary, survives
+from health import codes, summary, survives, wait_settled
 from ledger import Ledger
 from load import KIB, perform, sweep
 from operator_cli import admin, wait_status
@@ -252,7 +252,7 @@ def heal(store, replace):
         store.mount(drive)
     start_together(*restart)
     full = (len(store.nodes) // 3, PARITY)
-    wait_status(store.running(), lambda status: settled(status) and survives(status) == full, "the store has healed", TIMEOUT)
+    wait_settled(store.running(), lambda status: survives(status) == full)
     store.compare("after healing")
 
 

@@ -8,6 +8,7 @@ import urllib.error
 import urllib.request
 
 from cluster import Cluster
+from health import wait_settled
 from outcome import check, check_equal, run_test, say, wait_until
 from s3 import Credentials
 from server import binary
@@ -146,7 +147,7 @@ def body(directory):
         check(cluster.s3().create_bucket("first").ok, "bucket")
         for number in range(20):
             check(cluster.s3().put("first", f"k{number}", b"x" * 30_000).ok, "put")
-        cluster.wait_repaired()  # a write during the first ring changes can leave a shard to move
+        wait_settled(cluster, healthy=False)  # a write during the first ring changes can leave a shard to move
         shows(cluster)
         changes(cluster)
         leadership(cluster)

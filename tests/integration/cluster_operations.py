@@ -7,6 +7,7 @@ import re
 from pathlib import Path
 
 from cluster import Cluster, check_cluster, filled
+from health import wait_settled
 from load import KIB, MIB
 from outcome import check, check_equal, run_test, say, wait_until
 
@@ -36,7 +37,7 @@ def drives(cluster, ledger):
     check_equal(list(added.iterdir()), [], "a dry run writes nothing")
     cluster.admin("drive", "add", "n4", added, "--yes", "--wait=120", timeout=180)
     wait_until(lambda: drive(cluster, "n4/extra")["shards"] > 0, 20, "the new drive holds shards", step=0.3)
-    cluster.wait_repaired()
+    wait_settled(cluster, healthy=False)
     check_cluster(cluster, ledger, "with a drive added")
     spare = home / "spare"
     spare.mkdir()

@@ -7,6 +7,7 @@ import threading
 import time
 
 from cluster import Cluster, check_cluster, filled
+from health import wait_settled
 from load import MIB, perform
 from outcome import check, check_equal, run_test, say, wait_until
 from s3 import object_path
@@ -73,7 +74,7 @@ def killed_gateway(cluster, ledger):
         stream.close()
     cluster.start(victim)
     cluster.wait_up()
-    cluster.wait_repaired()
+    wait_settled(cluster, healthy=False)
     orphans = steady(cluster) - live
     check(orphans > 0, "a killed gateway left nothing")
     freed = search(cluster)["bytesMoved"]
@@ -92,8 +93,7 @@ def node_that_returns(cluster, ledger):
     def given_up():
         return any(n["name"] == number and n["state"] == "out" for n in cluster.admin_json("node", "ls")["items"])
     wait_until(given_up, 60, "the node is given up", step=0.3)
-    cluster.wait_jobs()
-    cluster.wait_repaired()
+    wait_settled(cluster, healthy=False)
     client = cluster.s3(only=[name for name in cluster.nodes if name != victim])
     for i in range(OBJECTS // 2):
         perform(ledger, client, "delete", BUCKET, f"seed/{SIZE}-{i}")
@@ -101,10 +101,9 @@ def node_that_returns(cluster, ledger):
     cluster.start(victim)
     cluster.admin("node", "undrain", number, "--yes", "--wait=120", timeout=180)
     cluster.wait_up()
-    cluster.wait_jobs()
-    cluster.wait_repaired()
+    wait_settled(cluster, healthy=False)
     cluster.admin("scrub", "start", "--wait=120", timeout=180)
-    cluster.wait_repaired()
+    wait_settled(cluster, healthy=False)
     check(steady(cluster) > live // 2, "the node came back without what it had")
     search(cluster)
     check_equal(steady(cluster), live // 2, "shards after the search")

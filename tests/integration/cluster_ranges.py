@@ -11,7 +11,7 @@ import payload
 from cluster import Cluster, check_cluster, filled
 from load import KIB, MIB, PART
 from outcome import check, check_equal, run_test, say, wait_until
-from ranges import StrictLoad, begin_split, list_delimited, ranges, split, wait_settled
+from ranges import StrictLoad, begin_split, list_delimited, ranges, split, wait_ranges
 from s3 import NAMESPACE, object_path, xml_text
 
 BUCKET = "data"
@@ -20,12 +20,12 @@ SIZES = (300, 20 * KIB, 200 * KIB, 1 * MIB)
 
 def refusals(cluster):
     """One range at first; what cannot be split is refused with the reason, and nothing happens without a yes."""
-    items = wait_settled(cluster, 1)
+    items = wait_ranges(cluster, 1)
     check_equal(items[0]["group"], 0, "the group that has everything")
     plan = cluster.admin("--json", "range", "split", "--bucket", BUCKET, "--key", "seed/", code=1)
     check(json.loads(plan.stdout)["id"] in plan.stderr, "how to apply the plan is not told")
     cluster.admin("range", "split", "--bucket", BUCKET, "--key", "seed/", "--dry-run")
-    wait_settled(cluster, 1)
+    wait_ranges(cluster, 1)
     cluster.admin("range", "split", "--bucket", "nothing", "--yes", code=4)
     cluster.admin("range", "split", "--bucket", BUCKET, "--key", "k" * 1025, "--yes", code=2)
     cluster.admin("range", "split", "--bucket", BUCKET, "--key", "seed/", "--plan-id", "000000000000", code=6)
@@ -178,12 +178,12 @@ def on(directory, nodes, drives):
         count += 4
         if nodes > 1:
             leaderships(cluster)
-        before = [(item["group"], item.get("start")) for item in wait_settled(cluster, count)]
+        before = [(item["group"], item.get("start")) for item in wait_ranges(cluster, count)]
         for name in cluster.nodes:
             cluster.kill(name, signal="TERM")
         cluster.start(*cluster.nodes)
         cluster.wait_up()
-        after = [(item["group"], item.get("start")) for item in wait_settled(cluster, count)]
+        after = [(item["group"], item.get("start")) for item in wait_ranges(cluster, count)]
         check_equal(after, before, "the ranges after a restart of all")
         client = cluster.s3()
         for key in ("list/z", "list/b", "list/a-parts", "up/load"):
@@ -191,7 +191,7 @@ def on(directory, nodes, drives):
             check(client.delete(BUCKET, key).ok, "delete")
         check_cluster(cluster, ledger, f"on {nodes} nodes, after a restart of all")
         check(begin_split(cluster, BUCKET, "seed/3") is not None, "a split after the restart")
-        wait_settled(cluster, count + 1)
+        wait_ranges(cluster, count + 1)
     say(f"ranges on {nodes} nodes")
 
 

@@ -4,8 +4,9 @@ import os
 
 from disaster import LOADED, SETTINGS, Repository, run_disaster, stalled
 from disk_tenant import succeeds
+from health import wait_settled
 from load import KIB, MIB
-from operator_cli import admin, admin_json, joiner, wait_status
+from operator_cli import admin, admin_json, joiner
 from outcome import check, run_test, say, wait_until
 from server import Server, free_port
 
@@ -14,7 +15,7 @@ def cluster(nodes, drives):
     def start(place):
         first = Server(place / "n1", drives=drives, arguments=["--cluster-listen", f"127.0.0.1:{free_port()}", *SETTINGS]).start()
         servers = [first] + [joiner(first, place / f"n{number}", drives, *SETTINGS).start() for number in range(2, nodes + 1)]
-        wait_status(first, lambda status: status["health"] == "ok" and not first.open_jobs(), "the cluster has settled", 180)
+        wait_settled(first)
         return servers
 
     return start

@@ -5,6 +5,7 @@ import json
 from pathlib import Path
 
 from cluster import Cluster, check_cluster, fill, filled
+from health import wait_settled
 from load import KIB, MIB
 from outcome import check, check_equal, run_test, say, wait_until
 
@@ -40,7 +41,7 @@ def lose(cluster, name):
         cluster.tool("wipe-drive", name, drive)
     wait_until(lambda: cluster.admin("node", "give-up", number, "--yes", "--wait=120", code=None, timeout=180).returncode == 0, 60,
                "the lost node is given up", step=0.5)
-    cluster.wait_repaired()
+    wait_settled(cluster, healthy=False)
     spare = cluster.number_of("n4")
     wait_until(lambda: all(spare in group and number not in group for group in members(cluster)), 60,
                "another node takes its place in the metadata", step=0.3)
@@ -72,7 +73,7 @@ def body(directory):
         lose(cluster, "n1")
         check_cluster(cluster, ledger, "with the first node lost", names=cluster.gateways())
         fresh = cluster.add()
-        cluster.wait_repaired()
+        wait_settled(cluster, healthy=False)
         cluster.kill("n2")
         fill(cluster, ledger, "later", (20 * KIB,), count=2)
         check_cluster(cluster, ledger, f"with {fresh} added and a member of the metadata gone", names=cluster.gateways())

@@ -9,7 +9,7 @@ import json
 import boto3
 from disk_api import DiskApi
 from botocore.config import Config
-from health import codes, settled
+from health import codes, wait_settled
 from outcome import check, check_equal, run_test, say, wait_until
 from payload import stream
 from server import ROOT, Server
@@ -155,7 +155,7 @@ def unreadable_objects_are_listed(directory):
         server.start()
         wait_until(lambda: not lost(admin), PATIENCE, "the readable object leaves the list", step=0.3)
         scrub(admin)
-        wait_until(lambda: settled(ask(admin, "cluster", "status")), PATIENCE, "the health is ok again", step=0.3)
+        wait_settled(server)
     say("unreadable objects are listed until they are not")
 
 

@@ -16,10 +16,11 @@ from disk_api import DiskApi
 from outcome import check, need, run_test, say
 from s3 import NotSent, Unknown, object_path
 from server import ROOT, Server, pause
+from sources import source_seed
 from sync_client import Computer, check_same_tree, read_tree
 
 DURATION = float(os.environ.get("GABION_SYNC_SECONDS", 12))
-SEED = int(os.environ.get("GABION_SYNC_SEED", random.SystemRandom().randrange(1 << 32)))
+SEED = int(os.environ.get("GABION_SYNC_SEED", source_seed()))
 PADDING = b"." * 1_100_000 + b"\n"  # too large for a batch
 AT_FDCWD, RENAME_NOREPLACE, RENAME_EXCHANGE = -100, 1, 2
 libc = ctypes.CDLL(None, use_errno=True)

@@ -4,7 +4,8 @@ from contextlib import contextmanager
 from datetime import datetime, timedelta
 from unittest import mock
 
-from operator_cli import admin_json, joiner, wait_status
+from health import wait_settled
+from operator_cli import admin_json, joiner
 from server import Server, free_port
 from shifted import SharedShift
 
@@ -28,15 +29,8 @@ def start_cluster(directory, clock):
         node.environment.update(clock.environment)
         node.admin_environment = clock.environment
         nodes.append(node.start())
-    wait_healthy(first)
+    wait_settled(first)
     return nodes
-
-
-def wait_healthy(server):
-    def is_healthy(status):
-        return status["health"] == "ok" and all(job["state"] != "running" for job in admin_json(server, "job", "ls")["items"])
-
-    wait_status(server, is_healthy, "the cluster is healthy", PATIENCE)
 
 
 def split(server, bucket, *key):

@@ -176,15 +176,10 @@ class Cluster:
         wait_until(known, 30, "the figures of all drives are known", step=0.2)
         return found
 
-    def wait_repaired(self, seconds=120):
-        """No job runs and no block waits for repair."""
-        def quiet():
-            done = self.admin("--json", "repair", "status", code=None)
-            if done.returncode != 0:
-                return False
-            status = json.loads(done.stdout)
-            return status["waitingBlocks"] == 0 and not status["jobs"]
-        wait_until(quiet, seconds, "everything is repaired and where it belongs", step=0.5)
+    def cluster_status(self):
+        """None if no node can report it now."""
+        done = self.admin("--json", "cluster", "status", code=None)
+        return json.loads(done.stdout) if done.returncode == 0 else None
 
     def wait_jobs(self, seconds=120):
         def none_open():

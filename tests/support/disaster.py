@@ -17,6 +17,7 @@ from load import Load, check_sweep
 from one_of_everything import Everything, differences, set_versioning
 from operator_cli import admin, admin_json, problems
 from outcome import check, check_equal, say, wait_until
+from sources import source_seed
 from tenancy import client
 
 SETTINGS = ["--customer-keys-over-http", "yes"]
@@ -100,7 +101,7 @@ class History:
 
 
 def check_points(server, histories, count):
-    seed = random.randrange(1 << 32)
+    seed = source_seed()
     say(f"points in time with seed {seed}")
     rng = random.Random(seed)
     for history in histories:

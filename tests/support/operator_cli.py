@@ -4,18 +4,12 @@ import json
 import subprocess
 
 from outcome import check, wait_until
-from server import ROOT, Server, binary, clean_environment, free_port
+from server import Server, binary, clean_environment, free_port, run_admin
 
 
 def admin(server, *arguments, code=0):
     """The finished process. With code=None any exit code is accepted."""
-    environment = clean_environment(server.directory)
-    environment.update(server.admin_environment)
-    environment.update(GABION_ROOT_ACCESS_KEY=ROOT.access_key, GABION_ROOT_SECRET_KEY=ROOT.secret_key)
-    command = [binary(), "admin", "--endpoint", server.admin_endpoint, *arguments]
-    done = subprocess.run(
-        command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=200, check=False
-    )
+    done = run_admin(server, *arguments)
     check(code in (None, done.returncode), f"{' '.join(arguments)} ended with {done.returncode}:\n{done.stdout}{done.stderr}")
     return done
 
@@ -35,8 +29,7 @@ def wait_status(server, condition, what, seconds=90):
     """Waits until `cluster status` meets the condition, and returns that status."""
 
     def met():
-        done = admin(server, "--json", "cluster", "status", code=None)
-        status = json.loads(done.stdout) if done.returncode == 0 else None
+        status = server.cluster_status()
         return status if status and condition(status) else None
 
     return wait_until(met, seconds, what, step=0.3)

@@ -42,7 +42,7 @@ def settled(cluster):
     return listed["items"] if fine else None
 
 
-def wait_settled(cluster, count, seconds=120):
+def wait_ranges(cluster, count, seconds=120):
     """All splits are carried out to their end and this many ranges are there, without a gap."""
     items = wait_until(lambda: settled(cluster), seconds, "all splits are carried out", step=0.3)
     check_equal(len(items), count, "ranges")

@@ -9,6 +9,7 @@ import hashlib
 import hmac
 import http.client
 import ssl
+import time
 import urllib.parse
 import xml.etree.ElementTree as ET
 from dataclasses import dataclass
@@ -18,6 +19,7 @@ EMPTY_SHA256 = hashlib.sha256(b"").hexdigest()
 UNSIGNED = "UNSIGNED-PAYLOAD"
 NAMESPACE = "{http://s3.amazonaws.com/doc/2006-03-01/}"
 KEEP = "-_.~"
+IDLE_SECONDS = 45  # a connection that was idle for longer is not used again: the server closes it after 75
 
 
 class Unknown(Exception):
@@ -95,6 +97,7 @@ class S3:
     def __init__(self, host, port, credentials, timeout=30.0, tls=None):
         self.host, self.port, self.credentials, self.timeout, self.tls = host, port, credentials, timeout, tls
         self._connection = None
+        self._answered = None
 
     def clone(self):
         """The same endpoint over another connection, for another thread."""
@@ -120,6 +123,8 @@ class S3:
         return self.send(method, target, signed, body)
 
     def send(self, method, target, headers, body=b""):
+        if self._answered is not None and time.monotonic() - self._answered > IDLE_SECONDS:
+            self.close()
         try:
             if self._connection is None:
                 self._connection = self._connect()
@@ -137,6 +142,7 @@ class S3:
         except (OSError, http.client.HTTPException) as error:
             self.close()
             raise Unknown(f"{method} {target}: {type(error).__name__} {error}") from error
+        self._answered = time.monotonic()
         if answer.will_close:
             self.close()
         return Response(answer.status, {k.lower(): v for k, v in answer.getheaders()}, content)

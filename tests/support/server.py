@@ -220,11 +220,14 @@ class Server:
         except urllib.error.HTTPError as error:
             return error.code, dict(error.headers), error.read()
 
+    def cluster_status(self):
+        """None if the node cannot report it now."""
+        done = run_admin(self, "--json", "cluster", "status")
+        return json.loads(done.stdout) if done.returncode == 0 else None
+
     def open_jobs(self):
         """The cluster's jobs that are not over, as `gabion admin` tells them."""
-        done = subprocess.run([binary(), "admin", "--endpoint", self.admin_endpoint, "--json", "job", "ls"], check=False,
-                              capture_output=True, text=True, timeout=30,
-                              env={**os.environ, "GABION_ROOT_ACCESS_KEY": ROOT.access_key, "GABION_ROOT_SECRET_KEY": ROOT.secret_key})
+        done = run_admin(self, "--json", "job", "ls")
         check(done.returncode == 0, f"gabion admin job ls ended with {done.returncode}: {done.stderr}")
         return [job for job in json.loads(done.stdout)["items"] if job["state"] not in ("done", "cancelled")]
 
@@ -268,6 +271,14 @@ class Server:
 
     def wait_log(self, text, seconds=20):
         wait_until(lambda: any(text in line for line in self.log_lines()), seconds, f"the log says {text!r}")
+
+
+def run_admin(server, *arguments):
+    """The finished process of `gabion admin`."""
+    environment = clean_environment(server.directory) | server.admin_environment
+    environment.update(GABION_ROOT_ACCESS_KEY=ROOT.access_key, GABION_ROOT_SECRET_KEY=ROOT.secret_key)
+    return subprocess.run([binary(), "admin", "--endpoint", server.admin_endpoint, *arguments], env=environment,
+                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=200, check=False)
 
 
 def kill_started():

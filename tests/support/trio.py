@@ -2,8 +2,8 @@
 
 import shutil
 
-from health import settled
-from operator_cli import joiner, wait_status
+from health import wait_settled
+from operator_cli import joiner
 from server import Server, free_port
 
 
@@ -14,7 +14,7 @@ def start_trio(directory, drives, environment=None):
         nodes.append(joiner(nodes[0], directory / name, drives))
         nodes[-1].environment.update(environment or {})
         nodes[-1].start()
-    wait_status(nodes[0], lambda status: settled(status) and status["redundancy"]["survivesNodes"] == 1, "the cluster has formed")
+    wait_settled(nodes[0], lambda status: status["redundancy"]["survivesNodes"] == 1)
     return nodes
 
 
