@@ -1,52 +1,18 @@
-# Tests run through ctest, by label: unit, sim, integration, compat, fault, bench, fuzz. How long one may take is in the
-# presets and not here, so that tools/test --long can ask for more.
+# Tests run through ctest. Each has two labels: its kind (unit, sim, fuzz, or the first word of a script's name) and its suite (see
+# scripts.txt). How long one may take is in the presets and not here, so that tools/test --long can ask for more.
 find_package(Catch2 3 REQUIRED)
 
-# What must be built before tests of a kind can run, as tools/test asks for it: not every build needs everything.
-foreach(kind unit sim fuzz script)
+# What must be built before tests of a kind or suite can run, as tools/test asks for it: not every build needs everything.
+foreach(kind unit sim fuzz script quick ci)
   add_custom_target(${kind}_tests)
 endforeach()
 add_custom_target(benchmarks)
+add_dependencies(quick_tests script_tests)
+add_dependencies(ci_tests script_tests)
 add_dependencies(script_tests gabion gabion-sync)
-
-# Scripts that only tools/test --full runs, as they are slow or need toolchains that Debian does not have. So do all scripts with
-# ".cluster" in their name, except the central ones.
-set(slow_scripts fault.restore_faults integration.restore_scopes fault.recorded_drives_more fault.released_sync
-  fault.backup_kills integration.containers integration.lintian integration.monitoring integration.active_directory integration.previews_more web.gallery_more
-  compat.aws-sdk-go compat.minio-go compat.aws-sdk-java compat.aws-sdk-rust integration.hashicorp_vault
-  web.upgrade web.operator_pages_more web.hostile_files_firefox web.family_firefox
-  integration.events_kafka integration.events_nats integration.events_amqp integration.events_expired
-  compat.mc compat.terraform compat.pyarrow compat.deltalake compat.hadoop-s3a compat.pgbackrest compat.docker-registry
-  web.edges web.remote_class integration.edge_cache_more
-  integration.import_minio integration.replication_minio compat.keystone web.files_more web.everyday_more
-  compat.iam fault.aged_store web.uploads web.tenant
-  integration.tiering_events integration.tiering_peers integration.restore_lost
-  integration.sync_on_demand integration.sync_on_demand_events integration.sync_on_demand_programs integration.sync_on_demand_tray
-  integration.sync_on_demand_keeping
-  integration.sync_windows integration.sync_windows_desktop
-  fault.on_demand_power_cuts
-  fault.index_upgrade fault.link_upgrade integration.haproxy integration.install compat.s3cmd compat.duplicity compat.s3fs
-  integration.sync_programs)
-set(central_cluster_scripts fault.cluster_faults fault.cluster_linear integration.cluster_from_one fault.disk_model
-  fault.nodes_put_back fault.outage fault.survival)
-
-# Tests that take 20 s or more, the longest first. They start in this order, so that none of them runs alone at the end.
-set(long_tests raft_sim cluster_sim_test data_test metadata_test metadata_sim
-  fault.syscall_sweep fault.aged_store fault.power_cuts compat.iam fault.startup_errors fault.recorded_drives compat.aws-cli
-  fault.metadata_copy
-  fault.remedies fault.metadata_drive_full fault.bit_flips integration.keys integration.revoked_backups integration.acme fault.block_states
-  integration.service_manager integration.master_key fault.released_interface compat.restic fault.failed_sync
-  integration.sync_safety integration.sync_random integration.access_model integration.backup_repair)
-
-# ctest starts the tests with the highest COST first. For other tests that is the number of seconds of their last run.
-function(gabion_start_order name)
-  set(order ${central_cluster_scripts} ${long_tests})
-  list(FIND order ${name} place)
-  if(place GREATER_EQUAL 0)
-    math(EXPR cost "10000 - ${place}")
-    set_tests_properties(${name} PROPERTIES COST ${cost})
-  endif()
-endfunction()
+if(TARGET gabion-sync-tray)  # its test fails if it was left out
+  add_dependencies(script_tests gabion-sync-tray)
+endif()
 
 # The sanitizers are for what is tested. In the tests themselves they would double the time of a build, and so would
 # optimising the unit tests. `pch` is the target whose precompiled header is used: test_support or unit_pch.
@@ -70,12 +36,17 @@ endfunction()
 
 add_subdirectory(support)
 
-# One executable of Catch2 cases, which is one ctest test with the label.
+# One executable of Catch2 cases, which is one ctest test with the label. A LONG one is left to tools/test --more.
 function(gabion_test name label)
-  cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
+  cmake_parse_arguments(ARG "LONG" "" "SOURCES;LINK" ${ARGN})
+  set(suite quick)
+  if(ARG_LONG)
+    set(suite ci)
+  endif()
   gabion_translation_units(units ${name} ${ARG_SOURCES})
   add_executable(${name} ${units})
   add_dependencies(${label}_tests ${name})
+  add_dependencies(${suite}_tests ${name})
   target_link_libraries(${name} PRIVATE test_support ${ARG_LINK} Catch2::Catch2WithMain)
   if(label STREQUAL "unit")
     gabion_test_code(${name} unit_pch)
@@ -83,8 +54,7 @@ function(gabion_test name label)
     gabion_test_code(${name} test_support)
   endif()
   add_test(NAME ${name} COMMAND ${name} --order decl WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  set_tests_properties(${name} PROPERTIES LABELS ${label})
-  gabion_start_order(${name})
+  set_tests_properties(${name} PROPERTIES LABELS "${label};${suite}" COST 30)  # they start before the short scripts
 endfunction()
 
 # A libFuzzer target in one source file, with its corpus in corpus/<name>. With GABION_FUZZ it is a program of its own, and ctest
@@ -137,24 +107,9 @@ function(gabion_bench name)
   gabion_use_pch(${name})
 endfunction()
 
-# A Python script that drives the real binary; 77 is a skip, which support/outcome.py allows for a few reasons only.
-# Always the system's python3, whose packages tools/setup installs.
-function(gabion_script_test name label script)
-  add_test(NAME ${name} COMMAND /usr/bin/python3 ${script} ${ARGN})
-  set_tests_properties(${name} PROPERTIES LABELS ${label} SKIP_RETURN_CODE 77
-    ENVIRONMENT "GABION=$<TARGET_FILE:gabion>;GABION_TEST=${name};GABION_TOOLS=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;PYTHONDONTWRITEBYTECODE=1")
-  gabion_start_order(${name})
-  if(name IN_LIST central_cluster_scripts)  # one cluster at a time, in place of two other scripts
-    set_tests_properties(${name} PROPERTIES RESOURCE_LOCK cluster PROCESSORS 2)
-  elseif(name MATCHES "\\.cluster")  # six processes want the machine for themselves
-    set_tests_properties(${name} PROPERTIES RUN_SERIAL TRUE)
-  endif()
-  if(name IN_LIST slow_scripts OR (name MATCHES "\\.cluster" AND NOT name IN_LIST central_cluster_scripts))
-    set_property(TEST ${name} APPEND PROPERTY LABELS full)
-  endif()
-endfunction()
+include(scripts.cmake)
 
-foreach(folder unit sim fuzz integration web compat fault bench)
+foreach(folder unit sim fuzz fault bench)
   file(GLOB parts RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS ${folder}/*/CMakeLists.txt ${folder}/CMakeLists.txt)
   foreach(part ${parts})
     get_filename_component(dir ${part} DIRECTORY)

@@ -11,3 +11,7 @@ if(GABION_JEMALLOC)
 endif()
 gabion_use_pch(gabion)
 gabion_link_optimised_first(gabion)
+
+add_executable(operation_tables references/operation_tables.cc)  # for tools/generate-references
+target_link_libraries(operation_tables PRIVATE gateway_iam_api gateway_s3 metadata)
+gabion_use_pch(operation_tables)

@@ -5,8 +5,8 @@
 # A function with its arguments, and a description. The four groups of script_part together contain every script once.
 parts=(
   "programs                 | lint, unit tests, simulations, and the build of the benchmarks"
-  "script_part gate 0 2     | the scripts of tools/test with all their points, first half"
-  "script_part gate 1 2     | the scripts of tools/test with all their points, second half"
+  "script_part gate 0 2     | the scripts of CI with all their points, first half"
+  "script_part gate 1 2     | the scripts of CI with all their points, second half"
   "script_part clusters 0 2 | the other cluster scripts, first half"
   "script_part clusters 1 2 | the other cluster scripts, second half"
   "script_part others 0 2   | SDKs, outside services, packages and other slow scripts, first half"
@@ -22,15 +22,14 @@ release_scripts='upgrade|released'
 part_log=build/full-parts.log
 
 programs() {
-  stage "lint" tools/lint
-  stage "build the release" build release unit_tests sim_tests benchmarks
-  checked "unit tests and simulations" run_tests release -LE "$scripts"
+  lint_and_build unit_tests sim_tests benchmarks
+  checked "unit tests and simulations" run_tests release -L '^(unit|sim)$'
 }
 
 script_part() {  # GROUP INDEX COUNT: every COUNT-th script of a group
   local selection pattern
   case "$1" in
-    gate) selection=(-L "$scripts" -LE '^full$') ;;
+    gate) selection=(-LE '^(unit|sim|full)$') ;;
     releases) selection=(-L '^full$' -R "$release_scripts") ;;
     clusters) selection=(-L '^full$' -E "$release_scripts" -R '\.cluster') ;;
     others) selection=(-L '^full$' -E "$release_scripts|\\.cluster") ;;

@@ -8,7 +8,6 @@ from pathlib import Path
 
 from outcome import check, check_equal, run_test, say
 from payload import stream
-from score import settle
 from server import ROOT, Server, clean_environment
 from toolchains import need_version
 
@@ -47,7 +46,6 @@ def client_test(body, **server_options):
             work = directory / "work"
             work.mkdir()
             body(server, work)
-        settle()
     run_test(with_server)
 
 

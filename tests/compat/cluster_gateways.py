@@ -5,7 +5,7 @@ from client import Client, check_same_file, check_same_tree, write_file, write_t
 from cluster import Cluster
 from load import MIB
 from outcome import check, need, run_test
-from score import passed, settle
+from score import passed
 
 
 class Endpoint:
@@ -54,7 +54,6 @@ def body(directory):
         aws(three, "s3", "rb", "s3://first")
         check("first" not in aws(four, "s3", "ls"), "another gateway still shows the bucket")
         passed("listings", "what was deleted is gone at all gateways")
-    settle()
 
 
 if __name__ == "__main__":

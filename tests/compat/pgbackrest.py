@@ -10,7 +10,7 @@ from pathlib import Path
 from client import Client
 from outcome import at_end, check, check_equal, need, run_test, wait_until
 from s3 import S3, unverified_tls
-from score import passed, settle
+from score import passed
 from server import ROOT, Server
 
 # PostgreSQL refuses to run as root.
@@ -101,7 +101,6 @@ def body(directory):
         at_end.extend([database.stop, lambda: shutil.rmtree(work)])
         back_up_and_restore(database, s3)
         database.stop()
-    settle()
 
 
 need("pgbackrest")

@@ -11,7 +11,7 @@ from client import Client
 from conda import conda_prefix
 from outcome import check, check_equal, run_test
 from s3 import S3, Credentials, unverified_tls
-from score import passed, settle
+from score import passed
 from server import ROOT, Server
 from vault import self_signed
 
@@ -63,12 +63,10 @@ def body(directory):
         passed("identities", "Terraform applies users, groups, roles and policies")
         app = apply(client, PREFIX / "bin/tofu", "second")
         passed("settings", "OpenTofu changes them")
-        app.close()  # the next command can outlast the server's idle timeout
         client.run(PREFIX / "bin/tofu", "destroy", "-auto-approve", timeout=SECONDS)
         check(b"<Bucket>" not in s3_of(server).request("GET", "/").body, "no bucket is left")
         check_equal(app.request("GET", "/").error_code(), "InvalidAccessKeyId", "the user's key")
         passed("identities", "OpenTofu destroys them")
-    settle()
 
 
 run_test(body)

@@ -1,8 +1,7 @@
 """The served description of the admin API is true: every operation and body member in it works, on one node and then on two, and
-every response meets its schema. Its copy in the manual is current; GABION_WRITE_DOCS=1 writes it."""
+every response meets its schema. Its copy in the manual is current."""
 
 import json
-import os
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
@@ -34,18 +33,8 @@ def in_days(days):
     return (datetime.now(timezone.utc) + timedelta(days=days)).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def laid_out(value, depth=0):
-    """One line for each path and each schema, so that a change is easy to review."""
-    if depth == 0 or (depth < 3 and isinstance(value, dict) and ("schemas" in value or len(value) > 20)):
-        members = [f"{'  ' * (depth + 1)}{json.dumps(name)}: {laid_out(member, depth + 1)}" for name, member in value.items()]
-        return "{\n" + ",\n".join(members) + f"\n{'  ' * depth}}}"
-    return json.dumps(value)
-
-
 def description(api, _tenant):
-    if os.environ.get("GABION_WRITE_DOCS"):
-        COPY.write_text(laid_out(api.description) + "\n")
-    check(json.loads(COPY.read_text()) == api("DescribeApi"), f"{COPY.name} is out of date: run this with GABION_WRITE_DOCS=1")
+    check(json.loads(COPY.read_text()) == api("DescribeApi"), f"{COPY.name} is out of date: run tools/generate-references")
     check_equal(len(api.operations), sum(map(len, api.description["paths"].values())), "operations with ids of their own")
     for schema in api.description["components"]["schemas"].values():
         Draft202012Validator.check_schema(schema)

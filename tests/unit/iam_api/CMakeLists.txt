@@ -3,4 +3,3 @@ gabion_test(iam_api_test unit
     matrix_test.cc parameters_test.cc passwords_test.cc query_api_test.cc
     session_token_test.cc sessions_test.cc totp_test.cc users_test.cc web_fetch_test.cc web_token_test.cc
   LINK gateway_console gateway_iam_api metadata)
-target_compile_definitions(iam_api_test PRIVATE GABION_DOCS="docs")

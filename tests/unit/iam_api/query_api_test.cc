@@ -1,6 +1,5 @@
 #include "gateway/iam_api/query_api.h"
 
-#include "tests/support/helpers/generated_page.h"
 #include "tests/unit/iam_api/api_world.h"
 
 namespace gabion::test {
@@ -68,10 +67,6 @@ TEST_CASE("actions that are not supported are told from those that never were") 
   CHECK(world.call(world.root, "Version=2010-05-08").code() == "MissingAction");
   CHECK(world.call(world.root, "Action=ListUsers&Action=DeleteUser").code() == "ValidationError");
   CHECK(world.call(world.root, "Action=ListUsers&X=" + std::string(api::kFormBytesMax, 'x')).code() == "ValidationError");
-}
-
-TEST_CASE("the documentation of the IAM API is what the table says") {
-  check_generated(GABION_DOCS "/reference/iam.md", api::compatibility_markdown());
 }
 
 }  // namespace

@@ -129,6 +129,7 @@ LAYERS = {
     "gateway/webdav": DIALECT + ["gateway/files"],
     "tools": BASE + ["gateway/console/bundle.h", "server/node.h", "server/cluster/metadata_recovery.h", "server/config", "tools/admin", "tools/backup", "tools/bench"],
     "tools/admin": CURL + ["maintenance/backup/repository/target.h", "maintenance/import/minio", "client/s3", "gateway/audit", "gateway/aws/xml.h", "gateway/billing"],
+    "tools/references": ["gateway/iam_api/actions.h", "gateway/s3/routes.h"],
     "tools/bench": NET + ["client/s3"],
 }
 BELOW_SERVER = [folder for folder in LAYERS if not folder.startswith(("tools", "client"))]

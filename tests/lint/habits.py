@@ -18,7 +18,7 @@ BANNED = {
     r"using namespace ": ("qualified names", ("tests/",)),
     r"#include <(iostream|regex)>": ("fmt, or a small parser", ("tests/",)),
     r"#include <boost/asio\.hpp>": ("the single headers", ()),
-    r"\b(TODO|FIXME|XXX|HACK)\b": ("an issue", ("tests/unit/tidy",)),
+    r"\b(TODO|FIXME|XXX|HACK)\b": ("an issue", ()),
     r"\bSKIP\(": ("a test that always runs", ()),
     r"catch \(\.\.\.\)": ("letting it escape to spawn()", ("common/async.cc", "server/", "tools/", "tests/")),
 }

@@ -1,0 +1,76 @@
+"""Every test is run by some command: a script is in tests/scripts.txt, a module is imported, a browser script is started, and a
+C++ source is in its folder's CMakeLists.txt. Fails with every file that is not, and with every wrong line of scripts.txt."""
+
+import pathlib
+import re
+import sys
+
+SUITES = ("quick", "ci", "full")
+OPTION = re.compile(r"alone$|lock=.|timeout=\d+$")
+IS_SCRIPT = re.compile(r"^(if __name__ == .__main__.:|run_test\(|client_test\()", re.M)
+IMPORT = re.compile(r"^\s*(?:from|import) (\w+)", re.M)
+RECORDER = "upgrade/record_"  # these write the recordings of a release, once
+
+
+def read_table(tests, problems):
+    """The scripts that the table runs."""
+    names, scripts = set(), set()
+    for number, line in enumerate((tests / "scripts.txt").read_text().splitlines(), 1):
+        if not line or line.startswith("#"):
+            continue
+        where, words = f"tests/scripts.txt:{number}", line.split()
+        if len(words) < 3 or words[1] not in SUITES or not re.fullmatch(r"\d+|-", words[2]):
+            problems.append(f"{where}: expected a name, a suite ({', '.join(SUITES)}), and seconds or -")
+            continue
+        script = next((word for word in words[3:] if not OPTION.match(word)), words[0].replace(".", "/") + ".py")
+        if words[0] in names:
+            problems.append(f"{where}: {words[0]} is listed twice")
+        if not (tests / script).is_file():
+            problems.append(f"{where}: tests/{script} does not exist")
+        elif not IS_SCRIPT.search((tests / script).read_text()):
+            problems.append(f"{where}: tests/{script} runs nothing when it is started")
+        names.add(words[0])
+        scripts.add(script)
+    return scripts
+
+
+def unregistered_scripts(tests, registered):
+    texts = {path: path.read_text() for path in sorted(tests.glob("*/*.py"))}
+    imported = {name for text in texts.values() for name in IMPORT.findall(text)}
+    for path, text in texts.items():
+        name = path.relative_to(tests).as_posix()
+        if path.parent.name in ("bench", "lint", "support") or name.startswith(RECORDER):
+            continue
+        if not IS_SCRIPT.search(text) and path.stem in imported:
+            continue
+        if path.parent.name == "arm64":
+            if not re.search(rf"\b{path.stem}\b", (path.parent / "CMakeLists.txt").read_text()):
+                yield f"tests/{name}: no command runs it; add it to tests/arm64/CMakeLists.txt"
+        elif name not in registered:
+            yield f"tests/{name}: no command runs it; add it to tests/scripts.txt"
+
+
+def unused_browser_scripts(tests):
+    users = "".join(path.read_text() for pattern in ("web/*.py", "web/*.mjs") for path in tests.glob(pattern))
+    for path in sorted(tests.glob("web/*.mjs")):
+        if f'"{path.stem}"' not in users and f'/{path.name}"' not in users:
+            yield f"tests/web/{path.name}: no script starts or imports it"
+
+
+def unbuilt_sources(tests):
+    for path in sorted(path for kind in ("unit", "sim", "fuzz") for path in tests.glob(f"{kind}/*/*.cc")):
+        build = path.with_name("CMakeLists.txt")
+        if not build.exists() or not re.search(rf"\b{re.escape(path.name)}\b", re.sub("#.*", "", build.read_text())):
+            yield f"{path.relative_to(tests.parent)}: no test is built from it; add it to the CMakeLists.txt beside it"
+
+
+def main(root):
+    tests, problems = root / "tests", []
+    registered = read_table(tests, problems)
+    problems += [*unregistered_scripts(tests, registered), *unused_browser_scripts(tests), *unbuilt_sources(tests)]
+    print("\n".join(problems) if problems else "every test is registered")
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(pathlib.Path(sys.argv[1])))

@@ -1,0 +1,50 @@
+"""The lint finds tests that no command runs, and the seed of the fault tests follows the product's sources alone."""
+
+import sys
+
+from checkout import Checkout
+from outcome import check, check_equal, run_test
+from sources import source_seed
+
+SCRIPT = 'import shared\nif __name__ == "__main__":\n    pass\n'
+TABLE = "# A comment.\nfault.known quick 1\nfault.again full - alone fault/known.py more\n"
+LINT = (sys.executable, "tests/lint/registered.py", ".")
+
+
+def unregistered_tests(checkout):
+    checkout.copy(LINT[1])
+    checkout.write("tests/scripts.txt", TABLE)
+    checkout.write("tests/fault/known.py", SCRIPT)
+    checkout.write("tests/fault/shared.py", "")
+    checkout.write("tests/unit/ring/CMakeLists.txt", "gabion_test(ring_test unit SOURCES old_ring_test.cc)  # ring_test.cc\n")
+    checkout.run(*LINT)
+    for name, text in (("fault/new.py", SCRIPT), ("web/known.py", SCRIPT), ("other/shared.py", SCRIPT), ("fault/unused.py", ""),
+                       ("web/page.mjs", ""), ("unit/ring/ring_test.cc", ""), ("sim/new/new_test.cc", "")):
+        path = checkout.write(f"tests/{name}", text)
+        checkout.run(*LINT, fails=True, says=[f"tests/{name}: no "])
+        path.unlink()
+    for line, problem in (("fault.known ci 1", "twice"), ("fault.gone ci 1", "does not exist"), ("fault.shared ci 1", "runs nothing"),
+                          ("fault.other nightly 1 fault/known.py", "expected a name, a suite")):
+        checkout.write("tests/scripts.txt", f"{TABLE}{line}\n")
+        checkout.run(*LINT, fails=True, says=[problem])
+
+
+def seeds(checkout):
+    def seed_with(name, text):
+        checkout.write(name, text)
+        source_seed.cache_clear()
+        return source_seed(checkout.root)
+
+    first = seed_with("ring/ring.cc", "int rows;")
+    check_equal(seed_with("ring/README.md", "A page."), first, "the seed after a page has changed")
+    check(seed_with("ring/ring.cc", "int columns;") != first, "the seed does not follow a source")
+
+
+def body(directory):
+    checkout = Checkout(directory)
+    unregistered_tests(checkout)
+    seeds(checkout)
+
+
+if __name__ == "__main__":
+    run_test(body)
