@@ -1,4 +1,4 @@
-"""Terraform and OpenTofu with AWS's provider, unmodified, set up as docs/guide/terraform.md says: one applies S3 and IAM
+"""Terraform and OpenTofu with AWS's provider, unmodified, set up as docs/guide/clients.md says: one applies S3 and IAM
 resources, the other changes and destroys them, and the plan after each step is empty. Usage: terraform.py BUILD_DIR"""
 
 import json
@@ -15,7 +15,7 @@ from score import passed
 from server import ROOT, Server
 from vault import self_signed
 
-GUIDE = Path(__file__).parents[2] / "docs/guide/terraform.md"
+GUIDE = Path(__file__).parents[2] / "docs/guide/clients.md"
 PREFIX = conda_prefix(sys.argv[1], "terraform=1.15.5", "opentofu=1.11.5", "terraform-provider-aws=6.46.0")
 SECONDS = 900
 

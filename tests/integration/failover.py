@@ -1,4 +1,4 @@
-"""Runs the commands of docs/operate/failover.md on two sites, through a failover, a failback and the loss of the primary."""
+"""Runs the runbook in docs/guide/replication.md on two sites, through a failover, a failback and the loss of the primary."""
 
 import json
 import re
@@ -9,13 +9,14 @@ from outcome import check, check_equal, need, run_test, say
 from replication import check_same_histories, histories, must
 from server import ROOT, Server, binary, clean_environment
 
-RUNBOOK = Path(__file__).resolve().parents[2] / "docs/operate/failover.md"
+RUNBOOK = Path(__file__).resolve().parents[2] / "docs/guide/replication.md"
 
 
 class Runbook:
     def __init__(self, primary, secondary):
         self.primary, self.secondary, self.keys = primary, secondary, {}
-        sections = re.split(r"^## (.*)\n", RUNBOOK.read_text(), flags=re.MULTILINE)[1:]
+        chapter = RUNBOOK.read_text().split("\n## Fail over between two sites\n")[1]
+        sections = re.split(r"^### (.*)\n", chapter, flags=re.MULTILINE)[1:]
         self.blocks = {(title, number): block for title, text in zip(sections[::2], sections[1::2])
                        for number, block in enumerate(re.findall(r"```sh\n(.*?)```", text, re.DOTALL))}  # fmt: skip
         self.unused = set(self.blocks)

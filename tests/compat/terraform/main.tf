@@ -1,4 +1,4 @@
-# What terraform.py applies, with the provider settings of docs/guide/terraform.md.
+# What terraform.py applies, with the provider settings of docs/guide/clients.md.
 variable "stage" { type = string }
 
 resource "aws_s3_bucket" "data" {
