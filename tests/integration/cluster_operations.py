@@ -14,9 +14,7 @@ from outcome import check, check_equal, run_test, say, wait_until
 BUCKET = "data"
 SIZES = (300, 20 * KIB, 200 * KIB, 1 * MIB)
 DOCS = Path(__file__).resolve().parents[2] / "docs"
-RUNBOOKS = ("guide/cluster-setup.md", "operate/add-and-remove-nodes.md", "operate/drives.md", "operate/metadata-ranges.md",
-            "operate/node-certificates.md", "operate/recover-from-failures.md", "operate/repair-and-scrub.md",
-            "operate/storage-classes.md")
+RUNBOOKS = ("operate/cluster.md", "operate/drives.md", "operate/recover-from-failures.md", "operate/storage-classes.md")
 
 
 def drive(cluster, name):

@@ -45,7 +45,7 @@ def installed(directory):
 
 
 class Vault:
-    """A Vault of one node, with the transit engine and a role for Gabion, as in docs/operate/master-key.md."""
+    """A Vault of one node, with the transit engine and a role for Gabion, as in docs/operate/keys.md."""
 
     def __init__(self, program, directory):
         self.program, self.directory, self.port, self.process = program, directory, free_port(), None

@@ -1,4 +1,4 @@
-"""The commands of docs/guide/one-address.md lead from the quickstart to a colleague who signs in and stores a file.
+"""The commands of docs/operate/tls.md lead from the quickstart to a colleague who signs in and stores a file.
 They run in network and mount namespaces of their own, so the host name and port 443 are those of the manual."""
 
 import os
@@ -24,7 +24,7 @@ AS_A_USER = ["setpriv", "--bounding-set=-net_bind_service", "--inh-caps=-net_bin
 
 def commands_of_manual(admin_port):
     """With the built program, and an admin port that no server of this machine has."""
-    text = "".join(re.findall(r"```sh\n(.*?)```", (SOURCE / "docs/guide/one-address.md").read_text(), re.DOTALL))
+    text = "".join(re.findall(r"```sh\n(.*?)```", (SOURCE / "docs/operate/tls.md").read_text(), re.DOTALL))
     text = text.replace("build/release/gabion", binary()).replace(":9001", f":{admin_port}").replace("sudo ", "")
     return text.replace("tools/quickstart", f"{SOURCE}/tools/quickstart --binary {binary()}").splitlines()
 

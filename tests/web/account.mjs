@@ -53,7 +53,7 @@ async function temporaryPassword() {
 
 async function selfService() {
   // With the policy that the tenant's pages attach, and that the guide prints.
-  const guide = readFileSync(new URL("../../docs/guide/console.md", import.meta.url), "utf8");
+  const guide = readFileSync(new URL("../../docs/operate/people.md", import.meta.url), "utf8");
   const policy = /```json\n(.*?)```/s.exec(guide)[1];
   const env = { GABION_ROOT_ACCESS_KEY: given.root.access_key, GABION_ROOT_SECRET_KEY: given.root.secret_key };
   const command = ["policy", "put-inline", "SelfService", policy, "--user", "ann", "--tenant", "acme"];

@@ -4,7 +4,7 @@ image: ""
 # The name of a Secret with the keys access-key and secret-key: the root credentials.
 rootSecret: ""
 
-# Use 1, or at least 3. Before you lower it, drain and remove the nodes: docs/operate/add-and-remove-nodes.md.
+# Use 1, or at least 3. Before you lower it, drain and remove the nodes: docs/operate/cluster.md#remove-a-node.
 replicas: 4
 
 # Lets the first pod create a cluster if its drives are empty and no other pod answers. Set it to false once the cluster exists,

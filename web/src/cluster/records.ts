@@ -3,7 +3,7 @@ import { send } from "../api/http";
 import type * as Admin from "../generated/admin";
 import { post } from "./api";
 
-/** The members that the page shows: see docs/operate/audit-log.md. */
+/** The members that the page shows: see docs/operate/monitoring.md#audit-log. */
 export interface AuditRecord {
   line: string;
   node: string;
