@@ -1,5 +1,6 @@
 """A cluster of a release is upgraded one node at a time under load, goes back, is upgraded again and finished. No
 acknowledged write is lost, and clients see only retriable errors. Afterwards the old binary is refused and damages nothing.
+While this program has the release's feature level, there is nothing to finish, and the old binary must still be accepted.
 Argument: the release's version; by default the last one."""
 
 import json
@@ -25,6 +26,7 @@ BUCKET = "data"
 SIZES = (300, 20 * KIB, 200 * KIB, MIB)
 SECONDS = 120
 REFUSED = 5  # exit code of gabion admin
+DOCTOR_LEVEL = 2  # releases have `doctor` from this level on
 
 
 class Shares:
@@ -67,6 +69,10 @@ class Upgrade:
     def status(self, via=None):
         return self.cluster.admin_json("upgrade", "status", via=via)
 
+    def raises_level(self):
+        """Once n1 runs the new binary and leads, or all nodes run it."""
+        return self.status("n1")["newestLevel"] > self.level
+
     def progress(self):
         wanted = self.ledger.acks + 15
         wait_until(lambda: self.ledger.acks >= wanted, SECONDS, "writes are acknowledged")
@@ -105,8 +111,16 @@ class Upgrade:
         status = self.status("n1")
         check_equal((status["level"], status["canFinish"]), (self.level, False), f"level and canFinish while {old} is old")
         check_equal([node["levelMax"] for node in status["nodes"] if node["name"] == name], [self.level], f"levelMax of {old}")
-        refusal = self.cluster.admin("upgrade", "finish", "--yes", via="n1", code=REFUSED)
-        check(name in refusal.stderr, f"the refusal must name {name}: {refusal.stderr}")
+        if self.raises_level():
+            refusal = self.cluster.admin("upgrade", "finish", "--yes", via="n1", code=REFUSED)
+            check(name in refusal.stderr, f"the refusal must name {name}: {refusal.stderr}")
+
+    def check_doctor(self, via):
+        def surveys_all():
+            report = self.cluster.admin("doctor", via=via, code=None).stdout
+            return report and "NODE_TOO_OLD" not in report and "NODE_SILENT" not in report
+
+        wait_until(surveys_all, SECONDS, f"doctor through {via} checks old and new nodes", step=0.5)
 
     def upgrade_all(self):
         """Each binary leads the other for a while. The last node holds no metadata, but must still block `finish`."""
@@ -120,15 +134,21 @@ class Upgrade:
             self.shares.add(f"mixed-{self.loads}")
             self.shares.check("a new gateway with an old leader")
         for via in ("n1", "n2"):
-            refusal = self.cluster.admin("doctor", via=via, code=9).stderr
-            check("nothing was checked" in refusal and "older program" in refusal, f"doctor through {via}: {refusal}")
+            if self.level < DOCTOR_LEVEL:
+                refusal = self.cluster.admin("doctor", via=via, code=9).stderr
+                check("nothing was checked" in refusal and "older program" in refusal, f"doctor through {via}: {refusal}")
+            else:
+                self.check_doctor(via)
         self.lead("n1")
         self.check_finish_refused("n2")
         self.replace("n2", binary())
         self.replace("n3", binary())
         self.lead("n1")
         self.check_finish_refused("n4")
-        check("NODE_TOO_OLD" in self.cluster.admin("doctor", via="n2", code=8).stdout, "doctor passes over the old node")
+        if self.level < DOCTOR_LEVEL:
+            check("NODE_TOO_OLD" in self.cluster.admin("doctor", via="n2", code=8).stdout, "doctor passes over the old node")
+        else:
+            self.check_doctor("n2")
         self.replace("n4", binary())
 
     def bypassed_bytes(self):
@@ -195,19 +215,27 @@ def body(directory):
         for name in cluster.nodes:
             upgrade.replace(name, old)
 
+    def finish_and_go_back():
+        check_equal(cluster.admin_json("upgrade", "finish", "--yes")["level"], upgrade.level, "the level after upgrade finish")
+        for name in ("n3", "n4"):
+            upgrade.replace(name, old)
+
     upgrade.under_load("upgraded", upgrade.upgrade_all)
     upgrade.under_load("back on the release", go_back)
     upgrade.under_load("upgraded again", upgrade.upgrade_all)
-    upgrade.under_load("finished", upgrade.finish)
-
-    for name in ("n3", "n4"):  # with and without metadata
-        upgrade.check_old_refused(name, old)
+    if upgrade.raises_level():
+        upgrade.under_load("finished", upgrade.finish)
+        for name in ("n3", "n4"):  # with and without metadata
+            upgrade.check_old_refused(name, old)
+    else:
+        say(f"this program has the feature level of {version}, so `upgrade finish` must not lock that release out")
+        upgrade.under_load("finished at the same level", finish_and_go_back)
     check_equal({drive["state"] for drive in cluster.drives()}, {"up"}, "the states of the drives")
     cluster.wait_repaired(SECONDS)
     # Without n1, both the metadata and the shards of those two nodes are needed.
     upgrade.lead("n3")
     cluster.kill("n1", signal="TERM")
-    check_cluster(cluster, ledger, "after the old binary was refused", names=["n2", "n3", "n4"])
+    check_cluster(cluster, ledger, "after the old binary was started again", names=["n2", "n3", "n4"])
     cluster.down()
 
 

@@ -68,8 +68,10 @@ def server_upgrade(o):
     o.server.command = [binary()]
     o.server.start()
     o.exchange("upgraded")
-    wait_until(lambda: admin_json(o.server, "upgrade", "status")["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
-    admin(o.server, "upgrade", "finish", "--yes")
+    status = admin_json(o.server, "upgrade", "status")
+    if status["level"] < status["newestLevel"]:
+        wait_until(lambda: admin_json(o.server, "upgrade", "status")["canFinish"], SECONDS, "the upgrade can finish", step=0.2)
+        admin(o.server, "upgrade", "finish", "--yes")
     o.exchange("finished")
     o.desktop.add(f"{o.server.endpoint}/team", o.tenant.root)
     check("released/up" not in o.check_agreement("after the upgrade"), "a file that was deleted during the upgrade is back")
