@@ -7,6 +7,7 @@ disk    route, query?
 swift   name, query?, headers?
 dav     disk, path, headers?, body?
 link    url, route, query?, code?
+console route, cookie, key
 """
 
 import hashlib
@@ -17,6 +18,7 @@ import urllib.parse
 import xml.etree.ElementTree as ET
 
 import swift_api
+from console_api import Console
 from disk_api import DiskApi, failure
 from disk_dav import Dav
 from outcome import check
@@ -85,7 +87,13 @@ def send_link(request, method, server, _client):
     return swift_api.send(server, method, f"{request['url']}/{request['route']}?{query}", headers)
 
 
-SENDERS = {"s3": send_s3, "disk": send_disk, "swift": send_swift, "dav": send_dav, "link": send_link}
+def send_console(request, method, server, _client):
+    console = Console(server.admin_port)
+    console.cookie, console.key = f"gabion_console_{server.admin_port}={request['cookie']}", request["key"]
+    return console.send(method, request["route"])
+
+
+SENDERS = {"s3": send_s3, "disk": send_disk, "swift": send_swift, "dav": send_dav, "link": send_link, "console": send_console}
 
 
 def answer_to(request, drives, keys, node=0):

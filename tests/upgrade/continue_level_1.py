@@ -26,8 +26,9 @@ def before_finish(drives, manifest):
     wait_until(lambda: client.get("live", "expired").status == 404, SECONDS, "the expired object is deleted", step=0.2)
     check_replicated(drives, manifest, "live/last-write", content(manifest, "unsent"))
     drives.admin("backup", "now", "main", WAIT)
-    done = drives.run("user", "invite", "early")
-    check(done.returncode == 6 and "gabion admin upgrade finish" in done.stderr, f"gabion admin user invite: {done}")
+    if manifest["level"] == 1:
+        done = drives.run("user", "invite", "early")
+        check(done.returncode == 6 and "gabion admin upgrade finish" in done.stderr, f"gabion admin user invite: {done}")
 
 
 def use_disk(drives, manifest):

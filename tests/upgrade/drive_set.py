@@ -57,6 +57,12 @@ class DriveSet:
         self.front.target_port = self.servers[0].port
         self.front.reset()
 
+    def set_shift(self, shift):
+        """While the nodes are stopped."""
+        self.shift, self.environment = shift, shifted_environment(shift)
+        for server in self.servers:
+            server.environment |= self.environment
+
     def create(self):
         self.servers[0].start()
         for server in self.servers[1:]:
@@ -156,6 +162,6 @@ def recordings(pattern, arguments):
 
 
 def tar(action, archive, *arguments):
-    command = ["tar", action, "--xz", "--numeric-owner", "--file", archive, *arguments]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    command = ["tar", action, "--xz", "--numeric-owner", "--xattrs", "--xattrs-include=user.*", "--file", archive]
+    done = subprocess.run([*command, *arguments], capture_output=True, text=True, check=False)
     check(done.returncode == 0, f"tar {action} {archive}: {done.stderr}")

@@ -1,4 +1,4 @@
-"""Records the drive sets of a release: `record_drives.py FOLDER`, with the release's binary in GABION. See README.md.
+"""Records the drive sets of a release: `record_drives.py FOLDER [SET...]`, with the release's binary in GABION. See README.md.
 
 Each archive holds the drives, their backup repository, and a manifest of requests with the release's own answers. Keys under
 kept/ never change, so those answers must stay the same. Keys under live/ are for recorded_drives.py to continue with.
@@ -13,9 +13,11 @@ from datetime import timedelta
 from pathlib import Path
 
 import record_level_1
+import record_level_2
 from answers import answer_to, leaves
 from drive_set import PASSPHRASE, REPOSITORY, SECONDS, DriveSet
 from outcome import check, check_equal, run_test, say, wait_until
+from outside import Outside
 from payload import stream
 from s3 import xml_text
 from server import ROOT
@@ -54,8 +56,8 @@ def policy_file(**statement):
 
 
 class Recorder:
-    def __init__(self, drives):
-        self.drives = drives
+    def __init__(self, drives, outside):
+        self.drives, self.outside = drives, outside
         self.keys = {"root": [ROOT.access_key, ROOT.secret_key]}
         self.requests = []  # each with what its answer must contain, and whether a backup keeps that answer
         self.commands = []
@@ -266,36 +268,51 @@ def uploads_and_appends(r):
     r.expect("acme", "plain", "kept/old-name", status=404)
 
 
+def is_idle(drives):
+    return all(job["state"] in ("done", "cancelled") for job in drives.admin("job", "ls")["items"])
+
+
 def record(directory, archive, nodes, killed):
     drives = DriveSet(directory, nodes)
+    outside = Outside(drives, accepts_events=False)
+    if nodes == 3:  # a merge needs three replicas
+        drives.set_shift(-record_level_2.MERGE_AGE)
     drives.create()
-    wait_until(lambda: not drives.servers[0].open_jobs(), SECONDS, "the ring is balanced", step=0.2)
-    recorder = Recorder(drives)
-    for step in (accounts, *record_level_1.EARLY, plain_objects, encrypted_objects, deduplicated_objects):
+    wait_until(lambda: is_idle(drives), SECONDS, "the ring is balanced", step=0.2)
+    recorder = Recorder(drives, outside)
+    if nodes == 3:
+        record_level_2.merged_ranges(recorder)
+    elif not killed:  # in one set only, so that the others need no slapd
+        record_level_2.directory_users(recorder)
+    for step in (accounts, *record_level_1.EARLY, *record_level_2.EARLY, plain_objects, encrypted_objects, deduplicated_objects):
         step(recorder)
     drives.admin("range", "split", "--bucket", "acme:plain", "--key", "kept/d", "--yes", f"--wait={SECONDS}")
     drives.stop()  # what came so far is in table files
     drives.start()
-    for step in (versions_and_locks, uploads_and_appends, *record_level_1.LATE):
+    for step in (versions_and_locks, uploads_and_appends, *record_level_2.LATE, *record_level_1.LATE):
         step(recorder)
+    record_level_2.newer_backups(recorder)
     manifest = recorder.manifest()
+    record_level_2.leave_work(recorder)
     record_level_1.leave_work(recorder)
     manifest["time"] = int(time.time())
     drives.kill() if killed else drives.stop()
+    outside.stop()
     # Table files share key prefixes between rows, so only the end of the name is certain to appear.
     in_tables = any(b"ast-write" in path.read_bytes() for path in drives.files() if path.suffix == ".sst")
     check_equal(in_tables, not killed, "whether the last write is in a table file rather than only in the log")
-    drives.pack(archive, manifest, REPOSITORY, PASSPHRASE)
+    drives.pack(archive, manifest, REPOSITORY, PASSPHRASE, *outside.remote.drives)
     say(f"{archive.name}: {archive.stat().st_size} bytes, {len(manifest['requests'])} requests")
 
 
 def body(directory):
-    check(len(sys.argv) == 2, "usage: record_drives.py FOLDER")
+    check(len(sys.argv) >= 2, "usage: record_drives.py FOLDER [SET...]")
     folder = Path(sys.argv[1]).resolve()
     folder.mkdir(parents=True, exist_ok=True)
     for nodes, size in ((1, "one-node"), (3, "three-nodes")):
         for ending in ("stopped", "killed"):
-            record(directory / f"{size}-{ending}", folder / f"{size}-{ending}.tar.xz", nodes, ending == "killed")
+            if (name := f"{size}-{ending}") in sys.argv[2:] or not sys.argv[2:]:
+                record(directory / name, folder / f"{name}.tar.xz", nodes, ending == "killed")
 
 
 if __name__ == "__main__":

@@ -58,6 +58,7 @@ def members_and_devices(r):
     admin("group", "create", *ACME, "viewers")
     admin("group", "add", *ACME, "viewers", "rita")
     for disk in (api.create("team", history_days=90), api.create("work")):
+        disk.must("PUT", "link-rules", {"creators": "readers"})  # as at level 1
         disk.share("manager", user="ann")
         disk.share("reader", group="viewers")
         disk.share("editor", user="former")

@@ -10,6 +10,7 @@ import sys
 from answers import check_answers
 from drive_set import PASSPHRASE, REPOSITORY, SECONDS, DriveSet, recordings, shift_for, unpack
 from outcome import check, check_equal, run_test, say
+from record_level_2 import SECOND_PASSPHRASE
 from server import binary, clean_environment
 
 SOURCE = ("--from", REPOSITORY, "--passphrase-file", PASSPHRASE)
@@ -29,6 +30,8 @@ def recover(archive, directory):
     for node in directory.glob("n[0-9]"):
         shutil.rmtree(node)
     versions = verify(directory)
+    if manifest["level"] >= 2:
+        (directory / PASSPHRASE).write_text(SECOND_PASSPHRASE)
     drives = DriveSet(directory, 1, shift_for(manifest))
     drives.create()
     drives.admin("backup", "restore", "--cluster", *SOURCE, "--yes", f"--wait={SECONDS}")

@@ -6,10 +6,12 @@ import sys
 import urllib.parse
 
 import continue_level_1
+import continue_level_2
 from answers import check_answers
 from drive_set import SECONDS, DriveSet, recordings, shift_for, unpack
 from load import PART
 from outcome import check, check_equal, run_test, say, wait_until
+from outside import Outside
 from payload import stream
 from s3 import S3, Credentials
 from server import ROOT
@@ -137,10 +139,15 @@ def open_and_upgrade(archive, directory):
     manifest = unpack(archive, directory)
     name, level = f"{archive.parent.name}/{archive.name}", manifest.get("level", 0)
     drives = DriveSet(directory, manifest["nodes"], shift_for(manifest))
+    outside = Outside(drives) if level >= 2 else None
     drives.start()
+    if level >= 2:
+        continue_level_2.fetch_device_key(drives, manifest)
     check_recorded(drives, manifest, f"{name}, opened")
     check_equal(drives.admin("upgrade", "status")["level"], level, "the feature level of drives that were only opened")
     written = upgrade_from_level_1(drives, manifest) if level else upgrade_from_level_0(drives, manifest)
+    if level >= 2:
+        written |= continue_level_2.after_finish(drives, manifest, outside)
     check_recorded(drives, manifest, f"{name}, upgraded")
     drives.kill() if "killed" in archive.name else drives.stop()
     drives.start()
@@ -149,9 +156,13 @@ def open_and_upgrade(archive, directory):
         check_equal(drives.client(manifest["keys"]["acme"]).get(bucket, key).body, data, f"{name}: {bucket}/{key}")
     if level:
         continue_level_1.check_backup(drives, manifest, written)
+    if level >= 2:
+        continue_level_2.after_restart(drives, manifest, outside)
     drives.admin("scrub", "start", "--deep", f"--wait={SECONDS}")
     check_equal(drives.admin("repair", "lost")["items"], [], f"{name}: lost objects")
     drives.stop()
+    if outside:
+        outside.stop()
     say(f"{name}: {len(manifest['requests']) + len(manifest['commands'])} answers are unchanged")
 
 
