@@ -1,7 +1,8 @@
 """Records a computer with the release's sync client, and its server: `record_sync.py FOLDER`. See README.md.
 
-The computer syncs two folders. "Home" uses a login and is in sync. "Team" uses an access key, and is paused with changes waiting
-on both sides. In settings.toml, HOME_MARK stands for the home directory.
+The computer syncs four folders. "Home" uses a login and is in sync. "Team" uses an access key, and is paused with changes waiting
+on both sides. "Down" and "Up" sync subfolders of a disk in one direction.
+In settings.toml, HOME_MARK stands for the home directory.
 """
 
 import os
@@ -21,6 +22,7 @@ from sync_client import Computer, write_tree
 
 HOME_MARK = "@HOME@"
 SETTINGS = {"device": "laptop", "upload-limit": "50MB", "download-limit": "80MB", "proxy": "none"}
+ONE_WAY = {"Down": "--download-only", "Up": "--upload-only"}
 TEAM_BEFORE = {name: name.encode() for name in ("deleted here", "deleted there", "edited here", "edited there", "moved there")}
 # Only the merge base tells these changes from conflicts and from new files.
 TEAM_AFTER = {"edited here": b"new here", "edited there": b"new there", "archive/": None, "archive/moved": b"moved there"}
@@ -56,11 +58,28 @@ def fill_team(laptop, disk, origin, key):
     disk.move("moved there", "archive/moved")
 
 
+def fill_one_way(laptop, disk, origin, key):
+    disk.fill({f"{name}/old": b"old" for name in ONE_WAY})
+    for name, option in ONE_WAY.items():
+        write_tree(laptop.home / name, {"old": b"old"})
+        laptop.add(f"{origin}/{disk.name}/{name}", key, option, folder=laptop.home / name)
+
+
 def lasting_status(laptop):
     """What `status` says from the settings and the databases, without the daemon."""
     status = laptop.status()
     names = ("url", "state", "excluded", "conflicts", "unsyncable", "recent")
     return {"servers": status["servers"], "folders": [{name: folder[name] for name in names} for folder in status["folders"]]}
+
+
+def pack_computer(drives, laptop, archive, manifest):
+    drives.stop()
+    settings = laptop.config / "settings.toml"
+    settings.write_text(settings.read_text().replace(str(laptop.home.resolve()), HOME_MARK))
+    for boot in laptop.home.glob("*/.gabion/downloads/_boot"):
+        boot.write_text(f"{uuid.UUID(int=0)}\n")  # in place of the recording machine's boot id
+    drives.pack(archive, manifest, "laptop")
+    say(f"{archive.name}: {archive.stat().st_size} bytes")
 
 
 def body(directory):
@@ -77,17 +96,12 @@ def body(directory):
         laptop.run("config", *setting)
     laptop.run("login", origin, stdin=f"acme/ann\n{PASSWORD}\n")
     fill_home(laptop, api.disk("home-ann"), origin)
+    fill_one_way(laptop, api.create("one-way"), origin, Credentials(*root))
     fill_team(laptop, api.create("team"), origin, Credentials(*root))
     status = lasting_status(laptop)
     check_equal([status["folders"][0][name]["count"] for name in ("conflicts", "unsyncable")], [1, 1], "the listed paths of Home")
     manifest = {"nodes": 1, "time": int(time.time()), "root": root, "status": status, "config": laptop.run("config")}
-    drives.stop()
-    settings = laptop.config / "settings.toml"
-    settings.write_text(settings.read_text().replace(str(laptop.home.resolve()), HOME_MARK))
-    for boot in laptop.home.glob("*/.gabion/downloads/_boot"):
-        boot.write_text(f"{uuid.UUID(int=0)}\n")  # in place of the recording machine's boot id
-    drives.pack(archive, manifest, "laptop")
-    say(f"{archive.name}: {archive.stat().st_size} bytes")
+    pack_computer(drives, laptop, archive, manifest)
 
 
 if __name__ == "__main__":

@@ -12,11 +12,18 @@ from answers import differences, leaves
 from disk_api import DiskApi
 from drive_set import DriveSet, recordings, shift_for, unpack
 from outcome import check, check_equal, need, run_test, say
-from record_sync import HOME_MARK, TEAM_AFTER, lasting_status
+from record_sync import HOME_MARK, ONE_WAY, TEAM_AFTER, lasting_status
 from sync_client import Computer, check_same_tree, read_tree, write_tree
 
 FEED = re.compile(r"GET /_disk/v1/[^/]+/changes\?")
 TRANSFER = re.compile(r"(PUT|POST|DELETE) |GET /(?!_disk/)")
+
+
+def move_home(unpacked, laptop):
+    for entry in unpacked.iterdir():
+        entry.rename(laptop.home / entry.name)
+    settings = laptop.config / "settings.toml"
+    settings.write_text(settings.read_text().replace(HOME_MARK, str(laptop.home.resolve())))
 
 
 def install(unpacked, home):
@@ -26,11 +33,8 @@ def install(unpacked, home):
     base, which would hide a misread database. Files with new inodes are harmless: they look as if an editor had saved them.
     """
     laptop = Computer(home)
-    for entry in unpacked.iterdir():
-        entry.rename(home / entry.name)
-    settings = laptop.config / "settings.toml"
-    settings.write_text(settings.read_text().replace(HOME_MARK, str(home.resolve())))
-    for folder in tomllib.loads(settings.read_text())["folder"]:
+    move_home(unpacked, laptop)
+    for folder in tomllib.loads((laptop.config / "settings.toml").read_text())["folder"]:
         inode, birth = subprocess.check_output(["stat", "--format=%i %.9W", folder["path"]], env=laptop.environment).split()
         identity = b"%s %d" % (inode, int(birth.replace(b".", b"")))
         with contextlib.closing(sqlite3.connect(laptop.state / folder["id"] / "state.db")) as database, database:
@@ -75,6 +79,19 @@ def check_new_changes(laptop, disk):
     check_equal(len(disk.history("run.sh")), 2, "the versions of an edited file")
 
 
+def check_one_way(laptop, disk):
+    """Each folder keeps its direction, and follows its subfolder to a new name."""
+    for name in ONE_WAY:
+        disk.move(f"{name}/", f"{name} renamed/")
+        disk.put(f"{name} renamed/there", b"there")
+        write_tree(laptop.home / name, {"here": b"here"})
+    laptop.sync()
+    here = {name: sorted(read_tree(laptop.home / name)) for name in ONE_WAY}
+    there = {name: sorted(entry["name"] for entry in disk.children(f"{name} renamed/")) for name in ONE_WAY}
+    check_equal(here, {"Down": ["here", "old", "there"], "Up": ["here", "old"]}, "the one-way folders")
+    check_equal(there, {"Down": ["old", "there"], "Up": ["here", "old", "there"]}, "the subfolders of the one-way folders")
+
+
 def take_over(archive, directory):
     manifest = unpack(archive, directory)
     drives = DriveSet(directory, manifest["nodes"], shift_for(manifest))
@@ -88,6 +105,8 @@ def take_over(archive, directory):
     check_waiting_changes(laptop, api.disk("team"))
     drives.finish_upgrade()
     check_new_changes(laptop, api.disk("home-ann"))
+    if archive.parent.name != "0.2.0":
+        check_one_way(laptop, api.disk("one-way"))
     drives.stop()
     say(f"{archive.parent.name}: the sync client continues")
 
