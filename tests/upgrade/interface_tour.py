@@ -13,11 +13,15 @@ from disk_api import DiskApi, parsed
 from disk_dav import Dav
 from disk_tenant import succeeds
 from outcome import check, check_equal, wait_until
+from payload import stream
+from record_level_2 import TRANSITION
 from replication import put_rules, rule, versioned_bucket
 from s3 import Credentials
 from server import ROOT, Server, binary, clean_environment, free_port
 from shifted import ShiftedClient
+from slapd import Slapd, password_of, user_dn
 from swift_api import Account, send
+from tiers import COLD
 from totp import one_time_code
 
 SECONDS = 120
@@ -29,7 +33,9 @@ FILES = {
     "trust.json": '{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", '
     '"Principal": {"AWS": "arn:aws:iam::acme:user/bob"}}]}',
     "secret": ROOT.secret_key,
-    "prices.toml": 'currency = "EUR"\nissuer = "Example"\n[storage]\nSTANDARD = 0.02\n[requests]\nread = 1\nwrite = 1\n',
+    "passphrase": "a second passphrase",
+    "prices.toml": 'currency = "EUR"\nissuer = "Example"\n[storage]\nSTANDARD = 0.02\nGLACIER = 0.01\n'
+    '[requests]\nread = 1\nwrite = 1\n',
 }
 
 
@@ -82,6 +88,9 @@ def accounts(tour):
         user disable: {ACME} bob
         user enable: {ACME} bob
         user passwd: {ACME} bob
+        user reset: {ACME} bob
+        user invite: {ACME} guest
+        user rename: {ACME} guest visitor
         group create: {ACME} staff
         group add: {ACME} staff bob
         role create: {ACME} auditor trust.json
@@ -152,7 +161,16 @@ def inspection(tour):
         upgrade status
         upgrade finish: --yes
         status
+        clock status
+        compact
+        edge add: branch {ACME} --bucket photos --address 127.0.1.0/24 --origin {tour.server.endpoint}
+        edge set: branch --size 2GiB --peer 127.0.1.1 --peer 127.0.1.2
+        edge config: branch
+        edge ls
+        edge rm: branch
         """)
+    tour.admin("clock accept", "--yes", code=1)  # it has not jumped
+    tour.admin("doctor", code=None)
     tour.admin("health", code=None)
 
 
@@ -174,7 +192,9 @@ def disks(tour, credentials):
             tour.seen.update(interface.fields(f"{method} /_s/*/{route.partition('?')[0]}", json.loads(response.body)))
     tour.seen.update(sync_tour.observe(tour.directory / "laptop", tour.server, credentials))
     tour.each(f"""
-        disk set: {ACME} team --history-days 9
+        disk set: {ACME} team --history-days 9 --min-history-days 2 --title Team
+        disk share: {ACME} team --path docs --user bob --role reader
+        disk link rules: {ACME} team --max-days 30
         disk share: {ACME} team --group staff --role editor
         disk ls: {ACME}
         disk trash ls: {ACME} team
@@ -215,6 +235,9 @@ def copies(tour, credentials):
         backup restore: --resume R-1
         backup drill: main {wait}
         backup restore: --status
+        backup set: main --keep 7d --read-days 9
+        backup passphrase: main --passphrase-file passphrase --add
+        backup attach: attached repository --passphrase-file secret
         backup points: main
         backup status: main
         backup ls
@@ -224,6 +247,49 @@ def copies(tour, credentials):
         check_equal(done.returncode, 0, f"gabion backup {command}: {done.stderr}")
         for line in done.stdout.splitlines():
             tour.seen.update(interface.fields(f"gabion backup {command.split()[0]}", json.loads(line)))
+
+
+def directory_users(tour):
+    ldap = Slapd(tour.directory / "ldap")
+    ldap.add_users("lena", "leo")
+    ldap.add_group("clerks", user_dn("lena"))
+    tour.admin("ldap set", " ".join(ldap.settings("clerks", password_file="ldap/password")))
+    DiskApi.of(tour.server).log_in("leo", password_of("leo"), "laptop")
+    ldap.delete(user_dn("leo"))
+    tour.each("""
+        ldap check: lena
+        ldap sync: --dry-run
+        ldap sync: --yes
+        ldap show
+        user ls
+        ldap rm: --yes
+        """)
+    ldap.stop()
+
+
+def remote_class(tour, credentials):
+    with Server(tour.directory / "far", 1) as far:
+        succeeds(far.s3().create_bucket("cold"))
+        tour.admin("remote add", f"far {far.endpoint} --access-key {ROOT.access_key} --secret-key-file secret")
+        tour.admin("class set", f"{COLD} --remote far/cold/site")
+        client = ShiftedClient("127.0.0.1", tour.server.port, credentials, 0)
+        succeeds(client.create_bucket("tiered"))
+        succeeds(client.put("tiered", "file", stream(1, 20_000)))
+        client.put_document("/tiered", "lifecycle", TRANSITION)
+        wait_until(lambda: tour.admin("class show", COLD)["remoteBytes"], SECONDS, "an object is at the remote", step=0.3)
+        tour.each(f"""
+            class ls
+            capacity
+            object locate: {ACME} tiered file
+            class verify: {COLD} --read 100%
+            class accept: {COLD} --confirm {COLD}
+            """)
+        tour.seen.update(interface.metrics(tour.server.admin("/metrics")[2].decode()))
+        tour.each(f"""
+            class recall: {COLD}
+            class rm: {COLD} --yes
+            class abandon: {COLD}
+            """)
 
 
 def growth(tour):
@@ -289,6 +355,10 @@ def reports(tour):
 
 
 def removals(tour):
+    def has_older_keys():
+        return any(key["olderVersions"] for key in tour.admin("kms ls")["items"])
+
+    wait_until(lambda: not has_older_keys(), SECONDS, "the rotated key version is destroyed, which receipts show", step=0.3)
     tour.each(f"""
         kms disable: acme/payroll
         kms enable: acme/payroll
@@ -328,6 +398,8 @@ def observe(directory, candidate_routes):
     inspection(tour)
     disks(tour, credentials)
     copies(tour, credentials)
+    directory_users(tour)
+    remote_class(tour, credentials)
     second = growth(tour)
     reports(tour)
     removals(tour)

@@ -13,7 +13,10 @@ from released import REPOSITORY
 
 TOURS = 3  # only what every tour shows is recorded, so that nothing depends on timing
 # Fields that appear with a delay, or only on some machines. Their `api` lines hold them.
-UNSTEADY = re.compile(r"json .* \S*\.((olderVersions|stored|notices|backups)\[\]|drill\b|device\b|sharedDevice\b)")
+UNSTEADY = re.compile(
+    r"json .* \S*\.((olderVersions|stored|notices|backups|services)\[\]|(drill|device|sharedDevice|verification\.finished)\b)"
+    r"|json backup (set|passphrase) \.(worker|protectedUntil)"
+)
 
 
 def source(commit, *paths):
