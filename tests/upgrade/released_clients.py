@@ -1,0 +1,116 @@
+"""The client scripts of a release, taken from git history, pass against this server.
+Usage: released_clients.py VERSION [TEST...], with tests such as compat.rclone; by default all that the release registered.
+
+Each script runs once, and a failure does not stop the others. A skip is a failure. client_exceptions.py has every change to them.
+"""
+
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+from client_exceptions import BREAKS, DELIBERATE, FIXED_FILES, SCRIPT_FIXES
+from outcome import SKIPPED, check, check_equal, run_test, say
+from released import RELEASES, REPOSITORY
+from server import binary
+
+# The scripts start tools/cluster, run the manual's examples, and compare their passed cases with the manual's scoreboard.
+PATHS = ("tests/compat", "tests/support", "tools", "docs")
+SHARED_MODULES = {"client.py", "score.py"}
+SCRIPT_SECONDS = 1800
+PRINT_TESTS = """
+function(gabion_script_test name label)
+  message(STATUS "${name};${ARGN}")
+endfunction()
+function(set_tests_properties)
+endfunction()
+set(CMAKE_CURRENT_BINARY_DIR <installed>)
+set(CMAKE_BINARY_DIR <installed>)
+include(CMakeLists.txt)
+"""
+
+
+def output_of(*command, cwd=REPOSITORY, data=b""):
+    done = subprocess.run(command, cwd=cwd, input=data, capture_output=True, check=False)
+    advice = "This test needs the full git history." if command[0] == "git" else ""
+    check(done.returncode == 0, f"{' '.join(command)}: {done.stderr.decode()}{advice}")
+    return done.stdout
+
+
+def extract(commit, directory, *paths):
+    output_of("tar", "--extract", "--no-same-owner", cwd=directory, data=output_of("git", "archive", commit, *paths))
+
+
+def apply_exceptions(version, directory):
+    """Returns a line for each."""
+    lines = []
+    for fixed in FIXED_FILES:
+        if version == fixed.version:
+            extract(RELEASES[fixed.taken_from].commit, directory, f"tests/compat/{fixed.file}")
+            lines.append(f"script fix, {fixed.file} of {fixed.taken_from}: {fixed.reason}")
+    for kind, patches in (("script fix", SCRIPT_FIXES), ("deliberate change", DELIBERATE), ("KNOWN BREAK", BREAKS)):
+        for patch in patches:
+            if version in patch.versions:
+                path = directory / "tests/compat" / patch.file
+                check_equal(path.read_text().count(patch.old), 1, f"the places in {patch.file} with {patch.old!r}")
+                path.write_text(path.read_text().replace(patch.old, patch.new))
+                lines.append(f"{kind}, {patch.file}: {patch.reason}")
+    return lines
+
+
+def registered_tests(commit, compat):
+    """The script and the arguments of each test, by name."""
+
+    def install_folder(match):
+        """Releases share an installed SDK if they have the same sources for it."""
+        name = match[1]
+        if (compat / name).exists():
+            name += "-" + output_of("git", "rev-parse", f"{commit}:tests/compat/{name}").decode()[:12]
+        return str(Path(os.environ["GABION_TOOLS"]).resolve() / "released-clients" / name)
+
+    (compat / "print.cmake").write_text(PRINT_TESTS)
+    text = re.sub(r"<installed>/([-\w]+)", install_folder, output_of("cmake", "-P", "print.cmake", cwd=compat).decode())
+    tests = {name: command for name, *command in (line.removeprefix("-- ").split(";") for line in text.splitlines())}
+    unused = {path.name for path in compat.glob("*.py")} - {Path(command[0]).name for command in tests.values()}
+    check_equal(unused, SHARED_MODULES, "the scripts that no test runs")
+    return tests
+
+
+def run_script(name, command, directory):
+    """Returns why it did not pass, or None."""
+    environment = {variable: value for variable, value in os.environ.items() if variable != "GABION_WRITE_DOCS"}
+    environment |= {"GABION": binary(), "GABION_TEST": name, "PYTHONPATH": str(directory / "tests/support")}
+    environment |= {"AWS_EC2_METADATA_DISABLED": "true", "GABION_RUST_SDK": "1"}  # without it, 0.1.0 skips that SDK
+    with subprocess.Popen([sys.executable, *command], env=environment, stdin=subprocess.DEVNULL) as script:
+        try:
+            code = script.wait(SCRIPT_SECONDS)
+        except subprocess.TimeoutExpired:
+            return f"not finished after {SCRIPT_SECONDS} s"
+        finally:
+            script.terminate()  # the script then stops its servers
+    return {0: None, SKIPPED: "skipped"}.get(code, f"exit code {code}")
+
+
+def body(directory):
+    check(len(sys.argv) > 1 and sys.argv[1] in RELEASES, f"usage: released_clients.py {'|'.join(RELEASES)} [TEST...]")
+    check("GABION_TOOLS" in os.environ, "set GABION_TOOLS to the build folder")
+    version, *chosen = sys.argv[1:]
+    extract(RELEASES[version].commit, directory, *PATHS)
+    summary, failures = apply_exceptions(version, directory), []
+    tests = registered_tests(RELEASES[version].commit, directory / "tests/compat")
+    check(set(chosen) <= set(tests), f"{version} has only these tests: {' '.join(tests)}")
+    for name in chosen or tests:
+        say(f"== {name} of {version}")
+        before = sum(os.times()[:4])
+        if problem := run_script(name, tests[name], directory):
+            failures.append(f"{name} ({problem})")
+        summary.append(f"{name}: {problem or 'passed'}, {sum(os.times()[:4]) - before:.0f} s of CPU time")
+    if chosen:
+        summary.append(f"not chosen: {' '.join(name for name in tests if name not in chosen) or 'none'}")
+    say("\n".join([f"== summary of {version}", *summary]))
+    check(not failures, f"client scripts of {version}: {', '.join(failures)}")
+
+
+if __name__ == "__main__":
+    run_test(body)
