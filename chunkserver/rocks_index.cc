@@ -10,6 +10,7 @@
 
 #include "chunkserver/dense_lookup.h"
 #include "common/log.h"
+#include "common/rocks/info_log.h"
 #include "common/rocks/retrying_env.h"
 
 namespace gabion::chunkserver {
@@ -168,9 +169,7 @@ rocksdb::Options RocksShared::options() const {
   options.max_bytes_for_level_base = 32 * MiB;
   options.max_manifest_file_size = 1 * MiB;
   options.compression = rocksdb::kNoCompression;  // ids are random: there is nothing to gain
-  options.keep_log_file_num = 1;
-  options.max_log_file_size = 1 * MiB;
-  options.info_log_level = rocksdb::WARN_LEVEL;
+  options.info_log = rocks_info_log();
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table_options(cache_)));

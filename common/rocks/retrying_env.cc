@@ -117,10 +117,6 @@ class RetryingFileSystem final : public rocksdb::FileSystemWrapper {
                         IODebugContext* debug) override {
     return retry_io([&] { return target()->NewDirectory(path, options, directory, debug); });
   }
-  IOStatus NewLogger(Path path, const IOOptions& options, std::shared_ptr<rocksdb::Logger>* logger,
-                     IODebugContext* debug) override {
-    return retry_io([&] { return target()->NewLogger(path, options, logger, debug); });
-  }
   IOStatus LockFile(Path path, const IOOptions& options, rocksdb::FileLock** lock, IODebugContext* debug) override {
     return retry_io([&] { return target()->LockFile(path, options, lock, debug); });
   }

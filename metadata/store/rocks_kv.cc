@@ -15,6 +15,7 @@
 #include <map>
 
 #include "common/check.h"
+#include "common/rocks/info_log.h"
 #include "common/rocks/pooled_env.h"
 #include "metadata/state/bound_rows.h"
 #include "metadata/state/keys.h"
@@ -156,9 +157,7 @@ rocksdb::DBOptions db_options(const RocksOptions& options) {
   db.max_open_files = options.open_files;
   db.skip_stats_update_on_db_open = true;  // a group that is divided waits for its child to be opened
   db.max_manifest_file_size = 16 * MiB;
-  db.keep_log_file_num = 2;
-  db.max_log_file_size = MiB;
-  db.info_log_level = rocksdb::WARN_LEVEL;
+  db.info_log = rocks_info_log();
   db.stats_dump_period_sec = 0;
   db.stats_persist_period_sec = 0;
   db.max_bgerror_resume_count = 0;  // a drive that failed once is not tried again

@@ -6,6 +6,7 @@
 #include <sys/resource.h>
 
 #include <catch2/catch_test_macros.hpp>
+#include <csignal>
 #include <cstring>
 #include <future>
 
@@ -103,6 +104,26 @@ TEST_CASE("shortage: RocksDB flushes and compacts after descriptors return, and 
   std::string value;
   CHECK(db->Get({}, "key", &value).ok());
   CHECK(value == "second");
+}
+
+TEST_CASE("shortage: the process survives RocksDB's messages about a drive that takes no writes") {
+  const TempDir dir;
+  rocksdb::DB* opened = nullptr;
+  REQUIRE(rocksdb::DB::Open(chunkserver::RocksShared().options(), dir.path() + "/db", &opened).ok());
+  const std::unique_ptr<rocksdb::DB> db(opened);
+  REQUIRE(db->Put({}, "key", "value").ok());
+  rlimit normal{};
+  REQUIRE(::getrlimit(RLIMIT_FSIZE, &normal) == 0);
+  const rlimit none{0, normal.rlim_max};
+  const auto handler = std::signal(SIGXFSZ, SIG_IGN);
+  REQUIRE(::setrlimit(RLIMIT_FSIZE, &none) == 0);
+  const bool flushed = db->Flush({}).ok();
+  for (int i = 0; i < 2; ++i) rocksdb::Error(db->GetOptions().info_log, "message %d", i);
+  REQUIRE(::setrlimit(RLIMIT_FSIZE, &normal) == 0);
+  std::signal(SIGXFSZ, handler);
+  CHECK_FALSE(flushed);
+  std::string value;
+  CHECK(db->Get({}, "key", &value).ok());
 }
 
 TEST_CASE("shortage: a RocksDB append that fails half-way is completed without duplicates, and a failed sync stays failed") {
