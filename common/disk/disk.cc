@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstdlib>
 #include <map>
@@ -135,6 +136,10 @@ class PosixFile final : public File {
     while (done < into.size()) {
       const ssize_t n = retry_syscall(
           [&] { return ::pread(direct_fd_, into.data() + done, into.size() - done, static_cast<off_t>(offset + done)); });
+      if (n < 0 && errno == EINVAL) {
+        direct_rejected_ = true;
+        return read(offset, into, ReadMode::wait);
+      }
       if (n < 0) return errno_error(errno, "direct read", path_);
       done += static_cast<std::size_t>(n);
       if (n == 0 || done % kDirectAlignment != 0) break;  // the end of the file
@@ -167,15 +172,12 @@ class PosixFile final : public File {
 
   Result<void> write_direct(std::uint64_t offset, std::span<const ByteView> pieces) override {
     GABION_CHECK(offset % kDirectAlignment == 0, "a direct write is not aligned");
-    if (direct_fd() < 0) return File::write_direct(offset, pieces);
-    DirectParts parts;
-    for (ByteView piece : pieces) {
-      while (!piece.empty()) {
-        piece = piece.subspan(parts.add(piece));
-        if (parts.full()) TRY_OK(write_aligned(offset, parts.take()));
-      }
+    if (direct_fd() >= 0) {
+      TRY(const bool accepted, try_direct_write(offset, pieces));
+      if (accepted) return {};
+      direct_rejected_ = true;
     }
-    return write_aligned(offset, parts.take());
+    return File::write_direct(offset, pieces);
   }
 
   std::unique_ptr<DeviceLine::Place> wait_for_device() override {
@@ -216,13 +218,27 @@ class PosixFile final : public File {
       const int access = ::fcntl(fd_, F_GETFL) & O_ACCMODE;
       direct_fd_ = open_at(AT_FDCWD, self, access | O_DIRECT);
     });
-    return direct_fd_;
+    return direct_rejected_ ? -1 : direct_fd_;
   }
-  // Moves `offset` on.
-  Result<void> write_aligned(std::uint64_t& offset, std::vector<iovec> parts) const {
+  // False if the file system rejects direct writes. A first part may have been written.
+  Result<bool> try_direct_write(std::uint64_t offset, std::span<const ByteView> pieces) const {
+    DirectParts parts;
+    for (ByteView piece : pieces) {
+      while (!piece.empty()) {
+        piece = piece.subspan(parts.add(piece));
+        if (!parts.full()) continue;
+        TRY(const bool accepted, write_aligned(offset, parts.take()));
+        if (!accepted) return false;
+      }
+    }
+    return write_aligned(offset, parts.take());
+  }
+  // Moves `offset` on. False as above.
+  Result<bool> write_aligned(std::uint64_t& offset, std::vector<iovec> parts) const {
     for (std::span<iovec> rest = parts; !rest.empty();) {
       const int count = static_cast<int>(rest.size());
       const ssize_t n = retry_syscall([&] { return ::pwritev(direct_fd_, rest.data(), count, static_cast<off_t>(offset)); });
+      if (n < 0 && errno == EINVAL) return false;
       if (n < 0) return errno_error(errno, "direct write", path_);
       // A short write may end within a block, which is then written again from its start.
       std::size_t whole = static_cast<std::size_t>(n) / kDirectAlignment * kDirectAlignment;
@@ -231,7 +247,7 @@ class PosixFile final : public File {
       for (; !rest.empty() && whole >= rest.front().iov_len; rest = rest.subspan(1)) whole -= rest.front().iov_len;
       if (whole != 0) rest.front() = {static_cast<std::byte*>(rest.front().iov_base) + whole, rest.front().iov_len - whole};
     }
-    return {};
+    return true;
   }
 
   const std::string path_;
@@ -239,6 +255,8 @@ class PosixFile final : public File {
   DeviceLine& line_;
   std::once_flag direct_opened_;
   int direct_fd_ = -1;
+  // Some file systems, such as mergerfs, accept O_DIRECT and then answer reads and writes with EINVAL.
+  std::atomic<bool> direct_rejected_ = false;
 };
 
 }  // namespace

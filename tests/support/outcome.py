@@ -18,6 +18,7 @@ SKIPPED = 77
 KERNEL_FEATURES = {
     "FUSE": "containers often have no /dev/fuse",
     "loop devices": "they need root, and containers have none",
+    "file systems": "a kernel may be built without XFS or btrfs",
     "mounts": "mounting a small file system needs root",
     "network namespaces": "they need root",
     "ptrace": "containers and hardened kernels forbid tracing",
