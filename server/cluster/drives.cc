@@ -29,6 +29,7 @@ struct Found {
   std::vector<OpenDrive> blank;
   std::vector<std::pair<std::string, Error>> missing;  // paths that cannot be used, and why
   std::vector<std::string> strange;  // paths of directories with something else in them
+  std::vector<std::string> unwritable;  // those of `missing` that are drives, but cannot be locked
 };
 
 Error about(const std::string& path, const std::string& text) { return Error(Errc::invalid, path + ": " + text); }
@@ -77,7 +78,12 @@ Result<void> examine(const std::string& path, std::uint32_t position, Found& fou
   auto identity = chunkserver::read_identity(*drive.disk);
   if (identity) {
     drive.identity = *identity;
-    if (auto locked = drive.disk->lock(kLockFile); !locked) return about(path, locked.error().message);
+    if (auto locked = drive.disk->lock(kLockFile); !locked) {
+      if (locked.error().code == Errc::conflict) return about(path, locked.error().message);
+      leave_out(found, path, locked.error());
+      found.unwritable.push_back(path);
+      return {};
+    }
     found.identified.push_back(std::move(drive));
     return {};
   }
@@ -229,6 +235,7 @@ Result<DriveSet> open_drives(const Config& config, erasure::Profile profile, con
   DriveSet set;
   set.cluster = found.identified.front().identity.cluster;
   set.drives = std::move(found.identified);
+  set.unwritable = std::move(found.unwritable);
   for (OpenDrive& drive : found.blank) {
     if (std::find(config.replace.begin(), config.replace.end(), drive.path) == config.replace.end()) {
       LOG(error, "serve",

@@ -34,6 +34,7 @@ struct DriveSet {
   bool fresh = false;               // the cluster was made just now, or its making was interrupted
   std::vector<OpenDrive> drives;    // locked, identified, of this cluster
   std::vector<OpenDrive> replacements;  // empty, named as replacements, locked, not formatted yet
+  std::vector<std::string> unwritable;  // paths of drives that were left out although they can be read
 };
 
 // `profile` is for fresh drives: parity+1 of them hold the node's metadata. `cluster_of_new` names the cluster that fresh drives

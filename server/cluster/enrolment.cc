@@ -111,7 +111,10 @@ Result<DriveSet> reopen_drives(const Config& config, Clock& clock, Rng& rng) {
   const ClusterOfNew refuse = [](std::optional<ClusterId>, const std::vector<Disk*>&) -> Result<ClusterId> {
     return Error(Errc::invalid, "the drives are empty: check that the disks are mounted");
   };
-  return open_drives(with_added_drives(config), erasure::default_profile(config.drives.size()), refuse, clock, rng);
+  TRY(DriveSet set, open_drives(with_added_drives(config), erasure::default_profile(config.drives.size()), refuse, clock, rng));
+  if (set.unwritable.empty()) return set;
+  return Error(Errc::invalid, set.unwritable.front() + " cannot be written, but may hold the newest metadata: make it writable, "
+                                                       "or copy it to a drive that is");
 }
 
 Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std::function<const char*(const char*)>& getenv,

@@ -1,0 +1,53 @@
+"""A node starts and serves without a drive that has become read-only, and health names it. The node takes it back once it is
+writable. Read-only drives never become a new cluster, and a recovery does not pass over one."""
+
+import subprocess
+
+from drive_full import SmallDisks
+from health import survives, wait_settled
+from load import check_sweep, put_all
+from operator_cli import problems, recover, wait_code
+from outcome import check, run_test
+from scenario import BUCKET, SIZES, files_of, filled
+
+
+def remount(mode, *points):
+    for point in points:
+        subprocess.run(["mount", "-o", f"remount,{mode}", point], check=True)
+
+
+def serves_without(server, ledger, drive):
+    remount("ro", drive)
+    refused = recover(server, "n2")
+    check(refused.returncode != 0 and "make it writable" in refused.stderr, f"a recovery with a read-only drive: {refused.stderr}")
+    with server:
+        check_sweep(ledger, server.s3(), f"with {drive.name} read-only")
+        put_all(ledger, server.s3(), BUCKET, SIZES[:5], count=1)
+        check(drive.name in problems(wait_code(server, "DRIVE_DOWN"))["DRIVE_DOWN"], f"health does not name {drive.name}")
+    remount("rw", drive)
+    with server:
+        wait_settled(server, lambda status: survives(status) == (0, 2))
+        check_sweep(ledger, server.s3(), f"with {drive.name} writable again")
+
+
+def founds_no_cluster(server, directory):
+    remount("ro", *server.drives)
+    empty = directory / "unmounted"
+    empty.mkdir()
+    server.drives.append(empty)
+    check(server.start(wait=False).wait_exit() != 0, "the server starts without a writable drive")
+    check("Read-only file system" in server.log_tail(1), f"the last line does not name the cause: {server.log_tail()}")
+    check(not files_of(empty), "the empty directory was formatted")
+
+
+def body(directory):
+    with SmallDisks(directory, 6) as disks:
+        server, ledger = filled(directory / "server", drives=disks.points, count=1)
+        server.stop()
+        for drive in (server.drives[5], server.drives[0]):  # the first one also has metadata and the audit log
+            serves_without(server, ledger, drive)
+        founds_no_cluster(server, directory)
+
+
+if __name__ == "__main__":
+    run_test(body)
