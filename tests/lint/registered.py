@@ -57,6 +57,13 @@ def unused_browser_scripts(tests):
             yield f"tests/web/{path.name}: no script starts or imports it"
 
 
+def unopened_drive_sets(tests):
+    table = re.sub("#.*", "", (tests / "scripts.txt").read_text())
+    for path in sorted(tests.glob("upgrade/*/*-node*.tar.xz")):
+        if (name := path.relative_to(tests).as_posix()) not in table:
+            yield f"tests/{name}: no test opens it; add it to a fault.recorded_drives line of tests/scripts.txt"
+
+
 def unbuilt_sources(tests):
     for path in sorted(path for kind in ("unit", "sim", "fuzz") for path in tests.glob(f"{kind}/*/*.cc")):
         build = path.with_name("CMakeLists.txt")
@@ -67,7 +74,8 @@ def unbuilt_sources(tests):
 def main(root):
     tests, problems = root / "tests", []
     registered = read_table(tests, problems)
-    problems += [*unregistered_scripts(tests, registered), *unused_browser_scripts(tests), *unbuilt_sources(tests)]
+    problems += [*unregistered_scripts(tests, registered), *unused_browser_scripts(tests)]
+    problems += [*unopened_drive_sets(tests), *unbuilt_sources(tests)]
     print("\n".join(problems) if problems else "every test is registered")
     return 1 if problems else 0
 

@@ -19,7 +19,8 @@ def unregistered_tests(checkout):
     checkout.write("tests/unit/ring/CMakeLists.txt", "gabion_test(ring_test unit SOURCES old_ring_test.cc)  # ring_test.cc\n")
     checkout.run(*LINT)
     for name, text in (("fault/new.py", SCRIPT), ("web/known.py", SCRIPT), ("other/shared.py", SCRIPT), ("fault/unused.py", ""),
-                       ("web/page.mjs", ""), ("unit/ring/ring_test.cc", ""), ("sim/new/new_test.cc", "")):
+                       ("web/page.mjs", ""), ("unit/ring/ring_test.cc", ""), ("sim/new/new_test.cc", ""),
+                       ("upgrade/9.0.0/one-node-killed.tar.xz", "")):
         path = checkout.write(f"tests/{name}", text)
         checkout.run(*LINT, fails=True, says=[f"tests/{name}: no "])
         path.unlink()

@@ -14,6 +14,7 @@ from unittest import mock
 
 from cluster import Cluster, ClusterLoad, check_cluster, filled
 from disk_api import DiskApi
+from health import wait_settled
 from load import KIB, MIB
 from outcome import check, check_equal, run_test, say, wait_until
 from ranges import split
@@ -231,7 +232,7 @@ def body(directory):
         say(f"this program has the feature level of {version}, so `upgrade finish` must not lock that release out")
         upgrade.under_load("finished at the same level", finish_and_go_back)
     check_equal({drive["state"] for drive in cluster.drives()}, {"up"}, "the states of the drives")
-    cluster.wait_repaired(SECONDS)
+    wait_settled(cluster, healthy=False)
     # Without n1, both the metadata and the shards of those two nodes are needed.
     upgrade.lead("n3")
     cluster.kill("n1", signal="TERM")
