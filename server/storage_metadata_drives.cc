@@ -1,4 +1,4 @@
-// How a node moves its metadata off drives that are leaving, when it starts.
+// How a node moves its metadata off drives that are leaving or absent, when it starts.
 #include <algorithm>
 
 #include "chunkserver/identity.h"
@@ -13,15 +13,25 @@ namespace gabion::serve {
 Result<void> Storage::choose_metadata_drives(const GetEnv& getenv) {
   const metadata::ClusterState& state = membership_.state();
   std::vector<LocalDrive*> staying;
+  std::size_t absent = 0;
   for (const metadata::DriveInfo& info : state.drives()) {
     if (NodeId{info.node()} != self() || info.draining() || info.out()) continue;
     const auto& all = drives_.all();
     const auto drive = std::ranges::find_if(all, [&](const auto& each) { return each->id().raw() == info.id(); });
-    if (drive == all.end()) return {};  // it may come back with a copy
-    staying.push_back(drive->get());
+    if (drive == all.end()) {
+      ++absent;
+    } else {
+      staying.push_back(drive->get());
+    }
   }
   const auto has_copy = [](const LocalDrive* drive) { return drive->open.identity.metadata; };
-  const std::size_t wanted = metadata::cluster::metadata_copies_for(state, staying.size());
+  std::size_t wanted = metadata::cluster::metadata_copies_for(state, staying.size() + absent);
+  if (absent != 0) {
+    // An absent drive may come back with a copy, so it is not replaced. But a last copy gets a second one: what is acknowledged
+    // meanwhile must survive the loss of one more drive.
+    if (drives_.metadata_disks().size() != 1) return {};
+    wanted = std::min<std::size_t>(wanted, 2);
+  }
   bool has_chosen = false;
   for (LocalDrive* const drive : staying) {
     if (has_copy(drive) || static_cast<std::size_t>(std::ranges::count_if(staying, has_copy)) >= wanted) continue;

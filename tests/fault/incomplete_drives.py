@@ -18,6 +18,11 @@ def segments(drive):
     return sorted((drive / "segments").iterdir())
 
 
+def metadata_drives(server):
+    """The first three, and those that got a copy when the node started with only one of them."""
+    return [drive for drive in server.drives if (drive / "metadata").exists()]
+
+
 def check_claim(server, ledger, lost, when):
     """Takes away the drives that the status allows."""
     admin(server, "node", "ok-to-stop", "n1", code=None)  # waits for a new heartbeat
@@ -83,7 +88,7 @@ def swapped_while_running(server, ledger, directory):
 
 def removed_master_key(server, ledger, _):
     wait_settled(server.start())
-    for drives in (server.drives[:2], server.drives[:3]):
+    for drives in (server.drives[:2], metadata_drives(server)):
         keys = [drive / "master.key" for drive in drives]
         for key in keys:
             key.unlink()
@@ -106,16 +111,16 @@ def only_a_stale_metadata_drive(server, ledger, _):
     wait_settled(server.start())
     server.stop()
     run_without(server.drives[:1], write)
-    run_without(server.drives[1:3], lambda: check(server.start(wait=False).wait_exit() != 0, "the node started"))
+    run_without(metadata_drives(server)[1:], lambda: check(server.start(wait=False).wait_exit() != 0, "the node started"))
     check("the metadata is older than the drive" in server.log_tail(3), server.log_tail())
     check_claim(server.start(), ledger, server.drives[1:3], "the newest metadata drives are back")
 
 
 def older_metadata(server, ledger, directory):
-    old = Snapshot(server.drives[:3], directory / "old")
+    old = Snapshot(metadata_drives(server), directory / "old")
     put_all(ledger, server.start().s3(), BUCKET, SIZES, prefix="newest")
     server.stop()
-    newest = Snapshot(server.drives[:3], directory / "newest")
+    newest = Snapshot(metadata_drives(server), directory / "newest")
     old.put_back()
 
     def refusal():

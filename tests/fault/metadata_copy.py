@@ -153,10 +153,8 @@ def rotting_store(directory, copy, arguments=()):
 
 
 def rotting_last_copy(directory):
-    server, ledger, drives = stopped_store(directory)
-    for drive in drives[1:]:
-        wipe(drive)
-    server.start()
+    server, ledger = filled(directory, drives=1, count=40, sizes=(2 * KIB, 30 * KIB))
+    drives = server.restart().drives
     repository = Repository(directory)
     repository.add(server)
     check_sweep(ledger, server.s3(), "before the damage")

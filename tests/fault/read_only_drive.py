@@ -9,6 +9,7 @@ from load import check_sweep, put_all
 from operator_cli import problems, recover, wait_code
 from outcome import check, run_test
 from scenario import BUCKET, SIZES, files_of, filled
+from wiped_drives import wipe
 
 
 def remount(mode, *points):
@@ -30,6 +31,20 @@ def serves_without(server, ledger, drive):
         check_sweep(ledger, server.s3(), f"with {drive.name} writable again")
 
 
+def keeps_two_copies_of_the_metadata(server, ledger):
+    """What is acknowledged without two of the three metadata drives survives the loss of the third."""
+    remount("ro", *server.drives[:2])
+    with server:
+        check(server.s3().create_bucket("meanwhile").ok, "a bucket cannot be made")
+        put_all(ledger, server.s3(), "meanwhile", SIZES[:6], count=1)
+        down = problems(wait_code(server, "DRIVE_DOWN"))["DRIVE_DOWN"]
+    remount("rw", *server.drives[:2])
+    wipe(server.drives[2])
+    with server:
+        check_sweep(ledger, server.s3(), "after the third metadata drive was lost")
+    check("only inline" not in down, f"large objects were written, but health says: {down}")
+
+
 def founds_no_cluster(server, directory):
     remount("ro", *server.drives)
     empty = directory / "unmounted"
@@ -46,6 +61,7 @@ def body(directory):
         server.stop()
         for drive in (server.drives[5], server.drives[0]):  # the first one also has metadata and the audit log
             serves_without(server, ledger, drive)
+        keeps_two_copies_of_the_metadata(server, ledger)
         founds_no_cluster(server, directory)
 
 

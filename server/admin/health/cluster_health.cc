@@ -108,7 +108,8 @@ void metadata_problems(const ClusterView& view, std::vector<Problem>& out) {
 // For the message of a node or drive that is down.
 std::string_view effect_on_writes(const ClusterView& view) {
   const auto up = std::ranges::count_if(view.drives, [](const DriveView& drive) { return drive.up && !drive.out; });
-  const bool rejects = static_cast<unsigned>(up) < view.data_shards + std::min(view.parity_shards, 1u);
+  // A block is written if it survives the loss of one more drive, so each drive may take as many shards as there is parity.
+  const bool rejects = up == 0 || (view.parity_shards != 0 && (up - 1) * view.parity_shards < view.data_shards);
   return rejects ? ": too few drives are up, so only inline objects can be written" : "";
 }
 
