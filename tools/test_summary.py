@@ -11,9 +11,9 @@ from pathlib import Path
 
 
 def result_of(case: ET.Element) -> str:
-    """ctest also reports a test whose program is missing as skipped. That is a failure."""
+    """ctest also reports a test whose program is missing as skipped. That is a failure, and so is a skip without a reason."""
     skipped = case.find("skipped")
-    if skipped is not None and skipped.get("message", "").startswith("SKIP_RETURN_CODE"):
+    if skipped is not None and skipped.get("message", "").startswith("SKIP_RETURN_CODE") and lines_after("SKIPPED", case):
         return "skipped"
     return "passed" if case.get("status") == "run" else "failed"
 
@@ -22,7 +22,7 @@ def lines_after(prefix: str, case: ET.Element) -> list[str]:
     return re.findall(f"^{prefix}: (.*)", case.findtext("system-out", ""), re.M)
 
 
-def main(folder: Path) -> None:
+def main(folder: Path) -> int:
     cases = [case for report in sorted(folder.glob("*.xml")) for case in ET.parse(report).iter("testcase")]
     results: dict[str, list[ET.Element]] = defaultdict(list)
     with (folder / "times.txt").open("w") as times:
@@ -32,11 +32,12 @@ def main(folder: Path) -> None:
             print(f"{float(case.attrib['time']):7.1f} {cpu:>7} {case.get('name')}", file=times)
     for result, prefix in (("skipped", "SKIPPED"), ("failed", "FAILED")):
         for case in results[result]:
-            reasons = "; ".join(dict.fromkeys(lines_after(prefix, case))) or "see its output above"
+            reasons = "; ".join(dict.fromkeys(lines_after(prefix, case))) or f"it ended after {float(case.attrib['time']):.0f} s; see above"
             print(f"{result.capitalize()}: {case.get('name')}: {reasons[:400]}")
     if cases:
         print(", ".join(f"{len(results[result])} {result}" for result in ("passed", "failed", "skipped")))
+    return 1 if results["failed"] else 0
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]))
+    sys.exit(main(Path(sys.argv[1])))

@@ -8,12 +8,13 @@ from toolchains import build
 from score import passed_by
 
 SOURCE = Path(__file__).parent / "tables"
+PROGRAMS = {"pyarrow": "use_pyarrow.py", "deltalake": "use_deltalake.py"}
 FOLDER, LIBRARY = Path(sys.argv[1]), sys.argv[2]
 
 
 def body(server, work):
     server.s3().create_bucket("box")
-    passed_by(Client(server, work, {"ENDPOINT": server.endpoint}).run(FOLDER / "bin/python", SOURCE / f"use_{LIBRARY}.py"))
+    passed_by(Client(server, work, {"ENDPOINT": server.endpoint}).run(FOLDER / "bin/python", SOURCE / PROGRAMS[LIBRARY]))
 
 
 if not (FOLDER / "bin/pip").exists():

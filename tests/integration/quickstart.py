@@ -64,6 +64,8 @@ def body(directory):
         check(len(access) == 20 and len(secret) == 40, f"{access} {secret}")
         for path in (directory / "data/credentials").iterdir():
             check_equal(stat.S_IMODE(path.stat().st_mode), 0o600, f"mode of {path}")
+        again = first.run(f"! {QUICKSTART} --binary {binary()} data 2>&1")
+        check("is in use" in again and "Gabion serves" not in again, f"a second server on the same port: {again}")
         log = first.output.split("What follows is its log.")[1]
         check(secret not in log, "the secret is in the log")
     with Quickstart(directory) as second:

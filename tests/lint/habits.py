@@ -46,6 +46,8 @@ def main(root):
     bad = []
     for folder in FOLDERS:
         for file in sorted((root / folder).rglob("*")):
+            if file.suffix in (".cpp", ".cxx", ".hpp", ".hh"):
+                bad.append(f"{file.relative_to(root)}: use .cc or .h; other files are neither built nor checked")
             if file.suffix in (".h", ".cc"):
                 path = file.relative_to(root).as_posix()
                 bad.extend(problems(path, file.read_text()))

@@ -172,7 +172,7 @@ def check(path, bracket, target):
         if target.startswith(library) and not any(path.startswith(user) for user in users):
             return f"only {', '.join(users)} may include <{target}>"
     folder = folder_of(path)
-    if bracket == "<" or folder_of(target) == folder or {target, folder_of(target)} & set(LAYERS[folder]):
+    if (bracket == "<" and folder_of(target) not in LAYERS) or folder_of(target) == folder or {target, folder_of(target)} & set(LAYERS[folder]):
         return None
     return f"{folder}/ may not include {target}"
 

@@ -9,7 +9,8 @@ import sys
 
 NOT_SOURCE = {"build", "data", "node_modules", "corpus", "__pycache__"}
 CODE_BLOCK = re.compile(r"^ *```.*?^ *```", re.M | re.S)
-LINK = re.compile(r"\]\((?![a-z]+:)([^)\s]+)\)")
+# An inline link, the definition of a reference, or an HTML attribute.
+LINK = re.compile(r"""(?:\]\(|^\[[^]^]+\]: +|\b(?:src|href)=["'])(?![a-z]+:)([^)\s"']+)""", re.M)
 NAMED_PAGE = re.compile(rb"docs/(?:guide|operate|reference|design|develop)/[\w-]+\.md(?:#[\w-]*\w)?")
 
 

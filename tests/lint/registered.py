@@ -50,6 +50,16 @@ def unregistered_scripts(tests, registered):
             yield f"tests/{name}: no command runs it; add it to tests/scripts.txt"
 
 
+def stray_programs(tests, registered):
+    """Shell scripts, and Python in a subfolder, unless a script of the same top folder names them."""
+    for path in sorted([*tests.glob("*/**/*.sh"), *tests.glob("*/*/**/*.py")]):
+        name = path.relative_to(tests)
+        if name.parts[0] in ("bench", "support") or "node_modules" in name.parts or name.as_posix() in registered:
+            continue
+        if not any(path.name in user.read_text() for user in (tests / name.parts[0]).glob("*.py")):
+            yield f"tests/{name}: no command runs it; make it a Python script of tests/scripts.txt"
+
+
 def unused_browser_scripts(tests):
     users = "".join(path.read_text() for pattern in ("web/*.py", "web/*.mjs") for path in tests.glob(pattern))
     for path in sorted(tests.glob("web/*.mjs")):
@@ -74,7 +84,7 @@ def unbuilt_sources(tests):
 def main(root):
     tests, problems = root / "tests", []
     registered = read_table(tests, problems)
-    problems += [*unregistered_scripts(tests, registered), *unused_browser_scripts(tests)]
+    problems += [*unregistered_scripts(tests, registered), *stray_programs(tests, registered), *unused_browser_scripts(tests)]
     problems += [*unopened_drive_sets(tests), *unbuilt_sources(tests)]
     print("\n".join(problems) if problems else "every test is registered")
     return 1 if problems else 0

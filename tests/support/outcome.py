@@ -9,6 +9,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import traceback
 from pathlib import Path
@@ -92,9 +93,18 @@ def run_test(body):
     """Runs body(directory) in a fresh temporary directory, which stays for inspection when a claim fails."""
     directory = Path(tempfile.mkdtemp(prefix="gabion-test-"))
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("ended by SIGTERM"))
+    thread_failures = []
+
+    def note_exception(thrown):
+        if isinstance(thrown.exc_value, (Failed, AssertionError)):
+            thread_failures.append(str(thrown.exc_value))
+        threading.__excepthook__(thrown)
+
+    threading.excepthook = note_exception
     try:
         try:
             body(directory)
+            check(not thread_failures, f"in a thread: {'; '.join(thread_failures)}")
         finally:
             for end in at_end:
                 end()

@@ -20,7 +20,7 @@ def unregistered_tests(checkout):
     checkout.run(*LINT)
     for name, text in (("fault/new.py", SCRIPT), ("web/known.py", SCRIPT), ("other/shared.py", SCRIPT), ("fault/unused.py", ""),
                        ("web/page.mjs", ""), ("unit/ring/ring_test.cc", ""), ("sim/new/new_test.cc", ""),
-                       ("upgrade/9.0.0/one-node-killed.tar.xz", "")):
+                       ("upgrade/9.0.0/one-node-killed.tar.xz", ""), ("fault/deeper/new.py", SCRIPT), ("fault/new.sh", "")):
         path = checkout.write(f"tests/{name}", text)
         checkout.run(*LINT, fails=True, says=[f"tests/{name}: no "])
         path.unlink()

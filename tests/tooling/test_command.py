@@ -7,6 +7,7 @@ PROJECT = """
 add_executable(gabion main.cc)
 add_executable(quick_tests unit.cc)
 add_custom_target(operation_tables)
+add_custom_target(script_tests)
 enable_testing()
 add_subdirectory(tests)
 """
@@ -39,7 +40,12 @@ def body(directory):
     says = ["should take", "Skipped: fault.mount: FUSE: no device", "1 passed, 0 failed, 1 skipped", "1 tests of tools/test --more"]
     check_equal(test(says=says), "x", "runs of a test that passes")
     test(fails=True, CI="true", says=["Failed: fault.mount: no test may be skipped"])
+    checkout.run("tools/test", "--release", "fault.mount", says=["Skipped: fault.mount: FUSE: no device"])
 
+    script("counted", "sys.exit(SKIPPED)")
+    test(fails=True, says=["Failed: fault.counted"])
+    script("counted", "((thread := threading.Thread(target=check, args=(False, 'wrong bytes'))).start(), thread.join())")
+    test(fails=True, says=["Failed: fault.counted: in a thread: wrong bytes"])
     script("counted", f"({count}, check(False, 'an object is lost'))")
     check_equal(test(fails=True, says=["Failed: fault.counted: an object is lost"]), "x", "runs of a test that fails")
 
