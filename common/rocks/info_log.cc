@@ -17,14 +17,13 @@ class RocksInfoLog final : public rocksdb::Logger {
 
   void Logv(const char* format, va_list arguments) override { Logv(rocksdb::INFO_LEVEL, format, arguments); }
 
-  // RocksDB warns of routine events, such as throttled writes. Its errors also reach the database's owner, which handles them.
+  // RocksDB also calls routine events errors, such as the missing folder of a new database. Real ones reach the database's owner.
   void Logv(rocksdb::InfoLogLevel severity, const char* format, va_list arguments) override {
     if (severity < rocksdb::WARN_LEVEL || severity > rocksdb::FATAL_LEVEL) return;
-    const log::Level level = severity == rocksdb::WARN_LEVEL ? log::Level::debug : log::Level::warn;
-    if (!log::enabled(level)) return;
+    if (!log::enabled(log::Level::debug)) return;
     std::array<char, 1024> text{};
     std::vsnprintf(text.data(), text.size(), format, arguments);
-    log::write(level, "rocksdb", "RocksDB reports a problem", {log::field("detail", text.data())});
+    LOG(debug, "rocksdb", "a message of RocksDB", field("detail", text.data()));
   }
 };
 

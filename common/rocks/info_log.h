@@ -1,4 +1,4 @@
-// Sends RocksDB's own messages to the server's log. By default it writes them to a file LOG beside the database, and Debian's
+// Sends RocksDB's own messages to the debug log. By default it writes them to a file LOG beside the database, and Debian's
 // build aborts the process at the second message that it cannot write there, such as on a full drive. Thread-safe.
 #pragma once
 
