@@ -29,7 +29,7 @@ struct Found {
   std::vector<OpenDrive> blank;
   std::vector<std::pair<std::string, Error>> missing;  // paths that cannot be used, and why
   std::vector<std::string> strange;  // paths of directories with something else in them
-  std::vector<std::string> unwritable;  // those of `missing` that are drives, but cannot be locked
+  std::vector<OpenDrive> unwritable;  // those of `missing` that are drives, but cannot be locked
 };
 
 Error about(const std::string& path, const std::string& text) { return Error(Errc::invalid, path + ": " + text); }
@@ -81,7 +81,7 @@ Result<void> examine(const std::string& path, std::uint32_t position, Found& fou
     if (auto locked = drive.disk->lock(kLockFile); !locked) {
       if (locked.error().code == Errc::conflict) return about(path, locked.error().message);
       leave_out(found, path, locked.error());
-      found.unwritable.push_back(path);
+      found.unwritable.push_back(std::move(drive));
       return {};
     }
     found.identified.push_back(std::move(drive));
@@ -114,6 +114,21 @@ Result<void> check_one_cluster(const Found& found) {
                                            first.path, first.identity.cluster.to_hex()));
     }
     if (!seen.insert(drive.identity.drive).second) return about(drive.path, "is a copy of another listed drive");
+  }
+  return {};
+}
+
+// The later checks for older metadata see only the writable drives, so one of those must know as much as any that is left out.
+Result<void> check_unwritable(const Found& found) {
+  for (const OpenDrive& drive : found.unwritable) {
+    if (drive.identity.cluster != found.identified.front().identity.cluster) {
+      return about(drive.path, "belongs to another cluster than " + found.identified.front().path);
+    }
+    const std::uint64_t count = run_mark_count(*drive.disk);
+    if (std::ranges::all_of(found.identified, [&](const OpenDrive& other) { return run_mark_count(*other.disk) < count; })) {
+      return about(drive.path, "cannot be written and is newer than all writable drives, so acknowledged objects could be "
+                               "missing: make it writable, or copy it to a drive that is");
+    }
   }
   return {};
 }
@@ -224,6 +239,7 @@ Result<DriveSet> open_drives(const Config& config, erasure::Profile profile, con
     return format_fresh(std::move(found), profile, cluster_of_new, clock, rng);
   }
   TRY_OK(check_one_cluster(found));
+  TRY_OK(check_unwritable(found));
   const bool all_here = found.missing.empty() && found.strange.empty() && config.replace.empty();
   if (all_here && is_incomplete(found)) return format_fresh(std::move(found), profile, cluster_of_new, clock, rng);
   for (const std::string& path : found.strange) {
@@ -235,7 +251,7 @@ Result<DriveSet> open_drives(const Config& config, erasure::Profile profile, con
   DriveSet set;
   set.cluster = found.identified.front().identity.cluster;
   set.drives = std::move(found.identified);
-  set.unwritable = std::move(found.unwritable);
+  for (const OpenDrive& drive : found.unwritable) set.unwritable.push_back(drive.path);
   for (OpenDrive& drive : found.blank) {
     if (std::find(config.replace.begin(), config.replace.end(), drive.path) == config.replace.end()) {
       LOG(error, "serve",

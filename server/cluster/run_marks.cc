@@ -48,6 +48,8 @@ task<bool> write_run_mark(LocalDrive& drive, RunMark mark) {
 
 }  // namespace
 
+std::uint64_t run_mark_count(Disk& disk) { return read_run_mark(disk).count(); }
+
 RunMarks::RunMarks(NodeId self, LocalDrives& drives, const Config& config, Rng& rng)
     : key_(run_key(self)), drives_(drives), config_(config), token_(rng.next()) {
   Mark newest;

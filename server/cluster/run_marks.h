@@ -22,6 +22,9 @@ namespace gabion::serve {
 
 inline constexpr const char* kRunMarkFile = "run";
 
+// Of the drive's mark; 0 without a readable one.
+std::uint64_t run_mark_count(Disk& disk);
+
 class RunMarks final : public rpc::Handler {
  public:
   // Reads the marks of the drives. Blocks.

@@ -1,0 +1,62 @@
+"""A node that starts without some of its drives never serves older metadata if it can know better, and puts the second copy of its
+metadata where there is room."""
+
+import re
+import shutil
+import subprocess
+from contextlib import contextmanager
+
+from drive_full import SmallDisks
+from load import check_sweep, put_all
+from outcome import check, run_test
+from read_only_drive import remount
+from scenario import BUCKET, SIZES, filled
+
+
+@contextmanager
+def unmounted(drives):
+    """Empty file systems hide the drives."""
+    for drive in drives:
+        subprocess.run(["mount", "-t", "tmpfs", "empty", drive], check=True)
+    try:
+        yield
+    finally:
+        subprocess.run(["umount", "--lazy", *drives], check=True)
+
+
+def write_without(server, ledger, drives, prefix):
+    with unmounted(drives), server:
+        put_all(ledger, server.s3(), BUCKET, SIZES[:1], prefix=prefix)
+
+
+def refusal(server, text):
+    check(server.start(wait=False).wait_exit() != 0 and text in server.log_tail(1), f"no refusal with {text!r}: {server.log_tail()}")
+    return server.log_tail(1)
+
+
+def body(directory):
+    with SmallDisks(directory, 6) as disks:
+        drives = disks.points
+        server, ledger = filled(directory / "server", drives=drives, count=1, sizes=SIZES[:1])
+        server.stop()
+
+        (drives[3] / "other").write_bytes(bytes(shutil.disk_usage(drives[3]).free - (20 << 20)))
+        write_without(server, ledger, drives[:2], "beside-a-full-drive")
+        (drives[3] / "other").unlink()
+        check(any((drive / "metadata").exists() for drive in drives[4:]), "no drive with room has the second copy")
+
+        remount("ro", *drives[2:])
+        refusal(server, "is newer than all writable drives")
+        remount("rw", *drives[2:])
+        with server:
+            check_sweep(ledger, server.s3(), "with the newer drives writable")
+
+        with unmounted(drives[:3]):
+            server.arguments = re.search(r"--accept-older-metadata \w+", refusal(server, "3 of 6 drives are absent"))[0].split()
+            server.start(wait=False)
+            server.wait_log('"missing":3')
+            server.kill()
+
+
+if __name__ == "__main__":
+    run_test(body)
