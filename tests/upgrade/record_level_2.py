@@ -237,7 +237,7 @@ def sign_ins(r):
 
 
 def directory_users(r):
-    """Lena is in the directory, and Leo was disabled when he left it."""
+    """Lena is in the directory, and Leo was disabled after leaving it."""
     ldap, admin = start_directory("lena", "leo"), r.drives.admin
     admin("tenant", "create", "directory")
     admin("ldap", "set", *DIRECTORY, *ldap.settings("staff", url="ldap://%s:%d" % LDAP_ADDRESS))
