@@ -47,6 +47,15 @@ inline constexpr Level kLevelBlockIndex = 2;
 
 // Also level 2: storage classes on other S3 servers.
 inline constexpr Level kLevelTiers = 2;
-inline constexpr Level kNewestLevel = 2;
+
+// Level 3: rings whose rows are right for every code in use, and weights that an operator has set.
+inline constexpr Level kLevelRingWidths = 3;
+// Also level 3: nodes that return by themselves, maintenance windows, and alarms that outlive a restart.
+inline constexpr Level kLevelNodeReturn = 3;
+// Also level 3: deletions that cover only what their author saw, and folders and trash entries that keep their identity.
+inline constexpr Level kLevelSeenDeletions = 3;
+// Also level 3: moves between disks, and locks that every protocol sees.
+inline constexpr Level kLevelDiskMoves = 3;
+inline constexpr Level kNewestLevel = 3;
 
 }  // namespace gabion::metadata
