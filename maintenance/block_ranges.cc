@@ -6,19 +6,6 @@
 #include "common/planted_bugs.h"
 
 namespace gabion::gateway::data {
-namespace {
-
-// A block is never wider than a ring that places it, so only the places that both rows have matter.
-bool has_same_drives(const ring::Ring& a, const ring::Ring& b, const BlockId& block) {
-  const auto in_a = a.row(a.partition_of(block));
-  const auto in_b = b.row(b.partition_of(block));
-  for (std::size_t place = 0; place < std::min(in_a.size(), in_b.size()); ++place) {
-    if (a.drives()[in_a[place]].id != b.drives()[in_b[place]].id) return false;
-  }
-  return true;
-}
-
-}  // namespace
 
 BlockId BlockRange::first_block() const {
   BlockId block;
@@ -41,9 +28,12 @@ BlockRanges all_partitions(const ring::Ring& ring) {
 
 BlockRanges partitions_on(const ring::Ring& ring, const std::set<DriveId>& drives) {
   BlockRanges ranges = all_partitions(ring);
+  const ring::Widths widths = ring.widths();
+  const auto is_listed = [&](ring::DriveIndex drive) { return drives.contains(ring.drives()[drive].id); };
   std::erase_if(ranges, [&](const BlockRange& range) {
-    return std::ranges::none_of(ring.row(ring.partition_of(range.first_block())),
-                                [&](ring::DriveIndex drive) { return drives.contains(ring.drives()[drive].id); });
+    const std::uint32_t partition = ring.partition_of(range.first_block());
+    const auto has_drive = [&](unsigned width) { return std::ranges::any_of(ring.row(partition, width), is_listed); };
+    return std::ranges::none_of(widths, has_drive);
   });
   return ranges;
 }
@@ -51,11 +41,10 @@ BlockRanges partitions_on(const ring::Ring& ring, const std::set<DriveId>& drive
 BlockRanges moved_partitions(const Placement::View& view) {
   BlockRanges ranges = all_partitions(*view.ring);
   std::erase_if(ranges, [&](const BlockRange& range) {
-    if (planted(Bug::rebalance_last_ring_only) && !view.previous.empty()) {
-      return has_same_drives(*view.previous.front(), *view.ring, range.first_block());
-    }
-    return std::ranges::all_of(view.previous,
-                               [&](const auto& before) { return has_same_drives(*before, *view.ring, range.first_block()); });
+    const std::uint32_t partition = view.ring->partition_of(range.first_block());
+    const auto is_same = [&](const auto& before) { return ring::same_drives(*before, *view.ring, partition); };
+    if (planted(Bug::rebalance_last_ring_only) && !view.previous.empty()) return is_same(view.previous.front());
+    return std::ranges::all_of(view.previous, is_same);
   });
   return ranges;
 }

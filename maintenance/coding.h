@@ -13,7 +13,7 @@ struct Coding {
   bool copies = false;     // parity + 1 full copies instead of data + parity shards
   bool oversized = false;  // copies of more than kCopiesMax, as release 0.1.0 wrote them. Re-encoding turns them into shards
   ring::Spread spread() const {
-    return copies ? ring::Spread{1, profile.parity + 1} : ring::Spread{profile.data, profile.total()};
+    return copies ? ring::Spread{1, profile.parity + 1, profile.total()} : ring::Spread{profile.data, profile.total()};
   }
 };
 

@@ -89,7 +89,7 @@ class MissingShardSearch {
     const auto view = core_.deps.placement.view();
     metadata::RepairIntent intent;
     for (unsigned shard = 0; shard < BlockLayout(block).shards(); ++shard) {
-      const auto home = view->home(block.id, shard);
+      const auto home = view->home(block, shard);
       if (!home || !drives_.contains(view->drives[*home].id)) continue;
       const Presence presence = co_await find_shard(*view, comparison_step(core_), block, shard, ShardCheck::listed);
       if (presence == Presence::unknown) co_return Error(Errc::unavailable, "a drive does not answer");
@@ -124,13 +124,14 @@ task<bool> is_lost_with(Core& core, Context ctx, BlockRef block, const std::set<
   bool is_concerned = false;
   unsigned present = 0;
   for (unsigned shard = 0; shard < layout.shards(); ++shard) {
-    const auto home = view->home(block.id, shard);
+    const auto home = view->home(block, shard);
     is_concerned = is_concerned || (home && drives.contains(view->drives[*home].id));
   }
   for (unsigned shard = 0; is_concerned && shard < layout.shards() && present < layout.needed(); ++shard) {
     present += co_await find_shard(*view, ctx, block, shard, ShardCheck::listed) == Presence::present ? 1 : 0;
   }
-  co_return is_concerned&& present < layout.needed();
+  if (!is_concerned || present >= layout.needed()) co_return false;
+  co_return (co_await find_holders(*view, ctx, block, 0)).size() < layout.needed();
 }
 
 task<Result<void>> count_page(Core& core, Context ctx, const BlockWalk::Page& page, const std::set<DriveId>& drives,
@@ -156,6 +157,19 @@ task<Result<std::uint64_t>> queue_missing_shards(Core& core, std::set<DriveId> d
   CO_CHECK(co_await for_blocks_on(core, drives, visit));
   CO_CHECK(co_await search.search_queues());
   co_return search.found();
+}
+
+task<Result<BlockHolders>> find_block_holders(Core& core, Context ctx, metadata::GroupId group, metadata::ManifestId manifest,
+                                              BlockId block, std::uint64_t suspect) {
+  CO_TRY(const auto stored, co_await core.deps.metadata.manifest(ctx, group, manifest));
+  const auto at = std::ranges::find(stored.blocks(), block.raw(), &metadata::Block::id);
+  if (at == stored.blocks().end()) co_return Error(Errc::not_found, "the block was replaced");
+  CO_TRY(const BlockRef ref, block_ref(stored, manifest, static_cast<int>(at - stored.blocks().begin())));
+  const auto view = core.deps.placement.view();
+  BlockHolders out{BlockLayout(ref).needed(), {}};
+  out.drives = co_await find_holders(*view, ctx, ref, suspect);
+  if (core.deps.clock.now() >= ctx.deadline) co_return Error(Errc::deadline, "the drives did not answer in time");
+  co_return out;
 }
 
 task<LossCount> count_losses(Core& core, Context ctx, std::set<DriveId> drives) {

@@ -13,6 +13,14 @@ namespace gabion::gateway::data {
 // one of the drives is down, and with cancelled once `stopping` is true.
 task<Result<std::uint64_t>> queue_missing_shards(Core& core, std::set<DriveId> drives, std::function<bool()> stopping);
 
+struct BlockHolders {
+  unsigned needed = 1;
+  std::vector<DriveId> drives;  // one for each shard that was found
+};
+// Where the shards of a block that waits for repair are now. not_found: the block is garbage.
+task<Result<BlockHolders>> find_block_holders(Core& core, Context ctx, metadata::GroupId group, metadata::ManifestId manifest,
+                                              BlockId block, std::uint64_t suspect);
+
 struct LossCount {
   std::uint64_t manifests = 0, bytes = 0;
   bool complete = false;  // false: the deadline came first, so there may be more

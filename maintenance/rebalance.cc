@@ -299,7 +299,7 @@ task<Result<bool>> Rebalancer::settle_block(Context ctx, Item item) {
   for (unsigned shard = 0; shard < layout.shards(); ++shard) {
     if (!present[shard]) co_return present[shard].error();
     if (!*present[shard]) missing.push_back(shard);
-    if (!view->former_homes(item.block.id, shard).empty()) moved.push_back(shard);
+    if (!view->former_homes(item.block, shard).empty()) moved.push_back(shard);
   }
   if (missing.empty() && moved.empty()) co_return true;
   const auto turn = co_await core_.pace.turn();
@@ -341,7 +341,7 @@ task<Result<bool>> Rebalancer::gone(Context ctx, Item item) {
 
 task<Result<bool>> Rebalancer::at_home(Context ctx, std::shared_ptr<const Placement::View> view, BlockRef block,
                                        unsigned shard) {
-  const auto home = view->home(block.id, shard);
+  const auto home = view->home(block, shard);
   if (!home || !view->up(*home)) co_return Error(Errc::unavailable, "the target drive of a shard is down");
   const auto info = co_await view->drives[*home].store->stat(ctx, key_of(block, shard));
   if (info) co_return info->length == BlockLayout(block).shard_bytes();
@@ -352,11 +352,11 @@ task<Result<bool>> Rebalancer::at_home(Context ctx, std::shared_ptr<const Placem
 // False when no former home has it.
 task<Result<bool>> Rebalancer::copy_home(Context ctx, std::shared_ptr<const Placement::View> view, BlockRef block,
                                          unsigned shard) {
-  const auto home = view->home(block.id, shard);
+  const auto home = view->home(block, shard);
   const chunkserver::ShardKey key = key_of(block, shard);
   const std::size_t bytes = BlockLayout(block).shard_bytes();
   CO_TRY(const auto lease, co_await core_.deps.memory.acquire(ctx, bytes));
-  for (const std::size_t from : view->former_homes(block.id, shard)) {
+  for (const std::size_t from : view->former_homes(block, shard)) {
     if (!view->up(from)) continue;
     const auto found = co_await view->drives[from].store->read(ctx, key, 0, 0);
     if (!found || found->size() != bytes) continue;
@@ -382,7 +382,7 @@ task<Result<bool>> Rebalancer::copy_home(Context ctx, std::shared_ptr<const Plac
 
 task<Result<bool>> Rebalancer::good_at_home(Context ctx, std::shared_ptr<const Placement::View> view, BlockRef block,
                                             unsigned shard) {
-  chunkserver::ShardStore& store = *view->drives[*view->home(block.id, shard)].store;
+  chunkserver::ShardStore& store = *view->drives[*view->home(block, shard)].store;
   const auto read = co_await store.sum(ctx, key_of(block, shard));
   if (read) co_return read->length == BlockLayout(block).shard_bytes();
   if (read.error().code == Errc::not_found || read.error().code == Errc::corrupt) co_return false;
@@ -393,7 +393,7 @@ task<Result<bool>> Rebalancer::good_at_home(Context ctx, std::shared_ptr<const P
 task<Result<void>> Rebalancer::remove_strays(Context ctx, std::shared_ptr<const Placement::View> view, BlockRef block,
                                              unsigned shard, bool verified) {
   const chunkserver::ShardKey key = key_of(block, shard);
-  for (const std::size_t drive : view->former_homes(block.id, shard)) {
+  for (const std::size_t drive : view->former_homes(block, shard)) {
     if (!view->up(drive)) co_return Error(Errc::unavailable, "the source drive of a shard is down");
     chunkserver::ShardStore& store = *view->drives[drive].store;
     const auto info = co_await store.stat(ctx, key);

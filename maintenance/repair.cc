@@ -196,17 +196,13 @@ task<Result<Repairer::Outcome>> Repairer::carry_out_in_turn(Context ctx, metadat
 }
 
 task<Result<Repairer::Outcome>> Repairer::carry_out(Context ctx, metadata::GroupId group, metadata::RepairIntent intent) {
-  const auto view = looked_view_;
   const auto outcome = co_await repair(ctx, group, intent, Strays::remove);
   if (!outcome) {
     failures_.add();
     LOG(warn, "repair", "block could not be repaired now", field("error", outcome.error().message));
     co_return outcome.error().code == Errc::corrupt ? Outcome::lost : Outcome::kept;
   }
-  if (*outcome == Outcome::kept) {
-    if (looked_.size() < kLookedMax && view == looked_view_) looked_.insert(intent.block());
-    co_return Outcome::kept;
-  }
+  if (*outcome == Outcome::kept) co_return Outcome::kept;
   if (const auto id = BlockId::from_raw(intent.block())) core_.repairs.forget(*id);
   metadata::Command finish;
   finish.set_group(group);
@@ -233,16 +229,17 @@ bool Repairer::hopeless(const metadata::RepairIntent& intent) {
     looked_.clear();
     looked_view_ = std::move(view);
   }
-  const auto block = BlockId::from_raw(intent.block());
-  if (!block || !looked_.contains(intent.block())) return false;
+  const auto looked = looked_.find(intent.block());
+  if (looked == looked_.end()) return false;
   return std::none_of(intent.shards().begin(), intent.shards().end(), [&](unsigned shard) {
-    const auto home = looked_view_->home(*block, shard);
+    const auto home = looked_view_->home(looked->second, shard);
     return home && looked_view_->up(*home);
   });
 }
 
 task<Result<Repairer::Outcome>> Repairer::repair(Context ctx, metadata::GroupId group, metadata::RepairIntent intent,
                                                  Strays strays) {
+  const auto view = strays == Strays::remove ? looked_view_ : nullptr;  // only run_once() removes strays
   // Pinned before it is looked up: a shard written now cannot cross the collector's removal of the block.
   const Pins::Pin pin = core_.pins.pin(intent.manifest());
   auto manifest = co_await core_.deps.metadata.manifest(ctx, group, intent.manifest());
@@ -260,6 +257,8 @@ task<Result<Repairer::Outcome>> Repairer::repair(Context ctx, metadata::GroupId 
   }
   auto outcome = co_await repair_block(ctx, std::move(open), *block, std::move(shards), strays);
   if (!outcome && outcome.error().code == Errc::corrupt) note_unrepairable(intent.manifest());
+  const bool is_kept = view != nullptr && view == looked_view_ && outcome && *outcome == Outcome::kept;
+  if (is_kept && looked_.size() < kLookedMax) looked_.emplace(intent.block(), *block);
   co_return outcome;
 }
 
@@ -289,7 +288,7 @@ task<Result<Repairer::Outcome>> Repairer::repair_block(Context ctx, std::shared_
 // Whether a drive other than the home has the shard.
 task<Result<bool>> Repairer::is_away(Context ctx, BlockRef block, unsigned shard) {
   const auto view = core_.deps.placement.view();
-  const auto home = view->home(block.id, shard);
+  const auto home = view->home(block, shard);
   for (std::size_t drive = 0; drive < view->drives.size(); ++drive) {
     if (drive == home || !view->up(drive)) continue;
     const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
@@ -302,7 +301,7 @@ task<Result<bool>> Repairer::is_away(Context ctx, BlockRef block, unsigned shard
 task<Result<bool>> Repairer::all_safe_away_from_dead_homes(Context ctx, BlockRef block, std::vector<unsigned> shards) {
   const auto view = core_.deps.placement.view();
   for (const unsigned shard : shards) {
-    const auto home = view->home(block.id, shard);
+    const auto home = view->home(block, shard);
     if (home && view->up(*home)) co_return false;
   }
   for (const unsigned shard : shards) {
@@ -325,7 +324,7 @@ task<Result<bool>> Repairer::holds(Context ctx, std::shared_ptr<const Placement:
 task<Result<Repairer::Outcome>> Repairer::place(Context ctx, BlockRef block, unsigned shard, Bytes bytes, Strays strays) {
   const auto view = core_.deps.placement.view();
   ctx.ring_epoch = view->epoch();
-  const auto home = view->home(block.id, shard);
+  const auto home = view->home(block, shard);
   if (!home || !view->up(*home)) co_return co_await keep_away_from_home(ctx, block, shard, std::move(bytes));
   const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
   const chunkserver::ShardSum sum = chunkserver::sum_of(bytes);
@@ -352,7 +351,7 @@ task<Result<Repairer::Outcome>> Repairer::keep_away_from_home(Context ctx, Block
   CO_TRY(const bool away, co_await is_away(ctx, block, shard));
   if (away) co_return Outcome::kept;
   const auto view = core_.deps.placement.view();
-  const auto home = view->home(block.id, shard);
+  const auto home = view->home(block, shard);
   std::optional<std::size_t> best;
   std::size_t fewest = 0;
   for (std::size_t drive = 0; drive < view->ring->drives().size(); ++drive) {
@@ -374,7 +373,7 @@ task<Result<Repairer::Outcome>> Repairer::keep_away_from_home(Context ctx, Block
 
 task<void> Repairer::remove_strays(Context ctx, std::shared_ptr<const Placement::View> view, BlockRef block,
                                    unsigned shard) {
-  const std::size_t home = *view->home(block.id, shard);
+  const std::size_t home = *view->home(block, shard);
   const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
   std::vector<task<bool>> removals;
   for (std::size_t drive = 0; drive < view->drives.size(); ++drive) {

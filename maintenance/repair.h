@@ -9,7 +9,7 @@
 #include <atomic>
 #include <deque>
 #include <set>
-#include <unordered_set>
+#include <unordered_map>
 
 #include "common/background.h"
 #include "gateway/data/block_reads.h"
@@ -107,7 +107,7 @@ class Repairer {
   // Blocks that were looked at while the drives were as in `looked_view_`, and for which nothing could be done then.
   // Used by one run_once() at a time.
   std::shared_ptr<const Placement::View> looked_view_;
-  std::unordered_set<std::string> looked_;
+  std::unordered_map<std::string, BlockRef> looked_;
   std::atomic<std::uint64_t> waiting_{0};
   std::atomic<std::uint64_t> rounds_begun_{0}, rounds_ended_{0};
   std::atomic<bool> settled_{false};

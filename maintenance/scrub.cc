@@ -157,8 +157,8 @@ task<Result<void>> Scrubber::verify_objects(Context ctx, Audit& audit) {
 
 bool Scrubber::is_away(const DriveId& drive, const chunkserver::ShardKey& key) const {
   const auto view = core_.deps.placement.view();
-  const auto home = view->home(key.block, key.index);
-  return home && view->drives[*home].id != drive;
+  const auto homes = view->possible_homes(key.block, key.index);
+  return !homes.empty() && std::ranges::none_of(homes, [&](std::size_t home) { return view->drives[home].id == drive; });
 }
 
 task<Result<Scrubber::Findings>> Scrubber::verify_drive(Context ctx, std::uint64_t job, LocalDrive drive) {
@@ -240,7 +240,7 @@ task<void> Scrubber::look_at(Context ctx, BlockRef block, Audit& audit) {
   const BlockLayout layout(block);
   unsigned failed_here = 0, down_elsewhere = 0;
   for (unsigned shard = 0; shard < layout.shards(); ++shard) {
-    const auto home = view->home(block.id, shard);
+    const auto home = view->home(block, shard);
     if (!home) continue;
     if (const auto unread = audit.unread.find(view->drives[*home].id); unread != audit.unread.end()) {
       ++unread->second;
@@ -249,7 +249,7 @@ task<void> Scrubber::look_at(Context ctx, BlockRef block, Audit& audit) {
     }
     if (!view->up(*home)) ++down_elsewhere;
     // One that is on its way is looked after by the rebalance.
-    if (!view->former_homes(block.id, shard).empty()) continue;
+    if (!view->former_homes(block, shard).empty()) continue;
     const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
     for (const LocalDrive& drive : audit.drives) {
       if (view->drives[*home].id == drive.id) {
@@ -286,7 +286,7 @@ task<void> Scrubber::remove_stray(Context ctx, BlockRef block, unsigned shard, c
   const auto view = core_.deps.placement.view();
   const RingsInUse::Mark mark = core_.move_rings.mark(view->epoch());
   ctx.ring_epoch = view->epoch();  // a chunk server that knows a newer ring refuses what was decided by this one
-  const auto home = view->home(block.id, shard);
+  const auto home = view->home(block, shard);
   if (!home || !view->up(*home) || view->drives[*home].id == drive.id) co_return;
   const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
   const auto good = co_await view->drives[*home].store->sum(ctx, key);

@@ -179,4 +179,16 @@ Result<Ring> build(const Ring& previous, std::vector<Drive> drives, unsigned wid
   return Ring(previous.epoch() + 1, partition_bits, width, std::move(drives), std::move(table));
 }
 
+Result<Ring> build_tables(const Ring& previous, const std::vector<Drive>& drives, const Widths& widths, unsigned partition_bits) {
+  TRY(const Ring widest, build(previous, drives, *widths.rbegin(), partition_bits));
+  std::map<unsigned, std::vector<DriveIndex>> narrower;
+  for (const unsigned width : widths) {
+    if (width == widest.width()) continue;
+    // A table that can hold no data yet starts from the widest one, so that a drive is in the same partitions of both.
+    TRY(const Ring one, build(previous.width() < width ? widest : previous, drives, width, partition_bits));
+    narrower[width] = one.table();
+  }
+  return Ring(widest.epoch(), partition_bits, widest.width(), widest.drives(), widest.table(), std::move(narrower));
+}
+
 }  // namespace gabion::ring

@@ -19,7 +19,7 @@ std::vector<DriveIndex> carry_over(const Ring& previous, const std::vector<Drive
     now.push_back(found == indexes.end() ? kNoDrive : found->second);
   }
   for (std::uint32_t partition = 0; partition < 1u << bits; ++partition) {
-    const std::span<const DriveIndex> row = previous.row(partition >> (bits - previous.partition_bits()));
+    const std::span<const DriveIndex> row = previous.row(partition >> (bits - previous.partition_bits()), width);
     for (unsigned i = 0; i < std::min(width, previous.width()); ++i)
       table[std::size_t{partition} * width + i] = now[row[i]];
   }

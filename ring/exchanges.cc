@@ -1,6 +1,8 @@
 #include "ring/exchanges.h"
 
 #include <algorithm>
+#include <functional>
+#include <numeric>
 
 #include "ring/carry_over.h"
 
@@ -46,7 +48,11 @@ Exchanges::Exchanges(const Tree& tree, std::uint32_t partitions, unsigned width,
 }
 
 void Exchanges::run() {
-  if (drives_.size() > kDrivesSearched) return;
+  if (drives_.size() > kDrivesSearched || !may_waste_moves()) return;
+  worst_exposure_.assign(width_, 0);
+  for (std::uint32_t row = 0; row < partitions_; ++row) {
+    std::ranges::transform(worst_exposure_, exposure(row, kNoDrive, kNoDrive), worst_exposure_.begin(), std::ranges::max);
+  }
   // Most of what can be undone takes only rows that changed, which are few.
   for (const Rows rows : {Rows::changed, Rows::all}) {
     for (int search = 0; search < kSearchesMost; ++search) {
@@ -124,10 +130,33 @@ bool Exchanges::keeps_spread(DriveIndex gives, DriveIndex takes) const {
   return true;
 }
 
+std::vector<unsigned> Exchanges::exposure(std::uint32_t row, DriveIndex gives, DriveIndex takes) const {
+  const auto node_at = [&](unsigned place) {
+    const DriveIndex drive = table_[std::size_t{row} * width_ + place];
+    return tree_.ancestor(drive == gives ? takes : drive, tree_.drive_depth() - 1);
+  };
+  std::vector<unsigned> held(width_);  // at the first place of each node
+  for (unsigned place = 0; place < width_; ++place) {
+    unsigned first = 0;
+    while (node_at(first) != node_at(place)) ++first;
+    ++held[first];
+  }
+  std::ranges::sort(held, std::greater<>());
+  std::partial_sum(held.begin(), held.end(), held.begin());
+  return held;
+}
+
+// Neither 2+1+1+1+1 nor 2+2+1+1 is crowded on five nodes, but with three parity shards only the first survives two of them.
+bool Exchanges::keeps_exposure(std::uint32_t row, DriveIndex gives, DriveIndex takes) const {
+  const NodeIndex from = tree_.ancestor(gives, tree_.drive_depth() - 1), to = tree_.ancestor(takes, tree_.drive_depth() - 1);
+  if (worst_exposure_.empty() || from == to || counts_[to] < counts_[from]) return true;
+  return std::ranges::equal(exposure(row, gives, takes), worst_exposure_, std::less_equal<>());
+}
+
 // Of the row that was counted last.
 std::optional<int> Exchanges::cost_of(std::uint32_t row, DriveIndex gives, DriveIndex takes) const {
   if (counts_[tree_.leaf(gives)] == 0 || counts_[tree_.leaf(takes)] != 0) return std::nullopt;
-  if (!keeps_spread(gives, takes)) return std::nullopt;
+  if (!keeps_spread(gives, takes) || !keeps_exposure(row, gives, takes)) return std::nullopt;
   return (was_in(row, gives) ? 1 : 0) - (was_in(row, takes) ? 1 : 0);
 }
 

@@ -51,6 +51,9 @@ class Exchanges {
   void count_row(std::uint32_t row);
   bool stays_spread(NodeIndex node, NodeIndex gives, NodeIndex takes) const;
   bool keeps_spread(DriveIndex gives, DriveIndex takes) const;
+  // The places of a row on its fullest node, its two fullest nodes and so on, once `takes` has replaced `gives`.
+  std::vector<unsigned> exposure(std::uint32_t row, DriveIndex gives, DriveIndex takes) const;
+  bool keeps_exposure(std::uint32_t row, DriveIndex gives, DriveIndex takes) const;
   std::optional<int> cost_of(std::uint32_t row, DriveIndex gives, DriveIndex takes) const;
   std::vector<std::uint32_t>& rows_of(std::size_t gives, std::size_t takes, int cost) {
     return rows_[(gives * drives_.size() + takes) * kCosts + static_cast<std::size_t>(cost + 1)];
@@ -65,6 +68,7 @@ class Exchanges {
   std::vector<std::uint8_t> counts_;  // by node, of the row looked at
   std::vector<DriveIndex> drives_;    // those with weight
   std::vector<std::vector<std::uint32_t>> rows_;
+  std::vector<unsigned> worst_exposure_;  // of all rows before any exchange; empty: no limit
   std::size_t rows_most_ = 0;  // kept for one pair and cost
 };
 

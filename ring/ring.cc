@@ -1,5 +1,6 @@
 #include "ring/ring.h"
 
+#include <algorithm>
 #include <bit>
 #include <cmath>
 
@@ -12,9 +13,10 @@ namespace {
 
 // The encoded form, all integers little-endian:
 //   magic "GBNRING1" (the last byte is the version), length u64 of everything before the CRC, epoch u64,
-//   partition_bits u8, width u8, levels u8, reserved u8 (0), drives u32,
+//   partition_bits u8, width u8, levels u8, narrower tables u8 (0 before feature level 3), drives u32,
 //   each drive: id 16 bytes, weight f64, each level: length u8 and the name,
 //   the table: partitions x width drive indexes u16,
+//   each narrower table, by ascending width: width u8, and its indexes,
 //   CRC32C u32 of all before.
 constexpr std::string_view kMagic = "GBNRING1";
 constexpr std::size_t kHeaderBytes = 8 + 8 + 8 + 4 + 4;
@@ -76,7 +78,6 @@ Result<std::vector<Drive>> read_drives(Reader& reader, unsigned levels, std::uin
 
 Result<std::vector<DriveIndex>> read_table(Reader& reader, std::size_t rows, unsigned width,
                                            std::size_t drives) {
-  if (reader.left() != rows * width * sizeof(DriveIndex)) return corrupt("the table has the wrong size");
   TRY(const std::string_view raw, reader.bytes(rows * width * sizeof(DriveIndex)));
   std::vector<DriveIndex> table(rows * width);
   if (!table.empty()) std::memcpy(table.data(), raw.data(), raw.size());
@@ -121,13 +122,24 @@ Result<void> check_drive(const Drive& drive, std::size_t levels) {
 }
 
 Ring::Ring(std::uint64_t epoch, unsigned partition_bits, unsigned width, std::vector<Drive> drives,
-           std::vector<DriveIndex> table)
+           std::vector<DriveIndex> table, std::map<unsigned, std::vector<DriveIndex>> narrower)
     : epoch_(epoch),
       partition_bits_(partition_bits),
       width_(width),
       drives_(std::move(drives)),
-      table_(std::move(table)) {
+      table_(std::move(table)),
+      narrower_(std::move(narrower)) {
   GABION_CHECK(table_.size() == std::size_t{partitions()} * width_, "a ring's table has the wrong size");
+  for (const auto& [each, places] : narrower_) {
+    GABION_CHECK(each < width_ && places.size() == std::size_t{partitions()} * each, "a narrower table has the wrong size");
+  }
+}
+
+Widths Ring::widths() const {
+  Widths out;
+  for (const auto& [width, table] : narrower_) out.insert(width);
+  if (width_ != 0) out.insert(width_);
+  return out;
 }
 
 std::uint32_t Ring::partition_of(const BlockId& block) const {
@@ -136,9 +148,38 @@ std::uint32_t Ring::partition_of(const BlockId& block) const {
   return static_cast<std::uint32_t>(load_be64(block.bytes.data()) >> (64 - partition_bits_));
 }
 
-std::span<const DriveIndex> Ring::row(std::uint32_t partition) const {
+std::span<const DriveIndex> Ring::row(std::uint32_t partition, unsigned width) const {
   GABION_CHECK(partition < partitions(), "no such partition");
-  return std::span(table_).subspan(std::size_t{partition} * width_, width_);
+  const auto own = narrower_.lower_bound(width);
+  if (own != narrower_.end()) return std::span(own->second).subspan(std::size_t{partition} * own->first, width);
+  return std::span(table_).subspan(std::size_t{partition} * width_, std::min(width, width_));
+}
+
+Ring Ring::for_width(unsigned width) const {
+  std::vector<DriveIndex> table;
+  for (std::uint32_t partition = 0; partition < partitions(); ++partition) {
+    const auto drives = row(partition, width);
+    table.insert(table.end(), drives.begin(), drives.end());
+  }
+  return {epoch_, partition_bits_, std::min(width, width_), drives_, std::move(table)};
+}
+
+bool same_drives(const Ring& older, const Ring& newer, std::uint32_t partition) {
+  if (older.partition_bits() > newer.partition_bits()) return false;
+  const std::uint32_t before = partition >> (newer.partition_bits() - older.partition_bits());
+  const auto is_same = [&](DriveIndex a, DriveIndex b) { return older.drives()[a].id == newer.drives()[b].id; };
+  // A block is never wider than a ring that places it.
+  for (unsigned width = std::min(older.width(), newer.width()); width > 0; --width) {
+    if (!std::ranges::equal(older.row(before, width), newer.row(partition, width), is_same)) return false;
+  }
+  return true;
+}
+
+bool same_drives(const Ring& older, const Ring& newer) {
+  for (std::uint32_t partition = 0; partition < newer.partitions(); ++partition) {
+    if (!same_drives(older, newer, partition)) return false;
+  }
+  return true;
 }
 
 std::string Ring::encode() const {
@@ -148,7 +189,7 @@ std::string Ring::encode() const {
   append(out, static_cast<std::uint8_t>(partition_bits_));
   append(out, static_cast<std::uint8_t>(width_));
   append(out, static_cast<std::uint8_t>(drives_.empty() ? 0 : drives_.front().domain.size()));
-  append<std::uint8_t>(out, 0);
+  append(out, static_cast<std::uint8_t>(narrower_.size()));
   append(out, static_cast<std::uint32_t>(drives_.size()));
   for (const Drive& drive : drives_) {
     out += drive.id.raw();
@@ -159,6 +200,10 @@ std::string Ring::encode() const {
     }
   }
   out.append(reinterpret_cast<const char*>(table_.data()), table_.size() * sizeof(DriveIndex));
+  for (const auto& [width, table] : narrower_) {
+    append(out, static_cast<std::uint8_t>(width));
+    out.append(reinterpret_cast<const char*>(table.data()), table.size() * sizeof(DriveIndex));
+  }
   store_le<std::uint64_t>(out.data() + kMagic.size(), out.size());
   append(out, crc32c(0, as_bytes(out)));
   return out;
@@ -179,16 +224,23 @@ Result<Ring> Ring::decode(std::string_view encoded) {
   TRY(const unsigned partition_bits, reader.integer<std::uint8_t>());
   TRY(const unsigned width, reader.integer<std::uint8_t>());
   TRY(const unsigned levels, reader.integer<std::uint8_t>());
-  TRY(const unsigned reserved, reader.integer<std::uint8_t>());
+  TRY(const unsigned more_tables, reader.integer<std::uint8_t>());
   TRY(const auto count, reader.integer<std::uint32_t>());
   // The empty ring of epoch 0 has rows of no drives.
   if (width != 0 || partition_bits != 0) TRY_OK(check_shape(width, partition_bits));
   if (count == 0 && levels != 0) return corrupt("it has levels but no drives");
-  if (levels > kLevelsMax || count > kDrivesMax || reserved != 0) return corrupt("a field is out of bounds");
+  if (levels > kLevelsMax || count > kDrivesMax) return corrupt("a field is out of bounds");
   TRY(std::vector<Drive> drives, read_drives(reader, levels, count));
   TRY(std::vector<DriveIndex> table,
       read_table(reader, std::size_t{1} << partition_bits, width, drives.size()));
-  return Ring(epoch, partition_bits, width, std::move(drives), std::move(table));
+  std::map<unsigned, std::vector<DriveIndex>> narrower;
+  for (unsigned last = 0; narrower.size() < more_tables;) {
+    TRY(const unsigned next, reader.integer<std::uint8_t>());
+    if (next <= std::exchange(last, next) || next >= width) return corrupt("tables are not in the order of their widths");
+    TRY(narrower[next], read_table(reader, std::size_t{1} << partition_bits, next, drives.size()));
+  }
+  if (reader.left() != 0) return corrupt("the table has the wrong size");
+  return Ring(epoch, partition_bits, width, std::move(drives), std::move(table), std::move(narrower));
 }
 
 }  // namespace gabion::ring

@@ -5,9 +5,14 @@
 // Method: as OpenStack Swift's ring builder does, each drive has a number of parts it wants (by weight, capped where it
 // would need two places in one row), and only the assignments that must move are taken and given to the drives that
 // want the most, in the least used failure domain.
+//
+// A ring has one table for each code width (k+m) in use, as the first drives of a wider row are neither spread nor balanced
+// after a change. A width without a table uses the start of the next wider rows.
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -29,20 +34,28 @@ struct Drive {
 
 using DriveIndex = std::uint16_t;  // into Ring::drives()
 
+using Widths = std::set<unsigned>;
+
 class Ring {
  public:
   Ring() = default;
   Ring(std::uint64_t epoch, unsigned partition_bits, unsigned width, std::vector<Drive> drives,
-       std::vector<DriveIndex> table);
+       std::vector<DriveIndex> table, std::map<unsigned, std::vector<DriveIndex>> narrower = {});
 
   std::uint64_t epoch() const { return epoch_; }
   unsigned partition_bits() const { return partition_bits_; }
   std::uint32_t partitions() const { return 1u << partition_bits_; }
-  unsigned width() const { return width_; }  // drives in a row
+  unsigned width() const { return width_; }  // drives in a row of the widest table
+  Widths widths() const;                     // of all tables
   const std::vector<Drive>& drives() const { return drives_; }
   std::uint32_t partition_of(const BlockId& block) const;
-  // The row of a partition: distinct drives, the first k+m of which hold a block of profile k+m.
-  std::span<const DriveIndex> row(std::uint32_t partition) const;
+  // The distinct drives that hold the partition's blocks with this k+m. Fewer if the ring is narrower than that.
+  std::span<const DriveIndex> row(std::uint32_t partition, unsigned width) const;
+  // A ring whose only table has the rows for that width.
+  Ring for_width(unsigned width) const;
+  // Of the widest table.
+  std::span<const DriveIndex> row(std::uint32_t partition) const { return row(partition, width_); }
+  const std::vector<DriveIndex>& table() const { return table_; }
   // The same places, under another epoch.
   Ring at_epoch(std::uint64_t epoch) const {
     Ring out = *this;
@@ -62,17 +75,23 @@ class Ring {
   unsigned width_ = 0;
   std::vector<Drive> drives_;
   std::vector<DriveIndex> table_;  // partitions x width
+  std::map<unsigned, std::vector<DriveIndex>> narrower_;  // the other tables, by width
 };
+
+// Whether each block in a partition of `newer` has the same drives in `older`, whatever its code.
+bool same_drives(const Ring& older, const Ring& newer, std::uint32_t partition);
+bool same_drives(const Ring& older, const Ring& newer);  // in all partitions
 
 // Builds the table of the next epoch. `previous` may be an empty Ring (epoch 0). `width` is the number of drives a row
 // lists. invalid, naming the number needed, when fewer than `width` drives have weight. The same input gives the same
 // ring, whatever their order: Ring::drives() is sorted by id. Drives of `previous` that are not in `drives` are gone and
 // their places are given away. A drive that stays in a row keeps its position there. partition_bits may grow (partitions
-// are split, nothing moves for it) but never shrink. Spread goes before weight, and a row's first drives are as well
-// spread as the row.
+// are split, nothing moves for it) but never shrink. Spread goes before weight.
 Result<Ring> build(const Ring& previous, std::vector<Drive> drives, unsigned width, unsigned partition_bits);
+// The same with a table for each of `widths`, which is not empty.
+Result<Ring> build_tables(const Ring& previous, const std::vector<Drive>& drives, const Widths& widths, unsigned partition_bits);
 
-// How good a ring is, for reports and tests.
+// How good a ring's widest table is, for reports and tests.
 struct Quality {
   // Worst relative deviation of a drive's share from its wish, 0.02 = 2%. The wish is by weight, as far as one place a
   // row and the spread over domains allow. Rounding alone makes 1 / (partitions x share): choose partition_bits by it.

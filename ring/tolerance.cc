@@ -3,10 +3,42 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <numeric>
 
 namespace gabion::ring {
 
 Tolerance weakest(Tolerance a, Tolerance b) { return {std::min(a.nodes, b.nodes), std::min(a.drives, b.drives)}; }
+
+int failures_survived(std::vector<unsigned> held, unsigned needed) {
+  std::ranges::sort(held, std::greater<>());  // in the worst case, those with the most shards fail
+  unsigned left = std::accumulate(held.begin(), held.end(), 0U);
+  int survived = -1;
+  for (const unsigned shards : held) {
+    if (left < needed) break;
+    ++survived;
+    left -= shards;
+  }
+  return survived;
+}
+
+Tolerance achievable(const Ring& ring, Spread spread) {
+  const Tolerance now = FailureModel(ring).of_all_partitions(spread);
+  // No table does better than dealing the shards out to the nodes in turn. That bound usually spares the build.
+  std::map<std::vector<std::string>, unsigned> drives;
+  for (const Drive& drive : ring.drives()) drives[drive.domain] += drive.weight > 0 ? 1 : 0;
+  std::vector<unsigned> held(drives.size());
+  for (unsigned round = 0, dealt = 0; round < spread.shards; ++round) {
+    auto on_node = held.begin();
+    for (auto node = drives.begin(); node != drives.end() && dealt < spread.shards; ++node, ++on_node) {
+      if (node->second <= round) continue;
+      ++*on_node;
+      ++dealt;
+    }
+  }
+  if (failures_survived(std::move(held), spread.needed) <= now.nodes) return now;
+  const auto rebuilt = build(ring, ring.drives(), spread.width, ring.partition_bits());
+  return rebuilt ? std::max(now, FailureModel(*rebuilt).of_all_partitions(spread)) : now;
+}
 
 FailureModel::FailureModel(const Ring& ring, std::vector<bool> down) : ring_(ring), down_(std::move(down)) {
   down_.resize(ring.drives().size(), false);
@@ -15,29 +47,17 @@ FailureModel::FailureModel(const Ring& ring, std::vector<bool> down) : ring_(rin
 }
 
 Tolerance FailureModel::of_partition(std::uint32_t partition, Spread spread, std::uint64_t missing) const {
-  const auto row = ring_.row(partition);
-  std::vector<std::pair<int, std::size_t>> held;  // shards, node
+  const auto row = ring_.row(partition, spread.width);
+  std::vector<unsigned> held(row.size());  // at the first place of each node
   int spare = -static_cast<int>(spread.needed);
   for (std::size_t shard = 0; shard < std::min<std::size_t>({spread.shards, row.size(), 64}); ++shard) {
     if (down_[row[shard]] || (missing >> shard & 1) != 0) continue;
     ++spare;
-    const std::size_t node = node_of_[row[shard]];
-    const auto known = std::find_if(held.begin(), held.end(), [node](const auto& entry) { return entry.second == node; });
-    if (known == held.end())
-      held.emplace_back(1, node);
-    else
-      ++known->first;
+    std::size_t first = 0;
+    while (node_of_[row[first]] != node_of_[row[shard]]) ++first;
+    ++held[first];
   }
-  if (spare < 0) return {-1, -1};
-  // In the worst case the nodes with the most shards fail.
-  std::sort(held.begin(), held.end(), std::greater<>());
-  Tolerance out{0, spare};
-  for (const auto& [shards, node] : held) {
-    spare -= shards;
-    if (spare < 0) break;
-    ++out.nodes;
-  }
-  return out;
+  return {failures_survived(std::move(held), spread.needed), std::max(spare, -1)};
 }
 
 Tolerance FailureModel::of_all_partitions(Spread spread) const {

@@ -24,7 +24,14 @@ Tolerance weakest(Tolerance a, Tolerance b);
 struct Spread {
   unsigned needed = 1;
   unsigned shards = 1;
+  unsigned width = shards;  // the k+m that selects the row. It is more than `shards` for a block that is stored as copies
 };
+
+// How many of the nodes or drives that hold these numbers of a block's shards may fail. -1: too few shards are left already.
+int failures_survived(std::vector<unsigned> held, unsigned needed);
+
+// What blocks would survive on the drives of `ring` after a rebalance that gives their width a table.
+Tolerance achievable(const Ring& ring, Spread spread);
 
 // A ring and its failed drives. The ring must outlive it.
 class FailureModel {

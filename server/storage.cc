@@ -121,7 +121,6 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
       MemberSearch::Options{*port_, clock_, self(), membership_.state(), config_.cluster_join}, background_.executor());
   TRY(auto current, wait_for_cluster());
   TRY_OK(with_quorum([this](Context ctx) { return marks_->check_metadata(ctx, metadata()); }, "check the metadata"));
-  TRY_OK(place_replacements());
   TRY(current, wait_for_cluster());
   TRY_OK(block_on(background_.executor(), announce_recovery(metadata(), current.state, membership_)));
   TRY_OK(check_class(current.state));
@@ -257,15 +256,21 @@ Result<void> Storage::check_class(const metadata::ClusterState& state) const {
 
 Result<void> Storage::open_drives(const metadata::ClusterState& state, bool fresh) {
   if (!fresh) {
+    std::set<DriveId> replacements;
+    for (const auto& drive : drives_.all()) {
+      if (std::ranges::count(config_.replace, drive->open.path) != 0) replacements.insert(drive->id());
+    }
     drives_.drop([&](const DriveId& id) {
-      return metadata::cluster::find_drive(state, id) == nullptr && is_chunkserver(config_);
+      return metadata::cluster::find_drive(state, id) == nullptr && is_chunkserver(config_) && !replacements.contains(id);
     });
   }
   drives_.open_engines();
   drives_.log_shared_devices();
   layout_->serve_local_drives();
   std::map<DriveId, std::string> paths;
-  for (const auto& drive : drives_.all()) paths[drive->id()] = drive->open.path;
+  for (const auto& drive : drives_.all()) {
+    if (metadata::cluster::find_drive(state, drive->id()) != nullptr) paths[drive->id()] = drive->open.path;
+  }
   if (auto told = block_on(background_.executor(), announce_paths(metadata(), state, self(), std::move(paths))); !told) {
     LOG(error, "serve", "cannot record the new paths of the drives; status shows the old ones until the next start",
         field("error", told.error().message));
@@ -314,7 +319,7 @@ Result<metadata::DriveInfo> Storage::choose_lost(const metadata::ClusterState& s
   for (const metadata::DriveInfo& drive : state.drives()) {
     const bool here = std::any_of(drives_.all().begin(), drives_.all().end(),
                                   [&](const auto& known) { return known->id().raw() == drive.id(); });
-    if (NodeId{drive.node()} != self() || here) continue;
+    if (NodeId{drive.node()} != self() || here || drive.replaced()) continue;
     if (drive.path() == path) return drive;
     (drive.out() ? given_up : lost).push_back(drive);
   }
@@ -323,24 +328,6 @@ Result<metadata::DriveInfo> Storage::choose_lost(const metadata::ClusterState& s
   if (lost.size() == 1) return lost.front();
   return Error(Errc::invalid, fmt::format("{}: {} drives are missing, among them {}; mount the new disk where the lost one was",
                                           path, lost.size(), lost.front().path()));
-}
-
-// The new drives that are named as replacements and that the cluster does not know: those that were formatted just now, and
-// those of an attempt that was interrupted.
-Result<void> Storage::place_replacements() {
-  for (const auto& drive : drives_.all()) {
-    const std::string& path = drive->open.path;
-    if (std::find(config_.replace.begin(), config_.replace.end(), path) == config_.replace.end()) continue;
-    TRY(const auto current, wait_for_cluster());
-    if (metadata::cluster::find_drive(current.state, drive->id()) != nullptr) continue;
-    TRY(const metadata::DriveInfo lost, choose_lost(current.state, path));
-    const auto lost_id = DriveId::from_raw(lost.id());
-    if (!lost_id) return Error(Errc::corrupt, "the cluster's state has a drive without an id");
-    LOG(info, "serve", "replacing a lost drive with a new one", field("drive", path),
-        field("lost", metadata::cluster::drive_name(lost)), field("new", drive->id().to_hex()));
-    TRY_OK(block_on(background_.executor(), replace_drive(metadata(), *lost_id, describe_drive(drive->open, self()), clock_)));
-  }
-  return {};
 }
 
 Result<void> Storage::tell_description(const metadata::ClusterState& state) {
@@ -399,6 +386,9 @@ void Storage::start() {
   tenancy_->bookkeeper().start(background_.executor());
   administration_->traffic().start(background_.executor(), registry_);
   started_ = true;
+  alarms_->start(background_.executor());
+  health_metric_->start(moving_.executor());
+  spawn(background_.executor(), marking_, "place the replacements", place_replacements());
 }
 
 void Storage::stop() {
@@ -416,6 +406,8 @@ void Storage::stop() {
   tenancy_->begin_stop(executor, needing_the_lead);
   if (fence_watch_) spawn(executor, needing_the_lead, "stop", fence_watch_->stop());
   spawn(executor, needing_the_lead, "stop", rotation_->stop());
+  spawn(executor, needing_the_lead, "stop", alarms_->stop());
+  spawn(executor, needing_the_lead, "stop", health_metric_->stop());
   spawn(executor, needing_the_lead, "stop", duties_->stop());
   maintenance_->begin_stop(needing_the_lead, moving_data);
   events_->stop();

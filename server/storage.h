@@ -22,6 +22,8 @@
 #include "server/admin/administration.h"
 #include "server/admin/cluster/compact_api.h"
 #include "server/admin/health/clock_api.h"
+#include "server/admin/health/health_metric.h"
+#include "server/admin/health/lasting_alarms.h"
 #include "server/admin/keys/rotation_jobs.h"
 #include "server/cluster/cluster_duties.h"
 #include "server/cluster/cluster_layout.h"
@@ -105,7 +107,8 @@ class Storage {
   Result<void> open_drives(const metadata::ClusterState& state, bool fresh);
   Result<void> format_replacements(std::vector<OpenDrive> replacements, const GetEnv& getenv);
   Result<void> choose_metadata_drives(const GetEnv& getenv);
-  Result<void> place_replacements();
+  task<void> place_replacements();
+  task<Result<void>> place_replacement(DriveId id, std::string path);
   // Which lost drive a new one at this path takes the place of.
   Result<metadata::DriveInfo> choose_lost(const metadata::ClusterState& state, const std::string& path) const;
   void renew();
@@ -128,6 +131,7 @@ class Storage {
   task<void> wait_for_first_check();
 
   Result<void> open_administration();
+  void add_admin_parts();
   task<Result<CompactApi::NodeState>> compact(bool start);
   void open_rotation();
   void hear(const metadata::Record& record);  // one of group 0 that is not an account
@@ -192,6 +196,8 @@ class Storage {
   std::unique_ptr<RunMarks> marks_;
   std::unique_ptr<gateway::data::TimeKeeper> time_keeper_;
   std::optional<ClockApi> clock_api_;
+  std::optional<LastingAlarms> alarms_;
+  std::optional<HealthMetric> health_metric_;
   std::optional<RotationJobs> rotation_jobs_;
   std::optional<CompactApi> compact_api_;
   std::unique_ptr<ClusterLayout> layout_;

@@ -8,6 +8,7 @@
 #include "maintenance/missing_shards.h"
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/layout.h"
+#include "metadata/state/bound_rows.h"
 #include "server/cluster/authority_change.h"
 #include "server/cluster/cluster_setup.h"
 #include "server/config/addresses.h"
@@ -59,6 +60,12 @@ Result<void> Storage::open_administration() {
     if (!started_) co_return gateway::data::LossCount();
     co_return co_await gateway::data::count_losses(blocks_->core(), ctx, std::move(drives));
   };
+  options.find_holders = [this](Context ctx, PendingRepair repair) -> task<Result<gateway::data::BlockHolders>> {
+    if (!started_) co_return Error(Errc::unavailable, "this node is still starting");
+    co_return co_await gateway::data::find_block_holders(blocks_->core(), ctx, repair.group, repair.manifest, repair.block,
+                                                         repair.shards);
+  };
+  options.tenants = &tenancy_->directory();
   options.parts = &admin_parts_;
   options.metadata = &metadata();
   options.clock = &clock_;
@@ -79,12 +86,26 @@ Result<void> Storage::open_administration() {
   administration.audit = audit();
   administration.books = [this] { return started_ ? &tenancy_->bookkeeper().books() : nullptr; };
   administration_ = std::make_unique<Administration>(std::move(administration));
+  add_admin_parts();
+  port_->router().add({rpc::Method::admin}, *administration_);
+  return {};
+}
+
+void Storage::add_admin_parts() {
   admin_parts_.add(clock_api_.emplace(*time_keeper_));
   admin_parts_.add(rotation_jobs_.emplace(*keys_, [this] { return rotation_->step_under_way(); }));
   const auto compact_here = [this](bool start) { return run_on(background_.executor(), compact(start)); };
   admin_parts_.add(compact_api_.emplace(CompactApi::Needs{metadata(), self(), administration_->ask_node(), compact_here}));
-  port_->router().add({rpc::Method::admin}, *administration_);
-  return {};
+  const auto has_level = [this] { return level() >= metadata::kLevelNodeReturn; };
+  const auto counted = [this] {
+    gateway::data::NodeAlarms now;
+    now.set_node(static_cast<std::uint32_t>(self()));
+    now.set_audit_lost(audit_ ? audit_->log().lost().value() : 0);
+    now.set_foreign_rows(metadata::foreign_rows().value());
+    return now;
+  };
+  admin_parts_.add(alarms_.emplace(LastingAlarms::Needs{metadata(), clock_, admin_parts_, has_level, counted}));
+  health_metric_.emplace(administration_->control(), clock_, registry_);
 }
 
 task<Result<CompactApi::NodeState>> Storage::compact(bool start) {

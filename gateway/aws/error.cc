@@ -47,9 +47,10 @@ S3Error to_s3(const Error& error) {
     case Errc::cancelled: return S3Error(kServiceUnavailable);
     case Errc::deadline: return S3Error(kRequestTimeout);
     case Errc::end_of_stream: return S3Error(kIncompleteBody);
+    case Errc::corrupt:
+      return S3Error(kInternalError, "Stored data that this request needs is damaged or lost. Ask the operator to restore it.");
     case Errc::not_found:
     case Errc::already_exists:
-    case Errc::corrupt:
     case Errc::would_block:
     case Errc::unknown_outcome:
     case Errc::moved:

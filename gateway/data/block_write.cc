@@ -48,7 +48,7 @@ void BlockWrite::begin() {
   std::vector<unsigned> homeless;
   for (unsigned i = 0; i < shards_.size(); ++i) {
     if (shards_[i].placed || shards_[i].asked) continue;
-    const auto home = view_->home(block_.id, i);
+    const auto home = view_->home(block_, i);
     if (!home || !view_->up(*home)) homeless.push_back(i);
     else if (const auto drive = assign(i)) assigned.emplace_back(i, *drive);
   }
@@ -71,7 +71,7 @@ void BlockWrite::send(unsigned index, std::size_t drive) {
   ++shard.pending;
   shard.asked = view_->drives[drive].id;
   shard.late_at = core_.deps.clock.now() + shard.patience;
-  shard.elsewhere |= view_->home(block_.id, index) != drive;
+  shard.elsewhere |= view_->home(block_, index) != drive;
   if (block_.length == kBlockBytes) ++core_.large_puts;
   if (spawn(executor_, core_.gate, "put shard", put_shard(shared_from_this(), index, view_, drive))) return;
   --shard.pending;
@@ -93,7 +93,7 @@ void BlockWrite::put_done(unsigned index, const SharedView& view, std::size_t dr
   // By the ring that the block goes by now. A drive that is not in it any more does not count.
   const auto now = view == view_ ? std::optional(drive) : view_->find(view->drives[drive].id);
   if (result && now) {
-    const bool home = view_->home(block_.id, index) == *now;
+    const bool home = view_->home(block_, index) == *now;
     if (!shard.placed || home) shard.placed = now;
     // A shard that was stored needs no memory any more, whatever the other drives still do.
     if (shard.pending == 0) shard.bytes = {};
@@ -181,7 +181,7 @@ std::vector<unsigned> BlockWrite::not_at_home() const {
   std::vector<unsigned> out;
   for (unsigned i = 0; i < shards_.size(); ++i) {
     const Shard& shard = shards_[i];
-    const bool home = shard.placed && shard.placed == view_->home(block_.id, i);
+    const bool home = shard.placed && shard.placed == view_->home(block_, i);
     if (!home || shard.elsewhere) out.push_back(i);
     if (!shard.placed) core_.metrics.shards_unwritten.add();
     else if (!home) core_.metrics.shards_displaced.add();

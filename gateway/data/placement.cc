@@ -29,17 +29,25 @@ bool Placement::View::spread(const std::vector<std::optional<std::size_t>>& plac
   return false;
 }
 
-std::optional<std::size_t> Placement::View::home(const BlockId& block, unsigned index) const {
-  const auto row = ring->row(ring->partition_of(block));
+std::optional<std::size_t> Placement::View::home(const BlockRef& block, unsigned index) const {
+  const auto row = ring->row(ring->partition_of(block.id), block.profile.total());
   if (index >= row.size()) return std::nullopt;
   return row[index];
 }
 
-std::vector<std::size_t> Placement::View::former_homes(const BlockId& block, unsigned index) const {
+std::vector<std::size_t> Placement::View::possible_homes(const BlockId& block, unsigned index) const {
+  std::vector<std::size_t> out;
+  for (const unsigned width : ring->widths()) {
+    if (index < width) out.push_back(ring->row(ring->partition_of(block), width)[index]);
+  }
+  return out;
+}
+
+std::vector<std::size_t> Placement::View::former_homes(const BlockRef& block, unsigned index) const {
   std::vector<std::size_t> out;
   const auto current = home(block, index);
   for (const auto& before : previous) {
-    const auto row = before->row(before->partition_of(block));
+    const auto row = before->row(before->partition_of(block.id), block.profile.total());
     if (index >= row.size()) continue;
     const auto drive = find(before->drives()[row[index]].id);
     if (!drive || drive == current || std::find(out.begin(), out.end(), *drive) != out.end()) continue;
@@ -60,18 +68,24 @@ std::size_t Placement::View::drives_lost() const {
 }
 
 unsigned Placement::View::shards_lost(const BlockId& block) const {
-  unsigned count = 0;
-  for (unsigned index = 0; home(block, index); ++index) {
-    const auto works = [&](std::size_t drive) { return up(drive); };
-    const auto former = former_homes(block, index);
-    bool moved = false;
-    for (const auto& before : previous) {
-      const auto row = before->row(before->partition_of(block));
-      moved = moved || (index < row.size() && before->drives()[row[index]].id != drives[*home(block, index)].id);
+  unsigned most = 0;
+  for (const unsigned width : ring->widths()) {
+    const auto homes = ring->row(ring->partition_of(block), width);
+    unsigned count = 0;
+    for (unsigned index = 0; index < width; ++index) {
+      bool moved = false, works = false;
+      for (const auto& before : previous) {
+        const auto row = before->row(before->partition_of(block), width);
+        if (index >= row.size() || before->drives()[row[index]].id == drives[homes[index]].id) continue;
+        const auto former = find(before->drives()[row[index]].id);
+        moved = true;
+        works = works || (former && up(*former));
+      }
+      if (moved && !works) ++count;
     }
-    if (moved && std::none_of(former.begin(), former.end(), works)) ++count;
+    most = std::max(most, count);
   }
-  return count;
+  return most;
 }
 
 std::optional<std::size_t> Placement::View::find(const DriveId& id) const {
@@ -235,7 +249,7 @@ task<bool> Placement::ask_one(Context ctx, Member member) {
 Targets::Targets(std::shared_ptr<const Placement::View> view, const BlockRef& block)
     : view_(std::move(view)),
       layout_(block),
-      block_(block.id),
+      block_(block),
       held_(view_->drives.size(), 0),
       held_in_(view_->drives.size() + 1, 0),
       home_(view_->drives.size(), false),
@@ -254,7 +268,7 @@ std::optional<std::size_t> Targets::assign(unsigned shard) {
   } else {
     // Begins at a drive that the block's id chooses, so that handoffs of many blocks spread over all drives.
     const std::size_t count = view_->drives.size();
-    const std::size_t first = count == 0 ? 0 : (std::hash<BlockId>{}(block_) + shard) % count;
+    const std::size_t first = count == 0 ? 0 : (std::hash<BlockId>{}(block_.id) + shard) % count;
     const auto rank = [&](std::size_t d) {
       return std::tuple(held_[d], held_in_[view_->domains[d]], static_cast<bool>(home_[d]));
     };

@@ -65,13 +65,15 @@ class Placement {
     // from all others must not take its own drives for the cluster.
     bool spread(const std::vector<std::optional<std::size_t>>& placed) const;
     // Where shard `index` of the block belongs; nullopt when the row has fewer drives.
-    std::optional<std::size_t> home(const BlockId& block, unsigned index) const;
+    std::optional<std::size_t> home(const BlockRef& block, unsigned index) const;
+    // For a block whose code is not known: the shard's home in each table of the ring that is wide enough.
+    std::vector<std::size_t> possible_homes(const BlockId& block, unsigned index) const;
     // Where it belonged by the previous rings, newest first, as far as those drives are here; without its home.
-    std::vector<std::size_t> former_homes(const BlockId& block, unsigned index) const;
+    std::vector<std::size_t> former_homes(const BlockRef& block, unsigned index) const;
     std::optional<std::size_t> find(const DriveId& id) const;
     // Drives of previous rings that do not work, and the shards of a block that were on such a one and belong elsewhere now.
     std::size_t drives_lost() const;
-    unsigned shards_lost(const BlockId& block) const;
+    unsigned shards_lost(const BlockId& block) const;  // the most with any code
   };
 
   // All that the cluster's state says at once.
@@ -157,7 +159,7 @@ class Targets {
  private:
   std::shared_ptr<const Placement::View> view_;
   BlockLayout layout_;
-  BlockId block_;
+  BlockRef block_;
   std::vector<unsigned> held_;  // shards of the block per drive
   std::vector<unsigned> held_in_;  // and per failure domain
   std::vector<bool> home_;

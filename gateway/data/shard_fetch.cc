@@ -33,7 +33,7 @@ task<Result<std::vector<Bytes>>> ShardFetch::fetch(Core& core, Context ctx, Requ
 void ShardFetch::list_sources() {
   std::vector<Source> last;
   for (unsigned i = 0; i < layout_.shards(); ++i) {
-    const auto home = view_->home(request_.block.id, i);
+    const auto home = view_->home(request_.block, i);
     if (!home) continue;
     if (!view_->up(*home)) {
       unanswered_ = true;
@@ -43,7 +43,7 @@ void ShardFetch::list_sources() {
     (avoided ? last : sources_).push_back({i, *home, false});
   }
   for (unsigned i = 0; i < layout_.shards() && !view_->previous.empty(); ++i) {
-    for (const std::size_t drive : view_->former_homes(request_.block.id, i)) {
+    for (const std::size_t drive : view_->former_homes(request_.block, i)) {
       if (!view_->up(drive)) unanswered_ = true;
       else if (request_.avoided->contains(view_->drives[drive].id)) last.push_back({i, drive, true});
       else sources_.push_back({i, drive, true});
@@ -114,11 +114,11 @@ void ShardFetch::read_failed(const Read& read, const Error& error) {
     case Errc::corrupt:
     case Errc::invalid: {  // the shard on the drive is shorter than it must be
       // While shards move it is no news that one is not here.
-      if (error.code == Errc::not_found && !view_->former_homes(request_.block.id, read.shard).empty()) break;
+      if (error.code == Errc::not_found && !view_->former_homes(request_.block, read.shard).empty()) break;
       core_.metrics.bad_shards.add();
       LOG(warn, "data", "shard is missing or bad", field("block", request_.block.id.to_hex()), field("shard", read.shard),
           field("drive", drive.to_hex()), field("error", error.message));
-      const bool home = view_->home(request_.block.id, read.shard) == read.drive;
+      const bool home = view_->home(request_.block, read.shard) == read.drive;
       if (home && request_.block.manifest != 0 && !planted(Bug::forget_repairs)) {
         core_.repairs.add(request_.block, read.shard);
       }

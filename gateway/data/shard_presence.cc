@@ -19,15 +19,46 @@ task<Presence> find_on_drive(const Placement::View& view, Context ctx, std::size
   co_return judge(co_await store.stat(ctx, key));
 }
 
+task<std::optional<std::size_t>> find_holder(const Placement::View& view, Context ctx, BlockRef block, unsigned shard,
+                                             ShardCheck check) {
+  const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
+  const std::size_t length = BlockLayout(block).shard_bytes();
+  const auto home = view.home(block, shard);
+  if (home && co_await find_on_drive(view, ctx, *home, key, length, check) == Presence::present) co_return home;
+  // A copy that was handed off is not the one under suspicion.
+  std::vector<task<Presence>> searches;
+  searches.reserve(view.drives.size());
+  for (std::size_t i = 0; i < view.drives.size(); ++i) {
+    searches.push_back(find_on_drive(view, ctx, i, key, length, i == home ? check : ShardCheck::listed));
+  }
+  const std::vector<Presence> found = co_await gather(std::move(searches));
+  const auto at = std::ranges::find(found, Presence::present);
+  if (at == found.end()) co_return std::nullopt;
+  co_return static_cast<std::size_t>(at - found.begin());
+}
+
 }  // namespace
+
+task<std::vector<DriveId>> find_holders(const Placement::View& view, Context ctx, BlockRef block, std::uint64_t suspect) {
+  std::vector<task<std::optional<std::size_t>>> searches;
+  for (unsigned shard = 0; shard < BlockLayout(block).shards(); ++shard) {
+    const ShardCheck check = (suspect >> shard & 1) != 0 ? ShardCheck::verified : ShardCheck::listed;
+    searches.push_back(find_holder(view, ctx, block, shard, check));
+  }
+  std::vector<DriveId> holders;
+  for (const auto& drive : co_await gather(std::move(searches))) {
+    if (drive) holders.push_back(view.drives[*drive].id);
+  }
+  co_return holders;
+}
 
 task<Presence> find_shard(const Placement::View& view, Context ctx, BlockRef block, unsigned shard, ShardCheck check) {
   const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
   const std::size_t length = BlockLayout(block).shard_bytes();
   Presence at_home = Presence::unknown;
-  if (const auto home = view.home(block.id, shard)) at_home = co_await find_on_drive(view, ctx, *home, key, length, check);
+  if (const auto home = view.home(block, shard)) at_home = co_await find_on_drive(view, ctx, *home, key, length, check);
   if (at_home == Presence::present) co_return at_home;
-  for (const std::size_t drive : view.former_homes(block.id, shard)) {
+  for (const std::size_t drive : view.former_homes(block, shard)) {
     if (co_await find_on_drive(view, ctx, drive, key, length, check) == Presence::present) co_return Presence::present;
   }
   co_return at_home;

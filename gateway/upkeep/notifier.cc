@@ -117,17 +117,22 @@ task<Result<void>> Notifier::work(Context ctx) {
 }
 
 task<Result<void>> Notifier::store_status(Context ctx) {
-  DeliveryStatus status;
-  if (failing_.value() != 0) status.set_failure(last_failure_);
-  status.set_lost_bucket(lost_bucket_);
-  if (status.ByteSizeLong() != 0) status.set_node(options_.node);
-  std::string value = status.SerializeAsString();
   const Claims::Claim stored = claims_.find(kStatus);
-  if (stored.value == value) co_return Result<void>();
-  if (value.empty()) co_return co_await claims_.erase(ctx, std::string(kStatus), stored.revision);
-  CO_TRY(const auto cluster, co_await metadata_.cluster_state(lagging(ctx)));
-  if (cluster.state.level() < metadata::kLevelEventHealth) co_return Result<void>();
-  co_return co_await claims_.write(ctx, std::string(kStatus), stored.revision, std::move(value));
+  DeliveryStatus before, status;
+  if (!before.ParseFromString(stored.value)) before.Clear();
+  if (failing_.value() != 0) status.set_failure(last_failure_);
+  status.set_lost_bucket(lost_bucket_.empty() ? before.lost_bucket() : lost_bucket_);
+  const bool is_old_news = status.failure().empty() && lost_bucket_.empty();
+  if (status.ByteSizeLong() != 0) status.set_node(is_old_news ? before.node() : options_.node);
+  std::string value = status.SerializeAsString();
+  if (stored.value != value) {
+    if (value.empty()) co_return co_await claims_.erase(ctx, std::string(kStatus), stored.revision);
+    CO_TRY(const auto cluster, co_await metadata_.cluster_state(lagging(ctx)));
+    if (cluster.state.level() < metadata::kLevelEventHealth) co_return Result<void>();
+    CO_CHECK(co_await claims_.write(ctx, std::string(kStatus), stored.revision, std::move(value)));
+  }
+  lost_bucket_.clear();
+  co_return Result<void>();
 }
 
 task<void> Notifier::note_changes(Context ctx) {

@@ -3,7 +3,7 @@
 // defined them. Each manifest has its own k+m, and is re-encoded only when its class becomes safer
 // (maintenance/census.h). Pure.
 //
-// All classes share the ring, so its rows are as wide as the widest of them. None changes while the ring is becoming
+// The ring has a table for the k+m of each class. None changes while the ring is becoming
 // narrower (narrowing.h): conflict.
 #pragma once
 

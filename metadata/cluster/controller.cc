@@ -11,6 +11,7 @@
 #include "metadata/cluster/fence.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/narrowing.h"
+#include "metadata/cluster/weights.h"
 #include "metadata/level.h"
 
 namespace gabion::metadata::cluster {
@@ -100,15 +101,18 @@ Facts Controller::facts() const {
 }
 
 Facts Controller::layout_facts(const ClusterState& state) const {
+  Facts out = facts();
   std::vector<DriveId> working;
   for (const NodeStatus& node : registry_.nodes()) {
     // A node that died just before the last change still counts as up, but has not reported that change.
     if (!node.up || node.last.state_version() < state_.version) continue;
     for (const DriveReport& drive : node.last.drives()) {
-      if (const auto id = DriveId::from_raw(drive.id()); id && !drive.failed()) working.push_back(*id);
+      const auto id = DriveId::from_raw(drive.id());
+      if (!id || drive.failed()) continue;
+      working.push_back(*id);
+      out.sizes[*id] = drive.total_bytes();
     }
   }
-  Facts out = facts();
   out.unconfirmed = drives_except(state, working);
   return out;
 }
@@ -153,7 +157,7 @@ task<Result<void>> Controller::change(Metadata::VersionedClusterState current) {
   if (!changed) changed = take_back_needed(next);
   // In another round: what is told to the groups must not depend on a change that may not be committed.
   if (!changed) changed = care_for_jobs(next);
-  if (!changed) changed = widen_class(next);
+  if (!changed) changed = follow_drives(next);
   if (drops_ring(current.state, next)) {
     // Of a ring that comes with this nothing is told yet: it may not be committed.
     const std::uint64_t epoch = current.state.ring_epoch();
@@ -299,8 +303,12 @@ bool Controller::narrow_further(ClusterState& state) {
   return carried_on && *carried_on;
 }
 
-bool Controller::widen_class(ClusterState& state) {
-  const auto widened = widen_standard(state, layout_facts(state));
+bool Controller::follow_drives(ClusterState& state) {
+  const Facts known = layout_facts(state);
+  const auto grown = follow_growth(state, known);
+  if (!grown) log_once("rebalancing for drives that have grown", grown.error());
+  if (grown && *grown) return true;
+  const auto widened = widen_standard(state, known);
   if (!widened) log_once("widening the storage class", widened.error());
   if (!widened || !*widened) return false;
   LOG(info, "cluster", "widening the storage class, as enough drives work",

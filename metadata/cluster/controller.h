@@ -81,7 +81,7 @@ class Controller final : public rpc::Handler {
   bool care_for_fence(ClusterState& state, Job& job, const std::vector<NodeStatus>& nodes);
   bool drop_rings_behind_fence(ClusterState& state);
   bool narrow_further(ClusterState& state);
-  bool widen_class(ClusterState& state);
+  bool follow_drives(ClusterState& state);
   bool start_due(ClusterState& state, JobKind kind, Duration every, WallMicros last);
   bool care_for_job(ClusterState& state, Job& job, const std::vector<NodeStatus>& nodes);
   void log_once(const std::string& what, const Error& error);

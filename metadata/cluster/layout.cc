@@ -7,6 +7,7 @@
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/narrowing.h"
 #include "metadata/cluster/ring_change.h"
+#include "metadata/cluster/weights.h"
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -90,6 +91,13 @@ Result<void> check_roles(const ClusterState& state, const NodeInfo& known, const
   if (!has_drives) return {};
   return Error(Errc::denied, fmt::format("{} has data, so it cannot drop the role chunkserver: drain and remove its drives first",
                                          name));
+}
+
+// A drain that was cancelled has left the ring as it is to be, and data where it was.
+Rebuild rebuild_for_drain(const ClusterState& state) {
+  const auto last = std::ranges::find(state.jobs().rbegin(), state.jobs().rend(), JOB_REBALANCE, &Job::kind);
+  const bool has_stopped = last != state.jobs().rend() && (last->state() == JOB_CANCELLED || last->failed_blocks() != 0);
+  return has_stopped && !state.previous_rings().empty() ? Rebuild::always : Rebuild::on_change;
 }
 
 template <class Message, class Gone>
@@ -202,7 +210,7 @@ Result<Change> drain_node(ClusterState state, NodeId id, const Facts& facts) {
   TRY_OK(keep_a_metadata_member(state, *node));
   node->set_draining(true);
   std::string summary = fmt::format("node {} drained: {}", to_string(id), plural(drives_of(state, id), "drive"));
-  return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways);
+  return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways, rebuild_for_drain(before));
 }
 
 Result<Change> undrain_node(ClusterState state, NodeId id, const Facts& facts) {
@@ -270,7 +278,7 @@ Result<Change> drain_drive(ClusterState state, const DriveId& id, const Facts& f
   if (drive->out()) return Error(Errc::denied, fmt::format("drive {} is out and cannot be drained", drive_name(*drive)));
   drive->set_draining(true);
   std::string summary = fmt::format("drive {} drained", drive_name(*drive));
-  return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways);
+  return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways, rebuild_for_drain(before));
 }
 
 Result<Change> undrain_drive(ClusterState state, const DriveId& id, const Facts& facts) {
@@ -339,23 +347,9 @@ bool update_drive_paths(ClusterState& state, NodeId node, const std::map<DriveId
 Result<Change> rebalance(ClusterState state, const Facts& facts) {
   if (facts.partitions != 0) TRY_OK(check_partitions(state, facts.partitions));
   const ClusterState before = state;
-  TRY(Change change, with_ring(before, std::move(state), "rebalance", facts));
-  if (change.plan.job != 0) return change;
-  // The drives have not changed: the same ones may be shared out better, and every block is looked at in any case.
-  TRY(const ring::Ring old, current_ring(change.state));
-  TRY(auto drives, ring_drives(change.state));
-  TRY(const ring::Ring fresh, ring::build(old, std::move(drives), old.width(), old.partition_bits()));
-  change.plan.movement = ring::movement(old, fresh);
-  if (change.plan.movement.moved != 0) {
-    change.plan.ring_changes = true;
-    change.plan.after = ring::quality(fresh);
-    change.plan.bytes_to_move = share_of(facts.stored_bytes, change.plan.movement.moved, change.plan.places);
-    TRY_OK(keep_ring(change.state, before.ring()));
-    change.state.set_ring(fresh.encode());
-    change.state.set_ring_epoch(fresh.epoch());
-  }
-  change.plan.job = start_job(change.state, JOB_REBALANCE, change.plan.summary, facts);
-  return change;
+  const std::string resized = follow_sizes(state, facts, Resize::both_ways);
+  return with_ring(before, std::move(state), resized.empty() ? "rebalance" : "rebalance: " + resized, facts,
+                   FollowClass::wider_only, Rebuild::always);
 }
 
 }  // namespace gabion::metadata::cluster

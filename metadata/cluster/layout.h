@@ -10,6 +10,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -35,12 +36,14 @@ struct Facts {
   std::vector<NodeId> workers;     // chunk servers that are up; none: all that are not out
   std::uint32_t partitions = 0;    // that the operator wants the ring to have; 0: as many as the drives need
   std::set<DriveId> unconfirmed;   // drives that are not known to work now: STANDARD does not widen for them
+  std::map<DriveId, std::uint64_t> sizes;     // of the file systems of the drives that work
+  std::optional<ring::Widths> stored_widths;  // the k+m of all stored blocks; nullopt: not known
 };
 
 struct Plan {
   std::string summary;         // also the reason of the job
   bool ring_changes = false;
-  ring::Quality before, after;
+  ring::Quality before, after;  // of the table of STANDARD, as the next two
   ring::Movement movement;     // places that move, and a bound for the fewest
   std::uint64_t places = 0;    // of the new ring in all
   std::uint64_t bytes_to_move = 0;
@@ -77,7 +80,8 @@ Result<Change> replace_drive(ClusterState state, const DriveId& drive, DriveInfo
 // Records where the node's drives are mounted now. A drive that is missing, and whose path another drive has taken, gets the path
 // "missing-" and the start of its ID, so that its name no longer points to a healthy drive. False: nothing changed.
 bool update_drive_paths(ClusterState& state, NodeId node, const std::map<DriveId, std::string>& paths);
-// Recomputes the ring for better balance, and checks every block. invalid, denied: Facts::partitions cannot be used.
+// Recomputes the weights and the ring, drops the tables that no data needs, and checks every block.
+// invalid, denied: Facts::partitions cannot be used.
 Result<Change> rebalance(ClusterState state, const Facts& facts);
 
 // --- Views of a state ---

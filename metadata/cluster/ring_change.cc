@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <numeric>
 
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/jobs.h"
@@ -15,6 +16,7 @@ namespace {
 
 constexpr std::size_t kPlacesPerDrive = 64;
 constexpr std::size_t kStateBytesMax = std::size_t{3} << 20;  // it must fit into one command
+constexpr std::size_t kRingPlacesMax = std::size_t{24} << kGrownPartitionBitsMax;  // so that three rings fit into the state
 
 std::size_t count_in_use(const ClusterState& state) {
   return static_cast<std::size_t>(
@@ -47,48 +49,84 @@ Plan plan_for(const ClusterState& before, const ClusterState& state, const ring:
   plan.profile_after = profile_of(state);
   plan.drives_before = count_in_use(before);
   plan.drives_after = count_in_use(state);
-  if (old.width() != 0) plan.before = plan.after = ring::quality(old);
-  plan.places = std::uint64_t{old.partitions()} * old.width();
+  const ring::Ring standard = old.for_width(plan.profile_before.total());
+  plan.before = plan.after = ring::quality(standard);
+  plan.places = standard.table().size();
   return plan;
 }
 
+bool tables_fit(const ring::Widths& widths, unsigned bits) {
+  return widths.size() == 1 || std::accumulate(widths.begin(), widths.end(), std::size_t{0}) << bits <= kRingPlacesMax;
+}
+
+// The widths that get a table in a ring whose rows have up to `widest` drives. Data may exist for each table of the old ring,
+// unless the census says otherwise. A wrong census loses nothing, as a rebalance moves the blocks of a table that is dropped.
+ring::Widths widths_for(const ClusterState& state, const ring::Ring& old, unsigned widest, const Facts& facts, Rebuild rebuild) {
+  ring::Widths widths{widest};
+  if (state.level() < kLevelRingWidths) return widths;
+  const auto add = [&](unsigned width) {
+    if (width > widest || !widths.insert(width).second) return;
+    if (!tables_fit(widths, std::max(kPartitionBits, old.partition_bits()))) widths.erase(width);
+  };
+  add(profile_of(state).total());
+  for (const unsigned width : facts.stored_widths.value_or(ring::Widths())) add(width);
+  if (rebuild == Rebuild::on_change || !facts.stored_widths) std::ranges::for_each(old.widths(), add);
+  for (const auto& [name, profile] : classes_of(state)) add(profile.total());
+  return widths;
+}
+
 // A drive's share is exact to one place, so partitions are split before a drive has fewer than kPlacesPerDrive on average.
-unsigned partition_bits_for(const ClusterState& state, const ring::Ring& old, unsigned width, const Facts& facts) {
+Result<unsigned> partition_bits_for(const ClusterState& state, const ring::Ring& old, const ring::Widths& widths,
+                                    const Facts& facts) {
   unsigned bits = old.width() == 0 ? kPartitionBits : old.partition_bits();
   if (state.level() < kLevelRingGrowth) return bits;
-  const std::size_t places = count_in_use(state) * kPlacesPerDrive;
-  while (bits < kGrownPartitionBitsMax && ((std::size_t{width} << bits) < places || (1u << bits) < facts.partitions)) ++bits;
-  return bits;
+  const std::size_t places = count_in_use(state) * kPlacesPerDrive, width = profile_of(state).total();
+  const auto is_too_coarse = [&] { return (width << bits) < places || (1u << bits) < facts.partitions; };
+  while (bits < kGrownPartitionBitsMax && is_too_coarse() && tables_fit(widths, bits + 1)) ++bits;
+  if ((1u << bits) >= facts.partitions) return bits;
+  return Error(Errc::denied, fmt::format("with codes of {} different widths in use, the ring can have at most {} partitions",
+                                         widths.size(), 1u << bits));
+}
+
+void add_movement(Plan& plan, const ring::Ring& old, const ring::Ring& fresh, const Facts& facts) {
+  const ring::Ring standard = fresh.for_width(plan.profile_after.total());
+  plan.after = ring::quality(standard);
+  plan.movement = ring::movement(old, standard);
+  plan.places = standard.table().size();
+  plan.bytes_to_move = share_of(facts.stored_bytes, plan.movement.moved, plan.places);
+  for (const unsigned width : facts.stored_widths.value_or(ring::Widths())) {
+    if (width == standard.width() || plan.movement.moved != 0) continue;
+    const ring::Ring other = fresh.for_width(width);
+    const std::uint64_t bytes = share_of(facts.stored_bytes, ring::movement(old, other).moved, other.table().size());
+    plan.bytes_to_move = std::max(plan.bytes_to_move, bytes);
+  }
 }
 
 // Where places move, the old ring is kept and a job carries them over.
-Result<Change> with_width(const ClusterState& before, ClusterState state, Plan plan, unsigned width, const Facts& facts) {
-  Change change;
+Result<Change> with_width(const ClusterState& before, ClusterState state, Plan plan, unsigned width, const Facts& facts,
+                          Rebuild rebuild) {
   TRY(const ring::Ring old, current_ring(before));
-  TRY(auto drives, ring_drives(state));
-  const unsigned bits = partition_bits_for(state, old, width, facts);
+  TRY(const auto drives, ring_drives(state));
+  const ring::Widths widths = widths_for(state, old, width, facts, rebuild);
+  TRY(const unsigned bits, partition_bits_for(state, old, widths, facts));
   const bool grows = old.width() != 0 && bits != old.partition_bits();
-  if (old.width() == width && old.drives() == drives && !grows) {
-    change.plan = std::move(plan);
-    change.state = std::move(state);
-    return change;
+  if (rebuild == Rebuild::on_change && old.widths() == widths && old.drives() == drives && !grows) {
+    return Change{std::move(state), std::move(plan)};
   }
-  TRY(const ring::Ring fresh, ring::build(old, std::move(drives), width, bits));
-  plan.ring_changes = true;
+  TRY(const ring::Ring fresh, ring::build_tables(old, drives, widths, bits));
+  plan.ring_changes = fresh != old.at_epoch(fresh.epoch());
   if (grows) plan.summary += fmt::format(", with {} partitions", fresh.partitions());
-  plan.after = ring::quality(fresh);
-  plan.movement = ring::movement(old, fresh);
-  plan.places = std::uint64_t{fresh.partitions()} * fresh.width();
-  plan.bytes_to_move = share_of(facts.stored_bytes, plan.movement.moved, plan.places);
-  state.set_ring(fresh.encode());
-  state.set_ring_epoch(fresh.epoch());
-  if (old.width() != 0 && plan.movement.moved != 0) {
-    TRY_OK(keep_ring(state, before.ring()));
-    plan.job = start_job(state, JOB_REBALANCE, plan.summary, facts);
+  add_movement(plan, old, fresh, facts);
+  if (plan.ring_changes) {
+    state.set_ring(fresh.encode());
+    state.set_ring_epoch(fresh.epoch());
   }
-  change.plan = std::move(plan);
-  change.state = std::move(state);
-  return change;
+  // A new table keeps the old ring too: that fences off the uploads that began with the classes as they were.
+  const bool has_new_table = width > old.width() || (widths.size() > 1 && !std::ranges::includes(old.widths(), widths));
+  const bool moves = old.width() != 0 && (has_new_table || !ring::same_drives(old, fresh));
+  if (moves) TRY_OK(keep_ring(state, before.ring()));
+  if (moves || rebuild == Rebuild::always) plan.job = start_job(state, JOB_REBALANCE, plan.summary, facts);
+  return Change{std::move(state), std::move(plan)};
 }
 
 }  // namespace
@@ -132,7 +170,7 @@ Result<std::vector<ring::Drive>> ring_drives(const ClusterState& state) {
 
 Result<void> keep_ring(ClusterState& state, const std::string& ring) {
   auto& rings = *state.mutable_previous_rings();
-  if (rings.size() >= kPreviousRingsMax || state.ByteSizeLong() + 2 * ring.size() > kStateBytesMax) {
+  if (rings.size() >= kPreviousRingsMax || state.ByteSizeLong() + ring.size() > kStateBytesMax) {
     return Error(Errc::conflict, "too many layout changes are still in progress: wait for the rebalance");
   }
   rings.Add(std::string(ring));
@@ -147,11 +185,7 @@ std::uint64_t share_of(std::uint64_t bytes, std::uint64_t part, std::uint64_t wh
 
 Result<void> renew_ring(ClusterState& state) {
   TRY(const ring::Ring old, current_ring(state));
-  std::vector<ring::DriveIndex> table;
-  for (std::uint32_t partition = 0; partition < old.partitions(); ++partition) {
-    table.insert(table.end(), old.row(partition).begin(), old.row(partition).end());
-  }
-  const ring::Ring fresh(old.epoch() + 1, old.partition_bits(), old.width(), old.drives(), std::move(table));
+  const ring::Ring fresh = old.at_epoch(old.epoch() + 1);
   TRY_OK(keep_ring(state, state.ring()));
   state.set_ring(fresh.encode());
   state.set_ring_epoch(fresh.epoch());
@@ -159,7 +193,7 @@ Result<void> renew_ring(ClusterState& state) {
 }
 
 Result<Change> with_ring(const ClusterState& before, ClusterState state, std::string summary, const Facts& facts,
-                         FollowClass follow) {
+                         FollowClass follow, Rebuild rebuild) {
   TRY(const ring::Ring old, current_ring(before));
   const erasure::Profile was = profile_of(state);
   erasure::Profile is = fitting_class(state, facts);
@@ -177,7 +211,7 @@ Result<Change> with_ring(const ClusterState& before, ClusterState state, std::st
     return begin_narrowing(before, state, std::move(plan), facts);
   }
   const unsigned width = std::max(old.width(), widest_class(state));
-  TRY(Change change, with_width(before, std::move(state), std::move(plan), width, facts));
+  TRY(Change change, with_width(before, std::move(state), std::move(plan), width, facts, rebuild));
   if (is.total() < was.total()) TRY_OK(narrow_later(change, facts));
   return change;
 }
@@ -192,7 +226,7 @@ Result<Change> with_narrow_ring(const ClusterState& before, ClusterState state, 
   TRY_OK(check_classes(state, left));
   const unsigned width = widest_class(state);
   Plan plan = plan_for(before, state, old, std::move(summary));
-  return with_width(before, std::move(state), std::move(plan), width, facts);
+  return with_width(before, std::move(state), std::move(plan), width, facts, Rebuild::on_change);
 }
 
 }  // namespace gabion::metadata::cluster

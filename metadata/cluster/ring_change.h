@@ -1,5 +1,5 @@
 // Bringing the storage class and the ring in line with a cluster's nodes and drives: what every change of the layout ends with.
-// Pure; internal to metadata/cluster.
+// Pure.
 #pragma once
 
 #include "metadata/cluster/layout.h"
@@ -9,9 +9,11 @@ namespace gabion::metadata::cluster {
 // STANDARD follows the cluster: wider where the drives allow it, and narrower where it must, see narrowing.h. What has been
 // lost makes it no narrower: there may be no room for that, and nobody has been asked.
 enum class FollowClass { both_ways, wider_only };
+// `always` also starts a job if nothing moves, and drops the tables that Facts::stored_widths shows to be unused.
+enum class Rebuild { on_change, always };
 // Where places move, the old ring is kept and a job carries them over. `before` is the state without the change that `state` has.
 Result<Change> with_ring(const ClusterState& before, ClusterState state, std::string summary, const Facts& facts,
-                         FollowClass follow = FollowClass::wider_only);
+                         FollowClass follow = FollowClass::wider_only, Rebuild rebuild = Rebuild::on_change);
 // The same, with a ring that is no wider than the classes: nothing is stored any more that is.
 Result<Change> with_narrow_ring(const ClusterState& before, ClusterState state, std::string summary, const Facts& facts);
 

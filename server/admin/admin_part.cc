@@ -36,6 +36,15 @@ task<Result<boost::json::object>> AdminParts::receipt_members(Context ctx, const
   co_return members;
 }
 
+task<Result<bool>> AdminParts::acknowledge(Context ctx, std::string code) const {
+  bool any = false;
+  for (AdminPart* part : all()) {
+    CO_TRY(const bool ended, co_await part->acknowledge(ctx, code));
+    any = any || ended;
+  }
+  co_return any;
+}
+
 task<Result<void>> AdminParts::reseal(Context ctx) const {
   for (AdminPart* part : all()) CO_CHECK(co_await part->reseal(ctx));
   co_return Result<void>();

@@ -31,6 +31,8 @@ class AdminPart {
                                                    boost::json::object body) = 0;
   // Adds to ClusterView::reported, and to its own members of the view.
   virtual task<Result<void>> report(Context, ClusterView&) { co_return Result<void>(); }
+  // Ends its problems with this code that tell of something past. Returns whether there was one.
+  virtual task<Result<bool>> acknowledge(Context, std::string) { co_return false; }
   // Adds members to the receipt, for the copies that the destruction does not reach by itself.
   virtual task<Result<void>> add_to_receipt(Context, const gateway::data::Destruction&, boost::json::object&) {
     co_return Result<void>();
@@ -48,6 +50,7 @@ class AdminParts {
   // A part that fails is a finding itself, as a cluster in trouble must still show its status.
   task<void> report(Context ctx, ClusterView& view) const;
   task<Result<boost::json::object>> receipt_members(Context ctx, const gateway::data::Destruction& what) const;
+  task<Result<bool>> acknowledge(Context ctx, std::string code) const;
   task<Result<void>> reseal(Context ctx) const;
 
  private:

@@ -58,7 +58,7 @@ struct DriveView {
   WallMicros garbage_since = 0;  // the oldest that its segments have; 0: none
   WallMicros erase_by = 0;       // when that will be gone at the latest
   double weight = 0;
-  std::uint32_t places = 0;  // in the ring
+  std::uint32_t places = 0;  // in the widest table of the ring
   bool full = false;         // it takes no new shards
   std::string device;        // "sda"; empty: not known
   std::string machine;       // within which the name of the device is unique
@@ -66,6 +66,7 @@ struct DriveView {
   bool incomplete = false;        // it may lack shards that are not queued for repair yet
   bool replaced = false;          // it is out, and another drive has taken its place
   std::uint64_t metadata = 0;     // bytes of its copy of the metadata; `used` counts only shards
+  bool fixed_weight = false;      // an operator has set it
 };
 
 struct WorkerView {
@@ -103,6 +104,7 @@ struct ClassView {
   std::uint64_t available = 0;  // bytes of objects that the drives have room for
   std::string remote = {};      // where a remote class is
   std::uint64_t remote_bytes = 0;
+  std::string room_limit = {};  // see room_view.h
 };
 
 struct RingView {
@@ -205,7 +207,7 @@ struct JoinGrant {
 enum class ChangeKind {
   drain_node, undrain_node, give_up_node, remove_node,
   drain_drive, undrain_drive, remove_drive, add_drive, replace_drive,
-  rebalance, set_class, remove_class
+  rebalance, set_class, remove_class, weigh_drive
 };
 struct Change {
   ChangeKind kind = ChangeKind::rebalance;
@@ -217,6 +219,7 @@ struct Change {
   bool allow_fewer_voters = false;  // of drain_node
   std::uint32_t partitions = 0;     // of rebalance; 0: as many as the drives need
   bool accept_data_loss = false;    // of give_up_node and replace_drive
+  std::uint64_t weight_bytes = 0;   // of weigh_drive; 0: the size of the drive
 };
 
 struct LayoutView {

@@ -21,6 +21,7 @@
 #include "server/admin/disks/disks_api.h"
 #include "server/admin/health/clock_api.h"
 #include "server/admin/health/doctor_api.h"
+#include "server/admin/health/lasting_alarms.h"
 #include "server/admin/keys/key_documents.h"
 #include "server/admin/keys/keys_api.h"
 #include "server/admin/operation.h"
@@ -53,7 +54,8 @@ std::vector<AdminOperation> all_admin_operations() {
         TraceApi::operations(),          ImportsApi::operations(), RemotesApi::operations(), ReplicationApi::operations(),
         BackupsApi::operations(),        RestoreApi::operations(), EdgesApi::operations(),   TiersApi::operations(),
         AccountsApi::operations(),       PeopleApi::operations(),  DisksApi::operations(),   KeysApi::operations(),
-        UsageApi::operations(),          DoctorApi::operations(),  ClockApi::operations(),   CompactApi::operations()}) {
+        UsageApi::operations(),          DoctorApi::operations(),  ClockApi::operations(),   CompactApi::operations(),
+        LastingAlarms::operations()}) {
     all.insert(all.end(), part.begin(), part.end());
   }
   return all;

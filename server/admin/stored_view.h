@@ -24,6 +24,11 @@ struct CodingView {
 struct PendingRepair {
   BlockId block;
   std::uint64_t shards = 0;  // bit i: shard i is not on its drive
+  std::uint32_t group = 0;
+  std::uint64_t manifest = 0;
+  // Of a block that was looked for on the drives: how many shards it needs, and a drive for each one that was found.
+  unsigned needed = 0;
+  std::vector<DriveId> holders = {};
 };
 
 struct StoredView {
@@ -32,7 +37,8 @@ struct StoredView {
   std::vector<ring::Ring> rings;  // the current one, then older ones by which blocks may still be placed
   bool repairs_known = false;     // false: more repairs may be pending than those in `repairs`
   std::vector<PendingRepair> repairs;
-  bool may_reencode = false;  // the feature level allows re-encoding into a safer class
+  bool may_reencode = false;    // the feature level allows re-encoding into a safer class
+  bool may_add_tables = false;  // and a table of the ring for each code
   // The list of lost objects.
   std::uint64_t unavailable_objects = 0, damaged_objects = 0;
   bool more_lost = false;  // than the list holds

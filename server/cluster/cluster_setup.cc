@@ -4,6 +4,7 @@
 
 #include "common/log.h"
 #include "metadata/cluster/layout.h"
+#include "metadata/cluster/weights.h"
 #include "metadata/level.h"
 #include "server/cluster/authority_change.h"
 
@@ -33,12 +34,11 @@ Result<void> certify(const metadata::ClusterState& state, const Secrets& secrets
 
 metadata::DriveInfo describe_drive(const OpenDrive& drive, NodeId node) {
   const auto space = drive.disk->space();
-  const auto gibibytes = space ? static_cast<double>(space->total_bytes) / static_cast<double>(GiB) : 1;
   metadata::DriveInfo info;
   info.set_id(std::string(drive.identity.drive.raw()));
   info.set_node(static_cast<std::uint32_t>(node));
   info.set_path(drive.path);
-  info.set_weight(std::max(gibibytes, 1.0));
+  info.set_weight(cluster::weight_of_size(space ? space->total_bytes : 0));
   return info;
 }
 
@@ -96,18 +96,6 @@ task<Result<void>> announce_paths(metadata::Metadata& metadata, metadata::Cluste
   };
   CO_CHECK(co_await cluster::edit_state(metadata, Context{}, update));
   LOG(info, "serve", "the mount points of drives have changed; their names follow the new paths");
-  co_return Result<void>();
-}
-
-task<Result<void>> replace_drive(metadata::Metadata& metadata, DriveId lost, metadata::DriveInfo fresh, Clock& clock) {
-  const auto replace = [&](metadata::ClusterState& state) -> Result<void> {
-    const cluster::Facts facts = facts_at(clock, cluster::drives_except(state, {}));
-    TRY(auto change, cluster::replace_drive(std::move(state), lost, fresh, facts));
-    state = std::move(change.state);
-    return {};
-  };
-  auto done = co_await cluster::edit_state(metadata, Context{}, replace);
-  if (!done) co_return done.error();
   co_return Result<void>();
 }
 

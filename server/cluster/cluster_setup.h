@@ -32,9 +32,6 @@ task<Result<void>> announce_drives(metadata::Metadata& metadata, NodeId node, st
 task<Result<void>> announce_paths(metadata::Metadata& metadata, metadata::ClusterState state, NodeId node,
                                   std::map<DriveId, std::string> paths);
 
-// `fresh` takes the places of the drive `lost`.
-task<Result<void>> replace_drive(metadata::Metadata& metadata, DriveId lost, metadata::DriveInfo fresh, Clock& clock);
-
 // The node as its configuration describes it now. denied, with what to do: it cannot become that.
 task<Result<void>> describe_anew(metadata::Metadata& metadata, metadata::NodeInfo now, Clock& clock);
 

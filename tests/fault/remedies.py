@@ -190,7 +190,10 @@ def audit_log(directory):
         wait_code(server, "AUDIT_LOST")
         (logs / "filler").unlink()
         wait_code_gone(server, "AUDIT_FAILING")
-        wait_well(server.restart())  # lost records are counted from the node's start
+        check("AUDIT_LOST" in codes(wait_settled(server.restart(), healthy=False)), "a restart has ended the alarm")
+        admin(server, "health", "acknowledge", "AUDIT_LOST")
+        wait_well(server)
+        check("only AUDIT_LOST" in admin(server, "health", "acknowledge", "NODE_DOWN", code=None).stderr, "any code is taken")
 
 
 def backup_and_authority(directory):

@@ -5,7 +5,7 @@ import shutil
 
 from health import codes
 from load import Load, check_sweep
-from operator_cli import wait_status
+from operator_cli import admin, wait_status
 from outcome import check, run_test, say, wait_until
 from scenario import BUCKET, filled
 from server import pause
@@ -29,7 +29,11 @@ def replaces_too_many(directory):
         drive.rename(f"{drive}-old")
         drive.mkdir()
     server.arguments = ["--replace", ",".join(map(str, away))]
-    server.start()
+    server.start(wait=False)
+    wait_until(lambda: "would be lost" in server.log_tail(), 60, "the replacement is refused")
+    wait_status(server, lambda status: "DRIVE_DOWN" in codes(status), "the old drives still count")
+    for drive in away:
+        admin(server, "drive", "replace", f"n1/{drive.name}", "--with", str(drive), "--accept-data-loss", "--yes")
     pause(3)  # for the rebuild to fail
     server.stop()
     server.arguments = []

@@ -23,6 +23,9 @@ def body(directory):
         check("default:photos" in problems(status)["EVENTS_LOST"], "the bucket is not named")
         wait_code_gone(server, "EVENTS_FAILING")
         server.restart()
+        server.s3().put("photos", "later", b"2")
+        check("EVENTS_LOST" in problems(wait_code(server, "EVENTS_FAILING")), "a restart has ended the alarm")
+        admin(server, "health", "acknowledge", "EVENTS_LOST")
         wait_code_gone(server, "EVENTS_LOST")
 
 

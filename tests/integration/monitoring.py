@@ -14,8 +14,8 @@ from server import Server, free_port
 REPOSITORY = Path(__file__).resolve().parents[2]
 RULES = REPOSITORY / "conf/prometheus/alerts.yml"
 DASHBOARD = REPOSITORY / "conf/grafana/gabion.json"
-# A standalone node without TLS, Vault, webhooks or replication lacks these. The source must register them.
-ONLY_WHEN_USED = ("gabion_replication_", "gabion_tls_", "gabion_events_", "gabion_sealed", "gabion_vault_")
+# A standalone node without TLS, a sealed start or replication lacks these. The source must register them.
+ONLY_WHEN_USED = ("gabion_replication_", "gabion_tls_", "gabion_sealed")
 
 
 def promtool(*arguments, stdin=b""):

@@ -15,7 +15,8 @@ void add_row(const Session& session, Table& table, const std::string& name, cons
 }  // namespace
 
 int capacity(Session& session) {
-  return session.show_table(session.client.get("capacity"), [&](const boost::json::object& body) {
+  const Answer answer = session.client.get("capacity");
+  const int shown = session.show_table(answer, [&](const boost::json::object& body) {
     Table table({"NODE", "RAW", "USED", "USED%", "FREE", fmt::format("FREE AT {}", text_of(body, "storageClass")), "SAVED",
                  "RECLAIMABLE", "STORED"});
     for (const auto& item : list_of(body, "nodes")) {
@@ -32,6 +33,9 @@ int capacity(Session& session) {
     }
     return table;
   });
+  const std::string limit = text_of(answer.body, "roomLimit");
+  if (!session.options.json && !limit.empty()) session.note(fmt::format("The room is {}.\n", limit));
+  return shown;
 }
 
 }  // namespace gabion::admin

@@ -122,6 +122,15 @@ int cluster_health(Session& session) {
   return static_cast<int>(health == "error" ? Exit::health_error : Exit::health_warn);
 }
 
+int health_acknowledge(Session& session, const std::string& code) {
+  const Answer answer = session.client.post("health/acknowledge", {{"code", code}});
+  const int shown = session.show(answer, [](const boost::json::object&) { return std::string(); });
+  if (answer.exit != Exit::ok) return shown;
+  const bool ended = flag_of(answer.body, "ended");
+  session.note(ended ? "done\n" : fmt::format("nothing to do: health does not report {}\n", code));
+  return ended ? shown : static_cast<int>(Exit::no_change);
+}
+
 int cluster_init(Session& session, const std::string& listen) {
   boost::json::object body;
   if (!listen.empty()) body["listen"] = listen;

@@ -140,7 +140,14 @@ void Builder::cluster() {
   CLI::App* parent = noun("cluster", "Manage the cluster");
   for (CLI::App* each : {&app_, parent}) {
     verb(each, "status", "Show nodes, drives, health and jobs", cluster_status);
-    verb(each, "health", "List the cluster's problems; exits with 11 for warnings and 12 for errors", cluster_health);
+    // The callback of a command runs after that of its subcommand.
+    auto* health = verb(each, "health", "List the cluster's problems; exits with 11 for warnings and 12 for errors",
+                        [given = given_](Session& session) {
+                          return given->name.empty() ? cluster_health(session) : health_acknowledge(session, given->name);
+                        });
+    health->add_subcommand("acknowledge", "End a problem that reports a past loss, once you have dealt with it")
+        ->add_option("CODE", given_->name, "AUDIT_LOST, EVENTS_LOST or METADATA_MISMATCH")
+        ->required();
   }
   auto* init = verb(parent, "init", "Turn a standalone node into a cluster that other nodes can join",
                     [given = given_](Session& session) { return cluster_init(session, given->path); });
@@ -213,6 +220,11 @@ void Builder::drive() {
   replace->add_option("--with", given_->path, "an empty directory on the same node")->required();
   replace->add_flag("--accept-data-loss", given_->options.accept_data_loss, "replace it even if objects cannot be rebuilt");
   plan_flags(replace);
+  auto* weight = verb(parent, "weight", "Set a drive's share of the data",
+                      [given = given_](Session& session) { return drive_weight(session, given->name, given->path); });
+  weight->add_option("DRIVE", given_->name, "drive name, e.g. n3/disk1, or drive ID")->required();
+  weight->add_option("SIZE", given_->path, "treat it as a drive of this size, e.g. 4TiB; auto: follow its real size")->required();
+  plan_flags(weight);
 }
 
 void Builder::ring() {

@@ -14,6 +14,7 @@ namespace gabion::admin {
 
 int cluster_status(Session& session);
 int cluster_health(Session& session);
+int health_acknowledge(Session& session, const std::string& code);
 int cluster_init(Session& session, const std::string& listen);
 int cluster_rotate_authority(Session& session);
 // `key_file`: "-" asks for the key; "", where that may be, has a new one made.
@@ -32,6 +33,7 @@ int node_ok_to_stop(Session& session, const std::vector<std::string>& nodes);
 int drive_list(Session& session);
 int drive_change(Session& session, Verb verb, const std::string& drive);
 int drive_add(Session& session, const std::string& node, const std::string& path);
+int drive_weight(Session& session, const std::string& drive, const std::string& size);
 int drive_replace(Session& session, const std::string& drive, const std::string& path);
 
 int ring_show(Session& session);

@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include "common/bytes.h"
+#include "common/text.h"
 #include "tools/admin/change.h"
 #include "tools/admin/commands.h"
 
@@ -47,6 +49,20 @@ int drive_add(Session& session, const std::string& node, const std::string& path
   change["node"] = node;
   change["path"] = path;
   return make_change(session, std::move(change), fmt::format("gabion admin drive add {} {}", node, path));
+}
+
+int drive_weight(Session& session, const std::string& drive, const std::string& size) {
+  const bool is_automatic = to_lower(trim(size)) == "auto";
+  const std::uint64_t bytes = is_automatic ? 0 : parse_size(size).value_or(0);
+  if (!is_automatic && bytes < MiB) {
+    return session.fail(Exit::usage, "SIZE must be auto, or 1MiB or more with a unit, as in 4TiB; to empty a drive, drain it");
+  }
+  boost::json::object change;
+  change["kind"] = "weigh-drive";
+  change["drive"] = drive;
+  change["weightBytes"] = bytes;
+  return make_change(session, std::move(change),
+                     fmt::format("gabion admin drive weight {} {}", drive, is_automatic ? "auto" : std::to_string(bytes)));
 }
 
 int drive_replace(Session& session, const std::string& drive, const std::string& path) {

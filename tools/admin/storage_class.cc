@@ -1,6 +1,8 @@
 // Storage classes: how many drives a block of each is on, and what is stored in it.
 #include <fmt/format.h>
 
+#include <set>
+
 #include "common/encoding.h"
 #include "tools/admin/change.h"
 #include "tools/admin/commands.h"
@@ -8,7 +10,8 @@
 namespace gabion::admin {
 
 int class_list(Session& session) {
-  return session.show_table(session.client.get("classes"), [&](const boost::json::object& body) {
+  const Answer answer = session.client.get("classes");
+  const int shown = session.show_table(answer, [&](const boost::json::object& body) {
     const auto& items = list_of(body, "items");
     const auto is_remote = [](const auto& item) { return item.is_object() && item.get_object().contains("remote"); };
     const bool has_remotes = std::ranges::any_of(items, is_remote);
@@ -26,6 +29,13 @@ int class_list(Session& session) {
     }
     return table;
   });
+  std::set<std::string> told;
+  for (const auto& item : list_of(answer.body, "items")) {
+    const std::string limit = item.is_object() ? text_of(item.get_object(), "roomLimit") : "";
+    if (session.options.json || limit.empty() || !told.insert(limit).second) continue;
+    session.note(fmt::format("The room for {} is {}.\n", text_of(item.get_object(), "code"), limit));
+  }
+  return shown;
 }
 
 int class_set(Session& session, const std::string& name, const std::string& code) {

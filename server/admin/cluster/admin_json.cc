@@ -7,10 +7,12 @@
 #include <boost/json/value_to.hpp>
 
 #include "common/text.h"
+#include "metadata/cluster/ring_change.h"
 #include "server/admin/health/cluster_health.h"
 #include "server/admin/health/data_health.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/health/node_health.h"
+#include "server/admin/cluster/room_view.h"
 #include "server/admin/cluster/voters.h"
 
 namespace gabion::serve {
@@ -48,20 +50,28 @@ Space space_of(const ClusterView& view, NodeId node) {
   return space;
 }
 
-// What of raw space is left for objects when shards are added to them.
-std::uint64_t usable(const ClusterView& view, std::uint64_t raw) {
-  const unsigned width = view.data_shards + view.parity_shards;
-  return width == 0 ? raw : raw / width * view.data_shards;
+// The space of the cluster, and the bytes of STANDARD objects that fit into all of it and into its free part.
+struct UsableSpace {
+  Space raw;
+  std::uint64_t capacity = 0, available = 0;
+};
+
+UsableSpace usable_space_of(const ClusterView& view) {
+  const erasure::Profile standard{view.data_shards, view.parity_shards};
+  return {space_of(view, NodeId{}), room_for(view, standard, &DriveView::capacity),
+          room_for(view, standard, &DriveView::available)};
 }
 
-doc::Space space_json(const ClusterView& view, const Space& space) {
+// A node has a share of the room by its share of the raw space.
+doc::Space space_json(const UsableSpace& all, const Space& space) {
+  using metadata::cluster::share_of;
   doc::Space out;
   out.raw_bytes = figure(space.known, space.capacity);
   out.used_bytes = figure(space.known, space.used);
   out.available_bytes = figure(space.known, space.available);
   out.reclaimable_bytes = figure(space.known, space.reclaimable);
-  out.usable_bytes = figure(space.known, usable(view, space.capacity));
-  out.usable_available_bytes = figure(space.known, usable(view, space.available));
+  out.usable_bytes = figure(space.known, share_of(all.capacity, space.capacity, all.raw.capacity));
+  out.usable_available_bytes = figure(space.known, share_of(all.available, space.available, all.raw.available));
   return out;
 }
 
@@ -102,7 +112,7 @@ bool names_node(ChangeKind kind) {
 }
 bool names_drive(ChangeKind kind) {
   return kind == ChangeKind::drain_drive || kind == ChangeKind::undrain_drive || kind == ChangeKind::remove_drive ||
-         kind == ChangeKind::replace_drive;
+         kind == ChangeKind::replace_drive || kind == ChangeKind::weigh_drive;
 }
 
 }  // namespace
@@ -134,7 +144,7 @@ object cluster_json(const ClusterView& view) {
   out.buckets = view.buckets;
   out.objects = view.objects;
   out.repair_waiting_blocks = view.repair.waiting_blocks;
-  out.capacity = space_json(view, space);
+  out.capacity = space_json(usable_space_of(view), space);
   out.redundancy = redundancy_json(view);
   if (view.authority.expires != 0) {
     doc::Authority& authority = out.authority.emplace();
@@ -198,6 +208,7 @@ doc::Drive drive_json(const ClusterView& view, const DriveView& drive) {
     out.erased_by = doc::Time{drive.erase_by};
   }
   out.weight = drive.weight;
+  if (drive.fixed_weight) out.fixed_weight = true;
   out.places = drive.places;
   out.full = drive.full;
   out.device = drive.device;
@@ -226,7 +237,9 @@ object capacity_json(const ClusterView& view, const std::vector<ClassView>& clas
     if (!known.remote.empty()) out.remote_bytes = out.remote_bytes.value_or(0) + known.remote_bytes;
   }
   out.storage_class = fmt::format("{}+{}", view.data_shards, view.parity_shards);
-  out.total = space_json(view, space_of(view, NodeId{}));
+  const UsableSpace usable = usable_space_of(view);
+  out.total = space_json(usable, usable.raw);
+  if (!classes.empty()) out.room_limit = doc::text_if_set(classes.front().room_limit);
   for (const DeduplicatedView& of : view.deduplicated) {
     out.deduplicated.push_back({of.tenant, of.stored, of.saved});
   }
@@ -234,7 +247,7 @@ object capacity_json(const ClusterView& view, const std::vector<ClassView>& clas
   for (const NodeView& node : view.nodes) {
     if (node.out) continue;
     const Space space = space_of(view, node.id);
-    out.nodes.push_back({space_json(view, space), gabion::to_string(node.id), space.drives});
+    out.nodes.push_back({space_json(usable, space), gabion::to_string(node.id), space.drives});
   }
   return doc::write(out);
 }
@@ -248,6 +261,7 @@ object classes_json(const std::vector<ClassView>& classes) {
     item.objects = known.objects;
     item.bytes = known.bytes;
     item.available_bytes = known.available;
+    item.room_limit = doc::text_if_set(known.room_limit);
     if (known.remote.empty()) continue;
     item.code = "remote";
     item.remote = known.remote;
@@ -361,6 +375,10 @@ Result<Change> change_of(const object& request) {
     }
     change.partitions = *partitions;
   }
+  if (request.contains("weightBytes") != (change.kind == ChangeKind::weigh_drive)) {
+    return Error(Errc::invalid, "weigh-drive needs 'weightBytes' (0: the size of the drive), and no other change takes it");
+  }
+  TRY(change.weight_bytes, unsigned_in(request, "weightBytes", 0));
   if (names_drive(change.kind)) {
     TRY(change.drive, text_of(request, "drive"));
   }

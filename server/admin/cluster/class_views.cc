@@ -5,18 +5,20 @@
 #include "common/storage_classes.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/tiers.h"
+#include "server/admin/cluster/room_view.h"
 
 namespace gabion::serve {
 
 std::vector<ClassView> class_views(const metadata::ClusterState& state, const gateway::usage::StockPage& stock,
-                                   std::uint64_t available) {
+                                   const ClusterView& cluster) {
   std::vector<ClassView> out;
   const auto add = [&](std::string_view name, erasure::Profile profile) -> ClassView& {
     ClassView& view = out.emplace_back();
     view.name = name;
     view.data_shards = profile.data;
     view.parity_shards = profile.parity;
-    view.available = profile.total() == 0 ? 0 : available / profile.total() * profile.data;
+    view.available = room_for(cluster, profile, &DriveView::available);
+    view.room_limit = room_limit(cluster, profile);
     return view;
   };
   const erasure::Profile standard{state.data_shards(), state.parity_shards()};

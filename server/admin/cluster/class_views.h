@@ -9,8 +9,8 @@
 
 namespace gabion::serve {
 
-// In the order of common/storage_classes.h. `available`: raw bytes on drives that take data.
+// In the order of common/storage_classes.h. `cluster` has the drives and the ring.
 std::vector<ClassView> class_views(const metadata::ClusterState& state, const gateway::usage::StockPage& stock,
-                                   std::uint64_t available);
+                                   const ClusterView& cluster);
 
 }  // namespace gabion::serve

@@ -17,6 +17,7 @@
 #include "metadata/deduplicated.h"
 #include "metadata/level.h"
 #include "metadata/tiers.h"
+#include "server/admin/cluster/class_users.h"
 #include "server/admin/cluster/class_views.h"
 #include "server/admin/cluster/group_views.h"
 #include "server/admin/json_texts.h"
@@ -89,6 +90,19 @@ task<void> leave_out_internal(metadata::Metadata& metadata, Context ctx, metadat
   for (const metadata::BucketCount& count : counted->counts) all.objects -= std::min(all.objects, count.objects);
 }
 
+// Both halves of a split count all its rows until they have removed the other's. The counts of the buckets are exact meanwhile.
+task<Result<std::uint64_t>> count_by_bucket(metadata::Metadata& metadata, Context ctx) {
+  CO_TRY(const auto buckets, co_await metadata.buckets(ctx));
+  metadata::CountRequest request;
+  for (const metadata::Bucket& bucket : buckets) {
+    if (!bucket.name().starts_with('$')) request.buckets.push_back(bucket.id());
+  }
+  CO_TRY(const auto counted, co_await metadata.counts(ctx, std::move(request)));
+  std::uint64_t objects = 0;
+  for (const metadata::BucketCount& count : counted.counts) objects += count.objects;
+  co_return objects;
+}
+
 // Waits for a fresh heartbeat from every node that is up. Returns those that sent none.
 task<std::vector<NodeId>> wait_for_heartbeats(Clock& clock, std::function<std::vector<NodeReport>()> reports) {
   const TimePoint asked = clock.now();
@@ -108,6 +122,10 @@ task<std::vector<NodeId>> wait_for_heartbeats(Clock& clock, std::function<std::v
 }  // namespace
 
 // --- Looking ---
+
+SurveySources NodeClusterControl::survey_sources() {
+  return {*options_.metadata, records_, *options_.clock, options_.key_destroyed, options_.find_holders};
+}
 
 task<Result<ClusterView>> NodeClusterControl::view(Context ctx) {
   // A new leader counts nodes and their drives as up until their first heartbeat.
@@ -130,10 +148,13 @@ task<Result<ClusterView>> NodeClusterControl::view(Context ctx) {
   Context briefly = ctx;
   briefly.deadline = std::min(ctx.deadline, options_.clock->now() + kCountTimeOfOne);
   co_await leave_out_internal(*options_.metadata, briefly, all);
+  const bool is_splitting = !state.state.splits().empty() || (options_.removing && !options_.removing(state.state).empty());
+  if ((is_splitting || state.state.has_merge()) && state.state.level() >= metadata::kLevelSwift) {
+    if (const auto exact = co_await count_by_bucket(*options_.metadata, briefly)) all.objects = *exact;
+  }
   CO_TRY(ClusterView view, view_of_state(state, options_.reports(), all, leader(), options_.clock->wall()));
   view.groups = std::move(groups);
-  const SurveySources sources{*options_.metadata, records_, *options_.clock, options_.key_destroyed};
-  CO_CHECK(co_await survey_stored(sources, ctx, state.state, view));
+  CO_CHECK(co_await survey_stored(survey_sources(), ctx, state.state, view));
   if (options_.parts != nullptr) co_await options_.parts->report(ctx, view);
   co_return view;
 }
@@ -266,6 +287,7 @@ PlanFacts NodeClusterControl::facts(const ClusterState& state, std::uint64_t ver
       out.capacities.emplace_back(drive.id, drive.capacity);
       if (drive.full) out.full.emplace(drive.id, drive.used);
       if (report.up && drive.up) out.working.push_back(drive.id);
+      if (report.up && drive.up && drive.size != 0) out.facts.sizes[drive.id] = drive.size;
       if (drive.holds_log.value_or(false)) out.with_log.push_back(drive.id);
     }
     const metadata::NodeInfo* node = cluster::find_node(state, report.node);
@@ -275,6 +297,17 @@ PlanFacts NodeClusterControl::facts(const ClusterState& state, std::uint64_t ver
   return out;
 }
 
+task<void> NodeClusterControl::add_stored_codes(Context ctx, const ClusterState& state, PlanFacts& known) {
+  const bool all_led = std::ranges::none_of(known.groups, [](const RaftGroupView& group) { return group.leader == NodeId{}; });
+  const auto census = co_await survey_census(survey_sources(), ctx, state, all_led);
+  if (!census) co_return;
+  ring::Widths& widths = known.facts.stored_widths.emplace();
+  for (const gateway::data::CensusEntry& entry : census->entries()) {
+    known.stored_codes.push_back(gateway::data::coding_of(entry).profile);
+    widths.insert(known.stored_codes.back().total());
+  }
+}
+
 task<Result<LocalDriveView>> NodeClusterControl::local_drive(Context, std::string path, Drive what) {
   co_return co_await options_.local_drive(std::move(path), what);
 }
@@ -282,14 +315,8 @@ task<Result<LocalDriveView>> NodeClusterControl::local_drive(Context, std::strin
 task<Result<std::vector<ClassView>>> NodeClusterControl::classes(Context ctx) {
   CO_TRY(const auto current, co_await options_.metadata->cluster_state(ctx));
   CO_TRY(const auto stock, co_await gateway::usage::take_stock(*options_.metadata, ctx, options_.clock->wall()));
-  std::uint64_t available = 0;
-  for (const NodeReport& report : options_.reports()) {
-    for (const DriveReport& drive : report.drives) {
-      const metadata::DriveInfo* const known = cluster::find_drive(current.state, drive.id);
-      if (known != nullptr && cluster::in_use(current.state, *known)) available += drive.available;
-    }
-  }
-  std::vector<ClassView> views = class_views(current.state, stock, available);
+  CO_TRY(const ClusterView seen, view_of_state(current, options_.reports(), {}, leader(), options_.clock->wall()));
+  std::vector<ClassView> views = class_views(current.state, stock, seen);
   if (current.state.tiers().empty()) co_return views;
   CO_TRY(auto totals, co_await tiering::read_totals(*options_.metadata, ctx));
   for (ClassView& view : views) {
@@ -356,7 +383,12 @@ task<Result<PlannedChange>> NodeClusterControl::planned(Context ctx, metadata::M
       if (view.objects != 0 || view.bytes != 0 || view.remote_bytes != 0) known.classes_in_use.push_back(view.name);
     }
   }
-  CO_TRY(PlannedChange out, plan_change(current.state, change, std::move(fresh), known));
+  co_await add_stored_codes(ctx, current.state, known);
+  CO_TRY(PlannedChange out, plan_change(current.state, change, std::move(fresh), std::move(known)));
+  if (change.kind == ChangeKind::remove_class && options_.tenants != nullptr) {
+    CO_TRY(const auto missing, co_await missing_classes(*options_.metadata, *options_.tenants, ctx, out.state));
+    for (const Problem& problem : missing) out.plan.warnings.push_back("afterwards, " + problem.message);
+  }
   CO_CHECK(co_await check_data_loss(ctx, current.state, change, out));
   co_return out;
 }

@@ -17,6 +17,11 @@
 #include "server/admin/cluster/cluster_ranges.h"
 #include "server/admin/cluster/layout_change.h"
 #include "server/admin/cluster/node_report.h"
+#include "server/admin/cluster/stored_survey.h"
+
+namespace gabion::gateway::iam {
+class Directory;
+}
 
 namespace gabion::serve {
 
@@ -34,6 +39,7 @@ struct ClusterControlOptions {
   std::function<task<Result<metadata::Statistics>>(Context, metadata::GroupId)> statistics;
   // What would be lost with these drives. Empty: no plan asks.
   std::function<task<gateway::data::LossCount>(Context, std::set<DriveId>)> count_losses;
+  FindHolders find_holders;
   std::function<task<Result<void>>(Context, std::string)> init;
   std::function<Result<void>(metadata::ClusterState&)> replace_authority;  // begins it
   std::function<task<Result<LocalDriveView>>(std::string, ClusterControl::Drive)> local_drive;
@@ -46,6 +52,7 @@ struct ClusterControlOptions {
   std::uint64_t bytes_per_second = 0;  // that one node moves
   std::function<task<Result<boost::json::object>>(Context, boost::json::object)> master_key;
   const AdminParts* parts = nullptr;
+  const gateway::iam::Directory* tenants = nullptr;
 };
 
 class NodeClusterControl final : public ClusterControl {
@@ -98,6 +105,8 @@ class NodeClusterControl final : public ClusterControl {
   task<Result<RangeFacts>> range_facts(Context ctx, const metadata::ClusterState& state);
   task<Result<boost::json::object>> ask_node(Context ctx, NodeId node, std::string path, boost::json::object body);
   task<Result<bool>> commit(Context ctx, metadata::ClusterState state, std::uint64_t version);  // false: another was faster
+  SurveySources survey_sources();
+  task<void> add_stored_codes(Context ctx, const metadata::ClusterState& state, PlanFacts& known);
   PlanFacts facts(const metadata::ClusterState& state, std::uint64_t version) const;
   // The change against this state, with the drive that it brings, which is only looked at or made as well.
   task<Result<PlannedChange>> planned(Context ctx, metadata::Metadata::VersionedClusterState current, Change change, Drive what);

@@ -17,7 +17,7 @@ BOOST_DESCRIBE_ENUM(Health, ok, warn, error)
 BOOST_DESCRIBE_ENUM(JobKind, rebalance, scrub, reencode, orphans)
 BOOST_DESCRIBE_ENUM(JobState, running, paused, done, cancelled)
 BOOST_DESCRIBE_ENUM(ChangeKind, drain_node, undrain_node, give_up_node, remove_node, drain_drive, undrain_drive, remove_drive,
-                    add_drive, replace_drive, rebalance, set_class, remove_class)
+                    add_drive, replace_drive, rebalance, set_class, remove_class, weigh_drive)
 
 }  // namespace gabion::serve
 
@@ -261,10 +261,11 @@ struct Drive {
   bool full = false;
   std::string device;
   bool shared_device = false;
+  std::optional<bool> fixed_weight;
 };
 BOOST_DESCRIBE_STRUCT(Drive, (),
                       (name, id, state, node, path, capacity_bytes, used_bytes, available_bytes, shards, oldest_removed,
-                       erased_by, weight, places, full, device, shared_device))
+                       erased_by, weight, places, full, device, shared_device, fixed_weight))
 
 struct DriveList {
   std::vector<Drive> items;
@@ -306,16 +307,19 @@ struct Capacity {
   std::vector<NodeCapacity> nodes;
   std::optional<std::uint64_t> stored_bytes;  // of all objects, with old versions, trash and unfinished uploads
   std::optional<std::uint64_t> remote_bytes;  // of those, at the remotes of storage classes
+  std::optional<std::string> room_limit;      // of STANDARD
 };
-BOOST_DESCRIBE_STRUCT(Capacity, (), (storage_class, total, deduplicated, compressed, nodes, stored_bytes, remote_bytes))
+BOOST_DESCRIBE_STRUCT(Capacity, (),
+                      (storage_class, total, deduplicated, compressed, nodes, stored_bytes, remote_bytes, room_limit))
 
 struct StorageClass {
   std::string name, code;
   std::uint64_t objects = 0, bytes = 0, available_bytes = 0;
   std::optional<std::string> remote;  // of a class with the code "remote", as the next
   std::optional<std::uint64_t> remote_bytes;
+  std::optional<std::string> room_limit;  // what keeps free space from being used, and what would help
 };
-BOOST_DESCRIBE_STRUCT(StorageClass, (), (name, code, objects, bytes, available_bytes, remote, remote_bytes))
+BOOST_DESCRIBE_STRUCT(StorageClass, (), (name, code, objects, bytes, available_bytes, remote, remote_bytes, room_limit))
 
 struct StorageClassList {
   std::vector<StorageClass> items;
@@ -361,9 +365,10 @@ struct Change {
   ChangeKind kind{};
   std::optional<std::string> node, drive, path, class_, code;
   std::optional<bool> allow_fewer_voters, accept_data_loss;
-  std::optional<std::uint64_t> partitions;
+  std::optional<std::uint64_t> partitions, weight_bytes;
 };
-BOOST_DESCRIBE_STRUCT(Change, (), (kind, node, drive, path, class_, code, allow_fewer_voters, accept_data_loss, partitions))
+BOOST_DESCRIBE_STRUCT(Change, (),
+                      (kind, node, drive, path, class_, code, allow_fewer_voters, accept_data_loss, partitions, weight_bytes))
 
 struct PlanRequest {
   Change change;

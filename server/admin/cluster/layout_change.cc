@@ -13,10 +13,13 @@
 #include "common/text.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/narrowing.h"
+#include "metadata/cluster/ring_change.h"
+#include "metadata/cluster/weights.h"
 #include "metadata/tiers.h"
-#include "ring/ring.h"
+#include "ring/room.h"
 #include "server/admin/cluster/view_of_state.h"
 #include "server/admin/cluster/voters.h"
+#include "server/admin/health/redundancy.h"
 
 namespace gabion::serve {
 namespace {
@@ -113,6 +116,7 @@ Result<cluster::Change> changed(const ClusterState& state, const Change& change,
     case ChangeKind::drain_drive: return cluster::drain_drive(state, drive, facts);
     case ChangeKind::undrain_drive: return cluster::undrain_drive(state, drive, facts);
     case ChangeKind::remove_drive: return cluster::remove_drive(state, drive, facts);
+    case ChangeKind::weigh_drive: return cluster::set_weight(state, drive, change.weight_bytes, facts);
     case ChangeKind::replace_drive:
       GABION_CHECK(fresh.has_value(), "replacing a drive requires the new drive's description");
       TRY_OK(check_replaceable(state, drive, known));
@@ -126,6 +130,7 @@ std::string plan_id(const Change& change, std::uint64_t version) {
       fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}", version, static_cast<int>(change.kind), to_string(change.node), change.drive,
                   change.path, change.storage_class, change.profile);
   if (change.partitions != 0) text += fmt::format("\n{}", change.partitions);
+  if (change.weight_bytes != 0) text += fmt::format("\n{}", change.weight_bytes);
   return hex_encode(as_bytes(sha256(as_bytes(text)))).substr(0, 12);
 }
 
@@ -155,9 +160,54 @@ std::uint64_t stored_after(const cluster::Plan& plan, std::uint64_t stored) {
   return static_cast<std::uint64_t>(static_cast<double>(stored) * overhead(plan.profile_after) / overhead(plan.profile_before));
 }
 
+// The raw bytes that blocks of this code can fill on the drives that take data. The state's ring may still be too wide.
+Result<std::uint64_t> fillable(const ClusterState& state, erasure::Profile code, const PlanFacts& facts) {
+  TRY(auto drives, cluster::ring_drives(state));
+  const std::map<DriveId, std::uint64_t> known(facts.capacities.begin(), facts.capacities.end());
+  std::vector<std::uint64_t> capacities;
+  for (const ring::Drive& drive : drives) {
+    capacities.push_back(known.contains(drive.id) ? known.at(drive.id) : 0);
+    if (capacities.back() == 0 && drive.weight > 0) return facts.capacity_of(state);
+  }
+  TRY(const ring::Ring table, ring::build({}, std::move(drives), code.total(), cluster::kPartitionBits));
+  return ring::room(table, {code.data, code.total()}, capacities).bytes / code.data * code.total();
+}
+
+Result<void> warn_of_unequal_drives(const ClusterState& after, erasure::Profile code, const PlanFacts& facts,
+                                    std::vector<std::string>& warnings) {
+  TRY(const std::uint64_t usable, fillable(after, code, facts));
+  if (usable >= facts.capacity_of(after) / 100 * kFillPercentTold) return {};
+  warnings.push_back(fmt::format("the drives or nodes are unequal: {} can fill only {} of their {}; see: gabion admin class ls",
+                                 erasure::to_string(code), format_size(usable), format_size(facts.capacity_of(after))));
+  return {};
+}
+
+// Of the codes of the classes and of stored data. warn_of_few_nodes() speaks for a STANDARD that cannot survive a node.
+Result<void> warn_of_spread(const ClusterState& before, const ClusterState& after, const PlanFacts& facts,
+                            std::vector<std::string>& warnings) {
+  TRY(const ring::Ring old, cluster::current_ring(before));
+  TRY(const ring::Ring fresh, cluster::current_ring(after));
+  std::vector<erasure::Profile> codes{cluster::profile_of(after)};
+  for (const auto& known : after.classes()) codes.push_back({known.data_shards(), known.parity_shards()});
+  if (!after.has_narrowing()) codes.insert(codes.end(), facts.stored_codes.begin(), facts.stored_codes.end());
+  for (auto code = codes.begin(); code != codes.end(); ++code) {
+    if (std::find(codes.begin(), code, *code) != code || code->total() > fresh.width()) continue;
+    const ring::Spread spread{code->data, code->total()};
+    const ring::Tolerance was = ring::FailureModel(old).of_all_partitions(spread);
+    const ring::Tolerance is = ring::FailureModel(fresh).of_all_partitions(spread), best = ring::achievable(fresh, spread);
+    const std::string effect = fmt::format("afterwards, data with the code {} {}", erasure::to_string(*code), tolerance_text(is));
+    if (is < best && !after.has_narrowing()) {
+      warnings.push_back(fmt::format("{}; spread well, it {}", effect, tolerance_text(best)));
+    } else if (is.nodes < was.nodes && (is.nodes > 0 || code != codes.begin())) {
+      warnings.push_back(fmt::format("{}; now it {}", effect, tolerance_text(was)));
+    }
+  }
+  return {};
+}
+
 Result<void> check_room(const cluster::Plan& plan, const ClusterState& after, const PlanFacts& facts,
                         std::vector<std::string>& warnings) {
-  const std::uint64_t capacity = facts.capacity_of(after);
+  TRY(const std::uint64_t capacity, fillable(after, plan.profile_after, facts));
   const std::uint64_t stored = stored_after(plan, facts.facts.stored_bytes);
   if (capacity == 0) return {};
   if (stored > capacity / 100 * kFillPercentMax) {
@@ -225,9 +275,8 @@ Result<std::map<DriveId, double>> loads_by_drive(const ClusterState& state) {
   std::map<DriveId, double> loads;
   const double of_place = 1.0 / ring.partitions() / state.data_shards();
   for (std::uint32_t partition = 0; partition < ring.partitions(); ++partition) {
-    const auto row = ring.row(partition);
-    const std::size_t shards = std::min<std::size_t>(row.size(), state.data_shards() + state.parity_shards());
-    for (const ring::DriveIndex index : row.first(shards)) loads[ring.drives()[index].id] += of_place;
+    const auto row = ring.row(partition, cluster::profile_of(state).total());
+    for (const ring::DriveIndex index : row) loads[ring.drives()[index].id] += of_place;
   }
   return loads;
 }
@@ -257,6 +306,34 @@ Result<void> warn_of_full_drives(const ClusterState& before, const ClusterState&
   return {};
 }
 
+// A rebalance never ends if a drive cannot take its share.
+Result<void> check_shares(const ClusterState& before, const ClusterState& after, const PlanFacts& facts) {
+  TRY(auto had, loads_by_drive(before));
+  TRY(auto gets, loads_by_drive(after));
+  const erasure::Profile code = cluster::profile_of(after);
+  const double objects = static_cast<double>(facts.facts.stored_bytes) * code.data / code.total();
+  for (const auto& [id, capacity] : facts.capacities) {
+    const auto share = static_cast<std::uint64_t>(objects * gets[id]);
+    if (capacity == 0 || gets[id] <= had[id] || share <= capacity / 100 * kFillPercentMax) continue;
+    return Error(Errc::denied, fmt::format("{} would have to store {}, and has {}",
+                                           cluster::drive_name(*cluster::find_drive(after, id)),
+                                           format_size(share), format_size(capacity)));
+  }
+  return {};
+}
+
+// Until its node reports it, a new drive has the size that its weight stands for. On a shared file system, it adds none.
+void add_capacity(const metadata::DriveInfo& fresh, PlanFacts& facts) {
+  const DriveId id = DriveId::from_raw(fresh.id()).value_or(DriveId{});
+  std::erase_if(facts.capacities, [&](const auto& known) { return known.first == id; });
+  const auto size = static_cast<std::uint64_t>(fresh.weight() * static_cast<double>(GiB));
+  const auto is_shared = [&](const auto& known) {
+    const auto whole = facts.facts.sizes.find(known.first);
+    return whole != facts.facts.sizes.end() && whole->second == size && known.second < size;
+  };
+  facts.capacities.emplace_back(id, std::ranges::any_of(facts.capacities, is_shared) ? 0 : size);
+}
+
 bool shrinks(ChangeKind kind) { return kind == ChangeKind::drain_node || kind == ChangeKind::drain_drive; }
 
 }  // namespace
@@ -271,7 +348,8 @@ std::uint64_t PlanFacts::capacity_of(const ClusterState& state) const {
 }
 
 Result<PlannedChange> plan_change(const ClusterState& state, const Change& change, std::optional<metadata::DriveInfo> fresh,
-                                  const PlanFacts& facts) {
+                                  PlanFacts facts) {
+  if (fresh) add_capacity(*fresh, facts);
   TRY(cluster::Change next, changed(state, change, std::move(fresh), facts));
   PlannedChange out;
   Plan& plan = out.plan;
@@ -282,6 +360,13 @@ Result<PlannedChange> plan_change(const ClusterState& state, const Change& chang
   if (change.kind == ChangeKind::add_drive) TRY_OK(warn_of_full_drives(state, after, facts, plan.warnings));
   if (change.kind == ChangeKind::set_class) warn_of_new_class(after, change.storage_class, plan.warnings);
   else if (next.plan.ring_changes) warn_of_few_nodes(after, {after.data_shards(), after.parity_shards()}, plan.warnings);
+  if (change.kind == ChangeKind::weigh_drive) TRY_OK(check_shares(state, after, facts));
+  if (next.plan.ring_changes) {
+    const bool is_class = change.kind == ChangeKind::set_class;
+    const erasure::Profile code = is_class ? cluster::classes_of(after).at(change.storage_class) : next.plan.profile_after;
+    TRY_OK(warn_of_spread(state, next.state, facts, plan.warnings));
+    TRY_OK(warn_of_unequal_drives(after, code, facts, plan.warnings));
+  }
   warn_of_class(next.plan, facts, facts.capacity_of(state), plan.warnings);
   plan.id = plan_id(change, facts.version);
   plan.summary = next.plan.summary;

@@ -24,6 +24,7 @@ struct PlanFacts {
   std::vector<RaftGroupView> groups;
   std::vector<std::uint32_t> unknown_groups;  // whose members nobody tells
   std::vector<std::string> classes_in_use;    // for remove_class
+  std::vector<erasure::Profile> stored_codes;  // as far as the census knows
 };
 
 struct PlannedChange {
@@ -34,6 +35,6 @@ struct PlannedChange {
 // `fresh` is the drive that add_drive and replace_drive bring. denied when the data would not fit any more, and
 // when a drain would leave the metadata fewer voters, unless the change allows that.
 Result<PlannedChange> plan_change(const metadata::ClusterState& state, const Change& change,
-                                  std::optional<metadata::DriveInfo> fresh, const PlanFacts& facts);
+                                  std::optional<metadata::DriveInfo> fresh, PlanFacts facts);
 
 }  // namespace gabion::serve

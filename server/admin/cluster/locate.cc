@@ -34,10 +34,11 @@ task<doc::ShardState> probe_drive(const ShardSearch& search, std::size_t drive, 
   co_return found.error().code == Errc::not_found ? doc::ShardState::missing : doc::ShardState::unreachable;
 }
 
-task<doc::LocatedShard> locate_shard(const ShardSearch& search, chunkserver::ShardKey key) {
+task<doc::LocatedShard> locate_shard(const ShardSearch& search, gateway::data::BlockRef block, unsigned shard) {
+  const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
   doc::LocatedShard out;
   out.index = key.index;
-  const auto home = search.view.home(key.block, key.index);
+  const auto home = search.view.home(block, shard);
   if (home) {
     out.drive = search.drive_name(*home);
     out.state = co_await probe_drive(search, *home, key);
@@ -66,7 +67,7 @@ task<void> locate_shards(const ShardSearch& search, gateway::data::BlockRef bloc
   std::vector<task<doc::LocatedShard>> searches;
   searches.reserve(layout.shards());
   for (unsigned i = 0; i < layout.shards(); ++i) {
-    searches.push_back(locate_shard(search, {block.id, static_cast<std::uint8_t>(i)}));
+    searches.push_back(locate_shard(search, block, i));
   }
   out.shards = co_await gather(std::move(searches));
 }

@@ -31,6 +31,7 @@ DriveReport drive_report(const metadata::cluster::DriveReport& heard, const std:
   out.id = DriveId::from_raw(heard.id()).value_or(DriveId{});
   out.up = !heard.failed();
   out.capacity = heard.total_bytes() / drives;
+  out.size = heard.total_bytes();
   out.used = heard.shard_bytes();
   out.available = heard.available_bytes() / drives;
   out.full = heard.total_bytes() != 0 && heard.available_bytes() < kDriveFullBelow;

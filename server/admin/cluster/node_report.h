@@ -21,6 +21,7 @@ struct DriveReport {
   std::string device, machine;  // as in DriveView
   WallMicros garbage_since = 0;  // the oldest that its segments have; 0: none
   WallMicros erase_by = 0;       // when that will be gone at the latest
+  std::uint64_t size = 0;        // of the whole file system
 };
 
 struct JobReport {

@@ -8,6 +8,7 @@
 #include "metadata/cluster/each_group.h"
 #include "metadata/level.h"
 #include "metadata/tiers.h"
+#include "server/admin/health/redundancy.h"
 
 namespace gabion::serve {
 namespace {
@@ -19,27 +20,11 @@ constexpr Duration kSurveyStepTime = std::chrono::seconds(2);
 constexpr std::size_t kSurveyPage = 1000;
 constexpr std::size_t kSurveyedManifestsMax = 1000;
 constexpr std::size_t kSurveyedRepairsMax = 8000;
+constexpr std::size_t kBlocksSoughtAtOnce = 32;
 
 Context survey_step(const SurveySources& sources, Context ctx) {
   ctx.deadline = std::min(ctx.deadline, sources.clock.now() + kSurveyStepTime);
   return ctx;
-}
-
-// A small store is counted on the spot, so that its status never waits for the background scan.
-task<std::optional<CensusRecord>> best_census(const SurveySources& sources, Context ctx, const metadata::ClusterState& state,
-                                              bool all_led) {
-  std::optional<CensusRecord> census;
-  const auto stored = co_await sources.records.read<CensusRecord>(ctx, std::string(gateway::data::kCensusRecord));
-  if (stored && !stored->empty() && gateway::data::census_covers(stored->front().value, state)) census = stored->front().value;
-  if (!all_led) co_return census;
-  if (census && gateway::data::census_is_current(*census, state)) {
-    const auto weak = gateway::data::underprotected_bytes(*census, state);
-    if (weak && *weak == 0) co_return census;
-  }
-  const auto is_small = [](std::size_t manifests) { return manifests <= kSurveyedManifestsMax; };
-  auto fresh = co_await gateway::data::take_census(sources.metadata, ctx, state, sources.destroyed, is_small);
-  if (fresh) census = *std::move(fresh);
-  co_return census;
 }
 
 task<Result<void>> add_class_bytes(metadata::Metadata& metadata, Context ctx, metadata::GroupId group, ClassBytes& out) {
@@ -97,6 +82,8 @@ task<Result<void>> add_repairs(metadata::Metadata& metadata, Context ctx, metada
     for (const metadata::RepairIntent& intent : page) {
       PendingRepair& repair = out.emplace_back();
       repair.block = BlockId::from_raw(intent.block()).value_or(BlockId{});
+      repair.group = group;
+      repair.manifest = intent.manifest();
       for (const std::uint32_t shard : intent.shards()) repair.shards |= shard < 64 ? std::uint64_t{1} << shard : 0;
     }
     if (out.size() > kSurveyedRepairsMax) co_return Error(Errc::too_large, "too many repairs are pending");
@@ -109,6 +96,29 @@ task<Result<std::vector<PendingRepair>>> pending_repairs(metadata::Metadata& met
   const metadata::cluster::GroupStep add = [&](metadata::GroupId group) { return add_repairs(metadata, ctx, group, out); };
   CO_CHECK(co_await metadata::cluster::for_each_group(std::move(groups), add));
   co_return out;
+}
+
+// False: not all were examined in time.
+task<bool> seek_doubtful_blocks(const SurveySources& sources, Context ctx, ClusterView& view) {
+  const std::vector<std::size_t> doubtful = doubtful_repairs(view);
+  for (std::size_t first = 0; first < doubtful.size(); first += kBlocksSoughtAtOnce) {
+    const auto batch = std::span(doubtful).subspan(first, std::min(kBlocksSoughtAtOnce, doubtful.size() - first));
+    std::vector<task<Result<gateway::data::BlockHolders>>> searches;
+    for (const std::size_t position : batch) searches.push_back(sources.find_holders(ctx, view.stored.repairs[position]));
+    auto found = co_await gather(std::move(searches));
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+      PendingRepair& repair = view.stored.repairs[batch[i]];
+      if (found[i]) {
+        repair.needed = found[i]->needed;
+        repair.holders = std::move(found[i]->drives);
+      } else if (found[i].error().code == Errc::not_found) {
+        repair.shards = 0;
+      } else {
+        co_return false;
+      }
+    }
+  }
+  co_return true;
 }
 
 task<Result<void>> survey_lost(gateway::data::HealthRecords& records, Context ctx, StoredView& stored) {
@@ -158,21 +168,36 @@ task<Result<void>> survey_scrub(gateway::data::HealthRecords& records, Context c
 
 }  // namespace
 
+// A small store is counted on the spot, so that its status never waits for the background scan.
+task<std::optional<CensusRecord>> survey_census(SurveySources sources, Context ctx, const metadata::ClusterState& state,
+                                                bool all_led) {
+  ctx = survey_step(sources, ctx);
+  std::optional<CensusRecord> census;
+  const auto stored = co_await sources.records.read<CensusRecord>(ctx, std::string(gateway::data::kCensusRecord));
+  if (stored && !stored->empty() && gateway::data::census_covers(stored->front().value, state)) census = stored->front().value;
+  if (!all_led) co_return census;
+  if (census && gateway::data::census_is_current(*census, state)) {
+    const auto weak = gateway::data::underprotected_bytes(*census, state);
+    if (weak && *weak == 0) co_return census;
+  }
+  const auto is_small = [](std::size_t manifests) { return manifests <= kSurveyedManifestsMax; };
+  auto fresh = co_await gateway::data::take_census(sources.metadata, ctx, state, sources.destroyed, is_small);
+  if (fresh) census = *std::move(fresh);
+  co_return census;
+}
+
 task<Result<void>> survey_stored(SurveySources sources, Context ctx, const metadata::ClusterState& state, ClusterView& view) {
   StoredView& stored = view.stored;
   stored.may_reencode = state.level() >= metadata::kLevelBoundRows;
+  stored.may_add_tables = state.level() >= metadata::kLevelRingWidths;
   CO_CHECK(co_await survey_lost(sources.records, ctx, stored));
   CO_CHECK(co_await survey_scrub(sources.records, ctx, view));
   if (state.ring().empty()) co_return Result<void>();
-  CO_TRY(stored.rings.emplace_back(), ring::Ring::decode(state.ring()));
-  for (const std::string& encoded : state.previous_rings()) {
-    CO_TRY(stored.rings.emplace_back(), ring::Ring::decode(encoded));
-  }
   // A group without a leader would only be waited for.
   const bool all_led = std::none_of(view.groups.begin(), view.groups.end(), [](const RaftGroupView& group) {
     return group.group != metadata::kRootGroup && group.leader == NodeId{};
   });
-  const auto census = co_await best_census(sources, survey_step(sources, ctx), state, all_led);
+  const auto census = co_await survey_census(sources, ctx, state, all_led);
   stored.counted = census.has_value();
   Result<ClassBytes> in_use = Error(Errc::unavailable, "a group has no leader");
   if (all_led) {
@@ -186,6 +211,9 @@ task<Result<void>> survey_stored(SurveySources sources, Context ctx, const metad
     for (const auto& [name, profile] : metadata::cluster::classes_of(state)) in_use->emplace(name, 0);
   }
   stored.codings = coding_views(state, stored.rings.front(), census.value_or(CensusRecord()), *std::move(in_use));
+  if (stored.repairs_known && sources.find_holders) {
+    stored.repairs_known = co_await seek_doubtful_blocks(sources, survey_step(sources, ctx), view);
+  }
   co_return Result<void>();
 }
 

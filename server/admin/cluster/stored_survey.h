@@ -4,9 +4,12 @@
 #pragma once
 
 #include "maintenance/census.h"
+#include "maintenance/missing_shards.h"
 #include "server/admin/cluster_view.h"
 
 namespace gabion::serve {
+
+using FindHolders = std::function<task<Result<gateway::data::BlockHolders>>(Context, PendingRepair)>;
 
 // All of it outlives the survey.
 struct SurveySources {
@@ -14,9 +17,14 @@ struct SurveySources {
   gateway::data::HealthRecords& records;
   Clock& clock;
   gateway::data::KeyDestroyed destroyed;
+  FindHolders find_holders;  // empty: the drives cannot be asked
 };
 
-// Fills in `view.stored` and the findings of the latest scrub. The rest of `view` has been made from `state`.
+// A census that covers everything stored; nullopt: there is none yet. `all_led`: every metadata group has a leader.
+task<std::optional<gateway::data::CensusRecord>> survey_census(SurveySources sources, Context ctx,
+                                                               const metadata::ClusterState& state, bool all_led);
+
+// Fills in `view.stored` and the findings of the latest scrub. Its rings and the rest of `view` have been made from `state`.
 task<Result<void>> survey_stored(SurveySources sources, Context ctx, const metadata::ClusterState& state, ClusterView& view);
 
 }  // namespace gabion::serve

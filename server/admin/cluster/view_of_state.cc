@@ -87,6 +87,7 @@ DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info,
   out.draining = info.draining() || (node != nullptr && node->draining());
   out.out = info.out() || (node != nullptr && node->out());
   out.weight = info.weight();
+  out.fixed_weight = info.fixed_weight();
   // Earlier releases did not record a replacement. A later drive of the same name shows it.
   const auto newest = std::find_if(state.drives().rbegin(), state.drives().rend(), [&](const metadata::DriveInfo& d) {
     return cluster::drive_name(d) == cluster::drive_name(info);
@@ -186,6 +187,7 @@ JobView job_view(const metadata::Job& job, const std::vector<NodeReport>& report
 Result<void> add_ring(const ClusterState& state, ClusterView& view) {
   if (state.ring().empty()) return {};
   TRY(const ring::Ring ring, ring::Ring::decode(state.ring()));
+  view.stored.rings.push_back(ring);
   view.ring.epoch = ring.epoch();
   view.ring.partitions = ring.partitions();
   view.ring.width = ring.width();
@@ -203,6 +205,7 @@ Result<void> add_ring(const ClusterState& state, ClusterView& view) {
   for (const std::string& encoded : state.previous_rings()) {
     TRY(const ring::Ring previous, ring::Ring::decode(encoded));
     view.ring.previous_epochs.push_back(previous.epoch());
+    view.stored.rings.push_back(previous);
   }
   return {};
 }

@@ -134,7 +134,8 @@ void integrity_problems(const ClusterView& view, std::vector<Problem>& out) {
     out.push_back({Health::error, "METADATA_MISMATCH",
                    fmt::format("the metadata store of {} returned {} rows that belong to other keys; none was used",
                                to_string(node.id), node.foreign_rows),
-                   "check the node's memory and drives, restart it, and run: gabion admin scrub start --deep"});
+                   "check the node's memory and drives, restart it, and run: gabion admin scrub start --deep; "
+                   "then: gabion admin health acknowledge METADATA_MISMATCH"});
   }
 }
 
@@ -155,8 +156,8 @@ void audit_problems(const ClusterView& view, std::vector<Problem>& out) {
     }
     if (node.audit_lost != 0) {
       out.push_back({Health::warn, "AUDIT_LOST",
-                     fmt::format("{} has lost {} audit records since it started", to_string(node.id), node.audit_lost),
-                     "see: gabion admin audit status; once the log is written again, a restart ends this warning"});
+                     fmt::format("{} has lost {} audit records", to_string(node.id), node.audit_lost),
+                     "once the log is written again: gabion admin health acknowledge AUDIT_LOST"});
     }
   }
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "common/text.h"
+#include "maintenance/coding.h"
 #include "server/admin/health/redundancy.h"
 
 namespace gabion::serve {
@@ -77,6 +78,49 @@ void underprotection_problems(const ClusterView& view, const Redundancy& redunda
   }
 }
 
+// Copies are left out: they lie within the row of their code, and survive whatever it does.
+void spread_problems(const ClusterView& view, std::vector<Problem>& out) {
+  if (view.stored.rings.empty()) return;
+  const ring::Ring& current = view.stored.rings.front();
+  for (const CodingView& coding : view.stored.codings) {
+    const ring::Spread spread = gateway::data::Coding{coding.profile}.spread();
+    if (coding.copies || coding.underprotected) continue;
+    const ring::Tolerance now = ring::FailureModel(current).of_all_partitions(spread), best = ring::achievable(current, spread);
+    if (now >= best) continue;
+    out.push_back({Health::warn, "DATA_POORLY_SPREAD",
+                   fmt::format("{} as {} {}; spread well over these nodes, it {}", coding.storage_class, coding_text(coding),
+                               tolerance_text(now), tolerance_text(best)),
+                   view.stored.may_add_tables ? "move it: gabion admin ring rebalance"
+                                              : "first: gabion admin upgrade finish; then: gabion admin ring rebalance"});
+  }
+}
+
+// Until a rebalance ends, data may still lie where an older ring put it.
+void older_ring_problems(const ClusterView& view, std::vector<Problem>& out) {
+  const auto job = std::ranges::find(view.jobs.rbegin(), view.jobs.rend(), JobKind::rebalance, &JobView::kind);
+  if (job == view.jobs.rend() || job->state != JobState::running || view.stored.rings.size() < 2) return;
+  const std::string action = fmt::format("wait for it: gabion admin job watch J-{}", job->id);
+  const ring::Ring& oldest = view.stored.rings.back();
+  for (const DriveView& drive : view.drives) {
+    const auto had_places = [&](const ring::Drive& each) { return each.id == drive.id && each.weight > 0; };
+    if (!drive.replaced || std::ranges::none_of(oldest.drives(), had_places)) continue;
+    out.push_back(
+        {Health::warn, "DRIVE_INCOMPLETE",
+         fmt::format("the shards of the replaced drive of {} at {} are being rebuilt", to_string(drive.node), drive.path),
+         action});
+  }
+  for (const CodingView& coding : view.stored.codings) {
+    const ring::Spread spread = gateway::data::Coding{coding.profile}.spread();
+    if (coding.copies || coding.underprotected || coding.bytes == 0 || spread.width > oldest.width()) continue;
+    const ring::Tolerance was = ring::FailureModel(oldest).of_all_partitions(spread);
+    if (was >= ring::FailureModel(view.stored.rings.front()).of_all_partitions(spread)) continue;
+    out.push_back({Health::warn, "DATA_POORLY_SPREAD",
+                   fmt::format("{} as {} is being spread over more nodes; until then it {}", coding.storage_class,
+                               coding_text(coding), tolerance_text(was)),
+                   action});
+  }
+}
+
 // A node that started with one drive keeps the metadata there, however many drives protect the blocks by now.
 void metadata_copy_problems(const ClusterView& view, const Redundancy& redundancy, std::vector<Problem>& out) {
   if (view.nodes.size() != 1 || view.nodes.front().metadata_copies != 1 || redundancy.data.drives < 1) return;
@@ -97,6 +141,8 @@ void data_problems(const ClusterView& view, std::vector<Problem>& out) {
   unavailable_data_problems(view, redundancy, out);
   lost_object_problems(view.stored, out);
   underprotection_problems(view, redundancy, out);
+  spread_problems(view, out);
+  older_ring_problems(view, out);
   metadata_copy_problems(view, redundancy, out);
 }
 

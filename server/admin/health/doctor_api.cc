@@ -94,6 +94,9 @@ task<Result<boost::json::object>> DoctorApi::ask_leader(Context ctx, NodeId lead
 task<Result<boost::json::object>> DoctorApi::check_cluster(Context ctx) {
   ClusterSurvey survey;
   CO_TRY(survey.view, co_await needs_.control.confirmed_view(ctx));
+  CO_TRY(const auto current, co_await needs_.metadata.cluster_state(ctx));
+  CO_TRY(const auto missing, co_await missing_classes(needs_.metadata, needs_.tenants, ctx, current.state));
+  survey.view.reported.insert(survey.view.reported.end(), missing.begin(), missing.end());
   if (const auto backups = co_await needs_.backups.list(ctx)) {
     survey.backups.emplace();
     for (const backup::Backup& each : *backups) {

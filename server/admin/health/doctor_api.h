@@ -7,6 +7,7 @@
 
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_part.h"
+#include "server/admin/cluster/class_users.h"
 #include "server/admin/health/checklist.h"
 #include "server/admin/operation.h"
 
@@ -24,6 +25,8 @@ class DoctorApi final : public AdminPart {
     backup::Backups& backups;
     Clock& clock;
     std::function<doc::NodeSetup()> setup;  // of this node, without the time; thread-safe, and does not block
+    metadata::Metadata& metadata;
+    const gateway::iam::Directory& tenants;
   };
   explicit DoctorApi(Needs needs) : needs_(std::move(needs)) {}
 

@@ -59,10 +59,26 @@ task<Result<void>> EventHealth::report(Context ctx, ClusterView& view) {
           {Health::warn, "EVENTS_LOST",
            fmt::format("events for {} expired before they were delivered, most recently of the bucket {}", target,
                        status.lost_bucket()),
-           fmt::format("have the consumer list the buckets that the log of {} names, then restart that node", node)});
+           fmt::format(
+               "have the consumer list the buckets that the log of {} names; then: gabion admin health acknowledge EVENTS_LOST",
+               node)});
     }
   }
   co_return Result<void>();
+}
+
+task<Result<bool>> EventHealth::acknowledge(Context ctx, std::string code) {
+  bool any = false;
+  if (code != "EVENTS_LOST") co_return any;
+  for (const std::string& target : targets_) {
+    CO_TRY(auto records, co_await records_.read<gateway::upkeep::DeliveryStatus>(ctx, fmt::format("events/{}/status", target)));
+    if (records.empty() || records.front().value.lost_bucket().empty()) continue;
+    auto& [key, revision, status] = records.front();
+    status.clear_lost_bucket();
+    CO_CHECK(co_await records_.replace(ctx, key, revision, status.SerializeAsString()));
+    any = true;
+  }
+  co_return any;
 }
 
 }  // namespace gabion::serve

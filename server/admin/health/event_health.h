@@ -15,6 +15,7 @@ class EventHealth final : public AdminPart {
   bool serves(std::string_view) const override { return false; }
   task<Result<boost::json::object>> answer(Context, std::string, std::string path, boost::json::object) override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
+  task<Result<bool>> acknowledge(Context ctx, std::string code) override;
 
  private:
   // A bucket for each target that is subscribed to and not configured.

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 #include <limits>
+#include <map>
 #include <numeric>
-#include <set>
 
 #include "maintenance/coding.h"
 #include "server/admin/health/node_health.h"
@@ -26,17 +26,33 @@ std::string why_redundancy_unknown(const ClusterView& view) {
   return view.stored.repairs_known ? "" : "not all pending repairs could be examined";
 }
 
+ring::Tolerance tolerance_of_holders(const PendingRepair& repair, const std::map<DriveId, NodeId>& up) {
+  const auto survived = [&](auto domain_of) {
+    std::map<decltype(domain_of(DriveId{})), unsigned> counts;
+    for (const DriveId& drive : repair.holders) {
+      if (up.contains(drive)) ++counts[domain_of(drive)];
+    }
+    std::vector<unsigned> held;
+    held.reserve(counts.size());
+    for (const auto& [domain, count] : counts) held.push_back(count);
+    return ring::failures_survived(std::move(held), repair.needed);
+  };
+  return {survived([&](DriveId drive) { return up.at(drive); }), survived([](DriveId drive) { return drive; })};
+}
+
 // A rebalance copies all shards of a block before it removes any, so each block is complete by at least one of the rings.
 Redundancy data_redundancy(const ClusterView& view, std::span<const NodeId> also_down) {
-  std::set<DriveId> up;
+  std::map<DriveId, NodeId> up;
   for (const DriveView& drive : view.drives) {
     if (drive.up && !drive.out && std::find(also_down.begin(), also_down.end(), drive.node) == also_down.end())
-      up.insert(drive.id);
+      up.emplace(drive.id, drive.node);
   }
   Redundancy out;
   out.unknown = why_redundancy_unknown(view);
   out.data = kUnlimitedTolerance;
   out.codings.assign(view.stored.codings.size(), kUnlimitedTolerance);
+  const std::vector<PendingRepair>& repairs = view.stored.repairs;
+  out.repairs.assign(repairs.size(), kUnlimitedTolerance);
   for (const ring::Ring& placed_by : view.stored.rings) {
     std::vector<bool> down;
     for (const ring::Drive& drive : placed_by.drives()) down.push_back(!up.contains(drive.id));
@@ -49,10 +65,15 @@ Redundancy data_redundancy(const ClusterView& view, std::span<const NodeId> also
       out.codings[i] = ring::weakest(out.codings[i], model.of_all_partitions(spread));
       out.data = ring::weakest(out.data, out.codings[i]);
       // A repair does not name the profile of its block, so it counts against each.
-      for (const PendingRepair& repair : view.stored.repairs) {
-        out.data = ring::weakest(out.data, model.of_partition(placed_by.partition_of(repair.block), spread, repair.shards));
+      for (std::size_t r = 0; r < repairs.size(); ++r) {
+        const std::uint32_t partition = placed_by.partition_of(repairs[r].block);
+        out.repairs[r] = ring::weakest(out.repairs[r], model.of_partition(partition, spread, repairs[r].shards));
       }
     }
+  }
+  for (std::size_t r = 0; r < repairs.size(); ++r) {
+    if (repairs[r].needed != 0) out.repairs[r] = tolerance_of_holders(repairs[r], up);
+    out.data = ring::weakest(out.data, out.repairs[r]);
   }
   if (out.data == kUnlimitedTolerance) out.unknown = "the cluster has no ring yet";
   return out;
@@ -87,6 +108,17 @@ Readable readable_without(const ClusterView& view, std::span<const NodeId> nodes
   const Redundancy left = data_redundancy(view, nodes);
   if (!left.data.readable()) return Readable::no;
   return left.unknown.empty() ? Readable::yes : Readable::unknown;
+}
+
+std::vector<std::size_t> doubtful_repairs(const ClusterView& view) {
+  std::vector<std::size_t> out;
+  if (view.stored.repairs.empty()) return out;
+  const Redundancy now = data_redundancy(view, {});
+  if (!all_codings_readable(now)) return out;
+  for (std::size_t r = 0; r < now.repairs.size(); ++r) {
+    if (!now.repairs[r].readable()) out.push_back(r);
+  }
+  return out;
 }
 
 Redundancy redundancy_of(const ClusterView& view) {

@@ -15,12 +15,17 @@ namespace gabion::serve {
 enum class Readable { yes, no, unknown };
 Readable readable_without(const ClusterView& view, std::span<const NodeId> nodes);
 
+// The positions of the pending repairs whose blocks the rings do not prove to be readable. A repair does not say by which ring
+// its shards are missing, nor whether they were written to other drives, so only the drives can tell.
+std::vector<std::size_t> doubtful_repairs(const ClusterView& view);
+
 struct Redundancy {
   std::string unknown;  // why the figures below cannot be trusted; empty: they can
   // Of each of ClusterView::stored.codings, by the drives that are down. Pending repairs are not considered.
   std::vector<ring::Tolerance> codings;
-  ring::Tolerance data;      // of all blocks, pending repairs included
-  ring::Tolerance metadata;  // of the quorum of every group
+  ring::Tolerance data;                  // of all blocks, pending repairs included
+  ring::Tolerance metadata;              // of the quorum of every group
+  std::vector<ring::Tolerance> repairs;  // of each of ClusterView::stored.repairs
   ring::Tolerance overall() const { return ring::weakest(data, metadata); }
 };
 Redundancy redundancy_of(const ClusterView& view);

@@ -88,7 +88,7 @@ metadata::DriveInfo ClusterNode::add_drive() {
   metadata::DriveInfo info;
   info.set_id(std::string(drive.identity.drive.raw()));
   info.set_path("/disk" + std::to_string(drives_.size()));
-  info.set_weight(100);
+  info.set_weight(1024);  // the GiB of a simulated disk
   return info;
 }
 

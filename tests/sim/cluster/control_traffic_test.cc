@@ -94,7 +94,7 @@ class ControlCluster {
         drive.set_id(std::string(DriveId::random(shared.world.rng()).raw()));
         drive.set_node(id);
         drive.set_path(fmt::format("/srv/gabion/disk{}", number));
-        drive.set_weight(100);
+        drive.set_weight(2048);  // the GiB that its node reports
       }
     }
     shared.state = metadata::cluster::with_ring({}, std::move(state), "found", {}).value().state;

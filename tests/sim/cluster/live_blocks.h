@@ -43,7 +43,7 @@ inline task<std::string> misplaced(MemoryMetadata& metadata, ring::Ring ring, st
   if (ring::quality(ring).crowded_rows != 0) co_return "a node has more shards of a block than it must";
   std::map<DriveId, std::set<chunkserver::ShardKey>> expected;
   for (const auto& block : co_await live_blocks(metadata)) {
-    const auto row = ring.row(ring.partition_of(block.id));
+    const auto row = ring.row(ring.partition_of(block.id), block.profile.total());
     const unsigned shards = gateway::data::BlockLayout(block).shards();
     if (shards > row.size()) {
       co_return fmt::format("a block of {} has more shards than a row of the ring has drives", erasure::to_string(block.profile));

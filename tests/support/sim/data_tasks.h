@@ -27,7 +27,7 @@ inline task<Result<metadata::Manifest>> turn_into_copies(gateway::data::Placemen
   const auto view = placement.view();
   std::string sealed;
   for (std::uint8_t shard = 0; shard < layout.shards(); ++shard) {
-    chunkserver::ShardStore& drive = *view->drives[*view->home(block.id, shard)].store;
+    chunkserver::ShardStore& drive = *view->drives[*view->home(block, shard)].store;
     const std::vector<chunkserver::ShardKey> keys{{block.id, shard}};
     CO_TRY(const Bytes bytes, co_await drive.read(Context(), keys.front(), 0, static_cast<std::uint32_t>(layout.shard_bytes())));
     sealed += bytes.text();
@@ -36,7 +36,7 @@ inline task<Result<metadata::Manifest>> turn_into_copies(gateway::data::Placemen
   const std::vector<Bytes> copy{Bytes::copy_of(sealed.substr(0, layout.sealed()))};
   for (std::uint8_t shard = 0; shard <= block.profile.parity; ++shard) {
     const chunkserver::ShardKey key{block.id, shard};
-    CO_CHECK(co_await view->drives[*view->home(block.id, shard)].store->put(Context(), key, copy));
+    CO_CHECK(co_await view->drives[*view->home(block, shard)].store->put(Context(), key, copy));
   }
   manifest.mutable_blocks(0)->set_copies(true);
   co_return manifest;

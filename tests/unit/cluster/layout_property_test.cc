@@ -96,9 +96,10 @@ TEST_CASE("random changes keep the state consistent, and the ring close to what 
       continue;
     }
     ++applied;
-    if (change->plan.ring_changes) {
+    // At this level only the widest code has a table: see ring_history_test.cc.
+    CHECK(ring::quality(ring_of(change->state)).crowded_rows == 0);
+    if (change->plan.ring_changes && change->plan.profile_after.total() == ring_of(change->state).width()) {
       CHECK(change->plan.movement.moved <= change->plan.movement.minimum + change->plan.places / 10);
-      CHECK(change->plan.after.crowded_rows == 0);
     }
     state = change->state;
     check_consistent(state);

@@ -182,7 +182,7 @@ TEST_CASE("a block on a drive that is down keeps the job open until the drive is
   CensusWorld w;
   w.put_as({1, 0}, "away", 300'000);
   w.lead();
-  FakeShardStore& home = *w.drives[*w.placement.view()->home(gateway::data::block_ref(w.object("away").manifest, 0, 0)->id, 0)];
+  FakeShardStore& home = *w.drives[*w.placement.view()->home(*gateway::data::block_ref(w.object("away").manifest, 0, 0), 0)];
   home.faults.down = true;
   CHECK_FALSE(w.reencode().finished);
   home.faults.down = false;

@@ -61,7 +61,7 @@ class ChangingWorld : public DataWorld {
     const auto view = placement.view();
     const gateway::data::BlockRef ref = block(id);
     for (unsigned shard = 0; shard < gateway::data::BlockLayout(ref).shards(); ++shard) {
-      if (!store_of(view->drives[*view->home(ref.id, shard)].id).has(key(ref.id, shard))) return false;
+      if (!store_of(view->drives[*view->home(ref, shard)].id).has(key(ref.id, shard))) return false;
     }
     return true;
   }
@@ -71,7 +71,7 @@ class ChangingWorld : public DataWorld {
     for (const auto& [id, content] : contents) {
       const gateway::data::BlockRef ref = block(id);
       for (unsigned shard = 0; shard < gateway::data::BlockLayout(ref).shards(); ++shard) {
-        const DriveId home = view->drives[*view->home(ref.id, shard)].id;
+        const DriveId home = view->drives[*view->home(ref, shard)].id;
         for (const DriveId& drive : ids) {
           if (store_of(drive).has(key(ref.id, shard)) != (drive == home)) return false;
         }

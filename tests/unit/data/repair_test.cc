@@ -268,7 +268,7 @@ TEST_CASE("when two drives are lost, blocks that had a shard on both are rebuilt
     return std::count_if(blocks.begin(), blocks.end(), [&](const BlockRef& block) {
       if (view->shards_lost(block.id) != lost) return false;
       for (unsigned shard = 0; shard < 6; ++shard) {
-        const DriveId home = view->drives[*view->home(block.id, shard)].id;
+        const DriveId home = view->drives[*view->home(block, shard)].id;
         const auto& drives = before.drives();
         const auto at = std::find_if(drives.begin(), drives.end(), [&](const ring::Drive& d) { return d.id == home; });
         if (!w.drives[static_cast<std::size_t>(at - drives.begin())]->has(w.key(block.id, shard))) return false;

@@ -38,7 +38,7 @@ struct WalkWorld : CopyWorld {
       const BlockRef ref = *block_ref(object.manifest, object.version.manifest(), 0);
       for (unsigned shard = 0; shard < BlockLayout(ref).shards(); ++shard) {
         ++expected;
-        if (!store_of(view->drives[*view->home(ref.id, shard)].id).has({ref.id, static_cast<std::uint8_t>(shard)})) return false;
+        if (!store_of(view->drives[*view->home(ref, shard)].id).has({ref.id, static_cast<std::uint8_t>(shard)})) return false;
       }
     }
     return shards() == expected;

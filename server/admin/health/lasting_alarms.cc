@@ -1,0 +1,119 @@
+#include "server/admin/health/lasting_alarms.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <array>
+
+#include "server/admin/cluster_view.h"
+#include "server/admin/json_texts.h"
+#include "server/admin/operation.h"
+
+namespace gabion::serve {
+namespace doc {
+
+struct AcknowledgeRequest {
+  std::string code;
+};
+BOOST_DESCRIBE_STRUCT(AcknowledgeRequest, (), (code))
+
+struct Acknowledged {
+  bool ended = false;  // false: health did not report it
+};
+BOOST_DESCRIBE_STRUCT(Acknowledged, (), (ended))
+
+}  // namespace doc
+
+namespace {
+
+using gateway::data::NodeAlarms;
+
+constexpr const char* kAlarmRecords = "health/alarms/";
+constexpr Duration kAlarmPoll = std::chrono::seconds(1);
+constexpr Duration kAlarmRecordTime = std::chrono::seconds(3);
+constexpr std::array<std::string_view, 3> kLastingCodes = {"AUDIT_LOST", "EVENTS_LOST", "METADATA_MISMATCH"};
+
+struct AlarmRoute {
+  AdminOperation operation;
+};
+
+constexpr std::array kAlarmRoutes = {AlarmRoute{http_post<doc::Acknowledged, doc::AcknowledgeRequest>(
+    "health/acknowledge", "AcknowledgeProblem", "End a health problem that reports a past loss.")}};
+
+}  // namespace
+
+LastingAlarms::LastingAlarms(Needs needs)
+    : needs_(std::move(needs)), records_(needs_.metadata, kAlarmRecords), background_(needs_.clock, kAlarmPoll) {}
+
+void LastingAlarms::start(const Executor& executor) {
+  background_.start(executor, [this] { return record(); });
+}
+
+task<void> LastingAlarms::stop() {
+  co_await background_.stop();
+  co_await record();
+}
+
+// After a failure the next cycle tries again. A commit of unknown outcome may thus count twice, which hides nothing.
+task<void> LastingAlarms::record() {
+  const NodeAlarms now = needs_.counted();
+  const std::uint64_t audit = now.audit_lost() - recorded_.audit_lost(), rows = now.foreign_rows() - recorded_.foreign_rows();
+  if ((audit == 0 && rows == 0) || !needs_.has_level()) co_return;
+  Context ctx;
+  ctx.deadline = needs_.clock.now() + kAlarmRecordTime;
+  const std::string key = fmt::format("{}{:010}", kAlarmRecords, now.node());
+  const auto stored = co_await records_.read<NodeAlarms>(ctx, key);
+  if (!stored) co_return;
+  NodeAlarms sum = stored->empty() ? NodeAlarms() : stored->front().value;
+  sum.set_node(now.node());
+  sum.set_audit_lost(sum.audit_lost() + audit);
+  sum.set_foreign_rows(sum.foreign_rows() + rows);
+  if (co_await records_.replace(ctx, key, stored->empty() ? 0 : stored->front().revision, sum.SerializeAsString()))
+    recorded_ = now;
+}
+
+std::vector<AdminOperation> LastingAlarms::operations() { return operations_of(kAlarmRoutes); }
+
+bool LastingAlarms::serves(std::string_view path) const { return path == "/admin/v1/health/acknowledge"; }
+
+task<Result<boost::json::object>> LastingAlarms::answer(Context ctx, std::string method, std::string path,
+                                                        boost::json::object body) {
+  CO_TRY(const auto found, find_route(kAlarmRoutes, method, path));
+  CO_CHECK(check_body(found.route->operation, body));
+  CO_TRY(const std::string code, text_in(body, "code"));
+  if (std::ranges::count(kLastingCodes, code) == 0) {
+    co_return Error(Errc::invalid, fmt::format("only {} can be acknowledged; every other problem ends with its cause",
+                                               fmt::join(kLastingCodes, ", ")));
+  }
+  CO_TRY(const bool ended, co_await needs_.parts.acknowledge(ctx, code));
+  co_return doc::write(doc::Acknowledged{ended});
+}
+
+task<Result<void>> LastingAlarms::report(Context ctx, ClusterView& view) {
+  if (!needs_.has_level()) co_return Result<void>();
+  CO_TRY(const auto stored, co_await records_.read<NodeAlarms>(ctx, kAlarmRecords));
+  for (NodeView& node : view.nodes) {
+    const auto own = std::ranges::find(stored, node.id, [](const auto& each) { return NodeId{each.value.node()}; });
+    if (own == stored.end()) continue;  // the heartbeat stands until the node has recorded it
+    node.audit_lost = own->value.audit_lost();
+    node.foreign_rows = own->value.foreign_rows();
+  }
+  co_return Result<void>();
+}
+
+task<Result<bool>> LastingAlarms::acknowledge(Context ctx, std::string code) {
+  const bool is_audit = code == "AUDIT_LOST";
+  if (!is_audit && code != "METADATA_MISMATCH") co_return false;
+  if (!needs_.has_level()) co_return Error(Errc::denied, "this needs a finished upgrade: gabion admin upgrade finish");
+  CO_TRY(auto stored, co_await records_.read<NodeAlarms>(ctx, kAlarmRecords));
+  bool any = false;
+  for (auto& [key, revision, alarms] : stored) {
+    if ((is_audit ? alarms.audit_lost() : alarms.foreign_rows()) == 0) continue;
+    is_audit ? alarms.clear_audit_lost() : alarms.clear_foreign_rows();
+    CO_CHECK(co_await records_.replace(ctx, key, revision, alarms.SerializeAsString()));
+    any = true;
+  }
+  co_return any;
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,43 @@
+// Makes AUDIT_LOST and METADATA_MISMATCH outlive a restart, and has the route that ends them. Each node adds what its counters
+// gain to a record of group 0. Below feature level 3, health shows the counters of the heartbeats. Thread-safe. What it is given
+// outlives it; call stop() before destruction.
+#pragma once
+
+#include "common/background.h"
+#include "maintenance/health_records.h"
+#include "server/admin/admin_part.h"
+
+namespace gabion::serve {
+
+struct AdminOperation;
+
+class LastingAlarms final : public AdminPart {
+ public:
+  struct Needs {
+    metadata::Metadata& metadata;
+    Clock& clock;
+    const AdminParts& parts;
+    std::function<bool()> has_level;
+    std::function<gateway::data::NodeAlarms()> counted;  // by this node since it started
+  };
+  explicit LastingAlarms(Needs needs);
+
+  void start(const Executor& executor);
+  task<void> stop();
+
+  static std::vector<AdminOperation> operations();
+  bool serves(std::string_view path) const override;
+  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  task<Result<void>> report(Context ctx, ClusterView& view) override;
+  task<Result<bool>> acknowledge(Context ctx, std::string code) override;
+
+ private:
+  task<void> record();
+
+  const Needs needs_;
+  gateway::data::HealthRecords records_;
+  gateway::data::Background background_;
+  gateway::data::NodeAlarms recorded_;  // of `counted`; used by record() alone
+};
+
+}  // namespace gabion::serve
