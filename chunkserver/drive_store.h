@@ -15,6 +15,7 @@
 #include <memory>
 
 #include "chunkserver/compactor.h"
+#include "chunkserver/drive_check.h"
 #include "chunkserver/drive_options.h"
 #include "chunkserver/drive_writer.h"
 #include "chunkserver/identity.h"
@@ -27,7 +28,7 @@
 
 namespace gabion::chunkserver {
 
-class DriveStore final : public ShardStore {
+class DriveStore final : public ShardStore, public CheckableDrive {
  public:
   // Brings the index up to date and is ready. Removes nothing. Any error means the drive cannot be used now: a segment
   // that cannot be opened or read, a newer format, no segments directory.
@@ -50,8 +51,10 @@ class DriveStore final : public ShardStore {
   task<Result<ShardPage>> list(Context ctx, ShardKey from, std::size_t limit) override;
   task<Result<DriveStatus>> status(Context ctx) override;
 
-  // Reads every cell of a shard from the drive, for scrub. corrupt names what is bad; not_found.
-  task<Result<void>> verify(Context ctx, ShardKey key);
+  DriveCheck begin_check() const override;
+  task<Result<DriveCheck>> continue_check(Context ctx, DriveCheck check, std::size_t bytes) override;
+  task<Result<std::vector<CheckedShard>>> list_checked(Context ctx, DriveCheck check, ShardKey from, std::size_t limit) override;
+  task<Result<void>> verify(Context ctx, ShardKey key) override;
 
   // Compares the next `limit` segments with their files, starting over after the last. If one with live shards is missing or cut
   // short, the index is rebuilt. One call at a time.
@@ -101,6 +104,7 @@ class DriveStore final : public ShardStore {
   Result<std::shared_ptr<File>> segment_file(SegmentNumber number, ReadMode mode);
   DriveStatus status_now();
   bool find_lost_segment(std::size_t limit);
+  DriveCheck continue_check_now(DriveCheck check, std::size_t bytes);
   task<void> compact_in_background();
   task<Result<bool>> compact_alone(bool all = false);
 

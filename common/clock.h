@@ -29,6 +29,8 @@ class Clock {
   // For every decision to delete, unlock or renew something for its age. It is behind wall() while a jump of the wall clock is
   // not confirmed: see time_judge.h.
   virtual WallMicros believed() const { return wall(); }
+  // How many microseconds wall() is behind the time that is known to have come.
+  virtual WallMicros behind() const { return 0; }
 #ifndef _WIN32
   // Resumes on the caller's executor after `duration`. Returns early only when the task is cancelled.
   virtual task<void> sleep(Duration duration) = 0;

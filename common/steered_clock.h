@@ -19,6 +19,7 @@ class SteeredClock final : public Clock {
   TimePoint now() const override { return machine_.now(); }
   WallMicros wall() const override { return machine_.wall() - static_cast<WallMicros>(ahead_.load()); }
   WallMicros believed() const override { return judge_.believed(reading()); }
+  WallMicros behind() const override { return judge_.behind(reading()); }
   task<void> sleep(Duration duration) override { return machine_.sleep(duration); }
   task<void> wait(std::shared_ptr<Event> event, Duration duration) override { return machine_.wait(std::move(event), duration); }
   // The machine's wall time is so many microseconds ahead of the cluster's.

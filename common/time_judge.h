@@ -1,6 +1,7 @@
 // TimeJudge decides which time is believed, for everything that is deleted or unlocked for its age. It keeps a reference time
 // that advances with the monotonic clock. A wall clock that is more than a day ahead of the reference is not believed. The
-// reference follows the wall clock only by as much as has lasted for a day, so small steps do not add up. Thread-safe.
+// reference follows the wall clock only by as much as has lasted for a day, so small steps do not add up. It follows a clock
+// that went back only as far as clocks drift. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -9,6 +10,7 @@
 #include <mutex>
 
 #include "common/clock.h"
+#include "common/result.h"
 
 namespace gabion {
 
@@ -36,6 +38,7 @@ class TimeJudge {
   WallMicros believed(Reading reading) const;
   // How far the wall clock is ahead of the reference, or behind it; 0 if that is at most a day.
   std::int64_t jump(Reading reading) const;
+  WallMicros behind(Reading reading) const;
   Memory memory(Reading reading) const;
 
  private:
@@ -49,5 +52,13 @@ class TimeJudge {
   TimePoint since_;
   std::int64_t lasting_offset_ = 0;  // the one nearest to 0 since then
 };
+
+// Clock::behind(), or 0 if that is at most a day.
+WallMicros jumped_back(const Clock& clock);
+// The time to store with something that will expire by its age: the wall clock's, unless that has jumped back.
+inline WallMicros time_to_store(const Clock& clock) { return clock.wall() + jumped_back(clock); }
+// When a period begins that must not end early. unavailable while the clock has jumped back: the reference lacks the time for
+// which the node was off, and may itself be years ahead.
+Result<WallMicros> start_of_retention(const Clock& clock);
 
 }  // namespace gabion

@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::uint32_t kDescribedPerPage = 64;  // each is a random read of a manifest
 constexpr std::uint32_t kBlockIdsPerPage = 1024;
+constexpr std::size_t kBlockCodeSize = 3;  // in BlockPage.codes
 constexpr std::size_t kScannedPerPage = 256;
 
 }  // namespace
@@ -37,10 +38,16 @@ task<Result<BlockWalk::Page>> BlockWalk::next(Context ctx) {
   return source_ == Source::manifests ? scan_manifests(ctx) : scan_queue(ctx);
 }
 
-Result<void> BlockWalk::add_id(std::string_view raw, Page& page) const {
+Result<void> BlockWalk::add_id(std::string_view raw, Page& page, std::string_view code) const {
   const auto id = BlockId::from_raw(raw);
   if (!id) return Error(Errc::corrupt, "the metadata has a block with an invalid ID");
-  if (is_in_ranges(ranges_, *id)) page.found.emplace_back().block.id = *id;
+  if (!is_in_ranges(ranges_, *id)) return {};
+  Found& found = page.found.emplace_back();
+  found.block.id = *id;
+  found.has_code = code.size() == kBlockCodeSize && code[0] != 0;
+  if (!found.has_code) return {};
+  found.block.profile = {static_cast<std::uint8_t>(code[0]), static_cast<std::uint8_t>(code[1])};
+  found.block.copies = code[2] != 0;
   return {};
 }
 
@@ -63,7 +70,11 @@ task<Result<BlockWalk::Page>> BlockWalk::read_index(Context ctx) {
   }
   if (!covered_) covered_ = read->newest_manifest();
   Page page;
-  for (const std::string& id : read->ids()) CO_CHECK(add_id(id, page));
+  std::string_view codes = read->codes();
+  for (const std::string& id : read->ids()) {
+    CO_CHECK(add_id(id, page, codes.substr(0, kBlockCodeSize)));
+    codes.remove_prefix(std::min(codes.size(), kBlockCodeSize));
+  }
   for (const metadata::BlockPage::Described& each : read->blocks()) {
     if (each.excerpt().blocks_size() != 1) co_return Error(Errc::corrupt, "the block index sent an entry without a block");
     auto block = block_ref(each.excerpt(), each.manifest(), 0);

@@ -17,7 +17,7 @@ namespace gabion::gateway::data {
 struct BlockQuery {
   enum class Kind {
     live,        // the blocks of manifests
-    estimate,    // only their ids, which is cheaper. Blocks of the GC queue may be among them
+    estimate,    // only their ids and codes, which is cheaper. Blocks of the GC queue may be among them
     referenced,  // the ids of the blocks of manifests and of the GC queue
   };
   Kind kind = Kind::live;
@@ -33,6 +33,7 @@ class BlockWalk {
   struct Found {
     BlockRef block;
     std::uint64_t manifest_size = 0;
+    bool has_code = false;  // of an estimate from the index: `block` has its profile
   };
   struct Page {
     std::vector<Found> found;  // may be empty before the end
@@ -56,7 +57,7 @@ class BlockWalk {
   task<Result<Page>> read_index(Context ctx);
   task<Result<Page>> scan_manifests(Context ctx);
   task<Result<Page>> scan_queue(Context ctx);
-  Result<void> add_id(std::string_view raw, Page& page) const;
+  Result<void> add_id(std::string_view raw, Page& page, std::string_view code = {}) const;
 
   metadata::Metadata& metadata_;
   const metadata::GroupId group_;

@@ -58,6 +58,7 @@ task<void> Collector::cycle() {
 
 task<Result<std::uint64_t>> Collector::run_once(Context ctx) {
   failures_ = {};
+  grace_timer_.begin_pass();
   if (options_.tier != 0) {
     CO_TRY(table_, co_await GroupTable::read(ctx, core_.deps.metadata));
     co_return co_await collect_groups(ctx);

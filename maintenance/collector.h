@@ -20,6 +20,7 @@
 #include "common/background.h"
 #include "gateway/data/block_store.h"
 #include "maintenance/collector_holders.h"
+#include "maintenance/grace_timer.h"
 #include "metadata/loans.h"
 
 namespace gabion::gateway::data {
@@ -79,7 +80,7 @@ class Collector {
   // Whether an entry of the tier has to wait beyond the grace period.
   bool is_held_in_tier(const metadata::Doomed& doomed) const;
   // Adds the due entries of a page of the current group's queue. False: the round takes no more.
-  bool take_page(Pass& pass, Round& round, const std::vector<metadata::Doomed>& page) const;
+  bool take_page(Pass& pass, Round& round, const std::vector<metadata::Doomed>& page);
   // Reads the next round and decides which of its entries may be erased. Erases nothing.
   task<Result<void>> prepare_round(Context ctx, Pass& pass, Round& round);
   task<Result<void>> erase_round(Context ctx, Pass& pass, Round& round);
@@ -119,6 +120,7 @@ class Collector {
   // Used by one run_once() at a time.
   GroupTable table_;  // at its beginning
   GroupFailures failures_;
+  GraceTimer grace_timer_;
   std::map<metadata::GroupId, WallMicros> cleaned_up_at_;
   TimePoint retry_blocked_at_ = TimePoint::min();  // for entries that wait for a drive
   std::size_t commands_at_once_ = kCommandsAtOnceMin;

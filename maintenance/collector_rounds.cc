@@ -179,7 +179,7 @@ bool Collector::is_held_in_tier(const metadata::Doomed& doomed) const {
   return !tier->abandoned() && kept_until > core_.deps.clock.believed();
 }
 
-bool Collector::take_page(Pass& pass, Round& round, const std::vector<metadata::Doomed>& page) const {
+bool Collector::take_page(Pass& pass, Round& round, const std::vector<metadata::Doomed>& page) {
   const auto fills = [this](std::size_t batches, std::size_t entries, std::size_t blocks) {
     return entries >= batches * options_.batch || blocks >= batches * options_.batch * kBlocksPerEntry;
   };
@@ -193,7 +193,9 @@ bool Collector::take_page(Pass& pass, Round& round, const std::vector<metadata::
     pass.after = doomed.manifest();
     // An entry that outlived its first attempt is most likely shared. It is not read again until that can be decided.
     const bool was_tried = doomed.confirmed() && table_.was_split();
-    const WallMicros due = doomed.doomed_us() + wall_span(was_tried ? pass.shared_grace : pass.grace);
+    WallMicros since = doomed.doomed_us();
+    if (since > now) since = now - std::min(now, wall_span(grace_timer_.waited(doomed, core_.deps.clock.now())));
+    const WallMicros due = since + wall_span(was_tried ? pass.shared_grace : pass.grace);
     if (due > now || doomed.tier() != options_.tier || (doomed.tier() != 0 && is_held_in_tier(doomed))) continue;
     pass.lag_seconds = std::max(pass.lag_seconds, static_cast<std::int64_t>((now - due) / 1'000'000));
     if (pass.skip_tried && doomed.confirmed()) continue;

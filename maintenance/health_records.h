@@ -19,6 +19,8 @@ inline constexpr std::string_view kRunRecords = "health/run/";
 inline constexpr std::string_view kLostRecords = "health/lost/";
 inline constexpr std::string_view kLostOverflowRecord = "health/lost-overflow";
 inline constexpr std::string_view kScrubRecords = "health/scrub/";
+inline constexpr std::string_view kScrubPositionRecords = "health/scrub-position/";
+inline constexpr std::string_view kIndexAlarmRecord = "health/block-index";
 
 class HealthRecords {
  public:

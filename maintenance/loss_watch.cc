@@ -99,7 +99,8 @@ task<Result<void>> LossWatch::review_entry(Context ctx, Entry entry, Reread rere
     const bool unchanged =
         now ? now->version.sequence() == lost.sequence() && !core_.deps.keys.is_destroyed(now->manifest.wrapped_key())
             : is_damaged_row(now.error());
-    if (unchanged) co_return Result<void>();
+    const bool is_rewritten = now && lost.wrong_manifest() != 0 && lost.wrong_manifest() != now->version.manifest();
+    if (unchanged && !is_rewritten) co_return Result<void>();
   }
   // Also after an overwrite: an append changes the sequence and keeps the damage.
   const ObjectName name{lost.bucket_id(), lost.key(), lost.version_id()};
@@ -110,11 +111,7 @@ task<Result<void>> LossWatch::review_entry(Context ctx, Entry entry, Reread rere
     if (moved_meanwhile) co_return Result<void>();
     co_return co_await objects_.records().erase(ctx, entry.key, entry.revision);
   }
-  if (verdict.sequence == lost.sequence() && verdict.damage == lost.damage()) co_return Result<void>();
-  lost.set_sequence(verdict.sequence);
-  lost.set_size(verdict.size);
-  lost.set_damage(verdict.damage);
-  lost.set_reason(verdict.reason);
+  if (!update_finding(lost, verdict)) co_return Result<void>();
   co_return co_await objects_.records().write(ctx, entry.key, lost.SerializeAsString());
 }
 

@@ -31,6 +31,10 @@ class ObjectAttempt {
     if (object) {
       verdict_->sequence = object->version.sequence();
       verdict_->size = object->version.size();
+      if (verdict_->damage == DAMAGE_MISMATCH && !object->version.checksum().value().empty()) {
+        verdict_->wrong_manifest = object->version.manifest();
+        verdict_->etag = object->version.etag();
+      }
     }
     co_return *std::move(verdict_);
   }

@@ -27,6 +27,9 @@ struct ObjectVerdict {
   Damage damage = DAMAGE_UNAVAILABLE;  // when damaged, as the reason
   std::string reason;
   std::uint64_t sequence = 0, size = 0;
+  // See LostObject. An ETag alone proves nothing: that of an imported object need not be a hash of its bytes.
+  metadata::ManifestId wrong_manifest = 0;
+  std::string etag = {};
 };
 
 // The metadata answered, but a row is damaged or belongs to another object. It reports a manifest of the wrong size as internal.

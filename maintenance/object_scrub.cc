@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "common/crypto/crc.h"
 #include "common/crypto/digest.h"
@@ -15,6 +16,9 @@ namespace {
 
 constexpr std::size_t kVersionsScrubbedPerPage = 256;
 constexpr std::size_t kObjectsScrubbedAtOnce = 8;
+constexpr std::size_t kVersionsPerPosition = 4 * kObjectsScrubbedAtOnce;
+constexpr Duration kRenamesInterval = std::chrono::hours(1);  // journals are kept for a week
+constexpr int kRenameRoundsMax = 16;                          // at the end; each takes up what was renamed during the last
 constexpr std::size_t kLostReasonMax = 300;
 constexpr Duration kObjectScrubRetry = std::chrono::seconds(1);
 
@@ -54,46 +58,171 @@ void count_verdict(const ObjectVerdict& verdict, ScrubReport& report) {
 
 }  // namespace
 
+bool update_finding(LostObject& lost, const ObjectVerdict& verdict) {
+  const bool is_same =
+      lost.sequence() == verdict.sequence && lost.damage() == verdict.damage && lost.wrong_manifest() == verdict.wrong_manifest;
+  lost.set_sequence(verdict.sequence);
+  lost.set_size(verdict.size);
+  lost.set_damage(verdict.damage);
+  lost.set_reason(verdict.reason.substr(0, kLostReasonMax));
+  lost.set_wrong_manifest(verdict.wrong_manifest);
+  lost.set_etag(verdict.etag);
+  return !is_same;
+}
+
+void follow_lost_record(const metadata::Record& record, WrongVersions& wrong) {
+  LostObject lost;
+  if (!record.key().starts_with(kLostRecords) || !lost.ParseFromString(record.value())) return;
+  wrong.set(record.key(), lost.wrong_manifest(), lost.etag());
+}
+
+task<Result<std::vector<metadata::Bucket>>> ObjectScrubber::list_buckets(Context ctx, const Running& running) {
+  const auto list = [&] { return core_.deps.metadata.buckets(ctx); };
+  CO_TRY(auto buckets, co_await until_answered<std::vector<metadata::Bucket>>(core_.deps.clock, running.what.may_continue, list));
+  std::ranges::sort(buckets, {}, &metadata::Bucket::id);
+  co_return buckets;
+}
+
 task<Result<void>> ObjectScrubber::scan(Context ctx, Scan what, ScrubReport& report) {
   Running running{std::move(what), report, {}, {}};
-  const auto list = [&] { return core_.deps.metadata.buckets(ctx); };
-  CO_TRY(const auto buckets,
-         co_await until_answered<std::vector<metadata::Bucket>>(core_.deps.clock, running.what.may_continue, list));
+  ObjectScanPosition& position = running.what.from;
+  CO_CHECK(co_await follow_renames(ctx, running));
+  TimePoint renames_due = core_.deps.clock.now() + kRenamesInterval;
+  CO_TRY(const auto buckets, co_await list_buckets(ctx, running));
   for (const metadata::Bucket& bucket : buckets) {
+    if (bucket.id() < position.bucket()) continue;
+    if (bucket.id() != position.bucket()) position.clear_after_key();
+    position.set_bucket(bucket.id());
     running.bucket = bucket;
-    CO_CHECK(co_await scan_bucket(ctx, running));
+    CO_CHECK(co_await scan_bucket(ctx, running, renames_due));
+  }
+  for (int round = 0; round < kRenameRoundsMax; ++round) {
+    running.met_gone = false;
+    CO_CHECK(co_await follow_renames(ctx, running));
+    if (!running.met_gone) co_return Result<void>();
+  }
+  LOG(warn, "scrub", "objects keep being renamed; the next scrub verifies the last of them");
+  co_return Result<void>();
+}
+
+task<Result<void>> ObjectScrubber::scan_bucket(Context ctx, Running& running, TimePoint& renames_due) {
+  metadata::ListVersionsRequest request;
+  request.key_marker = running.what.from.after_key();
+  for (bool more = true; more;) {
+    CO_TRY(more, co_await scan_page(ctx, running, request, true));
+    if (core_.deps.clock.now() < renames_due) continue;
+    CO_CHECK(co_await follow_renames(ctx, running));
+    renames_due = core_.deps.clock.now() + kRenamesInterval;
   }
   co_return Result<void>();
 }
 
-task<Result<void>> ObjectScrubber::scan_bucket(Context ctx, Running& running) {
-  metadata::ListVersionsRequest request;
+task<Result<bool>> ObjectScrubber::scan_page(Context ctx, Running& running, metadata::ListVersionsRequest& request,
+                                             bool advances) {
+  Scan& what = running.what;
+  const bool deep = what.manifests == nullptr;
+  if (!deep && running.overflowed) co_return false;
   request.bucket = running.bucket.id();
   request.limit = kVersionsScrubbedPerPage;
   const auto list = [&] { return core_.deps.metadata.list_versions(ctx, request); };
-  const bool deep = running.what.manifests == nullptr;
-  while (deep || !running.overflowed) {
-    auto page = co_await until_answered<metadata::VersionPage>(core_.deps.clock, running.what.may_continue, list);
-    if (!page && page.error().code == Errc::not_found) break;  // the bucket was deleted
-    if (!page && page.error().code == Errc::corrupt) {
-      LOG(error, "scrub", "cannot list the rest of a bucket", field("bucket", running.bucket.name()),
-          field("after", request.key_marker), field("error", page.error().message));
-      running.report.set_failed_listings(running.report.failed_listings() + 1);
-      break;
-    }
-    if (!page) co_return page.error();
-    for (metadata::ListedVersion& version : page->versions) {
-      if (version.delete_marker || !running.what.share.owns_number(crc32c(0, as_bytes(version.key)))) continue;
-      if (deep || version.size > kInlineMax) running.queue.push_back(std::move(version));
-    }
-    std::vector<task<Result<void>>> lanes;
-    lanes.reserve(kObjectsScrubbedAtOnce);
-    for (std::size_t i = 0; i < kObjectsScrubbedAtOnce; ++i) lanes.push_back(work_on_queue(ctx, running));
-    for (const Result<void>& lane : co_await gather(std::move(lanes))) CO_CHECK(lane);
-    if (!page->truncated) break;
-    request.key_marker = page->next_key_marker;
-    request.version_marker = page->next_version_marker;
+  const auto page = co_await until_answered<metadata::VersionPage>(core_.deps.clock, what.may_continue, list);
+  if (!page && page.error().code == Errc::not_found) co_return false;  // the bucket was deleted
+  if (!page && page.error().code == Errc::corrupt) {
+    LOG(error, "scrub", "cannot list the rest of a bucket", field("bucket", running.bucket.name()),
+        field("after", request.key_marker), field("error", page.error().message));
+    running.report.set_failed_listings(running.report.failed_listings() + 1);
+    co_return false;
   }
+  if (!page) co_return page.error();
+  const auto& versions = page->versions;
+  running.met_gone = running.met_gone || versions.empty() || versions.front().delete_marker;
+  for (std::size_t i = 0; i < versions.size(); ++i) {
+    const metadata::ListedVersion& version = versions[i];
+    const bool is_own = what.share.owns_number(crc32c(0, as_bytes(what.follows_renames ? version.etag : version.key)));
+    if (is_own && !version.delete_marker && (deep || version.size > kInlineMax)) running.queue.push_back(version);
+    const bool ends_key = i + 1 == versions.size() ? !page->truncated : versions[i + 1].key != version.key;
+    const bool is_due = running.queue.size() >= kVersionsPerPosition || i + 2 >= versions.size();
+    if (!advances || !what.reached || !ends_key || !is_due) continue;
+    CO_CHECK(co_await empty_queue(ctx, running));
+    what.from.set_after_key(version.key);
+    co_await what.reached(what.from);
+  }
+  CO_CHECK(co_await empty_queue(ctx, running));
+  request.key_marker = page->next_key_marker;
+  request.version_marker = page->next_version_marker;
+  co_return page->truncated;
+}
+
+// A group numbers the entries of all its buckets in one sequence. The first call of a scan only notes where each group is.
+task<Result<void>> ObjectScrubber::follow_renames(Context ctx, Running& running) {
+  if (!running.what.follows_renames) co_return Result<void>();
+  auto& journals = *running.what.from.mutable_journals();
+  std::map<metadata::GroupId, std::uint64_t> since, heads{{metadata::kRootGroup, 0}};
+  std::uint64_t least = UINT64_MAX;  // for a new group, which continues the numbers of its parent
+  for (const auto& journal : journals)
+    least = std::min(least, since[journal.group()] = heads[journal.group()] = journal.sequence());
+  const metadata::Bucket scanned = running.bucket;
+  for (const bool verifies : {false, true}) {
+    if (verifies && since.empty()) break;
+    CO_TRY(const auto buckets, co_await list_buckets(ctx, running));
+    for (const metadata::Bucket& bucket : buckets) {
+      running.bucket = bucket;
+      CO_TRY(const auto groups, co_await core_.deps.metadata.groups_of(ctx, std::vector<metadata::BucketId>(1, bucket.id())));
+      for (const metadata::GroupId group : groups) {
+        if (verifies) {
+          CO_CHECK(co_await follow_journal(ctx, running, group, since.try_emplace(group, least).first->second, heads[group]));
+          continue;
+        }
+        const auto page = co_await core_.deps.metadata.journal(ctx, group, bucket.id(), UINT64_MAX, 1);
+        if (!page && page.error().code != Errc::corrupt) co_return page.error();
+        if (page) heads[group] = std::max(heads[group], page->head);
+      }
+    }
+  }
+  running.bucket = scanned;
+  journals.Clear();
+  for (const auto& [group, head] : heads) {
+    ObjectScanPosition::Journal& journal = *journals.Add();
+    journal.set_group(group);
+    journal.set_sequence(head);
+  }
+  co_return Result<void>();
+}
+
+task<Result<void>> ObjectScrubber::follow_journal(Context ctx, Running& running, metadata::GroupId group, std::uint64_t after,
+                                                  std::uint64_t until) {
+  while (after < until) {
+    const bool wanted = co_await running.what.may_continue();
+    if (!wanted) co_return Error(Errc::cancelled, "the scrub was interrupted");
+    const auto page = co_await core_.deps.metadata.journal(ctx, group, running.bucket.id(), after, kVersionsScrubbedPerPage);
+    if (!page && page.error().code != Errc::corrupt) co_return page.error();
+    if (!page) running.report.set_failed_listings(running.report.failed_listings() + 1);
+    if (!page || page->entries.empty()) break;
+    after = page->entries.back().sequence();
+    std::set<std::string> keys;
+    for (const metadata::JournalEntry& entry : page->entries) {
+      const bool is_copy = entry.kind() == metadata::JOURNAL_PUT && entry.origin().cause() == metadata::CAUSE_COPY;
+      if (entry.sequence() <= until && (is_copy || !entry.former_key().empty())) keys.insert(entry.key());
+    }
+    for (const std::string& key : keys) {
+      metadata::ListVersionsRequest request;
+      request.prefix = key;
+      const bool is_folder = metadata::is_disk(running.bucket.id()) && key.ends_with('/');
+      if (!is_folder) request.before = key + '\1';
+      running.met_gone = running.met_gone || is_folder;  // a file may leave it before it is listed
+      for (bool more = true; more;) {
+        CO_TRY(more, co_await scan_page(ctx, running, request, false));
+      }
+    }
+  }
+  co_return Result<void>();
+}
+
+task<Result<void>> ObjectScrubber::empty_queue(Context ctx, Running& running) {
+  std::vector<task<Result<void>>> lanes;
+  lanes.reserve(kObjectsScrubbedAtOnce);
+  for (std::size_t i = 0; i < kObjectsScrubbedAtOnce; ++i) lanes.push_back(work_on_queue(ctx, running));
+  for (const Result<void>& lane : co_await gather(std::move(lanes))) CO_CHECK(lane);
   co_return Result<void>();
 }
 
@@ -127,6 +256,7 @@ task<Result<void>> ObjectScrubber::examine(Context ctx, Running& running, Object
   CO_TRY(const ObjectVerdict verdict, co_await check_object(core_, ctx, name, running.what.may_continue));
   if (verdict.state == ObjectVerdict::State::damaged) CO_CHECK(co_await add_lost(ctx, running, std::move(name), verdict));
   count_verdict(verdict, running.report);
+  running.met_gone = running.met_gone || verdict.state == ObjectVerdict::State::gone;
   if (running.what.verified) running.what.verified(verdict);
   co_return Result<void>();
 }
@@ -139,10 +269,7 @@ task<Result<void>> ObjectScrubber::add_lost(Context ctx, Running& running, Objec
   lost.set_key(name.key);
   lost.set_version_id(name.version_id);
   lost.set_version_text(name.version_id.empty() ? "null" : version_ids_.text(name.version_id));
-  lost.set_sequence(verdict.sequence);
-  lost.set_size(verdict.size);
-  lost.set_damage(verdict.damage);
-  lost.set_reason(verdict.reason.substr(0, kLostReasonMax));
+  update_finding(lost, verdict);
   lost.set_found_us(core_.deps.clock.wall());
   const bool suspect = verdict.damage == DAMAGE_SUSPECT;
   LOG(warn, "scrub", suspect ? "object is suspect" : "object is unreadable", field("tenant", lost.tenant()),
@@ -150,7 +277,7 @@ task<Result<void>> ObjectScrubber::add_lost(Context ctx, Running& running, Objec
       field("reason", lost.reason()));
   if (running.overflowed) co_return Result<void>();
   const std::string key = lost_record_key(name);
-  CO_TRY(const auto listed, co_await records_.read<LostObject>(ctx, key));
+  CO_TRY(auto listed, co_await records_.read<LostObject>(ctx, key));
   if (listed.empty()) {
     CO_TRY(const std::size_t count, co_await records_.count(ctx, std::string(kLostRecords)));
     // Suspect objects are probably intact, and must not crowd out the others.
@@ -160,7 +287,7 @@ task<Result<void>> ObjectScrubber::add_lost(Context ctx, Running& running, Objec
       running.overflowed = true;
       co_return Result<void>();
     }
-  } else if (listed.front().value.sequence() == lost.sequence() && listed.front().value.damage() == lost.damage()) {
+  } else if (!update_finding(listed.front().value, verdict)) {
     co_return Result<void>();
   }
   if (metadata::is_disk(name.bucket)) CO_CHECK(co_await locate_on_disk(ctx, lost));

@@ -9,11 +9,17 @@
 #include <set>
 
 #include "common/crypto/opaque_ids.h"
+#include "gateway/data/wrong_versions.h"
 #include "maintenance/health_records.h"
 #include "maintenance/object_check.h"
 #include "maintenance/share.h"
 
 namespace gabion::gateway::data {
+
+// Brings an entry of the list up to date. False: it was.
+bool update_finding(LostObject& lost, const ObjectVerdict& verdict);
+// For any record of group 0 that has changed.
+void follow_lost_record(const metadata::Record& record, WrongVersions& wrong);
 
 class ObjectScrubber {
  public:
@@ -26,6 +32,10 @@ class ObjectScrubber {
     const std::set<metadata::ManifestId>* manifests = nullptr;
     MayContinue may_continue;
     std::function<void(const ObjectVerdict&)> verified;  // optional
+    ObjectScanPosition from = {};
+    std::function<task<void>(const ObjectScanPosition&)> reached = {};  // optional; the report is complete up to there
+    // It also verifies what the journals show to have got a new name. The share is then by ETag, which a rename keeps.
+    bool follows_renames = false;
   };
 
   ObjectScrubber(Core& core, HealthRecords& records, const OpaqueIds& version_ids, std::size_t lost_max = kLostMax)
@@ -46,8 +56,16 @@ class ObjectScrubber {
     metadata::Bucket bucket;
     std::deque<metadata::ListedVersion> queue;
     bool overflowed = false;
+    bool met_gone = false;  // a version or folder was not where it was expected
   };
-  task<Result<void>> scan_bucket(Context ctx, Running& running);
+  task<Result<std::vector<metadata::Bucket>>> list_buckets(Context ctx, const Running& running);
+  task<Result<void>> scan_bucket(Context ctx, Running& running, TimePoint& renames_due);
+  // Verifies a page and advances `request`. Returns whether there is another.
+  task<Result<bool>> scan_page(Context ctx, Running& running, metadata::ListVersionsRequest& request, bool advances);
+  task<Result<void>> follow_renames(Context ctx, Running& running);
+  task<Result<void>> follow_journal(Context ctx, Running& running, metadata::GroupId group, std::uint64_t after,
+                                    std::uint64_t until);
+  task<Result<void>> empty_queue(Context ctx, Running& running);
   task<Result<void>> work_on_queue(Context ctx, Running& running);
   task<Result<void>> examine(Context ctx, Running& running, ObjectName name);
   task<Result<bool>> uses_manifests(Context ctx, const Running& running, ObjectName name);

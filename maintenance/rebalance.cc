@@ -6,7 +6,9 @@
 #include "common/log.h"
 #include "common/planted_bugs.h"
 #include "gateway/data/group_walk.h"
+#include "maintenance/block_indexer.h"
 #include "maintenance/block_walk.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -100,6 +102,7 @@ task<Result<void>> Rebalancer::carry_out(Context ctx, Assignment begun) {
     progress->share = begun.share;
   }
   co_await settle_urgent(ctx, begun);
+  CO_CHECK(co_await rewrite_index_for_drain(ctx, begun));
   // Nothing waits for blocks that cannot be counted: then the total is known at the end.
   const auto total = co_await count(ctx, begun);
   if (total) {
@@ -125,6 +128,18 @@ task<Result<void>> Rebalancer::carry_out(Context ctx, Assignment begun) {
   const auto progress = work_.edit();
   // The share may have changed this very moment; then it is another's end.
   if (progress->job == begun.job && progress->share == begun.share) progress->finished = true;
+  co_return Result<void>();
+}
+
+// A drained drive is wiped on the word of this job, so no row of the index may be missing. A rebuild cannot wait for that.
+task<Result<void>> Rebalancer::rewrite_index_for_drain(Context ctx, Assignment begun) {
+  const auto view = core_.deps.placement.view();
+  const bool drains = std::ranges::any_of(view->ring->drives(), [](const ring::Drive& drive) { return drive.weight == 0; });
+  if (!begun.by_partition || !drains || view->drives_lost() != 0) co_return Result<void>();
+  CO_TRY(const auto current, co_await core_.deps.metadata.cluster_state(ctx));
+  if (current.state.level() < metadata::kLevelIndexedScrub) co_return Result<void>();
+  const IndexRewrite rewrite{core_.deps.metadata, core_.deps.clock, begun.job, begun.share, [&] { return may_go_on(begun); }};
+  CO_CHECK(co_await rewrite_block_index(ctx, rewrite));
   co_return Result<void>();
 }
 

@@ -82,6 +82,7 @@ class Rebalancer {
   // As goes_on(), once the job is not paused any more: the work goes on where it was.
   task<bool> may_go_on(const Assignment& begun);
   task<Result<void>> carry_out(Context ctx, Assignment begun);
+  task<Result<void>> rewrite_index_for_drain(Context ctx, Assignment begun);
   // About how many blocks will be looked at, those that are urgent twice.
   task<Result<std::uint64_t>> count(Context ctx, Assignment begun);
   // How far each group was gone through: to which of the manifests that it made itself. What is adopted from another group after

@@ -1,17 +1,65 @@
 #include "maintenance/scrub.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
+#include "common/crypto/digest.h"
 #include "common/log.h"
-#include "gateway/data/group_walk.h"
+#include "common/rate_limit.h"
+#include "maintenance/block_indexer.h"
+#include "maintenance/tier_check.h"
 
 namespace gabion::gateway::data {
 namespace {
 
-constexpr std::size_t kShardsPerPage = 256;
+using chunkserver::DriveCheck;
+
 constexpr std::size_t kManifestsPerPage = 256;
-constexpr std::size_t kAwayMax = 200'000;  // strays looked after in one scrub
-constexpr std::size_t kEndangeredMax = 100'000;  // manifests whose objects are searched for
+// Reads are large, unless a rate limit would then keep the position from advancing.
+constexpr std::size_t kScrubReadMin = 128 * KiB, kScrubReadMax = 4 * MiB;
+constexpr Duration kScrubReadTime = std::chrono::seconds(1);
+// A restart repeats about a twentieth of the work, within these bounds.
+constexpr int kScrubRepeatedShare = 20;
+constexpr Duration kScrubSaveMin = std::chrono::seconds(2), kScrubSaveMax = std::chrono::minutes(1);
+constexpr int kSavedEndangeredMax = 10'000;
+constexpr std::uint64_t kScannedStepFactor = 16;  // without an index, every step reads all manifests
+
+Error scrub_interrupted() { return {Errc::cancelled, "the job was interrupted"}; }
+
+std::string scrub_position_key(NodeId node) { return fmt::format("{}{}", kScrubPositionRecords, to_string(node)); }
+
+DriveScrubPosition encode_check(const DriveId& drive, const DriveCheck& check) {
+  DriveScrubPosition out;
+  out.set_drive(std::string(drive.raw()));
+  out.set_segment(check.next.segment);
+  out.set_offset(check.next.offset);
+  out.set_end_segment(check.end.segment);
+  out.set_end_offset(check.end.offset);
+  out.set_end_sequence(check.end_sequence);
+  out.set_intact_in_segment(check.intact_in_segment);
+  out.mutable_damaged_segments()->Add(check.damaged.begin(), check.damaged.end());
+  out.set_shards(check.shards);
+  out.set_bytes(check.bytes);
+  return out;
+}
+
+DriveCheck decode_check(const DriveScrubPosition& stored) {
+  return {.next = {stored.segment(), stored.offset()},
+          .end = {stored.end_segment(), stored.end_offset()},
+          .end_sequence = stored.end_sequence(),
+          .intact_in_segment = stored.intact_in_segment(),
+          .damaged = {stored.damaged_segments().begin(), stored.damaged_segments().end()},
+          .shards = stored.shards(),
+          .bytes = stored.bytes()};
+}
+
+std::string scope_hash(const AuditScope& scope, Share share) {
+  std::string text = fmt::format("{}/{} {} ", share.index, share.count, scope.drives.size());
+  for (const AuditScope::Checked& each : scope.drives) text += each.drive.id.raw();
+  for (const DriveId& drive : scope.unread) text += drive.raw();
+  return sha256(as_bytes(text));
+}
 
 }  // namespace
 
@@ -65,237 +113,227 @@ task<void> Scrubber::cycle() {
   ctx.priority = Priority::background;
   const auto done = co_await carry_out(ctx, *begun);
   if (done || done.error().code == Errc::cancelled || !goes_on(begun->job)) co_return;
-  LOG(warn, "scrub", "scrub interrupted, will restart", field("job", begun->job), field("error", done.error().message));
+  LOG(warn, "scrub", "scrub interrupted, will resume", field("job", begun->job), field("error", done.error().message));
 }
 
 task<Result<void>> Scrubber::carry_out(Context ctx, Assignment work) {
-  Audit audit;
-  audit.work = work;
-  {
-    const std::lock_guard lock(mutex_);
-    audit.drives = drives_;
+  CO_CHECK(co_await load_position(ctx, work));
+  CO_TRY(AuditScope scope, co_await read_drives(ctx, work));
+  if (std::string hash = scope_hash(scope, work.share); hash != audit_.scope()) {
+    const std::uint64_t bad = audit_.report().bad_shards();  // they may have been repaired since
+    audit_.Clear();
+    audit_.set_scope(std::move(hash));
+    audit_.mutable_report()->set_bad_shards(bad);
   }
-  CO_CHECK(co_await verify_drives(ctx, work.job, audit.drives));
-  for (const auto& [drive, found] : verified_) {
-    audit.findings.bad.insert(found.bad.begin(), found.bad.end());
-    audit.findings.away.insert(found.away.begin(), found.away.end());
-  }
-  for (const DriveId& drive : work.drives) {
-    if (!verified_.contains(drive)) audit.unread.emplace(drive, 0);
-  }
-  if (!audit.unread.empty()) co_await core_.deps.placement.refresh(ctx);
-  CO_CHECK(co_await find_owners(ctx, audit));
+  if (audit_.stage() == ScrubPosition::Audit::BLOCKS) CO_CHECK(co_await audit_blocks(ctx, work, std::move(scope)));
+  if (audit_.stage() == ScrubPosition::Audit::TIERS) CO_CHECK(co_await audit_tiers(ctx, work));
   if (options_.objects != nullptr) {
-    CO_CHECK(co_await verify_objects(ctx, audit));
-    audit.report.set_job(work.job);
-    audit.report.set_workers(work.share.count);
+    if (audit_.stage() == ScrubPosition::Audit::OBJECTS) CO_CHECK(co_await verify_objects(ctx, work));
+    audit_.set_stage(ScrubPosition::Audit::DONE);
+    audit_.mutable_report()->set_job(work.job);
+    audit_.mutable_report()->set_workers(work.share.count);
     const std::string key = fmt::format("{}{}", kScrubRecords, work.share.index);
-    CO_CHECK(co_await options_.objects->records().write(ctx, key, audit.report.SerializeAsString()));
+    CO_CHECK(co_await options_.objects->records().write(ctx, key, audit_.report().SerializeAsString()));
   }
+  const ScrubReport& report = audit_.report();
   const auto progress = work_.edit();
-  if (progress->job != work.job) co_return Error(Errc::cancelled, "the job was interrupted");
-  progress->bad_shards = audit.report.bad_shards();
-  progress->unread = audit.report.unread_shards() + audit.report.lost_objects() + audit.report.failed_listings();
+  if (progress->job != work.job) co_return scrub_interrupted();
+  progress->bad_shards = report.bad_shards();
+  progress->unread = report.unread_shards() + report.lost_objects() + report.failed_listings();
   progress->finished = true;
   progress->finished_as = work.share;
   co_return Result<void>();
 }
 
-// Those that this job has not read yet. A drive that fails stays unverified.
-task<Result<void>> Scrubber::verify_drives(Context ctx, std::uint64_t job, std::vector<LocalDrive> drives) {
-  if (std::exchange(verified_job_, job) != job) verified_.clear();
+task<Result<void>> Scrubber::load_position(Context ctx, Assignment work) {
+  if (job_ == work.job) co_return Result<void>();
+  ScrubPosition position;
+  if (work.indexed && options_.objects != nullptr) {
+    const std::string key = scrub_position_key(options_.self);
+    CO_TRY(const auto stored, co_await options_.objects->records().read<ScrubPosition>(ctx, key));
+    if (!stored.empty() && stored.front().key == key && stored.front().value.job() == work.job) position = stored.front().value;
+  }
+  checks_.clear();
+  for (const DriveScrubPosition& drive : position.drives()) {
+    if (const auto id = DriveId::from_raw(drive.drive())) checks_[*id] = decode_check(drive);
+  }
+  audit_ = position.audit();
+  job_ = work.job;
+  began_ = core_.deps.clock.now();
+  save_at_ = began_ + kScrubSaveMin;
+  co_return Result<void>();
+}
+
+task<void> Scrubber::save_position(Context ctx, Assignment work) {
+  const TimePoint now = core_.deps.clock.now();
+  if (!work.indexed || options_.objects == nullptr || now < save_at_ || audit_.endangered_size() > kSavedEndangeredMax) co_return;
+  save_at_ = now + std::clamp<Duration>((now - began_) / kScrubRepeatedShare, kScrubSaveMin, kScrubSaveMax);
+  ScrubPosition position;
+  position.set_job(work.job);
+  for (const auto& [drive, check] : checks_) *position.add_drives() = encode_check(drive, check);
+  *position.mutable_audit() = audit_;
+  // What was found before this position is not found again.
+  auto saved = co_await repairer_.flush(ctx);
+  if (saved)
+    saved = co_await options_.objects->records().write(ctx, scrub_position_key(options_.self), position.SerializeAsString());
+  if (!saved) LOG(debug, "scrub", "cannot store the position", field("error", saved.error().message));
+}
+
+// A drive that fails stays unread.
+task<Result<AuditScope>> Scrubber::read_drives(Context ctx, Assignment work) {
+  std::vector<LocalDrive> drives, read;
+  {
+    const std::lock_guard lock(mutex_);
+    drives = drives_;
+  }
+  std::ranges::sort(drives, {}, &LocalDrive::id);
   {
     const auto progress = work_.edit();
-    const Share share = progress->share;
-    *progress = {};
-    progress->job = job;
-    progress->share = share;
-    for (const auto& [drive, found] : verified_) {
-      progress->shards_total = progress->shards_done += found.shards;
-      progress->bytes_verified += found.bytes;
-    }
+    progress->shards_done = progress->shards_total = progress->bytes_verified = 0;
+    progress->finished = false;
   }
-  std::vector<task<Result<Findings>>> work;
-  std::vector<DriveId> read;
+  std::vector<task<Result<void>>> reads;
   for (const LocalDrive& drive : drives) {
-    if (verified_.contains(drive.id)) continue;
     const auto status = co_await drive.store->status(ctx);
     if (!status || status->health != chunkserver::DriveHealth::up) continue;
     work_.edit()->shards_total += status->shards;
-    work.push_back(verify_drive(ctx, job, drive));
-    read.push_back(drive.id);
+    reads.push_back(read_drive(ctx, work, drive, status->shards));
+    read.push_back(drive);
   }
-  auto found = co_await gather(std::move(work));
-  Result<void> outcome;
-  for (std::size_t i = 0; i < found.size(); ++i) {
-    if (found[i]) verified_.emplace(read[i], *std::move(found[i]));
-    else if (found[i].error().code != Errc::unavailable) outcome = found[i].error();
+  const auto done = co_await gather(std::move(reads));
+  AuditScope scope;
+  scope.unread.insert(work.drives.begin(), work.drives.end());
+  for (std::size_t i = 0; i < done.size(); ++i) {
+    if (!done[i] && done[i].error().code == Errc::unavailable) continue;
+    CO_CHECK(done[i]);
+    scope.drives.push_back({read[i], checks_.at(read[i].id)});
+    scope.unread.erase(read[i].id);
   }
-  co_return outcome;
+  co_return scope;
 }
 
-task<Result<void>> Scrubber::verify_objects(Context ctx, Audit& audit) {
-  ObjectScrubber::Scan scan;
-  scan.may_continue = [this, work = audit.work] { return keeps_share(work); };
-  if (!audit.work.deep) {
-    if (audit.endangered.empty()) co_return Result<void>();
-    if (audit.more_endangered) CO_CHECK(co_await options_.objects->note_overflow(ctx, false));
-    scan.manifests = &audit.endangered;
-    co_return co_await options_.objects->scan(ctx, std::move(scan), audit.report);
-  }
-  const auto statistics = co_await core_.deps.metadata.statistics(ctx);
-  if (statistics) work_.edit()->objects_total = statistics->objects / audit.work.share.count;
-  scan.share = audit.work.share;
-  scan.verified = [this, &audit](const ObjectVerdict& verdict) {
-    const auto progress = work_.edit();
-    ++progress->objects_done;
-    progress->bytes_verified += verdict.size;
-    progress->unread = audit.report.unread_shards() + audit.report.lost_objects();
-  };
-  co_return co_await options_.objects->scan(ctx, std::move(scan), audit.report);
-}
-
-bool Scrubber::is_away(const DriveId& drive, const chunkserver::ShardKey& key) const {
-  const auto view = core_.deps.placement.view();
-  const auto homes = view->possible_homes(key.block, key.index);
-  return !homes.empty() && std::ranges::none_of(homes, [&](std::size_t home) { return view->drives[home].id == drive; });
-}
-
-task<Result<Scrubber::Findings>> Scrubber::verify_drive(Context ctx, std::uint64_t job, LocalDrive drive) {
+task<Result<void>> Scrubber::read_drive(Context ctx, Assignment work, LocalDrive drive, std::uint64_t shards) {
   RateLimit limit(core_.deps.clock, options_.bytes_per_second);
-  Findings findings;
-  std::optional<chunkserver::ShardKey> from = chunkserver::ShardKey();
-  while (from) {
-    CO_TRY(const auto page, co_await drive.store->list(ctx, *from, kShardsPerPage));
-    for (const chunkserver::ShardInfo& shard : page.shards) {
-      const bool on = co_await wait_while_paused(job);
-      if (!on) co_return Error(Errc::cancelled, "the job was interrupted");
-      co_await limit.take(shard.length);
-      co_await core_.work_limit.take(shard.length);
-      const auto good = co_await drive.verify(ctx, shard.key);
-      // Removed since it was listed: it is looked for with the manifests.
-      const bool damaged = !good && good.error().code == Errc::corrupt;
-      if (!good && !damaged && good.error().code != Errc::not_found) co_return good.error();
-      if (damaged) findings.bad.emplace(drive.id, shard.key);
-      if (is_away(drive.id, shard.key) && findings.away.size() < kAwayMax) findings.away.emplace(drive.id, shard.key);
-      ++findings.shards;
-      findings.bytes += shard.length;
+  DriveCheck& check = checks_.try_emplace(drive.id, drive.checks->begin_check()).first->second;
+  std::uint64_t counted_shards = 0, counted_bytes = 0;
+  for (std::size_t step = kScrubReadMin;;) {
+    {
+      const std::uint64_t done = check.is_done() ? shards : std::min(shards, check.shards + check.intact_in_segment);
       const auto progress = work_.edit();
-      ++progress->shards_done;
-      progress->bytes_verified += shard.length;
+      progress->shards_done += done - std::exchange(counted_shards, done);
+      progress->bytes_verified += check.bytes - std::exchange(counted_bytes, check.bytes);
     }
-    from = page.more && !page.shards.empty() ? next_key(page.shards.back().key) : std::nullopt;
+    if (check.is_done()) co_return Result<void>();
+    const bool on = co_await wait_while_paused(work.job);
+    if (!on) co_return scrub_interrupted();
+    const TimePoint began = core_.deps.clock.now();
+    CO_TRY(check, co_await drive.checks->continue_check(ctx, check, step));
+    co_await limit.take(check.bytes - counted_bytes);
+    co_await core_.work_limit.take(check.bytes - counted_bytes);
+    step = std::clamp(core_.deps.clock.now() - began < kScrubReadTime ? step * 2 : step / 2, kScrubReadMin, kScrubReadMax);
+    co_await save_position(ctx, work);
   }
-  co_return findings;
 }
 
-task<Result<void>> Scrubber::find_owners(Context ctx, Audit& audit) {
-  GroupWalk groups(core_.deps.metadata);
-  for (;;) {
-    CO_TRY(const auto group, co_await groups.next(ctx));
-    if (!group) break;
-    const auto walked = co_await find_owners_in(ctx, *group, audit);
-    if (walked) continue;
-    if (walked.error().code != Errc::corrupt) co_return walked.error();
-    LOG(error, "scrub", "cannot list the rest of a group's manifests", field("group", *group),
-        field("error", walked.error().message));
-    audit.report.set_failed_listings(audit.report.failed_listings() + 1);
+// The position is a block id, which no split or merge of the metadata changes.
+task<Result<void>> Scrubber::audit_blocks(Context ctx, Assignment work, AuditScope scope) {
+  scope.may_continue = [this, work] { return keeps_share(work); };
+  scope.indexed = work.indexed;
+  scope.verified = [this](std::uint64_t bytes) { work_.edit()->bytes_verified += bytes; };
+  if (work.indexed) {
+    const IndexRewrite rewrite{core_.deps.metadata, core_.deps.clock, work.job, work.share, scope.may_continue};
+    CO_TRY(scope.without_index, co_await rewrite_block_index(ctx, rewrite));
   }
-  for (const auto& [drive, shards] : audit.unread) {
-    if (shards == 0) continue;
-    audit.report.add_unread_drives(std::string(drive.raw()));
-    audit.report.set_unread_shards(audit.report.unread_shards() + shards);
+  if (!scope.unread.empty()) co_await core_.deps.placement.refresh(ctx);
+  const std::uint64_t at_once = options_.shards_at_once * (scope.indexed && scope.without_index.empty() ? 1 : kScannedStepFactor);
+  const std::uint64_t width = UINT64_MAX / (work_.progress().shards_total / at_once + 1);
+  while (audit_.stage() == ScrubPosition::Audit::BLOCKS) {
+    ScrubPosition::Audit next = audit_;
+    const BlockRange range{next.next_block(), next.next_block() + std::min(width, UINT64_MAX - next.next_block())};
+    CO_TRY(const std::uint64_t strays, co_await audit_shards(core_, ctx, scope, range, next));
+    next.set_next_block(range.last + 1);
+    if (range.last == UINT64_MAX) next.set_stage(ScrubPosition::Audit::TIERS);
+    audit_ = std::move(next);
+    work_.edit()->strays += strays;
+    work_.edit()->bad_shards = audit_.report().bad_shards();
+    co_await save_position(ctx, work);
   }
-  audit.endangered.merge(audit.tiers.suspects);
-  audit.more_endangered = audit.more_endangered || audit.tiers.has_more_suspects;
-  audit.report.set_unread_shards(audit.report.unread_shards() + audit.tiers.unchecked);
-  audit.report.set_unread_tiers(audit.tiers.unchecked != 0);
   repairer_.forget_unrepairable();
   repairer_.wake();
   co_return Result<void>();
 }
 
-task<Result<void>> Scrubber::find_owners_in(Context ctx, metadata::GroupId group, Audit& audit) {
-  metadata::ManifestId after = 0;
+// Blocks in a remote class are not in the index. Groups that are split off meanwhile have greater numbers.
+task<Result<void>> Scrubber::audit_tiers(Context ctx, Assignment work) {
+  while (!core_.deps.placement.view()->tiers.empty()) {
+    CO_TRY(const auto groups, co_await core_.deps.metadata.groups(ctx));
+    const auto group = std::ranges::find_if(groups, [&](metadata::GroupId id) {
+      return id >= audit_.group() && (!work.indexed || work.share.owns_number(id));
+    });
+    if (group == groups.end()) break;
+    if (*group != audit_.group()) audit_.clear_after_manifest();
+    audit_.set_group(*group);
+    const auto walked = co_await audit_tiers_in(ctx, work, *group);
+    if (!walked && walked.error().code != Errc::corrupt) co_return walked.error();
+    if (!walked) audit_.mutable_report()->set_failed_listings(audit_.report().failed_listings() + 1);
+    audit_.set_group(*group + 1);
+    audit_.clear_after_manifest();
+  }
+  audit_.set_stage(ScrubPosition::Audit::OBJECTS);
+  co_return Result<void>();
+}
+
+task<Result<void>> Scrubber::audit_tiers_in(Context ctx, Assignment work, metadata::GroupId group) {
+  const MayContinue may_continue = [this, work] { return keeps_share(work); };
   for (;;) {
-    const bool on = co_await keeps_share(audit.work);
-    if (!on) co_return Error(Errc::cancelled, "the job was interrupted");
-    CO_TRY(auto page, co_await core_.deps.metadata.manifests(ctx, group, after, kManifestsPerPage));
+    CO_TRY(auto page, co_await core_.deps.metadata.manifests(ctx, group, audit_.after_manifest(), kManifestsPerPage));
     if (page.empty()) co_return Result<void>();
-    after = page.back().id;
-    for (const auto& entry : page) {
-      for (int i = 0; i < entry.manifest.blocks_size(); ++i) {
-        const auto block = block_ref(entry.manifest, entry.id, i);
-        if (block) co_await look_at(ctx, *block, audit);
-      }
-    }
-    std::erase_if(page, [&](const auto& entry) { return !audit.work.share.owns_number(entry.id); });
-    const MayContinue may_continue = [this, work = audit.work] { return keeps_share(work); };
-    co_await check_tier_blocks(core_, ctx, std::move(page), 0, may_continue, audit.tiers);
+    const metadata::ManifestId last = page.back().id;
+    if (!work.indexed) std::erase_if(page, [&](const auto& entry) { return !work.share.owns_number(entry.id); });
+    TierFindings found;
+    co_await check_tier_blocks(core_, ctx, std::move(page), 0, may_continue, found);
+    const bool on = co_await may_continue();
+    if (!on) co_return scrub_interrupted();
+    add_endangered(audit_, found.suspects);
+    ScrubReport& report = *audit_.mutable_report();
+    report.set_unread_shards(report.unread_shards() + found.unchecked);
+    report.set_unread_tiers(report.unread_tiers() || found.unchecked != 0);
+    audit_.set_after_manifest(last);
+    co_await save_position(ctx, work);
   }
 }
 
-task<void> Scrubber::look_at(Context ctx, BlockRef block, Audit& audit) {
-  const auto view = core_.deps.placement.view();
-  const BlockLayout layout(block);
-  unsigned failed_here = 0, down_elsewhere = 0;
-  for (unsigned shard = 0; shard < layout.shards(); ++shard) {
-    const auto home = view->home(block, shard);
-    if (!home) continue;
-    if (const auto unread = audit.unread.find(view->drives[*home].id); unread != audit.unread.end()) {
-      ++unread->second;
-      ++failed_here;
-      continue;
-    }
-    if (!view->up(*home)) ++down_elsewhere;
-    // One that is on its way is looked after by the rebalance.
-    if (!view->former_homes(block, shard).empty()) continue;
-    const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
-    for (const LocalDrive& drive : audit.drives) {
-      if (view->drives[*home].id == drive.id) {
-        const bool broken = co_await look_at_home(ctx, block, shard, drive, audit.findings.bad);
-        failed_here += broken ? 1 : 0;
-        audit.report.set_bad_shards(audit.report.bad_shards() + (broken ? 1 : 0));
-      } else if (audit.findings.away.contains({drive.id, key})) {
-        co_await remove_stray(ctx, block, shard, drive);
-      }
-    }
+task<Result<void>> Scrubber::verify_objects(Context ctx, Assignment work) {
+  const std::set<metadata::ManifestId> endangered(audit_.endangered().begin(), audit_.endangered().end());
+  if (!work.deep && endangered.empty()) co_return Result<void>();
+  ScrubReport report = audit_.report();
+  ObjectScrubber::Scan scan;
+  scan.may_continue = [this, work] { return keeps_share(work); };
+  scan.from = audit_.objects();
+  scan.follows_renames = work.indexed;
+  scan.reached = [&](const ObjectScanPosition& position) {
+    *audit_.mutable_objects() = position;
+    *audit_.mutable_report() = report;
+    return save_position(ctx, work);
+  };
+  if (work.deep) {
+    const auto statistics = co_await core_.deps.metadata.statistics(ctx);
+    if (statistics) work_.edit()->objects_total = statistics->objects / work.share.count;
+    work_.edit()->objects_done = report.verified_objects() + report.decrypted_objects() + report.lost_objects();
+    scan.share = work.share;
+    scan.verified = [this, &report](const ObjectVerdict& verdict) {
+      const auto progress = work_.edit();
+      ++progress->objects_done;
+      progress->bytes_verified += verdict.size;
+      progress->unread = report.unread_shards() + report.lost_objects();
+    };
+  } else {
+    if (audit_.more_endangered()) CO_CHECK(co_await options_.objects->note_overflow(ctx, false));
+    scan.manifests = &endangered;
   }
-  // Bad shards on other nodes are not known here. Repair finds those blocks (loss_watch.h).
-  if (failed_here == 0 || failed_here + down_elsewhere <= layout.shards() - layout.needed()) co_return;
-  if (audit.endangered.size() < kEndangeredMax) audit.endangered.insert(block.manifest);
-  else audit.more_endangered = true;
-}
-
-task<bool> Scrubber::look_at_home(Context ctx, BlockRef block, unsigned shard, const LocalDrive& drive, const Shards& bad) {
-  const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
-  bool broken = bad.contains({drive.id, key});
-  if (!broken) {
-    const auto info = co_await drive.store->stat(ctx, key);
-    broken = !info && info.error().code == Errc::not_found;
-  }
-  if (!broken) co_return false;
-  core_.repairs.add(block, shard);
-  const auto progress = work_.edit();
-  ++progress->bad_shards;
-  co_return true;
-}
-
-// Only when home has the shard, whole and good, by the ring that is current from the look to the removal.
-task<void> Scrubber::remove_stray(Context ctx, BlockRef block, unsigned shard, const LocalDrive& drive) {
-  const auto view = core_.deps.placement.view();
-  const RingsInUse::Mark mark = core_.move_rings.mark(view->epoch());
-  ctx.ring_epoch = view->epoch();  // a chunk server that knows a newer ring refuses what was decided by this one
-  const auto home = view->home(block, shard);
-  if (!home || !view->up(*home) || view->drives[*home].id == drive.id) co_return;
-  const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};
-  const auto good = co_await view->drives[*home].store->sum(ctx, key);
-  if (!good || good->length != BlockLayout(block).shard_bytes()) co_return;
-  if (core_.deps.placement.view()->epoch() != view->epoch() || core_.deps.placement.behind()) co_return;
-  const auto removed = co_await drive.store->remove(ctx, std::vector<chunkserver::ShardKey>(1, key));
-  if (!removed) co_return;
-  const auto progress = work_.edit();
-  ++progress->strays;
+  CO_CHECK(co_await options_.objects->scan(ctx, std::move(scan), report));
+  *audit_.mutable_report() = std::move(report);
+  co_return Result<void>();
 }
 
 }  // namespace gabion::gateway::data

@@ -1,7 +1,6 @@
-// Scrubber carries out this member's part of a scrub job: every cell of every shard on its own drives is read and verified,
-// and then all manifests are walked for shards whose home is one of these drives and that are bad or not there. Those go to
-// the list of repairs. What lies on these drives and is good at its home, as a write whose answer was lost leaves it, is
-// removed. That needs no keys.
+// Scrubber carries out this member's part of a scrub job. It reads its own drives in order (chunkserver/drive_check.h), and then
+// compares them with the metadata (shard_audit.h). That needs no keys. It stores its position in group 0, and resumes there
+// after a restart.
 //
 // Shards on drives that could not be verified are counted as unread. Where a block has too few shards left, the objects that use
 // it are verified and listed as lost. A deep scrub then verifies this member's share of all object versions (object_scrub.h).
@@ -10,16 +9,13 @@
 // Thread-safe. `store`, `repairer` and the drives outlive it; call stop() before destruction.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <optional>
-#include <set>
 
-#include "common/rate_limit.h"
 #include "maintenance/assigned_work.h"
 #include "maintenance/object_scrub.h"
 #include "maintenance/repair.h"
-#include "maintenance/tier_check.h"
+#include "maintenance/shard_audit.h"
 
 namespace gabion::gateway::data {
 
@@ -29,6 +25,7 @@ struct ScrubWork {
   bool paused = false;
   Share share = {};  // of the objects; each member scrubs its own drives
   bool deep = false;
+  bool indexed = false;  // see Job.by_partition
   std::vector<DriveId> drives = {};  // those that this member verifies or reports as unread
   bool continues(const ScrubWork& other) const { return job == other.job; }
   friend bool operator==(const ScrubWork&, const ScrubWork&) = default;
@@ -39,15 +36,11 @@ class Scrubber {
   struct ScrubOptions {
     std::uint64_t bytes_per_second = 64 * MiB;  // of each drive; 0: no limit
     Duration retry = std::chrono::seconds(5);   // after the metadata could not be read
-    ObjectScrubber* objects = nullptr;          // nullptr: shards only, and no report is stored
+    ObjectScrubber* objects = nullptr;          // nullptr: shards only, and nothing is stored
+    NodeId self{};
+    std::uint64_t shards_at_once = 256 * 1024;  // that are compared with the block index in one step
   };
-  // A drive of this node. `verify` reads every cell of a shard: corrupt when one is bad.
-  struct LocalDrive {
-    LocalDrive() = default;
-    DriveId id;
-    chunkserver::ShardStore* store = nullptr;
-    std::function<task<Result<void>>(Context, chunkserver::ShardKey)> verify;
-  };
+  using LocalDrive = ScrubbedDrive;
   using Assignment = ScrubWork;
   struct Progress {
     std::uint64_t job = 0;
@@ -72,48 +65,31 @@ class Scrubber {
   Progress progress() const;
 
  private:
-  using Shards = std::set<std::pair<DriveId, chunkserver::ShardKey>>;
-  struct Findings {
-    Shards bad;
-    Shards away;  // from home
-    std::uint64_t shards = 0, bytes = 0;
-  };
-  // The walk over the manifests, after the drives were read.
-  struct Audit {
-    Assignment work;
-    std::vector<LocalDrive> drives;
-    Findings findings;
-    std::map<DriveId, std::uint64_t> unread;  // shards, by the drives that were not verified
-    std::set<metadata::ManifestId> endangered;
-    bool more_endangered = false;
-    TierFindings tiers;
-    ScrubReport report;
-  };
-
   task<void> cycle();
   bool goes_on(std::uint64_t job) const;
+  task<bool> wait_while_paused(std::uint64_t job);
   task<bool> keeps_share(Assignment work);
   task<Result<void>> carry_out(Context ctx, Assignment work);
-  task<Result<void>> verify_drives(Context ctx, std::uint64_t job, std::vector<LocalDrive> drives);
-  task<Result<Findings>> verify_drive(Context ctx, std::uint64_t job, LocalDrive drive);
-  bool is_away(const DriveId& drive, const chunkserver::ShardKey& key) const;
-  task<Result<void>> find_owners(Context ctx, Audit& audit);
-  task<Result<void>> find_owners_in(Context ctx, metadata::GroupId group, Audit& audit);
-  task<void> look_at(Context ctx, BlockRef block, Audit& audit);
-  task<Result<void>> verify_objects(Context ctx, Audit& audit);
-  // Whether the shard is bad or missing.
-  task<bool> look_at_home(Context ctx, BlockRef block, unsigned shard, const LocalDrive& drive, const Shards& bad);
-  task<void> remove_stray(Context ctx, BlockRef block, unsigned shard, const LocalDrive& drive);
-  task<bool> wait_while_paused(std::uint64_t job);
+  task<Result<void>> load_position(Context ctx, Assignment work);
+  // Only when it is due. A failure costs no more than the progress since the last time.
+  task<void> save_position(Context ctx, Assignment work);
+  task<Result<AuditScope>> read_drives(Context ctx, Assignment work);
+  task<Result<void>> read_drive(Context ctx, Assignment work, LocalDrive drive, std::uint64_t shards);
+  task<Result<void>> audit_blocks(Context ctx, Assignment work, AuditScope scope);
+  task<Result<void>> audit_tiers(Context ctx, Assignment work);
+  task<Result<void>> audit_tiers_in(Context ctx, Assignment work, metadata::GroupId group);
+  task<Result<void>> verify_objects(Context ctx, Assignment work);
 
   Core& core_;
   Repairer& repairer_;
   const ScrubOptions options_;
   Background background_;
   AssignedWork<Assignment, Progress> work_;
-  // Used by cycle() alone: the drives that this job has read to the end.
-  std::uint64_t verified_job_ = 0;
-  std::map<DriveId, Findings> verified_;
+  // Used by cycle() alone.
+  std::uint64_t job_ = 0;
+  std::map<DriveId, chunkserver::DriveCheck> checks_;
+  ScrubPosition::Audit audit_;
+  TimePoint began_, save_at_;
   mutable std::mutex mutex_;
   std::vector<LocalDrive> drives_;  // guarded by mutex_
 };

@@ -28,6 +28,7 @@ void TimeKeeper::restore(const ClockRecord& record) {
 task<Result<void>> TimeKeeper::load(Context ctx) {
   CO_TRY(const Stored stored, co_await read(ctx));
   restore(stored.value);
+  at_start_ = stored.value;
   loaded_ = true;
   co_return Result<void>();
 }
@@ -54,6 +55,8 @@ task<Result<void>> TimeKeeper::save(Context ctx) {
 }
 
 task<void> TimeKeeper::poll(bool leads) {
+  // load() came before the node knew the cluster's time, and may have believed a wrong clock.
+  if (const auto record = std::exchange(at_start_, {}); record && record->accepts() == accepts_) restore(*record);
   clock_.judge().observe(clock_.reading());
   const WallMicros believed = clock_.judge().memory(clock_.reading()).believed;
   if (!leads || !loaded_ || std::abs(static_cast<std::int64_t>(believed - saved_)) < kTimeSavedEvery) co_return;

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 
 #include "common/steered_clock.h"
 #include "maintenance/health_records.h"
@@ -34,6 +35,7 @@ class TimeKeeper {
   HealthRecords records_;
   SteeredClock& clock_;
   std::atomic<bool> loaded_{false};
+  std::optional<ClockRecord> at_start_;  // from load() until the first poll()
   std::atomic<std::uint64_t> accepts_{0};
   std::atomic<WallMicros> saved_{0};  // the believed time in the record
 };

@@ -52,6 +52,8 @@ inline constexpr Level kLevelTiers = 2;
 inline constexpr Level kLevelRingWidths = 3;
 // Also level 3: nodes that return by themselves, maintenance windows, and alarms that outlive a restart.
 inline constexpr Level kLevelNodeReturn = 3;
+// Also level 3: scrubs that use the block index and keep their position.
+inline constexpr Level kLevelIndexedScrub = 3;
 // Also level 3: deletions that cover only what their author saw, and folders and trash entries that keep their identity.
 inline constexpr Level kLevelSeenDeletions = 3;
 // Also level 3: moves between disks, and locks that every protocol sees.

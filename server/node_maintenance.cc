@@ -52,8 +52,8 @@ void NodeMaintenance::attach(gateway::data::BlockStore& blocks) {
   object_scrubber_ = std::make_unique<gateway::data::ObjectScrubber>(blocks_->core(), *health_records_, needs_.version_ids);
   loss_watch_ = std::make_unique<gateway::data::LossWatch>(blocks_->core(), *object_scrubber_, *repairer_,
                                                            [this] { return needs_.duties().collects_here(); });
-  scrubber_ = std::make_unique<gateway::data::Scrubber>(*blocks_, *repairer_,
-                                                        gateway::data::Scrubber::ScrubOptions{.objects = object_scrubber_.get()});
+  scrubber_ = std::make_unique<gateway::data::Scrubber>(
+      *blocks_, *repairer_, gateway::data::Scrubber::ScrubOptions{.objects = object_scrubber_.get(), .self = needs_.self});
   sweeper_ = std::make_unique<gateway::data::OrphanSweeper>(
       *blocks_, gateway::data::OrphanSweeper::SweepOptions{.memory_bytes = needs_.config.orphans_memory_bytes});
   collector_ = std::make_unique<gateway::data::Collector>(*blocks_, collector_options());

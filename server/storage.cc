@@ -87,6 +87,8 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   TRY_OK(enter(std::move(enrolled), getenv));
   marks_ = std::make_unique<RunMarks>(self(), drives_, config_, rng_);
   port_->router().add({rpc::Method::run_mark}, *marks_);
+  port_->router().add({rpc::Method::known_state}, known_state_);
+  known_state_.set({membership_.state(), membership_.version()});
   witnesses_ = std::make_unique<MarkWitnesses>(*port_, clock_, marks_->of_metadata(), config_.accept_older_metadata);
   if (!fresh && membership_.metadata()) witnesses_->start(background_.executor(), other_nodes());
   if (!fresh) TRY_OK(membership_.state().nodes_size() < 2 ? marks_->check_drives() : check_against_peers());
@@ -235,6 +237,7 @@ Result<metadata::Metadata::VersionedClusterState> Storage::wait_for_cluster() {
       return current;
     }
     if (current.error().code != Errc::unavailable && current.error().code != Errc::deadline) return current.error();
+    renew();  // the clock may have been set since
     const std::string why = why_no_quorum();
     waiting_(secrets_, why);
     if (clock_.now() >= next_log) {

@@ -31,6 +31,7 @@
 #include "server/cluster/enrolment.h"
 #include "server/cluster/fence_watch.h"
 #include "server/cluster/joining.h"
+#include "server/cluster/known_state.h"
 #include "server/cluster/local_drives.h"
 #include "server/cluster/mark_witnesses.h"
 #include "server/cluster/node_metadata.h"
@@ -193,6 +194,7 @@ class Storage {
   std::unique_ptr<MarkWitnesses> witnesses_;
   std::unique_ptr<NodeMetadata> metadata_;
   std::unique_ptr<FenceWatch> fence_watch_;  // of a metadata member
+  KnownState known_state_;
   std::unique_ptr<RunMarks> marks_;
   std::unique_ptr<gateway::data::TimeKeeper> time_keeper_;
   std::optional<ClockApi> clock_api_;

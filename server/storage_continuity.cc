@@ -7,6 +7,7 @@
 
 #include "common/backoff.h"
 #include "common/log.h"
+#include "common/text.h"
 #include "maintenance/missing_shards.h"
 #include "metadata/cluster/layout.h"
 #include "server/cluster/retry.h"
@@ -98,6 +99,9 @@ std::string Storage::why_no_quorum() {
   if (probes.empty()) return why;
   const auto replies = block_on(background_.executor(), gather(std::move(probes)));
   for (std::size_t i = 0; i < replies.size(); ++i) members[i] += replies[i] ? " answers" : " does not answer";
+  if (clock_.wall() + TimeJudge::kDay < membership_.state().scrubbed_us()) {
+    why += fmt::format(" (its clock says {}; if that is wrong, set it, and the node joins by itself)", iso_date(clock_.wall()));
+  }
   const std::string put_back = witnesses_->advice();
   return fmt::format("{}: {}. {}", why, fmt::join(members, ", "),
                      put_back.empty() ? "Start the members that are down. If their addresses have changed, restart the nodes "

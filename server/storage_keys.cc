@@ -33,6 +33,7 @@ void Storage::hear(const metadata::Record& record) {
   rotation_->hear(record);
   time_keeper_->follow(record);
   marks_->follow(record);
+  gateway::data::follow_lost_record(record, blocks_->wrong_versions());
   if (record.key() != gateway::data::kIdsRecord) return;
   // A restore brings the secret of the cluster that was backed up.
   const auto secret = unwrap_key(secrets_.master_key, record.value(), gateway::data::kIdsPurpose);

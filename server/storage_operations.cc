@@ -217,6 +217,7 @@ task<void> Storage::keep_state(metadata::Metadata::VersionedClusterState current
   level_ = std::max(level_.load(), current.state.level());
   if (current.version <= membership_.version()) co_return;
   join_service_->follow(current.state);
+  known_state_.set(current);
   tenancy_->share_limits(current.state);
   *membership_.mutable_state() = std::move(current.state);
   membership_.set_version(current.version);

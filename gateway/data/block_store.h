@@ -9,6 +9,7 @@
 
 #include "gateway/data/core.h"
 #include "gateway/data/frame_memory.h"
+#include "gateway/data/wrong_versions.h"
 
 namespace gabion::gateway::data {
 
@@ -49,6 +50,8 @@ class BlockStore final : public DataStore {
 
   // For Repairer and Collector, and for registering the metrics.
   Core& core() { return core_; }
+  WrongVersions& wrong_versions() { return wrong_versions_; }
+  bool is_known_wrong(const metadata::Version& version) const override { return wrong_versions_.contains(version); }
   // In `group`, or in the one that a split has moved it to.
   task<Result<metadata::Manifest>> find_manifest(Context ctx, metadata::GroupId group, metadata::ManifestId id);
 
@@ -60,6 +63,7 @@ class BlockStore final : public DataStore {
   task<Result<void>> find_manifests(Context ctx, metadata::GroupId group, std::deque<ReadSource>& sources);
 
   Core core_;
+  WrongVersions wrong_versions_;
   FrameMemory frame_memory_{core_.deps.clock, core_.deps.memory};
 };
 

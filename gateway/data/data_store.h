@@ -109,6 +109,8 @@ class DataStore {
                                                                            metadata::Manifest, std::uint64_t, std::uint64_t) {
     co_return std::vector<metadata::WrappedAnew>();
   }
+  // Its bytes contradict its checksum, and must not be served.
+  virtual bool is_known_wrong(const metadata::Version&) const { return false; }
   // Whether a copy that shares [offset, offset + length) of the manifest is as safe as new data. If not, it must be written.
   virtual task<bool> is_shareable(Context, metadata::GroupId, metadata::ManifestId, metadata::Manifest, std::uint64_t,
                                   std::uint64_t) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/time_judge.h"
 #include "gateway/objects/retention.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/links.h"
@@ -28,7 +29,7 @@ Outcome<> set_lock_change(const Backend& backend, const Call& call, const Change
     command.set_legal_hold(*change.legal_hold);
     return {};
   }
-  if (change.retention->mode() != metadata::LOCK_NONE && change.retention->until_us() <= backend.clock.wall()) {
+  if (change.retention->mode() != metadata::LOCK_NONE && change.retention->until_us() <= time_to_store(backend.clock)) {
     return Failure(s3::kInvalidArgument, "The retain until date must be in the future!").with("ArgumentName", "RetainUntilDate");
   }
   *command.mutable_retention() = *change.retention;

@@ -3,6 +3,7 @@
 #include "common/crypto/digest.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/catalog.h"
+#include "gateway/objects/rules/encrypted_data.h"
 #include "gateway/objects/rules/limits.h"
 #include "gateway/objects/rules/links.h"
 #include "gateway/objects/rules/new_version.h"
@@ -92,6 +93,7 @@ task<Outcome<metadata::CommandResult>> move_across(const Backend& backend, const
 // `source` is nullptr when the command only asks whether the rename has happened already.
 task<Outcome<metadata::CommandResult>> commit_rename(const Backend& backend, const Call& call,
                                                      const metadata::RenameObject& rename, const metadata::Object* source) {
+  if (source != nullptr) CO_CHECK(check_not_known_wrong(backend, source->version));  // the finding would stay with the old name
   metadata::Command command;
   set_origin(call, metadata::CAUSE_COPY, command);
   *command.mutable_rename_object() = rename;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/text.h"
+#include "common/time_judge.h"
 #include "gateway/aws/checksum.h"
 #include "gateway/objects/disks/shares.h"
 #include "gateway/objects/rules/catalog.h"
@@ -174,7 +175,7 @@ task<Outcome<BegunUpload>> Uploads::begin(const Call& call, const std::string& k
   out.encryption = std::move(to.encryption);
   upload.set_id(out.id);
   upload.set_key(key);
-  upload.set_initiated_us(backend_.clock.wall());
+  upload.set_initiated_us(time_to_store(backend_.clock));
   upload.set_checksum_algorithm(checksum);
   upload.set_checksum_composite(composite);
   CO_CHECK(co_await commit(backend_, call, std::move(command), {key}));

@@ -112,6 +112,7 @@ task<void> Agent::beat() {
   heartbeat.set_beat(beat_);
   heartbeat.set_leadership(leadership_);
   heartbeat.set_state_version(state_.version);
+  heartbeat.set_first_state_version(first_version_);
   heartbeat.set_clock_ahead_us(ahead_);
   if (options_.hints != nullptr) heartbeat.set_hints_seen(options_.hints->seen());
   const TimePoint told = options_.clock->now();
@@ -169,6 +170,7 @@ task<void> Agent::fetch() {
   }
   if (current->version <= state_.version) co_return;
   state_ = *current;
+  if (first_version_ == 0) first_version_ = state_.version;
   co_await options_.state_changed(*std::move(current));
 }
 

@@ -93,6 +93,7 @@ class Agent {
   std::atomic<bool> knows_time_{false};
   // run() alone uses the following.
   Metadata::VersionedClusterState state_;
+  std::uint64_t first_version_ = 0;
   std::uint64_t beat_ = 0;
   std::uint64_t leadership_ = 0;
   std::int64_t ahead_ = 0;                // of this node's clock, as it was told

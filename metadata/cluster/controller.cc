@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "metadata/cluster/absences.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/each_group.h"
 #include "metadata/cluster/fence.h"
@@ -19,6 +20,7 @@ namespace {
 
 constexpr Duration kCommitPatience = std::chrono::seconds(5);
 constexpr Duration kPinsPatience = std::chrono::seconds(10);
+constexpr Duration kScrubAbsenceMax = std::chrono::minutes(10);
 constexpr Duration kPinsPoll = std::chrono::milliseconds(100);
 
 bool is_worker(const Job& job, NodeId node) {
@@ -28,6 +30,15 @@ bool is_worker(const Job& job, NodeId node) {
 std::uint32_t place_of(const Job& job, NodeId node) {
   const auto at = std::find(job.workers().begin(), job.workers().end(), static_cast<std::uint32_t>(node));
   return static_cast<std::uint32_t>(at - job.workers().begin());
+}
+
+// Only the node itself can scrub its drives. So it joins when it comes up, and the job waits while it restarts.
+bool takes_part_in_scrub(const ClusterState& state, const Job& job, const NodeStatus& node) {
+  if (job.kind() != JOB_SCRUB || !job.by_partition()) return false;
+  if (!is_worker(job, node.node)) return node.up && node.last.drives_size() != 0;
+  if (std::ranges::count(job.finished_workers(), static_cast<std::uint32_t>(node.node)) != 0) return true;
+  const bool never_began = node.last.state_version() != 0 && std::ranges::count(node.last.jobs(), job.id(), &JobReport::job) == 0;
+  return find_window(state, node.node) != nullptr || (!never_began && node.down_for < kScrubAbsenceMax);
 }
 
 }  // namespace
@@ -155,6 +166,9 @@ task<Result<void>> Controller::change(Metadata::VersionedClusterState current) {
   ClusterState next = current.state;
   CO_TRY(bool changed, give_up_lost(next));
   if (!changed) changed = take_back_needed(next);
+  if (!changed) changed = take_back_awaited(next);
+  changed |= drop_ended_absences(next);
+  changed |= update_windows(next);
   // In another round: what is told to the groups must not depend on a change that may not be committed.
   if (!changed) changed = care_for_jobs(next);
   if (!changed) changed = follow_drives(next);
@@ -215,12 +229,16 @@ Result<bool> Controller::give_up_lost(ClusterState& state) {
     return true;
   };
   for (const NodeStatus& node : registry_.nodes()) {
-    if (node.up || node.down_for < options_.out_after) continue;
-    if (give_up("node " + to_string(node.node), mark_node_out(state, node.node, layout_facts(state)))) return true;
+    if (node.up || node.down_for < options_.out_after || find_window(state, node.node) != nullptr) continue;
+    if (!give_up("node " + to_string(node.node), mark_node_out(state, node.node, layout_facts(state)))) continue;
+    await_node(state, node.node);
+    return true;
   }
   for (const auto& [drive, failed_for] : registry_.failed_drives()) {
     if (failed_for < options_.out_after) continue;
-    if (give_up("drive " + drive.to_hex(), mark_drive_out(state, drive, layout_facts(state)))) return true;
+    if (!give_up("drive " + drive.to_hex(), mark_drive_out(state, drive, layout_facts(state)))) continue;
+    await_drive(state, drive);
+    return true;
   }
   return false;
 }
@@ -250,6 +268,50 @@ bool Controller::take_back_needed(ClusterState& state) {
     if (known == nullptr || !known->out()) continue;
     if (const auto is_empty = drained(state, drive); is_empty && *is_empty) continue;
     if (take_back("drive " + drive.to_hex(), undrain_drive(state, drive, layout_facts(state)))) return true;
+  }
+  return false;
+}
+
+bool Controller::take_back_awaited(ClusterState& state) {
+  if (state.awaited_nodes().empty() && state.awaited_drives().empty()) return false;
+  const auto take_back = [&](const std::string& what, Result<Change> change) {
+    if (!change) {
+      log_once(what + " cannot be taken back", change.error());
+      return false;
+    }
+    LOG(info, "cluster", "taking back what was marked out, as it works again", field("what", what));
+    state = std::move(change->state);
+    return true;
+  };
+  for (const NodeId node : registry_.returned()) {
+    if (!is_awaited(state, node) || !registry_.is_fit(node)) continue;
+    if (take_back("node " + to_string(node), undrain_node(state, node, layout_facts(state)))) return true;
+  }
+  for (const DriveId& drive : registry_.returned_drives()) {
+    if (!is_awaited(state, drive) || !registry_.is_fit(NodeId{find_drive(state, drive)->node()})) continue;
+    if (take_back("drive " + drive.to_hex(), undrain_drive(state, drive, layout_facts(state)))) return true;
+  }
+  return false;
+}
+
+// A window also ends by the monotonic clock, so that a wrong date cannot postpone a rebuild for long.
+bool Controller::update_windows(ClusterState& state) {
+  if (state.windows().empty()) windows_seen_.clear();
+  const TimePoint now = options_.clock->now();
+  for (MaintenanceWindow& window : *state.mutable_windows()) {
+    const NodeId id{window.node()};
+    const Duration seen_for = now - windows_seen_.try_emplace(window.version(), now).first->second;
+    if (options_.clock->believed() >= window.until_us() || seen_for >= std::chrono::seconds(window.seconds())) {
+      LOG(info, "cluster", "a maintenance window has ended", field("node", to_string(id)));
+      end_window(state, id);
+      return true;
+    }
+    const auto has_restarted = [&](const NodeStatus& node) {
+      return node.node == id && node.last.first_state_version() > window.version();
+    };
+    if (!window.reserved() || !registry_.is_fit(id) || std::ranges::none_of(registry_.nodes(), has_restarted)) continue;
+    window.set_reserved(false);
+    return true;
   }
   return false;
 }
@@ -322,8 +384,9 @@ bool Controller::start_due(ClusterState& state, JobKind kind, Duration every, Wa
   const bool open = std::any_of(state.jobs().begin(), state.jobs().end(),
                                 [kind](const Job& job) { return job.kind() == kind && active(job); });
   const auto interval = static_cast<std::uint64_t>(every / std::chrono::microseconds(1));
+  const WallMicros now = kind == JOB_SCRUB ? facts.now_us : options_.clock->believed();  // an early scrub does no harm
   // A start that was stamped by a wrong clock must not put off the next one.
-  const bool is_due = options_.clock->believed() >= last + interval || last > facts.now_us + interval;
+  const bool is_due = now >= last + interval || last > facts.now_us + interval;
   if (open || facts.workers.empty() || !is_due) return false;
   const std::uint64_t job = start_job(state, kind, "by schedule", facts);
   LOG(info, "cluster", "started a scheduled job", field("job", job), field("kind", JobKind_Name(kind)));
@@ -335,7 +398,7 @@ bool Controller::care_for_job(ClusterState& state, Job& job, const std::vector<N
   std::vector<NodeId> left;
   for (const NodeStatus& node : nodes) {
     const bool silent = !node.up && node.down_for >= options_.down_after;
-    if (is_worker(job, node.node) && !silent) left.push_back(node.node);
+    if ((is_worker(job, node.node) && !silent) || takes_part_in_scrub(state, job, node)) left.push_back(node.node);
   }
   if (left.empty()) {
     for (const NodeStatus& node : nodes) {

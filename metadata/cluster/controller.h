@@ -1,5 +1,6 @@
 // Controller runs the cluster while this node leads group 0: it hears the nodes' heartbeats, takes those that are silent for
-// down; gives up nodes and drives that stay down; takes workers that are down out of jobs, ends jobs whose workers are all
+// down; gives up nodes and drives that stay down, and takes them back when they work again (absences.h);
+// takes workers that are down out of jobs, ends jobs whose workers are all
 // done, and with a rebalance drops the rings that it emptied; starts what is due by schedule. What it decides is committed
 // against the state that it was decided from; a change by somebody else is looked at in the next round.
 //
@@ -77,6 +78,8 @@ class Controller final : public rpc::Handler {
   // What is to be changed. False: nothing.
   Result<bool> give_up_lost(ClusterState& state);
   bool take_back_needed(ClusterState& state);
+  bool take_back_awaited(ClusterState& state);
+  bool update_windows(ClusterState& state);
   bool care_for_jobs(ClusterState& state);
   bool care_for_fence(ClusterState& state, Job& job, const std::vector<NodeStatus>& nodes);
   bool drop_rings_behind_fence(ClusterState& state);
@@ -93,6 +96,7 @@ class Controller final : public rpc::Handler {
   // Of the executor of start().
   std::set<std::string> logged_;
   bool acting_ = false;
+  std::map<std::uint64_t, TimePoint> windows_seen_;  // since when, by MaintenanceWindow.version
   Metadata::VersionedClusterState state_;  // as it was read last
 
   std::mutex mutex_;

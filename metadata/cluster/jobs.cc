@@ -89,7 +89,8 @@ std::uint64_t start_job(ClusterState& state, JobKind kind, const std::string& re
   job.set_kind(kind);
   job.set_state(JOB_RUNNING);
   job.set_reason(reason);
-  job.set_by_partition(kind == JOB_REBALANCE && state.level() >= kLevelBlockIndex);
+  job.set_by_partition((kind == JOB_REBALANCE && state.level() >= kLevelBlockIndex) ||
+                       (kind == JOB_SCRUB && state.level() >= kLevelIndexedScrub));
   job.set_started_us(facts.now_us);
   if (rests(state, job)) job.set_paused_us(facts.now_us);
   if (kind == JOB_SCRUB) state.set_scrubbed_us(facts.now_us);

@@ -101,7 +101,8 @@ HeartbeatReply Registry::receive(NodeId node, Heartbeat heartbeat) {
   const auto clock = static_cast<std::int64_t>(heartbeat.wall_us()) - now.time_since_epoch() / std::chrono::microseconds(1);
   hints_.hear(heartbeat, now);
   hints_.add_to(reply, heartbeat.leadership() == leadership_ ? heartbeat.hints_seen() : 0, now);
-  heard_[node] = {now, std::move(heartbeat), clock};
+  const TimePoint up_since = up(node) ? heard_.at(node).up_since : now;
+  heard_[node] = {now, std::move(heartbeat), clock, up_since};
   note_drives(node);
   if (const auto ahead = clock_ahead(node)) reply.set_clock_ahead_us(*ahead);
   for (const auto& [other, known] : known_) {
@@ -173,6 +174,14 @@ std::vector<NodeId> Registry::returned() const {
     if (known.out && up(node)) out.push_back(node);
   }
   return out;
+}
+
+bool Registry::is_fit(NodeId node) const {
+  const std::lock_guard lock(mutex_);
+  if (!up(node)) return false;
+  const Heard& heard = heard_.at(node);
+  const bool has_drive = known_.at(node).drives.empty() || !std::ranges::all_of(heard.last.drives(), &DriveReport::failed);
+  return heard.at - heard.up_since >= down_after_ && has_drive && !heard.last.metadata_failed();
 }
 
 std::vector<DriveId> Registry::returned_drives() const {

@@ -50,6 +50,8 @@ class Registry {
 
   std::vector<NodeStatus> nodes() const;  // those of the state that are not out
   std::vector<NodeId> returned() const;   // those that are out, and up again
+  // It has been up for as long as it takes to count as down, and its metadata and at least one of its drives work.
+  bool is_fit(NodeId node) const;
   std::vector<DriveId> returned_drives() const;  // that work, although the state has them as out or not at all
   // Since when the drive does not work, as its node says or does not say any more; nullopt: it works, or the node is down.
   std::map<DriveId, Duration> failed_drives() const;
@@ -66,6 +68,7 @@ class Registry {
     TimePoint at;
     Heartbeat last;
     std::int64_t clock = 0;  // the time that the node goes by, minus ours that never jumps, microseconds
+    TimePoint up_since;
   };
   struct Known {
     bool reads = false;  // blocks: for clients, or to repair and move them

@@ -3,6 +3,7 @@
 #include "common/check.h"
 #include "common/disk/drive_full.h"
 #include "common/log.h"
+#include "common/time_judge.h"
 #include "metadata/loans.h"
 #include "metadata/state/block_index.h"
 #include "metadata/state/directory_reads.h"
@@ -143,8 +144,11 @@ task<Result<CommandResult>> LocalGroup::commit(Context ctx, Command command) {
   // A clock that is far ahead, at whoever sent it, must not end locks early, nor charge for years.
   if (command.time_us() == 0 || command.time_us() > now + kAheadMax) command.set_time_us(now);
   const WallMicros believed = options_.state.clock->believed();
-  if (believed < now) command.set_believed_us(std::max<WallMicros>(believed, 1));
   CO_CHECK(check_timely(command, now));
+  // Otherwise what is written or deleted now would be old as soon as the clock is corrected.
+  const WallMicros back = command.time_us() + kAheadMax >= now ? jumped_back(*options_.state.clock) : 0;
+  command.set_time_us(command.time_us() + back);
+  if (believed < now + back) command.set_believed_us(std::max<WallMicros>(believed, 1));
   writes_.note(command);
   command.mutable_origin();  // see apply::Step
   auto proposed = co_await raft().propose(ctx, command.SerializeAsString(), purpose_of(command));

@@ -13,7 +13,12 @@ template <class Holder>
 void add_block_rows(Transaction& tx, ManifestId id, const Holder& holder) {
   if (tx.totals().level < kLevelBlockIndex || holder.tier() != 0) return;
   for (const Block& block : holder.blocks()) {
-    if (BlockId::from_raw(block.id())) tx.put(Table::other, keys::indexed_block(block.id(), id), {});
+    std::string code;
+    if (tx.totals().level >= kLevelIndexedScrub) {
+      code = {static_cast<char>(holder.data_shards()), static_cast<char>(holder.parity_shards()),
+              static_cast<char>(block.copies())};
+    }
+    if (BlockId::from_raw(block.id())) tx.put(Table::other, keys::indexed_block(block.id(), id), std::move(code));
   }
 }
 
@@ -69,23 +74,29 @@ Result<bool> continue_pass(Transaction& tx, BlockIndexState::Pass& pass, std::in
 
 // A row that cannot be read stops this replica's pass, and is named in `detail`. To fail instead would stop the replica at every
 // replay of the command. Replicas may then differ in their index, on which no other command depends.
-Result<CommandResult> advance_block_index(Transaction& tx, std::uint64_t epoch, std::int64_t budget) {
+Result<CommandResult> advance_block_index(Transaction& tx, std::uint64_t epoch, std::uint64_t job, std::int64_t budget) {
   BlockIndexState state;
   TRY_OK(tx.read(Table::other, keys::block_index_state(), state));
-  if (state.has_epoch() && state.epoch() >= epoch) return CommandResult();
-  const bool begins = !state.has_pass() || state.pass().epoch() < epoch;
+  const bool is_done = state.has_epoch() && state.epoch() >= epoch && state.job() >= job;
+  if (is_done && state.pass().problem().empty()) return CommandResult();
+  const bool begins = !state.has_pass() || state.pass().epoch() < epoch || state.pass().job() < job;
   BlockIndexState::Pass& pass = *state.mutable_pass();
   if (begins) {
-    pass.Clear();
-    pass.set_epoch(epoch);
+    // It also serves every earlier request.
+    pass.set_epoch(std::max({epoch, pass.epoch(), state.epoch()}));
+    pass.set_job(std::max({job, pass.job(), state.job()}));
+    pass.clear_in_queue();
+    pass.clear_next();
     pass.set_began(tx.totals().index + tx.skipped() + 1);
   }
   const Result<bool> ended = continue_pass(tx, pass, budget);
   CommandResult result;
   if (!ended) result.set_detail(ended.error().message);
+  if (tx.totals().level >= kLevelIndexedScrub) pass.set_problem(result.detail());
   result.set_more(!ended || !*ended);
   if (!result.more()) {
     state.set_epoch(pass.epoch());
+    state.set_job(pass.job());
     state.clear_pass();
   }
   tx.write(Table::other, keys::block_index_state(), state);
@@ -110,11 +121,11 @@ void unindex_block(Transaction& tx, ManifestId id, const Block& block) {
 Result<CommandResult> index_blocks(Transaction& tx, const IndexBlocks& command) {
   TRY_OK(tx.prepare_scans());
   const std::uint32_t limit = command.limit() == 0 ? kIndexedAtOnce : std::min(command.limit(), kIndexedAtOnce);
-  return advance_block_index(tx, command.epoch(), limit);
+  return advance_block_index(tx, command.epoch(), tx.totals().level >= kLevelIndexedScrub ? command.job() : 0, limit);
 }
 
 Result<void> begin_block_index(Transaction& tx) {
-  TRY_OK(advance_block_index(tx, 0, kIndexedAtOnce));
+  TRY_OK(advance_block_index(tx, 0, 0, kIndexedAtOnce));
   return {};
 }
 

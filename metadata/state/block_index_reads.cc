@@ -6,6 +6,7 @@ namespace gabion::metadata::reads {
 namespace {
 
 constexpr std::uint32_t kIndexRowsPerPage = 4096;
+constexpr std::size_t kIndexCodeSize = 3;
 constexpr std::size_t kIndexRowSize = 1 + sizeof(BlockId) + sizeof(ManifestId);
 
 Error damaged_block_index() { return {Errc::corrupt, "the block index is damaged"}; }
@@ -16,11 +17,11 @@ std::string first_index_row(std::uint64_t prefix) {
   return row;
 }
 
-Result<bool> is_index_usable(const KvStore& store, std::uint64_t epoch) {
+Result<BlockIndexState> read_index_state(const KvStore& store) {
   TRY(const Row row, store.get(Table::other, keys::block_index_state(), ReadMode::wait));
   BlockIndexState state;
   if (row && !state.ParseFromString(*row)) return damaged_block_index();
-  return state.has_epoch() && state.epoch() >= epoch;
+  return state;
 }
 
 Result<ManifestId> newest_own_manifest(const KvStore& store, GroupId group) {
@@ -72,6 +73,7 @@ Result<void> read_index_rows(const KvStore& store, const BlockRequest& request, 
         TRY_OK(describe_block(store, id, block, page));
       } else {
         page.add_ids(std::string(block));
+        page.mutable_codes()->append(rows->value()).resize(kIndexCodeSize * static_cast<std::size_t>(page.ids_size()));
       }
     }
     rows->next();
@@ -88,8 +90,9 @@ Result<BlockPage> blocks(const State& state, const BlockRequest& request) {
   if (request.limit() == 0) return Error(Errc::invalid, "a read of the block index has no limit");
   const auto store = state.store.snapshot();
   BlockPage page;
-  TRY(const bool usable, is_index_usable(*store, request.epoch()));
-  if (!usable) return page;
+  TRY(const BlockIndexState index, read_index_state(*store));
+  page.set_problem(index.pass().problem());
+  if (!index.has_epoch() || index.epoch() < request.epoch()) return page;
   page.set_usable(true);
   TRY(const ManifestId newest, newest_own_manifest(*store, state.range.group));
   page.set_newest_manifest(newest);

@@ -52,7 +52,7 @@ constexpr std::string_view kRecorded[] = {
     "bytes", "softBytes", "objects", "softObjects", "buckets", "softBuckets",
     "requestsPerSecond", "bytesInPerSecond", "bytesOutPerSecond",
     "object", "dryRun", "days", "trust", "shareNamesWith", "email", "blockPublicAccess", "deduplicate", "storageClass",
-    "compress", "class", "code", "paused", "bytesPerSecond",
+    "compress", "class", "code", "paused", "bytesPerSecond", "seconds",
     "remote", "type", "followSeconds", "read", "skipAttributes", "disabled",
     "directory", "keep", "order", "readPercent",
     "historyDays", "id", "all", "access", "expires", "maxDownloads", "maxFiles", "maxBytes",

@@ -40,6 +40,9 @@ struct NodeView {
   std::vector<FullDriveView> full_metadata_drives;
   bool silent = false;  // it still counts as up, but sent no heartbeat while ClusterControl::confirmed_view() waited
   bool metadata_failed = false;  // it runs, but its replicas do not
+  bool awaited = false;          // it is out, and is taken back when it returns
+  bool reserved = false;         // for maintenance: it may stop at any moment
+  WallMicros maintenance_until = 0;
 };
 
 struct DriveView {

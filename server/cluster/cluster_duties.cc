@@ -310,6 +310,7 @@ void ClusterDuties::order(const Orders& orders) {
     assignment.paused = work->paused;
     assignment.share = {work->index, work->count};
     assignment.deep = work->deep;
+    assignment.indexed = work->by_partition;
     assignment.drives = work->drives;
     verify = assignment;
   }
@@ -346,11 +347,7 @@ void ClusterDuties::hand_drives_over() {
   for (const auto& drive : options_.drives.all()) {
     if (!drive->up) continue;
     chunkserver::DriveStore* const store = drive->store.get();
-    gateway::data::Scrubber::LocalDrive verified;
-    verified.id = drive->id();
-    verified.store = store;
-    verified.verify = [store](Context ctx, chunkserver::ShardKey key) { return store->verify(ctx, key); };
-    to_verify.push_back(std::move(verified));
+    to_verify.push_back({drive->id(), store, store});
     gateway::data::OrphanSweeper::LocalDrive swept;
     swept.id = drive->id();
     swept.store = store;

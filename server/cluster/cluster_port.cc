@@ -22,6 +22,11 @@ void Gatekeeper::set_nodes(const metadata::ClusterState& state) {
   recovered_ = state.recovered_us() != 0;
 }
 
+std::set<NodeId> Gatekeeper::callers() const {
+  const std::lock_guard lock(mutex_);
+  return callers_;
+}
+
 Result<void> Gatekeeper::check(NodeId node) const {
   const std::lock_guard lock(mutex_);
   if (node == NodeId{} || nodes_.empty() || nodes_.contains(node)) return {};
@@ -32,6 +37,11 @@ Result<void> Gatekeeper::check(NodeId node) const {
 }
 
 task<Result<rpc::Reply>> Gatekeeper::handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) {
+  if (is_closed_) {
+    const std::lock_guard lock(mutex_);
+    callers_.insert(peer.node);
+    co_return Error(Errc::unavailable, "this node does not serve now");
+  }
   // Clients of a node that was removed are to ask another gateway: to them it is one that does not work.
   if (const auto known = check(peer.node); !known) co_return Error(Errc::unavailable, known.error().message);
   co_return co_await inner_.handle(ctx, peer, method, std::move(header), std::move(payload));

@@ -26,6 +26,9 @@ class Gatekeeper final : public rpc::Handler {
  public:
   explicit Gatekeeper(rpc::Handler& inner) : inner_(inner) {}
   void set_nodes(const metadata::ClusterState& state);
+  // Before the port listens: every call is unavailable, and only its caller is recorded.
+  void close() { is_closed_ = true; }
+  std::set<NodeId> callers() const;
   task<Result<rpc::Reply>> handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) override;
 
  private:
@@ -37,6 +40,8 @@ class Gatekeeper final : public rpc::Handler {
   std::set<NodeId> nodes_;  // empty: not known yet
   NodeId newest_{};         // that ever joined
   bool recovered_ = false;  // from one metadata member, at some time
+  bool is_closed_ = false;
+  std::set<NodeId> callers_;
 };
 
 class ClusterPort final : public rpc::Peers {
@@ -47,6 +52,7 @@ class ClusterPort final : public rpc::Peers {
   ~ClusterPort() override;
 
   rpc::Router& router() { return router_; }
+  Gatekeeper& gatekeeper() { return gatekeeper_; }
   // Begins to connect to others, and to listen: the second only when all handlers can answer.
   Result<void> connect(rpc::Identity self, net::NodeCredentials credentials);
   Result<void> listen(const net::ListenAddress& address);

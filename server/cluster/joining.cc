@@ -130,6 +130,9 @@ task<Result<Joined>> join_cluster(const Config& config, JoinKey key, Clock& cloc
       // A final answer, such as an invalid token, is not hidden by another node that is unreachable.
       if (is_transient(last.code)) {
         last = Error(reply.error().code, fmt::format("cannot join through {}: {}", at, reply.error().message));
+        if (last.message.ends_with("certificate is not yet valid") || last.message.ends_with("certificate has expired")) {
+          last = Error(Errc::unavailable, last.message + "; check this machine's clock");
+        }
       }
       continue;
     }

@@ -22,13 +22,17 @@
 #include "metadata/raft/last_member.h"
 #include "server/cluster/enrolment.h"
 #include "server/cluster/fence_watch.h"
+#include "server/cluster/known_state.h"
 #include "server/cluster/node_metadata.h"
+#include "server/config/addresses.h"
 
 namespace gabion::serve {
 namespace {
 
 using metadata::ClusterState;
 using metadata::raft::LoggedGroup;
+
+constexpr Duration kLayoutSearchTime = std::chrono::seconds(2);
 
 std::string names_of(const std::set<NodeId>& nodes) {
   std::vector<std::string> names;
@@ -178,7 +182,7 @@ std::string describe_losses(const Membership& membership, const std::vector<Logg
   }
   text +=
       "Objects, accounts and settings that were written later are gone, and those that were deleted later are listed again.\n"
-      "If this node was down while drives or nodes were added or removed, restore a backup instead.\n"
+      "Keep all remaining nodes running: only they can tell whether this node has missed a change of the layout.\n"
       "The lost members can never rejoin, and the shards on their drives count as lost.\n";
   if (membership.state().level() < metadata::kNewestLevel) {
     text += "Recovery also finishes the upgrade: every remaining node must run this version of Gabion.\n";
@@ -203,6 +207,8 @@ class MetadataRecovery {
   // Changes nothing, and describes the losses.
   Result<std::string> check(const std::vector<std::string>& names) {
     TRY_OK(open());
+    listen_for_callers();
+    wait(learn_layout());
     TRY(auto groups, survey());
     std::erase_if(groups, [this](const auto& one) { return metadata::heir_group(one.group, membership_.state()) != one.group; });
     for (const std::string& name : names) {
@@ -218,8 +224,9 @@ class MetadataRecovery {
     for (const LoggedGroup& group : recovered) groups_.push_back(group.group);
     TRY(const std::string elsewhere, check_has_groups(membership_, groups, lost_));
     TRY_OK(wait(check_unreachable()));
+    TRY(const std::string layout, check_layout());
     TRY_OK(check_merges(recovered));
-    return describe_losses(membership_, recovered, lost_) + elsewhere;
+    return describe_losses(membership_, recovered, lost_) + layout + elsewhere;
   }
 
   // The node does not serve until this has ended, so an interrupted recovery is run again.
@@ -257,6 +264,73 @@ class MetadataRecovery {
     TRY_OK(port_.connect({cluster_, node_of(membership_)}, credentials_of(membership_)));
     port_.set_peers(membership_.state());
     return {};
+  }
+
+  // Shards have moved by any ring that this node has missed. Nodes that it knows are asked for theirs. One that has joined since
+  // can only be noticed when it calls, in search of a leader.
+  task<void> learn_layout() {
+    for (const TimePoint until = clock_.now() + kLayoutSearchTime; clock_.now() < until;) {
+      std::vector<NodeId> asked;
+      std::vector<task<Result<metadata::Metadata::VersionedClusterState>>> calls;
+      for (const metadata::NodeInfo& node : membership_.state().nodes()) {
+        if (NodeId{node.id()} == node_of(membership_) || answered_.contains(NodeId{node.id()})) continue;
+        calls.push_back(ask_known_state(port_, asked.emplace_back(NodeId{node.id()}), until));
+      }
+      auto known = co_await gather(std::move(calls));
+      for (std::size_t i = 0; i < known.size(); ++i) {
+        if (!known[i]) continue;
+        answered_.insert(asked[i]);
+        if (known[i]->version <= membership_.version() || known[i]->state.ring_epoch() <= membership_.state().ring_epoch())
+          continue;
+        *membership_.mutable_state() = std::move(known[i]->state);
+        membership_.set_version(known[i]->version);
+        port_.set_peers(membership_.state());
+        layout_source_ = asked[i];
+      }
+      co_await clock_.sleep(std::chrono::milliseconds(200));
+    }
+  }
+
+  Result<std::string> check_layout() {
+    const ClusterState& state = membership_.state();
+    std::set<NodeId> newer = port_.gatekeeper().callers(), silent, members;
+    std::erase_if(newer, [&](NodeId node) { return node <= NodeId{state.last_node()}; });
+    if (!newer.empty()) {
+      return Error(Errc::invalid, fmt::format("this node was down when {} joined, and does not know where the data went. Start "
+                                              "all remaining nodes and try again. If that does not help, recover from the drives "
+                                              "of another member, or restore a backup",
+                                              names_of(newer)));
+    }
+    for (const metadata::NodeInfo& node : state.nodes()) {
+      const NodeId id{node.id()};
+      if (id == node_of(membership_) || lost_.contains(id) || node.out() || node.fenced()) continue;
+      if (!answered_.contains(id)) silent.insert(id);
+      if (node.metadata()) members.insert(id);
+    }
+    const metadata::NodeInfo* const self = metadata::cluster::find_node(state, node_of(membership_));
+    if (layout_source_ != NodeId{} && (self == nullptr || self->out()) && !members.empty()) {
+      return Error(Errc::invalid, fmt::format("this node was marked out, and its copy of the metadata is old: recover on {}",
+                                              names_of(members)));
+    }
+    std::string text;
+    if (layout_source_ != NodeId{}) {
+      text = fmt::format(
+          "This node has missed a change of the layout, and takes it from {}. Objects that were rewritten with\n"
+          "another erasure code meanwhile are lost.\n",
+          to_string(layout_source_));
+    }
+    if (!silent.empty()) text += fmt::format("No response from: {}.\n", names_of(silent));
+    return text;
+  }
+
+  void listen_for_callers() {
+    const metadata::NodeInfo* const self = metadata::cluster::find_node(membership_.state(), node_of(membership_));
+    const auto address =
+        listen_address(config_.cluster_listen.empty() && self != nullptr ? self->address() : config_.cluster_listen);
+    port_.gatekeeper().close();
+    const Result<void> listens = address ? port_.listen(*address) : Result<void>(address.error());
+    if (!listens)
+      LOG(warn, "serve", "cannot notice nodes that joined while this one was down", field("error", listens.error().message));
   }
 
   Result<std::unique_ptr<metadata::MirroredLog>> open_log() {
@@ -359,6 +433,8 @@ class MetadataRecovery {
   ClusterId cluster_;
   Membership membership_;
   std::set<NodeId> lost_;
+  std::set<NodeId> answered_;
+  NodeId layout_source_{};                 // that knew a newer ring
   std::vector<metadata::GroupId> groups_;  // that are recovered, ascending
 };
 

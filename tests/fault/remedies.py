@@ -85,7 +85,7 @@ def all_drives_exchanged(directory):
 
 
 def drive_out(directory):
-    """Each of the three remedies that the message names."""
+    """A drive that is back is taken back. Otherwise it is replaced or removed."""
     server, ledger = filled(directory / "server", drives=7, sizes=SIZES, arguments=["--out-after", "1s"])
 
     def lose(drive):
@@ -99,9 +99,7 @@ def drive_out(directory):
     lose(last)
     server.stop()
     last.with_suffix(".away").replace(last)
-    wait_code(server.start(), "DRIVE_OUT")
-    admin(server, "drive", "undrain", "n1/drive7", "--yes")
-    wait_well(server)
+    wait_well(server.start())
     lose(last)
     admin(server, "drive", "replace", "n1/drive7", "--with", str(last), "--yes")
     wait_well(server)

@@ -54,6 +54,8 @@ def drives(cluster, ledger):
 
 def nodes(cluster, ledger):
     wait_until(lambda: cluster.admin("node", "ok-to-stop", "n4", code=None).returncode == 0, 60, "n4 may stop", step=0.5)
+    cluster.admin("node", "maintenance", "n4", "--for", "2h")
+    cluster.admin("node", "maintenance", "n4", "--for", "0")
     cluster.admin("node", "drain", "n4", "--yes")
     check_equal([n["state"] for n in cluster.admin_json("node", "ls")["items"] if n["name"] == "n4"], ["draining"], "n4")
     cluster.admin("node", "undrain", "n4", "--yes", "--wait=120", timeout=180)

@@ -99,7 +99,7 @@ def node_that_returns(cluster, ledger):
         perform(ledger, client, "delete", BUCKET, f"seed/{SIZE}-{i}")
     wait_until(lambda: steady(cluster) <= live // 2, 180, "deleted objects are erased from the others", step=1)
     cluster.start(victim)
-    cluster.admin("node", "undrain", number, "--yes", "--wait=120", timeout=180)
+    wait_until(lambda: not given_up(), 60, "the node is taken back", step=0.3)
     cluster.wait_up()
     wait_settled(cluster, healthy=False)
     cluster.admin("scrub", "start", "--wait=120", timeout=180)

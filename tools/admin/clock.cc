@@ -7,14 +7,14 @@ namespace gabion::admin {
 namespace {
 
 std::string clock_text(const boost::json::object& body) {
-  return fmt::format("wall      {}\nbelieved  {}\njumped    {}\n", text_of(body, "wall"), text_of(body, "believed"),
-                     flag_of(body, "jumped") ? "yes" : "no");
+  return fmt::format("wall      {}\nbelieved  {}\njumped    {}\nbehind    {} s\n", text_of(body, "wall"),
+                     text_of(body, "believed"), flag_of(body, "jumped") ? "yes" : "no", number_of(body, "behindSeconds"));
 }
 
 int accept_clock(Session& session) {
   const Answer before = session.client.get("clock");
   if (before.exit != Exit::ok) return session.fail(before);
-  if (!flag_of(before.body, "jumped")) {
+  if (!flag_of(before.body, "jumped") && number_of(before.body, "behindSeconds") == 0) {
     session.show(before, clock_text);
     session.note("nothing to do: the clock has not jumped\n");
     return static_cast<int>(Exit::no_change);

@@ -23,6 +23,7 @@ struct Given {
   Machine machine;
   Options options;
   std::uint64_t valid_seconds = kTokenSeconds;
+  std::uint64_t window_seconds = 0;
   std::uint64_t group = 0;
   std::string name, path;
   std::string bucket, key;
@@ -191,6 +192,13 @@ void Builder::node() {
   change("give-up", Verb::give_up, "Mark a node as lost and rebuild its data on other nodes")
       ->add_flag("--accept-data-loss", given_->options.accept_data_loss, "give it up even if objects cannot be rebuilt");
   change("remove", Verb::remove, "Remove a drained or lost node from the cluster");
+  auto* window =
+      verb(parent, "maintenance", "Reserve the stop of a node and postpone its rebuild; exits with 5 if it may not stop",
+           [given = given_](Session& session) { return node_maintenance(session, given->name, given->window_seconds); });
+  window->add_option("NODE", given_->name, "node name, e.g. n3")->required();
+  window->add_option("--for", given_->window_seconds, "how long, in seconds or as in 2h, at most 7d; 0 ends the maintenance")
+      ->transform(typed_seconds())
+      ->required();
   verb(parent, "ok-to-stop", "Check that nodes can stop without losing a quorum or access to data; exits with 5 if not",
        [given = given_](Session& session) { return node_ok_to_stop(session, given->nodes); })
       ->add_option("NODE", given_->nodes, "names of the nodes to stop together, e.g. n3")

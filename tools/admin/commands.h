@@ -28,6 +28,7 @@ int node_list(Session& session);
 int node_add(Session& session, std::uint64_t valid_seconds);
 enum class Verb { drain, undrain, give_up, remove };
 int node_change(Session& session, Verb verb, const std::string& node);
+int node_maintenance(Session& session, const std::string& node, std::uint64_t seconds);
 int node_ok_to_stop(Session& session, const std::vector<std::string>& nodes);
 
 int drive_list(Session& session);

@@ -17,6 +17,7 @@ Table node_table(const Session& session, const boost::json::object& body) {
     std::string state = text_of(node, "state");
     if (state == "down") state += " " + span_text(number_of(node, "downSeconds"));
     if (flag_of(node, "leader")) state += ", leader";
+    if (node.contains("maintenanceUntil")) state += ", maintenance";
     const std::string domain = joined(list_of(node, "domain"), "/");
     table.add({text_of(node, "name"), state, joined(list_of(node, "roles"), ","), domain.empty() ? "-" : domain,
                fmt::format("{}/{}", number_of(node, "drivesUp"), number_of(node, "drives")),
@@ -91,6 +92,16 @@ int node_change(Session& session, Verb verb, const std::string& node) {
   const bool leaves = verb == Verb::drain || verb == Verb::give_up;
   const bool waits = leaves && session.options.wait && !session.options.dry_run;
   return waits && ended == static_cast<int>(Exit::ok) ? wait_until_it_left(session, node) : ended;
+}
+
+int node_maintenance(Session& session, const std::string& node, std::uint64_t seconds) {
+  boost::json::object request;
+  request["node"] = node;
+  request["seconds"] = seconds;
+  return session.show(session.client.post("nodes/maintenance", request), [](const boost::json::object& window) {
+    if (!window.contains("until")) return fmt::format("{} is not in maintenance\n", text_of(window, "node"));
+    return fmt::format("{} may stop now, and is not marked out before {}\n", text_of(window, "node"), text_of(window, "until"));
+  });
 }
 
 int node_ok_to_stop(Session& session, const std::vector<std::string>& nodes) {

@@ -120,9 +120,15 @@ task<Outcome<>> check_named_key(const Backend& backend, const Call& call, const 
   co_return Outcome<>();
 }
 
+Outcome<> check_not_known_wrong(const Backend& backend, const metadata::Version& version) {
+  if (!backend.data.is_known_wrong(version)) return {};
+  return Failure(s3::kInternalError, "The stored bytes of this object do not match its checksum. Restore or replace it.");
+}
+
 task<Outcome<std::unique_ptr<Reader>>> open_reader(const Backend& backend, const Call& call, const Encryption& encryption,
                                                    metadata::Object& object, ByteRange range) {
   if (range.length == 0) co_return std::unique_ptr<Reader>(std::make_unique<StoredReader>(call, nullptr, nullptr));
+  CO_CHECK(check_not_known_wrong(backend, object.version));
   std::unique_ptr<CustomerCipher> cipher;
   if (encryption.customer) cipher.reset(new CustomerCipher(cipher_of(encryption, spans_of(object.manifest), range.offset)));
   auto reader = co_await backend.data.read(call.context, object.group, object.version.manifest(), std::move(object.manifest),

@@ -42,4 +42,7 @@ std::optional<data::DeduplicationScope> scope_of_bucket(const iam::CredentialSou
 // The bucket's setting. The bytes of an SSE-C object are never compressed: they are ciphertext already.
 bool compresses(const iam::CredentialSource& accounts, const metadata::Bucket& bucket);
 
+// Fails for a version that a deep scrub has found to have the wrong bytes.
+Outcome<> check_not_known_wrong(const Backend& backend, const metadata::Version& version);
+
 }  // namespace gabion::gateway::objects

@@ -5,6 +5,7 @@
 #include "common/log.h"
 #include "common/storage_classes.h"
 #include "common/text.h"
+#include "common/time_judge.h"
 #include "gateway/objects/creator.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/catalog.h"
@@ -20,7 +21,7 @@ Outcome<> set_lock(const Backend& backend, const Call& call, std::string_view ke
   if (!options.retention && !options.legal_hold) return {};
   TRY_OK(check_lockable(call.bucket.record));
   if (options.retention) {
-    if (options.retention->until_us() <= backend.clock.wall()) {
+    if (options.retention->until_us() <= time_to_store(backend.clock)) {
       return s3::invalid_argument("The retain until date must be in the future!", "x-amz-object-lock-retain-until-date",
                                   iso_date(options.retention->until_us()));
     }
@@ -169,8 +170,10 @@ task<Outcome<>> retain_by_default(const Backend& backend, const Call& call, meta
   if (version.lock().mode() == metadata::LOCK_NONE) {
     CO_TRY(const DefaultRetention retention, co_await default_retention(backend, call));
     if (retention.mode != metadata::LOCK_NONE) {
+      const auto start = start_of_retention(backend.clock);
+      if (!start) co_return Failure(s3::kServiceUnavailable, "The server's clock has jumped back, so no retention can begin.");
       version.mutable_lock()->set_mode(retention.mode);
-      version.mutable_lock()->set_until_us(retention.until(backend.clock.wall()));
+      version.mutable_lock()->set_until_us(retention.until(*start));
     }
   }
   if (version.has_link() && is_locked(version.lock(), backend.clock.wall())) co_return cannot_lock_link();

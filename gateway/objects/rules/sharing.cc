@@ -20,8 +20,9 @@ bool can_share(const Call& call, const OpenObject& source, const Destination& to
 
 task<bool> is_source_safe(const Backend& backend, const Call& call, const OpenObject& source, ByteRange range) {
   const metadata::Object& stored = source.stored;
-  return backend.data.is_shareable(call.context, stored.group, stored.version.manifest(), stored.manifest, range.offset,
-                                   range.length);
+  if (backend.data.is_known_wrong(stored.version)) co_return false;
+  co_return co_await backend.data.is_shareable(call.context, stored.group, stored.version.manifest(), stored.manifest,
+                                               range.offset, range.length);
 }
 
 task<Outcome<WrappedKeys>> keys_for_copy(const Backend& backend, const Call& call, const OpenObject& source, ByteRange range) {

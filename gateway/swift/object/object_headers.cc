@@ -6,6 +6,7 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
+#include "common/time_judge.h"
 #include "gateway/http/content_types.h"
 #include "gateway/swift/formats.h"
 #include "gateway/swift/user_metadata.h"
@@ -108,7 +109,7 @@ Outcome<> read_object_headers(const Service& service, const Request& request, me
   for (const auto& [sent, stored] : kKeptHeaders) {
     if (const std::string* value = head.find(sent)) keep_header(attributes, stored, *value);
   }
-  TRY_OK(read_expiry(head, service.layer.clock().wall(), attributes));
+  TRY_OK(read_expiry(head, time_to_store(service.layer.clock()), attributes));
   return read_dynamic_manifest(head, attributes);
 }
 

@@ -184,6 +184,7 @@ doc::Node node_json(const ClusterView& view, const NodeView& node) {
   out.s3_endpoint = node.s3_endpoint;
   out.admin_endpoint = node.admin_endpoint;
   out.down_seconds = node.up ? 0 : node.down_seconds;
+  if (node.maintenance_until != 0) out.maintenance_until = doc::Time{node.maintenance_until};
   const Space space = space_of(view, node.id);
   out.drives = space.drives;
   out.drives_up = space.drives_up;

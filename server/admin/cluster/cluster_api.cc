@@ -25,6 +25,7 @@ using Route = ClusterRoute;
 
 constexpr std::uint64_t kJoinSecondsDefault = 3600;
 constexpr std::uint64_t kJoinSecondsMax = 7 * 86400;
+constexpr std::uint64_t kMaintenanceSecondsMax = 7 * 86400;
 constexpr std::uint64_t kRateMin = 64 * KiB, kRateMax = 1024 * GiB;
 
 Result<std::uint64_t> number_in(const object& body, std::string_view name, std::uint64_t absent, std::uint64_t most) {
@@ -119,6 +120,19 @@ task<Result<object>> ok_to_stop(ClusterControl& control, Context ctx, Call call)
   out.ok = obstacles.empty();
   for (const NodeId node : stopping) out.nodes.push_back(to_string(node));
   for (const StopObstacle& found : obstacles) out.reasons.push_back({found.code, found.message});
+  co_return doc::write(out);
+}
+
+task<Result<object>> set_maintenance(ClusterControl& control, Context ctx, Call call) {
+  const auto* name = call.body.if_contains("node");
+  if (name == nullptr || !name->is_string()) co_return Error(Errc::invalid, "\"node\" must be a node name such as n3");
+  CO_TRY(const NodeId node, node_of(name->get_string()));
+  if (!call.body.contains("seconds")) co_return Error(Errc::invalid, "\"seconds\" must be the length of the window, or 0");
+  CO_TRY(const std::uint64_t seconds, number_in(call.body, "seconds", 0, kMaintenanceSecondsMax));
+  CO_TRY(const WallMicros until, co_await control.set_maintenance(ctx, node, seconds));
+  doc::Maintenance out;
+  out.node = to_string(node);
+  if (until != 0) out.until = doc::Time{until};
   co_return doc::write(out);
 }
 
@@ -433,7 +447,10 @@ constexpr std::array kRoutes = {
           "Delete old versions of the Vault transit key."), trim_vault_key},
     Route{http_get<doc::NodeList>("nodes", "ListNodes", "All nodes."), nodes},
     Route{http_post<doc::StopCheck, doc::StopQuery>("nodes/ok-to-stop", "CheckStop",
-          "Whether these nodes can be down together."), ok_to_stop},
+          "Whether these nodes can be down together. If not: QUORUM_LOST, GROUP_UNKNOWN, DATA_UNREADABLE or DATA_UNKNOWN."),
+          ok_to_stop},
+    Route{http_post<doc::Maintenance, doc::MaintenanceRequest>("nodes/maintenance", "SetMaintenance",
+          "Reserve the stop of a node and postpone its rebuild; 0 seconds end that."), set_maintenance},
     Route{http_get<doc::DriveList>("drives", "ListDrives", "All drives."), drives},
     Route{http_get<doc::Ring>("ring", "GetRing", "The placement ring."), tell_ring},
     Route{http_get<doc::Capacity>("capacity", "GetCapacity", "Raw and usable space by node."), capacity},

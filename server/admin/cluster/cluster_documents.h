@@ -240,10 +240,11 @@ struct Node {
   std::string address, s3_endpoint, admin_endpoint;
   std::uint64_t down_seconds = 0, drives = 0, drives_up = 0;
   Nullable<std::uint64_t> capacity_bytes, used_bytes;
+  std::optional<Time> maintenance_until;
 };
 BOOST_DESCRIBE_STRUCT(Node, (),
                       (name, state, leader, roles, domain, address, s3_endpoint, admin_endpoint, down_seconds, drives, drives_up,
-                       capacity_bytes, used_bytes))
+                       capacity_bytes, used_bytes, maintenance_until))
 
 struct NodeList {
   std::vector<Node> items;
@@ -342,6 +343,18 @@ struct StopCheck {
   std::vector<StopReason> reasons;
 };
 BOOST_DESCRIBE_STRUCT(StopCheck, (), (ok, nodes, reasons))
+
+struct MaintenanceRequest {
+  std::string node;
+  std::uint64_t seconds = 0;
+};
+BOOST_DESCRIBE_STRUCT(MaintenanceRequest, (), (node, seconds))
+
+struct Maintenance {
+  std::string node;
+  std::optional<Time> until;
+};
+BOOST_DESCRIBE_STRUCT(Maintenance, (), (node, until))
 
 // --- Changes of the layout ---
 

@@ -11,6 +11,7 @@
 #include "common/encoding.h"
 #include "common/storage_classes.h"
 #include "common/text.h"
+#include "metadata/cluster/absences.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/narrowing.h"
 #include "metadata/cluster/ring_change.h"
@@ -55,7 +56,9 @@ Result<cluster::Change> without_node(ClusterState state, NodeId node, const Plan
 Result<cluster::Change> give_up_node(const ClusterState& state, NodeId node, const PlanFacts& known) {
   const metadata::NodeInfo* const info = cluster::find_node(state, node);
   if ((info != nullptr && info->fenced()) || std::find(known.up.begin(), known.up.end(), node) == known.up.end()) {
-    return cluster::mark_node_out(state, node, known.facts);
+    TRY(cluster::Change change, cluster::mark_node_out(state, node, known.facts));
+    cluster::stop_awaiting(change.state, node);
+    return change;
   }
   return Error(Errc::denied, fmt::format("{0} is up, or was a moment ago; drain it instead: gabion admin node drain {0}",
                                          to_string(node)));

@@ -166,6 +166,15 @@ task<Result<void>> survey_scrub(gateway::data::HealthRecords& records, Context c
   co_return Result<void>();
 }
 
+task<Result<void>> survey_index(gateway::data::HealthRecords& records, Context ctx, ClusterView& view) {
+  CO_TRY(const auto alarms, co_await records.read<gateway::data::IndexAlarm>(ctx, std::string(gateway::data::kIndexAlarmRecord)));
+  for (const auto& alarm : alarms) {
+    view.reported.push_back({Health::warn, "BLOCK_INDEX_STOPPED", alarm.value.message(),
+                             "a scrub makes the node switch to another copy of its metadata: gabion admin scrub start"});
+  }
+  co_return Result<void>();
+}
+
 }  // namespace
 
 // A small store is counted on the spot, so that its status never waits for the background scan.
@@ -192,6 +201,7 @@ task<Result<void>> survey_stored(SurveySources sources, Context ctx, const metad
   stored.may_add_tables = state.level() >= metadata::kLevelRingWidths;
   CO_CHECK(co_await survey_lost(sources.records, ctx, stored));
   CO_CHECK(co_await survey_scrub(sources.records, ctx, view));
+  CO_CHECK(co_await survey_index(sources.records, ctx, view));
   if (state.ring().empty()) co_return Result<void>();
   // A group without a leader would only be waited for.
   const bool all_led = std::none_of(view.groups.begin(), view.groups.end(), [](const RaftGroupView& group) {

@@ -7,6 +7,7 @@
 
 #include "common/pki/server_certificate.h"
 #include "common/typed.h"
+#include "metadata/cluster/absences.h"
 #include "metadata/cluster/layout.h"
 #include "ring/ring.h"
 
@@ -42,6 +43,11 @@ NodeView node_view(const ClusterState& state, const metadata::NodeInfo& info, co
   out.chunkserver = info.chunkserver();
   out.draining = info.draining();
   out.out = info.out();
+  out.awaited = cluster::is_awaited(state, out.id);
+  if (const metadata::MaintenanceWindow* const window = cluster::find_window(state, out.id)) {
+    out.reserved = window->reserved();
+    out.maintenance_until = window->until_us();
+  }
   out.up = report != nullptr && report->up;
   out.down_seconds = report == nullptr || report->up ? 0 : report->down_seconds;
   out.vault_failing = out.up && report->vault_failing;

@@ -17,8 +17,9 @@ namespace doc {
 struct ClockStatus {
   Time wall, believed;
   bool jumped = false;
+  std::uint64_t behind_seconds = 0;
 };
-BOOST_DESCRIBE_STRUCT(ClockStatus, (), (wall, believed, jumped))
+BOOST_DESCRIBE_STRUCT(ClockStatus, (), (wall, believed, jumped, behind_seconds))
 
 }  // namespace doc
 
@@ -43,7 +44,8 @@ task<Result<boost::json::object>> ClockApi::answer(Context ctx, std::string meth
   if (method == "POST") CO_CHECK(co_await keeper_.accept(ctx));
   const TimeJudge& judge = keeper_.clock().judge();
   const TimeJudge::Reading reading = keeper_.clock().reading();
-  co_return doc::write(doc::ClockStatus{{reading.wall}, {judge.believed(reading)}, judge.jump(reading) != 0});
+  const std::uint64_t behind = judge.behind(reading) / 1'000'000;
+  co_return doc::write(doc::ClockStatus{{reading.wall}, {judge.believed(reading)}, judge.jump(reading) != 0, behind});
 }
 
 task<Result<void>> ClockApi::report(Context, ClusterView& view) {
@@ -51,7 +53,7 @@ task<Result<void>> ClockApi::report(Context, ClusterView& view) {
   const std::int64_t jump = keeper_.clock().judge().jump(reading);
   if (jump == 0) co_return Result<void>();
   const char* const effect = jump > 0 ? "ahead; nothing is deleted or unlocked by it until it has lasted for a day"
-                                      : "back; new objects get that time, and may expire early once it is corrected";
+                                      : "back; writes that need a default retention are rejected";
   view.reported.push_back({Health::warn, "CLOCK_JUMPED",
                            fmt::format("the clock says {}, which is {} {}", iso_date(reading.wall),
                                        span_text(static_cast<std::uint64_t>(std::abs(jump)) / 1'000'000), effect),

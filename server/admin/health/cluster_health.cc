@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "common/span_text.h"
+#include "common/text.h"
 #include "server/admin/health/data_health.h"
 #include "server/admin/health/node_health.h"
 
@@ -115,15 +116,21 @@ std::string_view effect_on_writes(const ClusterView& view) {
 
 void node_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const NodeView& node : view.nodes) {
-    if (node.out) {
+    if (node.awaited) {
+      out.push_back({Health::warn, "NODE_OUT", fmt::format("{} was marked out", to_string(node.id)),
+                     fmt::format("start it, and it is taken back; if it is permanently lost: gabion admin node remove {}",
+                                 to_string(node.id))});
+    } else if (node.out) {
       out.push_back({Health::warn, "NODE_OUT", fmt::format("{} was marked out", to_string(node.id)),
                      fmt::format("if it is permanently lost: gabion admin node remove {0}; "
                                  "if it is back: gabion admin node undrain {0}",
                                  to_string(node.id))});
     }
     if (node.out || node.up) continue;
+    const std::string window = node.maintenance_until == 0 ? "" : ", in maintenance until " + iso_date(node.maintenance_until);
     out.push_back({Health::warn, "NODE_DOWN",
-                   fmt::format("{} is down for {}{}", to_string(node.id), span_text(node.down_seconds), effect_on_writes(view)),
+                   fmt::format("{} is down for {}{}{}", to_string(node.id), span_text(node.down_seconds), window,
+                               effect_on_writes(view)),
                    fmt::format("start it; if it is permanently lost: gabion admin node give-up {}", to_string(node.id))});
   }
 }

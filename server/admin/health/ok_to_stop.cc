@@ -19,6 +19,7 @@ std::string why_unavailable(const ClusterView& view, const RaftGroupView& group,
   if (std::find(stopping.begin(), stopping.end(), voter.node) != stopping.end()) return "would stop";
   const auto node = std::find_if(view.nodes.begin(), view.nodes.end(), [&](const NodeView& n) { return n.id == voter.node; });
   if (node == view.nodes.end() || !node->up) return "is down";
+  if (node->reserved) return "is reserved for maintenance";
   if (node->silent) return "sends no heartbeats";
   for (const FullDriveView& drive : node->full_metadata_drives) {
     if (!drive.suspended) return "has a full metadata drive";
@@ -56,7 +57,9 @@ void check_quorum(const ClusterView& view, const RaftGroupView& group, const std
 void check_data(const ClusterView& view, std::vector<NodeId> down, std::vector<StopObstacle>& out) {
   std::vector<std::string> already;
   for (const NodeView& node : view.nodes) {
-    if (node.silent) down.push_back(node.id);
+    const bool is_reserved = node.reserved && node.up && !node.silent && std::ranges::count(down, node.id) == 0;
+    if (is_reserved && node.chunkserver) already.push_back(to_string(node.id) + " (reserved for maintenance)");
+    if (node.silent || is_reserved) down.push_back(node.id);
     if (!node.out && node.chunkserver && (node.silent || !node.up)) already.push_back(to_string(node.id));
   }
   const Readable readable = readable_without(view, down);

@@ -10,7 +10,7 @@
 namespace gabion::serve {
 
 struct StopObstacle {
-  std::string code;  // QUORUM_LOST, GROUP_UNKNOWN or DATA_UNREADABLE
+  std::string code;  // QUORUM_LOST, GROUP_UNKNOWN, DATA_UNREADABLE or DATA_UNKNOWN
   std::string message;
 };
 

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "common/text.h"
+#include "common/time_judge.h"
 #include "gateway/data/keys/key_edits.h"
 #include "gateway/objects/names.h"
 #include "server/admin/cluster/admin_json.h"
@@ -136,7 +137,7 @@ task<Result<object>> schedule_deletion(KeysCall& call) {
   const auto wanted = static_cast<std::uint32_t>(std::clamp<std::int64_t>(days->get_int64(), 0, 1000));
   CO_TRY(const auto key, co_await call.key());
   CO_CHECK(co_await data::check_locks(call.ctx, *call.options.metadata, key->record.tenant()));
-  const WallMicros now = call.options.clock->wall();
+  CO_TRY(const WallMicros now, start_of_retention(*call.options.clock));
   co_return co_await change_key(call, [now, wanted](data::KeyRecord& record) {
     return data::schedule_deletion(record, now, wanted);
   });

@@ -97,11 +97,7 @@ void ClusterNode::hand_drives_over() {
   std::vector<OrphanSweeper::LocalDrive> swept;
   for (auto& each : drives_) {
     chunkserver::DriveStore* const engine = each->engine.get();
-    Scrubber::LocalDrive local;
-    local.id = each->identity.drive;
-    local.store = engine;
-    local.verify = [engine](Context ctx, chunkserver::ShardKey key) { return engine->verify(ctx, key); };
-    scrubbed.push_back(std::move(local));
+    scrubbed.push_back({each->identity.drive, engine, engine});
     OrphanSweeper::LocalDrive sweep;
     sweep.id = each->identity.drive;
     sweep.store = engine;
@@ -283,6 +279,7 @@ void ClusterNode::obey(const metadata::cluster::Orders& orders) {
   reencoder_->assign(recode);
   std::optional<Scrubber::Assignment> scrub;
   if (const auto& work = orders.scrub) scrub = Scrubber::Assignment{work->job, work->paused, {work->index, work->count}};
+  if (scrub) scrub->indexed = orders.scrub->by_partition;
   scrubber_->assign(scrub);
   std::optional<OrphanSweeper::Assignment> sweep;
   if (const auto& work = orders.orphans) {

@@ -29,6 +29,8 @@ class MemoryData final : public gateway::data::DataStore {
   };
   const Counts& counts() const { return counts_; }
   void fail_writes(std::optional<Error> error) { write_error_ = std::move(error); }
+  void find_wrong(metadata::ManifestId manifest) { wrong_ = manifest; }
+  bool is_known_wrong(const metadata::Version& version) const override { return wrong_ == version.manifest(); }
   void fail_appends(std::optional<Error> error) { append_error_ = std::move(error); }
   // Reads fail with this after so many pieces.
   void fail_reads(std::optional<Error> error, int after_pieces = 0) {
@@ -144,6 +146,7 @@ class MemoryData final : public gateway::data::DataStore {
 
   metadata::Metadata& metadata_;
   Counts counts_;
+  std::optional<metadata::ManifestId> wrong_;
   std::optional<Error> write_error_;
   std::optional<Error> append_error_;
   std::optional<Error> read_error_;

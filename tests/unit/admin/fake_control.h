@@ -94,6 +94,7 @@ class FakeControl final : public serve::ClusterControl {
     co_return cluster;
   }
   task<Result<serve::ClusterView>> confirmed_view(Context ctx) override { return view(ctx); }
+  task<Result<WallMicros>> set_maintenance(Context, NodeId, std::uint64_t seconds) override { co_return seconds * 1'000'000; }
   task<Result<std::vector<serve::RaftGroupView>>> raft(Context) override {
     const bool left = leaving != NodeId{} && looks_until_left-- <= 0;
     serve::RaftGroupView group;

@@ -90,4 +90,16 @@ TEST_CASE("no time has passed before the judge has its memory") {
   CHECK(clock.judge.believed(clock.reading) == 0);
 }
 
+TEST_CASE("a clock stays known to be behind, for days and across restarts") {
+  for (const std::int64_t hours : {2, 7200}) {
+    JudgedClock clock;
+    clock.step(-hours);
+    clock.run(100);
+    clock.restart(0);
+    CHECK(clock.judge.behind(clock.reading) == static_cast<WallMicros>(hours * kJudgedHour));
+    clock.step(hours);
+    CHECK(clock.judge.behind(clock.reading) == 0);
+  }
+}
+
 }  // namespace gabion

@@ -1,6 +1,7 @@
 // The data path while the ring changes: reads, writes, rebalance, scrub and collection with previous rings.
 #include <catch2/catch_test_macros.hpp>
 
+#include "tests/support/fakes/fake_checkable_drive.h"
 #include "tests/unit/data/changing_world.h"
 
 namespace gabion::test {
@@ -410,19 +411,10 @@ TEST_CASE("scrub finds what is bad or missing at home, and removes what is good 
   world.home_drive(other.id, 2).lose(DataWorld::key(other.id, 2));
   const std::size_t away = (world.home(some.id, 3) + 1) % 6;
   world.drives[away]->set(DataWorld::key(some.id, 3), world.home_drive(some.id, 3).shards().at(DataWorld::key(some.id, 3)));
+  std::deque<FakeCheckableDrive> checks;
   Workers workers(world);
-  std::vector<Scrubber::LocalDrive> mine;
-  for (std::size_t i = 0; i < 6; ++i) {
-    Scrubber::LocalDrive drive;
-    drive.id = world.ids[i];
-    drive.store = world.drives[i].get();
-    drive.verify = [store = world.drives[i].get()](Context ctx, chunkserver::ShardKey key) -> task<Result<void>> {
-      const auto read = co_await store->read(ctx, key, 0, 0);
-      if (!read) co_return read.error();
-      co_return Result<void>();
-    };
-    mine.push_back(std::move(drive));
-  }
+  std::vector<Scrubber::LocalDrive> mine(6);
+  for (std::size_t i = 0; i < 6; ++i) mine[i] = {world.ids[i], world.drives[i].get(), &checks.emplace_back(*world.drives[i])};
   workers.scrubber.set_drives(std::move(mine));
   workers.scrubber.assign(ScrubWork{.job = 9});
   world.world.run_for(seconds(30));

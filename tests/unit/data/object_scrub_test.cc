@@ -195,4 +195,30 @@ TEST_CASE("an object that matches its checksum but not its ETag is suspect, not 
   CHECK(w.lost() == LostByKey{{"copy", Damage::DAMAGE_SUSPECT}});
 }
 
+TEST_CASE("a version that contradicts its checksum is known to be wrong for as long as it is listed") {
+  ScrubWorld w;
+  metadata::Version claimed = HealthWorld::version_of(w.text(100));
+  w.put("wrong", w.text(100), claimed);
+  claimed.clear_checksum();
+  w.put("foreign etag", w.text(100), claimed);
+  const metadata::Version wrong = w.object("wrong").version;
+  metadata::RecordPosition position;
+  const auto follow = [&](std::size_t listed) {
+    REQUIRE(w.lost().size() == listed);
+    const auto page = w.world.run(w.metadata.records({}, position, 100)).value();
+    for (const metadata::Record& record : page.records) follow_lost_record(record, w.store.wrong_versions());
+    position = page.next;
+  };
+  w.scrub();
+  follow(2);
+  CHECK(w.store.is_known_wrong(wrong));
+  CHECK_FALSE(w.store.is_known_wrong(w.object("foreign etag").version));
+  metadata::Version sharing = wrong;
+  sharing.set_etag(md5_of("the original"));
+  CHECK_FALSE(w.store.is_known_wrong(sharing));
+  w.remove("wrong");
+  follow(1);
+  CHECK_FALSE(w.store.is_known_wrong(wrong));
+}
+
 }  // namespace gabion::test

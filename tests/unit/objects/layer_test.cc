@@ -126,6 +126,16 @@ TEST_CASE("policies see write options as the condition keys of S3's headers") {
   CHECK(code_of(world.store("key", "text", options)) == "AccessDenied");
 }
 
+TEST_CASE("bytes that are known to be wrong are neither served nor given another name") {
+  LayerWorld world;
+  world.data.find_wrong(world.store("bad", "text")->version.manifest());
+  CHECK(world.get("/box/bad").code() == "InternalError");
+  CHECK(world.put("/box/new", "", {{"x-amz-copy-source", "/box/bad"}}).code() == "InternalError");
+  CHECK(world.put("/box/new?renameObject", "", {{"x-amz-rename-source", "bad"}}).code() == "InternalError");
+  world.put("/box/bad", "replaced");
+  CHECK(world.get("/box/bad").body == "replaced");
+}
+
 TEST_CASE("an expiry time needs the right to delete") {
   LayerWorld world;
   world.deny("s3:DeleteObject", "*");
