@@ -34,6 +34,7 @@ void Compactor::choose_shares(bool all) {
   const std::uint64_t reserve = space ? writer_.reserve_bytes(*space) : 0;
   const bool nearly_full = space && space->available_bytes < 2 * reserve;
   const bool full = space && space->available_bytes < reserve + reserve / 2;
+  if (!full && std::exchange(lacked_space_, false)) looked_at_.clear();
   usual_share_ = nearly_full ? options_.compact_garbage / 2 : options_.compact_garbage;
   share_ = all || full ? std::min(usual_share_, kLeastGarbageShare) : usual_share_;
 }
@@ -94,6 +95,7 @@ task<Result<bool>> Compactor::run_once(bool all) {
     looked_at_[number] = {garbage_at_most(table_.get(number)), removals_, clock_.now(), threshold(table_.get(number))};
     if (!compacted && compacted.error().code == Errc::unavailable) co_return std::move(compacted).error();
     if (!compacted) {
+      lacked_space_ = lacked_space_ || compacted.error().code == Errc::exhausted;
       LOG(warn, "chunkserver", "cannot compact a segment", field("segment", number), field("why", compacted.error().message));
     }
   }

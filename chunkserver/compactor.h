@@ -59,6 +59,7 @@ class Compactor {
   DriveMetrics& metrics_;
   std::map<SegmentNumber, Look> looked_at_;
   std::uint64_t removals_ = 0;
+  bool lacked_space_ = false;  // for a segment in looked_at_
   // Of this run. Padding counts as garbage but comes back in a copy, so a segment without removals keeps the usual share.
   double usual_share_ = 0, share_ = 0;
 };

@@ -15,7 +15,8 @@
 
 namespace gabion {
 class DriveCalls;
-}
+class WatchedDisk;
+}  // namespace gabion
 
 namespace gabion::chunkserver {
 
@@ -44,6 +45,7 @@ struct DriveOptions {
   Duration compact_pause = std::chrono::seconds(10);  // between looks for work
   Executor patient_readers;                      // for reads that are to give way to all others; none: as those
   DriveCalls* calls = nullptr;  // by which somebody watches whether the drive hangs; nullptr: nobody does
+  const WatchedDisk* watched = nullptr;  // says whether the drive is slow or read-only; nullptr: it never is
   // The index is flushed after so many bytes of log, so that a start after a crash re-reads little.
   std::uint64_t index_flush_bytes = 64 * MiB;
   std::size_t open_segments = 64;  // files kept open for reading, with up to two descriptors each

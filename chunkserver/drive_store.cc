@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/disk/watched_disk.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::chunkserver {
@@ -88,6 +89,9 @@ Result<void> DriveStore::usable(const Context& ctx) const {
 
 task<Result<void>> DriveStore::put(Context ctx, ShardKey key, std::vector<Bytes> pieces) {
   CO_CHECK(usable(ctx));
+  if (options_.watched != nullptr && options_.watched->is_read_only()) {
+    co_return Error(Errc::exhausted, fmt::format("drive {} is read-only", options_.name));
+  }
   std::size_t length = 0;
   for (const Bytes& piece : pieces) length += piece.size();
   if (length > kShardBytesMax) co_return Error(Errc::too_large, fmt::format("a shard has at most {} bytes", kShardBytesMax));
@@ -299,8 +303,11 @@ task<Result<ShardPage>> DriveStore::list_before(Context ctx, std::uint64_t posit
 
 // --- State ---
 
+bool DriveStore::is_slow() const { return options_.watched != nullptr && options_.watched->is_slow(); }
+
 DriveStatus DriveStore::status_now() {
   DriveStatus status;
+  if (options_.watched != nullptr) status.latency = options_.watched->latency();
   if (!condition_.usable()) {
     status.health = DriveHealth::failed;
     status.reason = condition_.reason();
@@ -365,7 +372,7 @@ task<Result<bool>> DriveStore::compact_once() {
 task<void> DriveStore::compact_in_background() {
   while (!stopping_ && !condition_.failed()) {
     bool compacted = false;
-    if (!paused_) {
+    if (!paused_ && !calls_.given_up() && (options_.watched == nullptr || options_.watched->sickness() <= Sickness::slow)) {
       const std::uint64_t wanted = compactions_wanted_;
       const auto result = co_await compact_alone(wanted != compactions_done_);
       compacted = result && *result;

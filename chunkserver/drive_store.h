@@ -50,6 +50,7 @@ class DriveStore final : public ShardStore, public CheckableDrive {
   task<Result<void>> remove(Context ctx, std::vector<ShardKey> keys) override;
   task<Result<ShardPage>> list(Context ctx, ShardKey from, std::size_t limit) override;
   task<Result<DriveStatus>> status(Context ctx) override;
+  bool is_slow() const override;
 
   DriveCheck begin_check() const override;
   task<Result<DriveCheck>> continue_check(Context ctx, DriveCheck check, std::size_t bytes) override;

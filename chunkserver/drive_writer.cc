@@ -163,7 +163,8 @@ void DriveWriter::process(const Works& works) {
       if (work->result) work->result = result;
     }
   };
-  if (calls_.given_up() || condition_.failed()) {
+  // A sliced batch is finished even if nobody waits for it, because the drive may return to service.
+  if ((calls_.given_up() && !is_sliced(works)) || condition_.failed()) {
     if (is_sliced(works)) sliced_.reset();
     return answer(condition_.error());
   }
@@ -220,7 +221,7 @@ Result<void> DriveWriter::write_batch(const Works& works) {
   TRY(const LogPlace place, log_.reserve(bytes_of(accepted), position_.next_sequence));
   if (place.started_segment) {
     newest_ = place.segment;
-    TRY_OK(index_.flush());
+    TRY_OK(index_.flush_if_writable());
     unflushed_bytes_ = 0;
   }
   position_.time = clock_.wall();
@@ -300,7 +301,7 @@ Result<void> DriveWriter::publish(const IndexBatch& changes) {
   // Everybody waits for a flush: on a shared drive the one at the start of each segment has to do.
   if (shared_ || unflushed_bytes_ < options_.index_flush_bytes) return {};
   unflushed_bytes_ = 0;
-  return index_.flush();
+  return index_.flush_if_writable();
 }
 
 Result<void> DriveWriter::control(const Work& work) {
@@ -362,7 +363,7 @@ Result<void> DriveWriter::close_now() {
     update.set_segment_bytes(position_.segment, position_.offset);
     TRY_OK(publish(update.finish(position_)));
   }
-  return index_.flush();
+  return index_.flush_if_writable();
 }
 
 }  // namespace gabion::chunkserver

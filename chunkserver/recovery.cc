@@ -110,7 +110,9 @@ Result<void> Recovery::fill_table(const std::vector<SegmentNumber>& segments, st
 }
 
 Result<void> Recovery::read_segment(SegmentNumber number, std::uint64_t from) {
-  TRY(auto file, disk_.open(segment_path(number), OpenMode::update));
+  auto opened = disk_.open(segment_path(number), OpenMode::update);
+  if (!opened && opened.error().code == Errc::exhausted) opened = disk_.open(segment_path(number), OpenMode::read);
+  TRY(auto file, std::move(opened));
   // What the last run wrote and did not live to sync is still only in memory. It must be on the drive before it counts,
   // and where that run's sync failed the memory is not to be believed.
   TRY_OK(file->sync());
@@ -191,7 +193,7 @@ Result<Recovered> Recovery::run() {
     TRY_OK(read_segment(number, from));
     read_any = true;
   }
-  if (read_any || result_.rebuilt) TRY_OK(index_.flush());
+  if (read_any || result_.rebuilt) TRY_OK(index_.flush_if_writable());
   const SegmentNumber last = segments.empty() ? 0 : segments.back();
   result_.next_segment = std::max(last, start.segment) + 1;
   return result_;

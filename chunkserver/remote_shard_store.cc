@@ -58,6 +58,7 @@ task<Result<RemoteShardStore::Answer>> RemoteShardStore::ask(Context ctx, rpc::M
   }
   epochs_.hear(answer.reply.ring_epoch());
   if (answer.reply.error() != 0) co_return Error(wire::error_code(answer.reply.error()), answer.reply.message());
+  slow_ = answer.reply.slow();
   answer.payload = std::move(got->payload);
   co_return answer;
 }

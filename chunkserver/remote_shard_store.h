@@ -5,6 +5,8 @@
 // Thread-safe. Everything passed by reference must outlive it.
 #pragma once
 
+#include <atomic>
+
 #include "chunkserver/ring_epochs.h"
 #include "chunkserver/shard_store.h"
 #include "common/clock.h"
@@ -34,6 +36,7 @@ class RemoteShardStore final : public ShardStore {
   task<Result<void>> remove(Context ctx, std::vector<ShardKey> keys) override;
   task<Result<ShardPage>> list(Context ctx, ShardKey from, std::size_t limit) override;
   task<Result<DriveStatus>> status(Context ctx) override;
+  bool is_slow() const override { return slow_; }
 
  private:
   struct Answer;
@@ -47,6 +50,7 @@ class RemoteShardStore final : public ShardStore {
   RingEpochs& epochs_;
   Clock& clock_;
   const Patience patience_;
+  std::atomic<bool> slow_{false};  // as the last reply said
 };
 
 }  // namespace gabion::chunkserver

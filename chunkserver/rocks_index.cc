@@ -194,11 +194,20 @@ Result<std::unique_ptr<RocksIndex>> RocksIndex::open(const std::string& path, co
   return index;
 }
 
+RocksIndex::RocksIndex(std::string path, const DriveId& drive, const RocksShared& shared)
+    : path_(std::move(path)), drive_(drive), shared_(shared), files_(*retrying_env(), path_) {}
+
 RocksIndex::~RocksIndex() = default;
+
+rocksdb::Options RocksIndex::options() const {
+  rocksdb::Options options = shared_.options();
+  options.env = files_.env();
+  return options;
+}
 
 Result<void> RocksIndex::open_db() {
   rocksdb::DB* db = nullptr;
-  const rocksdb::Status status = rocksdb::DB::Open(shared_.options(), path_, &db);
+  const rocksdb::Status status = rocksdb::DB::Open(options(), path_, &db);
   if (status.ok()) {
     db_.reset(db);
     return {};
@@ -229,9 +238,9 @@ Result<void> RocksIndex::clear() {
   const std::unique_lock lock(mutex_);
   TRY_OK(usable());
   db_.reset();
-  if (const auto status = rocksdb::DestroyDB(path_, shared_.options()); !status.ok()) return error_of(status);
+  if (const auto status = rocksdb::DestroyDB(path_, options()); !status.ok()) return error_of(status);
   TRY_OK(open_db());
-  const auto removed = retrying_env()->DeleteFile(damage_mark(path_));
+  const auto removed = files_.env()->DeleteFile(damage_mark(path_));
   if (!removed.ok() && !removed.IsNotFound() && !removed.IsPathNotFound()) return error_of(removed);
   return {};
 }
@@ -342,7 +351,15 @@ Result<void> RocksIndex::apply(const IndexBatch& batch) {
 Result<void> RocksIndex::flush() {
   const std::shared_lock lock(mutex_);
   TRY_OK(usable());
-  return note(db_->Flush(rocksdb::FlushOptions()));
+  TRY_OK(write_back());
+  TRY_OK(note(db_->Flush(rocksdb::FlushOptions())));
+  return write_back();
+}
+
+Result<void> RocksIndex::write_back() {
+  const rocksdb::Status status = files_.write_back();
+  if (status.ok()) return {};
+  return Error(files_.has_failed() ? Errc::unavailable : Errc::exhausted, "index: " + status.ToString());
 }
 
 }  // namespace gabion::chunkserver

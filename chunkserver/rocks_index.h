@@ -12,6 +12,7 @@
 #include <string>
 
 #include "chunkserver/shard_index.h"
+#include "common/rocks/deferring_env.h"
 
 namespace gabion::chunkserver {
 
@@ -44,8 +45,9 @@ class RocksIndex final : public ShardIndex {
   void close();
 
  private:
-  RocksIndex(std::string path, const DriveId& drive, const RocksShared& shared)
-      : path_(std::move(path)), drive_(drive), shared_(shared) {}
+  RocksIndex(std::string path, const DriveId& drive, const RocksShared& shared);
+  rocksdb::Options options() const;
+  Result<void> write_back();
   Result<void> open_db();
   Result<void> note(const rocksdb::Status& status);
   // With the lock held.
@@ -54,6 +56,7 @@ class RocksIndex final : public ShardIndex {
   const std::string path_;
   const DriveId drive_;
   const RocksShared& shared_;
+  DeferringEnv files_;
   // Held shared by every use of db_, and alone by clear(), which replaces it, and close().
   mutable std::shared_mutex mutex_;
   std::unique_ptr<rocksdb::DB> db_;

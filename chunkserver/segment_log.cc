@@ -40,11 +40,20 @@ bool SegmentLog::drop_if_cut_short() {
   const auto size = file_->size();
   if (!size || *size >= written_end_) return false;
   file_.reset();
+  cut_due_ = false;
   return true;
+}
+
+// A read-only drive rejects this too. Nothing is appended or sealed until it has succeeded.
+Result<void> SegmentLog::cut_failed_write() {
+  if (cut_due_) TRY_OK(file_->truncate(offset_));
+  cut_due_ = false;
+  return {};
 }
 
 Result<LogPlace> SegmentLog::reserve(std::uint64_t bytes, std::uint64_t next_sequence) {
   if (drop_if_cut_short()) return Error(Errc::corrupt, "the newest segment was cut short");
+  TRY_OK(cut_failed_write());
   if (file_ && offset_ != 0 && gap_.bytes == 0 && offset_ + bytes > segment_bytes_) TRY_OK(seal(next_sequence));
   if (!file_) TRY_OK(start_segment());
   direct_ = bytes >= options_.direct_bytes;
@@ -75,7 +84,8 @@ Result<void> SegmentLog::write(std::span<const ByteView> pieces, bool direct) {
   auto written = direct ? file_->write_direct(offset_, pieces) : file_->write(offset_, pieces);
   if (!written) {
     if (written.error().code != Errc::exhausted) return written;
-    if (auto cut = file_->truncate(offset_); !cut) return fatal(std::move(cut).error());
+    cut_due_ = true;
+    TRY_OK(cut_failed_write());
     return written;
   }
   const std::uint64_t bytes = total_of(pieces);
@@ -133,6 +143,7 @@ Result<void> SegmentLog::write_slice() {
 Result<std::uint64_t> SegmentLog::seal(std::uint64_t sequence) {
   GABION_CHECK(gap_.bytes == 0, "a segment with a gap is not sealed");
   if (!file_ || drop_if_cut_short()) return 0;
+  TRY_OK(cut_failed_write());
   if (offset_ == 0) {
     file_.reset();
     return 0;
@@ -141,8 +152,11 @@ Result<std::uint64_t> SegmentLog::seal(std::uint64_t sequence) {
   encode_head(name_, offset_, RecordHead{.kind = RecordKind::seal, .sequence = sequence}, {}, bytes.data());
   const ByteView piece(bytes);
   const auto written = write(std::span(&piece, 1), false);
-  if (!written && written.error().code != Errc::exhausted) return written.error();
-  if (written) TRY_OK(sync());
+  if (!written && (cut_due_ || written.error().code != Errc::exhausted)) return written.error();
+  if (written) {
+    (void)file_->truncate(written_end_);  // frees what XFS has allocated beyond the end of a growing file
+    TRY_OK(sync());
+  }
   file_.reset();  // on a full drive the segment stays without its seal, which costs a slower scan and nothing else
   return written ? offset_ : 0;
 }

@@ -61,6 +61,7 @@ class SegmentLog {
   };
 
   bool drop_if_cut_short();
+  Result<void> cut_failed_write();
   Result<void> start_segment();
   Result<void> write(std::span<const ByteView> pieces, bool direct);
   Result<void> sync();
@@ -80,6 +81,7 @@ class SegmentLog {
   std::string header_;
   std::shared_ptr<File> file_;  // null until there is something to append
   std::uint64_t offset_ = 0;    // its end; 0 while not even the header is written
+  bool cut_due_ = false;        // the file may have a part of a failed write beyond offset_
   bool direct_ = false;         // how the reserved append goes out
 };
 

@@ -88,7 +88,13 @@ class ShardIndex {
   }
   virtual Result<IndexPage> list(const ShardKey& from, std::size_t limit) = 0;
   virtual Result<void> apply(const IndexBatch& batch) = 0;
+  // exhausted: the drive takes no writes now. The index stays usable.
   virtual Result<void> flush() = 0;
+  // For a flush that only shortens the next recovery.
+  Result<void> flush_if_writable() {
+    auto flushed = flush();
+    return !flushed && flushed.error().code == Errc::exhausted ? Result<void>() : flushed;
+  }
   // Forgets everything, durably.
   virtual Result<void> clear() = 0;
 };

@@ -37,7 +37,8 @@ ShardStore* ShardService::find(std::string_view drive) const {
   return it == stores_.end() ? nullptr : it->second;
 }
 
-rpc::Reply ShardService::reply(ShardReply body, Bytes payload) const {
+rpc::Reply ShardService::reply(const ShardStore* store, ShardReply body, Bytes payload) const {
+  body.set_slow(store != nullptr && store->is_slow());
   body.set_ring_epoch(epochs_.newest());
   return {body.SerializeAsString(), std::move(payload)};
 }
@@ -56,7 +57,7 @@ task<Result<rpc::Reply>> ShardService::handle(Context ctx, rpc::Peer peer, rpc::
   ShardReply refusal;
   refusal.set_error(static_cast<std::uint32_t>(answered.error().code));
   refusal.set_message(answered.error().message);
-  co_return reply(std::move(refusal));
+  co_return reply(nullptr, std::move(refusal));
 }
 
 task<Result<rpc::Reply>> ShardService::answer(Context ctx, rpc::Method method, ShardRequest request, Bytes payload) {
@@ -85,7 +86,7 @@ task<Result<rpc::Reply>> ShardService::put(Context ctx, ShardStore& store, Shard
   CO_CHECK(check_epoch(request));
   CO_TRY(const ShardKey key, wire::parse_key(request.keys()));
   CO_CHECK(co_await store.put(ctx, key, std::vector<Bytes>(1, std::move(payload))));
-  co_return reply(ShardReply());
+  co_return reply(&store, ShardReply());
 }
 
 task<Result<rpc::Reply>> ShardService::read(Context ctx, ShardStore& store, ShardRequest request) {
@@ -95,13 +96,13 @@ task<Result<rpc::Reply>> ShardService::read(Context ctx, ShardStore& store, Shar
     ShardReply body;
     body.set_length(sum.length);
     body.set_crc32c(sum.crc32c);
-    co_return reply(std::move(body));
+    co_return reply(&store, std::move(body));
   }
   const auto watched = ctx.priority == Priority::interactive ? watch() : nullptr;
   const TimePoint began = watched ? watched->clock.now() : TimePoint();
   CO_TRY(Bytes bytes, co_await store.read(ctx, key, request.offset(), request.length()));
   if (watched) watched->taken(watched->clock.now() - began);
-  co_return reply(ShardReply(), std::move(bytes));
+  co_return reply(&store, ShardReply(), std::move(bytes));
 }
 
 task<Result<rpc::Reply>> ShardService::stat(Context ctx, ShardStore& store, ShardRequest request) {
@@ -109,14 +110,14 @@ task<Result<rpc::Reply>> ShardService::stat(Context ctx, ShardStore& store, Shar
   CO_TRY(const ShardInfo info, co_await store.stat(ctx, key));
   ShardReply body;
   body.set_length(info.length);
-  co_return reply(std::move(body));
+  co_return reply(&store, std::move(body));
 }
 
 task<Result<rpc::Reply>> ShardService::erase(Context ctx, ShardStore& store, ShardRequest request) {
   CO_CHECK(check_epoch(request));
   CO_TRY(auto keys, wire::parse_keys(request.keys()));
   CO_CHECK(co_await store.remove(ctx, std::move(keys)));
-  co_return reply(ShardReply());
+  co_return reply(&store, ShardReply());
 }
 
 task<Result<rpc::Reply>> ShardService::list(Context ctx, ShardStore& store, ShardRequest request) {
@@ -126,14 +127,14 @@ task<Result<rpc::Reply>> ShardService::list(Context ctx, ShardStore& store, Shar
   ShardReply body;
   for (const ShardInfo& shard : page.shards) wire::append_shard(*body.mutable_shards(), shard);
   body.set_more(page.more);
-  co_return reply(std::move(body));
+  co_return reply(&store, std::move(body));
 }
 
 task<Result<rpc::Reply>> ShardService::status(Context ctx, ShardStore& store) {
   CO_TRY(const DriveStatus status, co_await store.status(ctx));
   ShardReply body;
   *body.mutable_status() = wire::encode_status(status);
-  co_return reply(std::move(body));
+  co_return reply(&store, std::move(body));
 }
 
 }  // namespace gabion::chunkserver

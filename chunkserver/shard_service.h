@@ -46,7 +46,7 @@ class ShardService final : public rpc::Handler {
   task<Result<rpc::Reply>> erase(Context ctx, ShardStore& store, ShardRequest request);
   task<Result<rpc::Reply>> list(Context ctx, ShardStore& store, ShardRequest request);
   task<Result<rpc::Reply>> status(Context ctx, ShardStore& store);
-  rpc::Reply reply(ShardReply body, Bytes payload = {}) const;
+  rpc::Reply reply(const ShardStore* store, ShardReply body, Bytes payload = {}) const;
 
   RingEpochs& epochs_;
   mutable std::mutex mutex_;

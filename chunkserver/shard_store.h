@@ -78,6 +78,7 @@ struct DriveStatus {
   std::uint64_t segment_bytes = 0;  // all segments, live or not
   std::uint64_t garbage_bytes = 0;  // that compaction can free; only of a drive in this process
   WallMicros garbage_since = 0;     // when the oldest shard was removed that is still in a segment; 0: there is none
+  Duration latency{0};              // of a recent sync; 0: not known
 };
 
 class ShardStore {
@@ -114,6 +115,9 @@ class ShardStore {
   virtual task<Result<ShardPage>> list(Context ctx, ShardKey from, std::size_t limit) = 0;
 
   virtual task<Result<DriveStatus>> status(Context ctx) = 0;
+
+  // The drive is much slower than its peers, as far as is known here. It still accepts every call.
+  virtual bool is_slow() const { return false; }
 };
 
 }  // namespace gabion::chunkserver

@@ -58,6 +58,8 @@ StoreStatus encode_status(const DriveStatus& status) {
   out.set_shard_bytes(status.shard_bytes);
   out.set_segment_bytes(status.segment_bytes);
   out.set_garbage_since_us(status.garbage_since);
+  const auto latency = std::chrono::ceil<std::chrono::microseconds>(std::min<Duration>(status.latency, std::chrono::hours(1)));
+  out.set_latency_us(static_cast<std::uint32_t>(latency.count()));
   return out;
 }
 
@@ -71,6 +73,7 @@ DriveStatus decode_status(const StoreStatus& status) {
   out.shard_bytes = status.shard_bytes();
   out.segment_bytes = status.segment_bytes();
   out.garbage_since = status.garbage_since_us();
+  out.latency = std::chrono::microseconds(status.latency_us());
   return out;
 }
 

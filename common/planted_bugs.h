@@ -24,6 +24,8 @@ enum class Bug {
   stale_replica_wins,     // epochs are ignored
   keep_failed_replica,    // a log replica whose sync failed stays in use
   truncate_log_early,     // the log is truncated before the state is flushed
+  keep_late_member,       // a log replica that was not waited for stays a member
+  resume_without_copy,    // a suspended log replica returns without the entries that it missed
   // Raft
   send_vote_early,            // a vote is sent before it is durable
   forget_vote,                // a vote is never written

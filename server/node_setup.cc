@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "server/cluster/devices.h"
+#include "server/cluster/node_marker.h"
 #include "server/config/descriptors.h"
 #include "server/config/threads.h"
 
@@ -28,6 +29,7 @@ std::size_t open_files_needed(const Config& config) {
 std::function<doc::NodeSetup()> node_setup_reporter(const Config& config, const Secrets& secrets,
                                                     const gateway::previews::Previews& previews) {
   doc::NodeSetup at_start;
+  at_start.could_create_cluster = could_create_cluster(config);
   at_start.tls = config.speaks_tls();
   at_start.trusts_proxies = !config.trusted_proxies.empty();
   at_start.web_url = doc::text_if_set(config.web_url.substr(0, config.web_url.find_last_not_of('/') + 1));

@@ -7,12 +7,12 @@
 
 #include "common/async.h"
 #include "common/check.h"
-#include "common/disk/shortage.h"
 #include "common/log.h"
 #include "metadata/cluster/layout.h"
 #include "server/cluster/cluster_setup.h"
 #include "server/cluster/member_search.h"
 #include "server/cluster/metadata_recovery.h"
+#include "server/cluster/node_marker.h"
 #include "server/cluster/retry.h"
 #include "server/config/addresses.h"
 #include "server/config/machine.h"
@@ -84,6 +84,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   TRY(const erasure::Profile profile, wanted_profile());
   TRY(Enrolled enrolled, enrol(config_, profile, getenv, key_place, background_.executor(), clock_, rng_));
   const bool founding = enrolled.founding, fresh = enrolled.fresh;
+  std::vector<OpenDrive> unwritable = std::move(enrolled.unwritable);
   TRY_OK(enter(std::move(enrolled), getenv));
   marks_ = std::make_unique<RunMarks>(self(), drives_, config_, rng_);
   port_->router().add({rpc::Method::run_mark}, *marks_);
@@ -93,11 +94,13 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   if (!fresh && membership_.metadata()) witnesses_->start(background_.executor(), other_nodes());
   if (!fresh) TRY_OK(membership_.state().nodes_size() < 2 ? marks_->check_drives() : check_against_peers());
   if (!fresh && membership_.metadata()) TRY_OK(choose_metadata_drives(getenv));
+  drives_.adopt(std::move(unwritable));  // the checks above must not rely on them
   TRY(const SecretKey audit_key, load_audit_key(drives_.metadata_disks(), secrets_.master_key, cluster_, rng_));
   receipts_.emplace(gateway::audit::SigningKey::Seed{audit_key}, cluster_);
   TRY(audit_, NodeAudit::open({config_, self(), cluster_, audit_key, drives_.disks(), readers_.get_executor(), clock_,
                                registry_}));
   TRY_OK(open_metadata(founding, fresh));
+  marks_->skip_when([this](const DriveId& drive) { return lacks_log(drive); });
   time_keeper_ = std::make_unique<gateway::data::TimeKeeper>(metadata(), clock_);
   join_service_ = std::make_unique<JoinService>(metadata(), secrets_, clock_, rng_);
   port_->router().add({rpc::Method::join}, *join_service_);
@@ -295,6 +298,9 @@ void Storage::mark_cluster_complete() {
   if (auto marked = mark_complete(drives_.disks()); !marked) {
     LOG(warn, "serve", "cannot mark a drive as initialized", field("error", marked.error().message));
   }
+  if (auto written = write_node_marker(config_, cluster_); !written) {
+    LOG(error, "serve", "cannot write cluster.marker", field("error", written.error().message));
+  }
 }
 
 // Before the metadata is opened, so that a new drive that is to hold a part of it is brought up to date with the others.
@@ -371,7 +377,9 @@ void Storage::start() {
   spawn(background_.executor(), gate_, "keep the copies of the master key", keep_key_copies());
   spawn(background_.executor(), gate_, "follow the authority", follow_authority());
   spawn(background_.executor(), gate_, "ask failed drives", ask_failed_drives());
-  spawn(background_.executor(), gate_, "give up hanging drives", give_up_hanging_drives());
+  spawn(background_.executor(), gate_, "monitor the drives", monitor_drives());
+  spawn(background_.executor(), gate_, "retry absent drives", retry_absent_drives());
+  spawn(background_.executor(), gate_, "keep the copies of the metadata", keep_metadata_copies());
   spawn(background_.executor(), marking_, "keep the run marks", keep_marks());
   spawn(background_.executor(), gate_, "keep the drives complete", keep_drives_complete());
   const ClusterDuties::Workers workers = maintenance_->start(starts_paused_);
@@ -436,8 +444,8 @@ void Storage::stop() {
 
 task<void> Storage::watch() {
   while (!stopping_) {
-    co_await drives_.watch([this](const DriveId& id) { return metadata_problem(id); },
-                           [this](LocalDrive& drive, std::string why) { return lose_drive(drive, std::move(why)); });
+    co_await drives_.watch([this](const LocalDrive& drive) { return final_problem(drive); },
+                           [this](LocalDrive& drive) { return follow_drive(drive); });
     failure_ = storage_failure(drives_, metadata_->member());
     renew();
     if (started_) maintenance_->collect_if_full();
@@ -467,40 +475,6 @@ task<void> Storage::ask_failed_drives() {
     ctx.deadline = clock_.now() + kAskInterval;
     if (co_await layout_->placement().refresh_failed(ctx)) maintenance_->wake_repair();
     co_await stopping_.sleep(clock_, kAskInterval);
-  }
-}
-
-// Time in which this process stood still, as in a machine that was suspended, is not held against its drives.
-task<void> Storage::give_up_hanging_drives() {
-  const Duration patience = std::chrono::seconds(config_.drive_timeout_seconds);
-  TimePoint looked = clock_.now(), awake_since = looked;
-  std::uint64_t retries = 0;
-  while (!stopping_) {
-    const TimePoint now = clock_.now();
-    if (now - std::exchange(looked, now) > kAskInterval + patience / 2) awake_since = now;
-    // A call that waits for descriptors or memory is no sign of a hung drive.
-    if (const std::uint64_t total = shortage_retries(); std::exchange(retries, total) != total) awake_since = now;
-    if (now - awake_since >= patience) drives_.give_up_hanging();
-    co_await stopping_.sleep(clock_, kAskInterval);
-  }
-}
-
-std::string Storage::metadata_problem(const DriveId& drive) const {
-  if (metadata_->member() == nullptr) return {};
-  for (const auto& replica : metadata_->member()->status().log) {
-    if (replica.drive == drive && !replica.healthy && !replica.suspended) return replica.error;
-  }
-  return {};
-}
-
-task<void> Storage::lose_drive(LocalDrive& drive, std::string why) {
-  layout_->lose(drive.id());
-  if (audit_) audit_->log().leave(drive.disk);
-  if (!drive.open.identity.metadata || metadata_->member() == nullptr) co_return;
-  const auto moved = co_await metadata_->member()->fail_drive(drive.id(), std::move(why));
-  // not_found: it came while the node served, and got no part of the metadata yet.
-  if (!moved && moved.error().code != Errc::not_found) {
-    LOG(error, "serve", "the metadata service cannot continue without the drive", field("error", moved.error().message));
   }
 }
 

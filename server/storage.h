@@ -157,9 +157,20 @@ class Storage {
   task<void> watch_time(bool jumped);
   task<void> watch_metadata_space();
   task<void> ask_failed_drives();
-  task<void> give_up_hanging_drives();
-  std::string metadata_problem(const DriveId& drive) const;
-  task<void> lose_drive(LocalDrive& drive, std::string why);
+
+  // Sick drives (storage_drives.cc)
+  task<void> monitor_drives();
+  std::string final_problem(const LocalDrive& drive) const;
+  task<void> follow_drive(LocalDrive& drive);
+  std::vector<DriveId> absent_drives() const;
+  task<void> adopt_if_back(std::string path, std::map<std::string, std::uint64_t>& sizes);
+  task<void> retry_absent_drives();
+  // Copies of the metadata while the node runs (storage_metadata_drives.cc)
+  bool lacks_log(const DriveId& drive) const;
+  // Sets the copy policy. Returns a drive that should get a further copy, or nullptr.
+  LocalDrive* plan_metadata_copies();
+  task<Result<void>> add_metadata_drive(LocalDrive& drive);
+  task<void> keep_metadata_copies();
 
   const Config& config_;
   SteeredClock& clock_;

@@ -141,6 +141,8 @@ task<void> Storage::keep_marks() {
   std::array<std::int64_t, 2> earlier{INT64_MIN, INT64_MIN};
   bool was_active = false;
   for (TimePoint due = clock_.now() + kMarkInterval; !stopping_; co_await stopping_.sleep(clock_, kDoubtPoll)) {
+    const auto needs_mark = [this](const auto& each) { return each->missed_mark && each->is_well() && !lacks_log(each->id()); };
+    if (std::ranges::any_of(drives_.all(), needs_mark)) co_await advance_mark();
     if (clock_.now() < due && !marks_->is_overtaken()) continue;
     due = clock_.now() + kMarkInterval;
     std::uint64_t now = 0;

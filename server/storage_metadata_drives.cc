@@ -1,4 +1,4 @@
-// How a node moves its metadata off drives that are leaving or absent, when it starts.
+// Which drives of a node hold its metadata. It moves off drives that are leaving at the start; copies are added at any time.
 #include <algorithm>
 #include <functional>
 #include <map>
@@ -6,10 +6,16 @@
 #include "chunkserver/identity.h"
 #include "common/log.h"
 #include "metadata/cluster/layout.h"
+#include "server/keys/audit_key.h"
+#include "server/keys/kept_text.h"
 #include "server/storage.h"
 
 namespace gabion::serve {
 namespace {
+
+constexpr Duration kCopiesInterval = std::chrono::seconds(1);
+constexpr Duration kCopyRetry = std::chrono::minutes(1);
+constexpr std::uint64_t kCopyRoom = 64 * MiB;  // beyond the reserve for shards
 
 void sort_by_free_space(std::vector<LocalDrive*>& drives) {
   std::map<const LocalDrive*, std::uint64_t> available;
@@ -75,6 +81,92 @@ Result<void> Storage::choose_metadata_drives(const GetEnv& getenv) {
   }
   if (has_chosen) TRY_OK(load_secrets(drives_.metadata_disks(), false, rng_, getenv, secrets_.place));
   return {};
+}
+
+bool Storage::lacks_log(const DriveId& drive) const {
+  const auto is_there = [&](const auto& replica) { return replica.drive == drive && replica.healthy; };
+  return metadata_->member() != nullptr && std::ranges::none_of(metadata_->member()->status().log, is_there);
+}
+
+LocalDrive* Storage::plan_metadata_copies() {
+  const metadata::ClusterState& state = membership_.state();
+  std::size_t staying = 0, copies = 0;
+  bool is_any_sick = false;
+  LocalDrive* roomiest = nullptr;
+  for (const metadata::DriveInfo& info : state.drives()) {
+    if (NodeId{info.node()} != self() || info.out()) continue;
+    LocalDrive* const drive = drives_.find(DriveId::from_raw(info.id()).value_or(DriveId{}));
+    staying += info.draining() ? 0 : 1;
+    if (drive == nullptr || !drive->is_well()) {
+      is_any_sick = true;
+    } else if (drive->open.identity.metadata) {
+      ++copies;
+    } else if (!info.draining() && drive->available_bytes > (roomiest ? roomiest->available_bytes.load() : kCopyRoom)) {
+      roomiest = drive;
+    }
+  }
+  // Replacements that the cluster does not know yet.
+  for (const auto& drive : drives_.all()) {
+    const bool is_new = metadata::cluster::find_drive(state, drive->id()) == nullptr;
+    copies += is_any_sick && is_new && drive->is_well() && drive->open.identity.metadata ? 1 : 0;
+  }
+  std::size_t wanted = metadata::cluster::metadata_copies_for(state, staying);
+  const metadata::MetadataStatus status = metadata_->member()->status();
+  const auto& members = status.group.members;
+  const auto voters = std::ranges::count(members, metadata::raft::MemberRole::voter, &metadata::raft::Member::role);
+  metadata::CopyPolicy policy;
+  policy.kept = voters > 1 ? 1 : 2;  // with several voters, another node has every acknowledged change too
+  // A node that has just grown from one drive keeps accepting objects.
+  policy.needed = state.nodes_size() == 1 && wanted > 1 && (is_any_sick || status.log.size() > 1) ? 2 : 1;
+  metadata_->member()->set_copy_policy(policy);
+  // As at the start: a sick drive may come back with its copy.
+  if (is_any_sick) wanted = std::min(wanted, policy.kept);
+  return copies < wanted ? roomiest : nullptr;
+}
+
+task<Result<void>> Storage::add_metadata_drive(LocalDrive& drive) {
+  std::vector<Disk*> others;
+  for (const auto& other : drives_.all()) {
+    if (other->is_well() && other->open.identity.metadata && !other->open.is_late) others.push_back(&other->disk);
+  }
+  // From here on a change of the master key includes the drive.
+  const chunkserver::Identity before = drive.open.identity;
+  drive.open.identity.metadata = true;
+  drive.open.is_late = false;
+  auto prepare = [&, identity = drive.open.identity]() -> Result<void> {
+    TRY_OK(copy_secrets(drive.disk, secrets_, others));
+    TRY_OK(copy_kept(others, kAuditKeyFile, drive.disk));
+    return identity == before ? Result<void>() : chunkserver::rewrite_identity(drive.disk, identity);
+  };
+  const Result<void> prepared = co_await offload(key_writes_, std::move(prepare));
+  if (!prepared) drive.open.identity.metadata = before.metadata;
+  if (!prepared || metadata_->member() == nullptr) co_return prepared;
+  drive.missed_mark = true;
+  if (!drive.log) drive.start_metadata_threads();
+  co_return co_await metadata_->member()->add_drive(NodeMetadata::describe(drive, self()));
+}
+
+task<void> Storage::keep_metadata_copies() {
+  const metadata::LocalMetadata* const member = metadata_->member();
+  const auto is_missed = [member](const LocalDrive& drive) {
+    if (!drive.open.identity.metadata) return false;
+    if (member == nullptr) return drive.open.is_late;
+    return std::ranges::count(member->status().log, drive.id(), &metadata::LogReplicaStatus::drive) == 0;
+  };
+  for (; !stopping_; co_await stopping_.sleep(clock_, kCopiesInterval)) {
+    const LocalDrive* const further = member == nullptr ? nullptr : plan_metadata_copies();
+    for (std::size_t i = 0; i < drives_.all().size(); ++i) {  // a drive may be added meanwhile
+      LocalDrive& drive = *drives_.all()[i];
+      if (!drive.is_well() || clock_.now() < drive.next_copy || (&drive != further && !is_missed(drive))) continue;
+      LOG(info, "serve", "a drive gets a copy of the metadata", field("drive", drive.open.path));
+      const auto added = co_await add_metadata_drive(drive);
+      drive.copy_error = added ? std::string() : added.error().message;
+      if (added) continue;
+      drive.next_copy = clock_.now() + kCopyRetry;
+      LOG(error, "serve", "a drive cannot take a copy of the metadata", field("drive", drive.open.path),
+          field("error", drive.copy_error));
+    }
+  }
 }
 
 }  // namespace gabion::serve

@@ -175,15 +175,16 @@ task<Result<LocalDriveView>> Storage::local_drive(std::string path, ClusterContr
     LocalDrive& lost = *drives_.all()[i];
     if (lost.open.path != path || lost.up) continue;
     metadata = metadata || lost.open.identity.metadata;
+    if (!std::exchange(lost.is_lost, true)) {
+      lost.outage = "it was replaced";
+      co_await follow_drive(lost);
+    }
     co_await drives_.let_go(lost);
   }
   // A node that grows keeps as many copies of its metadata as one that started with these drives.
   const std::size_t copies = erasure::default_profile(drives_.all().size() + 1).parity + 1;
   metadata = metadata || (membership_.metadata() && drives_.metadata_disks().size() < copies);
   CO_TRY(view.id, co_await open_new_drive(std::move(drive), metadata));
-  if (metadata) {
-    LOG(warn, "serve", "this node's metadata has one copy fewer until the node restarts", field("drive", path));
-  }
   LOG(info, "serve", "a drive was added", field("drive", path), field("id", view.id.to_hex()));
   co_return view;
 }

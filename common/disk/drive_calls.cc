@@ -24,7 +24,10 @@ void DriveCalls::take_time(Call& call) {
 
 bool DriveCalls::end(Call& call) {
   const std::lock_guard lock(mutex_);
-  if (std::exchange(call.over, true)) return false;
+  if (std::exchange(call.over, true)) {
+    --abandoned_;
+    return false;
+  }
   std::swap(calls_[call.place], calls_.back());
   calls_[call.place]->place = call.place;
   calls_.pop_back();
@@ -44,6 +47,7 @@ void DriveCalls::give_up(Error why) {
     if (error_) return;
     error_ = std::move(why);
     waiting.swap(calls_);
+    abandoned_ += waiting.size();
     for (const auto& call : waiting) call->over = true;
   }
   for (const auto& call : waiting) call->done.set();
@@ -54,9 +58,19 @@ bool DriveCalls::given_up() const {
   return error_.has_value();
 }
 
+bool DriveCalls::hangs() const {
+  const std::lock_guard lock(mutex_);
+  return abandoned_ != 0;
+}
+
+void DriveCalls::resume() {
+  const std::lock_guard lock(mutex_);
+  if (abandoned_ == 0) error_.reset();
+}
+
 Error DriveCalls::error() const {
   const std::lock_guard lock(mutex_);
-  return error_.value_or(Error(Errc::internal, "the drive was not marked as failed"));
+  return error_.value_or(Error(Errc::unavailable, "the drive did not respond in time"));
 }
 
 }  // namespace gabion

@@ -1,6 +1,6 @@
 // DriveCalls runs the blocking calls to one drive, so that nobody waits for ever when the drive does not answer any more: a disk
 // that hangs keeps the thread that asked it, and must keep nobody else. Whoever watches the drive asks overdue() now and then,
-// and calls give_up() when he has no patience left: all calls under way fail then, and so does every later one.
+// and calls give_up() after a timeout: all calls under way fail then, and so do later ones until resume().
 //
 // The function of a call that was given up may still be running, or never end: it owns what it uses, or uses what stays as long
 // as the drive is hanging, this object included. Thread-safe.
@@ -65,6 +65,10 @@ class DriveCalls {
   bool overdue(Duration patience) const;
   void give_up(Error why);
   bool given_up() const;
+  // A call that was given up has not returned yet.
+  bool hangs() const;
+  // Accepts calls again, unless the drive still hangs.
+  void resume();
   Error error() const;  // why
 
  private:
@@ -96,6 +100,7 @@ class DriveCalls {
   mutable std::mutex mutex_;
   std::vector<std::shared_ptr<Call>> calls_;  // under way
   std::optional<Error> error_;
+  std::size_t abandoned_ = 0;  // given up, and not ended
 };
 
 }  // namespace gabion

@@ -82,6 +82,14 @@ void Log::leave(Disk& disk) {
   });
 }
 
+void Log::take_back(Disk& disk) {
+  asio::post(writer_, [this, &disk] { segments_.take_back(disk); });
+}
+
+void Log::avoid(Disk& disk) {
+  asio::post(writer_, [this, &disk] { segments_.avoid(disk); });
+}
+
 // --- On the threads of requests ---
 
 std::uint64_t Log::enqueue(std::string_view text, Room room) {

@@ -55,6 +55,9 @@ class Log final : public Trail {
 
   // This disk is lost: nothing is written to it any more, and what it had is gone. Thread-safe, and done soon.
   void leave(Disk& disk);
+  // As in SegmentWriter.
+  void take_back(Disk& disk);
+  void avoid(Disk& disk);
 
   bool is_strict() const override { return options_.strict; }
   bool works() const override { return works_; }

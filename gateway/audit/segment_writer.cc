@@ -109,11 +109,25 @@ std::uint64_t SegmentWriter::leave(const Disk& disk) {
     }
     gone = i + 1 < segments_.size() ? last_before(segments_[i + 1]) : UINT64_MAX;
   }
-  std::erase(disks_, &disk);
+  if (std::erase(disks_, &disk) != 0) left_.push_back(&disk);
   disk_ = 0;
   const std::lock_guard lock(mutex_);
   std::erase_if(segments_, is_there);
   return gone;
+}
+
+void SegmentWriter::take_back(Disk& disk) {
+  if (std::erase(left_, &disk) == 0) return;
+  disks_.push_back(&disk);
+  file_.reset();
+  made_ = false;
+  auto found = find_segments(disks_);
+  const std::lock_guard lock(mutex_);
+  segments_ = std::move(found);
+}
+
+void SegmentWriter::avoid(const Disk& disk) {
+  if (disks_.size() > 1 && (file_ ? segments_.back().disk : disks_[disk_]) == &disk) give_up();
 }
 
 std::uint64_t SegmentWriter::expired(WallMicros now) const {

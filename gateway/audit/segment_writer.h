@@ -36,6 +36,10 @@ class SegmentWriter {
 
   // Forgets a disk and what is on it; gives the last record that may have been there, 0 when there was none.
   std::uint64_t leave(const Disk& disk);
+  // Undoes leave().
+  void take_back(Disk& disk);
+  // Continues on the next disk if this is the current one.
+  void avoid(const Disk& disk);
 
   std::vector<Segment> segments() const;
 
@@ -46,6 +50,7 @@ class SegmentWriter {
   void give_up();
 
   std::vector<Disk*> disks_;
+  std::vector<const Disk*> left_;
   const Keeping keeping_;
   std::size_t disk_ = 0;        // that is written to, or tried next
   std::unique_ptr<File> file_;  // of the last segment; nullptr: a new one must be begun

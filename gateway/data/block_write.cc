@@ -49,11 +49,36 @@ void BlockWrite::begin() {
   for (unsigned i = 0; i < shards_.size(); ++i) {
     if (shards_[i].placed || shards_[i].asked) continue;
     const auto home = view_->home(block_, i);
-    if (!home || !view_->up(*home)) homeless.push_back(i);
+    shards_[i].detour = home && view_->slow(*home) && avoid_slow_drives();
+    if (!home || !view_->up(*home) || shards_[i].detour) homeless.push_back(i);
     else if (const auto drive = assign(i)) assigned.emplace_back(i, *drive);
   }
   for (const auto& [index, drive] : assigned) send(index, drive);
   for (const unsigned i : homeless) try_next(i);
+}
+
+bool BlockWrite::avoid_slow_drives() {
+  std::vector<std::size_t> slow;
+  std::size_t others = 0;
+  for (std::size_t drive = 0; drive < view_->drives.size(); ++drive) {
+    if (view_->slow(drive)) slow.push_back(drive);
+    else if (view_->takes_shards(drive)) ++others;
+  }
+  if (others < Targets::drives_needed(layout_, view_->drives.size())) return false;
+  for (const std::size_t drive : slow) targets_.avoid(drive);
+  return true;
+}
+
+bool BlockWrite::send_to_slow_homes() {
+  bool sent = false;
+  for (unsigned i = 0; i < shards_.size(); ++i) {
+    const auto home = view_->home(block_, i);
+    if (!std::exchange(shards_[i].detour, false) || shards_[i].bytes.empty() || !home || !view_->up(*home)) continue;
+    targets_.hold(*home);
+    send(i, *home);
+    sent = true;
+  }
+  return sent;
 }
 
 void BlockWrite::try_next(unsigned index) {
@@ -96,7 +121,7 @@ void BlockWrite::put_done(unsigned index, const SharedView& view, std::size_t dr
     const bool home = view_->home(block_, index) == *now;
     if (!shard.placed || home) shard.placed = now;
     // A shard that was stored needs no memory any more, whatever the other drives still do.
-    if (shard.pending == 0) shard.bytes = {};
+    if (shard.pending == 0 && !shard.detour) shard.bytes = {};
   } else if (!result) {
     core_.deps.placement.call_failed(ctx_, view->drives[drive].id, result.error());
     put_failed(index, view == view_ ? now : std::nullopt, result.error());
@@ -216,6 +241,7 @@ task<Result<std::vector<unsigned>>> BlockWrite::wait() {
     // Drives that hang do not keep the others from going on.
     if (stale_ && (pending() == 0 || now >= late) && follow_ring()) continue;
     const bool over = stale_ ? now >= ring_late_ : pending() == 0;
+    if (!enough && (over || now >= late) && !abandoned_ && send_to_slow_homes()) continue;
     if (over && !enough) co_return refusal();
     if (over || (enough && now >= late)) break;
     if (now >= ctx_.deadline) co_return Error(Errc::deadline, "the drives did not store the data in the time allowed");
@@ -227,6 +253,9 @@ task<Result<std::vector<unsigned>>> BlockWrite::wait() {
     const TimePoint next = enough || stale_ ? late : pass_over_late(now);
     wake_at(std::min({next, ctx_.deadline, give_up}));
     co_await changed_->wait();
+  }
+  for (Shard& shard : shards_) {
+    if (std::exchange(shard.detour, false) && shard.pending == 0) shard.bytes = {};
   }
   core_.metrics.blocks_written.add();
   core_.metrics.bytes_written.add(block_.length);

@@ -2,6 +2,7 @@
 // on the executor of its writer; its tasks keep it alive, and the shards' memory, until the last drive has answered.
 // While the block is not safe, a shard whose drive takes too long goes to another drive as well, and to the next when that one is
 // late too, each time after twice the wait: what hangs is asked once, and drives that are merely busy are not flooded.
+// A drive that is known to be slow gets no shard, unless the block cannot be made safe without it.
 // A drive that knows a newer ring refuses its shard: the block then waits for that ring, once, and puts the shards that are
 // not stored yet where it says. Those that are stored stay where they are, to be moved like all others.
 #pragma once
@@ -42,10 +43,15 @@ class BlockWrite : public std::enable_shared_from_this<BlockWrite> {
     TimePoint late_at;                   // when it is
     Duration patience;                   // with the next one
     bool elsewhere = false;              // a drive that is not its home may have it
+    bool detour = false;                 // its home is slow, and was not asked
   };
   using SharedView = std::shared_ptr<const Placement::View>;
   static task<void> put_shard(std::shared_ptr<BlockWrite> self, unsigned index, SharedView view, std::size_t drive);
   void begin();
+  // False if too few drives would be left.
+  bool avoid_slow_drives();
+  // False if none was avoided.
+  bool send_to_slow_homes();
   void try_next(unsigned index);
   std::optional<std::size_t> assign(unsigned index);
   void send(unsigned index, std::size_t drive);

@@ -218,7 +218,7 @@ task<std::vector<bool>> Placement::ask(Context ctx, bool failed_only) {
   const auto before = view();
   std::vector<task<bool>> asked;
   for (const Member& member : before->drives) {
-    if (member.store == nullptr || (failed_only && member.state != DriveState::failed)) continue;
+    if (member.store == nullptr || (failed_only && member.state != DriveState::failed && !member.store->is_slow())) continue;
     asked.push_back(ask_one(ctx, member));
   }
   return gather(std::move(asked));
@@ -270,7 +270,7 @@ std::optional<std::size_t> Targets::assign(unsigned shard) {
     const std::size_t count = view_->drives.size();
     const std::size_t first = count == 0 ? 0 : (std::hash<BlockId>{}(block_.id) + shard) % count;
     const auto rank = [&](std::size_t d) {
-      return std::tuple(held_[d], held_in_[view_->domains[d]], static_cast<bool>(home_[d]));
+      return std::tuple(held_[d], held_in_[view_->domains[d]], view_->slow(d), static_cast<bool>(home_[d]));
     };
     for (std::size_t i = 0; i < count; ++i) {
       const std::size_t d = (first + i) % count;

@@ -52,6 +52,7 @@ class Placement {
 
     std::uint64_t epoch() const { return ring->epoch(); }
     bool up(std::size_t drive) const { return drives[drive].state == DriveState::up; }
+    bool slow(std::size_t drive) const { return up(drive) && drives[drive].store->is_slow(); }
     // New shards may go there: it works, and it is neither being drained nor unknown to the ring.
     bool takes_shards(std::size_t drive) const {
       return drive < ring->drives().size() && ring->drives()[drive].weight > 0 && up(drive);
@@ -114,7 +115,7 @@ class Placement {
   task<bool> refresh(Context ctx);
   // Only the next 64 in turn, for regular looks.
   task<void> refresh_next(Context ctx);
-  // Only those that failed.
+  // Only those that failed or are slow.
   task<bool> refresh_failed(Context ctx);
 
  private:

@@ -1,5 +1,5 @@
-// What LocalMetadata does about metadata drives that are full. The log is written to every drive, so one full drive would stop
-// all writes. Its copy is suspended instead, as long as two others remain: lack of space never reduces the metadata to one copy.
+// What LocalMetadata does about metadata drives that are full, read-only or slow. The log is written to every drive, so one such
+// drive would hold up all writes. Its copy is suspended instead, as long as enough others remain, and resumed when it is well.
 #include <algorithm>
 
 #include "common/disk/drive_full.h"
@@ -9,8 +9,9 @@
 namespace gabion::metadata {
 namespace {
 
-constexpr std::size_t kCopiesLeftMin = 2;
-constexpr Duration kResumeInterval = std::chrono::minutes(1);  // between attempts; each costs a checkpoint
+constexpr Duration kCopyWait = std::chrono::seconds(10);
+constexpr Duration kSuspensionPoll = std::chrono::milliseconds(20);
+constexpr Duration kResumeInterval = std::chrono::minutes(1);  // after a failed attempt; each costs a checkpoint
 constexpr int kRewriteRest = 10;                               // times as long as the last rewrite took
 constexpr Duration kRewriteRestMin = std::chrono::seconds(5);
 
@@ -22,57 +23,108 @@ std::uint64_t LocalMetadata::full_below() const { return options_.rocks.ballast_
 std::uint64_t LocalMetadata::roomy_from() const { return full_below() + 2 * options_.rocks.ballast_bytes(); }
 
 std::string LocalMetadata::drive_name(std::size_t drive) const {
-  const MetadataDrive& known = options_.drives[drive];
+  const MetadataDrive& known = drives_[drive];
   return known.name.empty() ? known.id.to_hex() : known.name;
 }
 
-task<LocalMetadata::FreeBytes> LocalMetadata::free_bytes() {
+task<void> LocalMetadata::read_free_bytes() {
   rewrite_bytes_ = co_await offload(options_.readers, [this] { return states_->rewrite_bytes(); });
-  FreeBytes free(options_.drives.size());
-  for (std::size_t i = 0; i < free.size(); ++i) {
-    const MetadataDrive& drive = options_.drives[i];
-    if (!log_->healthy(i) && !log_->suspended(i)) continue;
-    auto ask = [disk = drive.disk] { return disk->space(); };
-    Result<DiskSpace> space;
-    if (drive.watched.calls != nullptr)
-      space = co_await drive.watched.calls->run(drive.watched.asking, std::move(ask));
-    else
-      space = co_await offload(options_.readers, std::move(ask));
-    if (space) free[i] = space->available_bytes;
+  for (std::size_t i = 0; i < drives_.size(); ++i) {
+    const MetadataDrive& drive = drives_[i];
+    Result<DiskSpace> space = Error();
+    if (log_->healthy(i) || (log_->suspended(i) && drive.watched.sickness() == Sickness::none)) {
+      auto ask = [disk = drive.disk] { return disk->space(); };
+      DriveCalls* const calls = drive.watched.calls;
+      auto asking = calls != nullptr ? calls->run(drive.watched.asking, ask) : offload(options_.readers, ask);
+      space = co_await std::move(asking);
+    }
+    const std::lock_guard lock(mutex_);
+    free_[i] = space ? std::optional(space->available_bytes) : std::nullopt;
   }
-  co_return free;
 }
 
-task<Error> LocalMetadata::name_full_drive(Error error) {
-  const FreeBytes free = co_await free_bytes();
-  for (std::size_t i = 0; i < free.size(); ++i) {
-    if (free[i] && *free[i] < full_below() && log_->healthy(i)) co_return drive_full("metadata drive " + drive_name(i));
+void LocalMetadata::set_copy_policy(CopyPolicy policy) {
+  copies_kept_ = policy.kept;
+  copies_needed_ = policy.needed;
+}
+
+task<Result<void>> LocalMetadata::wait_for_copies(Context ctx) {
+  while (lacks_copies()) {
+    if (options_.clock->now() >= std::min(ctx.deadline, had_copies_at_.load() + kCopyWait)) {
+      co_return Error(Errc::unavailable, "too few drives are up: only one can store the metadata");
+    }
+    co_await options_.clock->sleep(kSuspensionPoll);
   }
-  co_return error;
+  co_return Result<void>();
+}
+
+task<void> LocalMetadata::suspend_full_drives() {
+  co_await read_free_bytes();
+  for (std::size_t i = 0; i < drives_.size(); ++i) {
+    if (free_[i] && *free_[i] < full_below()) co_await suspend_drive(i);
+  }
+}
+
+task<Result<void>> LocalMetadata::avoid_full_drives() {
+  if (!gate_.enter()) co_return Error(Errc::cancelled, "the metadata service is stopping");
+  co_await suspend_full_drives();
+  while (!suspending_.empty()) co_await options_.clock->sleep(kSuspensionPoll);
+  co_await let_states_follow_log();
+  Result<void> result;
+  for (std::size_t i = 0; i < drives_.size() && result; ++i) {
+    if (!free_[i] || *free_[i] >= full_below() || !log_->healthy(i)) continue;
+    const std::string name = "metadata drive " + drive_name(i);
+    result = watched_[i].sickness() == Sickness::read_only ? Error(Errc::exhausted, name + " is read-only") : drive_full(name);
+  }
+  gate_.leave();
+  co_return result;
+}
+
+void LocalMetadata::avoid_sick_drives() {
+  for (std::size_t i = 0; i < drives_.size(); ++i) {
+    if (watched_[i].sickness() == Sickness::none || (!log_->healthy(i) && !log_->suspended(i))) continue;
+    spawn(options_.commit, gate_, "a sick drive", suspend_drive(i));
+  }
 }
 
 std::vector<FullMetadataDrive> LocalMetadata::full_drives() const {
+  using Cause = FullMetadataDrive::Cause;
+  const std::size_t count = drives_.size();
+  const auto log = log_->status();
+  std::set<std::size_t> copying;
+  for (const LocalGroup* group : groups()) {
+    const auto copies = group->state().status();
+    for (std::size_t i = 0; i < copies.size(); ++i) {
+      if (copies[i].suspended || (copies[i].healthy && copies[i].resumed)) copying.insert(i);
+    }
+  }
+  std::vector<FullMetadataDrive> out;
   const std::lock_guard lock(mutex_);
-  return full_;
+  for (std::size_t i = 0; i < count; ++i) {
+    if (!log[i].healthy && !log[i].suspended) continue;
+    if (watched_[i].sickness() != Sickness::none) {
+      out.push_back({log[i].drive, drive_name(i), log[i].suspended, Cause::sick});
+    } else if (free_[i] && *free_[i] < (log[i].suspended ? roomy_from() : full_below())) {
+      out.push_back({log[i].drive, drive_name(i), log[i].suspended, Cause::full});
+    } else if (log[i].suspended || copying.contains(i)) {
+      out.push_back({log[i].drive, drive_name(i), true, Cause::copying});
+    }
+  }
+  return out;
 }
 
 task<void> LocalMetadata::check_space() { return run_on(options_.commit, check_space_now()); }
 
 task<void> LocalMetadata::check_space_now() {
   if (!gate_.enter()) co_return;
-  const FreeBytes free = co_await free_bytes();
-  std::vector<FullMetadataDrive> full;
-  for (std::size_t i = 0; i < free.size(); ++i) {
-    if (!free[i]) continue;
-    const bool is_full = *free[i] < full_below();
-    if (is_full && log_->healthy(i) && can_continue_without(i, free)) co_await suspend_drive(i);
-    if (*free[i] >= roomy_from() && log_->suspended(i)) co_await resume_drive(i, *free[i]);
-    if (log_->suspended(i) || (is_full && log_->healthy(i))) full.push_back({drive_name(i), log_->suspended(i)});
-  }
-  const bool stops_writes = !std::ranges::all_of(full, &FullMetadataDrive::suspended);
-  {
-    const std::lock_guard lock(mutex_);
-    full_ = std::move(full);
+  if (!lacks_copies()) had_copies_at_ = options_.clock->now();
+  co_await suspend_full_drives();
+  bool stops_writes = false;
+  for (std::size_t i = 0; i < drives_.size(); ++i) {
+    const auto free = free_[i];
+    if (!free) continue;
+    if (*free >= roomy_from() && log_->suspended(i)) co_await resume_drive(i, *free);
+    stops_writes = stops_writes || (*free < full_below() && log_->healthy(i));
   }
   if (stops_writes) co_await free_erased_rows();
   retry_renewals();
@@ -92,46 +144,54 @@ task<void> LocalMetadata::free_erased_rows() {
   next_rewrite_ = now + std::max<Duration>(kRewriteRestMin, kRewriteRest * (now - began));
 }
 
-bool LocalMetadata::can_continue_without(std::size_t drive, const FreeBytes& free) const {
-  const std::vector<LocalGroup*> open = groups();
+bool LocalMetadata::can_continue_without(std::size_t drive) const {
+  std::vector<std::size_t> others;
+  for (std::size_t i = 0; i < drives_.size(); ++i) {
+    if (i != drive && log_->healthy(i) && !suspending_.contains(i)) others.push_back(i);
+  }
+  // Waiting for a drive that takes no writes gains nothing.
+  if (watched_[drive].sickness() > Sickness::slow) return !others.empty();
   // The copies of a group that is not open cannot be judged.
   if (std::ranges::any_of(node_->known(), [this](GroupId id) { return find(id) == nullptr; })) return false;
-  std::size_t copies = 0;
-  for (std::size_t i = 0; i < free.size(); ++i) {
-    if (i == drive || !log_->healthy(i) || free[i].value_or(0) < roomy_from()) continue;
+  const std::vector<LocalGroup*> open = groups();
+  std::erase_if(others, [&](std::size_t i) {
     const auto has_state = [i](const LocalGroup* group) { return group->state().can_continue_on(i); };
-    copies += std::all_of(open.begin(), open.end(), has_state) ? 1 : 0;
-  }
-  return copies >= kCopiesLeftMin;
+    return free_[i].value_or(0) < roomy_from() || !std::ranges::all_of(open, has_state);
+  });
+  return others.size() >= copies_kept_;
 }
 
+// For a drive that is suspended already, it interrupts a return that is under way.
 task<void> LocalMetadata::suspend_drive(std::size_t drive) {
+  if (!log_->suspended(drive) && (!log_->healthy(drive) || !can_continue_without(drive))) co_return;
+  if (watched_[drive].sickness() != Sickness::none) log_->stop_waiting_for(drive);
+  if (!suspending_.insert(drive).second) co_return;
   co_await node_->suspend_log_drive(drive);
-  if (!log_->suspended(drive)) co_return;
-  LOG(warn, "metadata", "a metadata drive is full; writing to the other copies until it has room",
-      field("drive", options_.drives[drive].path));
   co_await let_states_follow_log();
+  suspending_.erase(drive);
 }
 
 task<void> LocalMetadata::resume_drive(std::size_t drive, std::uint64_t free) {
-  if (options_.clock->now() < next_resume_) co_return;
+  if (options_.clock->now() < next_resume_[drive] || watched_[drive].sickness() != Sickness::none) co_return;
+  co_await let_states_follow_log();
   // Appends wait while the log is copied, so it is cut first.
   Result<void> resumed = co_await node_->checkpoint();
-  next_resume_ = options_.clock->now() + kResumeInterval;
+  if (!resumed && resumed.error().code == Errc::exhausted) resumed = {};  // another drive is full, so this one is needed
   if (resumed && free < roomy_from() + log_->bytes()) {
     resumed = Error(Errc::exhausted, "the drive has no room for the log");
   }
   if (resumed) resumed = co_await node_->resume_log_drive(drive);
-  const std::string& path = options_.drives[drive].path;
+  const std::string& path = drives_[drive].path;
   if (!resumed) {
-    LOG(warn, "metadata", "cannot restore the metadata copy on a drive that was full", field("drive", path),
+    next_resume_[drive] = options_.clock->now() + kResumeInterval;
+    LOG(warn, "metadata", "cannot restore the metadata copy on a drive", field("drive", path),
         field("error", resumed.error().message));
     co_return;
   }
   co_await let_states_follow_log();
   const auto copied = co_await node_->checkpoint();
   if (copied)
-    LOG(info, "metadata", "a drive that was full holds a copy of the metadata again", field("drive", path));
+    LOG(info, "metadata", "a drive has caught up with the metadata", field("drive", path));
   else
     LOG(error, "metadata", "cannot checkpoint the metadata state", field("error", copied.error().message));
 }

@@ -55,6 +55,10 @@ Purpose purpose_of(const Command& command) {
   }
 }
 
+bool stores_object(const Command& command) {
+  return command.has_put_object() || command.has_put_part() || command.has_complete_upload();
+}
+
 // Errors that speak of the store and not of the request.
 bool store_failed(const Error& error) {
   return error.code == Errc::corrupt || error.code == Errc::unavailable || error.code == Errc::exhausted;
@@ -71,6 +75,9 @@ task<Result<void>> LocalGroup::open(StateStorage& storage, MirroredLog& log, raf
                                     std::vector<raft::Member> founders) {
   StateHost::Options options = options_.state;
   options.storage = &storage;
+  options.has_other_voters = [this] {
+    return std::ranges::count(raft().status().members, raft::MemberRole::voter, &raft::Member::role) > 1;
+  };
   auto made = std::make_unique<Replica>();
   made->state = std::make_unique<StateHost>(std::move(options));
   StateHost& host = *made->state;
@@ -100,7 +107,7 @@ void LocalGroup::name_founders(SplitRange& split) const {
   }
 }
 
-task<void> LocalGroup::move_away(StateHost& host, std::shared_ptr<const StateView> seen, std::string why) {
+task<void> LocalGroup::move_away(StateHost& host, std::shared_ptr<const StateView> seen, Error why) {
   if (!gate_.enter()) co_return;
   options_.moves->add();
   auto moved = co_await host.move_away(std::move(seen), std::move(why));
@@ -140,6 +147,7 @@ task<Result<CommandResult>> LocalGroup::commit(Context ctx, Command command) {
   if (!is_open()) co_return not_open();
   if (command.has_split_range()) name_founders(*command.mutable_split_range());
   CO_CHECK(validate(command));
+  if (stores_object(command) && options_.lacks_copies()) CO_CHECK(co_await options_.wait_for_copies(ctx));
   const WallMicros now = options_.state.clock->wall();
   // A clock that is far ahead, at whoever sent it, must not end locks early, nor charge for years.
   if (command.time_us() == 0 || command.time_us() > now + kAheadMax) command.set_time_us(now);
@@ -152,7 +160,10 @@ task<Result<CommandResult>> LocalGroup::commit(Context ctx, Command command) {
   writes_.note(command);
   command.mutable_origin();  // see apply::Step
   auto proposed = co_await raft().propose(ctx, command.SerializeAsString(), purpose_of(command));
-  if (!proposed && is_drive_full(proposed.error())) co_return co_await options_.name_full_drive(proposed.error());
+  if (!proposed && is_drive_full(proposed.error())) {
+    CO_CHECK(co_await options_.avoid_full_drives());
+    proposed = co_await raft().propose(ctx, command.SerializeAsString(), purpose_of(command));
+  }
   CO_TRY(const auto encoded, std::move(proposed));
   CommandResult result;
   GABION_CHECK(result.ParseFromString(encoded), "results are encoded by us");
@@ -182,7 +193,7 @@ task<Result<Value>> LocalGroup::read(Context ctx, Where where, Read read) {
     if (!host.is_current(*view)) continue;
     if (result || !store_failed(result.error()) || moved) co_return result;
     // The drive of the state cannot be read. The log and the copies have it all.
-    co_await run_on(options_.commit, move_away(host, view, result.error().message));
+    co_await run_on(options_.commit, move_away(host, view, result.error()));
     moved = true;
   }
 }

@@ -20,7 +20,10 @@ class LocalGroup final : public Metadata {
     StateHost::Options state;  // but for the storage
     Executor commit;
     Counter* moves = nullptr;  // of the state away from a drive that failed
-    std::function<task<Error>(Error)> name_full_drive;  // completes a drive_full() error
+    // As in LocalMetadata.
+    std::function<task<Result<void>>()> avoid_full_drives;
+    std::function<bool()> lacks_copies;
+    std::function<task<Result<void>>(Context)> wait_for_copies;
   };
   explicit LocalGroup(Options options) : options_(std::move(options)) {}
   ~LocalGroup() override = default;
@@ -102,7 +105,7 @@ class LocalGroup final : public Metadata {
   const Replica& replica() const { return *replica_.load(std::memory_order_acquire); }
   // The child begins with those who vote here.
   void name_founders(SplitRange& split) const;
-  task<void> move_away(StateHost& host, std::shared_ptr<const StateView> seen, std::string why);
+  task<void> move_away(StateHost& host, std::shared_ptr<const StateView> seen, Error why);
   task<std::shared_ptr<const StateView>> settled(StateHost& host);
   // They include every command that was acknowledged before the call.
   task<Result<std::shared_ptr<const RecentChanges>>> recent_changes(Context ctx);

@@ -41,7 +41,12 @@ void LocalMetadataMetrics::add_to(MetricsRegistry& registry) const {
 }
 
 LocalMetadata::LocalMetadata(LocalMetadataOptions options)
-    : options_(std::move(options)), states_(make_states(options_)), root_(&member(kRootGroup)) {}
+    : options_(std::move(options)), states_(make_states(options_)), root_(&member(kRootGroup)) {
+  for (const MetadataDrive& drive : options_.drives) {
+    watched_.push_back(drive.watched);
+    drives_.push_back(drive);
+  }
+}
 
 LocalMetadata::~LocalMetadata() {
   GABION_CHECK(stopped_ || !started_, "the metadata service is destroyed while it runs");
@@ -60,6 +65,7 @@ task<Result<void>> LocalMetadata::start() {
   for (const MetadataDrive& drive : options_.drives)
     log.drives.emplace_back(drive.id, drive.disk, drive.executor, drive.watched.calls);
   log.required = options_.required_log_replicas;
+  log.can_spare = [this](std::size_t drive) { return started_ && can_continue_without(drive); };
   log.allow_new = options_.allow_new;
   log.segment_bytes = options_.log_segment_bytes;
   CO_TRY(log_, co_await MirroredLog::open(std::move(log), *options_.rng));
@@ -222,10 +228,25 @@ bool LocalMetadata::may_copy(GroupId parent) const {
 // --- Drives, and the end ---
 
 task<Result<void>> LocalMetadata::fail_drive(DriveId drive, std::string why) {
-  for (std::size_t i = 0; i < options_.drives.size(); ++i) {
-    if (options_.drives[i].id == drive) co_return co_await run_on(options_.commit, fail_now(i, std::move(why)));
+  for (std::size_t i = 0; i < drives_.size(); ++i) {
+    if (drives_[i].id == drive) co_return co_await run_on(options_.commit, fail_now(i, std::move(why)));
   }
   co_return Error(Errc::not_found, "this drive holds no metadata");
+}
+
+task<Result<void>> LocalMetadata::add_drive(MetadataDrive drive) { return run_on(options_.commit, add_now(std::move(drive))); }
+
+task<Result<void>> LocalMetadata::add_now(MetadataDrive drive) {
+  const LogDrive of_log(drive.id, drive.disk, drive.executor, drive.watched.calls);
+  CO_CHECK(co_await log_->check_new(of_log));
+  while (!opening_.empty()) co_await options_.clock->sleep(kOpeningPoll);
+  if (drives_.size() == kMetadataDrivesMax) co_return Error(Errc::too_large, "too many drives were added since the start");
+  CO_CHECK(states_->add_drive(*drive.disk, drive.path));
+  log_->add(of_log);
+  watched_.push_back(drive.watched);
+  drives_.push_back(std::move(drive));
+  for (LocalGroup* group : groups()) group->state().add_drive();
+  co_return Result<void>();
 }
 
 // The older groups first: where a younger one is lost, its parent makes its state again.
@@ -257,16 +278,19 @@ task<Result<void>> LocalMetadata::forget_now(std::vector<ManifestId> manifests) 
   Result<void> done = check_nothing_moves();
   if (done) done = co_await offload(options_.readers, [this, &manifests] { return purge(manifests); });
   if (done) done = co_await node_->forget();
-  for (const MetadataDrive& drive : options_.drives) {
-    const auto space = drive.disk == nullptr ? Result<DiskSpace>(Error()) : drive.disk->space();
-    if (done && space && space->available_bytes < RocksKv::kPurgeRoom) {
+  for (std::size_t i = 0; i < drives_.size() && done; ++i) {
+    if (drives_[i].disk == nullptr || watched_[i].sickness() == Sickness::down) continue;
+    if (log_->suspended(i)) {
+      done = Error(Errc::exhausted, fmt::format("drive {} has an old copy of the metadata", drive_name(i)));
+    } else if (const auto space = drives_[i].disk->space(); space && space->available_bytes < RocksKv::kPurgeRoom) {
       done = Error(Errc::exhausted, "a metadata drive has no space for compaction");
     }
   }
   for (LocalGroup* group : groups()) {
-    for (const StateCopyStatus& copy : group->state().status()) {
-      if (done && copy.suspended) done = Error(Errc::exhausted, "a full drive has an old copy of the metadata");
-      if (done && copy.healthy && !copy.error.empty()) done = Error(Errc::unavailable, copy.error);
+    const auto copies = group->state().status();
+    for (std::size_t i = 0; i < copies.size() && done; ++i) {
+      const bool is_in_use = copies[i].healthy || (copies[i].suspended && log_->healthy(i));
+      if (is_in_use && (copies[i].suspended || !copies[i].error.empty())) done = Error(Errc::unavailable, copies[i].error);
     }
   }
   gate_.leave();
@@ -305,6 +329,10 @@ task<void> LocalMetadata::stop_now() {
   for (LocalGroup* group : groups()) co_await group->close();
   co_await node_->stop();
   co_await log_->close();
+  // A question of StateHost::room() may still be under way.
+  for (std::size_t i = 0; i < watched_.size(); ++i) {
+    if (watched_[i].calls != nullptr) co_await offload(watched_[i].asking, [] {});
+  }
 }
 
 LocalGroup& LocalMetadata::member(GroupId id) {
@@ -317,12 +345,14 @@ LocalGroup& LocalMetadata::member(GroupId id) {
   options.state.clock = options_.clock;
   options.state.cluster = options_.cluster;
   options.state.group = id;
-  for (const MetadataDrive& drive : options_.drives) options.state.watched.push_back(drive.watched);
+  options.state.watched = &watched_;
   options.state.fetch = options_.fetch;
   options.state.splits = this;
   options.commit = options_.commit;
   options.moves = &options_.metrics->moves;
-  options.name_full_drive = [this](Error error) { return name_full_drive(std::move(error)); };
+  options.avoid_full_drives = [this] { return run_on(options_.commit, avoid_full_drives()); };
+  options.lacks_copies = [this] { return lacks_copies(); };
+  options.wait_for_copies = [this](Context ctx) { return wait_for_copies(ctx); };
   group = std::make_unique<LocalGroup>(std::move(options));
   return *group;
 }
@@ -361,7 +391,7 @@ std::vector<FailedStateCopy> LocalMetadata::failed_copies() const {
   const auto log = log_->status();
   std::vector<FailedStateCopy> failed;
   for (const auto& [drive, error] : errors) {
-    if (log[drive].healthy) failed.push_back({options_.drives[drive].id, drive_name(drive), error});
+    if (log[drive].healthy) failed.push_back({drives_[drive].id, drive_name(drive), error});
   }
   return failed;
 }
@@ -387,7 +417,7 @@ MetadataStatus LocalMetadata::status() const {
   for (const LocalGroup* group : groups()) {
     status.has_left_a_group = status.has_left_a_group || group->raft().status().failed;
     const auto copies = group->state().status();
-    for (std::size_t i = 0; i < copies.size(); ++i) {
+    for (std::size_t i = 0; i < std::min(copies.size(), status.state.size()); ++i) {
       if (!status.state[i].healthy || copies[i].healthy) continue;
       status.state[i].healthy = false;
       status.state[i].error = copies[i].error;

@@ -26,10 +26,19 @@ struct MetadataDrive {
   std::string name;  // for clients and operators, such as "n1/disk2"; empty: the ID
 };
 
-// A metadata drive that is full, or has not got its copy back since it was.
+// A metadata drive that is full or sick, or has not got its copy yet.
 struct FullMetadataDrive {
+  enum class Cause { full, sick, copying };
+  DriveId id;
   std::string name;
-  bool suspended = false;  // the node writes without it; false: the node rejects new objects
+  bool suspended = false;  // the node writes without it; false: the node rejects new objects, or waits for the drive
+  Cause cause = Cause::full;
+};
+
+// How many drives of the node hold what is acknowledged.
+struct CopyPolicy {
+  std::size_t kept = 2;    // a full or slow drive is not suspended if fewer would remain
+  std::size_t needed = 1;  // with fewer, new objects are rejected
 };
 
 // A drive whose log works, but whose copy of some group's state is unusable or cannot be renewed.
@@ -104,10 +113,15 @@ class LocalMetadata final : private SplitHost {
 
   // The owner noticed that a drive is gone or was wiped: go on without it.
   task<Result<void>> fail_drive(DriveId drive, std::string why);
-  // Suspends the copy on a full drive if two others have room, and resumes it when the drive has room again. The owner calls this
-  // twice a second, one call at a time. It also verifies tables, and retries the renewal of damaged and stale copies.
+  // A drive that came after the start. check_space() makes its copy. conflict: it holds another history.
+  task<Result<void>> add_drive(MetadataDrive drive);
+  void set_copy_policy(CopyPolicy policy);
+  // Stops waiting for sick drives and suspends their copies, as far as the policy allows. Returns at once.
+  void avoid_sick_drives();
+  // Suspends the copy on a full drive if enough others have room, and resumes copies on drives that are well. The owner calls
+  // this twice a second, one call at a time. It also verifies tables, and retries the renewal of damaged and stale copies.
   task<void> check_space();
-  std::vector<FullMetadataDrive> full_drives() const;  // as the last check_space() found them
+  std::vector<FullMetadataDrive> full_drives() const;
   std::vector<FailedStateCopy> failed_copies() const;
   // Copies the states to all drives and cuts the log, now.
   task<void> checkpoint();
@@ -154,11 +168,13 @@ class LocalMetadata final : private SplitHost {
   task<Result<void>> forget_now(std::vector<ManifestId> manifests);
   Result<void> purge(const std::vector<ManifestId>& manifests);
   task<Result<void>> fail_now(std::size_t drive, std::string why);
-  using FreeBytes = std::vector<std::optional<std::uint64_t>>;  // by drive; nullopt: it has failed or does not answer
-  task<FreeBytes> free_bytes();
+  using FreeBytes = std::vector<std::optional<std::uint64_t>>;  // by drive; nullopt: not known
+  task<void> read_free_bytes();
   task<void> check_space_now();
-  bool can_continue_without(std::size_t drive, const FreeBytes& free) const;
+  bool can_continue_without(std::size_t drive) const;
+  task<void> suspend_full_drives();
   task<void> suspend_drive(std::size_t drive);
+  task<Result<void>> add_now(MetadataDrive drive);
   task<void> resume_drive(std::size_t drive, std::uint64_t free);
   task<void> let_states_follow_log();
   task<void> free_erased_rows();
@@ -168,17 +184,24 @@ class LocalMetadata final : private SplitHost {
   task<void> scrub_table();
   std::uint64_t full_below() const;
   std::uint64_t roomy_from() const;
-  // `error`, with the name of the drive that is full. On any executor.
-  task<Error> name_full_drive(Error error);
+  // The error names a full drive that cannot be suspended.
+  task<Result<void>> avoid_full_drives();
+  bool lacks_copies() const { return log_->healthy_count() < copies_needed_; }
+  // Gives a further copy a moment to be made. On any executor.
+  task<Result<void>> wait_for_copies(Context ctx);
   std::string drive_name(std::size_t drive) const;
 
   LocalMetadataOptions options_;
+  DriveList<MetadataDrive> drives_;  // those of the options, and those that were added
+  DriveList<WatchedDrive> watched_;
+  std::atomic<std::size_t> copies_kept_{CopyPolicy().kept}, copies_needed_{CopyPolicy().needed};
+  std::atomic<TimePoint> had_copies_at_{TimePoint::min()};
   std::unique_ptr<StateStorages> states_;
   std::atomic<std::uint64_t> rewrite_bytes_{0};  // of the states, when the free space was last read
   TimePoint next_rewrite_;
   mutable std::mutex mutex_;
   std::map<GroupId, std::unique_ptr<LocalGroup>> groups_;  // guarded by mutex_
-  std::vector<FullMetadataDrive> full_;                    // likewise
+  FreeBytes free_ = FreeBytes(kMetadataDrivesMax);         // likewise; changed on the commit executor
   LocalGroup* const root_;
   std::unique_ptr<MirroredLog> log_;
   std::unique_ptr<raft::RaftNode> node_;
@@ -187,7 +210,8 @@ class LocalMetadata final : private SplitHost {
   // On the commit executor.
   bool started_ = false;
   bool stopped_ = false;
-  TimePoint next_resume_ = TimePoint::min();
+  std::map<std::size_t, TimePoint> next_resume_;  // by drive
+  std::set<std::size_t> suspending_;
   TimePoint next_renewal_ = TimePoint::min();
   struct Scrub {
     std::optional<TimePoint> due;

@@ -75,7 +75,7 @@ task<void> LocalMetadata::drop_replica(GroupId id) {
 task<bool> LocalMetadata::clear_state(GroupId id) {
   StateStorage& storage = states_->of(id);
   bool all = true;
-  for (std::size_t i = 0; i < options_.drives.size(); ++i) {
+  for (std::size_t i = 0; i < drives_.size(); ++i) {
     if (!log_->healthy(i) && !log_->suspended(i)) continue;
     const auto cleared = co_await root_->state().run_for(i, options_.background, [&storage, i] { return storage.clear(i); });
     if (cleared) continue;

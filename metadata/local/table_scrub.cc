@@ -47,7 +47,7 @@ task<void> LocalMetadata::scrub_table() {
     node_->checkpoint_soon();  // which reports a copy that cannot be renewed
   }
   scrub_.table = table ? *table : std::string();
-  if (scrub_.table.empty() && ++scrub_.drive == options_.drives.size()) scrub_ = {scrub_.due, group.id() + 1, 0, {}};
+  if (scrub_.table.empty() && ++scrub_.drive == drives_.size()) scrub_ = {scrub_.due, group.id() + 1, 0, {}};
   const TimePoint now = options_.clock->now();
   scrub_.due = now + (now - began) * kScrubRestFactor;
 }

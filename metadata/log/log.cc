@@ -17,18 +17,34 @@ Error stopped() {
 
 }  // namespace
 
-MirroredLog::MirroredLog(const LogOptions& options) : required_(options.required), segment_bytes_(options.segment_bytes) {
-  replicas_.reserve(options.drives.size());
+MirroredLog::MirroredLog(const LogOptions& options)
+    : required_(options.required), segment_bytes_(options.segment_bytes), can_spare_(options.can_spare) {
   for (const LogDrive& drive : options.drives) replicas_.emplace_back(drive, segment_bytes_);
+}
+
+// nullptr: the drive was given up.
+std::shared_ptr<MirroredLog::Call> MirroredLog::start_call(Replica& replica, Operation operation) {
+  auto call = std::make_shared<Call>();
+  if (replica.calls != nullptr && !replica.calls->enter(call)) return nullptr;
+  asio::post(replica.executor, [call, calls = replica.calls, files = replica.files, run = std::move(operation)]() mutable {
+    if (calls != nullptr) calls->begin(*call);
+    call->result = run(*files);
+    files.reset();
+    if (calls != nullptr) calls->end(*call);
+    call->finished = true;
+    call->done.set();
+  });
+  replica.unanswered.push_back(call);
+  return call;
 }
 
 task<MirroredLog::Outcome> MirroredLog::run_one(std::size_t replica, Operation operation) {
   Replica& on = replicas_[replica];
-  auto call = [&files = *on.files, operation = std::move(operation)] { return operation(files); };
-  Result<void> result;
-  if (on.calls != nullptr) result = co_await on.calls->run(on.executor, std::move(call));
-  else result = co_await offload(on.executor, std::move(call));
-  co_return Outcome(replica, std::move(result));
+  const auto call = on.late ? nullptr : start_call(on, std::move(operation));
+  if (call) co_await call->done.wait();
+  if (!call || !call->finished) co_return Outcome(replica, Error(Errc::deadline, "the drive does not respond in time"));
+  std::erase(on.unanswered, call);
+  co_return Outcome(replica, std::move(call->result));
 }
 
 task<std::vector<MirroredLog::Outcome>> MirroredLog::run_all(Operation operation, std::size_t at_most) {
@@ -41,6 +57,7 @@ task<std::vector<MirroredLog::Outcome>> MirroredLog::run_all(Operation operation
 }
 
 std::size_t MirroredLog::healthy_count() const {
+  const std::lock_guard lock(status_mutex_);
   return static_cast<std::size_t>(std::count_if(replicas_.begin(), replicas_.end(), [](const Replica& r) { return r.healthy; }));
 }
 
@@ -65,6 +82,12 @@ void MirroredLog::set_failed(std::size_t replica, std::string why) {
   replicas_[replica].healthy = false;
   replicas_[replica].suspended = false;
   replicas_[replica].error = std::move(why);
+}
+
+void MirroredLog::take_out(std::size_t replica, const Error& error) {
+  const bool may_pass = error.code == Errc::exhausted || error.code == Errc::deadline;
+  if (may_pass && healthy_count() > 1) set_suspended(replica, error.message);
+  else set_failed(replica, describe(error));
 }
 
 task<Result<void>> MirroredLog::append(const std::vector<std::string>& commands) {
@@ -147,10 +170,11 @@ std::optional<Error> MirroredLog::settle(std::vector<Outcome> outcomes, std::vec
   std::optional<Error> full;
   for (Outcome& outcome : outcomes) {
     if (outcome.result) continue;
-    if (outcome.result.error().code == Errc::exhausted) {
-      full = outcome.result.error();
-    } else if (!planted(Bug::keep_failed_replica)) {
-      set_failed(outcome.replica, describe(outcome.result.error()));
+    const Error& error = outcome.result.error();
+    if (error.code == Errc::exhausted && !(can_spare_ && can_spare_(outcome.replica))) {
+      full = error;
+    } else if (!planted(error.code == Errc::deadline ? Bug::keep_late_member : Bug::keep_failed_replica)) {
+      take_out(outcome.replica, error);
       failed.push_back(outcome.replica);
     }
   }
@@ -161,7 +185,7 @@ task<Error> MirroredLog::take_back(Operation operation, std::vector<std::size_t>
   auto outcomes = co_await run_all(std::move(operation));
   for (Outcome& outcome : outcomes) {
     if (outcome.result) continue;
-    set_failed(outcome.replica, describe(outcome.result.error()));
+    take_out(outcome.replica, outcome.result.error());
     failed.push_back(outcome.replica);
   }
   if (!failed.empty()) co_await exclude(std::move(failed));
@@ -178,7 +202,12 @@ task<void> MirroredLog::exclude(std::vector<std::size_t> failed) {
     Replica& replica = replicas_[i];
     if (!replica.files) continue;
     // The epoch shows that it is stale wherever one of the others is found; this shows it where none is.
-    auto told = co_await run_one(i, [others](LogReplica& files) { return files.leave_behind(others); });
+    const Operation tell = [others](LogReplica& files) { return files.leave_behind(others); };
+    if (replica.late) {
+      start_call(replica, tell);
+      continue;
+    }
+    auto told = co_await run_one(i, tell);
     if (!told.result) LOG(debug, "metadata", "cannot mark the failed replica as stale", field("drive", replica.id.to_hex()));
   }
 }
@@ -211,7 +240,7 @@ task<void> MirroredLog::write_members() {
       auto outcomes = co_await run_all([next, copy](LogReplica& files) { return files.write_members(next, copy); });
       for (Outcome& outcome : outcomes) {
         if (outcome.result) continue;
-        set_failed(outcome.replica, describe(outcome.result.error()));
+        take_out(outcome.replica, outcome.result.error());
         agreed = false;
       }
     }

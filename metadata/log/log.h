@@ -9,6 +9,7 @@
 // Runs on the executor of its caller (one task at a time), its file operations on those of the drives. status() is thread-safe.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <mutex>
 
@@ -34,6 +35,8 @@ struct LogOptions {
   std::size_t required = 1;    // fewer working replicas (of those configured) refuse every append
   bool allow_new = false;      // start a new log when all drives are there and empty
   std::size_t segment_bytes = 8 * MiB;
+  // Whether to suspend a replica whose drive rejects a write, instead of refusing the write. Empty: never.
+  std::function<bool(std::size_t drive)> can_spare;
 };
 
 struct LogEntry {
@@ -45,7 +48,7 @@ struct LogReplicaStatus {
   DriveId drive;
   bool healthy = false;
   std::string error;  // why not
-  bool suspended = false;  // it is only out because its drive is full
+  bool suspended = false;  // its drive is full, read-only or slow; it can be resumed
 };
 
 class MirroredLog {
@@ -75,8 +78,15 @@ class MirroredLog {
   task<void> truncate(std::uint64_t index);
   // Takes a drive out, as after a failed sync.
   task<void> fail(std::size_t drive, std::string why);
-  // Takes a full drive out in the same way, unless too few would remain. Unlike a failed one it can be resumed.
+  // Takes a drive out in the same way, unless too few would remain. Unlike a failed one it can be resumed.
   task<void> suspend(std::size_t drive);
+  // Ends the waiting for a drive, so that the task that is under way suspends it and continues. Call suspend() next. Like add(),
+  // it may be called while another task runs.
+  void stop_waiting_for(std::size_t drive);
+  // conflict: the drive has another log, or a history that this one does not continue.
+  task<Result<void>> check_new(LogDrive drive);
+  // A further replica, which is suspended. After check_new().
+  void add(const LogDrive& drive);
   // Makes a suspended replica equal to the others, and a member again. After an error it is still suspended, unless its drive
   // failed.
   task<Result<void>> resume(std::size_t drive);
@@ -88,19 +98,26 @@ class MirroredLog {
   std::uint64_t last_index() const { return next_index_ - 1; }
   std::uint64_t bytes() const { return bytes_; }
   bool healthy(std::size_t drive) const;
+  std::size_t healthy_count() const;
   bool suspended(std::size_t drive) const;
   std::vector<LogReplicaStatus> status() const;
 
  private:
   friend class LogOpening;
+  struct Call : DriveCalls::Call {
+    std::atomic<bool> finished{false};
+    Result<void> result;  // once it is finished
+  };
   struct Replica {
     Replica(const LogDrive& drive, std::uint64_t segment_bytes) : id(drive.id), executor(drive.executor), calls(drive.calls) {
-      if (drive.disk != nullptr) files.emplace(*drive.disk, segment_bytes);
+      if (drive.disk != nullptr) files = std::make_shared<LogReplica>(*drive.disk, segment_bytes);
     }
     DriveId id;
     Executor executor;
     DriveCalls* calls;
-    std::optional<LogReplica> files;
+    std::shared_ptr<LogReplica> files;
+    std::vector<std::shared_ptr<Call>> unanswered;  // under way, or finished after the waiting had ended
+    bool late = false;                              // no call is started or waited for
     bool healthy = false;
     bool suspended = false;
     std::string error;
@@ -115,12 +132,16 @@ class MirroredLog {
   using Operation = std::function<Result<void>(LogReplica&)>;
 
   explicit MirroredLog(const LogOptions& options);
+  static std::shared_ptr<Call> start_call(Replica& replica, Operation operation);
+  // deadline: the drive was not waited for, and may still carry the operation out.
   task<Outcome> run_one(std::size_t replica, Operation operation);
   // Runs the operation on all healthy replicas (or the first few) at once.
   task<std::vector<Outcome>> run_all(Operation operation, std::size_t at_most = SIZE_MAX);
-  std::size_t healthy_count() const;
   bool enough() const;
   void set_failed(std::size_t replica, std::string why);
+  void set_suspended(std::size_t replica, std::string why);
+  // One of the two, depending on the error.
+  void take_out(std::size_t replica, const Error& error);
   // After replicas failed: the others agree on a new epoch, and the failed ones are told so if they can be.
   task<void> exclude(std::vector<std::size_t> failed);
   // Agrees on the next epoch with those that work.
@@ -134,14 +155,15 @@ class MirroredLog {
   // Undoes what was refused because of `why`, and gives the error for the caller.
   task<Error> take_back(Operation operation, std::vector<std::size_t> failed, Error why);
   task<Result<MergedSegment>> read_merged(std::uint64_t first, std::uint64_t last);
-  // Any error but a full drive fails the replica.
+  // Any error but a full or late drive fails the replica.
   task<Result<void>> run_on_suspended(std::size_t replica, Operation operation);
   task<Result<void>> copy_segments_to(std::size_t replica);
   std::uint64_t last_of_segment(std::uint64_t first) const;
 
   const std::size_t required_;
   const std::size_t segment_bytes_;
-  std::vector<Replica> replicas_;
+  const std::function<bool(std::size_t)> can_spare_;
+  std::deque<Replica> replicas_;
   mutable std::mutex status_mutex_;  // of `healthy`, `suspended` and `error`, which only the owner's executor changes
 
   LogId id_;

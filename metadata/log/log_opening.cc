@@ -50,10 +50,12 @@ task<Result<void>> LogOpening::on(std::size_t replica, MirroredLog::Operation op
 }
 
 void LogOpening::give_up(std::size_t replica, const Error& error) {
+  const bool may_resume = usable(replica) && error.code == Errc::exhausted;
   findings_[replica].inventory.reset();
   findings_[replica].member = false;
   findings_[replica].tail.clear();
-  log_.set_failed(replica, error.message);
+  if (may_resume) log_.set_suspended(replica, error.message);
+  else log_.set_failed(replica, error.message);
 }
 
 std::string LogOpening::reasons() const {

@@ -179,6 +179,7 @@ Result<void> LogReplica::append(std::uint64_t offset, std::string_view bytes) {
 }
 
 Result<void> LogReplica::cut_tail(std::uint64_t size) {
+  if (const auto now = tail_->size(); now && *now == size) return {};  // a read-only drive would reject the truncation
   TRY_OK(tail_->truncate(size));
   TRY_OK(reserve_tail());
   return tail_->sync();

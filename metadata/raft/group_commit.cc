@@ -151,7 +151,7 @@ void NodeGroup::submit(std::vector<Proposal*> proposals) {
   const Room room = state_.room();
   const bool tight = journal_.tight();
   refuse(proposals, [room, tight](const Proposal& proposal) {
-           return room == Room::none || (proposal.purpose == Purpose::takes_space && (room == Room::reserve || tight));
+           return proposal.purpose == Purpose::takes_space && (room != Room::ample || tight);
          }, drive_full("a metadata drive"));
   if (proposals.empty()) return;
   Batch batch;

@@ -23,7 +23,7 @@ struct StateMark {
   bool has_damaged_table = false;  // it can still be opened
 };
 
-// What there is space for: anything, only commands that lead to more of it, or nothing.
+// What there is space for: anything; only commands that lead to more of it; those too, but no flush.
 enum class Room { ample, reserve, none };
 
 // Files of two states with the same lineage and name hold the same.
@@ -100,6 +100,8 @@ class StateStorages {
   virtual ~StateStorages() = default;
   // Of a group that may have nothing yet. The same one whenever it is asked for; by one thread at a time.
   virtual StateStorage& of(std::uint32_t group) = 0;
+  // One more drive for all groups. By the thread that calls of().
+  virtual Result<void> add_drive(Disk&, const std::string& /*path*/) { return Error(Errc::invalid, "the drives are fixed"); }
   // The free space that a drive needs to rewrite the open states without their erased rows. Thread-safe, like the next.
   virtual std::uint64_t rewrite_bytes() { return 0; }
   // Has their next flush do that. False if none has erased a row since the last time.

@@ -42,8 +42,13 @@ bool RocksStateStorage::has_damaged_table(std::size_t drive, const Current& curr
   const auto name = read_file(*places_[drive].disk, root_ + kSuspectFile, kTableNameMax);
   if (!name || !name->ends_with(".sst")) return false;
   const auto verified = verify_table(full_path(drive, directory_path(current.directory) + "/" + *name));
-  return !verified && verified.error().code == Errc::corrupt;
+  if (!verified && verified.error().code == Errc::corrupt) return true;
+  forget_damaged_table(drive);
+  return false;
 }
+
+// A file that stays costs one more verification at the next start.
+void RocksStateStorage::forget_damaged_table(std::size_t drive) const { (void)places_[drive].disk->remove(root_ + kSuspectFile); }
 
 Result<bool> RocksStateStorage::is_marked_damaged(std::size_t drive, const Current& current) const {
   const auto marker = places_[drive].disk->open(directory_path(current.directory) + kDamagedFile, OpenMode::read);

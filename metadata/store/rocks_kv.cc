@@ -15,6 +15,7 @@
 #include <map>
 
 #include "common/check.h"
+#include "common/rocks/deferring_env.h"
 #include "common/rocks/info_log.h"
 #include "common/rocks/pooled_env.h"
 #include "metadata/state/bound_rows.h"
@@ -247,13 +248,16 @@ Result<std::unique_ptr<RocksKv>> RocksKv::open(const std::string& path, const Ro
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   rocksdb::DB* db = nullptr;
   rocksdb::DBOptions settings = db_options(memory.options_);
-  settings.env = memory.env_.get();
+  auto files = std::make_unique<DeferringEnv>(*memory.env_, path);
+  settings.env = files->env();
   settings.write_buffer_manager = memory.writes_->manager;
-  settings.listeners.push_back(std::make_shared<FlushListener>(std::move(ballast)));
+  settings.listeners.push_back(std::make_shared<FlushListener>(ballast));
   const auto status = rocksdb::DB::Open(settings, path, descriptors, &handles, &db);
   if (!status.ok()) return error_of(status, "open " + path);
   std::unique_ptr<RocksKv> store(new RocksKv());
   store->env_ = memory.env_;
+  store->files_ = std::move(files);
+  store->ballast_ = std::move(ballast);
   store->db_.reset(db);
   GABION_CHECK(handles.size() == kTables, "one column family for each table");
   std::copy(handles.begin(), handles.end(), store->families_.begin());
@@ -264,6 +268,8 @@ Result<std::unique_ptr<RocksKv>> RocksKv::open(const std::string& path, const Ro
       TombstoneCompactor::Options{memory.options_.tombstone_interval, [self = store.get()] { return self->has_purge_room(); }});
   return store;
 }
+
+RocksKv::RocksKv() = default;
 
 RocksKv::~RocksKv() {
   writes_->remove(*db_);
@@ -363,9 +369,21 @@ Result<void> RocksKv::write(const Changes& changes) {
   return {};
 }
 
-Result<void> RocksKv::flush() {
+Result<void> RocksKv::write_back() {
+  if (files_->is_deferring()) ballast_->give(kFlushExtra);
+  const auto status = files_->write_back();
+  return status.ok() ? Result<void>() : error_of(status, "flush");
+}
+
+Result<void> RocksKv::flush_tables() {
+  TRY_OK(write_back());
   const auto status = db_->Flush(rocksdb::FlushOptions(), {families_.begin(), families_.end()});
   if (!status.ok()) return error_of(status, "flush");
+  return write_back();
+}
+
+Result<void> RocksKv::flush() {
+  TRY_OK(flush_tables());
   if (is_rewrite_due_.exchange(false)) TRY_OK(rewrite_tables());
   if (!has_purge_room()) return {};
   if (records_replaced_.exchange(false)) {
@@ -431,7 +449,7 @@ Result<void> RocksKv::purge_rows() {
 Result<void> RocksKv::rewrite(Table table, const std::string& from, const std::string& to) {
   wait_for_older_snapshots();  // a compaction keeps every row that a snapshot can see
   const auto status = compact_files(*db_, families_[static_cast<std::size_t>(table)], from, to);
-  return status.ok() ? Result<void>() : error_of(status, "purge");
+  return status.ok() ? write_back() : error_of(status, "purge");
 }
 
 std::uint64_t RocksKv::unflushed_bytes() const { return unflushed_bytes_of(*db_); }
@@ -439,6 +457,7 @@ std::uint64_t RocksKv::unflushed_bytes() const { return unflushed_bytes_of(*db_)
 std::vector<std::string> RocksKv::tables() const {
   std::vector<rocksdb::LiveFileMetaData> files;
   db_->GetLiveFilesMetaData(&files);
+  if (files_->is_deferring()) return {};  // the drive may have only a part of some
   std::vector<std::string> names;
   names.reserve(files.size());
   for (const auto& file : files) names.push_back(file.relative_filename);
@@ -450,8 +469,11 @@ Result<void> RocksKv::checkpoint(const std::string& path) {
   auto status = rocksdb::Checkpoint::Create(db_.get(), &raw);
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(raw);
   // The checkpoint's own flush can leave out a column family that is being written to, so it is told not to flush.
-  if (status.ok()) status = db_->Flush(rocksdb::FlushOptions(), {families_.begin(), families_.end()});
+  TRY_OK(flush_tables());
+  const std::uint64_t deferrals = files_->deferrals();
+  TRY_OK(write_back());
   if (status.ok()) status = checkpoint->CreateCheckpoint(path, UINT64_MAX);
+  if (files_->deferrals() != deferrals) return Error(Errc::exhausted, "the drive stopped taking writes during a checkpoint");
   if (!status.ok()) return error_of(status, "checkpoint");
   return {};
 }

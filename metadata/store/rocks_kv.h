@@ -23,6 +23,10 @@ class ColumnFamilyHandle;
 class Snapshot;
 }  // namespace rocksdb
 
+namespace gabion {
+class DeferringEnv;
+}  // namespace gabion
+
 namespace gabion::metadata {
 
 class SharedWriteBuffer;
@@ -55,7 +59,7 @@ class RocksMemory {
 class RocksKv final : public KvStore {
  public:
   // `path` is a directory on a real file system; it is made when it does not exist. `ballast` is on the same drive: a flush
-  // that finds no space breaks RocksDB for good.
+  // that finds no space stays in memory and is `exhausted`, so the log cannot be cut.
   static Result<std::unique_ptr<RocksKv>> open(const std::string& path, const RocksMemory& memory,
                                                std::shared_ptr<Ballast> ballast);
   ~RocksKv() override;
@@ -86,7 +90,9 @@ class RocksKv final : public KvStore {
   class View;
   enum class Direction { forward, backward };
 
-  RocksKv() = default;
+  RocksKv();
+  Result<void> flush_tables();
+  Result<void> write_back();
   // `at` is nullptr for the current state.
   Result<Row> read(Table table, std::string_view key, ReadMode mode, const rocksdb::Snapshot* at) const;
   std::unique_ptr<KvIterator> scan(Table table, Direction direction, std::string end, const rocksdb::Snapshot* at) const;
@@ -97,7 +103,9 @@ class RocksKv final : public KvStore {
   Result<void> purge_rows();
   Result<void> rewrite_tables();
   Result<void> rewrite(Table table, const std::string& from, const std::string& to);
-  std::shared_ptr<rocksdb::Env> env_;  // outlives db_
+  std::shared_ptr<rocksdb::Env> env_;  // outlives db_, like the next
+  std::unique_ptr<DeferringEnv> files_;
+  std::shared_ptr<Ballast> ballast_;
   std::unique_ptr<rocksdb::DB> db_;
   std::shared_ptr<SharedWriteBuffer> writes_;
   std::array<rocksdb::ColumnFamilyHandle*, kTables> families_{};

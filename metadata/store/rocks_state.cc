@@ -17,6 +17,7 @@ constexpr std::string_view kIncoming = "incoming";  // a state that comes from a
 constexpr std::string_view kOutgoing = "outgoing";  // one that goes to one, and its number
 const std::string kBallast = kRootState + "/ballast";
 constexpr std::size_t kCopyChunk = MiB;
+constexpr std::uint64_t kLogOpeningBytes = 8 * MiB;  // the log, which opens first, rewrites its last segment
 constexpr std::uint64_t kOpeningBytes = 4 * MiB;   // RocksDB begins with new files of its own
 
 // The file `current`: magic, version, length and CRC32C of the fields, then the fields.
@@ -30,11 +31,21 @@ Error missing_drive() { return {Errc::unavailable, "the drive is missing"}; }
 }  // namespace
 
 RocksDrives::RocksDrives(std::vector<Place> places, const RocksOptions& options, Rng& rng)
-    : places_(std::move(places)), rng_(rng), memory_(options), open_(places_.size()) {
-  for (const Place& place : places_) {
-    const std::uint64_t bytes = options.ballast_bytes();
-    ballast_.push_back(place.disk == nullptr ? nullptr : std::make_shared<Ballast>(*place.disk, kBallast, bytes));
-  }
+    : rng_(rng), memory_(options), open_(kMetadataDrivesMax) {
+  for (Place& place : places) add(std::move(place));
+}
+
+void RocksDrives::add(Place place) {
+  const std::uint64_t bytes = memory_.options().ballast_bytes();
+  auto ballast = place.disk == nullptr ? nullptr : std::make_shared<Ballast>(*place.disk, kBallast, bytes);
+  if (ballast) ballast->give(kLogOpeningBytes);
+  ballast_.push_back(std::move(ballast));
+  places_.push_back(std::move(place));
+}
+
+Result<void> RocksStates::add_drive(Disk& disk, const std::string& path) {
+  drives_.add({&disk, path});
+  return {};
 }
 
 void RocksDrives::opened(std::size_t drive, std::weak_ptr<RocksKv> store) {
@@ -86,7 +97,7 @@ RocksStateStorage::RocksStateStorage(RocksDrives& drives, std::uint32_t group)
       places_(drives.places()),
       root_(group == 0 ? kRootState : kGroups + "/" + std::to_string(group)),
       current_(root_ + "/current"),
-      slots_(places_.size()) {}
+      slots_(kMetadataDrivesMax) {}
 
 Result<void> RocksStateStorage::make_root(std::size_t drive) {
   Disk& disk = *places_[drive].disk;
@@ -151,10 +162,10 @@ Result<std::optional<StateMark>> RocksStateStorage::mark(std::size_t drive) {
 
 Result<std::shared_ptr<KvStore>> RocksStateStorage::open(std::size_t drive) {
   const std::lock_guard lock(slots_[drive].mutex);
-  GABION_CHECK(slots_[drive].store.expired(), "the state of one drive is opened twice");
+  if (!slots_[drive].store.expired()) return Error(Errc::conflict, "the state of this drive is still open");
   TRY(auto current, load(drive));
-  TRY_OK(make_room(drive));
   if (!current) {
+    TRY_OK(make_room(drive));
     TRY_OK(make_root(drive));
     current.emplace();
     current->directory = 1;
@@ -163,6 +174,7 @@ Result<std::shared_ptr<KvStore>> RocksStateStorage::open(std::size_t drive) {
   }
   // A copy that is written to goes its own way: its next tables have names that the source uses for others.
   if (!current->mark.primary) {
+    shared_.ballast(drive)->give(kOpeningBytes);
     current->mark.primary = true;
     current->lineage = StateLineage::random(shared_.rng());
     TRY_OK(store(drive, *current));
@@ -272,6 +284,7 @@ Result<void> RocksStateStorage::receive(std::size_t to, std::size_t from, const 
   TRY_OK(disk.sync_dir(directory));
   TRY_OK(disk.sync_dir(root_));
   TRY_OK(store(to, next));
+  forget_damaged_table(to);
   remove_others(to, directory);
   shared_.ballast(to)->take();
   return {};
@@ -293,6 +306,7 @@ Result<void> RocksStateStorage::take_in(std::size_t drive, const std::string& fr
   TRY_OK(disk.rename(from, directory));
   TRY_OK(disk.sync_dir(root_));
   TRY_OK(store(drive, next));
+  forget_damaged_table(drive);
   remove_others(drive, directory);
   return {};
 }

@@ -12,6 +12,7 @@
 
 #include "common/ids.h"
 #include "metadata/state/state_storage.h"
+#include "metadata/store/drive_list.h"
 #include "metadata/store/rocks_kv.h"
 
 namespace gabion::metadata {
@@ -25,7 +26,8 @@ class RocksDrives {
   };
   RocksDrives(std::vector<Place> places, const RocksOptions& options, Rng& rng);
 
-  const std::vector<Place>& places() const { return places_; }
+  void add(Place place);
+  const DriveList<Place>& places() const { return places_; }
   const std::shared_ptr<Ballast>& ballast(std::size_t drive) const { return ballast_[drive]; }
   const RocksMemory& memory() const { return memory_; }
   Rng& rng() const { return rng_; }
@@ -40,10 +42,10 @@ class RocksDrives {
  private:
   std::vector<std::shared_ptr<RocksKv>> open_stores();
 
-  const std::vector<Place> places_;
+  DriveList<Place> places_;
   Rng& rng_;
   const RocksMemory memory_;
-  std::vector<std::shared_ptr<Ballast>> ballast_;
+  DriveList<std::shared_ptr<Ballast>> ballast_;
   std::mutex mutex_;
   std::vector<std::vector<std::weak_ptr<RocksKv>>> open_;  // by drive; guarded by mutex_
 };
@@ -87,6 +89,7 @@ class RocksStateStorage final : public StateStorage {
   // For a table of the drive's copy, or a link to one. The name of a damaged table is recorded for the next start.
   Result<void> verify_and_record(std::size_t drive, const std::string& directory, const std::string& name);
   bool has_damaged_table(std::size_t drive, const Current& current) const;
+  void forget_damaged_table(std::size_t drive) const;
   Result<bool> is_marked_damaged(std::size_t drive, const Current& current) const;
 
   Result<void> make_root(std::size_t drive);
@@ -106,7 +109,7 @@ class RocksStateStorage final : public StateStorage {
   std::string full_path(std::size_t drive, const std::string& path) const { return places_[drive].path + "/" + path; }
 
   RocksDrives& shared_;
-  const std::vector<RocksDrives::Place>& places_;
+  const DriveList<RocksDrives::Place>& places_;
   const std::string root_;
   const std::string current_;
   std::vector<Slot> slots_;
@@ -118,6 +121,7 @@ class RocksStates final : public StateStorages {
   RocksStates(std::vector<RocksDrives::Place> places, const RocksOptions& options, Rng& rng)
       : drives_(std::move(places), options, rng) {}
   RocksStateStorage& of(std::uint32_t group) override;
+  Result<void> add_drive(Disk& disk, const std::string& path) override;
   std::uint64_t rewrite_bytes() override { return drives_.rewrite_bytes(); }
   bool request_rewrite() override { return drives_.request_rewrite(); }
 

@@ -46,7 +46,7 @@ task<StateHost::Checkpoint> StateHost::make_checkpoint() {
     return storage_.advance(drive, index);
   };
   checkpoint.flushed = co_await run_for(checkpoint.primary, options_.background, std::move(flush));
-  // A drive that begins to hang in the middle of this keeps the log from being cut until the node starts again.
+  // A drive that begins to hang in the middle of this keeps the log from being cut until it responds.
   co_await offload(options_.background, [this, &checkpoint, &store, &undivided] {
     if (checkpoint.flushed && !checkpoint.drives.empty()) {
       checkpoint.results = storage_.copy(checkpoint.primary, checkpoint.drives, checkpoint.index, undivided);
@@ -81,11 +81,13 @@ task<void> StateHost::finish_checkpoint(Checkpoint checkpoint) {
     if (!result && !checkpoint.flushed && can_continue) continue;  // likewise
     copy.error = result ? std::string() : result.error().message;
     copy.stale = !result;
+    copy.resumed = false;
   }
   if (checkpoint.flushed) {
     const std::lock_guard lock(mutex_);
     copies_[checkpoint.primary].covered = std::max(copies_[checkpoint.primary].covered, checkpoint.index);
   } else if (checkpoint.primary == primary_ && machine_ != nullptr && checkpoint.flushed.error().code != Errc::exhausted) {
+    if (!has_standby() && is_write_rejection(checkpoint.flushed.error().message)) co_return;  // it can still be read
     auto moved = co_await fail_now(checkpoint.primary, checkpoint.flushed.error().message);
     if (!moved) LOG(error, "metadata", "the metadata state is lost on all drives", field("error", moved.error().message));
   }
@@ -106,7 +108,7 @@ void StateHost::set_damaged(std::size_t drive, const std::string& why) {
 }
 
 task<Result<std::string>> StateHost::verify_next(std::size_t drive, std::string after) {
-  if (status()[drive].has_failed()) co_return std::string();
+  if (const StateCopyStatus copy = status()[drive]; copy.has_failed() || copy.suspended) co_return std::string();
   co_return co_await run_for(drive, options_.background, [this, drive, after] { return storage_.verify_next(drive, after); });
 }
 
@@ -156,7 +158,7 @@ task<Result<void>> StateHost::install(NodeId from, std::uint64_t index) {
 task<void> StateHost::close() {
   const auto turn = co_await turn_.take();
   const std::weak_ptr<KvStore> closing = close_state();
-  const auto hangs = [this] { return is_watched(primary_) && options_.watched[primary_].calls->given_up(); };
+  const auto hangs = [this] { return is_watched(primary_) && watched(primary_).calls->given_up(); };
   while (!closing.expired() && !hangs()) co_await options_.clock->sleep(kClosePoll);
 }
 

@@ -21,7 +21,14 @@ Result<void> check_begun(const StateMachine& machine, std::uint64_t entry, std::
 }  // namespace
 
 StateHost::StateHost(Options options)
-    : options_(std::move(options)), storage_(*options_.storage), copies_(storage_.drives()) {}
+    : options_(std::move(options)), storage_(*options_.storage), copies_(storage_.drives()) {
+  copies_.reserve(kMetadataDrivesMax);  // add_drive() must not move them
+}
+
+void StateHost::add_drive() {
+  const std::lock_guard lock(mutex_);
+  copies_.emplace_back().suspended = true;
+}
 
 void StateHost::set_failed(std::size_t drive, std::string why) {
   if (copies_[drive].healthy || copies_[drive].error.empty()) {
@@ -66,18 +73,23 @@ std::vector<StateCopyStatus> StateHost::status() const {
   return copies_;
 }
 
-// A file system may hang over this question too, and must not keep the thread that commits when it was given up.
+// A file system may hang here too, and must not block the thread that commits: the last answer stands meanwhile.
 Room StateHost::room() {
-  constexpr Duration kStaysAmple = std::chrono::milliseconds(20);
+  constexpr Duration kStaysAmple = std::chrono::milliseconds(20), kAnswerTime = std::chrono::milliseconds(500);
   if (machine_ == nullptr) return Room::ample;
   if (!is_watched(primary_)) return storage_.room(primary_);
   const TimePoint now = options_.clock->now();
   if (now < ample_until_) return Room::ample;
-  const WatchedDrive& watched = options_.watched[primary_];
-  const auto left = watched.calls->wait(watched.asking, [this, drive = primary_] { return Result<Room>(storage_.room(drive)); });
-  if (left && *left != Room::ample) return *left;
-  ample_until_ = now + kStaysAmple;
-  return Room::ample;  // an error shows itself elsewhere
+  const bool is_new = !room_asked_.valid();
+  if (is_new) {
+    const auto answer = std::make_shared<std::promise<Room>>();
+    room_asked_ = answer->get_future();
+    asio::post(watched(primary_).asking,
+               [answer, &storage = storage_, drive = primary_] { answer->set_value(storage.room(drive)); });
+  }
+  if (room_asked_.wait_for(is_new ? kAnswerTime : Duration::zero()) == std::future_status::ready) room_ = room_asked_.get();
+  if (room_ == Room::ample) ample_until_ = now + kStaysAmple;
+  return room_;
 }
 
 task<Result<void>> StateHost::load() {
@@ -125,7 +137,7 @@ task<Result<void>> StateHost::open_best() {
     const std::lock_guard lock(mutex_);
     primary_ = drive;
     // The open copy needs no renewal, and must keep the log.
-    copies_[drive].stale = false;
+    copies_[drive].stale = copies_[drive].resumed = false;
     copies_[drive].error.clear();
     applied_ = machine_->entry();
     commands_ = machine_->applied();
@@ -238,7 +250,12 @@ void StateHost::publish() {
 
 std::weak_ptr<KvStore> StateHost::close_state() {
   std::weak_ptr<KvStore> closing = opened_;
-  if (opened_ && is_watched(primary_) && options_.watched[primary_].calls->given_up()) hanging_.push_back(opened_);
+  if (opened_ && is_watched(primary_)) {
+    const bool is_left_as_slow = copies_[primary_].suspended && watched(primary_).sickness() == Sickness::slow;
+    if (is_left_as_slow || watched(primary_).calls->given_up()) hanging_[primary_] = opened_;
+  }
+  room_asked_ = {};
+  room_ = Room::ample;
   const std::lock_guard lock(mutex_);
   machine_.reset();
   view_.reset();
@@ -332,10 +349,16 @@ task<Result<void>> StateHost::follow_log() {
   for (std::size_t i = 0; i < copies_.size(); ++i) {
     if (copies_[i].suspended && !log_->suspended(i)) {
       const bool resumed = log_->healthy(i);
+      if (resumed) hanging_.erase(i);
       const std::lock_guard lock(mutex_);
       copies_[i].suspended = false;
-      copies_[i].healthy = resumed;
+      copies_[i].healthy = copies_[i].resumed = resumed;
+      copies_[i].stale = false;
       copies_[i].error = "the copy is out of date";  // so it does not keep the log; the next checkpoint renews it
+    }
+    if (!copies_[i].healthy && log_->suspended(i)) {  // it met the trouble before the log did
+      const std::lock_guard lock(mutex_);
+      copies_[i].suspended = true;
     }
     if (!copies_[i].healthy || log_->healthy(i)) continue;
     const bool alone = std::none_of(copies_.begin(), copies_.end(), [this, i](const StateCopyStatus& copy) {
@@ -347,7 +370,7 @@ task<Result<void>> StateHost::follow_log() {
       const std::lock_guard lock(mutex_);
       copies_[i].suspended = suspended;
     }
-    CO_CHECK(co_await fail_now(i, suspended ? "the drive is full" : "the log on this drive has failed"));
+    CO_CHECK(co_await fail_now(i, suspended ? "the log on this drive is suspended" : "the log on this drive has failed"));
   }
   co_return Result<void>();
 }
@@ -398,10 +421,15 @@ task<Result<void>> StateHost::fail_now(std::size_t drive, std::string why) {
   co_return co_await move(machine_->entry());
 }
 
-task<Result<void>> StateHost::move_away(std::shared_ptr<const StateView> seen, std::string why) {
+task<Result<void>> StateHost::move_away(std::shared_ptr<const StateView> seen, Error why) {
   const auto turn = co_await turn_.take();
   if (seen != current() || machine_ == nullptr) co_return Result<void>();
-  co_return co_await fail_now(primary_, std::move(why));
+  const bool is_last = copies_[primary_].healthy && std::ranges::count(copies_, true, &StateCopyStatus::healthy) == 1;
+  if (why.code == Errc::corrupt && is_last && !options_.has_other_voters()) {
+    set_damaged(primary_, why.message);
+    co_return Result<void>();
+  }
+  co_return co_await fail_now(primary_, std::move(why.message));
 }
 
 }  // namespace gabion::metadata

@@ -5,11 +5,13 @@
 // What returns a task runs on the commit executor; the rest is thread-safe.
 #pragma once
 
+#include "common/disk/watched_disk.h"
 #include "metadata/log/log.h"
 #include "metadata/raft/raft.h"
 #include "metadata/raft/turn.h"
 #include "metadata/state/state_machine.h"
 #include "metadata/state/state_storage.h"
+#include "metadata/store/drive_list.h"
 #include "metadata/store/state_fetch.h"
 
 namespace gabion::metadata {
@@ -27,6 +29,8 @@ struct WatchedDrive {
   DriveCalls* calls = nullptr;  // nullptr: nobody watches whether it hangs
   Executor threads;
   Executor asking;  // for its free space, which must not wait behind reads
+  const WatchedDisk* disk = nullptr;  // nullptr: it is never sick
+  Sickness sickness() const { return disk == nullptr ? Sickness::none : disk->sickness(); }
 };
 
 // Of the node: where the groups come from that are split off.
@@ -53,7 +57,8 @@ struct StateCopyStatus {
   bool suspended = false;  // with the log on its drive, and resumes with it
   bool damaged = false;    // it must be replaced
   bool stale = false;      // the last attempt to renew it failed
-  bool needs_renewal() const { return healthy && !primary && (damaged || stale); }
+  bool resumed = false;    // it was suspended, and has not been renewed since
+  bool needs_renewal() const { return healthy && !primary && (damaged || stale || resumed); }
   bool has_failed() const { return !suspended && (!healthy || damaged || stale); }
 };
 
@@ -64,12 +69,13 @@ class StateHost final : public raft::ReplicatedState {
     StateStorage* storage = nullptr;
     Executor readers;     // blocking, brief
     Executor background;  // blocking, long: checkpoints and their copies
-    std::vector<WatchedDrive> watched;  // empty: as if nobody watched any
+    const DriveList<WatchedDrive>* watched = nullptr;  // nullptr: as if nobody watched any
     Clock* clock = nullptr;
     ClusterId cluster;
     raft::GroupId group = 0;
     StateFetch* fetch = nullptr;  // nullptr: there is nobody to get a state from
     SplitHost* splits = nullptr;
+    std::function<bool()> has_other_voters = [] { return false; };  // which can take over from a damaged copy
   };
   explicit StateHost(Options options);
 
@@ -97,14 +103,16 @@ class StateHost final : public raft::ReplicatedState {
   // The same, when the move to another drive that is under way is over.
   task<std::shared_ptr<const StateView>> settled();
   task<Result<PinnedState>> pin();
+  // The log and the storage have got one more drive. On the commit executor.
+  void add_drive();
   // The drive has a copy that somebody else made.
   void note_copy(std::size_t drive, std::uint64_t index);
   // The drive is gone, and fail_drive() follows.
   void note_lost(std::size_t drive, std::string why) { set_failed(drive, std::move(why)); }
   // The drive is gone. Moves to another one when the state was there.
   task<Result<void>> fail_drive(std::size_t drive, std::string why);
-  // `seen` cannot be read: moves away from it, unless that was done already.
-  task<Result<void>> move_away(std::shared_ptr<const StateView> seen, std::string why);
+  // `seen` cannot be read: moves away from it, unless that was done already. A last copy stays open for its other rows.
+  task<Result<void>> move_away(std::shared_ptr<const StateView> seen, Error why);
   // StateStorage::verify_next(); empty also for a copy that is known to have failed.
   task<Result<std::string>> verify_next(std::size_t drive, std::string after);
   // A table of the drive's copy is damaged. The next checkpoint repairs a standby copy. The open copy is given up if another can
@@ -120,7 +128,7 @@ class StateHost final : public raft::ReplicatedState {
   template <class Function>
   auto run_for(std::size_t drive, const Executor& executor, Function function) const -> task<std::invoke_result_t<Function&>> {
     if (!is_watched(drive)) return offload(executor, std::move(function));
-    return options_.watched[drive].calls->run(options_.watched[drive].threads, std::move(function));
+    return watched(drive).calls->run(watched(drive).threads, std::move(function));
   }
 
  private:
@@ -166,9 +174,8 @@ class StateHost final : public raft::ReplicatedState {
   // Also for those who read from it; tells when the last of them is done.
   std::weak_ptr<KvStore> close_state();
   Error nothing_left() const;
-  bool is_watched(std::size_t drive) const {
-    return drive < options_.watched.size() && options_.watched[drive].calls != nullptr;
-  }
+  const WatchedDrive& watched(std::size_t drive) const { return (*options_.watched)[drive]; }
+  bool is_watched(std::size_t drive) const { return options_.watched != nullptr && watched(drive).calls != nullptr; }
   std::uint64_t covered_by_all() const;
 
   const Options options_;
@@ -178,7 +185,9 @@ class StateHost final : public raft::ReplicatedState {
   raft::EntryReader* entries_ = nullptr;
   std::shared_ptr<KvStore> opened_;  // what the machine works on
   std::unique_ptr<StateMachine> machine_;
-  std::vector<std::shared_ptr<KvStore>> hanging_;  // on drives that hang, as closing them would too
+  std::map<std::size_t, std::shared_ptr<KvStore>> hanging_;  // by drive that hangs or is slow, as closing would wait for it
+  std::future<Room> room_asked_;  // of a watched drive, and not answered in time
+  Room room_ = Room::ample;       // its last answer
   std::uint64_t reached_ = 0;  // the highest entry that was ever applied or must be
   TimePoint ample_until_{};    // a watched drive is not asked for its space again before
   std::atomic<std::uint64_t> divisions_{0};  // that were applied, or are about to be

@@ -18,6 +18,7 @@ namespace gabion::serve {
 struct FullDriveView {
   std::string name;
   bool suspended = false;  // the node writes without it
+  bool copying = false;    // it is not full; its copy is being made
 };
 
 struct NodeView {
@@ -70,6 +71,7 @@ struct DriveView {
   bool replaced = false;          // it is out, and another drive has taken its place
   std::uint64_t metadata = 0;     // bytes of its copy of the metadata; `used` counts only shards
   bool fixed_weight = false;      // an operator has set it
+  std::string reason = {};        // why it is down, if its node says so
 };
 
 struct WorkerView {

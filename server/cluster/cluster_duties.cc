@@ -2,6 +2,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "metadata/cluster/layout.h"
 #include "metadata/cluster/range_policy.h"
 #include "metadata/state/bound_rows.h"
 #include "server/cluster/joining.h"
@@ -147,6 +148,13 @@ task<Heartbeat> ClusterDuties::report() {
       report->set_name(failed.name);
       report->set_error(failed.error);
     }
+    for (const metadata::FullMetadataDrive& behind : member->full_drives()) {
+      std::erase_if(copies, [&](const auto& copy) { return behind.suspended && copy.drive == behind.id; });
+    }
+    for (const auto& drive : options_.drives.all()) {
+      if (!drive->missed_mark || !drive->is_well()) continue;
+      std::erase_if(copies, [&](const auto& copy) { return copy.drive == drive->id(); });
+    }
     heartbeat.set_metadata_copies(std::ranges::count_if(copies, works));
     // Without one sound drive, the node may need any of the others, so the check before a drain must see them.
     if (heartbeat.metadata_copies() == 0) copies = status.log;
@@ -166,11 +174,16 @@ task<Heartbeat> ClusterDuties::report() {
 }
 
 void ClusterDuties::report_drives(Heartbeat& heartbeat) const {
+  for (const auto& drive : options_.drives.all()) {
+    if (drive->files.sickness() != Sickness::slow) continue;
+    heartbeat.add_slow_drives(metadata::cluster::drive_name(options_.self, drive->open.path));
+  }
   if (!serves_chunks_) return;  // what it keeps on them is for itself alone
   for (const auto& drive : options_.drives.all()) {
     auto* const report = heartbeat.add_drives();
     report->set_id(std::string(drive->id().raw()));
-    report->set_failed(!drive->up);
+    report->set_failed(!drive->takes_writes());
+    if (report->failed()) report->set_reason(drive->up ? "read-only: " + drive->files.rejection() : drive->outage);
     report->set_total_bytes(drive->total_bytes);
     report->set_available_bytes(drive->available_bytes);
     report->set_machine(drive->open.location.machine);
@@ -184,15 +197,35 @@ void ClusterDuties::report_drives(Heartbeat& heartbeat) const {
     const WallMicros garbage = drive->garbage_since;
     report->set_garbage_since_us(garbage);
     if (garbage != 0) report->set_erase_by_us(garbage + options_.config.erase_within_seconds * 1'000'000);
+    if (garbage == chunkserver::kLongAgo) report->set_erase_by_us(options_.clock.wall());  // it is due already
   }
 }
 
 void ClusterDuties::report_full_drives(Heartbeat& heartbeat) const {
   if (options_.metadata.member() == nullptr) return;
-  for (const metadata::FullMetadataDrive& drive : options_.metadata.member()->full_drives()) {
+  const auto full = options_.metadata.member()->full_drives();
+  for (const metadata::FullMetadataDrive& drive : full) {
     auto* const report = heartbeat.add_full_metadata_drives();
     report->set_name(drive.name);
     report->set_suspended(drive.suspended);
+    report->set_sick(drive.cause == metadata::FullMetadataDrive::Cause::sick);
+    report->set_copying(drive.cause == metadata::FullMetadataDrive::Cause::copying);
+  }
+  const auto log = options_.metadata.member()->status().log;
+  for (const auto& drive : options_.drives.all()) {
+    if (!drive->is_well() || std::ranges::count(full, drive->id(), &metadata::FullMetadataDrive::id) != 0) continue;
+    if (!drive->missed_mark && std::ranges::count(log, drive->id(), &metadata::LogReplicaStatus::drive) != 0) continue;
+    const std::string name = metadata::cluster::drive_name(options_.self, drive->open.path);
+    if (!drive->copy_error.empty()) {
+      auto* const report = heartbeat.add_failed_copies();
+      report->set_name(name);
+      report->set_error(drive->copy_error);
+    } else if (drive->open.identity.metadata) {
+      auto* const report = heartbeat.add_full_metadata_drives();
+      report->set_name(name);
+      report->set_suspended(true);
+      report->set_copying(true);
+    }
   }
   spread_->set_full(metadata::cluster::is_out_of_metadata_space(heartbeat));
 }

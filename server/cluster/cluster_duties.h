@@ -64,6 +64,8 @@ class ClusterDuties {
   task<void> stop();
   // Returns when this node knows the time of its cluster, or when nobody tells it for long.
   task<void> wait_for_time();
+  // After a drive has returned to service.
+  void hand_drives_over();
 
   // nullptr: this node is no member of the metadata.
   metadata::cluster::Controller* controller() { return controller_.get(); }
@@ -85,7 +87,6 @@ class ClusterDuties {
   void order(const metadata::cluster::Orders& orders);
   std::vector<metadata::raft::GroupStatus> groups() const;
   task<Result<void>> hand_over(Context ctx, Handover step);
-  void hand_drives_over();
 
   const Options options_;
   const bool serves_chunks_;

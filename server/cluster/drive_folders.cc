@@ -22,11 +22,12 @@ DriveFolders look_at_folders(const std::string& root, DriveFolders earlier) {
   return earlier;
 }
 
-std::uint64_t measure_metadata(const std::string& root) {
+std::uint64_t measure_folder(const std::string& path) {
   namespace fs = std::filesystem;
   std::uint64_t bytes = 0;
   std::error_code failed;
-  for (fs::recursive_directory_iterator it(root + "/metadata", failed), end; !failed && it != end; it.increment(failed)) {
+  const auto options = fs::directory_options::skip_permission_denied;
+  for (fs::recursive_directory_iterator it(path, options, failed), end; !failed && it != end; it.increment(failed)) {
     std::error_code skipped;
     const std::uint64_t size = it->file_size(skipped);
     if (!skipped && !it->path().filename().string().starts_with("ballast")) bytes += size;

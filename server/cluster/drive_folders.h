@@ -16,7 +16,7 @@ struct DriveFolders {
 
 DriveFolders look_at_folders(const std::string& root, DriveFolders earlier);
 
-// The size of the metadata's log and states, without the space that is only reserved. Skips what cannot be read.
-std::uint64_t measure_metadata(const std::string& root);
+// The size of the files below the path, without the space that is only reserved. Skips what cannot be read.
+std::uint64_t measure_folder(const std::string& path);
 
 }  // namespace gabion::serve

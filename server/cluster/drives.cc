@@ -19,7 +19,6 @@
 namespace gabion::serve {
 namespace {
 
-constexpr const char* kLockFile = "lock";
 constexpr const char* kCompleteFile = "complete";
 constexpr std::size_t kCompleteMax = 64;
 
@@ -78,9 +77,10 @@ Result<void> examine(const std::string& path, std::uint32_t position, Found& fou
   auto identity = chunkserver::read_identity(*drive.disk);
   if (identity) {
     drive.identity = *identity;
-    if (auto locked = drive.disk->lock(kLockFile); !locked) {
-      if (locked.error().code == Errc::conflict) return about(path, locked.error().message);
-      leave_out(found, path, locked.error());
+    if (auto locked = lock_if_writable(drive); !locked) return about(path, locked.error().message);
+    if (!drive.rejection.empty()) {
+      found.missing.emplace_back(path, Error(Errc::unavailable, drive.rejection));
+      drive.is_late = true;
       found.unwritable.push_back(std::move(drive));
       return {};
     }
@@ -113,6 +113,9 @@ Result<void> check_one_cluster(const Found& found) {
       return about(drive.path, fmt::format("belongs to cluster {}, but {} belongs to cluster {}", drive.identity.cluster.to_hex(),
                                            first.path, first.identity.cluster.to_hex()));
     }
+    if (!seen.insert(drive.identity.drive).second) return about(drive.path, "is a copy of another listed drive");
+  }
+  for (const OpenDrive& drive : found.unwritable) {
     if (!seen.insert(drive.identity.drive).second) return about(drive.path, "is a copy of another listed drive");
   }
   return {};
@@ -219,6 +222,20 @@ Result<OpenDrive> find_new_drive(const std::string& path, std::uint32_t position
   return drive;
 }
 
+Result<OpenDrive> find_absent_drive(const std::string& path, std::uint32_t position, const std::vector<DriveId>& absent) {
+  TRY(auto disk, PosixDisk::open_root(path));
+  TRY(const chunkserver::Identity identity, chunkserver::read_identity(*disk));
+  if (std::ranges::count(absent, identity.drive) == 0) return about(path, "is not a drive that this node lacks");
+  return OpenDrive{.path = path, .position = position, .disk = std::move(disk), .identity = identity};
+}
+
+Result<void> lock_if_writable(OpenDrive& drive) {
+  auto locked = drive.disk->lock(kLockFile);
+  if (locked || locked.error().code == Errc::conflict) return locked;
+  drive.rejection = locked.error().message;
+  return {};
+}
+
 Result<void> make_drive(OpenDrive& drive, const ClusterId& cluster, bool metadata, Clock& clock, Rng& rng) {
   if (auto locked = drive.disk->lock(kLockFile); !locked) return about(drive.path, locked.error().message);
   if (!drive.identity.drive.is_zero()) return {};
@@ -251,7 +268,7 @@ Result<DriveSet> open_drives(const Config& config, erasure::Profile profile, con
   DriveSet set;
   set.cluster = found.identified.front().identity.cluster;
   set.drives = std::move(found.identified);
-  for (const OpenDrive& drive : found.unwritable) set.unwritable.push_back(drive.path);
+  set.unwritable = std::move(found.unwritable);
   for (OpenDrive& drive : found.blank) {
     if (std::find(config.replace.begin(), config.replace.end(), drive.path) == config.replace.end()) {
       LOG(error, "serve",

@@ -21,12 +21,16 @@
 
 namespace gabion::serve {
 
+inline constexpr const char* kLockFile = "lock";
+
 struct OpenDrive {
   std::string path;
   std::uint32_t position = 0;  // in the list given
   std::unique_ptr<PosixDisk> disk;
   chunkserver::Identity identity;
   DeviceLocation location = locate_directory(path);
+  std::string rejection = {};  // why it could not be locked for writing; empty: it was
+  bool is_late = false;        // it missed the start, and may lack the node's current secrets
 };
 
 struct DriveSet {
@@ -34,7 +38,7 @@ struct DriveSet {
   bool fresh = false;               // the cluster was made just now, or its making was interrupted
   std::vector<OpenDrive> drives;    // locked, identified, of this cluster
   std::vector<OpenDrive> replacements;  // empty, named as replacements, locked, not formatted yet
-  std::vector<std::string> unwritable;  // paths of drives that were left out although they can be read
+  std::vector<OpenDrive> unwritable;    // identified, of this cluster, and not locked
 };
 
 // `profile` is for fresh drives: parity+1 of them hold the node's metadata. `cluster_of_new` names the cluster that fresh drives
@@ -54,7 +58,11 @@ ClusterOfNew make_new_cluster(Rng& rng);
 // A directory that could become a drive of a cluster that serves already: empty, or formatted for it and never used, as an
 // attempt that was interrupted leaves it; then its identity is set. Writes nothing. invalid, saying why, for anything else.
 Result<OpenDrive> find_new_drive(const std::string& path, std::uint32_t position, const ClusterId& cluster);
-// Locks it, and formats it unless it is. With `metadata` it gets a copy of the node's metadata when the node starts again.
+// The drive at the path, if it is one of `absent`. Writes nothing.
+Result<OpenDrive> find_absent_drive(const std::string& path, std::uint32_t position, const std::vector<DriveId>& absent);
+// Sets `rejection` if it is not. conflict: another process uses the drive.
+Result<void> lock_if_writable(OpenDrive& drive);
+// Locks it, and formats it unless it is. With `metadata` it is to hold a copy of the node's metadata.
 Result<void> make_drive(OpenDrive& drive, const ClusterId& cluster, bool metadata, Clock& clock, Rng& rng);
 
 // Formats a replacement as a drive of the cluster.

@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "server/cluster/cluster_port.h"
 #include "server/cluster/joining.h"
+#include "server/cluster/node_marker.h"
 #include "server/cluster/retry.h"
 #include "server/keys/kept_text.h"
 
@@ -113,8 +114,8 @@ Result<DriveSet> reopen_drives(const Config& config, Clock& clock, Rng& rng) {
   };
   TRY(DriveSet set, open_drives(with_added_drives(config), erasure::default_profile(config.drives.size()), refuse, clock, rng));
   if (set.unwritable.empty()) return set;
-  return Error(Errc::invalid, set.unwritable.front() + " cannot be written, but may hold the newest metadata: make it writable, "
-                                                       "or copy it to a drive that is");
+  return Error(Errc::invalid, set.unwritable.front().path + " cannot be written, but may hold the newest metadata: make it "
+                                                            "writable, or copy it to a drive that is");
 }
 
 Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std::function<const char*(const char*)>& getenv,
@@ -123,6 +124,7 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
   std::optional<Joined> joined;
   const ClusterOfNew cluster_of_new = [&](std::optional<ClusterId> begun,
                                           const std::vector<Disk*>& drives) -> Result<ClusterId> {
+    TRY_OK(check_node_marker(config, begun));
     TRY(const auto known, read_membership(drives));
     if (begun && known) return *begun;
     if (config.cluster_join.empty()) {
@@ -139,10 +141,12 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
     return *cluster;
   };
   TRY(DriveSet set, open_drives(with_added_drives(config), profile, cluster_of_new, clock, rng));
+  TRY_OK(check_node_marker(config, set.cluster));
   Enrolled out;
   out.cluster = set.cluster;
   out.fresh = set.fresh;
   out.drives = std::move(set.drives);
+  out.unwritable = std::move(set.unwritable);
   out.replacements = std::move(set.replacements);
   TRY(auto known, read_membership(disks_of(out.drives)));
   if (!known && !out.fresh) TRY_OK(check_readable(disks_of(out.drives), kMembershipFile));

@@ -17,25 +17,19 @@
 namespace gabion::serve {
 namespace {
 
-constexpr std::uint64_t kOpeningBytes = 4 * MiB;
+constexpr int kOpeningRest = 10;  // times as long as the last attempt took
+constexpr Duration kHungAtStop = std::chrono::seconds(10);
 constexpr std::size_t kIndexCacheBytes = 16 * MiB;
 constexpr std::size_t kSegmentsCheckedAtOnce = 32;
 constexpr std::uint64_t kExaminationsPerMeasuring = 5;
-
-// RocksDB begins with new files, and its answer to a full disk in the middle of them may be the end of the process.
-Result<void> check_room(const OpenDrive& drive) {
-  TRY(const DiskSpace space, drive.disk->space());
-  if (space.available_bytes >= kOpeningBytes) return {};
-  return Error(Errc::exhausted,
-               fmt::format("the drive is full: {} bytes are free, {} are needed", space.available_bytes, kOpeningBytes));
-}
 
 std::string label_of(const LocalDrive& drive) { return fmt::format("drive=\"{}\"", label_value(drive.open.path)); }
 
 }  // namespace
 
 LocalDrive::LocalDrive(OpenDrive drive, Clock& clock)
-    : open(std::move(drive)), calls(clock), writer(std::make_unique<IoThread>(fmt::format("drive{}", open.position))),
+    : open(std::move(drive)), files(*open.disk, clock, open.rejection), calls(clock),
+      writer(std::make_unique<IoThread>(fmt::format("drive{}", open.position))),
       patient(std::make_unique<IoThread>(fmt::format("patient{}", open.position), kMovingNiceness)),
       disk(*open.disk, calls, readers.get_executor()) {
   if (open.identity.metadata) start_metadata_threads();
@@ -85,37 +79,39 @@ void LocalDrives::drop(const std::function<bool(const DriveId&)>& unwanted) {
       continue;
     }
     LOG(error, "serve", "drive was replaced or removed; wipe it to use it again", field("drive", (*it)->open.path));
-    // Others are let go, so that they can be used again once they were wiped.
-    if ((*it)->open.identity.metadata) dropped_.push_back(std::move(*it));
+    // Others are unlocked, so that they can be used again once they were wiped.
+    if (!(*it)->open.identity.metadata) (*it)->open.disk->unlock();
+    dropped_.push_back(std::move(*it));
     it = drives_.erase(it);
   }
 }
 
-Result<void> LocalDrives::open_engine(LocalDrive& drive) {
-  TRY_OK(check_room(drive.open));
+LocalDrives::Engine LocalDrives::open_engine(LocalDrive& drive) {
+  drive.index.reset();
   TRY(drive.index, chunkserver::RocksIndex::open(drive.open.path + "/index", drive.id(), index_shared_));
   chunkserver::DriveOptions options;
   options.compact_bytes_per_second = config_.compaction_bytes_per_second;
   options.name = metadata::cluster::drive_name(node_, drive.open.path);
+  options.watched = &drive.files;
   options.calls = &drive.calls;
   options.open_segments = descriptor_budget(config_).open_segments;
   options.patient_readers = drive.patient->executor();
   options.erase_within = std::chrono::seconds(config_.erase_within_seconds);
-  TRY(drive.store, chunkserver::DriveStore::open(options, drive.open.identity, *drive.open.disk, *drive.index,
-                                                 drive.writer->executor(), drive.readers.get_executor(), clock_, drive.metrics));
-  return {};
+  return chunkserver::DriveStore::open(options, drive.open.identity, drive.files, *drive.index, drive.writer->executor(),
+                                       drive.readers.get_executor(), clock_, drive.metrics);
 }
 
 void LocalDrives::open_engines() {
   struct Opening {
     LocalDrive* drive;
-    std::future<Result<void>> opened;
+    std::future<Engine> opened;
   };
   std::vector<Opening> openings;
   for (const auto& pointer : drives_) {
     LocalDrive& drive = *pointer;
     if (std::exchange(drive.tried, true)) continue;
-    std::promise<Result<void>> promise;
+    register_metrics(drive);
+    std::promise<Engine> promise;
     openings.push_back({&drive, promise.get_future()});
     asio::post(drive.writer->context(), [this, &drive, promise = std::move(promise)]() mutable {
       promise.set_value(open_engine(drive));
@@ -124,18 +120,44 @@ void LocalDrives::open_engines() {
   for (Opening& opening : openings) opened(*opening.drive, opening.opened.get());
 }
 
-void LocalDrives::opened(LocalDrive& drive, const Result<void>& result) {
-  drive.up = result.has_value();
-  if (!result) {
-    LOG(error, "serve", "drive is not usable; serving without it", field("drive", drive.open.path),
-        field("error", result.error().message));
+void LocalDrives::opened(LocalDrive& drive, Engine engine) {
+  if (engine) {
+    drive.store = *std::move(engine);
+    drive.up = true;
+    return;
   }
-  register_metrics(drive);
+  LOG(error, "serve", "drive is not usable; serving without it", field("drive", drive.open.path),
+      field("error", engine.error().message));
+  const bool may_pass = engine.error().code == Errc::unavailable || engine.error().code == Errc::denied;
+  drive.next_opening = may_pass && !drive.files.has_failed_sync() ? clock_.now() : TimePoint::max();
+}
+
+task<bool> LocalDrives::retry_engine(LocalDrive& drive) {
+  const TimePoint began = clock_.now();
+  if (drive.is_lost || began < drive.next_opening) co_return false;
+  Engine engine = co_await offload(drive.writer->executor(), [this, &drive]() -> Engine {
+    TRY(const OpenDrive found, find_absent_drive(drive.open.path, drive.open.position, {drive.id()}));
+    if (found.location.file_system != drive.open.location.file_system) return Error(Errc::conflict, "it was mounted again");
+    return open_engine(drive);
+  });
+  if (drive.is_lost) co_return false;
+  opened(drive, std::move(engine));
+  if (drive.next_opening != TimePoint::max()) drive.next_opening += kOpeningRest * (clock_.now() - began);
+  if (!drive.up) co_return false;
+  ++drive.doubts;
+  drive.store->start();
+  co_return true;
+}
+
+LocalDrive* LocalDrives::find(const DriveId& id) const {
+  const auto found = std::ranges::find(drives_, id, &LocalDrive::id);
+  return found == drives_.end() ? nullptr : found->get();
 }
 
 task<LocalDrive*> LocalDrives::add(OpenDrive open) {
   LocalDrive& drive = adopt_one(std::move(open));
   drive.tried = true;
+  register_metrics(drive);
   auto work = [this, &drive] { return open_engine(drive); };
   opened(drive, co_await offload(drive.writer->executor(), std::move(work)));
   if (drive.up) drive.store->start();
@@ -146,13 +168,14 @@ task<void> LocalDrives::let_go(LocalDrive& drive) {
   GABION_CHECK(!drive.up, "only a lost drive is let go of");
   if (std::exchange(drive.let_go, true)) co_return;
   registry_.remove(label_of(drive));
-  if (drive.calls.given_up()) co_return;  // it is not what is at its path now
+  drive.files.retire();
+  if (drive.calls.hangs()) co_return;  // it is not what is at its path now
   if (drive.store) co_await drive.store->give_up("replaced by another drive");
   auto close = [&drive] {
     if (drive.index) drive.index->close();
     drive.open.disk->unlock();
   };
-  co_await offload(drive.readers.get_executor(), std::move(close));
+  co_await offload(drive.writer->executor(), std::move(close));
 }
 
 void LocalDrives::start() {
@@ -166,19 +189,24 @@ task<void> LocalDrives::stop() {
   const Executor executor = co_await asio::this_coro::executor;
   Gate stopping;
   for (const auto& drive : drives_) {
-    if (drive->store && !drive->let_go && !drive->calls.given_up()) spawn(executor, stopping, "stop", drive->store->stop());
+    if (!drive->store) continue;
+    const bool is_usable = !drive->let_go && !drive->calls.given_up();
+    spawn(executor, stopping, "stop", is_usable ? drive->store->stop() : drive->store->give_up("the node is stopping"));
   }
   co_await stopping.close();
 }
 
 bool LocalDrives::hangs() const {
-  return std::any_of(drives_.begin(), drives_.end(), [](const auto& drive) { return drive->calls.given_up(); });
+  return std::ranges::any_of(drives_, [](const auto& drive) {
+    return drive->calls.hangs() || (drive->files.is_slow() && drive->calls.overdue(kHungAtStop));
+  });
 }
 
 void LocalDrives::give_up_hanging() {
   const Duration patience = std::chrono::seconds(config_.drive_timeout_seconds);
   for (const auto& drive : drives_) {
     if (!drive->calls.overdue(patience)) continue;
+    drive->files.set_down(true);
     drive->calls.give_up(Error(Errc::unavailable, fmt::format("no response for {} s", config_.drive_timeout_seconds)));
   }
 }
@@ -186,7 +214,7 @@ void LocalDrives::give_up_hanging() {
 std::vector<Disk*> LocalDrives::metadata_disks() const {
   std::vector<Disk*> disks;
   for (const auto& drive : drives_) {
-    if (drive->open.identity.metadata && !drive->let_go) disks.push_back(&drive->disk);
+    if (drive->open.identity.metadata && !drive->let_go && !drive->open.is_late) disks.push_back(&drive->disk);
   }
   return disks;
 }
@@ -207,49 +235,64 @@ std::vector<Disk*> LocalDrives::disks_up() const {
   return disks;
 }
 
-task<std::string> LocalDrives::examine(LocalDrive& drive) {
+task<Result<void>> LocalDrives::examine(LocalDrive& drive) {
+  if (!drive.problem.empty()) co_return Error(Errc::conflict, drive.problem);
   auto read = [&disk = *drive.open.disk] { return chunkserver::read_identity(disk); };
   const auto identity = co_await drive.calls.run(drive.readers.get_executor(), std::move(read));
-  if (!identity) co_return identity.error().message;
-  if (identity->drive != drive.id()) co_return "another drive is mounted in its place";
+  if (!identity) co_return identity.error();
+  if (identity->drive != drive.id()) co_return Error(Errc::conflict, "another drive is mounted in its place");
   auto look = [path = drive.open.path, earlier = drive.folders] { return Result<DriveFolders>(look_at_folders(path, earlier)); };
   auto folders = co_await drive.calls.run(drive.readers.get_executor(), std::move(look));
-  if (!folders) co_return folders.error().message;
+  if (!folders) co_return folders.error();
   drive.folders = *std::move(folders);
-  if (!drive.folders.problem.empty()) co_return drive.folders.problem;
-  if (!drive.problem.empty()) co_return drive.problem;
+  if (!drive.folders.problem.empty()) co_return Error(Errc::conflict, drive.folders.problem);
+  if (!drive.read_error.empty()) co_return Error(Errc::unavailable, drive.read_error);
   if (drive.open.identity.metadata && drive.examinations % kExaminationsPerMeasuring == 0) {
-    auto measure = [path = drive.open.path] { return Result<std::uint64_t>(measure_metadata(path)); };
+    auto measure = [path = drive.open.path] { return Result<std::uint64_t>(measure_folder(path + "/metadata")); };
     const auto bytes = co_await drive.calls.run(drive.readers.get_executor(), std::move(measure));
     if (bytes) drive.metadata_bytes = *bytes;
   }
   const std::size_t segments = drive.examinations++ == 0 ? SIZE_MAX : kSegmentsCheckedAtOnce;
   const auto checked = co_await drive.store->check_segments(segments);
-  if (!checked) co_return checked.error().message;
+  if (!checked) co_return checked.error();
   const auto status = co_await drive.store->status(Context{});
-  if (!status) co_return status.error().message;
-  if (status->health == chunkserver::DriveHealth::failed) co_return status->reason;
+  if (!status) co_return status.error();
+  if (status->health == chunkserver::DriveHealth::failed) {
+    co_return Error(drive.metrics.failed.value() != 0 ? Errc::corrupt : Errc::unavailable, status->reason);
+  }
   drive.total_bytes = status->total_bytes;
   drive.available_bytes = status->available_bytes;
   drive.shards = status->shards;
   drive.shard_bytes = status->shard_bytes;
   drive.garbage_since = status->garbage_since;
   drive.garbage_bytes = status->garbage_bytes;
-  co_return std::string();
+  co_return Result<void>();
 }
 
-task<void> LocalDrives::watch(std::function<std::string(const DriveId&)> metadata_problem,
-                              std::function<task<void>(LocalDrive&, std::string)> lost) {
+task<void> LocalDrives::watch(std::function<std::string(const LocalDrive&)> final_problem,
+                              std::function<task<void>(LocalDrive&)> changed) {
   for (std::size_t i = 0; i < drives_.size(); ++i) {  // a drive may be added meanwhile
-    LocalDrive* const drive = drives_[i].get();
-    if (!drive->store || !drive->up) continue;
-    std::string problem = co_await examine(*drive);
-    if (problem.empty()) problem = metadata_problem(drive->id());
-    if (problem.empty()) continue;
-    LOG(error, "serve", "drive is lost; serving without it until the next start", field("drive", drive->open.path),
-        field("error", problem));
-    drive->up = false;
-    co_await lost(*drive, std::move(problem));
+    LocalDrive& drive = *drives_[i];
+    if (!drive.store || drive.is_lost) continue;
+    if (!drive.up) drive.calls.resume();
+    const Result<void> examined = co_await examine(drive);
+    if (drive.is_lost) continue;
+    drive.outage = examined ? std::string() : examined.error().message;
+    drive.is_lost = !examined && examined.error().code != Errc::unavailable && examined.error().code != Errc::denied;
+    if (std::string problem = final_problem(drive); !drive.is_lost && !problem.empty()) {
+      drive.outage = std::move(problem);
+      drive.is_lost = true;
+    }
+    const bool up = examined && !drive.is_lost;
+    if (drive.up.exchange(up) == up && !drive.is_lost) continue;
+    drive.files.set_down(!up);
+    if (up) {
+      LOG(info, "serve", "drive works again", field("drive", drive.open.path));
+    } else {
+      LOG(error, "serve", drive.is_lost ? "drive is lost; serving without it until the next start" : "drive is down",
+          field("drive", drive.open.path), field("error", drive.outage));
+    }
+    co_await changed(drive);
   }
 }
 
@@ -258,7 +301,7 @@ void LocalDrives::register_metrics(LocalDrive& drive) {
   const auto add = [&](const char* name, const char* help, auto read) {
     registry_.add(name, help, label, [d = &drive, read] { return static_cast<double>(read(*d)); });
   };
-  add("gabion_drive_up", "1 while the drive is in use.", [](const LocalDrive& d) { return d.up ? 1 : 0; });
+  add("gabion_drive_up", "1 while the drive is in use.", [](const LocalDrive& d) { return d.takes_writes() ? 1 : 0; });
   add("gabion_drive_total_bytes", "Size of the drive's file system, in bytes.",
       [](const LocalDrive& d) { return d.total_bytes.load(); });
   add("gabion_drive_available_bytes", "Bytes available for new shards.",

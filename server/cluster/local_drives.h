@@ -5,7 +5,8 @@
 //
 // A drive may stop answering instead of failing. Whoever asked it then waits, and the thread that made the call is lost, which
 // must be one of the drive's own: others reach it through `disk`. After a while it is given up, and all that wait for it go on.
-// Such a drive cannot be closed: the process has to end without it.
+// Until it responds it cannot be closed, and the process has to end without it. A drive that hung or could not be read is down,
+// and returns when that is over. One that failed a sync, or was changed under the node, is lost until the next start.
 #pragma once
 
 #include <boost/asio/thread_pool.hpp>
@@ -20,6 +21,7 @@
 #include "chunkserver/rocks_index.h"
 #include "common/disk/drive_calls.h"
 #include "common/disk/patient_disk.h"
+#include "common/disk/watched_disk.h"
 #include "common/metrics.h"
 #include "server/cluster/drive_folders.h"
 #include "server/cluster/drives.h"
@@ -35,7 +37,10 @@ struct LocalDrive {
   Result<void> take_metadata();
   void start_metadata_threads();
   const DriveId& id() const { return open.identity.drive; }
+  bool takes_writes() const { return up && !files.is_read_only(); }
+  bool is_well() const { return up && files.sickness() == Sickness::none; }
   OpenDrive open;
+  WatchedDisk files;  // for the engine and the metadata
   DriveCalls calls;
   chunkserver::DriveMetrics metrics;
   std::unique_ptr<chunkserver::RocksIndex> index;
@@ -46,7 +51,7 @@ struct LocalDrive {
   PatientDisk disk;                // for all but the engine and the metadata
   std::unique_ptr<IoThread> log;  // of the metadata's log; metadata drives only
   std::unique_ptr<IoThread> asking;  // how much space the metadata has left; the same
-  bool tried = false;              // to be opened: once, until the node restarts
+  bool tried = false;              // to be opened
   bool let_go = false;             // lost, and another drive may be at its path
   std::atomic<bool> up{false};
   std::atomic<std::uint64_t> total_bytes{0}, available_bytes{0}, shard_bytes{0}, shards{0};
@@ -58,9 +63,17 @@ struct LocalDrive {
   bool is_incomplete() const { return doubts_checked != suspicions(); }
   std::atomic<std::uint64_t> metadata_bytes{0};
   std::uint64_t marked = 0;  // the count of the run mark that this process wrote last
+  bool missed_mark = false;  // so the node could not start with this drive as its only metadata drive
   std::string problem;       // that was found outside LocalDrives::watch(), which then gives the drive up
   std::uint64_t examinations = 0;
   DriveFolders folders;
+  std::string outage;      // why it is down or lost
+  bool is_lost = false;
+  std::string read_error;  // of the last probe
+  std::string copy_error;  // why it cannot get its copy of the metadata
+  TimePoint next_opening = TimePoint::max(), next_copy = TimePoint::min();  // attempts
+  bool locked_late = false;  // by the prober, after open.rejection
+  std::unique_ptr<IoThread> prober;
 };
 
 class LocalDrives {
@@ -79,30 +92,34 @@ class LocalDrives {
   void open_engines();
   // Adopts one more, while the node serves.
   task<LocalDrive*> add(OpenDrive drive);
+  // For a drive that could not be opened. True if it is up now.
+  task<bool> retry_engine(LocalDrive& drive);
   // Nothing touches the directory of a lost drive any more once this returns.
   task<void> let_go(LocalDrive& drive);
   void start();         // compaction
   task<void> stop();    // seals; after whoever uses the stores has ended
-  // Some drive was given up as it does not answer.
+  // Some drive does not answer.
   bool hangs() const;
 
   const std::vector<std::unique_ptr<LocalDrive>>& all() const { return drives_; }
+  LocalDrive* find(const DriveId& id) const;  // nullptr: it is not here
   std::vector<Disk*> metadata_disks() const;
   std::vector<Disk*> disks() const;
   std::vector<Disk*> disks_up() const;
 
   // Gives up drives that have not answered for too long. Never waits for one.
   void give_up_hanging();
-  // Looks at every drive that is up: one that was pulled or wiped may go on answering from open files, and its identity file
-  // tells. `metadata_problem` says what else speaks against a drive; `lost` is called once for each that is given up.
-  task<void> watch(std::function<std::string(const DriveId&)> metadata_problem,
-                   std::function<task<void>(LocalDrive&, std::string)> lost);
+  // Examines the drives: one that was pulled or wiped may keep answering from open files, and its identity file shows that.
+  // `final_problem` gives other reasons to lose a drive. `changed` is called when one goes down, returns or is lost.
+  task<void> watch(std::function<std::string(const LocalDrive&)> final_problem, std::function<task<void>(LocalDrive&)> changed);
 
  private:
+  using Engine = Result<std::unique_ptr<chunkserver::DriveStore>>;
   LocalDrive& adopt_one(OpenDrive open);
-  Result<void> open_engine(LocalDrive& drive);
-  void opened(LocalDrive& drive, const Result<void>& result);
-  task<std::string> examine(LocalDrive& drive);
+  Engine open_engine(LocalDrive& drive);
+  void opened(LocalDrive& drive, Engine engine);
+  // unavailable and denied may pass. Any other error is final.
+  task<Result<void>> examine(LocalDrive& drive);
   void register_metrics(LocalDrive& drive);
 
   const Config& config_;
@@ -111,7 +128,7 @@ class LocalDrives {
   NodeId node_{};
   chunkserver::RocksShared index_shared_;
   std::vector<std::unique_ptr<LocalDrive>> drives_;
-  std::vector<std::unique_ptr<LocalDrive>> dropped_;  // the metadata's log may still be on them
+  std::vector<std::unique_ptr<LocalDrive>> dropped_;  // the metadata's log or the audit log may still be on them
 };
 
 }  // namespace gabion::serve

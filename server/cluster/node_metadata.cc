@@ -50,13 +50,17 @@ NodeMetadata::NodeMetadata(Options options) : options_(options), transport_(opti
 
 NodeMetadata::~NodeMetadata() = default;
 
+metadata::MetadataDrive NodeMetadata::describe(LocalDrive& drive, NodeId self) {
+  metadata::MetadataDrive out(drive.id(), &drive.files, drive.open.path, drive.log->executor(),
+                              {&drive.calls, drive.readers.get_executor(), drive.asking->executor(), &drive.files});
+  out.name = metadata::cluster::drive_name(self, drive.open.path);
+  return out;
+}
+
 Result<void> NodeMetadata::open_member(NodeId self, const ClusterId& cluster, Start start) {
   metadata::LocalMetadataOptions options;
   for (const auto& drive : options_.drives.all()) {
-    if (!drive->open.identity.metadata) continue;
-    options.drives.emplace_back(drive->id(), drive->open.disk.get(), drive->open.path, drive->log->executor(),
-                                metadata::WatchedDrive{&drive->calls, drive->readers.get_executor(), drive->asking->executor()});
-    options.drives.back().name = metadata::cluster::drive_name(self, drive->open.path);
+    if (drive->open.identity.metadata && !drive->open.is_late) options.drives.push_back(describe(*drive, self));
   }
   if (options.drives.empty()) return Error(Errc::unavailable, "none of the metadata drives is present");
   options.self = self;

@@ -44,6 +44,7 @@ class NodeMetadata {
   // This node's members of the groups, on its metadata drives. Blocks until what the log has is applied where that needs nobody
   // else.
   Result<void> open_member(NodeId self, const ClusterId& cluster, Start start);
+  static metadata::MetadataDrive describe(LocalDrive& drive, NodeId self);
   // After open_member(), if at all: the ways to the leaders, and the answers to others.
   void open_router(NodeId self);
   // The members of the metadata and its groups, as the cluster's state says.

@@ -30,12 +30,13 @@ RunMark read_run_mark(Disk& disk) {
 
 task<bool> write_run_mark(LocalDrive& drive, RunMark mark) {
   mark.set_crc32c(checksum_of(mark));
-  auto write = [&disk = *drive.open.disk, last = drive.marked, content = mark.SerializeAsString()]() -> Result<void> {
+  auto write = [&disk = drive.files, last = drive.marked, content = mark.SerializeAsString()]() -> Result<void> {
     const std::uint64_t found = read_run_mark(disk).count();
     if (found != 0 && found < last) return Error(Errc::conflict, "it was overwritten with an earlier copy");
     return replace_file(disk, kRunMarkFile, content);
   };
   const auto written = co_await drive.calls.run(drive.readers.get_executor(), std::move(write));
+  drive.missed_mark = false;
   if (written) {
     drive.marked = mark.count();
     co_return true;
@@ -58,6 +59,7 @@ RunMarks::RunMarks(NodeId self, LocalDrives& drives, const Config& config, Rng& 
     if (mark.count() > newest.count()) newest = mark;
     if (drive->open.identity.metadata && mark.count() > of_metadata_.count()) of_metadata_ = mark;
   }
+  newest_at_start_ = newest.count();
   written_ = of_metadata_.count();
   leads_alone_ = of_metadata_.led_alone();
   for (const auto& other : newest.others()) witnessed_[other.key()] = other.written();
@@ -177,7 +179,10 @@ task<void> RunMarks::write_marks(bool closed) {
   std::vector<task<bool>> writes;
   std::vector<const LocalDrive*> marked;
   for (const auto& drive : drives_.all()) {
-    if (!drive->up) continue;
+    if (!drive->takes_writes() || (drive->open.identity.metadata && lacks_log_(drive->id()))) {
+      drive->missed_mark = drive->open.identity.metadata;
+      continue;
+    }
     mark.set_whole(closed && !drive->is_incomplete());
     writes.push_back(write_run_mark(*drive, mark));
     marked.push_back(drive.get());

@@ -32,6 +32,9 @@ class RunMarks final : public rpc::Handler {
 
   // The newest mark that the metadata drives had at the start.
   const gateway::data::RunMark& of_metadata() const { return of_metadata_; }
+  std::uint64_t newest_at_start() const { return newest_at_start_; }  // the count, of any drive. Thread-safe
+  // A metadata drive for which this is true gets no mark, as that would vouch for its log.
+  void skip_when(std::function<bool(const DriveId&)> lacks_log) { lacks_log_ = std::move(lacks_log); }
   // denied: other drives prove that the metadata drives are older, and the operator has not accepted that. For a single node,
   // before its log is opened, which would begin a history of its own on those drives.
   Result<void> check_drives() const;
@@ -70,6 +73,8 @@ class RunMarks final : public rpc::Handler {
   const std::uint64_t token_;
   std::map<DriveId, Mark> found_;  // at the start
   Mark of_metadata_;
+  std::uint64_t newest_at_start_ = 0;
+  std::function<bool(const DriveId&)> lacks_log_ = [](const DriveId&) { return false; };
   bool leads_alone_ = false;
   std::uint64_t written_ = 0;  // as in RunMark
   std::unique_ptr<gateway::data::HealthRecords> records_;

@@ -69,6 +69,7 @@ struct Config {
   std::vector<std::string> cluster_join;     // nodes of the cluster to join, any of which will do
   std::string cluster_token;
   std::string cluster_create = "yes";
+  std::string cluster_marker;
   std::vector<std::string> cluster_domain;   // failure domain above the node, widest first
   std::vector<std::string> cluster_roles = {"gateway", "metadata", "chunkserver"};
   std::uint64_t cluster_out_after_seconds = 600;

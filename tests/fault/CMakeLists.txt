@@ -1,7 +1,9 @@
 # fault: the programs with which scripts inject faults.
-add_library(clockshift SHARED clockshift.cc)
-set_target_properties(clockshift PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
-add_dependencies(script_tests clockshift)
+foreach(library clockshift sickdrive)
+  add_library(${library} SHARED ${library}.cc)
+  set_target_properties(${library} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+  add_dependencies(script_tests ${library})
+endforeach()
 
 pkg_check_modules(fuse3 REQUIRED IMPORTED_TARGET fuse3)
 foreach(tool lossyfs blockdisk)

@@ -1,5 +1,5 @@
 """Full drives: with one full, writes go to the others; with all full, they are refused with a clear error while reads and
-deletes go on; with space again, writes go on without a restart."""
+deletes go on, also after a restart; with space again, writes go on without a restart."""
 
 import os
 import subprocess
@@ -79,14 +79,15 @@ def body(directory):
         check(refused.status == 503 and refused.error_code() == "SlowDown", f"an object kept with the metadata: {refused}")
         delete_much(client)
         check_sweep(ledger, client, "all drives full, after many deletes")
-        server.kill()
-        server.start(wait=False)
-        server.wait_log("the drive is full: ")
-        server.kill()
+        for size, halt in ((50_000, server.kill), (1 * MIB, server.stop)):
+            halt()
+            for point in disks.points:
+                disks.fill(point)
+            client = server.start().s3()
+            check(perform(ledger, client, "delete", BUCKET, f"one-full/{size}-1").ok, "no delete after a start on full drives")
+            check_sweep(ledger, client, "after a start on full drives")
         for point in disks.points:
             disks.free(point)
-        server.start()
-        client = server.s3()
         wait_until(lambda: client.put(BUCKET, "probe", b"x" * MIB).ok, 40, "writes go on once there is space", step=0.5)
         put_all(ledger, client, BUCKET, (300, 50_000, 1 * MIB), prefix="again", count=3)
         check_sweep_without_probe(ledger, client, "with space again")

@@ -4,9 +4,9 @@ import subprocess
 from contextlib import contextmanager
 
 from blocklog import need_loop_devices
-from load import check_sweep
+from load import KIB, MIB, check_sweep, put_all
 from outcome import check, leave_out, need, run_test
-from scenario import filled
+from scenario import BUCKET, filled
 
 
 @contextmanager
@@ -38,6 +38,13 @@ def mount_command(directory, kind):
     return ["mount", "-t", kind, "-o", "loop", image]
 
 
+def check_sealed_segment_size(server, ledger):
+    """XFS allocates beyond the end of a file that grows by small writes."""
+    put_all(ledger, server.s3(), BUCKET, [100 * KIB], prefix="small", count=110)
+    first, _ = sorted((server.drives[0] / "segments").iterdir())
+    check(first.stat().st_blocks * 512 < first.stat().st_size + MIB, f"a sealed segment takes {first.stat().st_blocks} blocks")
+
+
 def body(directory):
     need("mkfs.xfs", "mkfs.btrfs", "mergerfs")
     need_loop_devices()
@@ -48,6 +55,8 @@ def body(directory):
             server, ledger = filled(directory / f"server-{kind}", drives=[directory / kind / "drive"], count=2)
             check_sweep(ledger, server.s3(), f"on {kind}")
             check(not list(server.drives[0].rglob("LOG")), "RocksDB keeps a LOG file, and would abort if it could not write it")
+            if kind == "xfs":
+                check_sealed_segment_size(server, ledger)
             server.kill()
             with server:
                 check_sweep(ledger, server.s3(), f"on {kind} after a crash")

@@ -7,7 +7,7 @@ import struct
 
 from disaster import Repository
 from health import codes, survives, wait_settled
-from load import KIB, check_sweep
+from load import KIB, check_sweep, sweep
 from operator_cli import joiner
 from outcome import check, check_equal, run_test, say, wait_until
 from scenario import filled
@@ -153,7 +153,7 @@ def rotting_store(directory, copy, arguments=()):
 
 
 def rotting_last_copy(directory):
-    server, ledger = filled(directory, drives=1, count=40, sizes=(2 * KIB, 30 * KIB))
+    server, ledger = filled(directory, drives=1, count=300, sizes=(2 * KIB,))  # a table of several blocks
     drives = server.restart().drives
     repository = Repository(directory)
     repository.add(server)
@@ -167,6 +167,11 @@ def last_copy_is_named(server, ledger, drives, repository):
     check("do not replace" in alarms(server)[0]["action"], "the advice is to replace the last copy")
     check("copy out what is readable and restore a backup" in alarms(server)[0]["action"], "the advice is not to restore")
     check_sweep(ledger, server.s3(), "from the damaged copy")
+    server.restart()
+    wrong = sweep(ledger, server.s3()) + sweep(ledger, server.s3())
+    check(0 < len(wrong) < 2 * len(ledger.keys()), f"{len(wrong)} reads of two passes over {len(ledger.keys())} keys failed")
+    check(all(problem.startswith("unreadable") for problem in wrong), f"wrong answers from the damaged copy: {wrong[:2]}")
+    wait_alarm(server, drives[0], "damaged")
     server.kill()
     with Server(server.directory.parent / "restored", drives=1) as restored:
         repository.restore(restored, "--yes", "--wait")
@@ -177,6 +182,7 @@ def last_copy_is_named(server, ledger, drives, repository):
 def standby_is_repaired(server, ledger, drives, table):
     server.wait_log("a copy of the state is damaged", PATIENCE)
     wait_until(lambda: not table.exists(), PATIENCE, "the standby copy is renewed")
+    check(not (state_of(drives[1]) / "suspect").exists(), "the record of the damaged table is left")
     wait_healthy(server)
     check_serves_without(server, ledger, (drives[0], drives[2]))
 

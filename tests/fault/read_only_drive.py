@@ -1,6 +1,7 @@
-"""A node starts and serves without a drive that has become read-only, and health names it. The node takes it back once it is
+"""A node starts with a drive that has become read-only, reads from it, and health names it. The node writes to it again once it is
 writable. Read-only drives never become a new cluster, and a recovery does not pass over one."""
 
+import shutil
 import subprocess
 
 from drive_full import SmallDisks
@@ -25,10 +26,21 @@ def serves_without(server, ledger, drive):
         check_sweep(ledger, server.s3(), f"with {drive.name} read-only")
         put_all(ledger, server.s3(), BUCKET, SIZES[:5], count=1)
         check(drive.name in problems(wait_code(server, "DRIVE_DOWN"))["DRIVE_DOWN"], f"health does not name {drive.name}")
-    remount("rw", drive)
-    with server:
+        remount("rw", drive)
         wait_settled(server, lambda status: survives(status) == (0, 2))
         check_sweep(ledger, server.s3(), f"with {drive.name} writable again")
+
+
+def reads_from_them(server, ledger):
+    """With more read-only drives than parity, and with shards that their indexes did not have at the crash."""
+    put_all(ledger, server.start().s3(), BUCKET, SIZES[:6], prefix="before-the-crash")
+    server.kill()
+    shutil.rmtree(server.drives[3] / "index")
+    remount("ro", *server.drives[2:])
+    with server:
+        check_sweep(ledger, server.s3(), "with four drives read-only")
+        remount("rw", *server.drives[2:])
+        wait_settled(server, lambda status: survives(status) == (0, 2))
 
 
 def keeps_two_copies_of_the_metadata(server, ledger):
@@ -61,6 +73,7 @@ def body(directory):
         server.stop()
         for drive in (server.drives[5], server.drives[0]):  # the first one also has metadata and the audit log
             serves_without(server, ledger, drive)
+        reads_from_them(server, ledger)
         keeps_two_copies_of_the_metadata(server, ledger)
         founds_no_cluster(server, directory)
 

@@ -3,22 +3,28 @@
 A round applies random events that stay within what the storage class can repair. It reads the status as soon as the redundancy is
 known, inflicts exactly the loss that the status allows, compares every object with the ledger, and heals the store as the manual says.
 GABION_SURVIVAL_SEED and GABION_SURVIVAL_ROUNDS choose other and longer runs.
+
+With the argument `sick`, each round makes one drive slow, paused, read-only or full instead. No request may fail, health must name
+the drive, and within ten minutes of the cause's end the cluster must be healthy without a command. Further arguments choose the kinds.
 """
 
 import os
 import random
 import shutil
 import signal
+import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from health import codes, summary, survives, wait_settled
 from ledger import Ledger
-from load import KIB, perform, sweep
+from load import KIB, check_sweep, perform, sweep
 from operator_cli import admin, wait_status
 from outcome import check, run_test, say, wait_until
 from server import ROOT, Server, pause
 from shifted import DAY, SharedShift, ShiftedClient
+from sickness import Sickness, wait_named
 from trio import Snapshot, start_together, start_trio
 
 SEED = int(os.environ.get("GABION_SURVIVAL_SEED", "1"))
@@ -36,7 +42,9 @@ class Store:
         directory.mkdir()
         self.directory, self.rng = directory, random.Random(f"{SEED}/{directory.name}")
         self.clock = SharedShift(directory / "shift")
-        environment = self.clock.environment
+        self.sickness = Sickness(directory / "sickness")
+        environment = self.clock.environment | self.sickness.environment
+        environment["LD_PRELOAD"] += " " + self.clock.environment["LD_PRELOAD"]
         self.nodes = start_trio(directory, 2, environment) if cluster else [Server(directory / "n1", environment=environment).start()]
         for node in self.nodes:
             node.admin_environment = environment
@@ -283,10 +291,52 @@ def run_rounds(directory, cluster):
         node.kill()
 
 
+def request_without_failure(store, when):
+    """Through every node at once, each with keys of its own."""
+
+    def send(number, rng):
+        s3 = store.nodes[number].s3(timeout=60)
+        for _ in range(8):
+            kind, key = rng.choice(["put"] * 4 + ["delete"]), rng.choice(KEYS[number :: len(store.nodes)])
+            answer = perform(store.ledger, s3, kind, BUCKET, key, rng.choice(SIZES))
+            check(answer is not None and answer.ok, f"seed {SEED}, {when}: the {kind} of {key} got {answer}")
+
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(send, range(len(store.nodes)), [random.Random(store.rng.random()) for _ in store.nodes]))
+
+
+def run_sick_rounds(directory, cluster):
+    store = Store(directory, cluster)
+    kinds = sys.argv[2:] or ["slow", "paused", "read-only", "full"]
+    cards, full = deal(store.rng, kinds), (len(store.nodes) // 3, PARITY)
+    for _ in range(max(ROUNDS, len(kinds))):
+        drives = list(store.node_of)
+        kind, drive = next(cards), store.rng.choices(drives, [4 if (each / "metadata").exists() else 1 for each in drives])[0]
+        when = f"with {name_of(drive)} {kind}"
+        with store.sickness.of(drive, kind):
+            request_without_failure(store, when)
+            wait_named(store.running(), name_of(drive), kind)
+            request_without_failure(store, when)
+            check_sweep(store.ledger, store.s3(), when)
+
+        def has_returned():
+            request_without_failure(store, f"while {name_of(drive)} returns")
+            status = store.running().cluster_status()
+            return status and not any(name_of(drive) in problem["message"] for problem in status["problems"])
+
+        wait_until(has_returned, 300, f"{name_of(drive)} is back in service", 2)
+        wait_settled(store.running(), lambda status: survives(status) == full, seconds=300)
+        inflict_allowed_loss(store, [drive], whole_nodes=True)
+        heal(store, replace=False)
+    for node in store.nodes:
+        node.kill()
+
+
 def main(directory):
     say(f"GABION_SURVIVAL_SEED={SEED} GABION_SURVIVAL_ROUNDS={ROUNDS}")
-    run_rounds(directory / "single", cluster=False)
-    run_rounds(directory / "cluster", cluster=True)
+    run = run_sick_rounds if sys.argv[1:2] == ["sick"] else run_rounds
+    run(directory / "single", cluster=False)
+    run(directory / "cluster", cluster=True)
 
 
 run_test(main)

@@ -15,7 +15,8 @@ from shifted import shifted_environment
 from tls import make_certificate
 
 USAGE, UNCHECKED, UNAVAILABLE, WARNINGS = 2, 8, 9, 11
-CHECKS = ["master-key", "backup", "tls", "web-url", "devices", "redundancy", "voters", "clocks", "open-files", "previews", "health"]
+CHECKS = ["master-key", "backup", "tls", "web-url", "devices", "mounts", "redundancy", "voters", "clocks", "open-files",
+          "previews", "health"]
 SECONDS = 90
 
 
@@ -56,6 +57,13 @@ def open_files(server):
     server.restart()
     expect(server, "open-files")
     check_equal(server.metrics()['gabion_http_connections_max{port="s3"}'], 1000, "connections at the advised limit")
+
+
+def mounts(server):
+    expect(server, "mounts", "MOUNTS_UNGUARDED")
+    server.arguments += ["--cluster-marker", str(on_another_device() / "marker")]
+    server.restart()
+    expect(server, "mounts")
 
 
 def master_key(server):
@@ -129,8 +137,6 @@ def drives(server):
     second = server.directory / "second"
     second.mkdir()
     admin(server, "drive", "add", "n1", str(second), "--yes", "--wait")
-    expect(server, "redundancy", "METADATA_ONE_COPY")
-    server.restart()
     expect(server, "redundancy")
     wait_until(lambda: "SHARED_DEVICE\tn1/drive1, n1/second" in doctor(server).stdout, SECONDS, "the shared device is named")
     admin(server, "drive", "add", "n1", str(on_another_device()), "--yes", "--wait")
@@ -184,7 +190,7 @@ def cluster(directory):
 def body(directory):
     limited = ["prlimit", "--nofile=1024", binary()]
     with Server(directory / "single", drives=1, command=limited, arguments=["--connections", "1000"]) as server:
-        for case in (output, open_files, master_key, backup, health, local_clock, tls):
+        for case in (output, open_files, mounts, master_key, backup, health, local_clock, tls):
             case(server)
     with Server(directory / "growing", drives=1) as server:
         drives(server)

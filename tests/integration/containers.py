@@ -6,6 +6,8 @@ import os
 import re
 import subprocess
 import sys
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 import yaml
@@ -24,13 +26,45 @@ def output_of(*command):
     return done.stdout
 
 
-def make_pod(directory, index, container, first=None):
+class Marker(BaseHTTPRequestHandler):
+    """Stands in for one ConfigMap of the Kubernetes API."""
+
+    content = b"{}"
+    status = 200
+
+    def do_GET(self):
+        self.send_response(self.status if self.headers["Authorization"] == "Bearer pod-token" else 401)
+        self.end_headers()
+        self.wfile.write(self.content)
+
+    def do_PATCH(self):
+        Marker.content = self.rfile.read(int(self.headers["Content-Length"]))
+        self.do_GET()
+
+    def log_message(self, *_):
+        pass
+
+
+def founds_no_second_cluster(pod):
+    for volume in ("0", "1"):
+        (pod.directory / volume).rename(pod.directory / f"unmounted{volume}")
+    pod.start(wait=False)
+    pod.wait_log("the cluster exists", 60)
+    Marker.status, Marker.content = 503, b"{}"
+    pod.wait_log("returned error: 503", 60)
+    check(not list(pod.directory.glob("[01]/*/*")), "the empty volumes were formatted")
+    pod.kill()
+
+
+def make_pod(directory, index, container, api, first=None):
     pod = Server(directory / f"store-{index}", drives=0)
     pod.cluster_address = f"127.0.0.1:{free_port()}"
     first = first or pod
     variables = {each["name"]: each.get("value", f"store-{index}") for each in container["env"]}
     for name, here in {
         "DRIVES": variables["DRIVES"].replace("/drives/", f"{pod.directory}/"),
+        "ACCOUNT": str(directory),
+        "MARKER_URL": f"http://127.0.0.1:{api.server_port}/marker",
         "PEERS_ADMIN": first.admin_endpoint,
         "PEERS_CLUSTER": first.cluster_address,
         "GABION_LISTEN": f"127.0.0.1:{pod.port}",
@@ -52,8 +86,12 @@ def run_pods(directory, container):
     os.symlink(os.path.abspath(binary()), directory / "bin/gabion")
     (directory / "access-key").write_text(ROOT.access_key)
     (directory / "secret-key").write_text(ROOT.secret_key)
-    first = make_pod(directory, 0, container)
-    pods = [first, *(make_pod(directory, index, container, first) for index in (1, 2))]
+    (directory / "token").write_text("pod-token")
+    (directory / "ca.crt").touch()
+    api = HTTPServer(("127.0.0.1", 0), Marker)
+    threading.Thread(target=api.serve_forever, daemon=True).start()
+    first = make_pod(directory, 0, container, api)
+    pods = [first, *(make_pod(directory, index, container, api, first) for index in (1, 2))]
     for is_first_start in (True, False):
         for pod in reversed(pods):
             pod.start(wait=False)
@@ -66,6 +104,7 @@ def run_pods(directory, container):
         for pod in pods:
             pod.stop()
     check(not any("unknown variable" in pod.log_tail(10_000) for pod in pods), "the chart sets a variable that is ignored")
+    founds_no_second_cluster(first)
 
 
 def check_values(directory, helm):

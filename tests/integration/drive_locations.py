@@ -1,5 +1,5 @@
 """Status names drives by where they are now, flags directories on one device and counts their capacity once, and
-cluster.create = no keeps a node from making a new cluster on empty mount points."""
+cluster.create = no or cluster.marker keeps a node from making a new cluster on empty mount points."""
 
 import os
 import shutil
@@ -23,6 +23,20 @@ def empty_mount_points(server):
     server.start().stop()
     server.arguments = ["--cluster-create", "no"]  # an existing cluster starts with it
     server.start()
+
+
+def remembered_node(directory):
+    marker = directory / "marker"
+    arguments = ["--cluster-marker", str(marker)]
+    mounted = Server(directory / "mounted", drives=2).start()
+    mounted.arguments = arguments  # as after an upgrade of the package
+    mounted.restart().restart().stop()
+    empty = Server(directory / "empty", drives=2, arguments=arguments)
+    check(empty.start(wait=False).wait_exit() != 0 and f"delete {marker}" in empty.log_tail(1), f"no refusal: {empty.log_tail()}")
+    check(not any(any(drive.iterdir()) for drive in empty.drives), "something was written to the empty mount points")
+    marker.unlink()
+    empty.start().stop()
+    check(mounted.start(wait=False).wait_exit() != 0 and "another cluster" in mounted.log_tail(1), f"no refusal: {mounted.log_tail()}")
 
 
 def shared_device(server):
@@ -66,6 +80,7 @@ def moved_mount_points(server):
 
 
 def body(directory):
+    remembered_node(directory)
     server = Server(directory, drives=3)
     empty_mount_points(server)
     shared_device(server)

@@ -97,8 +97,8 @@ void add_doctor_command(CLI::App& app, const AddVerb& verb) {
        [ignored](Session& session) { return run_doctor(session, *ignored); })
       ->add_option("--ignore", *ignored, "checks that do not count for the exit code, e.g. tls,devices")
       ->delimiter(',')
-      ->transform(typed_word({"master-key", "backup", "tls", "web-url", "devices", "redundancy", "voters", "clocks", "open-files",
-                              "previews", "health"}));
+      ->transform(typed_word({"master-key", "backup", "tls", "web-url", "devices", "mounts", "redundancy", "voters", "clocks",
+                              "open-files", "previews", "health"}));
 }
 
 }  // namespace gabion::admin

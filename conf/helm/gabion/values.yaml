@@ -7,8 +7,8 @@ rootSecret: ""
 # Use 1, or at least 3. Before you lower it, drain and remove the nodes: docs/operate/cluster.md#remove-a-node.
 replicas: 4
 
-# Lets the first pod create a cluster if its drives are empty and no other pod answers. Set it to false once the cluster exists,
-# so that a lost volume cannot start a second cluster.
+# Lets the first pod create the cluster, once: it records that in a ConfigMap. With false, the pods have no access to the
+# Kubernetes API.
 createCluster: true
 
 # Volumes of each pod. These cannot be changed after the installation.

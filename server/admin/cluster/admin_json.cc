@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <boost/json/value_to.hpp>
 
+#include "chunkserver/shard_index.h"
 #include "common/text.h"
 #include "metadata/cluster/ring_change.h"
 #include "server/admin/health/cluster_health.h"
@@ -205,7 +206,7 @@ doc::Drive drive_json(const ClusterView& view, const DriveView& drive) {
   out.available_bytes = figure(drive.known(), drive.available);
   out.shards = figure(drive.known(), drive.shards);
   if (drive.garbage_since != 0) {  // the oldest that was removed and is not erased yet
-    out.oldest_removed = doc::Time{drive.garbage_since};
+    if (drive.garbage_since != chunkserver::kLongAgo) out.oldest_removed = doc::Time{drive.garbage_since};
     out.erased_by = doc::Time{drive.erase_by};
   }
   out.weight = drive.weight;

@@ -200,6 +200,11 @@ std::vector<RaftGroupView> NodeClusterControl::group_views(const ClusterState& s
 task<std::string> NodeClusterControl::why_no_leader(Context ctx) {
   ctx.deadline = std::min(ctx.deadline, options_.clock->now() + kMemberPatience);
   const std::vector<NodeId> known = options_.members();
+  const auto has_failed = [](const metadata::raft::RaftGroup* group) { return group->status().failed; };
+  if (known.size() == 1 && std::ranges::any_of(options_.groups(), has_failed)) {
+    co_return "the cluster has no leader, because the metadata is damaged or cannot be written on any drive of this node. Its "
+              "log names the cause; see docs/operate/drives.md";
+  }
   std::vector<std::string> members, reached;
   std::vector<task<Result<AdminAnswer>>> asked;
   for (const NodeId member : known) {

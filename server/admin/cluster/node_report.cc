@@ -30,11 +30,12 @@ DriveReport drive_report(const metadata::cluster::DriveReport& heard, const std:
   DriveReport out;
   out.id = DriveId::from_raw(heard.id()).value_or(DriveId{});
   out.up = !heard.failed();
+  out.reason = heard.reason();
   out.capacity = heard.total_bytes() / drives;
   out.size = heard.total_bytes();
   out.used = heard.shard_bytes();
   out.available = heard.available_bytes() / drives;
-  out.full = heard.total_bytes() != 0 && heard.available_bytes() < kDriveFullBelow;
+  out.full = out.up && heard.total_bytes() != 0 && heard.available_bytes() < kDriveFullBelow;
   out.device = heard.device();
   out.machine = heard.machine();
   out.shards = heard.shards();
@@ -104,8 +105,9 @@ std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStat
     report.clock_ahead = status.last.clock_ahead_us();
     for (const auto& drive : status.last.drives()) report.drives.push_back(drive_report(drive, sharing));
     for (const auto& drive : status.last.full_metadata_drives()) {
-      report.full_metadata_drives.push_back({drive.name(), drive.suspended()});
+      if (!drive.sick()) report.full_metadata_drives.push_back({drive.name(), drive.suspended(), drive.copying()});
     }
+    report.slow_drives.assign(status.last.slow_drives().begin(), status.last.slow_drives().end());
     for (const auto& copy : status.last.failed_copies()) report.failed_copies.push_back({copy.name(), copy.error()});
     report.silent_for = status.silent_for;
     for (const auto& group : status.last.groups()) report.groups.push_back(group_view(status.node, group));

@@ -18,6 +18,7 @@ struct DriveReport {
   std::uint64_t capacity = 0, used = 0, available = 0, shards = 0, reclaimable = 0, metadata = 0;
   bool full = false, incomplete = false;
   std::optional<bool> holds_log = {};  // absent: its node does not say
+  std::string reason = {};             // why it is not up
   std::string device, machine;  // as in DriveView
   WallMicros garbage_since = 0;  // the oldest that its segments have; 0: none
   WallMicros erase_by = 0;       // when that will be gone at the latest
@@ -53,6 +54,7 @@ struct NodeReport {
   std::vector<DriveReport> drives;
   std::vector<JobReport> jobs;
   std::vector<FailedCopyReport> failed_copies = {};
+  std::vector<std::string> slow_drives = {};
 };
 
 std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStatus>& nodes);

@@ -78,6 +78,15 @@ void add_failed_copies(const NodeReport* report, std::vector<Problem>& problems)
   }
 }
 
+void add_slow_drives(const NodeReport* report, std::vector<Problem>& problems) {
+  if (report == nullptr || !report->up) return;
+  for (const std::string& name : report->slow_drives) {
+    problems.push_back({Health::warn, "DRIVE_SLOW",
+                        fmt::format("{} is much slower than its peers: writes avoid it where that is safe", name),
+                        "check its SMART data, its cable and other programs that use it; it returns by itself once it is fast"});
+  }
+}
+
 DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info, const NodeReport* report) {
   DriveView out;
   out.id = DriveId::from_raw(info.id()).value_or(DriveId{});
@@ -108,6 +117,7 @@ DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info,
     out.used = drive.used;
     out.available = drive.available;
     out.shards = drive.shards;
+    out.reason = printable(drive.reason);
     out.full = drive.full;
     out.reclaimable = drive.reclaimable;
     out.metadata = drive.metadata;
@@ -253,6 +263,7 @@ Result<ClusterView> view_of_state(const metadata::Metadata::VersionedClusterStat
   for (const auto& bytes : statistics.compressed) out.compressed.push_back({bytes.domain(), bytes.stored(), bytes.saved()});
   for (const auto& node : state.nodes()) out.nodes.push_back(node_view(state, node, report_of(reports, node.id())));
   for (const auto& node : state.nodes()) add_failed_copies(report_of(reports, node.id()), out.reported);
+  for (const auto& node : state.nodes()) add_slow_drives(report_of(reports, node.id()), out.reported);
   for (const auto& drive : state.drives()) out.drives.push_back(drive_view(state, drive, report_of(reports, drive.node())));
   for (const auto& job : state.jobs()) {
     out.jobs.push_back(job_view(job, reports, now));

@@ -233,6 +233,18 @@ std::string check_open_files(const ClusterSurvey& survey, doc::Check& check) {
   return "the open file limit of every node is sufficient";
 }
 
+std::string check_mounts(const ClusterSurvey& survey, doc::Check& check) {
+  const std::string exposed = nodes_with_setup(survey, [](const auto& setup) { return setup.could_create_cluster == true; });
+  if (!exposed.empty()) {
+    add_warning(check, "MOUNTS_UNGUARDED", exposed + " would create a new, empty cluster if the disks failed to mount",
+                "set cluster.marker to a file on the system disk, or cluster.create to no; then restart the node");
+  }
+  const std::string old = nodes_with_setup(survey, [](const auto& setup) { return !setup.could_create_cluster.has_value(); });
+  if (!old.empty()) add_unchecked(check, "NODE_TOO_OLD", "an older program runs on " + old, "upgrade it");
+  add_nodes_without_setup(survey, check);
+  return "no node would create a cluster on empty mount points";
+}
+
 std::string check_previews(const ClusterSurvey& survey, doc::Check& check) {
   for (const SurveyedNode& node : survey.nodes) {
     if (!node.setup || !node.setup->previews_problem) continue;
@@ -271,6 +283,7 @@ constexpr std::array kChecklist = {ChecklistEntry{"master-key", check_master_key
                                    ChecklistEntry{"tls", check_tls},
                                    ChecklistEntry{"web-url", check_web_address},
                                    ChecklistEntry{"devices", check_devices},
+                                   ChecklistEntry{"mounts", check_mounts},
                                    ChecklistEntry{"redundancy", check_redundancy},
                                    ChecklistEntry{"voters", check_voter_count},
                                    ChecklistEntry{"clocks", check_clocks},

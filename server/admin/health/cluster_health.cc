@@ -111,6 +111,8 @@ std::string_view effect_on_writes(const ClusterView& view) {
   const auto up = std::ranges::count_if(view.drives, [](const DriveView& drive) { return drive.up && !drive.out; });
   // A block is written if it survives the loss of one more drive, so each drive may take as many shards as there is parity.
   const bool rejects = up == 0 || (view.parity_shards != 0 && (up - 1) * view.parity_shards < view.data_shards);
+  const bool has_one_copy = view.nodes.size() == 1 && view.nodes.front().metadata_copies == 1;
+  if (rejects && has_one_copy) return ": too few drives are up, so no objects can be written";
   return rejects ? ": too few drives are up, so only inline objects can be written" : "";
 }
 
@@ -196,8 +198,10 @@ void drive_problems(const ClusterView& view, std::vector<Problem>& out) {
     }
     // A node that is down explains its drives.
     if (!drive.up && node_up(view, drive.node)) {
-      out.push_back({Health::warn, "DRIVE_DOWN", fmt::format("{} ({}) is down{}", drive.name, drive.path, effect_on_writes(view)),
-                     fmt::format("if it was full or not mounted, mend that and restart the node; "
+      const std::string reason = drive.reason.empty() ? "" : " (" + drive.reason + ")";
+      out.push_back({Health::warn, "DRIVE_DOWN",
+                     fmt::format("{} ({}) is down{}{}", drive.name, drive.path, effect_on_writes(view), reason),
+                     fmt::format("if it is read-only or not mounted, mend that, and restart the node if it stays down; "
                                  "otherwise replace it: gabion admin drive replace {} --with PATH",
                                  drive.name)});
     }

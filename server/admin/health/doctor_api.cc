@@ -40,6 +40,9 @@ Result<doc::NodeSetup> read_node_setup(const boost::json::object& body) {
   TRY(setup.time_micros, unsigned_in(body, "timeMicros", 0));
   setup.web_url = doc::text_if_set(text_or_none(body, "webUrl"));
   setup.previews_problem = doc::text_if_set(text_or_none(body, "previewsProblem"));
+  if (body.contains("couldCreateCluster")) {
+    TRY(setup.could_create_cluster, flag_in(body, "couldCreateCluster"));
+  }
   return setup;
 }
 

@@ -19,10 +19,11 @@ struct NodeSetup {
   std::uint64_t time_micros = 0;  // the time that the node uses
   std::optional<std::string> web_url;
   std::optional<std::string> previews_problem;  // why it makes no thumbnails, although disk.previews is on
+  std::optional<bool> could_create_cluster;     // if it started with empty mount points
 };
 BOOST_DESCRIBE_STRUCT(NodeSetup, (),
                       (master_key_on_drives, master_key_machine, master_key_device, tls, trusts_proxies, open_file_limit,
-                       open_files_needed, time_micros, web_url, previews_problem))
+                       open_files_needed, time_micros, web_url, previews_problem, could_create_cluster))
 
 // From best to worst.
 enum class CheckState { ok, warn, unchecked };

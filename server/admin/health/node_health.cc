@@ -33,7 +33,9 @@ void add_full_metadata_drives(const ClusterView& view, const NodeView& node, std
   for (const FullDriveView& drive : node.full_metadata_drives) {
     Problem problem;
     problem.action = "free at least 128 MiB on it";
-    if (drive.suspended) {
+    if (drive.copying) {
+      problem = {Health::warn, "METADATA_COPYING", fmt::format("{} is getting its copy of the metadata", drive.name), ""};
+    } else if (drive.suspended) {
       problem.code = "METADATA_COPY_SUSPENDED";
       problem.message =
           fmt::format("metadata drive {} filled up: {} writes to its other copies only", drive.name, to_string(node.id));

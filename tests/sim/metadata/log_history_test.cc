@@ -159,6 +159,18 @@ class Lives {
 
 }  // namespace
 
+TEST_CASE("a running log admits a drive that was absent only if it has no history of its own") {
+  Machine machine(5);
+  machine.run_with({0, 1, 2}, "one", true);
+  machine.run_with({2}, "apart");
+  const auto log = machine.open({0}).value();
+  const auto check = [&](std::size_t i) {
+    return machine.world.run(log->check_new({machine.ids[i], machine.disks[i].get(), machine.world.executor()}));
+  };
+  CHECK(check(1).has_value());
+  CHECK(check(2).error().code == Errc::conflict);
+}
+
 TEST_CASE("drives that went on without each other are refused, however often either side was used since") {
   for (const int runs : {1, 2, 5}) {
     Machine machine(5);

@@ -27,6 +27,7 @@ class FakeShardStore final : public chunkserver::ShardStore {
     bool down = false;                    // every call is unavailable
     bool full = false;                    // put is exhausted
     bool newer_ring = false;              // put is refused, as by a drive that knows a newer ring
+    bool slow = false;                    // is_slow() says so
     bool hang = false;                    // calls wait until release()
     Duration delay_min{0}, delay_max{0};  // of every call
     unsigned put_failure_percent = 0;     // put is unavailable; it may have happened
@@ -71,6 +72,7 @@ class FakeShardStore final : public chunkserver::ShardStore {
   Calls calls;
 
   // --- ShardStore ---
+  bool is_slow() const override { return faults.slow; }
   task<Result<void>> put(Context, ShardKey key, std::vector<Bytes> pieces) override {
     ++calls.puts;
     const std::uint64_t generation = generation_;

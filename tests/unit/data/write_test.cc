@@ -147,6 +147,16 @@ TEST_CASE("a slow drive does not hold up a block that is safe, and its shard lea
   CHECK(w.memory.used() == 0);
 }
 
+TEST_CASE("a drive that is known to be slow gets a shard only if the block needs it") {
+  DataWorld w({.profile = {2, 1}, .drives = 4});
+  w.drives[0]->faults.slow = true;
+  for (const bool is_needed : {false, true}) {
+    w.drives[1]->faults.full = is_needed;
+    for (int i = 0; i < 20; ++i) REQUIRE(w.write(content_of(w, 400'000)).has_value());
+    CHECK(w.drives[0]->shards().size() == (is_needed ? 20 : 0));
+  }
+}
+
 std::size_t shards_on_most(DataWorld& w, const BlockId& block) {
   std::size_t most = 0;
   for (const auto& drive : w.drives) {

@@ -18,6 +18,7 @@ const TITLES = {
   redundancy: ["Redundancy", "冗余"],
   voters: ["Metadata quorum", "元数据仲裁"],
   clocks: ["Clocks", "时钟"],
+  mounts: ["Mount points", "挂载点"],
   "open-files": ["Open file limit", "打开文件数上限"],
   previews: ["Previews", "预览"],
   health: ["Health", "健康状况"],

@@ -24,6 +24,9 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- $clusterListen := $settings.GABION_CLUSTER_LISTEN | default "0.0.0.0:9002" }}
 {{- $variables := dict
   "CREATE_CLUSTER" (toString .Values.createCluster)
+  "ACCOUNT" "/var/run/secrets/kubernetes.io/serviceaccount"
+  "MARKER_URL"
+    (printf "https://kubernetes.default.svc/api/v1/namespaces/%s/configmaps/%s-marker" .Release.Namespace .Release.Name)
   "DRIVES" $drives
   "PEERS_ADMIN" (printf "http://%s-admin:9001" .Release.Name)
   "PEERS_CLUSTER" (printf "%s-admin:9002" .Release.Name)

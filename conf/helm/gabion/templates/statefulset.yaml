@@ -20,7 +20,12 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: {{ include "gabion.port" $variables.GABION_ADMIN_LISTEN | quote }}
     spec:
+      {{- if .Values.createCluster }}
+      serviceAccountName: {{ .Release.Name }}-marker
+      {{- else }}
+      serviceAccountName: default
       automountServiceAccountToken: false
+      {{- end }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: 120
       securityContext:

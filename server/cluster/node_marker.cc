@@ -1,0 +1,63 @@
+#include "server/cluster/node_marker.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "common/disk/disk.h"
+#include "server/cluster/devices.h"
+
+namespace gabion::serve {
+namespace {
+
+std::string marker_text(const ClusterId& cluster) { return cluster.to_hex() + "\n"; }
+
+std::string marker_name(const Config& config) { return std::filesystem::path(config.cluster_marker).filename(); }
+
+Result<std::unique_ptr<PosixDisk>> open_marker_folder(const Config& config) {
+  auto folder = PosixDisk::open_root(std::filesystem::path(config.cluster_marker).replace_filename("."));
+  if (!folder) return Error(Errc::invalid, folder.error().message);  // the folder itself may be on a disk that is not mounted
+  return folder;
+}
+
+Result<std::string> read_marker(const Config& config) {
+  TRY(const auto folder, open_marker_folder(config));
+  return read_file(*folder, marker_name(config), KiB);
+}
+
+}  // namespace
+
+Result<void> check_node_marker(const Config& config, const std::optional<ClusterId>& of_drives) {
+  if (config.cluster_marker.empty()) return {};
+  const auto text = read_marker(config);
+  if (!text) {
+    if (of_drives || text.error().code == Errc::not_found) return {};
+    return Error(Errc::invalid, "cluster.marker cannot be read: " + text.error().message);
+  }
+  if (of_drives && *text == marker_text(*of_drives)) return {};
+  return Error(Errc::invalid, fmt::format("{}: check that the right disks are mounted. To start with these, delete {}",
+                                          of_drives ? "the drives belong to another cluster than this machine's node"
+                                                    : "all drives are empty, but this machine already has a node",
+                                          config.cluster_marker));
+}
+
+Result<void> write_node_marker(const Config& config, const ClusterId& cluster) {
+  if (config.cluster_marker.empty()) return {};
+  const auto text = read_marker(config);
+  if (text) return {};
+  if (text.error().code != Errc::not_found) return text.error();
+  TRY(const auto folder, open_marker_folder(config));
+  return replace_file(*folder, marker_name(config), marker_text(cluster));
+}
+
+bool could_create_cluster(const Config& config) {
+  if (config.cluster_create == "no" || !config.cluster_join.empty()) return false;
+  if (config.cluster_marker.empty() || !read_marker(config)) return true;
+  const auto is_beside = [own = locate_directory(config.cluster_marker).file_system](const std::string& path) {
+    return locate_directory(path).file_system == own;
+  };
+  return !is_beside("/") && std::ranges::any_of(config.drives, is_beside);
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,19 @@
+// The file of `cluster.marker`, which remembers outside the drives that this machine has a node. With it, drives that failed to
+// mount are not taken for a new installation. Functions block.
+#pragma once
+
+#include <optional>
+
+#include "common/ids.h"
+#include "common/result.h"
+#include "server/config/config.h"
+
+namespace gabion::serve {
+
+// An error if the file exists and the drives are empty (nullopt) or belong to another cluster.
+Result<void> check_node_marker(const Config& config, const std::optional<ClusterId>& of_drives);
+Result<void> write_node_marker(const Config& config, const ClusterId& cluster);
+// Whether a start with empty mount points would create a cluster.
+bool could_create_cluster(const Config& config);
+
+}  // namespace gabion::serve

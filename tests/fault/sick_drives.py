@@ -1,0 +1,171 @@
+"""Sick and replaced drives cost only their share, and return without a restart. Arguments choose cases."""
+
+import shutil
+import sys
+
+from health import survives, wait_settled
+from ledger import Ledger
+from load import KIB, check_sweep, put_all
+from operator_cli import admin, admin_json, wait_code, wait_status
+from outcome import check, check_equal, run_test, say, wait_until
+from scenario import BUCKET, filled
+from sickness import Sickness, wait_named
+from trio import start_trio
+from wiped_drives import wipe
+
+SIZES = (300, 30 * KIB, 400 * KIB)
+
+
+def store(directory, sickness, **options):
+    return filled(directory, count=2, sizes=SIZES, environment=sickness.environment, **options)
+
+
+def write(server, ledger, prefix):
+    put_all(ledger, server.s3(), BUCKET, SIZES, prefix=prefix)
+
+
+def check_caught_up(server, ledger):
+    """The first drive alone has the metadata, and all its shards are needed."""
+    wait_settled(server, lambda status: survives(status) == (0, 2))
+    server.kill()
+    for drive in server.drives[1:3]:
+        wipe(drive)
+    with server:
+        check_sweep(ledger, server.s3(), "without the other metadata drives")
+
+
+def slow(directory, sickness):
+    server, ledger = store(directory, sickness)
+    with sickness.of(directory, "slow"):
+        write(server, ledger, "all-slow")
+    write(server, ledger, "fast")
+    check("slower than its peers" not in server.log_tail(10_000), "drives that were all slow raised an alarm")
+    admin(server, "repair", "pause")
+    puts = f'gabion_drive_puts_total{{drive="{server.drives[0]}"}}'
+    with sickness.of(server.drives[0], "slow"):
+        write(server, ledger, "unnoticed")
+        wait_named(server, "n1/drive1", "slow")
+        server.wait_log("a replica of the metadata log is suspended")
+        before = server.metrics()[puts]
+        write(server, ledger, "around")
+        check_equal(server.metrics()[puts], before, "shards sent to the slow drive")
+    admin(server, "repair", "resume")
+    check_caught_up(server, ledger)
+
+
+def needed(directory, sickness):
+    """One of two drives is waited for while it is slow. Without it nothing is stored."""
+    server, ledger = store(directory, sickness, drives=2)
+    with sickness.of(server.drives[1], "read-only"):
+        server.restart()
+        check_equal(server.s3().put(BUCKET, "one-copy", b"small").status, 503, "a small write with one usable drive")
+        check_sweep(ledger, server.s3(), "from one drive")
+    wait_settled(server, lambda status: survives(status) == (0, 1))
+    with sickness.of(server.drives[1], "slow"):
+        write(server, ledger, "unnoticed")
+        wait_named(server, "n1/drive2", "slow")
+        write(server, ledger, "waited")
+        server.kill()
+    wipe(server.drives[0])
+    with server:
+        check_sweep(ledger, server.s3(), "from the slow drive alone")
+
+
+def hung(directory, sickness):
+    server, ledger = store(directory, sickness, arguments=["--drive-timeout", "5"])
+    with sickness.of(server.drives[0], "paused"):
+        write(server, ledger, "paused")
+        wait_code(server, "DRIVE_DOWN")
+        write(server, ledger, "down")
+    wait_settled(server, lambda status: survives(status) == (0, 2))
+    admin(server, "audit", "verify")
+    server.stop()
+    check("without a clean shutdown" not in server.log_tail(), "a drive that hung once prevents the clean shutdown")
+
+
+def unreadable(directory, sickness):
+    server, ledger = store(directory, sickness)
+    for path, restart in ((server.drives[0], False), (server.drives[0], True), (server.drives[0] / "index", True)):
+        if restart:
+            server.stop()
+        with sickness.of(path, "unreadable"):
+            if restart:
+                server.start()
+            wait_named(server, "n1/drive1", "unreadable")
+            write(server, ledger, f"{path.name}-{restart}")
+            check_sweep(ledger, server.s3(), f"with {path.name} unreadable")
+        wait_settled(server, lambda status: survives(status) == (0, 2))
+    check_caught_up(server, ledger)
+
+
+def replaced(directory, sickness):
+    server, ledger = store(directory, sickness)
+    wipe(server.drives[0])
+    wait_code(server, "DRIVE_DOWN")
+    wipe(server.drives[0])
+    admin(server, "drive", "replace", "n1/drive1", "--with", str(server.drives[0]), "--yes", "--wait")
+    check_caught_up(server, ledger)
+
+
+def second_copy(directory, sickness):
+    """Two metadata drives turn read-only. What is acknowledged then survives the loss of the third."""
+    directory.mkdir()
+    drives = [directory / ("sick" if number < 3 else "well") / f"drive{number}" for number in range(1, 7)]
+    server, ledger = store(directory / "n1", sickness, drives=drives)
+    with sickness.of(directory / "sick", "read-only"):
+        write(server, ledger, "first")
+        server.wait_log("a drive has caught up with the metadata", 60)
+        write(server, ledger, "second")
+        server.kill()
+    wipe(drives[2])
+    with server:
+        check_sweep(ledger, server.s3(), "without the third metadata drive")
+
+
+def only_drive(directory, sickness):
+    server, ledger = store(directory, sickness, drives=1, arguments=["--gc-grace", "1"])
+    with sickness.of(directory / "drive1", "read-only"):
+        check_equal(server.s3().put(BUCKET, "rejected", bytes(400 * KIB)).status, 503, "a write to the read-only drive")
+        check_sweep(ledger, server.s3(), "from the read-only drive")
+        wait_named(server, "n1/drive1", "read-only")
+    wait_settled(server)
+    write(server, ledger, "seed")  # overwrites
+
+    def drive():
+        return admin_json(server, "drive", "ls")["items"][0]
+
+    wait_until(lambda: drive().get("oldestRemoved"), 120, "the drive has garbage", step=0.5)
+    server.stop()
+    shutil.rmtree(directory / "drive1/index")
+    with sickness.of(directory / "drive1/segments", "full"), server:  # so that the garbage stays
+        wait_until(lambda: drive().get("erasedBy"), 60, "the garbage is reported", step=0.5)
+        check(not any(str(value).startswith("1970-") for value in drive().values()), f"after an index rebuild: {drive()}")
+        check_sweep(ledger, server.s3(), "after an index rebuild")
+
+
+def slow_leader(directory, sickness):
+    """A node with one drive compares it with those of other nodes, and lets another node lead."""
+    nodes = start_trio(directory, 1, sickness.environment)
+    ledger = Ledger(directory / "ledger", 1)
+    check(nodes[0].s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
+    leader = wait_settled(nodes[0])["leader"]
+    with sickness.of(directory / leader / "drive1", "slow"):
+        write(nodes[0], ledger, "slow")
+        wait_named(nodes[0], f"{leader}/drive1", "slow")
+        wait_status(nodes[0], lambda status: status["leader"] != leader, "another node leads")
+    wait_settled(nodes[0])
+    check_sweep(ledger, nodes[0].s3(), "after the slow drive")
+    for node in nodes:
+        node.kill()
+
+
+def body(directory):
+    cases = {case.__name__: case for case in (slow, needed, hung, unreadable, replaced, second_copy, only_drive, slow_leader)}
+    sickness = Sickness(directory / "sickness")
+    for name in sys.argv[1:] or cases:
+        say(name)
+        cases[name](directory / name, sickness)
+
+
+if __name__ == "__main__":
+    run_test(body)
