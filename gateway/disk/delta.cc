@@ -16,10 +16,58 @@
 namespace gabion::gateway::disk {
 namespace {
 
+// The records of the delta: first those that were staged as the parts of an upload, then the request's body.
+class DeltaInput {
+ public:
+  DeltaInput(const objects::Layer& layer, Request& request) : layer_(layer), request_(request) {}
+
+  Outcome<> open() {
+    if (request_.parameter("staged") || request_.parameter("staged_path") || request_.parameter("staged_parts")) {
+      TRY(staged_.id, request_.required("staged"));
+      TRY(const std::string path, request_.required("staged_path"));
+      staged_.key = typed_path(path);
+      TRY_OK(request_.required("staged_parts"));
+      TRY(const auto parts, request_.number("staged_parts", 1, objects::kPartNumberMax));
+      parts_ = static_cast<std::uint32_t>(*parts);
+    }
+    s3::PayloadOptions options;
+    options.may_be_absent = true;
+    TRY(body_, s3::Payload::open(request_.exchange, request_.authentication, options));
+    return {};
+  }
+
+  task<Outcome<ByteView>> next() {
+    while (part_ || opened_ < parts_) {
+      if (!part_) {
+        CO_TRY(part_, co_await layer_.uploads.read_part(request_, staged_, ++opened_));
+      }
+      CO_TRY(piece_, co_await part_->next());
+      if (!piece_.empty()) co_return piece_.view();
+      part_.reset();
+    }
+    CO_TRY(const ByteView sent, co_await body_->next());
+    co_return sent;
+  }
+
+  // If this fails, the disk's lifecycle rule removes the parts.
+  task<void> discard_staged() const {
+    if (parts_ != 0) co_await layer_.uploads.abort(request_, staged_);
+  }
+
+ private:
+  const objects::Layer& layer_;
+  Request& request_;
+  objects::UploadRef staged_;
+  std::uint32_t parts_ = 0, opened_ = 0;
+  std::unique_ptr<objects::Reader> part_;
+  Bytes piece_;
+  std::unique_ptr<s3::Payload> body_;
+};
+
 // The bytes of the result.
 class Patcher {
  public:
-  Patcher(const objects::Layer& layer, const Request& request, const objects::OpenObject& base, s3::Payload& delta,
+  Patcher(const objects::Layer& layer, const Request& request, const objects::OpenObject& base, DeltaInput& delta,
           std::uint64_t size)
       : layer_(layer), request_(request), base_(base), delta_(delta), decoder_(base.version().size(), size) {}
 
@@ -50,7 +98,7 @@ class Patcher {
   const objects::Layer& layer_;
   const Request& request_;
   const objects::OpenObject& base_;
-  s3::Payload& delta_;
+  DeltaInput& delta_;
   DeltaDecoder decoder_;
   ByteView input_;
   std::unique_ptr<objects::Reader> copying_;
@@ -66,6 +114,7 @@ struct Base {
 };
 
 task<Outcome<>> open_base(const objects::Layer& layer, const Request& request, Base& out) {
+  if (request.parameter("path") && !request.parameter("base") && !request.parameter("base_revision")) co_return Outcome<>();
   CO_TRY(const std::string id, request.required("base"));
   CO_TRY(std::string node, read_node_id("base", id));
   CO_TRY(std::string text, request.required("base_revision"));
@@ -111,16 +160,24 @@ Outcome<> read_destination(const Request& request, const Base& base, files::NewF
     file.options.conditions->set_if_node(base.entry.state().node());
     file.options.attributes.set_content_type(base.entry.version().content_type());
   }
+  if (const std::string* const parent = request.parameter("parent")) {
+    TRY(*file.options.conditions->mutable_if_parent(), read_node_id("parent", *parent));
+  }
+  if (const std::string* const text = request.parameter("node")) {
+    TRY(std::string node, read_node_id("node", *text));
+    if (node.empty()) return invalid("'node' cannot be the root.");
+    file.options.attributes.mutable_entry()->set_node(std::move(node));
+  }
   return read_times(request, *file.options.attributes.mutable_entry());
 }
 
-task<Outcome<>> store_part(const objects::Layer& layer, Request& request, objects::ByteSource source,
-                           const files::NewFile& file) {
+task<Outcome<json::object>> store_part(const objects::Layer& layer, Request& request, objects::ByteSource source,
+                                       const files::NewFile& file) {
   objects::UploadRef ref;
   CO_TRY(ref.id, request.required("upload"));
   CO_CHECK(request.required("path"));
   CO_CHECK(request.required("part"));
-  for (const std::string_view name : {"if_revision", "mtime_ns", "mode"}) {
+  for (const std::string_view name : {"if_revision", "mtime_ns", "mode", "node", "parent"}) {
     if (request.parameter(name)) co_return invalid(fmt::format("A part has no '{}'; the upload has.", name));
   }
   ref.key = file.path;
@@ -134,7 +191,7 @@ task<Outcome<>> store_part(const objects::Layer& layer, Request& request, object
   json::object answer;
   answer["etag"] = objects::etag_text(stored.part.md5(), 0);
   answer["digest"] = hex_encode(as_bytes(stored.part.checksum().value()));
-  co_return co_await request.respond(std::move(answer));
+  co_return answer;
 }
 
 }  // namespace
@@ -152,16 +209,20 @@ task<Outcome<>> upload_delta(const Service& service, Request& request) {
   request.subject = file.path;
   request.detail = base.entry.path();
 
-  s3::PayloadOptions options;
-  options.may_be_absent = true;
-  CO_TRY(const auto delta, s3::Payload::open(request.exchange, request.authentication, options));
-  Patcher patcher(layer, request, base.object, *delta, *file.length);
+  DeltaInput delta(layer, request);
+  CO_CHECK(delta.open());
+  Patcher patcher(layer, request, base.object, delta, *file.length);
   objects::ByteSource source = [&patcher] { return patcher.next(); };
   request.allow_early_response();
-  if (request.parameter("upload") || request.parameter("part"))
-    co_return co_await store_part(layer, request, std::move(source), file);
-  CO_TRY(const metadata::Version stored, co_await files::store_file(layer, request, std::move(source), std::move(file)));
-  co_return co_await request.respond(written_json(request.version_ids, stored));
+  json::object answer;
+  if (request.parameter("upload") || request.parameter("part")) {
+    CO_TRY(answer, co_await store_part(layer, request, std::move(source), file));
+  } else {
+    CO_TRY(const metadata::Version stored, co_await files::store_file(layer, request, std::move(source), std::move(file)));
+    answer = written_json(request.version_ids, stored);
+  }
+  co_await delta.discard_staged();
+  co_return co_await request.respond(std::move(answer));
 }
 
 }  // namespace gabion::gateway::disk

@@ -25,11 +25,16 @@ Outcome<> parse_mkdir(const OpaqueIds& /*ids*/, const Fields& fields, Operation&
 
 Outcome<> parse_put(const OpaqueIds& ids, const Fields& fields, Operation& out) {
   TRY_OK(fields.allow_only(
-      {"op", "token", "parent", "name", "path", "data", "node", "if_revision", "mtime_ns", "mode", "content_type"}));
+      {"op", "token", "parent", "name", "path", "data", "length", "node", "if_revision", "mtime_ns", "mode", "content_type"}));
   TRY(out.place, read_place(fields));
   TRY(out.write, read_write(ids, fields, out.place));
-  TRY(const std::string text, fields.required_text("data"));
-  auto data = base64_decode(text);
+  TRY(const auto text, fields.text("data"));
+  TRY(const auto length, fields.integer("length", 0, kSmallFileBytesMax));
+  if (text && length) return invalid("Give either 'data' or 'length', not both.");
+  if (!text && !length) return invalid("'data' is missing.");
+  out.attached_bytes = static_cast<std::size_t>(length.value_or(0));
+  if (length) return {};
+  auto data = base64_decode(*text);
   if (!data) return invalid("'data' must be base64, with padding.");
   if (data->size() > kSmallFileBytesMax) return invalid("'data' is larger than 1 MiB. Upload the file with an S3 request.");
   out.data = *std::move(data);
@@ -119,7 +124,7 @@ Outcome<> parse_operation(const OpaqueIds& ids, const json::value& value, Operat
 
 }  // namespace
 
-Outcome<std::vector<Operation>> parse_operations(const OpaqueIds& ids, const json::object& body) {
+Outcome<std::vector<Operation>> parse_operations(const OpaqueIds& ids, const json::object& body, std::string_view attached) {
   TRY_OK(Fields(body).allow_only({"operations"}));
   const json::value* const list = body.if_contains("operations");
   if (!list || !list->is_array()) return invalid("'operations' must be an array.");
@@ -131,7 +136,12 @@ Outcome<std::vector<Operation>> parse_operations(const OpaqueIds& ids, const jso
   for (std::size_t i = 0; i < values.size(); ++i) {
     const Outcome<> parsed = parse_operation(ids, values[i], out[i]);
     if (!parsed) return invalid(fmt::format("operations[{}]: {}", i, parsed.error().message));
+    const std::size_t length = out[i].attached_bytes;
+    if (length > attached.size()) return invalid(fmt::format("operations[{}]: The body ends within its 'length'.", i));
+    out[i].data.append(attached.substr(0, length));
+    attached.remove_prefix(length);
   }
+  if (!attached.empty()) return invalid("More bytes follow the JSON than its operations have as 'length'.");
   return out;
 }
 

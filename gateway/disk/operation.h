@@ -27,6 +27,7 @@ struct Operation {
   std::optional<std::uint64_t> if_revision;
   objects::WriteOptions write;          // put
   std::string data;                     // put
+  std::size_t attached_bytes = 0;       // put
   metadata::Preconditions replaced;     // move
   bool recursive = false;               // remove
   std::optional<std::string> deletion;  // remove and restore
@@ -34,7 +35,7 @@ struct Operation {
   std::string disk;                     // copy: of the source; empty: the same
 };
 
-// Fails as a whole, naming the first operation that is malformed.
-Outcome<std::vector<Operation>> parse_operations(const OpaqueIds& ids, const json::object& body);
+// Fails as a whole, naming the first operation that is malformed. `attached` has the bytes of each put with a "length".
+Outcome<std::vector<Operation>> parse_operations(const OpaqueIds& ids, const json::object& body, std::string_view attached);
 
 }  // namespace gabion::gateway::disk

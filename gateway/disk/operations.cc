@@ -166,8 +166,9 @@ json::object result_json(const OpaqueIds& ids, Kind kind, const Outcome<Version>
 }
 
 task<Outcome<std::vector<Operation>>> read_operations(Request& request) {
-  CO_TRY(const json::object body, co_await request.read_json(kBatchBytesMax));
-  co_return parse_operations(request.version_ids, body);
+  std::string attached;
+  CO_TRY(const json::object body, co_await request.read_json(kBatchBytesMax, &attached));
+  co_return parse_operations(request.version_ids, body, attached);
 }
 
 }  // namespace

@@ -37,6 +37,10 @@ json::object located_json(const Request& request, const metadata::NodeState& sta
   return out;
 }
 
+void state_access(const Service& service, Request& request) {
+  request.exchange.set_header("x-gabion-access", service.layer.disks.is_read_only(request) ? "read" : "write");
+}
+
 }  // namespace
 
 task<Outcome<>> get_node(const Service& service, Request& request) {
@@ -71,6 +75,7 @@ task<Outcome<>> list_nodes(const Service& service, Request& request) {
   body["nodes"] = std::move(nodes);
   body["cursor"] = page.cursor;
   set_next(page, body);
+  state_access(service, request);
   co_return co_await request.respond(std::move(body));
 }
 
@@ -85,6 +90,7 @@ task<Outcome<>> list_changes(const Service& service, Request& request) {
   }
   const Duration patience = std::chrono::seconds(wait.value_or(0));
   CO_TRY(const objects::ChangePage page, co_await trees.changes(request, cursor, query.limit, patience));
+  state_access(service, request);
   json::array changes;
   for (const metadata::JournalEntry& entry : page.changes) changes.push_back(located_json(request, entry.node(), locators));
   json::object body;

@@ -62,7 +62,7 @@ Outcome<objects::PageQuery> Request::page_query() const {
   return query;
 }
 
-task<Outcome<json::object>> Request::read_json(std::size_t limit) {
+task<Outcome<json::object>> Request::read_json(std::size_t limit, std::string* attached) {
   s3::PayloadOptions options;
   options.may_be_absent = true;
   CO_TRY(const auto payload, s3::Payload::open(exchange, authentication, options));
@@ -72,7 +72,11 @@ task<Outcome<json::object>> Request::read_json(std::size_t limit) {
   }
   if (!body) co_return body.error();
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
-  const std::string_view text = std::string_view(*body).substr(body->starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+  std::string_view text = std::string_view(*body).substr(body->starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+  if (const std::size_t end = text.find('\0'); attached && end != std::string_view::npos) {
+    *attached = text.substr(end + 1);
+    text = text.substr(0, end);
+  }
   boost::system::error_code error;
   json::value value = json::parse(text, error);
   if (error) co_return Failure(kMalformedJson, "The body is not valid JSON: " + error.message() + ".");

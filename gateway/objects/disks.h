@@ -92,6 +92,8 @@ class Disks {
   // --- Of Call::bucket. ---
 
   Role role(const Call& call) const;
+  // Whether the caller is a reader, and no policy allows it a change at any path.
+  bool is_read_only(const Call& call) const;
   // Absent for a caller that may not list the whole disk or belongs to another tenant. After list() there is no disk: then only
   // the quotas of the user and the tenant count, and it is absent without them.
   task<Outcome<std::optional<Space>>> space(const Call& call) const;

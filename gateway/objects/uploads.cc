@@ -248,6 +248,31 @@ task<Outcome<metadata::PartPage>> Uploads::list_parts(const Call& call, const Up
   co_return page;
 }
 
+task<Outcome<std::unique_ptr<Reader>>> Uploads::read_part(const Call& call, const UploadRef& upload, std::uint32_t number) const {
+  CO_CHECK(co_await require_write(backend_, call, upload.key));
+  CO_CHECK(authorize(backend_, call, call.bucket, "s3:GetObject", upload.key));
+  CO_TRY(const auto page, co_await find_part_page(backend_, call, upload, number - 1, 1));
+  if (page.parts.empty() || page.parts.front().number() != number) co_return Failure(s3::kInvalidPart);
+  const metadata::Version& attributes = page.upload.attributes();
+  CO_CHECK(authorize_tagged(backend_, call, call.bucket, "s3:GetObject", upload.key, attributes.tags()));
+  CO_TRY(const Encryption encryption, encryption_to_read(backend_, call.bucket.record.owner(), attributes, std::nullopt));
+  const metadata::Part& part = page.parts.front();
+  std::vector<metadata::BucketId> buckets(1, call.bucket.record.id());
+  CO_TRY(const auto groups, answered(call, co_await backend_.metadata.groups_of(call.context, std::move(buckets))));
+  // These are all groups that have ever owned the bucket.
+  for (const metadata::GroupId group : groups) {
+    auto manifest = co_await backend_.metadata.manifest(call.context, group, part.manifest());
+    if (!manifest && manifest.error().code == Errc::not_found) continue;
+    metadata::Object stored;
+    stored.group = group;
+    stored.version.set_manifest(part.manifest());
+    CO_TRY(stored.manifest, answered(call, std::move(manifest)));
+    const ByteRange whole(0, part.size());
+    co_return co_await open_reader(backend_, call, encryption, stored, whole);
+  }
+  co_return Failure(s3::kInvalidPart);
+}
+
 task<Outcome<metadata::UploadPage>> Uploads::list(const Call& call, metadata::ListUploadsRequest request) const {
   CO_CHECK(require_of_bucket(backend_, call, "s3:ListBucketMultipartUploads"));
   if (request.limit == 0) co_return metadata::UploadPage();

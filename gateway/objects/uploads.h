@@ -76,6 +76,8 @@ class Uploads {
   task<Outcome<>> abort(const Call& call, const UploadRef& upload) const;
   task<Outcome<metadata::PartPage>> list_parts(const Call& call, const UploadRef& upload, std::uint32_t after,
                                                std::size_t limit) const;
+  // The bytes of one part of an unfinished upload. The caller must be allowed to read and write its key.
+  task<Outcome<std::unique_ptr<Reader>>> read_part(const Call& call, const UploadRef& upload, std::uint32_t number) const;
   task<Outcome<metadata::UploadPage>> list(const Call& call, metadata::ListUploadsRequest request) const;
 
  private:

@@ -220,6 +220,11 @@ def uploads(_tenant, disk):
     upload = xml_text(succeeds(disk.s3.request("POST", f"/{disk.name}/parts", [("uploads", "")])).body, "UploadId")
     part = disk.must("PUT", "delta", delta, path="parts", upload=upload, part=1, **query)
     check_equal(part["digest"], query["digest"], "the digest of a part")
+    succeeds(disk.s3.request("PUT", f"/{disk.name}/parts", [("uploadId", upload), ("partNumber", "1")], body=delta[:9]))
+    staged = {"staged": upload, "staged_path": "parts", "staged_parts": 1}
+    disk.must("PUT", "delta", delta[9:], path="staged", node=new_id(2), parent="root", **staged, **query)
+    check_equal((disk.entry("staged")["id"], disk.read("staged")), (new_id(2), b"234!"), "a staged delta")
+    disk.do("put", path="empty", length=0)
 
 
 def recovery(_tenant, disk):

@@ -2,11 +2,12 @@
 
 import base64
 import hashlib
+import json
 import urllib.parse
 import xml.etree.ElementTree as ET
 
 from disk_api import copy_record, digest, failure, literal_record, put_operation
-from disk_tenant import Tenant, run_cases, succeeds
+from disk_tenant import Tenant, allow, run_cases, succeeds
 from outcome import check, check_equal, run_test
 from payload import stream
 from s3 import NAMESPACE, UNSIGNED, object_path, xml_text
@@ -232,9 +233,34 @@ def quota(tenant, disk):
     check_equal(list(disk.walk()), ["one", "two"], "the files after the trash was emptied")
 
 
+def staged_delta(tenant, disk):
+    records = literal_record(b"0123456789")
+    upload = xml_text(succeeds(disk.s3.request("POST", f"/{disk.name}/secret", [("uploads", "")])).body, "UploadId")
+    for number, piece in (("1", records[:3]), ("2", records[3:9])):
+        succeeds(disk.s3.request("PUT", f"/{disk.name}/secret", [("uploadId", upload), ("partNumber", number)], body=piece))
+    query = {"path": "file", "staged": upload, "staged_path": "secret", "staged_parts": 2, **known(b"0123456789")}
+    denied = tenant.user("denied", allow("s3:GetObject", f"{disk.name}/secret", Effect="Deny")).disk(disk.name)
+    disk.share("editor", user="denied")
+    for caller, wrong, code in ((denied, {}, "AccessDenied"), (denied, {"staged_path": "file"}, "NoSuchUpload"),
+                                (disk, {"staged_parts": 3}, "InvalidPart"), (disk, {"digest": digest(b"")}, "BadDigest"),
+                                (disk, {"parent": "1" * 32}, "ParentMoved")):
+        check_equal(failure(caller.call("PUT", "delta", records[9:], **query | wrong))[1], code, f"a staged delta with {wrong}")
+    disk.must("PUT", "delta", records[9:], **query)
+    check_equal(disk.contents(), {"file": b"0123456789"}, "the disk")
+
+
+def attached_bytes(_tenant, disk):
+    puts = [{"op": "put", "path": "a", "length": 2}, put_operation(b"b", path="b"), {"op": "put", "path": "c", "length": 1}]
+    for attached, status in ((b"\0a", 400), (b"\0acc", 400), (b"\0ac", 200)):
+        batch = json.dumps({"operations": puts}).encode() + b"\0" + attached
+        check_equal(disk.s3.request("POST", f"/_disk/v1/{disk.name}/operations", body=batch).status, status, f"with {attached}")
+    check_equal(disk.contents(), {"a": b"\0a", "b": b"b", "c": b"c"}, "the disk")
+
+
 def body(directory):
     with Server(directory / "server", drives=1) as server:
-        run_cases(Tenant(server, "acme"), [s3_headers, instant, delta, resumed_upload, large_file, content_types, quota])
+        run_cases(Tenant(server, "acme"), [s3_headers, instant, delta, resumed_upload, large_file, content_types, quota,
+                                           staged_delta, attached_bytes])
 
 
 if __name__ == "__main__":

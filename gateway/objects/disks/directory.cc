@@ -250,6 +250,10 @@ task<Outcome<>> Disks::create(Call& call, const NewDisk& disk) const {
   co_return co_await read_settings(backend_, call, call.bucket, backend_.credentials.traits(call.identity->tenant));
 }
 
+bool Disks::is_read_only(const Call& call) const {
+  return role(call) == ROLE_READER && !may_be_granted(call, "s3:PutObject") && !may_be_granted(call, "s3:DeleteObject");
+}
+
 Role Disks::role(const Call& call) const { return role_in(backend_, call, call.bucket); }
 
 }  // namespace gabion::gateway::objects

@@ -466,4 +466,12 @@ bool could_change_policy(const Backend& backend, const Call& call, iam::PolicyPt
   return decide(backend, call, about(changed, "s3:PutBucketPolicy", {})) == policy::Decision::allowed;
 }
 
+bool may_be_granted(const Call& call, std::string_view action) {
+  const Identity& who = *call.identity;
+  if (who.kind == Identity::Kind::root || is_granted_by(member_role(call.bucket, who), action)) return true;
+  const policy::Caller caller = caller_of(call, &who);
+  const auto may_allow = [&](const auto& each) { return each && each->may_allow(action, caller); };
+  return may_allow(call.bucket.policy) || std::ranges::any_of(who.policies, may_allow);
+}
+
 }  // namespace gabion::gateway::objects

@@ -88,4 +88,7 @@ bool may_hope(const Backend& backend, const Call& call, std::string_view action)
 // Whether the caller could still change the policy of Call::bucket if it were this one.
 bool could_change_policy(const Backend& backend, const Call& call, iam::PolicyPtr policy);
 
+// Whether a role or a policy may allow the signed-in caller the action on some key of the disk Call::bucket.
+bool may_be_granted(const Call& call, std::string_view action);
+
 }  // namespace gabion::gateway::objects

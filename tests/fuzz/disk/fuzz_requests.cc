@@ -16,9 +16,10 @@ namespace {
 
 void check_batch(std::string_view text) {
   boost::system::error_code error;
-  const json::value body = json::parse(text, error);
+  const std::size_t end = text.find('\0');
+  const json::value body = json::parse(text.substr(0, end), error);
   if (error || !body.is_object()) return;
-  const auto operations = parse_operations(OpaqueIds(), body.get_object());
+  const auto operations = parse_operations(OpaqueIds(), body.get_object(), end == text.npos ? "" : text.substr(end + 1));
   if (!operations) return;
   GABION_CHECK(operations->size() <= kOperationsMax, "a batch is bounded");
   for (const Operation& operation : *operations) {
