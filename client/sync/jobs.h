@@ -30,6 +30,7 @@ struct Job {
   Action action = Action::hash;
   Key key = 0;
   Seen file;
+  Seen twin;  // of a download: a local file with its digest, if one is known
   std::string node;
   std::string revision;
   std::string content;

@@ -33,6 +33,7 @@ struct Attributes {
 struct Identity {
   std::uint64_t inode = 0;
   std::int64_t birth_ns = 0;
+  std::string text() const { return std::to_string(inode) + " " + std::to_string(birth_ns); }
   bool operator==(const Identity&) const = default;
 };
 

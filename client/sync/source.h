@@ -3,8 +3,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/bytes.h"
 #include "common/result.h"
@@ -14,6 +16,9 @@ namespace gabion::sync {
 // Where the server has no digest, a text with this prefix stands in for it until the bytes are hashed.
 inline constexpr std::string_view kStandInPrefix = "content:";
 inline bool is_stand_in(std::string_view digest) { return digest.starts_with(kStandInPrefix); }
+
+// Files up to this size are downloaded in batches.
+inline constexpr std::uint64_t kBatchDownloadBytesMax = 16 * KiB;
 
 struct Source {
   std::string node;
@@ -38,6 +43,15 @@ class Fetcher {
   virtual ~Fetcher() = default;
   // Blocks; thread-safe. Errc::not_found only if the server says that it does not have the content.
   virtual Result<> fetch(const Source& source, Range range, const Receiver& receive) = 0;
+
+  struct SmallFile {
+    std::string path;  // in the synced folder
+    std::string digest;
+  };
+  // A shortcut for up to 200 files. The content of each is absent unless the server has it at that path.
+  virtual std::vector<std::optional<std::string>> fetch_together(const std::vector<SmallFile>& files) {
+    return std::vector<std::optional<std::string>>(files.size());
+  }
 };
 
 }  // namespace gabion::sync

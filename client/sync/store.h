@@ -49,6 +49,8 @@ class Store {
   virtual ItemPtr with_id(const std::string& id) = 0;
   virtual ItemPtr at(Side side, const Place& place) = 0;
   virtual std::vector<ItemPtr> with_inode(std::uint64_t inode) = 0;
+  // Some local file with this digest. It only saves a download, so a store may know none.
+  virtual ItemPtr with_digest(const std::string& /*digest*/) { return nullptr; }
   // In the order of their names' bytes, until `visit` returns false. `visit` may read but not write.
   virtual void for_children(Side side, Key parent, const std::function<bool(const ItemPtr&)>& visit) = 0;
   // The first `limit` items after a key, of one queue or of all items.

@@ -13,12 +13,12 @@ import time
 
 from disk_tenant import Tenant, allow, succeeds
 from meddler import Meddler
-from outcome import at_end, can_mount, check, check_equal, run_test, wait_until
+from outcome import check, check_equal, run_test, wait_until
 from relay import Relay
 from server import Server
 from shifted import DAY, shifted_environment
 from sync_client import SECONDS, check_same_tree, read_tree, run_scenes
-from sync_mount import MIB, Mounted, check_fails, mounted, need_mounts, unmount
+from sync_mount import MIB, Mounted, check_fails, mounted, need_mounts, unmount, with_small_drive
 
 LARGE = os.urandom(12 * MIB)
 
@@ -115,12 +115,8 @@ def server_put_back(scene):
 
 
 def full_drive(scene):
-    laptop = Mounted(scene.directory / "laptop")
-    laptop.state.mkdir(parents=True)
-    if not can_mount(laptop.state):
+    if not (laptop := with_small_drive(scene, 118)):
         return
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=118m,mode=700", "gabion", laptop.state], check=True)
-    at_end.append(lambda: subprocess.run(["umount", "--lazy", laptop.state], check=False))
     succeeds(scene.disk.s3.put(scene.disk.name, "film", LARGE))
     laptop.add(scene.url, scene.tenant.root, "--on-demand")
     laptop.mount().sync()
@@ -185,11 +181,22 @@ def rights_change(scene):
     laptop = mounted(scene, url=f"{scene.server.endpoint}/{share}", key=api.s3.credentials)
     check_equal((sorted(os.listdir(laptop.folder)), laptop.read("a")), (["a", "b", "denied"], b"a"), "the share")
     check_fails(lambda: laptop.read("denied"), "EACCES", "reading under a Deny")
-    laptop.write({"a": b"a reader's edit"})
+    for change in (lambda: laptop.write({"a": b"edit"}), lambda: laptop.write({"new": b"new"}), (laptop.folder / "a").unlink,
+                   lambda: (laptop.folder / "a").rename(laptop.folder / "c"), (laptop.folder / "dir").mkdir):
+        check_fails(change, "EROFS", "a reader's change")
+    disk.share("editor", user="member", path="top")
+    laptop.sync()
+    laptop.run("pause")
+    laptop.write({"a": b"a former editor's edit"})
+    disk.share("reader", user="member", path="top")
+    laptop.run("resume")
     laptop.wait_file("a", b"a")
+    check("arn:" not in laptop.sync(code=(0, 1)), "a reader is shown ARNs")
     laptop.says("Kept 1 file", "free", laptop.folder, code=1)
+    next(laptop.folder.glob("a (conflict*")).unlink()
     disk.must("DELETE", "members", user="member", path="top")
     check(subprocess.run(["cat", laptop.folder / "b"], capture_output=True, check=False).returncode != 0, "a former member reads")
+    check("shared with you" in laptop.sync(code=(3, 9)), "the end of the share is not named")
 
 
 def wrong_clock(scene):

@@ -57,7 +57,7 @@ def instant_and_delta_uploads(scene):
 def transfers_resume_after_a_kill(scene):
     relay = Relay(scene.server.port)
     laptop, desktop = scene.computer("laptop", relay.endpoint), scene.computer("desktop", relay.endpoint)
-    data = os.urandom(96 * MIB)  # an upload resumes in parts of 64 MiB
+    data = os.urandom(96 * MIB)
     laptop.write({"video.mp4": data})
     for computer in (laptop, desktop):
         relay.reset(stall_after=68 * MIB)

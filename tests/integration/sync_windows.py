@@ -21,7 +21,7 @@ from sync_client import SECONDS, Scene, check_same_tree, paths_in, read_tree, ru
 from wine import SHARE_NOTHING, SHARE_READING, WindowsComputer, Wine
 
 BEYOND_WINE = {"Junctions are not followed", "A folder with an open file waits to be moved",
-               "Changes in older subfolders are noticed"}
+               "Changes in older subfolders are noticed", "Downloads get the Mark of the Web"}
 INTERNET_SETTINGS = r"HKCU\Software\Microsoft\Windows\CurrentVersion\Internet Settings"
 
 
@@ -50,7 +50,7 @@ def selftest(scene):
     windows.write({"mine": b"untouched"})
     output = windows.run("selftest", windows.folder, code=1)
     not_passed = set(re.findall(r"^(?:FAILED|skipped) +([^:]*):", output, re.MULTILINE))
-    check(not_passed <= BEYOND_WINE and f"{16 - len(not_passed)} passed" in output, output)
+    check(not_passed <= BEYOND_WINE and f"{17 - len(not_passed)} passed" in output, output)
     check_same_tree(windows.tree(), {"mine": b"untouched"}, "after the selftest")
     windows.says("does not exist", "selftest", windows.home / "missing", code=1)
 

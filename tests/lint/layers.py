@@ -53,9 +53,10 @@ LAYERS = {
     "client/sync/remote/windows": [],
     "client/sync/mount": BASE + ["client/sync", "client/sync/engine/status.h"]
                          + [f"client/sync/{part}" for part in ("state", "platform", "platform/linux", "remote")],
-    "client/sync/app": BASE + ["client/sync", "client/sync/mount/on_demand.h"]
+    "client/sync/app": BASE + ["client/sync", "client/sync/mount/on_demand.h", "client/sync/mount/conversion.h"]
                        + [f"client/sync/{part}" for part in ("engine", "state", "platform", "remote")],
-    "client/sync/app/commands": BASE + ["client/sync"] + [f"client/sync/{part}" for part in ("app", "platform", "remote", "selftest")],
+    "client/sync/app/commands": BASE + ["client/sync", "client/sync/mount/conversion.h", "client/sync/state/database.h"]
+                                + [f"client/sync/{part}" for part in ("app", "platform", "remote", "selftest")],
     "client/sync/tray": BASE,
     "client/sync/tray/windows": BASE + [f"client/sync/{part}" for part in ("tray", "platform", "platform/windows")],
     "chunkserver": RPC + ["common/rocks"],

@@ -5,7 +5,7 @@ import os
 import subprocess
 from pathlib import Path
 
-from outcome import Failed, at_end, check_equal, need, skip, wait_until
+from outcome import Failed, at_end, can_mount, check_equal, need, skip, wait_until
 from sync_client import SECONDS, Computer
 
 MIB = 1 << 20
@@ -65,6 +65,18 @@ class Mounted(Computer):
     def volume(self):
         (catalog,) = Path(self.state).rglob("tree.db")
         return catalog.parent
+
+
+def with_small_drive(scene, mib):
+    """A computer without a folder, whose state has a drive of its own. None if that cannot be mounted here."""
+    computer = Mounted(scene.directory / "laptop")
+    scene.computers.append(computer)
+    computer.state.mkdir(parents=True)
+    if not can_mount(computer.state):
+        return None
+    subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={mib}m,mode=700", "gabion", computer.state], check=True)
+    at_end.append(lambda: subprocess.run(["umount", "--lazy", computer.state], check=False))
+    return computer
 
 
 def mounted(scene, *options, name="laptop", url=None, key=None):

@@ -32,7 +32,7 @@ std::optional<json::object> parse_message(std::string_view text) {
 Result<Request> parse_request(std::string_view text) {
   json::object message = parse_message(text).value_or(json::object());
   const json::value command = message["command"], folder = message["folder"], path = message["path"];
-  if (!command.is_int64() || command.get_int64() < 0 || command.get_int64() > static_cast<int>(Request::Command::free) ||
+  if (!command.is_int64() || command.get_int64() < 0 || command.get_int64() > static_cast<int>(Request::Command::cursor) ||
       !folder.is_string() || !path.is_string()) {
     return Error(Errc::invalid, "The daemon does not understand the request. Restart it.");
   }

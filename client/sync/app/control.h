@@ -27,6 +27,7 @@ struct Request {
     pin,
     unpin,
     free,
+    cursor,  // of the feed of `folder`, which only its own disk accepts
   };
   Command command = Command::status;
   std::string folder{};  // its id

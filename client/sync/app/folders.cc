@@ -132,6 +132,7 @@ void Folders::answer(const Request& request, Reply reply) {
   }
   const auto worker = std::ranges::find(workers_, request.folder, [](const auto& each) { return each->folder().id; });
   if (worker == workers_.end()) return reply(Error(Errc::not_found, "The daemon does not know the folder. Restart it."));
+  if (request.command == Request::Command::cursor) return reply(json::object{{"cursor", (*worker)->report().cursor}});
   (*worker)->post([request](Engine& engine, mount::OnDemand* on_demand) { return act_on_folder(request, engine, on_demand); },
                   std::move(reply));
 }

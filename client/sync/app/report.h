@@ -24,6 +24,7 @@ struct LastRun {
 struct Report {
   Status status;
   std::vector<Event> recent;
+  std::string cursor;  // of the feed
   std::size_t polled_folders = 0;
   bool lost_database = false;       // in this run
   std::optional<LastRun> last_run;  // while the folder is not being synced

@@ -11,6 +11,7 @@
 
 #include "client/sync/app/typed.h"
 #include "client/sync/file_path.h"
+#include "client/sync/mount/conversion.h"
 #include "client/sync/names.h"
 #include "client/sync/platform/local_files.h"
 #include "client/sync/platform/system.h"
@@ -194,19 +195,30 @@ Result<> Worker::open() {
   opened->engine.emplace(Ports{store, *opened->files, session.feed(), jobs, opened->filter, surroundings_.clock}, engine);
   awaits_first_rest_ = true;
   const std::lock_guard lock(mutex_);
+  report_.cursor = opened->store->setting("cursor");
   open_ = std::move(opened);
   return {};
 }
 
 Result<> Worker::open_on_demand() {
   if constexpr (!kIsWindows) {
+    if (!folder_.is_on_demand()) on_demand_.reset();
+    if (!on_demand_) {
+      const mount::Conversion conversion{surroundings_.profile.directory_of(folder_),
+                                         folder_.path,
+                                         folder_.id,
+                                         folder_.disk,
+                                         server_,
+                                         [this] { return is_stopping(); }};
+      TRY_OK(mount::convert(conversion, folder_.is_on_demand()));
+    }
     if (folder_.is_on_demand() && !on_demand_) {
       const mount::OnDemand::Options options{surroundings_.profile.directory_of(folder_),
                                              surroundings_.mounts ? folder_.path : "", folder_.disk, folder_.cache_bytes};
       TRY(on_demand_, mount::open_on_demand(options, surroundings_.traffic, surroundings_.clock, surroundings_.rng));
     }
   }
-  if (on_demand_) on_demand_->configure(server_, folder_.cache_bytes, is_active_);
+  if (on_demand_) on_demand_->configure(server_, folder_.subfolder, folder_.cache_bytes, is_active_);
   return {};
 }
 
@@ -215,7 +227,7 @@ Phase Worker::phase() const { return on_demand_ ? on_demand_->amend(open_->engin
 std::uint64_t Worker::generation() const { return open_->engine->generation() + (on_demand_ ? on_demand_->generation() : 0); }
 
 void Worker::close() {
-  if (on_demand_) on_demand_->set_connected(false);
+  if (on_demand_) on_demand_->set_engine_phase(Phase::stopped);
   std::unique_ptr<OpenFolder> closing;  // is destroyed after the lock is released
   const std::lock_guard lock(mutex_);
   closing = std::move(open_);
@@ -238,7 +250,10 @@ Result<> Worker::serve() {
       }
     }
     if (is_stopping()) break;  // the step may have failed for no other reason
-    if (on_demand_) on_demand_->set_connected(readiness && is_active_ && (phase() == Phase::idle || phase() == Phase::syncing));
+    const remote::ServerFacts::Known facts = open_->session->server_facts();
+    open_->files->set_server_time(facts.time);
+    if (on_demand_) on_demand_->set_engine_phase(readiness && is_active_ ? open_->engine->phase() : Phase::stopped);
+    if (on_demand_ && facts.is_read_only) on_demand_->set_read_only(*facts.is_read_only);
     limit = std::min(limit, publish_if_due(readiness));
     const FolderWait folder = open_->files->tend();
     waker_.wait(std::min(limit, folder.limit), {folder.descriptor, kNoHandle});
@@ -333,6 +348,7 @@ void Worker::publish(const Result<>& readiness) {
   published_at_ = surroundings_.clock.now();
   const std::lock_guard lock(mutex_);
   report_.status = std::move(status);
+  report_.cursor = open_->store->setting("cursor");
   report_.usage = std::move(usage);
   report_.recent = std::move(recent);
   report_.polled_folders = open_->files->polled_folders();

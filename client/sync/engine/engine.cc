@@ -56,7 +56,7 @@ struct Engine::Parts {
     const Result<Identity> marker = ports.files.check_root();
     if (!marker && planted(Bug::sync_no_root_check)) return {};
     if (!marker) return marker.error();
-    std::string identity = fmt::format("{} {}", marker->inode, marker->birth_ns);
+    std::string identity = marker->text();
     if (identity == root) return {};
     scanner.remember_withheld();
     // A copy of the folder may be older than the merge base. What it lacks was not deleted, and what differs was not edited.

@@ -67,6 +67,7 @@ void Executor::prepare_job(const Op& op) {
     job.mtime_ns = remote.attributes.mtime_ns;
     if (op.type == Op::Type::compare) job.compared_digest = (op.other ? op.other : op.item)->local->digest;
     job.path = tree_.disk_path(*op.item);
+    if (const ItemPtr twin = ports_.store.with_digest(remote.digest)) job.twin = tree_.seen(twin).value_or(Seen());
     if (const auto base = tree_.seen(op.item)) {
       job.file = *base;
       job.replaced_digest = op.item->local->digest;

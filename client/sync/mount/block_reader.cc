@@ -40,13 +40,14 @@ Result<> BlockReader::read(std::uint64_t offset, MutableBytes out, const Waiter*
   return {};
 }
 
-Result<> BlockReader::complete(const Waiter& waiter) {
+Result<> BlockReader::complete(const Waiter& waiter, BlockSums& sums) {
   std::vector<std::byte> buffer;
   for (std::uint64_t block = 0; block < file_.count(); ++block) {
     if (waiter.is_cancelled()) return read_cancelled();
     buffer.resize(file_.length_of(block));
     Lock lock(mutex_);
     TRY_OK(obtain(lock, block, buffer, &waiter, true));
+    sums.add(block * kBlockBytes, buffer);
   }
   return {};
 }

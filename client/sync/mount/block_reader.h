@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "client/sync/mount/block_file.h"
+#include "client/sync/mount/block_sums.h"
 #include "client/sync/source.h"
 
 namespace gabion::sync::mount {
@@ -38,7 +38,7 @@ class BlockReader : public std::enable_shared_from_this<BlockReader> {
   // The range is inside the file.
   Result<> read(std::uint64_t offset, MutableBytes out, const Waiter* waiter);
   // Returns when the file has every block.
-  Result<> complete(const Waiter& waiter);
+  Result<> complete(const Waiter& waiter, BlockSums& sums);
   // The file is not touched afterwards, and calls fail with Errc::cancelled. Returns whether its blocks are worth keeping.
   bool retire();
 

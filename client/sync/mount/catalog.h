@@ -26,9 +26,11 @@ inline constexpr Inode kUnlinked = 0, kSuperseded = -1;
 
 // What the engine knows of a file's bytes. The values are stored.
 enum class Backing : std::uint8_t {
-  server,    // a live file there has them
-  unknown,   // so they are not evicted
-  stranded,  // the user has moved the file to an ignored path, and the server's file will go
+  server,      // a live file there has them
+  unknown,     // so they are not evicted
+  stranded,    // the user has moved the file to an ignored path, and the server's file will go
+  rewriting,   // a program has emptied the file, and has not closed it yet
+  incomplete,  // its save has failed, so it is not uploaded
 };
 
 // The values are stored.
@@ -61,6 +63,7 @@ struct Row {
   bool is_folder() const { return S_ISDIR(mode); }
   bool has_name() const { return parent > kUnlinked; }
   bool has_source() const { return !source.digest.empty(); }
+  bool is_half_saved() const { return backing == Backing::rewriting || backing == Backing::incomplete; }
   void set_source(Source given);
   Shelf shelf() const;
   bool operator==(const Row&) const = default;

@@ -4,10 +4,12 @@
 
 #include <cerrno>
 #include <filesystem>
+#include <tuple>
 
 #include "client/sync/mount/confirmation.h"
 #include "client/sync/mount/fuse_mount.h"
 #include "client/sync/mount/on_demand.h"
+#include "client/sync/mount/plain_files.h"
 #include "client/sync/names.h"
 #include "client/sync/platform/system.h"
 #include "client/sync/remote/content_fetcher.h"
@@ -18,19 +20,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// std::filesystem::copy_file reports a full drive as an I/O error.
-Result<> copy_bytes(const fs::path& from, const FileHandle& target, std::uint64_t size) {
-  const FileHandle source(::open(from.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!source) return file_error(errno, "open the file");
-  std::vector<std::byte> buffer;
-  for (std::uint64_t offset = 0; offset < size; offset += buffer.size()) {
-    buffer.resize(std::min<std::uint64_t>(MiB, size - offset));
-    TRY_OK(read_exactly(source.get(), offset, buffer));
-    TRY_OK(write_exactly(target.get(), offset, buffer));
-  }
-  return {};
-}
-
 class Exporter {
  public:
   Exporter(Volume& volume, fs::path top) : volume_(volume), catalog_(volume.catalog()), top_(std::move(top)) {}
@@ -38,15 +27,22 @@ class Exporter {
   Result<> run(Exported& out) {
     const std::optional<Row> root = catalog_.get(kRootInode);
     if (!root) return catalog_.state();
+    const auto is_kept = [&](const std::optional<Row>& row) {
+      if (!row || row->is_folder()) return false;
+      return !out.confirmation || !row->has_source() || row->backing != Backing::server || row->shelf() == Shelf::pinned;
+    };
+    // The cache may have all blocks of a placeholder. A damaged file gets a new row, which is kept too.
+    for (const Inode inode : catalog_.subtree(*root)) {
+      const std::optional<Row> row = catalog_.get(inode);
+      if (is_kept(row) && (row->is_local || row->block_bytes != 0)) std::ignore = make_whole(volume_, lock_, *row, {});
+    }
     std::string missing;
     for (const Inode inode : catalog_.subtree(*root)) {
       const std::optional<Row> row = catalog_.get(inode);
-      if (!row || row->is_folder()) continue;
-      const bool is_on_server = out.confirmation && row->has_source() && row->backing == Backing::server;
-      if (is_on_server && row->shelf() != Shelf::pinned) continue;
-      TRY(const bool is_whole, complete(*row));
-      if (is_whole) {
+      if (!is_kept(row)) continue;
+      if (row->is_local) {
         TRY_OK(link_or_copy(*row));
+        out.unsent += row->has_source() ? 0 : 1;
       } else {
         ++out.missing;
         missing += catalog_.path_of(*row) + "\n";
@@ -75,16 +71,6 @@ class Exporter {
   }
 
  private:
-  // The cache may have all blocks of a placeholder.
-  Result<bool> complete(const Row& row) {
-    if (row.is_local || row.block_bytes == 0) return row.is_local;
-    const Waiter waiter;
-    TRY_OK(volume_.acquire(row, Volume::Use::read));
-    const bool is_whole = volume_.make_local(lock_, row.inode, &waiter).has_value();
-    volume_.release(row.inode, Volume::Use::read);
-    return is_whole;
-  }
-
   Result<> make_folder(const fs::path& path) {
     folders_.insert(top_);
     for (fs::path above = path; folders_.insert(above).second;) above = above.parent_path();
@@ -98,6 +84,7 @@ class Exporter {
   Result<> link_or_copy(const Row& row) {
     const fs::path from = volume_.local_path(row.inode);
     fs::path to = top_ / catalog_.path_of(row);
+    if (row.is_half_saved()) to.replace_filename(labelled_name(row.name, false, "incomplete"));
     TRY_OK(make_folder(to.parent_path()));
     std::error_code ignored;
     for (int label = 2; path_exists(to) && !fs::equivalent(from, to, ignored); ++label) {
@@ -124,10 +111,7 @@ class Exporter {
     }
     for (const auto& [inode, path] : files_) {
       const std::optional<Row> row = catalog_.get(inode);
-      if (!row) continue;
-      const timespec times[] = {timespec_of(row->atime_ns), timespec_of(row->mtime_ns)};
-      ::utimensat(AT_FDCWD, path.c_str(), times, 0);
-      ::chmod(path.c_str(), row->mode & ACCESSPERMS);
+      if (row) copy_attributes(*row, path);
     }
   }
 
@@ -147,9 +131,7 @@ Result<Exported> export_local_files(const OnDemand::Options& options, const Resu
   SystemRng rng;
   remote::Traffic traffic(clock);
   remote::ContentFetcher offline("", traffic, clock);
-  const VolumeOptions keeping{.directory = options.directory, .cache_bytes = UINT64_MAX, .spare_bytes = 0, .may_evict = false};
-  ::unlink((options.directory + "/ballast").c_str());  // the drive may be full
-  TRY(const auto volume, Volume::open(keeping, {offline, [](const auto& task) { task(); }, clock, rng}));
+  TRY(const auto volume, open_unmounted(options.directory, offline, clock, rng));
   const auto store = open_database(options.directory + "/state.db");
   Exported exported;
   exported.confirmation = store ? confirm_disk(server, options.disk, **store, clock) : Result<>(store.error());

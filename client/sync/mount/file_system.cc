@@ -63,12 +63,33 @@ Answer<std::vector<FileSystem::Listed>> FileSystem::list(Inode folder) {
   return entries;
 }
 
+// The first name of its path.
+std::string FileSystem::top_name(const Name& name) {
+  std::string top = name.name;
+  for (auto above = catalog_.get(name.parent); above && above->inode != kRootInode; above = catalog_.get(above->parent)) {
+    top = std::move(above->name);
+  }
+  return top;
+}
+
+Answer<> FileSystem::check_writable(const Name& name) {
+  if (volume_.is_read_only() && top_name(name) != kPrivateFolder) return Errno(EROFS);
+  return {};
+}
+
+// A file manager that cannot use a trash of its own deletes instead, and the disk's trash then has the file.
+Answer<> FileSystem::check_new_name(const Name& name) {
+  if (const std::string top = top_name(name); top == ".Trash" || top.starts_with(".Trash-")) return Errno(EPERM);
+  return check_writable(name);
+}
+
 Answer<Row> FileSystem::create(const Name& name, std::uint32_t mode, Use use) {
   const Volume::Lock lock = volume_.lock();
   TRY(const std::optional<Row> taken, occupant(name));
   // The kernel has just found the name free. Without O_EXCL it must open the other file.
   if (taken) return Errno(S_ISDIR(mode) ? EEXIST : ESTALE);
-  TRY_OK(volume_.make_room(0));
+  TRY_OK(check_new_name(name));
+  TRY_OK(volume_.make_room_for_entry());
   Row row = volume_.new_row(mode);
   if (!row.is_folder()) {
     TRY_OK(volume_.adopt(row));
@@ -91,6 +112,7 @@ Answer<> FileSystem::remove(const Name& name, Kind kind) {
   TRY(const std::optional<Row> row, occupant(name));
   if (!row) return Errno(ENOENT);
   TRY_OK(check_removable(*row, kind));
+  if (row->has_source()) TRY_OK(check_writable(name));  // a reader may still delete what only this computer has
   volume_.unlink(*row, kUnlinked);
   TRY_OK(catalog_.commit());
   return {};
@@ -103,6 +125,8 @@ Answer<> FileSystem::rename(const Name& from, const Name& to, bool may_replace) 
   if (!row) return Errno(ENOENT);
   if (replaced && !may_replace) return Errno(EEXIST);
   if (replaced && replaced->inode == row->inode) return {};
+  TRY_OK(check_writable(from));
+  TRY_OK(check_new_name(to));
   if (row->is_folder() && catalog_.is_within(to.parent, row->inode)) return Errno(EINVAL);
   if (replaced) {
     TRY_OK(check_removable(*replaced, row->is_folder() ? Kind::folder : Kind::file));
@@ -118,6 +142,7 @@ Answer<> FileSystem::rename(const Name& from, const Name& to, bool may_replace) 
 Answer<Row> FileSystem::change(Inode inode, const Change& change, const Waiter* waiter) {
   Volume::Lock lock = volume_.lock();
   TRY(Row row, current(inode));
+  TRY_OK(check_writable({row.parent, row.name}));
   if (change.size) {
     if (row.is_folder()) return Errno(EISDIR);
     TRY_OK(volume_.acquire(row, Use::write));
@@ -139,8 +164,14 @@ Answer<Row> FileSystem::change(Inode inode, const Change& change, const Waiter* 
 Answer<> FileSystem::open(Inode inode, Use use) {
   const Volume::Lock lock = volume_.lock();
   TRY(const Row row, current(inode));
+  if (use == Use::write) TRY_OK(check_writable({row.parent, row.name}));
   TRY_OK(volume_.acquire(row, use));
   return {};
+}
+
+void FileSystem::flush(Inode inode) {
+  const Volume::Lock lock = volume_.lock();
+  volume_.end_rewrite(inode);
 }
 
 void FileSystem::close(Inode inode, Use use) {
@@ -163,6 +194,7 @@ Answer<> FileSystem::write(Inode inode, std::uint64_t offset, ByteView bytes, co
 Answer<> FileSystem::sync(Inode inode) {
   Volume::Lock lock = volume_.lock();
   if (volume_.is_open(inode)) TRY_OK(volume_.sync(lock, inode));
+  volume_.end_rewrite(inode);
   TRY_OK(volume_.flush());
   return {};
 }

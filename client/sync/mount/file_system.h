@@ -49,6 +49,8 @@ class FileSystem {
   Answer<Row> change(Inode inode, const Change& change, const Waiter* waiter);
 
   Answer<> open(Inode inode, Use use);
+  // A program has closed one of its descriptors for writing.
+  void flush(Inode inode);
   void close(Inode inode, Use use);
   Answer<std::size_t> read(Inode inode, std::uint64_t offset, MutableBytes out, const Waiter* waiter);
   Answer<> write(Inode inode, std::uint64_t offset, ByteView bytes, const Waiter* waiter);
@@ -58,6 +60,9 @@ class FileSystem {
  private:
   Answer<Row> current(Inode inode);
   Answer<std::optional<Row>> occupant(const Name& name);
+  std::string top_name(const Name& name);
+  Answer<> check_writable(const Name& name);
+  Answer<> check_new_name(const Name& name);
   Answer<> check_removable(const Row& row, Kind kind);
 
   Volume& volume_;

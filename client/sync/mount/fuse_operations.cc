@@ -133,7 +133,14 @@ void on_open(fuse_req_t request, fuse_ino_t inode, fuse_file_info* file) {
   FileSystem& files = files_of(request);
   if (const Answer<> opened = files.open(inode_of(inode), use_of(file)); !opened) return reply_status(request, opened);
   file->keep_cache = 1;
+  file->noflush = use_of(file) == Volume::Use::read ? 1 : 0;
   if (libfuse().fuse_reply_open(request, file) != 0) files.close(inode_of(inode), use_of(file));
+}
+
+// Unlike a release, it arrives before close() returns.
+void on_flush(fuse_req_t request, fuse_ino_t inode, fuse_file_info*) {
+  files_of(request).flush(inode_of(inode));
+  reply_errno(request, 0);
 }
 
 void on_release(fuse_req_t request, fuse_ino_t inode, fuse_file_info* file) {
@@ -233,6 +240,7 @@ fuse_lowlevel_ops fuse_operations() {
   table.rename = on_rename;
   table.create = on_create;
   table.open = on_open;
+  table.flush = on_flush;
   table.release = on_release;
   table.read = on_read;
   table.write = on_write;

@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "client/sync/mount/confirmation.h"
+#include "client/sync/mount/conversion_steps.h"
 #include "client/sync/mount/fuse_mount.h"
 #include "client/sync/mount/pin_fetcher.h"
 #include "client/sync/mount/placeholder_jobs.h"
@@ -17,7 +18,8 @@ namespace gabion::sync::mount {
 namespace {
 
 constexpr std::size_t kFetchThreadsMax = 32;
-constexpr std::size_t kPinThreads = 4;
+constexpr std::size_t kPinThreads = 12;
+constexpr const char* kReadOnlySetting = "mount_read_only";
 constexpr std::size_t kProgramsShown = 3;
 constexpr std::chrono::seconds kUpkeepInterval(1);
 
@@ -46,6 +48,7 @@ class OnDemandFolder final : public OnDemand {
     pins_.emplace(*volume_, kPinThreads);
     repeat([this](Volume::Lock& lock) { pins_->run_if_due(lock); });
     repeat([this, told = std::uint64_t{0}](Volume::Lock&) mutable {
+      fetcher_.watch_for_suspend();
       if (!volume_->clean_up() || std::exchange(told, version()) != version()) volume_->signal();
     });
     return {};
@@ -65,9 +68,10 @@ class OnDemandFolder final : public OnDemand {
     std::ignore = volume_->flush();  // the next start recovers
   }
 
-  void configure(const Result<remote::Server>& server, std::uint64_t cache_bytes, bool syncs) override {
+  void configure(const Result<remote::Server>& server, const std::string& subfolder, std::uint64_t cache_bytes,
+                 bool syncs) override {
     server_ = server;
-    fetcher_.set_server(server);
+    fetcher_.set_server(server, subfolder);
     const Volume::Lock lock = volume_->lock();
     volume_->set_cache_limit(cache_bytes);
     pins_->set_enabled(syncs);
@@ -76,7 +80,9 @@ class OnDemandFolder final : public OnDemand {
   }
 
   Result<Ports> attach(Store& store) override {
+    TRY_OK(check_volume_stays(store));
     store_ = &store;
+    set_read_only(!store.setting(kReadOnlySetting).empty());
     Ports ports;
     ports.store = make_tracking_store(store, *volume_);
     if (!mount_ && !options_.mount_point.empty()) {
@@ -90,9 +96,16 @@ class OnDemandFolder final : public OnDemand {
     return ports;
   }
 
-  void set_connected(bool is_connected) override {
+  void set_engine_phase(Phase phase) override {
     const Volume::Lock lock = volume_->lock();
-    volume_->allow_eviction(is_connected);
+    volume_->allow_eviction(phase == Phase::idle || phase == Phase::syncing);
+    volume_->set_engine_busy(phase == Phase::syncing);
+  }
+
+  void set_read_only(bool is_read_only) override {
+    const Volume::Lock lock = volume_->lock();
+    if (is_read_only != volume_->is_read_only()) store_->set(kReadOnlySetting, is_read_only ? "1" : "");
+    volume_->set_read_only(is_read_only);
   }
 
   Result<> check() override {

@@ -48,11 +48,14 @@ class OnDemand {
   virtual ~OnDemand() = default;
 
   // Unless it `syncs`, pinned files are fetched only as far as programs read them.
-  virtual void configure(const Result<remote::Server>& server, std::uint64_t cache_bytes, bool syncs) = 0;
+  virtual void configure(const Result<remote::Server>& server, const std::string& subfolder, std::uint64_t cache_bytes,
+                         bool syncs) = 0;
   // Mounts the folder unless it is mounted. `store` must outlive the result.
   virtual Result<Ports> attach(Store& store) = 0;
-  // Whether an engine is following the disk. Nothing is evicted otherwise, as the server may have lost it.
-  virtual void set_connected(bool is_connected) = 0;
+  // Nothing is evicted unless an engine is following the disk, as the server may have lost it.
+  virtual void set_engine_phase(Phase phase) = 0;
+  // Whether programs are refused changes. The attached store remembers it.
+  virtual void set_read_only(bool is_read_only) = 0;
   // After a failure, destroy it and open it again.
   virtual Result<> check() = 0;
 
@@ -84,6 +87,7 @@ Result<> check_fuse_device();
 
 struct Exported {
   std::uint64_t kept = 0;
+  std::uint64_t unsent = 0;   // of those
   std::uint64_t missing = 0;  // files that are not here, and that the server may lack
   std::string missing_list;   // the path of a file with their names
   Result<> confirmation;      // that the server has what is synced

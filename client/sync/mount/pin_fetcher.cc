@@ -2,12 +2,21 @@
 
 #include <thread>
 
+#include "client/sync/jobs.h"
+
 namespace gabion::sync::mount {
 namespace {
 
 constexpr Duration kPassInterval = std::chrono::seconds(15);
 constexpr Duration kPausePerFailure = std::chrono::milliseconds(2);  // so that many cost little while the server is away
 constexpr std::size_t kFailuresListed = 100;
+constexpr std::size_t kFilesTogether = 100;
+constexpr std::size_t kBulkThreadsMax = 4;  // for batches and large files
+
+bool fits_batch(const Row& row) {
+  return row.size <= kBatchDownloadBytesMax && row.block_bytes == 0 && row.backing == Backing::server &&
+         !is_stand_in(row.source.digest);
+}
 
 }  // namespace
 
@@ -37,17 +46,19 @@ void PinFetcher::fetch(Volume::Lock& lock, Inode inode, Problems& failures) {
   failures.first.push_back({catalog_.path_of(*row), "It is not on this computer yet. " + fetched.error().message});
 }
 
-void PinFetcher::run_if_due(Volume::Lock& lock) {
-  if (!is_enabled_ || catalog_.total(Shelf::wanted).items == 0 || (!is_behind() && volume_.clock().now() < repeat_at_)) return;
-  const std::uint64_t serving = requests();
-  Problems failures;
+void PinFetcher::distribute(Volume::Lock& lock, std::size_t threads, std::size_t together, bool (*chosen)(const Row&),
+                            const std::function<void(Volume::Lock&, const std::vector<Row>&)>& work) {
   std::vector<Row> page(1);
   std::size_t next = 1;
-  const auto work = [&] {
-    Volume::Lock held = volume_.lock();
-    while (is_enabled_ && !page.empty()) {
-      if (next < page.size()) {
-        fetch(held, page[next++].inode, failures);
+  const auto serve = [&] {
+    for (std::vector<Row> rows;;) {
+      Volume::Lock held = volume_.lock();
+      if (!is_enabled_ || (page.empty() && rows.empty())) return;
+      for (; next < page.size() && rows.size() < together; ++next) {
+        if (chosen(page[next])) rows.push_back(page[next]);
+      }
+      if (rows.size() == together || page.empty()) {
+        work(held, std::exchange(rows, {}));
       } else {
         page = catalog_.shelved(Shelf::wanted, page.back());
         next = 0;
@@ -56,11 +67,23 @@ void PinFetcher::run_if_due(Volume::Lock& lock) {
   };
   lock.unlock();
   {
-    std::vector<std::jthread> others(threads_ - 1);
-    for (std::jthread& thread : others) thread = std::jthread(work);
-    work();
+    std::vector<std::jthread> others(threads - 1);
+    for (std::jthread& thread : others) thread = std::jthread(serve);
+    serve();
   }
   lock.lock();
+}
+
+void PinFetcher::run_if_due(Volume::Lock& lock) {
+  if (!is_enabled_ || catalog_.total(Shelf::wanted).items == 0 || (!is_behind() && volume_.clock().now() < repeat_at_)) return;
+  const std::uint64_t serving = requests();
+  Problems failures;
+  const std::size_t bulk_threads = std::min(threads_, kBulkThreadsMax);
+  const auto fetch_batch = [&](Volume::Lock& held, const std::vector<Row>& rows) { volume_.make_local_together(held, rows); };
+  const auto fetch_one = [&](Volume::Lock& held, const std::vector<Row>& rows) { fetch(held, rows.front().inode, failures); };
+  distribute(lock, bulk_threads, kFilesTogether, fits_batch, fetch_batch);
+  distribute(lock, threads_, 1, [](const Row& row) { return row.size <= kSmallFileMax; }, fetch_one);
+  distribute(lock, bulk_threads, 1, [](const Row& row) { return row.size > kSmallFileMax; }, fetch_one);
   if (!is_enabled_ || !volume_.flush()) return;
   served_ = serving;
   failures_ = std::move(failures);

@@ -25,6 +25,9 @@ class PinFetcher {
   std::uint64_t requests() const { return catalog_.wishes() + retries_; }
   std::optional<Row> wanted(Inode inode);
   void fetch(Volume::Lock& lock, Inode inode, Problems& failures);
+  // Hands the wanted rows that are `chosen` to threads, up to `together` at a time.
+  void distribute(Volume::Lock& lock, std::size_t threads, std::size_t together, bool (*chosen)(const Row&),
+                  const std::function<void(Volume::Lock&, const std::vector<Row>&)>& work);
 
   Volume& volume_;
   Catalog& catalog_;

@@ -44,6 +44,9 @@ std::optional<Result<JobOutput>> PlaceholderJobs::answer(Job& job) {
   }
   if (job.action != Job::Action::hash && job.action != Job::Action::upload) return std::nullopt;
   TRY(const Row row, files_.find(job.file));
+  if (job.action == Job::Action::upload && row.backing == Backing::incomplete) {
+    return Error(Errc::invalid, "Its last save failed, so it is incomplete and is not uploaded. Save it again.");
+  }
   if (!row.has_source()) return std::nullopt;
   if (job.action == Job::Action::hash) return JobOutput{row.source.digest, {}};
   // Only a change of attributes can do without the real digest.

@@ -5,8 +5,6 @@
 namespace gabion::sync::mount {
 namespace {
 
-constexpr const char* kFlushesSetting = "volume_flushes";
-
 bool is_local_file(const ItemPtr& item) { return item && item->kind == Kind::file && item->local; }
 
 // The engine forgets a stand-in when it lists the disk again.
@@ -17,8 +15,7 @@ bool is_same_content(const Source& source, const Remote& remote) {
 class TrackingStore final : public Store {
  public:
   TrackingStore(Store& store, Volume& volume) : store_(store), volume_(volume), catalog_(volume.catalog()) {
-    const Volume::Lock lock = volume_.lock();
-    volume_.require_flushes(static_cast<std::int64_t>(parse_u64(store_.setting(kFlushesSetting)).value_or(0)));
+    check_catalog_age(store, volume);
   }
 
   void put(ItemPtr item) override {
@@ -98,7 +95,7 @@ class TrackingStore final : public Store {
     const Volume::Lock lock = volume_.lock();
     std::optional<Row> row = row_of(item);
     if (!row) return;
-    row->backing = Backing::unknown;
+    if (!row->is_half_saved()) row->backing = Backing::unknown;
     if (item.remote) {
       const Remote& remote = *item.remote;
       const Source source{item.id, remote.content, remote.locator, remote.place.name, remote.digest};
@@ -122,6 +119,11 @@ class TrackingStore final : public Store {
 
 std::unique_ptr<Store> make_tracking_store(Store& store, Volume& volume) {
   return std::make_unique<TrackingStore>(store, volume);
+}
+
+void check_catalog_age(Store& store, Volume& volume) {
+  const Volume::Lock lock = volume.lock();
+  volume.require_flushes(static_cast<std::int64_t>(parse_u64(store.setting(kFlushesSetting)).value_or(0)));
 }
 
 }  // namespace gabion::sync::mount

@@ -6,6 +6,10 @@
 
 namespace gabion::sync::mount {
 
+inline constexpr const char* kFlushesSetting = "volume_flushes";
+
+// See Volume::require_flushes().
+void check_catalog_age(Store& store, Volume& volume);
 // Both must outlive the result.
 std::unique_ptr<Store> make_tracking_store(Store& store, Volume& volume);
 

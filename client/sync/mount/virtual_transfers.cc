@@ -17,7 +17,8 @@ constexpr std::uint32_t kDownloadMode = S_IFREG | 0644;
 // Owns one acquisition of its file.
 class VirtualFiles::Reader final : public FileReader {
  public:
-  Reader(VirtualFiles& files, const Row& row) : files_(files), inode_(row.inode), ctime_ns_(row.ctime_ns) {}
+  Reader(VirtualFiles& files, const Row& row)
+      : files_(files), inode_(row.inode), ctime_ns_(row.ctime_ns), is_unsent_(!row.has_source()) {}
   ~Reader() override {
     const Volume::Lock lock = files_.volume_.lock();
     files_.volume_.release(inode_, Volume::Use::read);
@@ -30,6 +31,8 @@ class VirtualFiles::Reader final : public FileReader {
     if (!count && count.error().code == Errc::not_found) files_.lost_.insert(inode_);
     if (!count) return count.error();
     if (*count != out.size()) return changed_meanwhile();
+    lock.unlock();
+    if (is_unsent_) sums_.add(offset, out);
     return {};
   }
 
@@ -37,6 +40,8 @@ class VirtualFiles::Reader final : public FileReader {
     const Volume::Lock lock = files_.volume_.lock();
     const std::optional<Row> row = files_.catalog_.get(inode_);
     if (!row || row->ctime_ns != ctime_ns_) return changed_meanwhile();
+    if (is_unsent_ && !std::exchange(is_checked_, true))
+      files_.volume_.keep_sums(*row, sums_);  // those of the bytes that were hashed
     return {};
   }
 
@@ -44,6 +49,9 @@ class VirtualFiles::Reader final : public FileReader {
   VirtualFiles& files_;
   const Inode inode_;
   const std::int64_t ctime_ns_;
+  const bool is_unsent_;
+  bool is_checked_ = false;
+  BlockSums sums_;
 };
 
 class VirtualFiles::Writer final : public StagedWriter {
@@ -58,6 +66,7 @@ class VirtualFiles::Writer final : public StagedWriter {
 
   Result<> append(ByteView bytes) override {
     TRY_OK(write_exactly(file_.get(), size_, bytes));
+    sums_.add(size_, bytes);
     size_ += bytes.size();
     return {};
   }
@@ -77,6 +86,7 @@ class VirtualFiles::Writer final : public StagedWriter {
     const Volume::Lock lock = files_.volume_.lock();
     Row& row = files_.staged_[name_] = files_.volume_.new_row(kDownloadMode);
     row.size = size_;
+    files_.volume_.keep_sums(row, sums_);
     return Staged{name_, files_.volume_.stamp_of(row).identity};
   }
 
@@ -85,6 +95,7 @@ class VirtualFiles::Writer final : public StagedWriter {
   const std::string name_;
   const FileHandle file_;
   std::uint64_t size_;
+  BlockSums sums_;
 };
 
 Result<std::unique_ptr<FileReader>> VirtualFiles::open(const Seen& file) {
@@ -92,6 +103,7 @@ Result<std::unique_ptr<FileReader>> VirtualFiles::open(const Seen& file) {
   Volume::Lock lock = volume_.lock();
   TRY(const Row row, find(file));
   const auto exists = [&](const std::string& path) { return catalog_.resolve(path).has_value(); };
+  if (volume_.awaits_room(row.inode)) return being_written();
   if (volume_.has_writer(row.inode)) TRY_OK(open_files_.admit_written(file, exists));
   TRY_OK(volume_.acquire(row, Volume::Use::read));
   reader = std::make_unique<Reader>(*this, row);

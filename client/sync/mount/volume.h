@@ -76,10 +76,10 @@ class Volume {
   bool is_open(Inode inode) const { return open_.contains(inode); }
   bool has_writer(Inode inode) const;
   Result<std::size_t> read(Lock& lock, Inode inode, std::uint64_t offset, MutableBytes out, const Waiter* waiter);
-  Result<> write(Lock& lock, Inode inode, std::uint64_t offset, ByteView bytes, const Waiter* waiter);
-  Result<> resize(Lock& lock, Inode inode, std::uint64_t size, const Waiter* waiter);
   Result<> sync(Lock& lock, Inode inode);
   Result<> make_local(Lock& lock, Inode inode, const Waiter* waiter);
+  // Makes small placeholders local with one request and one sync, as far as that works. They need not be open.
+  void make_local_together(Lock& lock, const std::vector<Row>& rows);
   // These do not save the row. The first makes it local with the file at `from`, or an empty one.
   Result<> adopt(Row& row, const std::string& from = {});
   Result<> seal(Row& row, Source source);
@@ -87,8 +87,22 @@ class Volume {
   Result<> unseal_if_stranded(Inode inode);
   const std::map<std::string, std::uint64_t>& fetched_by_program() const { return fetched_; }
 
+  // volume_saving.cc: changes of the bytes, and saves that fail. On a full drive, a write waits for uploads that make room.
+  Result<> write(Lock& lock, Inode inode, std::uint64_t offset, ByteView bytes, const Waiter* waiter);
+  Result<> resize(Lock& lock, Inode inode, std::uint64_t size, const Waiter* waiter);
+  // A program has closed or synced the file.
+  void end_rewrite(Inode inode);
+  bool awaits_room(Inode inode) const { return is_open(inode) && open_.at(inode).writes_waiting > 0; }
+  void set_engine_busy(bool is_busy);
+  void set_read_only(bool is_read_only) { is_read_only_ = is_read_only; }
+  bool is_read_only() const { return is_read_only_; }
+
   // volume_damage.cc. Makes it a placeholder if it has a source, and its local file was deleted or resized from outside.
   Result<> check_presence(Row& row);
+  // Reads all of an open local file that has a source. If it is damaged, it becomes a placeholder.
+  Result<> verify(Lock& lock, Inode inode, const Waiter* waiter);
+  // Those of the bytes that the row has now, or is about to get.
+  void keep_sums(const Row& row, const BlockSums& sums) const;
 
   // volume_space.cc
   // Without a server that confirms the disk, the cache may have the last copy of a file.
@@ -96,6 +110,8 @@ class Volume {
   void set_cache_limit(std::uint64_t bytes) { options_.cache_bytes = bytes; }
   // Evicts until the drive has room for these bytes. Errc::exhausted.
   Result<> make_room(std::uint64_t bytes);
+  // For an empty file or a folder, which may use some of the spare bytes.
+  Result<> make_room_for_entry();
   // Evicts what may be evicted at and below the row, and returns what stays. The caller has asked the server.
   Result<QueueSize> evict_below(const Row& top);
   // Commits, deletes what has neither a name nor a reader, and enforces the limits. Call it every second.
@@ -105,7 +121,11 @@ class Volume {
   struct OpenFile {
     int handles = 0;
     int writers = 0;
-    bool is_verified = false;
+    int writes_waiting = 0;
+    int verdicts = 0;                        // of verify()
+    bool is_rewritten = false;               // its present writers have emptied it
+    std::optional<std::uint64_t> failed_at;  // the offset of their first write that is missing
+    std::optional<BlockSums> sums;
     FileHandle local;
     std::shared_ptr<BlockReader> blocks;
     std::string program = Waiter().program;  // that last waited for it
@@ -115,6 +135,7 @@ class Volume {
   std::string catalog_path() const { return directory() + "/tree.db"; }
   std::string ballast_path() const { return directory() + "/ballast"; }
   std::string blocks_path(Inode inode) const;
+  std::string sums_path(Inode inode) const;
   Result<Row> row_of(Inode inode);
   void touch_folder(Inode folder);
   void leave_pin(const Row& row);
@@ -132,13 +153,18 @@ class Volume {
   std::uint64_t measure_blocks(Inode inode) const;
   Result<> replace_blocks(Row row, const std::string& from);
   Result<Row> begin_write(Inode inode);
-  void end_write(Row row, std::uint64_t size);
+  Result<> end_write(Row row, std::uint64_t size);
 
   Result<> make_writable(Lock& lock, Inode inode, const Waiter* waiter);
-  Result<> verify(Lock& lock, Inode inode, const Waiter* waiter);
+  Result<> try_write(Lock& lock, Inode inode, std::uint64_t offset, ByteView bytes, const Waiter* waiter);
+  void note_failed_write(Inode inode, std::uint64_t offset);
+  bool has_uploads_pending();
+
+  const std::optional<BlockSums>& sums_of(const Row& row);
   Result<> set_damaged_aside(Row& row, std::uint64_t size);
 
   std::uint64_t free_bytes() const;
+  std::uint64_t cache_limit() const;
   bool is_drive_full() const { return free_bytes() < options_.spare_bytes; }
   bool evict_until(const std::function<bool()>& is_enough);
   void evict(Row row);
@@ -159,7 +185,11 @@ class Volume {
   std::set<std::string> changed_directories_;  // since the last flush
   bool has_new_seals_ = false;
   bool has_ballast_ = false;
+  bool is_read_only_ = false;
+  TimePoint engine_busy_until_ = TimePoint::min();
 };
+
+Result<std::string> digest_of_file(const std::string& path, std::uint64_t size);
 
 // A local file that the server has is *sealed*: its modification time, before 1974, is derived from the content. Any write
 // breaks the seal, whatever becomes of the catalog.

@@ -5,7 +5,6 @@
 
 #include <cerrno>
 #include <cstdio>
-#include <tuple>
 
 #include "client/sync/mount/volume.h"
 
@@ -35,6 +34,7 @@ Result<> sync_blocks(const std::string& path, bool is_empty) {
 
 std::string Volume::local_path(Inode inode) const { return fmt::format("{}/files/{}", directory(), inode); }
 std::string Volume::blocks_path(Inode inode) const { return fmt::format("{}/blocks/{}", directory(), inode); }
+std::string Volume::sums_path(Inode inode) const { return fmt::format("{}/sums/{}", directory(), inode); }
 
 std::uint64_t Volume::measure_blocks(Inode inode) const {
   struct stat status{};
@@ -71,6 +71,11 @@ Result<> Volume::acquire(Row row, Use use) {
 void Volume::release(Inode inode, Use use) {
   OpenFile& file = open_.at(inode);
   file.writers -= use == Use::write ? 1 : 0;
+  if (use == Use::write && file.writers == 0) {
+    end_rewrite(inode);
+    file.is_rewritten = false;
+    file.failed_at.reset();
+  }
   if (--file.handles > 0) return;
   if (file.blocks && !file.blocks->retire()) ::unlink(blocks_path(inode).c_str());
   open_.erase(inode);
@@ -103,11 +108,11 @@ Result<Row> Volume::open_placeholder(Inode inode) {
 
 Result<bool> Volume::admit(Inode inode, std::uint64_t bytes, bool must_store) {
   TRY(Row row, open_placeholder(inode));
-  if (fetched_.size() == kProgramsMax) {
+  if (fetched_.size() >= kProgramsMax) {
     fetched_.erase(std::ranges::min_element(fetched_, {}, &decltype(fetched_)::value_type::second));
   }
   fetched_[open_.at(inode).program] += bytes;
-  const auto fits = [&] { return catalog_->total(Shelf::cached).bytes + bytes <= options_.cache_bytes; };
+  const auto fits = [&] { return catalog_->total(Shelf::cached).bytes + bytes <= cache_limit(); };
   if (must_store) {
     TRY_OK(make_room(bytes));
   } else if (row.backing != Backing::server || !evict_until(fits) || !make_room(bytes)) {
@@ -122,6 +127,11 @@ Result<std::size_t> Volume::read(Lock& lock, Inode inode, std::uint64_t offset, 
   TRY(const Row row, row_of(inode));
   const MutableBytes part = out.first(std::min<std::uint64_t>(out.size(), row.size - std::min(offset, row.size)));
   OpenFile& file = open_.at(inode);
+  if (row.is_local && row.has_source()) {
+    if (const auto& sums = sums_of(row); sums && sums->read(file.local.get(), offset, part)) return part.size();
+    TRY_OK(verify(lock, inode, waiter));
+    return read(lock, inode, offset, out, waiter);
+  }
   if (row.is_local) {
     TRY_OK(read_exactly(file.local.get(), offset, part));
     return part.size();
@@ -165,18 +175,47 @@ Result<> Volume::make_local(Lock& lock, Inode inode, const Waiter* waiter) {
   TRY_OK(make_room(row.size - std::min(row.size, row.block_bytes)));
   file.program = waiter->program;
   lock.unlock();
-  Result<> fetched = blocks->complete(*waiter);
+  BlockSums sums;
+  Result<> fetched = blocks->complete(*waiter, sums);
   if (fetched) fetched = sync_blocks(blocks_path(inode), row.size == 0);
   lock.lock();
   if (!file.blocks) return {};
   if (!fetched) return fetched;
   TRY(row, row_of(inode));
+  keep_sums(row, sums);
+  ++file.verdicts;
   TRY_OK(replace_blocks(std::move(row), blocks_path(inode)));
   // A power cut must not bring the checksums back at its end. On some file systems, that sync breaks the seal.
   TRY_OK(sync(lock, inode));
   TRY(row, row_of(inode));
   if (row.has_source()) TRY_OK(set_seal(local_path(inode), row));
   return unseal_if_stranded(inode);
+}
+
+void Volume::make_local_together(Lock& lock, const std::vector<Row>& rows) {
+  if (!make_room(rows.size() * kBatchDownloadBytesMax)) return;
+  std::vector<Fetcher::SmallFile> files;
+  files.reserve(rows.size());
+  for (const Row& row : rows) files.push_back({catalog_->path_of(row), row.source.digest});
+  const auto path_of = [&](const Row& row) { return fmt::format("{}/downloads/{}.pin", directory(), row.inode); };
+  lock.unlock();
+  const auto contents = services_.fetcher.fetch_together(files);
+  std::vector<const Row*> written;
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    if (contents[i] && write_small_file(AT_FDCWD, path_of(rows[i]).c_str(), *contents[i])) written.push_back(&rows[i]);
+  }
+  const bool is_durable = !written.empty() && ::syncfs(files_.get()) == 0;
+  lock.lock();
+  for (const Row* const fetched : written) {
+    Row row = *fetched;
+    const std::string path = path_of(row);
+    if (is_durable && !is_open(row.inode) && catalog_->get(row.inode) == row && set_seal(path, row) && adopt(row, path)) {
+      fetched_[Waiter().program] += row.size;
+      catalog_->put(row);
+    } else {
+      ::unlink(path.c_str());
+    }
+  }
 }
 
 Result<> Volume::unseal_if_stranded(Inode inode) {
@@ -203,56 +242,6 @@ Result<> Volume::replace_blocks(Row row, const std::string& from) {
   }();
   if (!replaced) catalog_->fail(replaced.error().message);
   catalog_->put(row);
-  return catalog_->state();
-}
-
-Result<> Volume::make_writable(Lock& lock, Inode inode, const Waiter* waiter) {
-  OpenFile& file = open_.at(inode);
-  if (!file.is_verified) TRY_OK(verify(lock, inode, waiter));
-  file.is_verified = true;
-  return make_local(lock, inode, waiter);
-}
-
-Result<Row> Volume::begin_write(Inode inode) {
-  TRY(Row row, row_of(inode));
-  if (!row.has_source()) return row;
-  row.source = {};
-  row.backing = Backing::unknown;
-  catalog_->put(row);
-  record_name(row);
-  TRY_OK(catalog_->commit());
-  return row;
-}
-
-void Volume::end_write(Row row, std::uint64_t size) {
-  row.size = size;
-  row.mtime_ns = row.ctime_ns = now_ns();
-  catalog_->put(row);
-  note_change(row.parent);
-}
-
-Result<> Volume::write(Lock& lock, Inode inode, std::uint64_t offset, ByteView bytes, const Waiter* waiter) {
-  TRY_OK(make_writable(lock, inode, waiter));
-  TRY_OK(make_room(bytes.size()));
-  TRY(const Row row, begin_write(inode));
-  const int file = open_.at(inode).local.get();
-  const Result<> written = write_exactly(file, offset, bytes);
-  if (!written) std::ignore = ::ftruncate(file, static_cast<off_t>(row.size));
-  end_write(row, written ? std::max(row.size, offset + bytes.size()) : row.size);
-  return written ? catalog_->state() : written;
-}
-
-Result<> Volume::resize(Lock& lock, Inode inode, std::uint64_t size, const Waiter* waiter) {
-  TRY(Row row, row_of(inode));
-  if (size == 0 && !row.is_local) {
-    TRY_OK(make_room(0));
-    TRY_OK(replace_blocks(row, {}));
-  }
-  if (size != 0) TRY_OK(make_writable(lock, inode, waiter));
-  TRY(row, begin_write(inode));
-  const int cause = ::ftruncate(open_.at(inode).local.get(), static_cast<off_t>(size)) == 0 ? 0 : errno;
-  end_write(row, cause == 0 ? size : row.size);
-  if (cause != 0) return file_error(cause, "resize the file");
   return catalog_->state();
 }
 

@@ -65,7 +65,7 @@ void Volume::require_flushes(std::int64_t flushes) {
 Result<> Volume::recover() {
   std::error_code ignored;
   std::filesystem::remove_all(directory() + "/downloads", ignored);
-  for (const char* name : {"", "/files", "/blocks", "/downloads"}) TRY_OK(make_private_directory(directory() + name));
+  for (const char* name : {"", "/files", "/blocks", "/sums", "/downloads"}) TRY_OK(make_private_directory(directory() + name));
   for (const char* name : {"/..", "", "/files", "/blocks"}) changed_directories_.insert(directory() + name);
   files_ = FileHandle(::open((directory() + "/files").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   signals_ = FileHandle(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
@@ -95,6 +95,10 @@ Result<> Volume::recover() {
     }
   }
   for (const Inode inode : files) TRY_OK(recover_stray_file(inode));
+  TRY(const std::vector<Inode> summed, inodes_in(directory() + "/sums"));
+  for (const Inode inode : summed) {
+    if (const auto row = catalog_->get(inode); !row || !row->is_local) ::unlink(sums_path(inode).c_str());
+  }
   return catalog_->commit();
 }
 
@@ -109,6 +113,7 @@ Result<> Volume::recover_row(Row row) {
   } else if (exists) {
     // Its last writes may not have reached the catalog.
     if (nanoseconds_of(file.st_mtim) > row.ctime_ns) row.mtime_ns = nanoseconds_of(file.st_mtim);
+    if (row.backing == Backing::rewriting) row.backing = Backing::incomplete;
     row.size = size;
     row.ctime_ns = now_ns();
   } else {

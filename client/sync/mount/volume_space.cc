@@ -10,6 +10,7 @@
 namespace gabion::sync::mount {
 namespace {
 
+constexpr std::uint64_t kSavingRoomMax = 10 * GiB;
 constexpr std::uint64_t kSpareBytesPerBallast = 8;
 constexpr std::uint64_t kSpareBytesPerLog = 3;  // above the 16 MiB at which the catalog checkpoints and reuses its log
 
@@ -20,10 +21,18 @@ std::uint64_t Volume::free_bytes() const {
   return ::fstatvfs(files_.get(), &drive) == 0 ? drive.f_bavail * drive.f_frsize : 0;
 }
 
+// Nothing is evicted offline, so the cache leaves half of the room for what the user saves then.
+std::uint64_t Volume::cache_limit() const {
+  const std::uint64_t room =
+      std::max(free_bytes() + catalog_->total(Shelf::cached).bytes, options_.spare_bytes) - options_.spare_bytes;
+  return std::min(options_.cache_bytes, room - std::min(room / 2, kSavingRoomMax));
+}
+
 void Volume::evict(Row row) {
   // After a power cut, the row must say where the bytes are.
   if (has_new_seals_ && !flush()) return;
   ::unlink((row.is_local ? local_path(row.inode) : blocks_path(row.inode)).c_str());
+  if (row.is_local) ::unlink(sums_path(row.inode).c_str());
   row.is_local = false;
   row.block_bytes = 0;
   catalog_->put(row);
@@ -66,6 +75,8 @@ Result<> Volume::make_room(std::uint64_t bytes) {
   return {};
 }
 
+Result<> Volume::make_room_for_entry() { return free_bytes() >= options_.spare_bytes / 2 ? Result<>() : make_room(0); }
+
 Result<> Volume::delete_nameless() {
   std::vector<Inode> inodes = catalog_->children(kUnlinked);
   std::ranges::copy(catalog_->children(kSuperseded), std::back_inserter(inodes));
@@ -75,6 +86,7 @@ Result<> Volume::delete_nameless() {
   for (const Inode inode : inodes) {
     ::unlink(local_path(inode).c_str());
     ::unlink(blocks_path(inode).c_str());
+    ::unlink(sums_path(inode).c_str());
     catalog_->erase(inode);
   }
   changed_directories_.insert(directory() + "/files");
@@ -93,7 +105,7 @@ Result<> Volume::clean_up() {
     ::fallocate(log.get(), FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(options_.spare_bytes / kSpareBytesPerLog));
   }
   TRY_OK(delete_nameless());
-  evict_until([&] { return catalog_->total(Shelf::cached).bytes <= options_.cache_bytes; });
+  evict_until([&] { return catalog_->total(Shelf::cached).bytes <= cache_limit(); });
   return catalog_->commit();
 }
 

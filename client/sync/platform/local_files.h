@@ -2,6 +2,7 @@
 // engine's thread. It must outlive the readers and writers that it returns.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <string>
 
@@ -38,6 +39,15 @@ class LocalFiles : public Files {
 
   // Fails if the folder is not there, or if one of the files exists but cannot be read. Cheap enough for every step.
   virtual Result<IgnoreFiles> read_ignore_files(const std::vector<std::string>& conflict_copies) = 0;
+
+  // This computer's clock may be ahead, so the trash expires by the earlier of both. 0: the server has not answered.
+  void set_server_time(WallMicros time) { server_time_ = time; }
+
+ protected:
+  WallMicros believed_time(const Clock& clock) const { return std::min(clock.wall(), server_time_); }
+
+ private:
+  WallMicros server_time_ = UINT64_MAX;
 };
 
 // Does not touch the folder, which need not be there yet. `clock` must outlive the result.

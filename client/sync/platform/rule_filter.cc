@@ -53,7 +53,7 @@ std::vector<RuleFilter::Rule> RuleFilter::default_rules() {
   }
   // That of another synced folder inside this one. It is no clutter, as it holds a trash.
   rules.push_back({*Pattern::parse(".gabion/"), Verdict::ignored});
-  rules.push_back({*Pattern::parse("/lost+found/"), Verdict::ignored});
+  for (const char* text : {"/lost+found/", "/.Trash/", "/.Trash-*/"}) rules.push_back({*Pattern::parse(text), Verdict::ignored});
   return rules;
 }
 

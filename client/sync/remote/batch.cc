@@ -16,13 +16,11 @@ Outcome<std::string> read_small_file(Files& files, const Job& job) {
   return data;
 }
 
-Outcome<std::string> operation_text(JobContext& context, const Job& job) {
+json::object describe_operation(JobContext& context, const Job& job) {
   json::object operation;
   if (job.action == Job::Action::upload) {
-    TRY(const std::string data, read_small_file(context.files, job));
     operation = describe_write(job);
     operation["op"] = "put";
-    operation["data"] = base64_encode(as_bytes(data));
   } else {
     const bool creates = job.action == Job::Action::make_folder, removes = job.action == Job::Action::remove;
     operation["op"] = creates ? "mkdir" : removes ? "delete" : "move";
@@ -33,23 +31,56 @@ Outcome<std::string> operation_text(JobContext& context, const Job& job) {
     if (removes && !job.deletion.empty()) operation["deletion"] = id_text(sha256(as_bytes(job.deletion)).substr(0, kIdBytes));
   }
   operation["token"] = id_text(context.tokens.next());
-  return json::serialize(operation);
+  return operation;
 }
 
 struct Unanswered {
-  std::string text;
+  json::object members;
+  std::optional<std::string> data;  // of a put
   Outcome<>* result;
 };
 
+Body batch_body(const std::vector<Unanswered>& operations, bool attaches) {
+  json::array list;
+  std::string attached;
+  for (const Unanswered& operation : operations) {
+    json::object& members = list.emplace_back(operation.members).get_object();
+    if (operation.data && attaches) {
+      members["length"] = operation.data->size();
+      attached += *operation.data;
+    } else if (operation.data) {
+      members["data"] = base64_encode(as_bytes(*operation.data));
+    }
+  }
+  std::string text = json::serialize(json::object{{"operations", std::move(list)}});
+  if (!attached.empty()) text.push_back('\0');
+  Body body(std::move(text));
+  body.add_text(std::move(attached));
+  return body;
+}
+
+Outcome<json::object> post_batch(JobContext& context, Caller& caller, const std::vector<Unanswered>& operations, bool attaches) {
+  Request request("POST", api_path(context.disk, "operations"), Access::write);
+  request.body = batch_body(operations, attaches);
+  request.obeys_limits = true;
+  request.announces_body = false;  // the server reads a batch before it refuses any of it
+  std::uint64_t sent = 0;
+  request.on_sent = [&](std::uint64_t count) { sent = count; };
+  const TimePoint began = context.upstream.clock.now();
+  Outcome<json::object> document = caller.attempt_for_json(request);
+  if (document) {
+    context.pace.note_success(sent, context.upstream.clock.now() - began);
+  } else if (document.error().is_of_network()) {
+    context.pace.note_break(sent);
+  } else if (attaches && (document.error().reason == "MalformedJSON" || document.error().reason == "InvalidArgument")) {
+    return post_batch(context, caller, operations, false);  // during an upgrade, this node may be of an older release
+  }
+  return document;
+}
+
 // Sends the operations once, and leaves those that failed transiently.
 Outcome<> attempt_operations(JobContext& context, Caller& caller, std::vector<Unanswered>& operations) {
-  Request request("POST", api_path(context.disk, "operations"), Access::write);
-  std::string text = R"({"operations":[)";
-  for (const Unanswered& operation : operations) text.append(operation.text).push_back(',');
-  text.back() = ']';
-  request.body = Body(std::move(text) + '}');
-  request.obeys_limits = true;
-  TRY(const json::object document, caller.attempt_for_json(request));
+  TRY(const json::object document, post_batch(context, caller, operations, context.upstream.facts.get().has_lean_uploads));
   TRY(auto results, read_results(document, operations.size()));
   for (std::size_t i = 0; i < results.size(); ++i) *operations[i].result = std::move(results[i]);
   const auto is_final = [](const Unanswered& each) { return each.result->has_value() || !each.result->error().is_transient; };
@@ -93,11 +124,12 @@ std::vector<Outcome<>> run_batch(JobContext& context, Caller& caller, std::span<
   std::vector<Outcome<>> results(jobs.size());
   std::vector<Unanswered> operations;
   for (std::size_t i = 0; i < jobs.size(); ++i) {
-    Outcome<std::string> text = operation_text(context, jobs[i]);
-    if (text) {
-      operations.push_back({*std::move(text), &results[i]});
+    if (jobs[i].action != Job::Action::upload) {
+      operations.push_back({describe_operation(context, jobs[i]), std::nullopt, &results[i]});
+    } else if (Outcome<std::string> data = read_small_file(context.files, jobs[i])) {
+      operations.push_back({describe_operation(context, jobs[i]), *std::move(data), &results[i]});
     } else {
-      results[i] = text.error();
+      results[i] = data.error();
     }
   }
   if (!operations.empty()) send_operations(context, caller, std::move(operations));

@@ -18,6 +18,21 @@ void Body::add_range(std::uint64_t offset, std::uint64_t length) {
   if (length != 0) segments_.push_back({size(), size() + length, {}, offset});
 }
 
+Body Body::slice(std::uint64_t begin, std::uint64_t end) const {
+  Body part;
+  part.file_ = file_;
+  for (const Segment& segment : segments_) {
+    const std::uint64_t from = std::max(begin, segment.begin), to = std::min(end, segment.end);
+    if (from >= to) continue;
+    if (segment.text.empty()) {
+      part.add_range(segment.offset + from - segment.begin, to - from);
+    } else {
+      part.add_text(segment.text.substr(from - segment.begin, to - from));
+    }
+  }
+  return part;
+}
+
 std::string Body::payload_hash() const {
   if (file_) return std::string(bench::kUnsignedPayload);
   Digest digest(DigestKind::sha256);

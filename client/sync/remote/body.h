@@ -18,6 +18,8 @@ class Body {
 
   void add_text(std::string text);
   void add_range(std::uint64_t offset, std::uint64_t length);
+  // The bytes from `begin` to `end`.
+  Body slice(std::uint64_t begin, std::uint64_t end) const;
 
   std::uint64_t size() const { return segments_.empty() ? 0 : segments_.back().end; }
   // In hexadecimal, or UNSIGNED-PAYLOAD if it has a file: then a signed header or parameter has the digest.

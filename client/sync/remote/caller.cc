@@ -13,6 +13,7 @@ constexpr Duration kOutage = std::chrono::seconds(3);
 constexpr Duration kFirstPause = std::chrono::milliseconds(200);
 constexpr int kPauseGrowth = 3;
 constexpr Duration kRetryTimeMax = std::chrono::seconds(15);
+constexpr WallMicros kIdleSocketMicros = 60'000'000;
 
 // The value of the first attempt that succeeds.
 template <class T, class Attempt>
@@ -42,6 +43,11 @@ void Reachability::note_failure(TimePoint began, const Error& error) {
 std::optional<Error> Reachability::outage() const {
   const std::lock_guard lock(mutex_);
   return failed_at_ > answered_at_ && clock_.now() < failed_at_ + kOutage ? std::optional(error_) : std::nullopt;
+}
+
+bool Reachability::is_failing() const {
+  const std::lock_guard lock(mutex_);
+  return failed_at_ > answered_at_;
 }
 
 TimePoint Reachability::last_failure() const {
@@ -89,7 +95,16 @@ Outcome<Response> Caller::sign_and_perform(const Request& request) {
     signer_.sign(head, signing, request.body.payload_hash(),
                  upstream_.clock.wall() + static_cast<WallMicros>(upstream_.clock_lead_us.load()));
   }
-  return connection_.perform(request, head);
+  // After a suspend or a change of network, all kept sockets are silent. Only the wall clock runs during a suspend.
+  const Clock& clock = upstream_.clock;
+  if (broken_connections_ != upstream_.broken_connections || clock.wall() > used_at_ + kIdleSocketMicros) connection_.close();
+  const TimePoint began = clock.now();
+  Outcome<Response> response = connection_.perform(request, head);
+  if (response && response->status / 100 == 2) upstream_.facts.learn(*response, began);
+  if (!response && response.error().is_transient) ++upstream_.broken_connections;
+  broken_connections_ = upstream_.broken_connections;
+  used_at_ = clock.wall();
+  return response;
 }
 
 Outcome<> Caller::retry(const std::function<Outcome<>()>& work) {
@@ -130,9 +145,13 @@ Outcome<std::string> Caller::send_for_xml(const Request& request, std::string_vi
 
 Outcome<boost::json::object> Caller::attempt_for_json(const Request& request) {
   TRY(const Response response, attempt(request));
+  return json_of(response, request.access);
+}
+
+Outcome<boost::json::object> Caller::json_of(const Response& response, Access access) const {
   auto document = parse_object(response.body);
   if (!document) return explain_foreign(server().origin, response.status, {});
-  if (const auto refusal = refusal_in(*document, response.status)) return explain(*refusal, request.access);
+  if (const auto refusal = refusal_in(*document, response.status)) return explain(*refusal, access);
   return *std::move(document);
 }
 

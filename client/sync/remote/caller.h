@@ -11,6 +11,7 @@
 
 #include "client/s3/signer.h"
 #include "client/sync/remote/connection.h"
+#include "client/sync/remote/server_facts.h"
 
 namespace gabion::sync::remote {
 
@@ -24,6 +25,8 @@ class Reachability {
   void note_failure(TimePoint began, const Error& error);
   // Present for a few seconds after that, or until the next answer.
   std::optional<Error> outage() const;
+  // Until the next answer.
+  bool is_failing() const;
   TimePoint last_failure() const;
 
  private:
@@ -41,6 +44,8 @@ struct Upstream {
   const Clock& clock;
   Reachability reachability{clock};
   std::atomic<std::int64_t> clock_lead_us = 0;  // of the server, once it has refused a request for its time
+  std::atomic<std::uint64_t> broken_connections = 0;
+  ServerFacts facts{};
 };
 
 // "/_disk/v1/DISK/ROUTE", or without a disk "/_disk/v1/ROUTE".
@@ -64,6 +69,7 @@ class Caller {
   Outcome<std::string> send_for_xml(const Request& request, std::string_view root);
   Outcome<boost::json::object> send_for_json(const Request& request);
   Outcome<boost::json::object> attempt_for_json(const Request& request);
+  Outcome<boost::json::object> json_of(const Response& response, Access access) const;
 
  private:
   Outcome<Response> sign_and_perform(const Request& request);
@@ -72,6 +78,9 @@ class Caller {
   const int retries_;
   bench::Signer signer_;
   Connection connection_;
+  // At the end of the last request.
+  std::uint64_t broken_connections_ = 0;
+  WallMicros used_at_ = 0;
 };
 
 }  // namespace gabion::sync::remote

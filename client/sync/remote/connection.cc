@@ -119,7 +119,9 @@ struct Connection::Exchange {
 
   void set_message(std::string_view head) {
     for (const std::string_view line : split(head, '\n')) add_line(line.substr(0, line.find('\r')));
-    add_line(request.body.size() > kUnannouncedBytesMax ? "Expect: 100-continue" : "Expect:");
+    // A refusal in the middle of a body can look like a broken connection.
+    const bool announces = request.announces_body || connection.has_failed_;
+    add_line(announces && request.body.size() > kUnannouncedBytesMax ? "Expect: 100-continue" : "Expect:");
     curl_easy_setopt(easy, CURLOPT_HTTPHEADER, lines.get());
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "gabion-sync");
     curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request.method.c_str());
@@ -181,7 +183,8 @@ struct Connection::Exchange {
     response.revision = header("x-gabion-revision");
     response.location = header("location");
     if (status == 206) response.range = header("content-range");
-    if (status == 403) response.date = header("date");
+    response.date = header("date");
+    response.access = header("x-gabion-access");
   }
 
   Outcome<> account_for(Direction direction, std::size_t bytes) {
@@ -245,10 +248,15 @@ struct Connection::Exchange {
     return given ? *given : CURL_READFUNC_ABORT;
   }
 
-  // libcurl starts over when the server has closed a socket that was kept.
+  // libcurl starts over when the server has closed a socket that was kept. After a break in a large body, the caller decides.
   static int on_seek(void* pointer, curl_off_t offset, int origin) {
+    Exchange& self = *static_cast<Exchange*>(pointer);
     if (offset != 0 || origin != SEEK_SET) return CURL_SEEKFUNC_CANTSEEK;
-    static_cast<Exchange*>(pointer)->sent = 0;
+    if (self.sent > kUnannouncedBytesMax) {
+      self.failure = transient(fmt::format("The connection to {} broke.", self.connection.server_.origin));
+      return CURL_SEEKFUNC_FAIL;
+    }
+    self.sent = 0;
     return CURL_SEEKFUNC_OK;
   }
 };
@@ -271,7 +279,9 @@ Outcome<Response> Connection::perform(const Request& request, std::string_view h
   Exchange exchange{*this, request};
   exchange.set_route();
   exchange.set_message(head);
-  return exchange.run();
+  Outcome<Response> response = exchange.run();
+  has_failed_ = !response;
+  return response;
 }
 
 void Connection::close() {

@@ -27,7 +27,8 @@ struct Response {
   std::string location;
   std::string date;
   std::string body;
-  std::string range;  // Content-Range
+  std::string range;   // Content-Range
+  std::string access;  // x-gabion-access
 };
 
 struct Request {
@@ -41,6 +42,7 @@ struct Request {
   std::map<std::string, std::string> headers;  // names in lower case
   Body body;
   bool obeys_limits = false;
+  bool announces_body = true;  // a large one, with "Expect: 100-continue"; otherwise only after a failure
   Duration stall_timeout = std::chrono::seconds(60);
   std::function<void(std::uint64_t)> on_sent;  // with the bytes of the body so far
   // If set, it gets the body of a 2xx response, piece by piece and without a limit.
@@ -77,6 +79,7 @@ class Connection {
   std::mutex mutex_;  // for the sleep, and for the pointer to the handles
   std::condition_variable wakeup_;
   std::unique_ptr<Handles> handles_;
+  bool has_failed_ = false;  // the last request
 };
 
 }  // namespace gabion::sync::remote

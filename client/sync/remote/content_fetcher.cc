@@ -4,23 +4,30 @@
 
 #include <algorithm>
 
+#include "client/sync/names.h"
 #include "client/sync/remote/caller.h"
 #include "client/sync/remote/outline.h"
 #include "client/sync/remote/responses.h"
+#include "client/sync/remote/work.h"
 
 namespace gabion::sync::remote {
 namespace {
 
-constexpr Duration kFetchSilenceMax = std::chrono::seconds(10);
+constexpr Duration kSilenceBeforeReconnect = std::chrono::seconds(3);
+constexpr Duration kFetchSilenceMax = std::chrono::seconds(10);  // on a new connection
 constexpr Duration kFirstFetchPause = std::chrono::milliseconds(100);
+constexpr Duration kFetchPauseMax = std::chrono::seconds(1);
 constexpr Duration kFetchRetryTime = std::chrono::seconds(3);
+constexpr Duration kNetworkChangeTime = std::chrono::seconds(9);
+constexpr Duration kResumeTime = std::chrono::seconds(30);
+constexpr WallMicros kSuspendMicrosMin = 15'000'000;
 
 Error not_fetching() { return {Errc::unavailable, "The folder is not connected to the server."}; }
 
 Request content_request(const std::string& disk, const Source& source) {
   Request request("GET", api_path(disk, "content"), Access::read);
-  request.query = {{"node", id_text(source.node)}, {"content", source.content}, {"name", source.name}};
-  if (!source.locator.empty()) request.query["locator"] = source.locator.substr(1);
+  request.query = {{"node", id_text(source.node)}, {"content", source.content}};
+  if (!source.locator.empty()) request.query.insert({{"locator", source.locator.substr(1)}, {"name", source.name}});
   if (source.locator.starts_with(kWithDigest)) request.query["digest"] = digest_text(source.digest);
   request.obeys_limits = true;
   return request;
@@ -58,9 +65,9 @@ Error fetch_error(const Failure& failure) {
 }  // namespace
 
 struct ContentFetcher::Line {
-  explicit Line(std::shared_ptr<Upstream> to) : upstream(std::move(to)), caller(*upstream, 0) {}
+  explicit Line(std::shared_ptr<Upstream> to) : upstream(std::move(to)), caller(*upstream, 2) {}
 
-  Result<> fetch(Request request, Range range, const Receiver& receive) {
+  Result<> fetch(Request request, Range range, const Receiver& receive, ContentFetcher& fetcher) {
     if (auto outage = upstream->reachability.outage()) return *std::move(outage);
     const Clock& clock = upstream->clock;
     TimePoint active_at = clock.now();
@@ -72,15 +79,22 @@ struct ContentFetcher::Line {
       pause = kFirstFetchPause;
       return received;
     };
-    for (;; pause *= 2) {
-      request.stall_timeout = active_at + kFetchSilenceMax - clock.now();
+    request.stall_timeout = kSilenceBeforeReconnect;
+    for (;; pause = std::min(2 * pause, kFetchPauseMax)) {
       const Outcome<> fetched = attempt_range(caller, request, range, note_and_receive);
       if (fetched) upstream->reachability.note_answer();
       if (fetched || !received) return received;
       const Failure& failure = fetched.error();
-      if (failure.is_transient && clock.now() - active_at < kFetchRetryTime && caller.connection().sleep(pause)) continue;
+      const Duration silence = clock.now() - active_at;
+      const bool may_be_roaming = failure.is_of_network() && !upstream->reachability.is_failing();
+      // However long a connection was silent, a new one is tried.
+      const bool repeats = pause == kFirstFetchPause || silence < (may_be_roaming ? kNetworkChangeTime : kFetchRetryTime) ||
+                           (may_be_roaming && fetcher.has_just_resumed());
+      request.stall_timeout =
+          std::clamp(kSilenceBeforeReconnect + kFetchSilenceMax - silence, kSilenceBeforeReconnect, kFetchSilenceMax);
+      if (failure.is_transient && repeats && caller.connection().sleep(pause)) continue;
       // One file that the server cannot read says nothing about the others.
-      if (failure.is_transient && failure.reason.empty()) upstream->reachability.note_failure(active_at, failure);
+      if (failure.is_of_network()) upstream->reachability.note_failure(active_at, failure);
       return fetch_error(failure);
     }
   }
@@ -95,13 +109,26 @@ ContentFetcher::ContentFetcher(std::string disk, Traffic& traffic, const Clock& 
 
 ContentFetcher::~ContentFetcher() = default;
 
-void ContentFetcher::set_server(const Result<Server>& server) {
+void ContentFetcher::set_server(const Result<Server>& server, std::string subfolder) {
   const std::lock_guard lock(mutex_);
+  subfolder_ = std::move(subfolder);
   if (server) {
     upstream_ = std::shared_ptr<Upstream>(new Upstream{*server, traffic_, clock_});
   } else {
     upstream_ = server.error();
   }
+}
+
+void ContentFetcher::watch_for_suspend() {
+  const std::lock_guard lock(mutex_);
+  const WallMicros now = clock_.wall();
+  if (now > std::exchange(watched_at_, now) + kSuspendMicrosMin) patient_until_ = clock_.now() + kResumeTime;
+}
+
+bool ContentFetcher::has_just_resumed() {
+  watch_for_suspend();
+  const std::lock_guard lock(mutex_);
+  return clock_.now() < patient_until_;
 }
 
 void ContentFetcher::stop() {
@@ -122,10 +149,27 @@ Result<ContentFetcher::Line*> ContentFetcher::take_line() {
 
 Result<> ContentFetcher::fetch(const Source& source, Range range, const Receiver& receive) {
   TRY(Line* const line, take_line());
-  Result<> result = line->fetch(content_request(disk_, source), range, receive);
+  Result<> result = line->fetch(content_request(disk_, source), range, receive, *this);
   const std::lock_guard lock(mutex_);
   line->is_taken = false;
   return result;
+}
+
+std::vector<std::optional<std::string>> ContentFetcher::fetch_together(const std::vector<SmallFile>& files) {
+  std::vector<std::optional<std::string>> contents(files.size());
+  const Result<Line*> line = take_line();
+  if (!line) return contents;
+  std::unique_lock lock(mutex_);
+  std::vector<Job> jobs(files.size());
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    jobs[i].path = join_path(subfolder_, files[i].path);
+    jobs[i].digest = files[i].digest;
+  }
+  lock.unlock();
+  if (!(*line)->upstream->reachability.outage()) contents = fetch_contents(disk_, (*line)->caller, jobs);
+  lock.lock();
+  (*line)->is_taken = false;
+  return contents;
 }
 
 }  // namespace gabion::sync::remote

@@ -145,6 +145,18 @@ Outcome<Outline> download_verified(const Work& work, StagedWriter& writer) {
   return outline;
 }
 
+// What it appends counts as the bytes of an earlier attempt, which are verified.
+Outcome<> copy_twin(const Work& work, StagedWriter& writer) {
+  const auto twin = work.context.files.open(work.job.twin);
+  for (std::vector<std::byte> buffer; twin && writer.size() < work.job.size; work.done = writer.size()) {
+    if (work.caller.connection().is_interrupted()) return interrupted();
+    buffer.resize(std::min<std::uint64_t>(MiB, work.job.size - writer.size()));
+    if (!(*twin)->read(writer.size(), buffer)) break;
+    TRY_OK(writer.append(buffer));
+  }
+  return {};
+}
+
 }  // namespace
 
 std::vector<Outline::Piece> fetch_pieces(const Work& work, std::uint64_t offset) {
@@ -158,6 +170,7 @@ std::vector<Outline::Piece> fetch_pieces(const Work& work, std::uint64_t offset)
 Outcome<JobOutput> download_file(const Work& work) {
   TRY(const auto writer, work.context.files.stage(staging_name(work.job), work.job.size));
   if (writer->size() > work.job.size) TRY_OK(writer->clear());
+  if (!work.job.twin.path.empty()) TRY_OK(copy_twin(work, *writer));
   const bool is_resumed = writer->size() != 0;
   Outcome<Outline> outline = download_verified(work, *writer);
   // The bytes that were kept may be the damaged ones.
@@ -168,13 +181,17 @@ Outcome<JobOutput> download_file(const Work& work) {
   return JobOutput{outline->digest(), std::move(staged)};
 }
 
-std::vector<std::optional<std::string>> fetch_contents(JobContext& context, Caller& caller, std::span<const Job> jobs) {
+std::vector<std::optional<std::string>> fetch_contents(const std::string& disk, Caller& caller, std::span<const Job> jobs) {
   json::array files;
-  for (const Job& job : jobs) files.push_back(json::object{{"path", job.path}, {"revision", job.revision}});
-  Request request("POST", api_path(context.disk, "contents"), Access::read);
+  for (const Job& job : jobs) {
+    json::object& file = files.emplace_back(json::object{{"path", job.path}}).get_object();
+    if (!job.revision.empty()) file["revision"] = job.revision;
+  }
+  Request request("POST", api_path(disk, "contents"), Access::read);
   request.body = Body(json::serialize(json::object{{"files", std::move(files)}}));
   request.obeys_limits = true;
-  const Outcome<json::object> document = caller.attempt_for_json(request);
+  request.stall_timeout = std::chrono::seconds(30);
+  const Outcome<json::object> document = caller.send_for_json(request);
   auto contents = document ? read_contents(*document) : std::vector<std::optional<std::string>>();
   contents.resize(jobs.size());
   for (std::size_t i = 0; i < jobs.size(); ++i) {

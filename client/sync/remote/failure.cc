@@ -15,7 +15,7 @@ struct Meaning {
   std::string_view message = {};  // empty: the server's
 };
 
-constexpr std::string_view kDiskGone = "The disk does not exist on the server.";
+constexpr std::string_view kDiskGone = "The disk or shared folder does not exist on the server, or is no longer shared with you.";
 constexpr std::string_view kNoDiskApi = "This server has no disk API that the client knows. Upgrade the server.";
 constexpr std::string_view kTemporaryKey = "The temporary credentials have expired or are not valid.";
 constexpr std::string_view kNodeGone = "The file or folder does not exist on the server.";
@@ -70,7 +70,9 @@ Failure describe_refusal(const Refusal& refusal, Access access) {
   const std::string_view cause = access == Access::read
                                      ? "You may not read this: the disk is not shared with you, or a policy forbids it."
                                      : "You may not change this: the disk is read-only for you, or a policy forbids it.";
-  return {Errc::denied, said == "Access Denied." ? std::string(cause) : fmt::format("{} The server says: {}", cause, said)};
+  // IAM's wording, with its ARNs and actions, is for operators.
+  const bool adds_nothing = said == "Access Denied." || said.find("arn:") != std::string::npos;
+  return {Errc::denied, adds_nothing ? std::string(cause) : fmt::format("{} The server says: {}", cause, said)};
 }
 
 }  // namespace

@@ -18,6 +18,8 @@ struct Failure : Error {
   bool is_transient = false;   // the same request may succeed in a moment
   bool made_progress = false;  // a repetition has less to do
   bool is_forbidden = false;   // the user may not make this change
+
+  bool is_of_network() const { return is_transient && reason.empty(); }
 };
 
 template <class T = void>

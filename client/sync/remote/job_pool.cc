@@ -12,9 +12,8 @@ constexpr std::size_t kBatchJobsMax = 500;
 constexpr std::uint64_t kBatchBytesMax = 2 * MiB;
 // A smaller file whose attributes alone have changed is cheaper to send again in a batch than to copy with a request of its own.
 constexpr std::uint64_t kResentBytesMax = 16 * KiB;
-// The limits of the server's `contents` route.
+// The limit of the server's `contents` route.
 constexpr std::size_t kBatchDownloadsMax = 200;
-constexpr std::uint64_t kBatchDownloadBytesMax = 16 * KiB;
 constexpr Duration kIdleConnection = std::chrono::seconds(30);
 
 std::uint64_t bytes_of(const Job& job) {
@@ -173,7 +172,8 @@ void JobPool::take_jobs(LaneKind kind, Worker& worker) {
                                                                   : 1;
   const Direction direction = kind == LaneKind::batch_download ? Direction::down : Direction::up;
   // Under a bandwidth limit, a batch has about two seconds' worth, so that files are finished steadily.
-  const std::uint64_t bytes_max = std::min(kBatchBytesMax, 40 * context_.upstream.traffic.portion(direction, kBatchBytesMax));
+  const std::uint64_t bytes_max = std::min<std::uint64_t>(
+      {kBatchBytesMax, context_.pace.bytes(), 40 * context_.upstream.traffic.portion(direction, kBatchBytesMax)});
   std::uint64_t bytes = 0;
   do {
     bytes += bytes_of(queue.front());
@@ -208,7 +208,7 @@ std::vector<FinishedJob> JobPool::carry_out(LaneKind kind, Worker& worker) {
 }
 
 std::vector<FinishedJob> JobPool::download_together(Worker& worker) {
-  const auto contents = fetch_contents(context_, worker.caller, worker.jobs);
+  const auto contents = fetch_contents(context_.disk, worker.caller, worker.jobs);
   std::vector<FinishedJob> finished;
   finished.reserve(worker.jobs.size());
   for (std::size_t i = 0; i < worker.jobs.size(); ++i) {

@@ -150,6 +150,13 @@ std::vector<Match> find_matches(const Outline& base, const Outline& file) {
   return matches;
 }
 
+void add_literal(Body& body, std::uint64_t offset, std::uint64_t length) {
+  std::string record = "L";
+  append_be32(record, static_cast<std::uint32_t>(length));
+  body.add_text(std::move(record));
+  body.add_range(offset, length);
+}
+
 std::optional<Body> delta_body(FileReader& file, const std::vector<Match>& matches, std::uint64_t offset, std::uint64_t length) {
   const std::uint64_t end = offset + length;
   auto match = std::ranges::upper_bound(matches, offset, {}, [](const Match& each) { return each.offset + each.length; });
@@ -157,10 +164,7 @@ std::optional<Body> delta_body(FileReader& file, const std::vector<Match>& match
   Body body(file);
   const auto add_literal_until = [&](std::uint64_t until) {
     if (until <= offset) return;
-    std::string record = "L";
-    append_be32(record, static_cast<std::uint32_t>(until - offset));
-    body.add_text(std::move(record));
-    body.add_range(offset, until - offset);
+    add_literal(body, offset, until - offset);
     offset = until;
   };
   for (; match != matches.end() && match->offset < end; ++match) {

@@ -72,6 +72,8 @@ struct Match {
 
 // In the order of their offsets.
 std::vector<Match> find_matches(const Outline& base, const Outline& file);
+// Appends a record of a delta upload with this range of the body's file.
+void add_literal(Body& body, std::uint64_t offset, std::uint64_t length);
 // The records of a delta upload for this range of the file; absent if the base has none of it.
 std::optional<Body> delta_body(FileReader& file, const std::vector<Match>& matches, std::uint64_t offset, std::uint64_t length);
 

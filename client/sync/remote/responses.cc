@@ -304,6 +304,7 @@ Outcome<PartPage> parse_parts(std::string_view text) {
     if (part.number == 0 || part.number > kDigestPartsMax) return malformed_response();
     TRY(part.etag, parse_etag(element.child_value("ETag")));
     part.digest = base64_decode(element.child_value("ChecksumSHA256")).value_or("");
+    part.size = parse_u64(element.child_value("Size")).value_or(0);
     page.parts.push_back(std::move(part));
   }
   return page;

@@ -60,6 +60,7 @@ struct StoredPart {
   std::uint64_t number = 0;
   std::string etag;
   std::string digest;
+  std::uint64_t size = 0;
 };
 struct PartPage {
   std::vector<StoredPart> parts;

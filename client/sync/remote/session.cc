@@ -31,6 +31,8 @@ void Session::set_paused(bool paused) { parts_->jobs.set_paused(paused); }
 
 std::vector<Transfer> Session::transfers() const { return parts_->jobs.transfers(); }
 
+ServerFacts::Known Session::server_facts() const { return parts_->upstream.facts.get(); }
+
 void Session::stop() {
   parts_->feed.stop();
   parts_->jobs.stop();

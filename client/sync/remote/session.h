@@ -12,6 +12,7 @@
 #include "client/sync/feed.h"
 #include "client/sync/jobs.h"
 #include "client/sync/remote/server.h"
+#include "client/sync/remote/server_facts.h"
 #include "client/sync/remote/traffic.h"
 #include "common/rng.h"
 
@@ -49,6 +50,7 @@ class Session {
   // While paused no job starts. Running jobs are interrupted and finish with Errc::conflict; their transfers can be resumed.
   void set_paused(bool paused);
   std::vector<Transfer> transfers() const;
+  ServerFacts::Known server_facts() const;
   // Pauses for good, and makes the current and all later calls of the feed fail at once.
   void stop();
 

@@ -18,12 +18,6 @@ namespace {
 // For requests that the server may work on in silence, in proportion to the size of the file.
 constexpr Duration kLongSilence = std::chrono::minutes(10);
 
-Request upload_request(std::string method, const JobContext& context, const PendingUpload& upload) {
-  Request request(std::move(method), object_path(context.disk, upload.path), Access::write);
-  request.query["uploadId"] = upload.id;
-  return request;
-}
-
 void add_attributes(const Job& job, Request& request) {
   request.headers["x-gabion-node"] = id_text(job.node);
   request.headers["x-gabion-mtime"] = std::to_string(job.file.stamp.attributes.mtime_ns);
@@ -99,52 +93,55 @@ class FileUpload {
   std::uint64_t length_of(std::size_t part) const { return offset_of(part + 1) - offset_of(part); }
   std::string checksum_of(std::size_t part) const { return base64_encode(as_bytes(outline_.parts[part])); }
 
-  void attach(Request& request, std::size_t part, Body body) const {
-    const double scale = static_cast<double>(length_of(part)) / static_cast<double>(std::max<std::uint64_t>(body.size(), 1));
+  using Query = std::map<std::string, std::string>;
+
+  Request delta_request(std::size_t part, Query query, Body body) const {
+    Request request("PUT", api_path(context_.disk, "delta"), Access::write);
+    request.query = std::move(query);
+    request.query["size"] = std::to_string(length_of(part));
+    request.query["digest"] = digest_text(outline_.parts[part]);
+    const double scale = static_cast<double>(length_of(part)) / static_cast<double>(body.size());
     request.on_sent = [this, part, scale](std::uint64_t sent) {
       work_.done = offset_of(part) + static_cast<std::uint64_t>(static_cast<double>(sent) * scale);
     };
     request.body = std::move(body);
-    request.obeys_limits = true;
+    return request;
   }
 
-  Outcome<Response> send_bytes(Request request, std::size_t part) {
-    request.headers["x-amz-checksum-sha256"] = checksum_of(part);
-    Body body(file_);
-    body.add_range(offset_of(part), length_of(part));
-    attach(request, part, std::move(body));
-    return caller_.send(request);
+  // `query` gives a delta the same effect as the S3 request `plain`.
+  Outcome<std::string> send_bytes(Request plain, std::size_t part, Query query) {
+    plain.headers["x-amz-checksum-sha256"] = checksum_of(part);
+    plain.body = Body(file_);
+    plain.body.add_range(offset_of(part), length_of(part));
+    Body literal(file_);
+    add_literal(literal, offset_of(part), length_of(part));
+    return send_resumably(work_, delta_request(part, std::move(query), std::move(literal)), &plain);
   }
 
   // Absent if the part must be sent whole: the base has none of it, or is not what its outline says or may not be read.
-  Outcome<std::optional<json::object>> send_delta(std::size_t part, std::map<std::string, std::string> query) {
+  Outcome<std::optional<std::string>> send_delta(std::size_t part, Query query) {
     auto body = delta_body(file_, matches_, offset_of(part), length_of(part));
-    if (!body) return std::optional<json::object>();
-    Request request("PUT", api_path(context_.disk, "delta"), Access::write);
-    request.query = std::move(query);
-    request.query["base"] = id_text(job_.node);
-    request.query["base_revision"] = job_.revision;
-    request.query["size"] = std::to_string(length_of(part));
-    request.query["digest"] = digest_text(outline_.parts[part]);
-    attach(request, part, *std::move(body));
-    auto answer = caller_.send_for_json(request);
+    if (!body) return std::optional<std::string>();
+    query.insert({{"base", id_text(job_.node)}, {"base_revision", job_.revision}});
+    auto answer = send_resumably(work_, delta_request(part, std::move(query), *std::move(body)), nullptr);
     if (answer) return std::optional(*std::move(answer));
     const std::string& reason = answer.error().reason;
     if (reason != "BadDigest" && reason != "MalformedDelta" && reason != "AccessDenied") return answer.error();
     TRY_OK(file_.check_unchanged());
     matches_.clear();
-    return std::optional<json::object>();
+    return std::optional<std::string>();
   }
 
   Outcome<> send_whole() {
-    const std::string mtime = std::to_string(job_.file.stamp.attributes.mtime_ns);
-    TRY(const auto patched, send_delta(0, {{"mtime_ns", mtime}, {"mode", std::to_string(mode_of(job_))}}));
+    Query query{{"mtime_ns", std::to_string(job_.file.stamp.attributes.mtime_ns)}, {"mode", std::to_string(mode_of(job_))}};
+    TRY(const auto patched, send_delta(0, query));
     if (patched) return {};
     Request request("PUT", object_path(context_.disk, job_.path), Access::write);
     add_attributes(job_, request);
     add_conditions(job_, request);
-    TRY(const Response response, send_bytes(std::move(request), 0));
-    if (response.revision.empty()) return explain_foreign(caller_.server().origin, response.status, {});
+    query.insert({{"path", job_.path}, {"node", id_text(job_.node)}, {"parent", id_text(job_.parent)}});
+    if (!job_.revision.empty()) query["if_revision"] = job_.revision;
+    TRY_OK(send_bytes(std::move(request), 0, std::move(query)));
     return {};
   }
 
@@ -155,46 +152,34 @@ class FileUpload {
     if (auto earlier = context_.state.upload(job_.node)) {
       upload_ = *std::move(earlier);
       if (upload_.content == content) {
-        Outcome<> listed = list_parts();
+        Outcome<> listed = find_stored_parts();
         if (listed || listed.error().reason != "NoSuchUpload") return listed;
       }
       abort_upload(context_, caller_, upload_);
       std::ranges::fill(etags_, std::string());
     }
-    Request request("POST", object_path(context_.disk, job_.path), Access::write);
-    request.query["uploads"] = "";
-    request.headers["x-amz-checksum-algorithm"] = "SHA256";
-    add_attributes(job_, request);
-    TRY(const std::string answer, caller_.send_for_xml(request, "InitiateMultipartUploadResult"));
-    TRY(std::string id, parse_upload_id(answer));
-    upload_ = {job_.node, job_.path, std::move(id), content};
-    context_.state.keep(upload_);
+    TRY(upload_, begin_upload(work_, job_.node, content));
     return {};
   }
 
-  Outcome<> list_parts() {
-    Request request = upload_request("GET", context_, upload_);
-    for (std::uint64_t marker = 0;;) {
-      request.query["part-number-marker"] = std::to_string(marker);
-      TRY(const std::string answer, caller_.send_for_xml(request, "ListPartsResult"));
-      TRY(const PartPage page, parse_parts(answer));
-      for (const StoredPart& part : page.parts) {
-        if (part.number <= etags_.size() && part.digest == outline_.parts[part.number - 1]) etags_[part.number - 1] = part.etag;
-      }
-      if (!page.is_truncated || page.parts.empty() || page.parts.back().number <= marker) return {};
-      marker = page.parts.back().number;
+  Outcome<> find_stored_parts() {
+    TRY(const std::vector<StoredPart> parts, list_parts(work_, upload_));
+    for (const StoredPart& part : parts) {
+      if (part.number <= etags_.size() && part.digest == outline_.parts[part.number - 1]) etags_[part.number - 1] = part.etag;
     }
+    return {};
   }
 
   Outcome<std::string> send_part(std::size_t part) {
     TRY_OK(file_.check_unchanged());
     const std::string number = std::to_string(part + 1);
-    TRY(const auto patched, send_delta(part, {{"upload", upload_.id}, {"path", upload_.path}, {"part", number}}));
-    if (patched) return read_etag(*patched);
+    const Query query{{"upload", upload_.id}, {"path", upload_.path}, {"part", number}};
+    TRY(const auto patched, send_delta(part, query));
+    if (patched) return parse_etag(*patched);
     Request request = upload_request("PUT", context_, upload_);
     request.query["partNumber"] = number;
-    TRY(const Response response, send_bytes(std::move(request), part));
-    return parse_etag(response.etag);
+    TRY(const std::string etag, send_bytes(std::move(request), part, query));
+    return parse_etag(etag);
   }
 
   Outcome<> send_parts() {
@@ -244,6 +229,38 @@ Outcome<JobOutput> upload_file(const Work& work) {
   if (outline->digest() != work.job.digest || outline->size != work.job.file.stamp.size) return file_changed();
   TRY_OK(FileUpload(work, *file, *std::move(outline)).run());
   return JobOutput();
+}
+
+Request upload_request(std::string method, const JobContext& context, const PendingUpload& upload) {
+  Request request(std::move(method), object_path(context.disk, upload.path), Access::write);
+  request.query["uploadId"] = upload.id;
+  return request;
+}
+
+Outcome<PendingUpload> begin_upload(const Work& work, std::string key, std::string content) {
+  Request request("POST", object_path(work.context.disk, work.job.path), Access::write);
+  request.query["uploads"] = "";
+  request.headers["x-amz-checksum-algorithm"] = "SHA256";
+  add_attributes(work.job, request);
+  TRY(const std::string answer, work.caller.send_for_xml(request, "InitiateMultipartUploadResult"));
+  TRY(std::string id, parse_upload_id(answer));
+  PendingUpload upload{std::move(key), work.job.path, std::move(id), std::move(content)};
+  work.context.state.keep(upload);
+  return upload;
+}
+
+Outcome<std::vector<StoredPart>> list_parts(const Work& work, const PendingUpload& upload) {
+  Request request = upload_request("GET", work.context, upload);
+  std::vector<StoredPart> parts;
+  for (std::uint64_t marker = 0;;) {
+    request.query["part-number-marker"] = std::to_string(marker);
+    TRY(const std::string answer, work.caller.send_for_xml(request, "ListPartsResult"));
+    TRY(const PartPage page, parse_parts(answer));
+    parts.insert(parts.end(), page.parts.begin(), page.parts.end());
+    if (parts.size() > kDigestPartsMax) return malformed_response();
+    if (!page.is_truncated || page.parts.empty() || page.parts.back().number <= marker) return parts;
+    marker = page.parts.back().number;
+  }
 }
 
 void abort_upload(JobContext& context, Caller& caller, const PendingUpload& upload) {

@@ -12,7 +12,9 @@
 #include "client/sync/remote/caller.h"
 #include "client/sync/remote/ids.h"
 #include "client/sync/remote/quota_holds.h"
+#include "client/sync/remote/responses.h"
 #include "client/sync/remote/state_folder.h"
+#include "client/sync/remote/upload_pace.h"
 
 namespace gabion::sync::remote {
 
@@ -25,6 +27,7 @@ struct JobContext {
   Ids tokens;
   bool is_on_demand;  // so the replaced version of a file may never have been hashed here
   QuotaHolds quota_holds{upstream.clock};
+  UploadPace pace{};
 };
 
 // One job in the hands of one thread.
@@ -48,7 +51,8 @@ Outcome<JobOutput> download_file(const Work& work);
 // The pieces of the job's revision on the server, from an offset on. Empty at its end, or if the server does not tell.
 std::vector<Outline::Piece> fetch_pieces(const Work& work, std::uint64_t offset);
 // The contents of small files, from one request. Absent where that fails for any reason: download_file() then finds the cause.
-std::vector<std::optional<std::string>> fetch_contents(JobContext& context, Caller& caller, std::span<const Job> jobs);
+// A job without a revision means the current one.
+std::vector<std::optional<std::string>> fetch_contents(const std::string& disk, Caller& caller, std::span<const Job> jobs);
 Outcome<JobOutput> stage_contents(const Work& work, std::string_view contents);
 
 // batch.cc: small uploads and all changes without content. Returns a result for each job.
@@ -59,7 +63,15 @@ int mode_of(const Job& job);
 
 // upload.cc: by reference, as a delta or whole, whichever sends least.
 Outcome<JobOutput> upload_file(const Work& work);
+Request upload_request(std::string method, const JobContext& context, const PendingUpload& upload);
+// Starts a multipart upload at the job's path, and keeps it in the state folder under `key`.
+Outcome<PendingUpload> begin_upload(const Work& work, std::string key, std::string content);
+Outcome<std::vector<StoredPart>> list_parts(const Work& work, const PendingUpload& upload);
 // Tells the server to drop the parts, and forgets the upload unless the server is away.
 void abort_upload(JobContext& context, Caller& caller, const PendingUpload& upload);
+
+// staged_upload.cc. Sends a request of the route `delta` so that it can resume: what exceeds the pace is first staged on the
+// server in pieces. If nothing needs staging, it sends `plain` instead, unless that is null. Returns the result's ETag, if any.
+Outcome<std::string> send_resumably(const Work& work, const Request& delta, const Request* plain);
 
 }  // namespace gabion::sync::remote

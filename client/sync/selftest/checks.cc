@@ -204,6 +204,17 @@ void check_trash(Rig& rig) {
   }
 }
 
+void check_mark_of_the_web(Rig& rig) {
+  rig.make_folder("box");
+  rig.place("a", "bytes", rig.see("box")).value();
+  expect(rig.files->list(rig.see("box"), 2).value().size() == 1, "nothing is left beside a download");
+  DWORD features = 0;
+  GetVolumeInformationByHandleW(rig.hold("box/a", GENERIC_READ, kShareAll).get(), nullptr, 0, nullptr, nullptr, &features,
+                                nullptr, 0);
+  if ((features & FILE_NAMED_STREAMS) == 0) throw NotChecked("the drive has no alternate data streams");
+  expect(rig.read("box/a:Zone.Identifier").ends_with("ZoneId=3\r\n"), "it is marked as from the internet");
+}
+
 void check_marker(Rig& rig) {
   rig.rename(".gabion/folder-id", ".gabion/aside");
   expect_error(rig.files->check_root(), Errc::not_found, "opening a folder without its marker");
@@ -273,6 +284,7 @@ constexpr Check kChecks[] = {
     {"A folder with an open file waits to be moved", check_folder_with_open_file},
     {"An interrupted replacement is finished", check_interrupted_replacement},
     {"Downloads continue after a restart", check_downloads},
+    {"Downloads get the Mark of the Web", check_mark_of_the_web},
     {"Deleted files stay in the trash for 30 days", check_trash},
     {"A folder without its marker is not synced", check_marker},
     {"Changes are noticed", check_watching},

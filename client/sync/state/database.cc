@@ -5,6 +5,7 @@
 #include <unordered_map>
 
 #include "client/sync/file_path.h"
+#include "client/sync/source.h"
 #include "client/sync/state/item_codec.h"
 #include "client/sync/state/sqlite.h"
 #include "common/crypto/crc.h"
@@ -38,6 +39,10 @@ CREATE TABLE event(number INTEGER PRIMARY KEY, at INTEGER NOT NULL, what INTEGER
 PRAGMA user_version = 1;
 COMMIT;
 )";
+
+// Only a hint, as earlier releases do not maintain it.
+constexpr const char* kDigestSchema =
+    "CREATE TABLE digest(key INTEGER PRIMARY KEY, value BLOB NOT NULL); CREATE INDEX digest_value ON digest(value);";
 
 #define GABION_SELECT_ITEM \
   "SELECT key, id, queue, remote_parent, remote_name, local_parent, local_name, inode, state, checksum FROM item "
@@ -85,7 +90,13 @@ class Database final : public Store {
     if (format == 0) sqlite_.execute(kSchema);
     saved_last_key_ = last_key_ = static_cast<Key>(parse_u64(setting("last_key")).value_or(kRoot));
     if (last_key_ < single_number("SELECT max(key) FROM item")) sqlite_.fail(Errc::corrupt, "its counter of keys is wrong");
-    return sqlite_.state();
+    if (single_number("SELECT count(*) FROM sqlite_master WHERE name = 'digest'") != 0) return sqlite_.state();
+    begin();
+    sqlite_.execute(kDigestSchema);
+    for (auto page = all(0, kCachedItemsMax); !page.empty(); page = all(page.back()->key, kCachedItemsMax)) {
+      for (const ItemPtr& item : page) index_digest(*item);
+    }
+    return commit();
   }
 
   ItemPtr get(Key key) override {
@@ -109,6 +120,15 @@ class Database final : public Store {
     // A file can have tens of thousands of hard links. Those that have left their folder sort first.
     auto query = sqlite_.query(GABION_SELECT_ITEM "WHERE inode = ? ORDER BY local_parent LIMIT 16");
     return every(query.bind(static_cast<std::int64_t>(inode)));
+  }
+
+  ItemPtr with_digest(const std::string& digest) override {
+    auto query = sqlite_.query("SELECT key FROM digest WHERE value = ? LIMIT 16");
+    for (query.bind(digest); query.next();) {
+      ItemPtr item = get(query.number(0));
+      if (item && item->local && item->local->digest == digest) return item;
+    }
+    return nullptr;
   }
 
   void for_children(Side side, Key parent, const std::function<bool(const ItemPtr&)>& visit) override {
@@ -166,12 +186,14 @@ class Database final : public Store {
       columns.inode != 0 ? query.bind(static_cast<std::int64_t>(columns.inode)) : query.bind_null();
       query.next();
     }
+    if (cached == cache_.end() || cached->second->local != item->local) index_digest(*item);
     remember(std::move(item));
   }
 
   void erase(Key key) override {
     begin();
     cache_.erase(key);
+    sqlite_.query("DELETE FROM digest WHERE key = ?").bind(key).next();
     sqlite_.query("DELETE FROM item WHERE key = ?").bind(key).next();
   }
 
@@ -221,6 +243,13 @@ class Database final : public Store {
     if (a.id != b.id || a.remote.has_value() != b.remote.has_value() || a.local.has_value() != b.local.has_value()) return false;
     if (a.remote && a.remote->place != b.remote->place) return false;
     return !a.local || (a.local->place == b.local->place && a.local->stamp.identity.inode == b.local->stamp.identity.inode);
+  }
+
+  // A file with a locator is in an on-demand folder, and may be a placeholder.
+  void index_digest(const Item& item) {
+    if (!item.local || item.local->stamp.size <= kBatchDownloadBytesMax || item.local->digest.empty()) return;
+    if (item.remote && !item.remote->locator.empty()) return;
+    sqlite_.query("REPLACE INTO digest VALUES (?, ?)").bind(item.key).bind(item.local->digest).next();
   }
 
   void begin() {

@@ -29,6 +29,7 @@ struct Arguments {
   std::optional<Flow> flow;
   std::optional<std::string> cache;
   bool on_demand = false;
+  bool plain = false;
   bool browser = false;
   bool create = false;
   bool json = false;

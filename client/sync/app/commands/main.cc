@@ -136,6 +136,8 @@ class CommandLine {
     auto* up = add_flow("--upload-only", Flow::upload, "Leave changes on the server there")->excludes(down);
     add_flow("--two-way", Flow::both, "Sync in both directions; the default for a new folder")->excludes(down, up);
     folder.add_flag("--on-demand", arguments_.on_demand, "Mount the disk, and fetch files when they are read (Linux)");
+    folder.add_flag("--plain", arguments_.plain, "Keep all files on this computer; the default for a new folder")
+        ->excludes("--on-demand");
     folder.add_option_function<std::string>(
         "--cache", [this](const std::string& size) { arguments_.cache = size; },
         "How much an on-demand folder keeps besides pinned files; the default is 20GB");

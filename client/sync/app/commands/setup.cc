@@ -11,11 +11,13 @@
 #include <utility>
 
 #include "client/sync/app/commands/commands.h"
+#include "client/sync/app/commands/folder_changes.h"
 #include "client/sync/app/commands/lookup.h"
 #include "client/sync/app/folders.h"
 #include "client/sync/app/terminal.h"
 #include "client/sync/app/typed.h"
 #include "client/sync/file_path.h"
+#include "client/sync/mount/conversion.h"
 #include "client/sync/platform/marker.h"
 #include "client/sync/platform/rule_filter.h"
 #include "client/sync/platform/system.h"
@@ -28,10 +30,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
+// The server's address may change: see check_same_disk().
+bool has_same_names(const FolderSettings& a, const FolderSettings& b) { return a.disk == b.disk && a.subfolder == b.subfolder; }
+
 // Null for a path that is not synced yet.
 Result<FolderSettings*> check_place(Settings& settings, const FolderSettings& wanted) {
   for (FolderSettings& other : settings.folders) {
-    if (other.path == wanted.path && other.url() == wanted.url()) return &other;
+    if (other.path == wanted.path && has_same_names(other, wanted)) return &other;
     if (other.path == wanted.path) {
       return Error(Errc::invalid, fmt::format("{} is synced with {}. Remove it first.", other.path, other.url()));
     }
@@ -145,7 +150,7 @@ Result<> check_exists(const remote::Server& server, const FolderSettings& folder
 std::optional<std::string> follow_move(Settings& settings, const FolderSettings& wanted) {
   const auto marker = read_marker(wanted.path);
   const auto folder = marker ? std::ranges::find(settings.folders, *marker, &FolderSettings::id) : settings.folders.end();
-  if (folder == settings.folders.end() || folder->url() != wanted.url()) return std::nullopt;
+  if (folder == settings.folders.end() || !has_same_names(*folder, wanted)) return std::nullopt;
   if (const auto former = read_marker(folder->path); former && *former == *marker) return std::nullopt;
   // check_place() stops at the folder itself, so it must have seen the others first.
   std::rotate(folder, folder + 1, settings.folders.end());
@@ -155,7 +160,7 @@ std::optional<std::string> follow_move(Settings& settings, const FolderSettings&
 Result<> check_not_moved_from_other_disk(const Settings& settings, const FolderSettings& wanted) {
   const auto marker = read_marker(wanted.path);
   const auto other = marker ? std::ranges::find(settings.folders, *marker, &FolderSettings::id) : settings.folders.end();
-  if (other == settings.folders.end() || other->url() == wanted.url()) return {};
+  if (other == settings.folders.end() || has_same_names(*other, wanted)) return {};
   if (const auto former = read_marker(other->path); former && *former == *marker) return {};
   return Error(Errc::invalid, fmt::format("{} was moved from {}, and belongs to {}. To sync it with another disk, first run: "
                                           "gabion-sync remove {}",
@@ -173,15 +178,18 @@ Result<> remove_exclusion(FolderSettings& folder, const std::string& path) {
 }
 
 // An on-demand folder has no marker: all that it has is in its state directory.
-Result<> set_up_on_demand(const Arguments& arguments, FolderSettings& folder) {
+Result<> set_up_on_demand(const Arguments& arguments, bool has_volume, FolderSettings& folder) {
   const bool is_new = folder.id.empty();
+  if (arguments.plain) folder.cache_bytes = 0;
   if (!folder.is_on_demand()) {
     if (!arguments.on_demand && arguments.cache) return Error(Errc::invalid, "--cache needs --on-demand.");
     if (!arguments.on_demand) return {};
-    if (!is_new) return Error(Errc::invalid, fmt::format("{} is a plain synced folder. Choose an empty one.", folder.path));
+    if (const auto marker = read_marker(folder.path); !is_new && !has_volume && (!marker || *marker != folder.id)) {
+      return Error(Errc::invalid, fmt::format("{} lacks its marker. First run \"add\" without --on-demand.", folder.path));
+    }
   }
   if (folder.flow == Flow::upload) return Error(Errc::invalid, "An on-demand folder cannot be upload-only.");
-  if (is_new || arguments.cache) {
+  if (!folder.is_on_demand() || arguments.cache) {
     TRY(folder.cache_bytes, parse_cache_size(arguments.cache.value_or("20GB")));
   }
   if (!is_new) return {};
@@ -204,11 +212,21 @@ std::string describe_export(const mount::Exported& exported) {
 // The state of a removed on-demand folder may have the only copy of a file. After a failure the folder is added again.
 Result<std::string> keep_local_files(const Profile& profile, const FolderSettings& folder, const std::vector<AccessKey>& keys,
                                      const Result<remote::Server>& server) {
-  if (!folder.is_on_demand()) return "Its files stay, here and on the server.";
   Result<mount::Exported> exported;
-  if constexpr (!kIsWindows)
-    exported = mount::export_local_files({profile.directory_of(folder), folder.path, folder.disk}, server);
-  if (exported) return describe_export(*exported);
+  if constexpr (!kIsWindows) {
+    const std::string directory = profile.directory_of(folder);
+    if (const Result<> settled = mount::settle_conversion({directory, folder.path, folder.id, folder.disk, server}); !settled) {
+      exported = settled.error();
+    } else if (mount::has_volume(directory)) {
+      exported = mount::export_local_files({directory, folder.path, folder.disk}, server);
+    }
+  }
+  if (exported && !has_on_demand_state(profile, folder)) return describe_left_files(profile, folder);
+  if (exported && exported->unsent == 0) return describe_export(*exported);
+  if (exported) {
+    return fmt::format("{} The server lacks the changes of {}. To upload them, add the folder again without --on-demand.",
+                       describe_export(*exported), counted(exported->unsent, "file"));
+  }
   TRY_OK(change_settings(profile, [&](Settings& settings) -> Result<> {
     settings.folders.push_back(folder);
     settings.keys.insert(settings.keys.end(), keys.begin(), keys.end());
@@ -316,8 +334,10 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
   }
   TRY_OK(check_not_moved_from_other_disk(current, wanted));
   follow_move(current, wanted);
-  TRY_OK(check_place(current, wanted));
-  TRY(AccessKey key, choose_key(current, address, arguments.create));
+  TRY(const FolderSettings* const known, check_place(current, wanted));
+  const bool has_new_address = known != nullptr && known->origin != wanted.origin;
+  TRY(AccessKey key, choose_key(current, address, arguments.create && !has_new_address));
+  if (has_new_address) TRY_OK(check_same_disk(profile, *known, current.server(key)));
   if (!wanted.subfolder.empty()) {
     TRY(wanted.subfolder_id, find_subfolder(current.server(key), wanted, arguments.create));
   }
@@ -333,6 +353,8 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
       return Error(Errc::invalid,
                    fmt::format("{} is synced with another folder that had this name. Remove it first.", folder->path));
     }
+    folder->origin = wanted.origin;
+    if (has_new_address) folder->tenant = key.tenant();
     folder->flow = arguments.flow.value_or(folder->flow);
     for (const std::string& typed : arguments.paths) {
       TRY(const std::string path, parse_relative_path(disk_spelling(typed)));
@@ -342,9 +364,11 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
       TRY_OK(add_exclusion(*folder, path));
     }
     TRY_OK(check_own_files(profile, *folder));
-    TRY_OK(set_up_on_demand(arguments, *folder));
+    const bool has_volume = has_on_demand_state(profile, *folder);
+    TRY_OK(set_up_on_demand(arguments, has_volume, *folder));
     // A folder without its marker may be an empty mount point. With a new id it has no history, so nothing is deleted.
-    if (const auto marker = read_marker(folder->path); !folder->is_on_demand() && (!before || !marker || *marker != folder->id)) {
+    if (const auto marker = read_marker(folder->path);
+        !folder->is_on_demand() && !has_volume && (!before || !marker || *marker != folder->id)) {
       folder->id = new_folder_id();
       TRY_OK(mark_folder(*folder));
     }
@@ -358,6 +382,7 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
   }));
   const bool is_repaired = before && before->id != wanted.id;
   if (is_repaired) delete_state(profile, *before);
+  if (before && !is_repaired && before->is_on_demand() != wanted.is_on_demand()) TRY_OK(await_conversion(profile, *before));
   print_line(fmt::format("{} is synced with {}", wanted.path, wanted.url()));
   if (wanted.flow != Flow::both) print_line(fmt::format("It is {}.", kFlowNames.at(static_cast<std::size_t>(wanted.flow))));
   if (wanted.is_on_demand()) {
@@ -367,6 +392,7 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
       if (!usable) print_error("This user cannot mount it yet. " + usable.error().message);
     }
   }
+  if (before && has_new_address) print_line(fmt::format("The disk was at {}, and the folder keeps its state.", before->origin));
   if (moved_from) print_line(fmt::format("It was moved from {}, and keeps its state.", *moved_from));
   if (is_repaired) print_line("The folder's marker is repaired. Both sides are merged, and nothing is deleted.");
   mention_next_run(profile);

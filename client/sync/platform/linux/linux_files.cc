@@ -182,7 +182,7 @@ class LinuxFolder final : public LocalFiles {
     // Before the purge, which must not take a file that belongs back in the folder.
     if (!std::exchange(has_recovered_, true)) late_writes_.recover(*tree);
     late_writes_.check_due(*tree);
-    if (clock_.now() < next_purge_ || purge_trash(*tree, clock_.wall())) return;
+    if (clock_.now() < next_purge_ || purge_trash(*tree, believed_time(clock_))) return;
     trim_trash(*tree, 0);
     Staging::purge(*tree, clock_.wall());
     next_purge_ = clock_.now() + kPurgeInterval;

@@ -23,6 +23,13 @@ void copy_permissions(const OpenEntry& from, const Result<OpenEntry>& to) {
   }
 }
 
+// A rename keeps the permissions of the private folder. An empty file, whose name is ignored, shows those that a new file gets.
+void inherit_permissions(const FolderTree& tree, const std::string& folder, const Staged& staged) {
+  const Opening temporary{READ_CONTROL | DELETE, kShareAll, FILE_CREATE, FILE_DELETE_ON_CLOSE | FILE_NON_DIRECTORY_FILE};
+  const Result<OpenEntry> sample = tree.open_file(join_path(folder, "~" + staged.name + ".tmp"), temporary);
+  if (sample) copy_permissions(*sample, tree.open_file(download_path(staged.name), {WRITE_DAC}));
+}
+
 }  // namespace
 
 Result<OpenEntry> FolderChanges::open_parent(const Seen& parent, const std::string& name) const {
@@ -69,6 +76,7 @@ Result<Stamp> FolderChanges::place(const Staged& staged, Attributes attributes, 
   TRY(const OpenEntry folder, open_parent(parent, name));
   TRY(OpenEntry download, open_download(staged));
   TRY_OK(set_mtime(download, attributes.mtime_ns));
+  if (!parent.path.empty()) inherit_permissions(*tree_, parent.path, staged);
   if (const Result<> placed = rename_entry(download, folder, name); !placed) return refusal(parent, name, placed.error());
   forget_download(*tree_, staged.name, download.stamp.size);
   return current_stamp(download);

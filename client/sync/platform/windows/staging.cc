@@ -12,6 +12,24 @@ namespace {
 
 bool is_resumable(std::uint64_t size) { return size > 1 * MiB; }
 
+// The Mark of the Web, as a browser sets it: another user may have written the file. FAT has no place for it.
+Result<> mark_as_downloaded(const OpenEntry& file) {
+  DWORD features = 0;
+  GetVolumeInformationByHandleW(file.handle.get(), nullptr, 0, nullptr, nullptr, &features, nullptr, 0);
+  if ((features & FILE_NAMED_STREAMS) == 0) return {};
+  std::wstring stream = L":Zone.Identifier";
+  const auto bytes = static_cast<USHORT>(stream.size() * sizeof(wchar_t));
+  UNICODE_STRING name{bytes, bytes, stream.data()};
+  OBJECT_ATTRIBUTES object{};
+  InitializeObjectAttributes(&object, &name, OBJ_CASE_INSENSITIVE, file.handle.get(), nullptr);
+  IO_STATUS_BLOCK io{};
+  HANDLE handle = nullptr;
+  const NTSTATUS status = NtCreateFile(&handle, GENERIC_WRITE | SYNCHRONIZE, &object, &io, nullptr, FILE_ATTRIBUTE_NORMAL,
+                                       kShareAll, FILE_OVERWRITE_IF, FILE_SYNCHRONOUS_IO_NONALERT, nullptr, 0);
+  if (status < 0) return windows_error(RtlNtStatusToDosError(status), "mark the download");
+  return write_exactly(FileHandle(handle), 0, as_bytes(std::string_view("[ZoneTransfer]\r\nZoneId=3\r\n")));
+}
+
 class DownloadWriter final : public StagedWriter {
  public:
   DownloadWriter(SharedTree tree, OpenEntry file, std::string name, std::uint64_t final_size)
@@ -59,6 +77,7 @@ class DownloadWriter final : public StagedWriter {
   }
 
   Result<Staged> finish() override {
+    std::ignore = mark_as_downloaded(file_);  // some file servers claim to have streams, and refuse them
     TRY_OK(checkpoint());
     file_.handle = FileHandle();
     return Staged{name_, file_.stamp.identity};

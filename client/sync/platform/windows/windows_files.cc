@@ -161,7 +161,7 @@ class WindowsFolder final : public LocalFiles {
 
   void purge() {
     if (const Result<SharedTree> tree = anchor_.open()) {
-      if (purge_trash(**tree, clock_.wall())) return;
+      if (purge_trash(**tree, believed_time(clock_))) return;
       trim_trash(**tree, 0);
       purge_downloads(**tree, clock_.wall());
     }
