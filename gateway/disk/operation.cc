@@ -53,7 +53,8 @@ Outcome<> parse_move(const OpaqueIds& ids, const Fields& fields, Operation& out)
 }
 
 Outcome<> parse_delete(const OpaqueIds& ids, const Fields& fields, Operation& out) {
-  TRY_OK(fields.allow_only({"op", "token", "node", "if_revision", "recursive", "deletion"}));
+  TRY_OK(fields.allow_only({"op", "token", "node", "if_revision", "recursive", "deletion", "seen"}));
+  TRY(out.seen, fields.text("seen"));
   TRY(out.recursive, fields.flag("recursive"));
   TRY(const auto deletion, fields.text("deletion"));
   if (deletion) out.deletion = hex_decode(*deletion);
@@ -64,7 +65,8 @@ Outcome<> parse_delete(const OpaqueIds& ids, const Fields& fields, Operation& ou
 }
 
 Outcome<> parse_restore(const OpaqueIds& /*ids*/, const Fields& fields, Operation& out) {
-  TRY_OK(fields.allow_only({"op", "token", "path", "deletion"}));
+  TRY_OK(fields.allow_only({"op", "token", "path", "deletion", "node"}));
+  TRY(out.node, read_own_node(fields, false));
   TRY(const std::string path, fields.required_text("path"));
   out.place.name = typed_path(path);
   TRY(const auto deletion, fields.text("deletion"));
@@ -93,6 +95,12 @@ Outcome<> parse_copy(const OpaqueIds& /*ids*/, const Fields& fields, Operation& 
   return {};
 }
 
+Outcome<> parse_keep(const OpaqueIds& /*ids*/, const Fields& fields, Operation& out) {
+  TRY_OK(fields.allow_only({"op", "token", "node"}));
+  TRY(out.node, read_own_node(fields, true));
+  return {};
+}
+
 struct OperationSyntax {
   std::string_view name;
   Operation::Kind kind;
@@ -103,7 +111,7 @@ constexpr OperationSyntax kOperationSyntax[] = {
     {"mkdir", Operation::Kind::mkdir, parse_mkdir},       {"put", Operation::Kind::put, parse_put},
     {"move", Operation::Kind::move, parse_move},          {"delete", Operation::Kind::remove, parse_delete},
     {"restore", Operation::Kind::restore, parse_restore}, {"revert", Operation::Kind::revert, parse_revert},
-    {"copy", Operation::Kind::copy, parse_copy},
+    {"copy", Operation::Kind::copy, parse_copy},          {"keep", Operation::Kind::keep, parse_keep},
 };
 
 Outcome<> parse_operation(const OpaqueIds& ids, const json::value& value, Operation& out) {
@@ -119,7 +127,7 @@ Outcome<> parse_operation(const OpaqueIds& ids, const json::value& value, Operat
     out.kind = syntax.kind;
     return syntax.parse(ids, fields, out);
   }
-  return invalid("'op' must be mkdir, put, move, delete, restore, revert or copy.");
+  return invalid("'op' must be mkdir, put, move, delete, restore, revert, copy or keep.");
 }
 
 }  // namespace

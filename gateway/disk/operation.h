@@ -16,7 +16,7 @@ inline constexpr std::size_t kBatchBytesMax = 16 * MiB;
 inline constexpr std::size_t kSmallFileBytesMax = 1 * MiB;
 
 struct Operation {
-  enum class Kind { mkdir, put, move, remove, restore, revert, copy };
+  enum class Kind { mkdir, put, move, remove, restore, revert, copy, keep };
 
   Operation() = default;
 
@@ -31,6 +31,7 @@ struct Operation {
   metadata::Preconditions replaced;     // move
   bool recursive = false;               // remove
   std::optional<std::string> deletion;  // remove and restore
+  std::optional<std::string> seen;      // remove: a cursor
   std::uint64_t revision = 0;           // revert
   std::string disk;                     // copy: of the source; empty: the same
 };

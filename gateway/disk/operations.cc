@@ -1,4 +1,6 @@
 // POST /operations. Each operation is a call of its own, and they run together so that they share commits.
+#include <map>
+
 #include "gateway/disk/operation.h"
 #include "gateway/disk/rendering.h"
 #include "gateway/disk/routes.h"
@@ -25,15 +27,30 @@ objects::Step step_of(Kind kind) {
     case Kind::remove: return {"DeleteNode", "DELETE", {}};
     case Kind::restore: return {"RestoreNode", "PUT", {}};
     case Kind::revert: return {"RevertFile", "PUT", {}};
+    case Kind::keep: return {"KeepFolder", "PUT", {}};
     case Kind::copy: break;
   }
   return {"CopyNode", "PUT", {}};
+}
+
+// How far the authors of a batch's deletions have seen the disk, by their cursors.
+using Sights = std::map<std::optional<std::string>, Outcome<std::uint64_t>>;
+
+task<Sights> read_sights(const objects::Layer& layer, const Request& request, const std::vector<Operation>& operations) {
+  Sights sights;
+  for (const Operation& op : operations) {
+    if ((!op.seen && !op.recursive) || sights.contains(op.seen)) continue;
+    auto sequence = co_await layer.trees.sequence_at(request, op.seen);
+    sights.emplace(op.seen, std::move(sequence));
+  }
+  co_return sights;
 }
 
 struct Performance {
   const objects::Layer& layer;
   objects::InnerCall& call;
   const Operation& op;
+  const Sights& sights;
 
   task<Outcome<Version>> run() const {
     call.token = op.token;
@@ -60,6 +77,7 @@ struct Performance {
       case Kind::remove: return remove();
       case Kind::restore: return restore();
       case Kind::revert: return revert();
+      case Kind::keep: return keep();
       case Kind::copy: break;
     }
     return copy();
@@ -114,13 +132,23 @@ struct Performance {
     options.if_revision = op.if_revision;
     options.recursive = op.recursive;
     options.deletion = op.deletion.value_or("");
+    if (op.seen || (op.recursive && entry.state().is_folder())) {
+      CO_TRY(options.seen, Outcome<std::uint64_t>(sights.at(op.seen)));
+    }
     CO_CHECK(co_await files::remove(layer, call, entry, options));
     co_return Version();
   }
 
+  task<Outcome<Version>> keep() const {
+    CO_TRY(const Entry entry, co_await subject());
+    if (!entry.state().is_folder()) co_return invalid("Only a folder can be kept.");
+    CO_CHECK(co_await layer.trees.keep_folder(call, entry));
+    co_return entry.version();
+  }
+
   task<Outcome<Version>> restore() const {
     call.set_key(op.place.name);
-    CO_TRY(const Entry entry, co_await files::restore(layer, call, op.place.name, op.deletion));
+    CO_TRY(const Entry entry, co_await files::restore(layer, call, op.place.name, op.deletion, op.node));
     co_return entry.version();
   }
 
@@ -177,10 +205,11 @@ task<Outcome<>> run_operations(const Service& service, Request& request) {
   CO_TRY(const std::vector<Operation> operations, co_await read_operations(request));
   request.allow_early_response();
   const objects::BucketRef disk = files::disk_of(request);
+  const Sights sights = co_await read_sights(service.layer, request, operations);
   json::array results(operations.size());
   const auto run_one = [&](std::size_t i) -> task<void> {
     const auto work = [&](objects::InnerCall& call) -> task<Outcome<Version>> {
-      const Performance performance{service.layer, call, operations[i]};
+      const Performance performance{service.layer, call, operations[i], sights};
       co_return co_await performance.run();
     };
     const auto result = co_await files::run_step(service.layer, request, disk, step_of(operations[i].kind), work);

@@ -56,7 +56,8 @@ task<Outcome<std::string>> read_moment(const Service& service, const Request& re
   co_return co_await service.layer.trees.cursor_at(request, moment);
 }
 
-task<Outcome<>> run_purge(const Service& service, Request& request, decltype(&files::purge) purge) {
+template <class Purge>
+task<Outcome<>> run_purge(Request& request, Purge purge) {
   const std::string* const path = request.parameter("path");
   const std::string* const all = request.parameter("all");
   if (path) request.subject = typed_path(*path);
@@ -64,7 +65,7 @@ task<Outcome<>> run_purge(const Service& service, Request& request, decltype(&fi
     co_return invalid("Give either the 'path' of an item, or 'all=true'.");
   }
   request.allow_early_response();
-  CO_TRY(const std::uint64_t erased, co_await purge(service.layer, request, request.subject));
+  CO_TRY(const std::uint64_t erased, co_await purge(request.subject));
   json::object body;
   body["erased"] = erased;
   co_return co_await request.respond(std::move(body));
@@ -80,6 +81,7 @@ task<Outcome<>> list_trash(const Service& service, Request& request) {
     json::object shown = entry_json(request.version_ids, entry);
     shown["deleted_at"] = iso_date(entry.has_marker() ? entry.marker().modified_us() : entry.version().entry().ended_us());
     shown["deletion"] = hex_encode(as_bytes(files::deletion_of(entry)));
+    if (entry.marker().entry().superseded_us() != 0) shown["name_reused"] = true;
     entries.push_back(std::move(shown));
   }
   json::object body;
@@ -88,10 +90,19 @@ task<Outcome<>> list_trash(const Service& service, Request& request) {
   co_return co_await request.respond(std::move(body));
 }
 
-task<Outcome<>> purge_trash(const Service& service, Request& request) { return run_purge(service, request, files::purge); }
+task<Outcome<>> purge_trash(const Service& service, Request& request) {
+  std::string node;
+  if (const std::string* const text = request.parameter("node")) {
+    CO_TRY(node, read_node_id("node", *text));
+    if (node.empty() || request.parameter("path") == nullptr) co_return invalid("Give 'node' and 'path' as the trash has them.");
+  }
+  const auto purge = [&](const std::string& path) { return files::purge(service.layer, request, path, node); };
+  co_return co_await run_purge(request, purge);
+}
 
 task<Outcome<>> purge_history(const Service& service, Request& request) {
-  return run_purge(service, request, files::purge_versions);
+  const auto purge = [&](const std::string& path) { return files::purge_versions(service.layer, request, path); };
+  co_return co_await run_purge(request, purge);
 }
 
 task<Outcome<>> rewind_disk(const Service& service, Request& request) {

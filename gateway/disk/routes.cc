@@ -35,7 +35,7 @@ constexpr Route kRoutes[] = {
     {disk, "DELETE", "history", "PurgeHistory", "path all", purge_history},
     {disk, "GET", "space", "GetSpace", "", get_space},
     {disk, "GET", "trash", "ListTrash", "page limit", list_trash},
-    {disk, "DELETE", "trash", "PurgeTrash", "path all", purge_trash},
+    {disk, "DELETE", "trash", "PurgeTrash", "path node all", purge_trash},
     {whole_disk, "POST", "rewind", "Rewind", "", rewind_disk},
     {disk, "POST", "operations", "RunOperations", "", run_operations},
     {disk, "POST", "contents", "ReadContents", "", read_contents},

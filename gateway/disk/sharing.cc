@@ -144,6 +144,7 @@ task<Outcome<objects::Share>> Sharing::plan_share(const objects::Call& call, con
   // An implied folder would end with its last file.
   if (entry.state().is_folder() && role != objects::ROLE_NONE)
     CO_CHECK(co_await files::make_explicit(links_.layer, call, entry.path()));
+  if (role != objects::ROLE_NONE) CO_CHECK(co_await links_.layer.trees.keep_folder(call, entry));
   co_return share;
 }
 

@@ -1,45 +1,10 @@
-// Creating, moving, deleting and walking folders.
+// Creating, moving and walking folders.
 #include "gateway/files/files.h"
 
-#include "common/crypto/digest.h"
 #include "gateway/files/steps.h"
 
 namespace gabion::gateway::files {
 namespace {
-
-objects::Removal removal_of(const Entry& entry, const std::string& deletion) {
-  objects::Removal removal;
-  removal.object.key = entry.path();
-  removal.conditions.emplace().set_if_node(entry.state().node());
-  removal.deletion = deletion;
-  return removal;
-}
-
-task<Outcome<>> remove_entries(const Layer& layer, const Call& call, const std::vector<Entry>& entries,
-                               const std::string& deletion) {
-  std::vector<objects::Removal> removals;
-  removals.reserve(entries.size());
-  for (const Entry& entry : entries) removals.push_back(removal_of(entry, deletion));
-  const objects::RemoveOptions options;
-  CO_TRY(const auto results, co_await layer.objects.remove(call, removals, options));
-  for (std::size_t i = 0; i < results.size(); ++i) {
-    // What another caller has moved or deleted is no longer in the folder.
-    if (!results[i] && results[i].error().code != &objects::kNodeMoved) co_return about(entries[i].path(), results[i].error());
-  }
-  co_return Outcome<>();
-}
-
-task<Outcome<>> remove_children(const Layer& layer, const Call& call, const Entry& folder, const std::string& deletion) {
-  const auto remove_page = [&](const std::vector<Entry>& entries) -> task<Outcome<>> {
-    for (const Entry& entry : entries) {
-      if (entry.version().entry().live() != 0) CO_CHECK(co_await remove_children(layer, call, entry, deletion));
-    }
-    if (entries.empty()) co_return Outcome<>();
-    const auto work = [&](const Call& step) { return remove_entries(layer, step, entries, deletion); };
-    co_return co_await run_step(layer, call, disk_of(call), objects::Step("DeleteObjects", "DELETE", {}), work);
-  };
-  co_return co_await for_each_page(layer, call, folder, false, remove_page);
-}
 
 task<Outcome<>> walk_below(const Layer& layer, const Call& call, const Entry& folder, std::size_t top, const Visitor& visit) {
   const auto visit_page = [&](const std::vector<Entry>& entries) -> task<Outcome<>> {
@@ -107,23 +72,6 @@ task<Outcome<metadata::Version>> move(const Layer& layer, const Call& call, cons
   objects::Move keeping = wanted;
   keeping.keeps_folder = true;
   co_return co_await layer.trees.move(call, keeping);
-}
-
-task<Outcome<>> remove(const Layer& layer, const Call& call, const Entry& entry, const DeleteOptions& options) {
-  if (entry.path().empty()) co_return Failure(s3::kInvalidRequest, "The root of a disk cannot be deleted.");
-  // The same for a repeated request, so that what both delete is one item of the trash.
-  const std::string own = sha256(as_bytes(objects::revision_text(call.version_ids, entry.state().revision())));
-  objects::Removal removal =
-      removal_of(entry, options.deletion.empty() ? own.substr(0, objects::kNodeIdBytes) : options.deletion);
-  if (options.if_revision) removal.conditions->set_if_sequence(*options.if_revision);
-  if (options.recursive && entry.version().entry().live() != 0) {
-    CO_CHECK(co_await layer.objects.authorize(call, "s3:DeleteObject", removal.object));
-    if (options.if_revision && *options.if_revision != entry.state().revision()) co_return Failure(objects::kStaleRevision);
-    CO_CHECK(co_await remove_children(layer, call, entry, removal.deletion));
-  }
-  const objects::RemoveOptions plain;
-  CO_CHECK(co_await layer.objects.remove(call, removal, plain));
-  co_return Outcome<>();
 }
 
 task<Outcome<>> walk(const Layer& layer, const Call& call, const Entry& folder, const Visitor& visit) {

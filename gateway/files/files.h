@@ -53,9 +53,13 @@ struct DeleteOptions {
   std::optional<std::uint64_t> if_revision;
   bool recursive = false;  // false: kFolderNotEmpty for a folder with children
   std::string deletion;    // 16 bytes that join it to other deletions as one item of the trash; empty: an item of its own
+  // How far the author has seen the disk: see Trees::sequence_at(). Absent: up to the start of the deletion.
+  std::optional<std::uint64_t> seen;
 };
 
 // Moves a file or folder to the trash, as one item. A folder goes in batches, children first, and stops at the first failure.
+// What the author has not seen stays: kStaleRevision if that is the entry itself, and kFolderNotEmpty, after the rest has gone,
+// if it is below it. `entry` comes from Trees::find().
 task<Outcome<>> remove(const Layer& layer, const Call& call, const Entry& entry, const DeleteOptions& options);
 
 inline constexpr s3::ErrorCode kSourceChanged{"SourceChanged", 409, "The source of the copy has changed meanwhile."};

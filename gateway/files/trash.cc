@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "gateway/files/buried.h"
 #include "gateway/files/steps.h"
 #include "gateway/objects/versions.h"
 
@@ -96,6 +97,12 @@ struct Purge {
     removal.purges = true;
   }
 
+  void add_buried(const std::string& key, const std::string& version) {
+    objects::Removal& removal = due.emplace_back();
+    removal.object = objects::ObjectRef(key, objects::version_text(call.version_ids, version));
+    removal.if_noncurrent = true;
+  }
+
   void end_key() {
     if (marker) due.push_back(*std::exchange(marker, std::nullopt));
   }
@@ -120,12 +127,22 @@ const std::string& deletion_of(const Entry& entry) {
   return (entry.has_marker() ? entry.marker() : entry.version()).entry().deletion();
 }
 
-task<Outcome<Entry>> restore(const Layer& layer, const Call& call, const std::string& path, std::optional<std::string> deletion) {
+task<Outcome<Entry>> restore(const Layer& layer, const Call& call, const std::string& path, std::optional<std::string> deletion,
+                             std::string node) {
   const auto ref = objects::NodeRef::by_path(path);
   const objects::PageQuery first({}, 1);
   CO_TRY(const objects::EntryPage page, co_await layer.trees.children_with_deleted(call, ref, first));
   const Entry& top = page.subject;
   const bool is_folder = top.state().is_folder();
+  const auto is_meant = [&](const Entry& item) {
+    return node.empty() ? deletion == deletion_of(item) : node == item.state().node();
+  };
+  if (!is_folder && (deletion || !node.empty()) && !(top.has_marker() && is_meant(top))) {
+    CO_TRY(const auto buried, co_await find_buried(layer, call, path));
+    const auto meant = std::ranges::find_if(buried, is_meant, &BuriedFile::entry);
+    if (meant != buried.end()) co_return co_await restore_buried(layer, call, meant->entry);
+    if (!node.empty()) co_return Failure(s3::kNoSuchKey, "The trash has no such item.");
+  }
   const bool is_gone =
       top.state().deleted() && ((!is_folder && !top.has_marker()) || (deletion && *deletion != deletion_of(top)));
   if (is_gone || top.path().empty()) co_return Failure(s3::kNoSuchKey, "The trash has no such item.");
@@ -147,20 +164,31 @@ task<Outcome<Entry>> restore(const Layer& layer, const Call& call, const std::st
   co_return co_await layer.trees.find(call, restored);
 }
 
-task<Outcome<std::uint64_t>> purge(const Layer& layer, const Call& call, const std::string& path) {
+task<Outcome<std::uint64_t>> purge(const Layer& layer, const Call& call, const std::string& path, std::string node) {
   if (!layer.objects.allows(call, "s3:DeleteObjectVersion", path.empty() ? "x" : path)) {
     co_return Failure(s3::kAccessDenied, "Only a manager of the disk can erase what is in its trash.");
   }
   const auto ref = objects::NodeRef::by_path(path);
   const objects::PageQuery first({}, 1);
   CO_TRY(const objects::EntryPage top, co_await layer.trees.children_with_deleted(call, ref, first));
-  if (!path.empty() && !top.subject.state().deleted()) co_return Failure(s3::kNoSuchKey, "The trash has no such item.");
+  CO_TRY(const auto files, co_await find_buried(layer, call, path));
+  std::set<std::string> chosen;  // the versions of buried files at the path
+  for (const BuriedFile& file : files) {
+    if (node.empty() || node == file.entry.state().node()) chosen.insert(file.versions.begin(), file.versions.end());
+  }
+  const bool takes_top = path.empty() || (top.subject.state().deleted() && (node.empty() || node == top.subject.state().node()));
+  if (!takes_top && chosen.empty()) co_return Failure(s3::kNoSuchKey, "The trash has no such item.");
+  BuriedVersions buried(layer, call);
   const bool is_folder = top.subject.state().is_folder();
   Purge purging{layer, call};
   if (is_folder && !path.empty()) CO_CHECK(co_await purging.spare_other_items(top.subject));
   std::uint64_t erased = 0;
   const auto erase = [&](const metadata::VersionPage& page) -> task<Outcome<>> {
-    for (const metadata::ListedVersion& version : page.versions) purging.add(version);
+    for (const metadata::ListedVersion& version : page.versions) {
+      CO_TRY(const bool is_buried, co_await buried.contains(version));
+      if (is_buried && (path.empty() || chosen.contains(version.version_id))) purging.add_buried(version.key, version.version_id);
+      if (!is_buried && takes_top) purging.add(version);
+    }
     if (!page.truncated) purging.end_key();
     CO_TRY(const std::uint64_t count, co_await erase_versions(layer, call, std::exchange(purging.due, {})));
     erased += count;

@@ -109,6 +109,8 @@ task<Outcome<Verdict>> judge_in_disk(const objects::Layer& layer, objects::Call&
   Outcome<> allowed = check_role(layer, call, role);
   if (allowed) allowed = check_link_limits(rules_of(call.bucket.members.get()), link);
   if (!allowed) co_return dead_link(Cause::disk_rules, allowed.error().message);
+  // For a link from before level 3. After a failure, the next visit tries again.
+  if (!link.id().empty()) std::ignore = co_await layer.trees.keep_folder(call, *top);
   Verdict out;
   out.top = *std::move(top);
   co_return out;

@@ -330,6 +330,7 @@ task<Outcome<CreatedLink>> Links::create(const objects::Call& call, const NewLin
   CO_CHECK(co_await try_new_link(service_, call, trial, record));
   // An implied folder, and with it the link, would end when its last file is taken out.
   if (wanted.access == Access::upload) CO_CHECK(co_await files::make_explicit(layer, call, node.path()));
+  CO_CHECK(co_await layer.trees.keep_folder(call, node));
 
   const std::string token = new_token(layer.rng());
   record.set_id(id_of_token(token).value_or(""));

@@ -121,6 +121,8 @@ class Trees {
   task<Outcome<ChangePage>> changes(const Call& call, const std::string& cursor, std::size_t limit, Duration wait = {}) const;
   // The cursor of a moment, or without one of the present. kCursorExpired.
   task<Outcome<std::string>> cursor_at(const Call& call, std::optional<WallMicros> moment) const;
+  // The sequence up to which a cursor has seen the disk; kForeignCursor. Without one, that of the present, for any caller.
+  task<Outcome<std::uint64_t>> sequence_at(const Call& call, std::optional<std::string> cursor) const;
   // When anything in the disk last changed; 0 if nothing has.
   task<Outcome<WallMicros>> last_change(const Call& call) const;
 
@@ -131,6 +133,12 @@ class Trees {
   // Brings deleted files back by removing their delete markers, in one commit and with a result for each. Each entry has
   // `marker`; at most 1,000. The caller needs the rights to read the versions and write the paths, but not to erase history.
   task<Outcome<std::vector<Outcome<>>>> undelete(const Call& call, const std::vector<Entry>& files) const;
+  // Whether a deleted file whose name was used again, a *buried* one, is an item of the trash. Before level 3 it is only history.
+  bool lists_buried() const;
+  // Makes a buried file live at a free path, with its id and history. `file` has `marker`.
+  task<Outcome<metadata::Version>> restore_buried(const Call& call, const Entry& file, const std::string& to) const;
+  // From level 3 on, keeps a folder that find() has returned from ending when S3 or Swift empties it. Does nothing for a file.
+  task<Outcome<>> keep_folder(const Call& call, const Entry& folder) const;
   // Erases an empty version that is no longer current. The caller needs the right to write the path, and no policy may keep it
   // from erasing versions there, but it need not be a manager.
   task<Outcome<>> erase_empty_version(const Call& call, const std::string& path, const metadata::Version& version) const;

@@ -80,6 +80,7 @@ Result<Refusal> remove_from_disk(Transaction& tx, const Step& step, const Delete
     TRY(auto refusal, tree.check_names(found.walk, command.key()));
     if (refusal) return refusal;
   }
+  if (!command.purges() && (step.origin == nullptr || step.origin->cause() != CAUSE_EXPIRATION)) tree.release_kept_folders();
   TRY_OK(tree.delete_version(found.walk, command.key(), found, next));
   return Refusal();
 }
@@ -90,7 +91,8 @@ Result<CommandResult> move_to_trash(Transaction& tx, const Step& step, const Del
   const Version* const live = before.current && tree::is_live(*before.current) ? &*before.current : nullptr;
   if (auto refusal = check_deletion(command, live)) return *std::move(refusal);
   if (live != nullptr && command.if_empty() && live->entry().live() != 0) return refuse(FOLDER_NOT_EMPTY);
-  if (before.visible() == nullptr) return CommandResult();
+  // An implied folder without children is a kept one, which S3 does not see.
+  if (before.visible() == nullptr && (live == nullptr || !command.if_empty())) return CommandResult();
   Tree tree(tx, step, command.bucket(), command.keeps_folder());
   TRY(Version marker, tree.add_marker(before, command.key(), command.deletion()));
   TRY_OK(note_deletion(tx, command.bucket(), command.key()));

@@ -33,8 +33,10 @@ void replace_attributes(Transaction& tx, const Step& step, ChangeVersion& comman
   if (attributes.has_content_type()) version.set_content_type(attributes.content_type());
   version.mutable_headers()->Swap(attributes.mutable_headers());
   version.mutable_user_metadata()->Swap(attributes.mutable_user_metadata());
-  if (attributes.has_link()) *version.mutable_link() = attributes.link();
-  else version.clear_link();
+  if (attributes.has_link())
+    *version.mutable_link() = attributes.link();
+  else
+    version.clear_link();
   // On a disk it identifies the attributes, so it must advance even if the clock does not.
   const WallMicros advance = is_disk(command.bucket()) && tx.totals().level >= kLevelRights ? 1 : 0;
   version.set_posted_us(std::max<WallMicros>({step.time_us, version.modified_us(), version.posted_us() + advance}));
@@ -70,6 +72,7 @@ Result<CommandResult> set_versioning(Transaction& tx, const Step&, SetVersioning
 Result<CommandResult> change_version(Transaction& tx, const Step& step, ChangeVersion& command) {
   TRY(const bool in_bucket, takes_bucket(tx, command.bucket()));
   if (!in_bucket) return refuse(NO_SUCH_BUCKET);
+  if (command.has_keep_folder()) return Tree(tx, step, command.bucket()).keep_folder(command.key(), command.keep_folder());
   TRY(auto found, find_changed(tx, command));
   if (!found) return refuse(command.has_version_id() ? NO_SUCH_VERSION : NO_SUCH_KEY);
   Version& version = found->version;

@@ -157,6 +157,20 @@ void Tree::note_implied(const tree::Walk& walk, std::size_t depth, std::string_v
   write_change(std::move(entry), walk, depth);
 }
 
+// A restored row can have the flag at any level.
+bool Tree::is_kept(const DiskEntry& folder) const {
+  return folder.kept() && tx_.totals().level >= kLevelSeenDeletions && !(releases_kept_ && folder.stored() == 0);
+}
+
+Result<CommandResult> Tree::keep_folder(const std::string& path, const std::string& node) {
+  TRY(const tree::Walk found, walk(tx_, bucket_, path));
+  TRY(auto row, current_at(found.key));
+  if (!row || !tree::is_live(*row) || row->entry().node() != node) return refuse(NODE_MISMATCH, "node");
+  row->mutable_entry()->set_kept(true);
+  write_row(found.key, *row);
+  return CommandResult();
+}
+
 bool Tree::keeps_child_times() const { return tx_.totals().level >= kLevelRights; }
 
 void Tree::note_child_change(DiskEntry& folder) const {
@@ -191,6 +205,7 @@ Result<void> Tree::open_folders(tree::Walk& walk, const std::string& path, std::
       ++tx_.totals().objects;
     }
     TRY(*entry.mutable_node(), free_node(restored ? entry.node() : std::string()));
+    if (!restored) entry.clear_kept();
     entry.set_implied(true);
     entry.clear_deletion();
     entry.clear_ended_us();
@@ -233,8 +248,9 @@ Result<void> Tree::count_child(tree::Walk& walk, std::string_view path, int live
     if (live != 0) note_child_change(entry);
     entry.set_live(entry.live() + static_cast<std::uint64_t>(std::exchange(live, 0)));
     entry.set_stored(entry.stored() + static_cast<std::uint64_t>(std::exchange(stored, 0)));
-    if (entry.implied() && entry.live() == 0 && keeps_folder_) TRY_OK(make_explicit(folder, child.owner()));
-    if (entry.implied() && entry.live() == 0) {
+    const bool becomes_explicit = keeps_folder_ || (is_kept(entry) && entry.stored() == 0);
+    if (entry.implied() && entry.live() == 0 && becomes_explicit) TRY_OK(make_explicit(folder, child.owner()));
+    if (entry.implied() && entry.live() == 0 && !is_kept(entry)) {
       tx_.erase(Table::other, keys::node(bucket_, entry.node()));
       entry.set_implied(false);
       entry.set_deletion(child.entry().deletion());

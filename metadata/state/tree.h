@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "metadata/state/apply.h"
 #include "metadata/state/tree_rows.h"
@@ -41,13 +42,17 @@ class Tree {
   Result<void> add_version(const Predecessors& before, const std::string& path, Version& version, const PutObject& put);
   // Stores a row of Imported.original, after check_place().
   Result<void> restore(const Predecessors& before, const std::string& path, Version& version);
-  // Deletes a file or an explicit folder, and returns its delete marker.
+  // Deletes a file, or an explicit or kept folder, and returns its delete marker.
   Result<Version> add_marker(const Predecessors& before, const std::string& path, const std::string& deletion);
   // As delete_version() of flat buckets.
   Result<void> delete_version(tree::Walk walk, const std::string& path, const StoredVersion& stored, std::optional<Version> next);
   // Changes a current version that the caller then writes.
   void set_mtime(const std::string& path, StoredVersion& stored, std::int64_t mtime_ns);
   Result<CommandResult> move(const MoveNode& command);
+  // See ChangeVersion.keep_folder.
+  Result<CommandResult> keep_folder(const std::string& path, const std::string& node);
+  // A kept folder then ends with the last row below it, so that erasing all versions leaves the disk empty.
+  void release_kept_folders() { releases_kept_ = true; }
 
  private:
   struct History;
@@ -67,6 +72,7 @@ class Tree {
   void note_source(const MoveNode& command, const Moving& moving, JournalEntry& entry) const;
   void note_implied(const tree::Walk& walk, std::size_t depth, std::string_view path);
 
+  bool is_kept(const DiskEntry& folder) const;
   bool keeps_child_times() const;  // DiskEntry.children_changed_us
   void note_child_change(DiskEntry& folder) const;
   // Makes every folder of the path live. The caller then adds a live child. `below`: the length of paths below the path.
@@ -88,7 +94,9 @@ class Tree {
   void rename_aside(tree::Walk& walk, const Version& folder, const std::string& name);
 
   Result<Refusal> plan_move(const MoveNode& command, Moving& moving);
-  Result<History> read_history(const std::string& key, const std::string& node);
+  Result<History> read_history(const std::string& key, const std::string& node, std::uint64_t newest = UINT64_MAX);
+  void move_history(std::vector<Version>& versions, const std::string& from, const std::string& to, const std::string& node);
+  Result<CommandResult> restore_buried(const MoveNode& command);
   void index_content(const std::string& key, Version& version);
   Result<Version> move_file(const MoveNode& command, Moving& moving);
   Result<Version> move_folder(const MoveNode& command, Moving& moving);
@@ -98,6 +106,7 @@ class Tree {
   const Step& step_;
   const BucketId bucket_;
   const bool keeps_folder_;
+  bool releases_kept_ = false;
 };
 
 }  // namespace gabion::metadata::apply

@@ -8,11 +8,6 @@
 #include "metadata/state/tree.h"
 
 namespace gabion::metadata::apply {
-namespace {
-
-constexpr std::size_t kVersionsMovedMax = 1000;  // with the current one
-
-}  // namespace
 
 // The noncurrent versions at a file's path.
 struct Tree::History {
@@ -50,16 +45,15 @@ Result<Refusal> Tree::plan_move(const MoveNode& command, Moving& moving) {
   return check_names(moving.to, path);
 }
 
-Result<Tree::History> Tree::read_history(const std::string& key, const std::string& node) {
+Result<Tree::History> Tree::read_history(const std::string& key, const std::string& node, std::uint64_t newest) {
   History history;
-  TRY(const auto rows,
-      tx_.scan(Table::objects, keys::version_row(bucket_, key, UINT64_MAX), keys::row_after_object(bucket_, key)));
-  for (std::size_t seen = 1; rows->valid() && (seen < kVersionsMovedMax || !history.staying); rows->next(), ++seen) {
+  TRY(const auto rows, tx_.scan(Table::objects, keys::version_row(bucket_, key, newest), keys::row_after_object(bucket_, key)));
+  for (std::size_t seen = 1; rows->valid() && (seen < tree::kVersionsMovedMax || !history.staying); rows->next(), ++seen) {
     Version version;
     if (!version.ParseFromArray(rows->value().data(), static_cast<int>(rows->value().size()))) {
       return Error(Errc::corrupt, "a row of a disk is damaged");
     }
-    if (seen < kVersionsMovedMax && version.entry().node() == node) {
+    if (seen < tree::kVersionsMovedMax && version.entry().node() == node) {
       history.moving.push_back(std::move(version));
     } else if (!history.staying) {
       history.staying = std::move(version);
@@ -76,6 +70,15 @@ void Tree::index_content(const std::string& key, Version& version) {
   std::string place;
   append_be64(place, version.sequence());
   tx_.put(Table::other, keys::moved_content(bucket_, version.entry().content()), place + key);
+}
+
+void Tree::move_history(std::vector<Version>& versions, const std::string& from, const std::string& to, const std::string& node) {
+  for (Version& version : versions) {
+    tx_.erase(Table::objects, keys::version_row(bucket_, from, version.sequence()));
+    version.mutable_entry()->set_node(node);
+    index_content(to, version);
+    tx_.write(Table::objects, keys::version_row(bucket_, to, version.sequence()), version);
+  }
 }
 
 // The source's folders are read again, as the target may share them.
@@ -129,12 +132,7 @@ Result<Version> Tree::move_file(const MoveNode& command, Moving& moving) {
     write_row(from, marker);
     ++tx_.totals().objects;
   }
-  for (Version& version : history.moving) {
-    tx_.erase(Table::objects, keys::version_row(bucket_, from, version.sequence()));
-    version.mutable_entry()->set_node(node);
-    index_content(to, version);
-    tx_.write(Table::objects, keys::version_row(bucket_, to, version.sequence()), version);
-  }
+  move_history(history.moving, from, to, node);
 
   Version moved = moving.source;
   take_sequence(moved);
@@ -170,7 +168,42 @@ Result<Version> Tree::move_folder(const MoveNode& command, Moving& moving) {
   return moved;
 }
 
+Result<CommandResult> Tree::restore_buried(const MoveNode& command) {
+  TRY(const tree::Walk from, walk(tx_, bucket_, command.source()));
+  if (from.key.empty()) return refuse(NO_SUCH_KEY);
+  Version marker;
+  const std::string marker_row = keys::version_row(bucket_, from.key, command.restored_marker());
+  TRY(const bool has_marker, tx_.read(Table::objects, marker_row, marker));
+  if (!has_marker || !marker.delete_marker()) return refuse(NO_SUCH_KEY);
+  TRY(History history, read_history(from.key, marker.entry().node(), marker.sequence() - 1));
+  if (history.moving.empty() || history.moving.front().delete_marker()) return refuse(NO_SUCH_KEY);
+  TRY(tree::Walk to, walk(tx_, bucket_, command.key()));
+  TRY(const auto target, current_at(to.key));
+  if (target && tree::is_live(*target)) return refuse(NAME_TAKEN, command.key());
+  TRY(auto refusal, check_names(to, command.key()));
+  if (refusal) return *std::move(refusal);
+
+  CommandResult result;
+  Version& restored = *result.mutable_version() = std::move(history.moving.front());
+  history.moving.erase(history.moving.begin());
+  tx_.erase(Table::objects, marker_row);
+  --tx_.totals().objects;
+  tx_.erase(Table::objects, keys::version_row(bucket_, from.key, restored.sequence()));
+  TRY_OK(open_folders(to, command.key(), 0, true));
+  TRY(const std::string node, free_node(marker.entry().node()));
+  move_history(history.moving, from.key, to.key, node);
+  take_sequence(restored);
+  restored.mutable_entry()->set_node(node);
+  restored.mutable_entry()->clear_superseded_us();
+  index_content(to.key, restored);
+  if (target) set_aside(to.key, *target);
+  JournalEntry entry = journal_entry(tx_, step_, command.key(), JOURNAL_PUT, restored);
+  TRY_OK(set_current(to, command.key(), target ? &*target : nullptr, &restored, std::move(entry)));
+  return result;
+}
+
 Result<CommandResult> Tree::move(const MoveNode& command) {
+  if (command.has_restored_marker()) return restore_buried(command);
   Moving moving;
   TRY(auto refusal, plan_move(command, moving));
   if (refusal) return *std::move(refusal);

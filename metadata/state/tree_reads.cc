@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "common/bytes.h"
 #include "metadata/state/keys.h"
@@ -128,7 +129,15 @@ class TreeReader {
     }
   }
 
-  bool is_full() const { return static_cast<std::uint32_t>(page_.entries_size()) >= limit_ || bytes_ >= kTreePageBytesMax; }
+  bool is_full() const {
+    return static_cast<std::uint32_t>(page_.entries_size()) >= limit_ || bytes_ >= kTreePageBytesMax ||
+           versions_seen_ >= kRowsScannedMax;
+  }
+
+  void end_page_after(std::string_view key) {
+    page_.mutable_next()->set_number(tree::folder_in(key));
+    page_.mutable_next()->set_text(std::string(tree::name_in(key)));
+  }
 
   Result<void> describe(std::string_view key, Version row, TreeEntry& out) {
     TRY(const bool is_shown, is_visible(key));
@@ -195,11 +204,9 @@ class TreeReader {
     if (is_single && !after.empty()) return {};
     rows->seek(after.empty() ? keys::rows_from(disk_, is_single ? only_key_ : prefix) : keys::row_after_object(disk_, after));
     std::string row;  // the first of the last key, or else before all of a folder
-    for (std::size_t seen = 0; rows->valid(); ++seen) {
+    for (std::size_t seen = 0; rows->valid() && !page_.has_next(); ++seen) {
       if (is_full() || seen >= kRowsScannedMax) {
-        const std::string_view last = keys::key_of_row(row).key;
-        page_.mutable_next()->set_number(tree::folder_in(last));
-        page_.mutable_next()->set_text(std::string(tree::name_in(last)));
+        end_page_after(keys::key_of_row(row).key);
         break;
       }
       row = rows->key();
@@ -232,11 +239,15 @@ class TreeReader {
     if (!rows.valid() || keys::key_of_row(rows.key()).key != key || has_delete_marker(rows.value())) return {};
     Version hidden;
     TRY_OK(parse_row(rows.value(), hidden));
-    if (is_withheld(hidden)) return {};
+    return add_deleted(key, std::move(hidden), std::move(row));
+  }
+
+  Result<void> add_deleted(std::string_view key, Version hidden, Version marker) {
+    if (is_withheld(hidden) || is_withheld(marker)) return {};
     TreeEntry& entry = *page_.add_entries();
     TRY_OK(describe(key, std::move(hidden), entry));
     entry.mutable_state()->set_deleted(true);
-    *entry.mutable_marker() = std::move(row);
+    *entry.mutable_marker() = std::move(marker);
     return {};
   }
 
@@ -351,17 +362,73 @@ class TreeReader {
     return false;
   }
 
-  Result<void> trash() {
-    return scan_disk([&](std::string_view key, KvIterator& rows) -> Result<void> {
-      if (!has_delete_marker(rows.value())) return {};
+  Result<void> add_if_trashed(std::string_view key, KvIterator& rows) {
+    if (!has_delete_marker(rows.value())) return {};
+    Version row;
+    TRY_OK(parse_row(rows.value(), row));
+    if (tree::is_live(row)) return {};
+    TRY(const Folder* const parent, folder(tree::folder_in(key)));
+    if (!parent->is_live && parent->deletion == row.entry().deletion()) return {};
+    TRY(const bool is_item, stands_for_something(row));
+    return is_item ? add_entry(key, std::move(row), rows) : Result<void>();
+  }
+
+  // Adds the file that a noncurrent marker has deleted. A move may have put versions of another file between the two.
+  Result<void> add_buried(std::string_view key, Version marker) {
+    const auto rows = store_->iterate(Table::objects, keys::row_after_object(disk_, key));
+    rows->seek(keys::version_row(disk_, key, marker.sequence() - 1));
+    for (std::size_t seen = 1; rows->valid() && seen < tree::kVersionsMovedMax; rows->next(), ++seen, ++versions_seen_) {
+      Version row;
+      TRY_OK(parse_row(rows->value(), row));
+      if (row.entry().node() != marker.entry().node()) continue;
+      return row.delete_marker() ? Result<void>() : add_deleted(key, std::move(row), std::move(marker));
+    }
+    return rows->status();
+  }
+
+  // Adds each node whose newest row at the key is a noncurrent marker. `rows` is at a noncurrent version, or behind the key.
+  // A page can end here: its position is then the next version's sequence, and the path with a slash in front.
+  Result<void> add_all_buried(std::string_view key, KvIterator& rows) {
+    std::unordered_set<std::string> nodes;
+    for (; rows.valid() && keys::key_of_row(rows.key()).key == key; rows.next(), ++versions_seen_) {
+      if (nodes.empty()) {
+        TRY(const auto current, tree::get_version(get_, keys::object_row(disk_, key)));
+        if (!current) return damaged_tree();
+        nodes.insert(current->entry().node());
+      }
       Version row;
       TRY_OK(parse_row(rows.value(), row));
-      if (tree::is_live(row)) return {};
-      TRY(const Folder* const parent, folder(tree::folder_in(key)));
-      if (!parent->is_live && parent->deletion == row.entry().deletion()) return {};
-      TRY(const bool is_item, stands_for_something(row));
-      if (!is_item) return {};
-      return add_entry(key, std::move(row), rows);
+      if (is_full()) {
+        page_.mutable_next()->set_number(row.sequence());
+        TRY(const Folder* const parent, folder(tree::folder_in(key)));
+        page_.mutable_next()->set_text(fmt::format("/{}{}", parent->path, tree::name_in(key)));
+        break;
+      }
+      if (nodes.insert(row.entry().node()).second && row.delete_marker()) TRY_OK(add_buried(key, std::move(row)));
+    }
+    return rows.status();
+  }
+
+  Result<void> resume_buried() {
+    TRY(const tree::Walk walk, tree::walk(get_, disk_, root_path_ + request_.after().text().substr(1)));
+    if (walk.key.empty()) return Error(Errc::invalid, "a folder was moved or erased while the trash was listed");
+    TRY(const bool is_shown, is_visible(walk.key));
+    if (!is_shown) return {};
+    const auto rows = store_->iterate(Table::objects, keys::row_after_object(disk_, walk.key));
+    rows->seek(keys::version_row(disk_, walk.key, request_.after().number()));
+    TRY_OK(add_all_buried(walk.key, *rows));
+    if (!page_.has_next()) end_page_after(walk.key);
+    return {};
+  }
+
+  Result<void> trash() {
+    if (request_.after().text().starts_with('/')) return resume_buried();
+    return scan_disk([&](std::string_view key, KvIterator& rows) -> Result<void> {
+      const std::string current(rows.key());
+      TRY_OK(add_if_trashed(key, rows));
+      if (!request_.with_buried()) return {};
+      if (rows.valid() && rows.key() == current) rows.next();
+      return add_all_buried(key, rows);
     });
   }
 
@@ -419,6 +486,7 @@ class TreeReader {
   std::string only_key_;  // stored, if `top_` is a file
   TreePage page_;
   std::size_t bytes_ = 0;
+  std::size_t versions_seen_ = 0;  // in the search for buried files
 };
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "metadata/level.h"
 #include "metadata/state/apply_imported.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/tree.h"
@@ -24,6 +25,7 @@ Result<void> Tree::restore_folders(tree::Walk& walk, const std::string& path, co
     TRY(*entry.mutable_node(), free_node(given.node()));
     if (given.has_mtime_ns()) entry.set_mtime_ns(given.mtime_ns());
     entry.set_mode(given.mode());
+    if (tx_.totals().level >= kLevelSeenDeletions) entry.set_kept(given.kept());
     entry.set_deletion(given.deletion());
     entry.set_ended_us(given.ended_us() != 0 ? given.ended_us() : step_.time_us);
     entry.set_folder(folder.row.sequence());
@@ -58,6 +60,7 @@ Result<void> Tree::restore(const Predecessors& before, const std::string& path, 
   entry.set_longest(below.longest());
   entry.set_implied(version.delete_marker() && below.live() != 0);
   entry.clear_moved();
+  if (tx_.totals().level >= kLevelSeenDeletions) entry.clear_returned();
 
   if (!is_history) TRY_OK(restore_folders(walk, path, *before.imported));
   if (!is_history && tree::is_live(version)) TRY_OK(open_folders(walk, path, 0, true));

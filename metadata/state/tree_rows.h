@@ -6,6 +6,7 @@
 //   deleted    a delete marker with a version id: the empty object was deleted
 //   hidden     a delete marker without one, which no listing shows
 // A folder in either of the last two forms is live (`implied`) while a child is. A hidden row goes with the last row below it.
+// A kept folder stays implied without live children, and becomes explicit with the last row below it.
 #pragma once
 
 #include <cstddef>
@@ -26,6 +27,7 @@ inline constexpr std::size_t kNodeSize = 16;
 inline constexpr std::size_t kNameMax = 255;
 inline constexpr std::size_t kPathMax = 1024;
 inline constexpr std::size_t kFolderDigits = 16;
+inline constexpr std::size_t kVersionsMovedMax = 1000;  // with the current one
 
 std::string stored_key(std::uint64_t folder, std::string_view name);
 std::uint64_t folder_in(std::string_view stored_key);

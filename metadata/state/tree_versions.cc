@@ -32,6 +32,7 @@ Result<void> Tree::add_version(const Predecessors& before, const std::string& pa
   if (!was_live && sent.node() != entry.node()) {
     entry.clear_mtime_ns();
     entry.clear_mode();
+    entry.clear_kept();
   }
   if (was_live) {
     entry.set_node(old->entry().node());
@@ -89,7 +90,7 @@ Version Tree::folder_marker(const Version& old, const std::string& deletion) con
   marker.set_owner(old.owner());
   DiskEntry& entry = *marker.mutable_entry();
   entry = old.entry();
-  entry.set_implied(entry.live() != 0);
+  entry.set_implied(entry.live() != 0 || (is_kept(entry) && tree::is_live(old) && deletion.empty()));
   if (tree::is_live(old) && !entry.implied()) {
     entry.set_deletion(deletion);
     entry.set_ended_us(step_.time_us);
@@ -99,7 +100,7 @@ Version Tree::folder_marker(const Version& old, const std::string& deletion) con
 
 Result<Version> Tree::add_marker(const Predecessors& before, const std::string& path, const std::string& deletion) {
   tree::Walk walk = before.walk;
-  const Version& old = *before.visible();
+  const Version& old = *before.current;
   Version marker;
   if (tree::is_folder(path)) {
     marker = folder_marker(old, deletion);
@@ -121,6 +122,12 @@ Result<Version> Tree::add_marker(const Predecessors& before, const std::string& 
 Result<void> Tree::delete_version(tree::Walk walk, const std::string& path, const StoredVersion& stored,
                                   std::optional<Version> next) {
   const Version& gone = stored.version;
+  if (gone.entry().implied() && gone.entry().stored() == 0 && is_kept(gone.entry())) {
+    tree::Walk::Folder folder{walk.key, path.size(), gone};
+    TRY_OK(make_explicit(folder, gone.owner()));
+    write_row(folder.key, folder.row);
+    return {};
+  }
   if (next) {
     tx_.erase(Table::objects, keys::version_row(bucket_, walk.key, next->sequence()));
     DiskEntry& entry = *next->mutable_entry();
@@ -133,6 +140,9 @@ Result<void> Tree::delete_version(tree::Walk walk, const std::string& path, cons
     }
   }
   ++tx_.totals().sequence;
+  if (next && tree::is_live(*next) && tx_.totals().level >= kLevelSeenDeletions) {
+    next->mutable_entry()->set_returned(tx_.totals().sequence);
+  }
   JournalEntry entry = journal_entry(tx_, step_, path, JOURNAL_DELETE, gone);
   TRY_OK(discount_version(tx_, step_, bucket_, gone));
   if (gone.entry().moved()) tx_.erase(Table::other, keys::moved_content(bucket_, gone.entry().content()));

@@ -373,9 +373,7 @@ Result<void> validate(const Command& command) {
   }
   TRY_OK(validate_for_disks(command));
   switch (command.op_case()) {
-    case Command::kMoveNode:
-      TRY_OK(check_key(command.move_node().source()));
-      return check_key(command.move_node().key());
+    case Command::kMoveNode: TRY_OK(check_key(command.move_node().source())); return check_key(command.move_node().key());
     case Command::kFollowBucket:
       if (command.follow_bucket().follower().size() > 255) return Error(Errc::too_large, "the name of a follower is too long");
       return {};
@@ -434,6 +432,7 @@ Result<void> validate(const Command& command) {
 }
 
 Level level_needed(const Command& command) {
+  if (command.change_version().has_keep_folder() || command.move_node().has_restored_marker()) return kLevelSeenDeletions;
   if (command.change_version().has_if_posted_us() || command.put_object().absorbs() || command.has_within()) return kLevelRights;
   if (needs_tiers(command)) return kLevelTiers;
   if (command.has_index_blocks()) return kLevelBlockIndex;

@@ -39,6 +39,7 @@ Result<void> check_move(const MoveNode& move) {
   TRY_OK(demand(is_disk(move.bucket()), "only a disk has nodes"));
   TRY_OK(demand(tree::is_valid_path(move.key()), "a path has a name that a disk cannot have"));
   TRY_OK(demand(tree::is_folder(move.key()) == tree::is_folder(move.source()), "a move does not turn a file into a folder"));
+  if (move.has_restored_marker()) return demand(!tree::is_folder(move.key()), "only a file is restored by a move");
   const bool is_inside = tree::is_folder(move.source()) ? move.key().starts_with(move.source()) : move.key() == move.source();
   return demand(!is_inside, "a node cannot be moved into itself");
 }
@@ -66,6 +67,8 @@ Result<void> validate_for_disks(const Command& command) {
       return {};
     case Command::kChangeVersion: {
       const ChangeVersion& change = command.change_version();
+      const bool is_folder = is_disk(change.bucket()) && tree::is_folder(change.key());
+      TRY_OK(demand(is_folder || !change.has_keep_folder(), "only a folder of a disk is kept"));
       const bool locks = change.has_retention() || change.has_legal_hold();
       return demand(!is_disk(change.bucket()) || !(locks || change.attributes().has_link()), "a disk has no links or locks");
     }

@@ -200,9 +200,10 @@ def batches(tenant, disk):
     check_equal(other.contents(), {"b/": None, "b/a/": None, "b/a/f": b"one"}, "a folder copied from another disk")
     disk.do("move", node=new_id(2), if_revision="*", parent="root", name="copy", replace="*", token="5")
     disk.move("copy", "c/d")
-    disk.do("delete", node=disk.entry("c")["id"], if_revision="*", recursive=True, deletion=new_id(9), token="6")
+    disk.do("delete", node=disk.entry("c")["id"], if_revision="*", recursive=True, deletion=new_id(9), seen=disk.head(), token="6")
     (deleted,) = [each for each in disk.trash() if each["path"] == "c/"]
-    disk.do("restore", path="c/", deletion=deleted["deletion"], token="7")
+    disk.do("restore", path="c/", deletion=deleted["deletion"], node=deleted["id"], token="7")
+    disk.do("keep", node=deleted["id"], token="8")
     check_equal(disk.contents(), {"a/": None, "c/": None, "c/d": b"one"}, "the disk after every kind of operation")
 
 
@@ -236,7 +237,7 @@ def recovery(_tenant, disk):
     for body in ({"path": "a", "time": now}, {"node": disk.entry("a")["id"], "cursor": cursor}):
         check_equal(disk.must("POST", "rewind", {**body, "preview": True})["total"], 3, f"the changes of a rewind by {body}")
     check_equal(failure(disk.call("DELETE", "trash")), INVALID, "a purge that names nothing")
-    disk.must("DELETE", "trash", path="a/1")
+    disk.must("DELETE", "trash", path="a/1", node=disk.trash()[0]["id"])
     check_equal(len(disk.trash()), 2, "the trash after one file was erased")
     disk.must("DELETE", "trash", all="true")
     check_equal(disk.trash(), [], "the emptied trash")

@@ -346,6 +346,28 @@ async function s3Unreachable() {
   await see(page, "The download did not start. It was moved or deleted");
 }
 
+async function deletingBesideAColleague() {
+  await home.put({ "desk/inbox/a/old.txt": "1", "desk/mine/": "", "desk/scan.txt": "first" });
+  const page = await open(alice, "/files?path=desk");
+  await entry(page, "inbox").waitFor();
+  await home.put({ "desk/inbox/a/new.txt": "2" });
+  await act(page, "inbox", "Delete");
+  await see(page, "meanwhile stays");
+  await inspect(page, "files-deletion-kept");
+  assert.deepEqual(await home.names("desk/inbox/a"), ["new.txt"]);
+  await entry(page, "inbox").dragTo(entry(page, "mine"));
+  await see(page, "Moved “inbox”");
+  for (const one of ["mine", "scan.txt"]) {
+    await act(page, one, "Delete");
+    await see(page, `Moved “${one}” to the trash`);
+  }
+  await home.put({ "desk/scan.txt": "second" });
+  await go(page, "/trash");
+  await act(page, "scan.txt", "Restore");
+  await eventually(() => home.text("desk/scan (restored).txt"), "first");
+  await home.call("DELETE", "trash?all=true");
+}
+
 async function hostileNames() {
   const reversed = "photo\u202egnp.exe";
   await home.put(Object.fromEntries([...HOSTILE_NAMES, reversed].map((one) => [`odd/${one}/${one}`, one])));
@@ -465,5 +487,5 @@ async function phoneInChinese() {
 }
 
 await (given.more
-  ? run(keyboard, recovering, buckets, largeFolder)
+  ? run(keyboard, recovering, deletingBesideAColleague, buckets, largeFolder)
   : run(organizing, previews, previewAddresses, s3Unreachable, hostileNames, phoneInChinese));

@@ -2,6 +2,7 @@
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/access.h"
 #include "gateway/objects/rules/catalog.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -162,6 +163,41 @@ task<Outcome<std::vector<Outcome<>>>> Trees::undelete(const Call& call, const st
     call.state.items.push_back({files[i].path(), out[i] ? std::string_view() : out[i].error().code->name});
   }
   co_return out;
+}
+
+task<Outcome<metadata::Version>> Trees::restore_buried(const Call& call, const Entry& file, const std::string& to) const {
+  CO_CHECK(check_path(to));
+  const auto require = [&](std::string_view action, const std::string& path) {
+    return authorize_tagged(backend_, call, call.bucket, action, path, file.version().tags());
+  };
+  CO_CHECK(require("s3:GetObjectVersion", file.path()));
+  CO_CHECK(require("s3:PutObject", to));
+  if (to != file.path()) {
+    CO_CHECK(require("s3:DeleteObject", file.path()));
+    CO_CHECK(authorize_history_move(backend_, call, file.path(), to));
+  }
+  metadata::Command command;
+  set_origin(call, metadata::CAUSE_COPY, command);
+  metadata::MoveNode& node = *command.mutable_move_node();
+  node.set_bucket(call.bucket.record.id());
+  node.set_source(file.path());
+  node.set_key(to);
+  node.set_restored_marker(file.marker().sequence());
+  const Subject subject{file.path()};
+  CO_TRY(auto result, co_await commit(backend_, call, std::move(command), subject));
+  co_return std::move(*result.mutable_version());
+}
+
+task<Outcome<>> Trees::keep_folder(const Call& call, const Entry& folder) const {
+  const bool is_needed = folder.path().ends_with('/') && !folder.version().entry().kept();
+  if (!is_needed || !has_level(backend_, metadata::kLevelSeenDeletions)) co_return Outcome<>();
+  metadata::Command command;
+  metadata::ChangeVersion& change = *command.mutable_change_version();
+  change.set_bucket(call.bucket.record.id());
+  change.set_key(folder.path());
+  change.set_keep_folder(folder.state().node());
+  CO_CHECK(co_await commit(backend_, call, std::move(command)));
+  co_return Outcome<>();
 }
 
 task<Outcome<std::optional<metadata::Version>>> Trees::find_result(const Call& call) const {

@@ -118,6 +118,19 @@ task<Outcome<ChangePage>> Trees::changes(const Call& call, const std::string& cu
   co_return page;
 }
 
+task<Outcome<std::uint64_t>> Trees::sequence_at(const Call& call, std::optional<std::string> cursor) const {
+  if (!cursor) {
+    metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_CHANGES);
+    request.mutable_after()->set_number(UINT64_MAX);
+    CO_TRY(const auto page, answered(call, co_await backend_.metadata.tree(call.context, std::move(request))));
+    co_return page.head();
+  }
+  // The changes since the cursor need not be readable.
+  const auto read = co_await read_changes(backend_, call, *cursor, 1);
+  if (!read && read.error().code != &kCursorExpired && read.error().code != &kListAgain) co_return read.error();
+  co_return parse_cursor(call, plain_cursor(call, *cursor))->number();
+}
+
 task<Outcome<std::string>> Trees::cursor_at(const Call& call, std::optional<WallMicros> moment) const {
   CO_CHECK(require_whole_disk(backend_, call, "s3:ListBucket"));
   metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_MOMENT);

@@ -110,6 +110,7 @@ task<Outcome<EntryPage>> scan_disk(const Backend& backend, const Call& call, met
 
 task<Outcome<Entry>> Trees::find(const Call& call, const NodeRef& ref) const {
   CO_TRY(auto page, co_await read_node(backend_, call, ref, tree_request(call.bucket, metadata::TREE_FIND), kList));
+  page.mutable_subject()->set_placement(page.placement());
   co_return std::move(*page.mutable_subject());
 }
 
@@ -144,8 +145,12 @@ task<Outcome<EntryPage>> Trees::search(const Call& call, const std::string& text
 }
 
 task<Outcome<EntryPage>> Trees::trash(const Call& call, const PageQuery& query) const {
-  return scan_disk(backend_, call, tree_request(call.bucket, metadata::TREE_TRASH), query, kListVersions);
+  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_TRASH);
+  request.set_with_buried(lists_buried());
+  return scan_disk(backend_, call, std::move(request), query, kListVersions);
 }
+
+bool Trees::lists_buried() const { return has_level(backend_, metadata::kLevelSeenDeletions); }
 
 task<Outcome<ActivityPage>> Trees::activity(const Call& call, const NodeRef& ref, const PageQuery& query) const {
   CO_CHECK(require_whole_disk(backend_, call, kListVersions));

@@ -7,6 +7,7 @@
 #include <unordered_map>
 
 #include "gateway/disk/sharing.h"
+#include "gateway/files/buried.h"
 #include "gateway/files/trash.h"
 #include "gateway/iam/accounts.h"
 #include "gateway/links/links.h"
@@ -203,7 +204,12 @@ task<Result<object>> restore_from_trash(DisksRequest& request) {
   CO_TRY(const std::string hex, text_in(request.body, "deletion"));
   const std::optional<std::string> deletion = hex.empty() ? std::nullopt : hex_decode(trim(hex));
   if (!hex.empty() && !deletion) co_return Error(Errc::invalid, "\"deletion\" must be the hexadecimal id of a deletion");
-  const auto entry = co_await gateway::files::restore(request.layer, request.call, path, deletion);
+  auto entry = co_await gateway::files::restore(request.layer, request.call, path, deletion);
+  // A buried file that S3 has deleted has no id that the operator could give.
+  if (!entry && !deletion && entry.error().code == &objects::kNameTaken) {
+    CO_TRY(const auto buried, for_admin(co_await gateway::files::find_buried(request.layer, request.call, path)));
+    if (!buried.empty()) entry = co_await gateway::files::restore_buried(request.layer, request.call, buried.front().entry);
+  }
   if (!entry) co_return trash_error(entry.error(), path);
   doc::Restored out;
   out.path = entry->path();

@@ -73,7 +73,8 @@ inline void check_folder(const StoredTree& stored, const Version& folder, std::s
   if (!folder.has_entry()) return;
   REQUIRE(folder.entry().live() == live);
   REQUIRE(folder.entry().stored() == rows);
-  REQUIRE(folder.entry().implied() == (folder.delete_marker() && live != 0));
+  const bool is_kept = folder.entry().kept() && folder.entry().implied();
+  REQUIRE(folder.entry().implied() == (folder.delete_marker() && (live != 0 || is_kept)));
   REQUIRE((rows != 0 || !tree::is_hidden(folder)));
 }
 

@@ -125,6 +125,30 @@ Command random_change(RandomPaths& paths, const DiskWorld& w, int serial) {
   return command;
 }
 
+// Keeps a folder, deletes one as the disk API does, purges a version, or restores a buried file.
+Command random_level_3_change(RandomPaths& paths, const DiskWorld& w, int serial) {
+  TreeRequest request = tree_read(w.disk, TREE_TRASH);
+  request.set_with_buried(true);
+  const std::vector<TreeEntry> trash = all_entries(w.group, request);
+  const auto buried = std::ranges::find_if(trash, [](const TreeEntry& it) { return it.marker().entry().superseded_us() != 0; });
+  Command command = random_change(paths, w, serial);
+  if (buried != trash.end() && paths.chance(30)) {
+    command = move_node(w.disk, buried->path(), paths.chance(40) ? buried->path() : paths.path(false));
+    command.mutable_move_node()->set_restored_marker(buried->marker().sequence());
+  } else if (const auto folder = w.find(paths.path(true)); folder && paths.chance(50)) {
+    ChangeVersion& change = *command.mutable_change_version();
+    change.set_bucket(w.disk);
+    change.set_key(folder->path());
+    change.set_keep_folder(folder->state().node());
+  } else if (command.has_delete_object()) {
+    DeleteObject& removal = *command.mutable_delete_object();
+    removal.set_purges(removal.has_version_id() && paths.chance(50));
+    removal.set_if_empty(!removal.deletion().empty());
+  }
+  command.set_time_us(1'000'000 + serial);
+  return command;
+}
+
 std::multiset<std::uint64_t> contents_of(const KvStore& store, BucketId disk) {
   std::multiset<std::uint64_t> out;
   for (const auto& [key, versions] : stored_tree(store, disk)) {
@@ -192,19 +216,23 @@ TEST_CASE("from level 2 on, a folder notes when its children change, and attribu
 
 TEST_CASE("random commands keep a disk's tree, indexes and feed consistent, and a refusal changes nothing") {
   std::map<Outcome, int> outcomes;
-  for (std::uint64_t seed = 0; seed < 12; ++seed) {
+  int restored = 0;
+  for (std::uint64_t seed = 0; seed < 30; ++seed) {
     CAPTURE(seed);
     DiskWorld w;
+    const bool has_level_3 = seed >= 12;
+    if (has_level_3) w.group.apply(raise_level(kLevelSeenDeletions));
     RandomPaths paths{std::mt19937_64(seed)};
     FeedReplica replica;
     std::vector<NodeState> seen;
     for (int i = 0; i < 150; ++i) {
-      const Command command = random_change(paths, w, i);
+      const Command command = has_level_3 ? random_level_3_change(paths, w, i) : random_change(paths, w, i);
       const RowMap before = rows_below(w.group.store(), Table::objects, keys::rows_from(w.disk, {}));
       const auto contents = contents_of(w.group.store(), w.disk);
       const Outcome outcome = w.group.outcome(command);
       CAPTURE(i, outcome, command.op_case());
       ++outcomes[outcome];
+      restored += outcome == APPLIED && command.move_node().has_restored_marker() ? 1 : 0;
       if (outcome != APPLIED) REQUIRE(rows_below(w.group.store(), Table::objects, keys::rows_from(w.disk, {})) == before);
       if (!command.delete_object().has_version_id())
         REQUIRE(std::ranges::includes(contents_of(w.group.store(), w.disk), contents));
@@ -244,6 +272,7 @@ TEST_CASE("random commands keep a disk's tree, indexes and feed consistent, and 
     CHECK(w.group.outcome(delete_bucket("disk")) == APPLIED);
   }
   for (const Outcome outcome : {APPLIED, NAME_TAKEN, NODE_MISMATCH, NO_SUCH_KEY}) CHECK(outcomes[outcome] > 5);
+  CHECK(restored > 5);
 }
 
 TEST_CASE("a disk that is restored row by row has the same nodes, versions and trash, in whatever order the paths come") {

@@ -1,11 +1,11 @@
 import { signal as observable } from "@preact/signals";
-import { disk as callDisk } from "../api/disk";
+import { disk as callDisk, ownChanges } from "../api/disk";
 import { ApiError, type JsonOptions, type Query } from "../api/http";
 import type * as Disk from "../generated/disk";
 import { href } from "../kit";
 import { sleep } from "../kit/concurrency";
 import { explained, rethrow } from "./errors";
-import type { Batch, Failed, Item, Store, Transfer, Version, Where } from "./store";
+import type { Batch, Failed, Item, Sight, Store, Transfer, Version, Where } from "./store";
 import { t } from "./texts";
 
 // The first page is small, so that it appears at once.
@@ -15,6 +15,7 @@ const OPERATIONS_MAX = 1000;
 const QUERY_BYTES_MAX = 255;
 const WAIT_SECONDS = 25;
 const RELIST_MS = 3000;
+const OWN_CHANGES_QUIET_MS = 300;
 
 function itemOf(node: Disk.Node, path: string): Item {
   return {
@@ -43,6 +44,7 @@ export class DiskStore implements Store {
   /** Present if it is a folder or file of another disk. */
   readonly share?: { from: string; folder: boolean };
   private readonly displayName = observable("");
+  private afterOwnChange?: Sight;
 
   /** `mine` is whether it is shown as "My files". */
   constructor(
@@ -101,12 +103,37 @@ export class DiskStore implements Store {
     return this.call<{ changes: Disk.Node[]; cursor: string }>("GET", "changes", { query: { cursor, wait }, signal });
   }
 
+  private async sight(signal: AbortSignal): Promise<Sight> {
+    const changes = ownChanges.peek();
+    return { changes, cursor: (await this.changes("now", 0, signal).catch(() => undefined))?.cursor };
+  }
+
+  /** What users have put into a folder themselves must not count as unseen. */
+  private followOwnChanges(since: number, signal: AbortSignal) {
+    const renew = async (count: number) => {
+      await sleep(OWN_CHANGES_QUIET_MS, signal);
+      if (count === ownChanges.peek()) this.afterOwnChange = await this.sight(signal);
+    };
+    return ownChanges.subscribe((count) => void (count !== since && renew(count).catch(() => undefined)));
+  }
+
   async *watch(where: Where, signal: AbortSignal): AsyncGenerator<Batch> {
+    const stop = this.followOwnChanges(ownChanges.peek(), signal);
+    try {
+      yield* this.follow(where, signal);
+    } finally {
+      stop();
+    }
+  }
+
+  private async *follow(where: Where, signal: AbortSignal): AsyncGenerator<Batch> {
     // A policy that hides a part of the disk also refuses the feed. The folder is then listed again and again.
-    let cursor = (await this.changes("now", 0, signal).catch(() => undefined))?.cursor;
+    const opened = await this.sight(signal);
+    let { cursor } = opened;
     let folder!: Item;
     for await (const batch of this.list(where, signal)) {
       folder = batch.folder!;
+      for (const item of batch.items) item.seen = opened;
       yield batch;
     }
     while (!signal.aborted) {
@@ -117,13 +144,17 @@ export class DiskStore implements Store {
       }
       if (!cursor) return await sleep(RELIST_MS, signal);
       try {
+        const changes = ownChanges.peek();
         const page = await this.changes(cursor, WAIT_SECONDS, signal);
         if (await this.hasMoved(folder, page.changes, signal)) return;
         cursor = page.cursor;
         const latest = [...new Map(page.changes.map((node) => [node.id, node])).values()];
         const isHere = (node: Disk.Node) => node.parent === folder.id && !node.deleted;
         yield {
-          items: latest.filter(isHere).map((node) => itemOf(node, folder.path + node.name + (node.kind === "folder" ? "/" : ""))),
+          items: latest.filter(isHere).map((node) => ({
+            ...itemOf(node, folder.path + node.name + (node.kind === "folder" ? "/" : "")),
+            seen: { cursor, changes: Math.max(changes, this.afterOwnChange?.changes ?? 0) },
+          })),
           removed: latest.filter((node) => !isHere(node)).map((node) => node.id),
           more: false,
         };
@@ -226,19 +257,20 @@ export class DiskStore implements Store {
     return [...failed, ...(await from.remove(items.filter((item) => !kept.has(item))))];
   }
 
-  /** A file that somebody has changed since it was listed stays. */
+  /** What somebody has added, changed or moved since the item was listed stays. */
   remove(items: Item[]) {
-    return this.runFor(items, ({ id, folder, revision }) => ({
+    return this.runFor(items, ({ id, folder, revision, seen }) => ({
       op: "delete",
       node: id,
-      if_revision: folder ? "*" : revision,
+      if_revision: revision,
+      seen: [seen, this.afterOwnChange].find((sight) => seen && sight?.changes === ownChanges.peek())?.cursor,
       recursive: folder,
     }));
   }
 
   /** `items` come from trash(), or have an empty revision. */
   restore(items: Item[]) {
-    return this.runFor(items, ({ path, revision }) => ({ op: "restore", path, deletion: revision || undefined }));
+    return this.runFor(items, ({ id, path, revision }) => ({ op: "restore", path, node: id, deletion: revision || undefined }));
   }
 
   revert(file: Item, { version }: Version) {

@@ -15,6 +15,10 @@ const TEXTS = {
   PathTooLong: ["The path would be longer than 1,024 bytes.", "路径长度将超过 1,024 字节。"],
   MoveIntoItself: ["A folder cannot go into itself.", "不能把文件夹放入其自身。"],
   StaleRevision: ["It was changed in the meantime. Look at it and try again.", "该项目刚被修改过，请查看后重试。"],
+  FolderNotEmpty: [
+    "What was added or changed in it meanwhile stays. The rest is in the trash.",
+    "期间在其中新增或修改的内容已保留，其余内容已移入回收站。",
+  ],
   NoSuchKey: ["It was moved or deleted.", "该项目已被移动或删除。"],
   NoSuchDisk: ["There is no such disk, or you are not a member.", "该网盘不存在，或你不是它的成员。"],
   NoSuchBucket: ["There is no such bucket.", "该存储桶不存在。"],

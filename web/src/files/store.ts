@@ -1,5 +1,11 @@
 // What the pages need from a disk or a bucket.
 
+/** How far the user has seen a disk: the feed's cursor, which includes this many of the tab's own changes. */
+export interface Sight {
+  cursor?: string;
+  changes: number;
+}
+
 /** A file or folder. */
 export interface Item {
   /** A disk's node id, or a bucket's key. */
@@ -15,6 +21,8 @@ export interface Item {
   modified: number;
   /** Changes with the content: a disk's revision, or a bucket's ETag. */
   revision: string;
+  /** When it came into a disk's listing. */
+  seen?: Sight;
   /** The S3 version id of an earlier version. */
   version?: string;
   /** The title of its disk, in a list of several. */

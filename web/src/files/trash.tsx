@@ -28,7 +28,7 @@ function TrashOf({ disk, disks }: { disk: DiskStore; disks: DiskStore[] }) {
     });
   const eraseItems = (items: Item[]) =>
     erase(t("eraseTitle", { what: describe(items) }), async () => {
-      for (const { path } of items) await disk.call("DELETE", "trash", { query: { path } });
+      for (const { path, id } of items) await disk.call("DELETE", "trash", { query: { path, node: id } });
     });
   const eraseAll = () =>
     erase(t("emptyTrashTitle", { name: disk.title }), () => disk.call("DELETE", "trash", { query: { all: true } }));

@@ -1,5 +1,6 @@
 // The uploads of this page, and which of them run.
 import { signal } from "@preact/signals";
+import { ownChanges } from "../api/disk";
 import { hasCode } from "../files/errors";
 
 /** What to do if the name is taken. */
@@ -112,6 +113,7 @@ async function run(group: Upload[]) {
     : first.target.send(first, abort.signal).then(() => [undefined]);
   const errors = await sending.catch((error: unknown) => group.map(() => error));
   requests--;
+  ownChanges.value++;
   group.forEach((upload, index) => settle(upload, errors[index], abort.signal.aborted));
   if (abort.signal.aborted) firstWaiting = 0;
   pump();
