@@ -90,6 +90,12 @@ enum class Bug {
   sync_node_follows_backup,     // a file that a save renames aside takes the node, and a colleague's edit, along
   sync_fill_other_disk,         // the folder is merged into another disk of the same name
   sync_no_swap,                 // names that block each other get no temporary name
+  sync_delete_beats_filing,     // a deletion covers the contents of a folder that the other side has moved
+  sync_delete_beats_move,       // or a file that it has moved
+  sync_delete_without_cursor,   // a deletion does not tell the server how far the client has read the feed
+  sync_clutter_keeps_folder,    // a hidden file on the server brings a deleted folder back
+  sync_rewrite_is_edit,         // the same bytes, written again without a digest, count as an edit
+  sync_retry_forbidden,         // a reader's new file is sent again until the server takes it
 };
 
 #ifdef GABION_PLANTED_BUGS

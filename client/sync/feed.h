@@ -41,6 +41,10 @@ class Feed {
   // The mass deletions that the user has approved on any computer: see engine/approvals.h.
   virtual Result<std::vector<std::string>> approvals() = 0;
   virtual Result<> send_approval(const std::string& approval) = 0;
+  // Keeps a folder from ending when S3 empties it. Fails only if the server cannot be reached.
+  virtual Result<> keep_folder(const std::string& id) = 0;
+  // Whether the server has last said that the user may change nothing. Does not block.
+  virtual bool is_read_only() const = 0;
   // An id for a new node.
   virtual std::string new_id() = 0;
 };

@@ -18,7 +18,8 @@ inline constexpr Key kMissing = -1;
 inline constexpr Key kOutside = -2;
 
 struct Place {
-  Key parent = 0;  // 0 in a merge base: unknown, so that the server's place wins
+  // 0 in a merge base: unknown, so that the server's place wins. It then has a name only while the client removes the entry.
+  Key parent = 0;
   std::string name;
   bool operator==(const Place&) const = default;
 };
@@ -29,6 +30,8 @@ struct Local {
   Skip skip = Skip::none;
   Stamp stamp;
   std::string digest;  // empty until the file is hashed
+  // It is new, and the server has forbidden it. It stays here until the user changes or includes it.
+  bool is_refused = false;
   bool operator==(const Local&) const = default;
 };
 

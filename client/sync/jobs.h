@@ -41,6 +41,7 @@ struct Job {
   std::string name;
   std::string path;  // in the disk
   std::string deletion;
+  std::string seen;  // of a removal: the feed's cursor. The server refuses it if a folder above the node was moved after that
   // What a placeholder needs of a download, with its `name`.
   std::string locator;
   std::int64_t mtime_ns = 0;

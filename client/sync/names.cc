@@ -10,15 +10,7 @@
 namespace gabion::sync {
 namespace {
 
-constexpr std::size_t kExtensionBytesMax = 16;
 constexpr std::size_t kDeviceBytesMax = 40;
-
-// At most `bytes` of UTF-8 text, without cutting a character.
-std::string_view shortened(std::string_view text, std::size_t bytes) {
-  if (text.size() <= bytes) return text;
-  while (bytes > 0 && (static_cast<unsigned char>(text[bytes]) & 0xC0) == 0x80) --bytes;
-  return text.substr(0, bytes);
-}
 
 }  // namespace
 
@@ -34,16 +26,9 @@ std::string join_path(std::string_view folder, std::string_view name) {
   return path;
 }
 
-std::string labelled_name(std::string_view name, bool is_folder, std::string_view label) {
-  const std::size_t dot = is_folder ? 0 : name.rfind('.');
-  const bool has_extension = dot != 0 && dot != std::string_view::npos && name.size() - dot <= kExtensionBytesMax;
-  const std::string tail = fmt::format(" ({}){}", label, has_extension ? name.substr(dot) : "");
-  return std::string(shortened(has_extension ? name.substr(0, dot) : name, kNameBytesMax - tail.size())) + tail;
-}
-
 std::string conflict_label(WallMicros at, std::string_view device) {
   const std::string time = amz_date(at);  // 20261121T143005Z
-  std::string name(is_valid_utf8(device) ? shortened(device, kDeviceBytesMax) : "device");
+  std::string name(is_valid_utf8(device) ? cut_utf8(device, kDeviceBytesMax) : "device");
   const auto is_reserved = [](char c) {
     return static_cast<unsigned char>(c) < ' ' || std::string_view("/\\:*?\"<>|").find(c) != std::string_view::npos;
   };

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "common/clock.h"
+#include "common/labelled_name.h"
 
 namespace gabion::sync {
 
@@ -15,9 +16,6 @@ inline constexpr std::size_t kPathBytesMax = 1024;
 bool is_valid_name(std::string_view name);
 
 std::string join_path(std::string_view folder, std::string_view name);
-
-// "report.txt" with the label "old" gives "report (old).txt". A long name is shortened so that the result is valid.
-std::string labelled_name(std::string_view name, bool is_folder, std::string_view label);
 
 // "conflict 2026-11-21 143005 laptop", in UTC.
 std::string conflict_label(WallMicros at, std::string_view device);

@@ -17,8 +17,8 @@ inline constexpr std::string_view kPrivateFolder = ".gabion";  // in the root; n
 
 enum class Kind : std::uint8_t { file, folder, other };
 
-// The directions in which a folder is synced.
-enum class Flow : std::uint8_t { both, download, upload };
+// The directions in which a folder is synced. `add` uploads, but never replaces, moves or deletes.
+enum class Flow : std::uint8_t { both, download, upload, add };
 
 // Why a local entry of Kind::other is not synced. The values are stored.
 enum class Skip : std::uint8_t { none, ignored, clutter, symlink, special, bad_name, other_device, withheld, reserved_name };

@@ -16,6 +16,10 @@ namespace gabion::sync {
 // Where the server has no digest, a text with this prefix stands in for it until the bytes are hashed.
 inline constexpr std::string_view kStandInPrefix = "content:";
 inline bool is_stand_in(std::string_view digest) { return digest.starts_with(kStandInPrefix); }
+// The prefix is followed by the content id, the size and the time, with spaces between them.
+inline bool is_stand_in_of_size(std::string_view digest, std::uint64_t size) {
+  return digest.find(" " + std::to_string(size) + " ") != std::string_view::npos;
+}
 
 // Files up to this size are downloaded in batches.
 inline constexpr std::uint64_t kBatchDownloadBytesMax = 16 * KiB;

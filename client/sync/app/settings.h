@@ -18,7 +18,7 @@ inline constexpr std::size_t kFoldersMax = 32;
 inline constexpr std::size_t kExclusionsMax = 1000;  // of a folder
 inline constexpr std::array<std::string_view, 5> kOptionNames = {"upload-limit", "download-limit", "proxy", "ca-file", "device"};
 // In the order of Flow.
-inline constexpr std::array<std::string_view, 3> kFlowNames = {"two-way", "download-only", "upload-only"};
+inline constexpr std::array<std::string_view, 4> kFlowNames = {"two-way", "download-only", "upload-only", "add-only"};
 
 struct FolderSettings {
   std::string id;    // in the folder's marker, and the name of its state directory

@@ -57,6 +57,7 @@ struct Worker::OpenFolder {
   std::unique_ptr<LocalFiles> files;
   RuleFilter filter;
   bool has_rules = false;
+  std::optional<std::string> withheld;  // as its file has it
   TimePoint rules_settle_at;
   std::optional<WallMicros> excludes_since;  // until the copies of excluded files have left the trash too
   std::optional<remote::Session> session;
@@ -238,12 +239,14 @@ Result<> Worker::serve() {
     if (on_demand_) TRY_OK(on_demand_->check());
     const Result<> readiness = load_rules();
     run_tasks(readiness);
+    if (readiness) save_withheld();
     Duration limit = readiness ? Duration::max() : kRetryDelay;
     if (const Duration unsettled = open_->rules_settle_at - surroundings_.clock.now(); unsettled > Duration::zero()) {
       limit = unsettled;
     } else if (readiness && is_active_) {
       TRY(limit, open_->engine->step());
       TRY_OK(follow_renames());
+      save_withheld();
       if (open_->excludes_since && open_->engine->phase() == Phase::idle) {
         open_->files->erase_from_trash(folder_.excluded, *open_->excludes_since);
         open_->excludes_since.reset();
@@ -272,11 +275,33 @@ Result<> Worker::load_rules() {
                              files.error().message));
   }
   if (!files) return Error(Errc::unavailable, files.error().message);
+  TRY_OK(load_withheld());
   TRY(const bool changed, open_->filter.load(*files));
   if (changed) open_->engine->refresh();
   if (changed && open_->has_rules) open_->rules_settle_at = surroundings_.clock.now() + kRulesSettle;
   open_->has_rules = true;
   return surroundings_.profile.check_left_out(folder_.path, open_->filter);
+}
+
+// The list is kept with the files too, where it outlives the database and the folder's settings.
+std::string Worker::withheld_path() const {
+  return (on_demand_ ? surroundings_.profile.directory_of(folder_) : join_path(folder_.path, kPrivateFolder)) + "/withheld";
+}
+
+Result<> Worker::load_withheld() {
+  constexpr std::size_t kWithheldBytesMax = 256 * MiB;
+  if (open_->withheld) return {};
+  auto text = read_whole_file(withheld_path(), kWithheldBytesMax, withheld_path());
+  if (!text && text.error().code != Errc::not_found) return Error(Errc::unavailable, text.error().message);
+  open_->withheld = text ? *std::move(text) : std::string();
+  open_->engine->withhold(*open_->withheld);
+  return {};
+}
+
+// After a failure, the next step tries again.
+void Worker::save_withheld() {
+  const std::string& text = open_->engine->withheld();
+  if (text != open_->withheld && replace_whole_file(withheld_path(), text)) open_->withheld = text;
 }
 
 Result<> Worker::follow_renames() {

@@ -66,6 +66,9 @@ class Worker {
   Result<> serve();
   Result<> load_rules();
   Result<> follow_renames();
+  std::string withheld_path() const;
+  Result<> load_withheld();
+  void save_withheld();
   void run_tasks(const Result<>& readiness);
   // Returns how soon it must be called again.
   Duration publish_if_due(const Result<>& readiness);

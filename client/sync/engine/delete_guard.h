@@ -1,5 +1,5 @@
 // DeleteGuard holds back mass deletions in one direction, and what looks like an old copy of the folder, until the user
-// approves them. Its state is kept in the Store.
+// approves them. What git deletes does not count. Its state is kept in the Store.
 #pragma once
 
 #include <cstdint>
@@ -7,20 +7,24 @@
 #include <set>
 #include <string>
 
-#include "client/sync/store.h"
+#include "client/sync/engine/git_activity.h"
 
 namespace gabion::sync {
 
 class DeleteGuard {
  public:
   // `queue` has the items that are to be deleted.
-  DeleteGuard(Store& store, const Clock& clock, Queue queue, std::uint64_t deletes_max);
+  DeleteGuard(const Tree& tree, const Clock& clock, Queue queue, std::uint64_t deletes_max);
 
   Queue queue() const { return queue_; }
   // Decides again, from the deletions of the last ten minutes and those that are waiting.
   void review();
   bool holds() const { return holds_; }
-  void count_deletion();
+  void count_deletion(const Item& item);
+  // For each changed item that is planned.
+  void note_change(const Item& item);
+  // When the tree has all that was reported.
+  void note_quiet();
   void count_revert(Key key);
   // A file that is new on this computer.
   void note_arrival(const Local& local);
@@ -33,6 +37,7 @@ class DeleteGuard {
   void save();
 
  private:
+  bool is_mass(std::uint64_t waiting);
   bool looks_like_old_copy();
   bool has_older_namesake(const Item& item) const;
 
@@ -42,6 +47,9 @@ class DeleteGuard {
   std::uint64_t deletes_max_;
   std::string name_;
   std::string saved_, saved_reverts_;
+  GitActivity git_;
+  std::uint64_t mass_size_ = 0;  // of the queue when it was last found to be a mass deletion
+  TimePoint held_since_ = TimePoint::min();
 
   WallMicros since_ = 0;  // the first deletion of this period
   std::uint64_t done_ = 0;

@@ -30,17 +30,23 @@ struct Engine::Parts {
         flow(options.flow),
         tree(ports.store, ports.filter, options.top_id, ports.files.has_executable_bit()),
         scope(tree, ports.feed),
-        remote_guard(ports.store, ports.clock, Queue::gone_locally, options.deletes_max),
-        local_guard(ports.store, ports.clock, Queue::gone_remotely, flow == Flow::upload ? UINT64_MAX : options.deletes_max),
+        remote_guard(tree, ports.clock, Queue::gone_locally, options.deletes_max),
+        local_guard(tree, ports.clock, Queue::gone_remotely,
+                    flow == Flow::upload || flow == Flow::add ? UINT64_MAX : options.deletes_max),
         approvals(ports.store, ports.feed, local_guard, ports.clock),
         observer(tree, ports.feed, remote_guard, ports.clock),
         scanner(tree, ports.files, ports.clock, options.page_size),
         failures(ports.clock),
         executor(ports, tree, scanner, failures, local_guard, options.device),
-        scheduler(tree, executor, failures, {remote_guard, local_guard}, ports.clock, options),
+        scheduler(tree, scanner, executor, failures, {remote_guard, local_guard}, ports.clock, options),
         root(ports.store.setting("root")),
         clock_offset(wall_offset()),
-        only_downloaded(!ports.store.setting("only_downloaded").empty()) {}
+        only_downloaded(!ports.store.setting("only_downloaded").empty()) {
+    if (ports.store.setting("only_added").empty() != (flow == Flow::add)) return;
+    ports.store.set("only_added", flow == Flow::add ? "1" : "");
+    // A folder that only adds lets items rest whose sides differ.
+    tree.edit_all([](Item& item) { item.queue = Queue::changed; });
+  }
 
   Duration wall_offset() const { return std::chrono::microseconds(ports.clock.wall()) - ports.clock.now().time_since_epoch(); }
 
@@ -58,7 +64,6 @@ struct Engine::Parts {
     if (!marker) return marker.error();
     std::string identity = marker->text();
     if (identity == root) return {};
-    scanner.remember_withheld();
     // A copy of the folder may be older than the merge base. What it lacks was not deleted, and what differs was not edited.
     if (!planted(Bug::sync_trust_copied_folder)) {
       tree.edit_all([](Item& item) {
@@ -133,7 +138,13 @@ struct Engine::Parts {
     is_observing = !*is_current;
     scheduler.undo_deletions(only_downloaded);
     if (!is_observing) scheduler.plan_page(std::exchange(finished, {}));
-    if (only_downloaded != (flow == Flow::download) && (!only_downloaded || phase() == Phase::idle)) {
+    // A reader has nothing to approve.
+    if (!is_observing && remote_guard.holds() && ports.feed.is_read_only()) tree.undo_deletions(Queue::gone_locally);
+    if (!is_observing && scanner.is_quiet()) {
+      remote_guard.note_quiet();
+      local_guard.note_quiet();
+    }
+    if (only_downloaded != (flow == Flow::download || flow == Flow::add) && (!only_downloaded || phase() == Phase::idle)) {
       only_downloaded = !only_downloaded;
       ports.store.set("only_downloaded", only_downloaded ? "1" : "");
     }
@@ -179,7 +190,7 @@ struct Engine::Parts {
 
   std::string root;  // the identity of the folder's marker
   Duration clock_offset;
-  bool only_downloaded;  // when the folder was last at rest
+  bool only_downloaded;  // or only added, when the folder was last at rest
   std::vector<Key> finished;
   std::uint64_t busy_steps = 0;
   bool has_flushed = false;
@@ -222,6 +233,9 @@ Result<bool> Engine::release(const std::string& path) {
   TRY_OK(parts_->commit());
   return parts_->tree.version() != before;
 }
+
+const std::string& Engine::withheld() const { return parts_->scanner.withheld().text(); }
+void Engine::withhold(const std::string& text) { parts_->scanner.withheld().merge(text); }
 
 Result<> Engine::approve_deletes() {
   std::vector<Queue> queues;

@@ -51,8 +51,11 @@ class Engine {
   Result<> approve_deletes();
   Result<> reject_deletes();
 
-  // Syncs the withheld entries at or below the path; see Scanner. Returns whether there are any.
+  // Syncs the withheld and the refused entries at or below the path; see Scanner. Returns whether there are any.
   Result<bool> release(const std::string& path);
+  // What is withheld, for the caller to keep outside the Store, and to give back before the first step.
+  const std::string& withheld() const;
+  void withhold(const std::string& text);
 
   // The new paths of exclusions that were renamed on the server. The engine waits until the filter has them, and
   // accept_renames() says so.

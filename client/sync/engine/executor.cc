@@ -56,6 +56,8 @@ void Executor::change_state(const Op& op) {
   Item item = *op.item;
   if (op.type == Op::Type::expire_sent) {
     item.sent.clear();
+  } else if (op.type == Op::Type::refuse) {
+    item.local->is_refused = true;
   } else if (op.type == Op::Type::agree_on_content) {
     item.synced = agreed_base(item);
     item.synced->place = op.item->synced->place;

@@ -44,6 +44,7 @@ class Executor {
     bool is_large;
     Stamp stamp;          // of the file that is read
     std::string content;  // that is downloaded
+    Op::Type type;
   };
   struct Download {
     std::string content;
@@ -62,7 +63,7 @@ class Executor {
   void unsync(const Item& item);
   void bind(const Item& item, const Item& local);
   void prepare_job(const Op& op);
-  void describe_change(Op::Type type, Item& item, Job& job);
+  void describe_change(const Op& op, Item& item, Job& job);
   std::string deletion_of(const Item& item) const;
   void prepare_local_change(const Op& op);
   ItemPtr leaving_namesake(const Item& item) const;
@@ -71,6 +72,8 @@ class Executor {
   Result<> place_download(Item& item, const std::optional<Seen>& current, const Seen& parent);
   std::string free_name(Side side, const Item& item, Key parent, const std::string& label) const;
   void finish(const Running& job, const Item& before, JobOutput output);
+  // Returns false if the planner is to undo the change.
+  bool set_aside_forbidden(const Running& job, const Item& item);
 
   Ports ports_;
   Tree& tree_;

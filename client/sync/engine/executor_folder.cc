@@ -80,6 +80,7 @@ void Executor::prepare_local_change(const Op& op) {
   // After a crash, these changes must not look like the user's.
   if (item.synced && (op.type == Op::Type::move_locally || op.type == Op::Type::park || op.type == Op::Type::delete_locally)) {
     change.base_place = std::exchange(item.synced->place, Place());
+    if (op.type == Op::Type::delete_locally) item.synced->place.name = item.local->place.name;
   }
   if (item != *op.item) tree_.save(std::move(item));
   claimed_.insert(change.key);
@@ -147,7 +148,7 @@ Result<> Executor::change_folder(const LocalChange& change, Item& item) {
   } else if (change.type == Op::Type::delete_locally) {
     if (item.kind == Kind::folder && tree_.has_children(Side::local, item.key)) return moved_meanwhile();
     TRY_OK(ports_.files.remove(*current));
-    if (item.queue == guard_.queue()) guard_.count_deletion();
+    if (item.queue == guard_.queue()) guard_.count_deletion(item);
     item.local.reset();
     item.synced.reset();
     event.what = Event::What::deleted_locally;

@@ -4,6 +4,7 @@
 
 #include "client/sync/engine/executor.h"
 #include "client/sync/names.h"
+#include "client/sync/source.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::sync {
@@ -15,8 +16,10 @@ constexpr std::size_t kSentMax = 8;
 constexpr WallMicros kSettleMicros = 250'000;
 constexpr WallMicros kCoarseSettleMicros = 2'100'000;  // FAT keeps times in steps of two seconds
 
+bool is_comparison(Op::Type type) { return type == Op::Type::compare || type == Op::Type::compare_base; }
+
 bool is_large_transfer(const Op& op) {
-  if (op.type == Op::Type::download || op.type == Op::Type::compare) return op.item->remote->size > kSmallFileMax;
+  if (op.type == Op::Type::download || is_comparison(op.type)) return op.item->remote->size > kSmallFileMax;
   const bool reads = op.type == Op::Type::hash || op.type == Op::Type::create || op.type == Op::Type::upload;
   return reads && op.item->local->stamp.size > kSmallFileMax;
 }
@@ -54,7 +57,7 @@ void Executor::prepare_job(const Op& op) {
     job.file = tree_.seen(op.item).value_or(Seen());
     job.size = job.file.stamp.size;
   }
-  if (op.type == Op::Type::download || op.type == Op::Type::compare) {
+  if (op.type == Op::Type::download || is_comparison(op.type)) {
     const Remote& remote = *op.item->remote;
     job.action = Job::Action::download;
     job.node = op.item->id;
@@ -65,27 +68,33 @@ void Executor::prepare_job(const Op& op) {
     job.name = remote.place.name;
     job.locator = remote.locator;
     job.mtime_ns = remote.attributes.mtime_ns;
-    if (op.type == Op::Type::compare) job.compared_digest = (op.other ? op.other : op.item)->local->digest;
+    if (is_comparison(op.type)) job.compared_digest = (op.other ? op.other : op.item)->local->digest;
     job.path = tree_.disk_path(*op.item);
     if (const ItemPtr twin = ports_.store.with_digest(remote.digest)) job.twin = tree_.seen(twin).value_or(Seen());
     if (const auto base = tree_.seen(op.item)) {
       job.file = *base;
       job.replaced_digest = op.item->local->digest;
     }
+    if (op.type == Op::Type::compare_base) {
+      job.revision = job.content = op.item->synced->content;  // unless it was moved, a version has its content's id
+      job.twin = {};
+    }
+    if (is_comparison(op.type)) job.digest.clear();
   } else if (op.type != Op::Type::hash) {
     Item item = *op.item;
-    describe_change(op.type, item, job);
+    describe_change(op, item, job);
     tree_.save(std::move(item));
   }
   const bool is_large = is_large_transfer(op);
   running_large_ += is_large ? 1 : 0;
-  running_[job.key] = {job.action, is_large, job.file.stamp, job.content};
+  running_[job.key] = {job.action, is_large, job.file.stamp, job.content, op.type};
   if (op.type == Op::Type::upload) job.file.stamp.attributes = tree_.attributes_to_send(*op.item);
   jobs_.push_back(std::move(job));
 }
 
 // Fills in the request, and records it in the item.
-void Executor::describe_change(Op::Type type, Item& item, Job& job) {
+void Executor::describe_change(const Op& op, Item& item, Job& job) {
+  const Op::Type type = op.type;
   Sent sent;
   sent.at = ports_.clock.wall();
   if (item.id.empty()) item.id = ports_.feed.new_id();
@@ -93,6 +102,7 @@ void Executor::describe_change(Op::Type type, Item& item, Job& job) {
   if (item.remote) job.revision = item.remote->revision;
 
   Place target = type == Op::Type::create || type == Op::Type::move_remotely ? item.local->place : item.remote->place;
+  if (!op.name.empty()) target.name = op.name;
   if (type == Op::Type::create || type == Op::Type::upload) {
     job.action = item.kind == Kind::folder ? Job::Action::make_folder : Job::Action::upload;
     job.digest = sent.digest = item.local->digest;
@@ -105,8 +115,12 @@ void Executor::describe_change(Op::Type type, Item& item, Job& job) {
   } else if (type == Op::Type::delete_remotely) {
     job.action = Job::Action::remove;
     job.deletion = deletion_of(item);
+    if (!planted(Bug::sync_delete_without_cursor)) job.seen = ports_.store.setting("cursor");
     sent.change = Sent::Change::remove;
-    if (planted(Bug::sync_delete_unconditionally)) job.revision = "*";
+    if (planted(Bug::sync_delete_unconditionally)) {
+      job.revision = "*";
+      job.seen.clear();
+    }
   } else {
     job.action = Job::Action::move;
     sent.change = Sent::Change::move;
@@ -161,6 +175,15 @@ bool Executor::collect() {
       tree_.save(std::move(lost));
       continue;
     }
+    if (const Errc code = done.result.error().code;
+        job.type == Op::Type::compare_base && code != Errc::unavailable && code != Errc::cancelled) {
+      finish(job, *item, {std::string(kStandInPrefix), {}});  // equal to nothing, so both versions are kept
+      continue;
+    }
+    if (done.is_forbidden && set_aside_forbidden(job, *item)) {
+      refused_.push_back(done.key);
+      continue;
+    }
     const bool is_repeated = failures_.find(*item).has_value();
     failures_.add(*item, done.result.error(), done.is_forbidden);
     const bool sends_no_file = job.action == Job::Action::remove || job.action == Job::Action::move;
@@ -177,11 +200,30 @@ bool Executor::collect() {
   return changed_server;
 }
 
+bool Executor::set_aside_forbidden(const Running& job, const Item& item) {
+  if (item.synced || planted(Bug::sync_retry_forbidden)) return false;
+  if (job.type == Op::Type::create && item.local) {
+    Item refused = item;
+    refused.local->is_refused = true;
+    tree_.save(std::move(refused));
+    return true;
+  }
+  // A hidden file that may not be deleted brings its folder back.
+  const ItemPtr folder = job.type == Op::Type::delete_remotely && item.remote ? tree_.get(item.remote->place.parent) : nullptr;
+  if (folder && !folder->local) unsync(*folder);
+  return folder != nullptr;
+}
+
 void Executor::finish(const Running& job, const Item& before, JobOutput output) {
   if (job.action == Job::Action::hash) {
     if (!before.local || before.local->stamp != job.stamp) return;
     Item item = before;
     item.local->digest = std::move(output.digest);
+    tree_.save(std::move(item));
+  } else if (job.type == Op::Type::compare_base) {
+    if (!before.synced || before.synced->content != job.content) return;
+    Item item = before;
+    item.synced->digest = std::move(output.digest);
     tree_.save(std::move(item));
   } else if (job.action == Job::Action::download) {
     if (!before.remote || before.remote->content != job.content || before.remote->digest == output.digest) return;
@@ -213,7 +255,7 @@ void Executor::drop_unwanted_transfers() {
            tree_.locate(Side::remote, *item).state == Location::State::included;
   };
   for (const auto& [key, job] : running_) {
-    if (!job.is_large) continue;
+    if (!job.is_large || is_comparison(job.type)) continue;
     const ItemPtr item = tree_.get(key);
     const bool is_unchanged = item && item->local && item->local->stamp == job.stamp;
     if (job.action == Job::Action::download ? !is_wanted(key, job.content) : !is_unchanged) ports_.jobs.cancel(key);

@@ -13,6 +13,7 @@ std::string_view describe_inaction(const Tree& tree, const Item& item) {
     if (state == Location::State::invalid) return "The name of a folder above it cannot be used on this computer.";
   }
   if (!item.local) return "It is only on the server.";
+  if (item.synced && !item.remote) return "It was uploaded, and has since been deleted on the server.";
   if (!item.synced && item.kind == Kind::folder) return "It has only ignored files, or waits for its folder to be synced.";
   return item.synced ? "It is in sync." : "It waits for its folder to be synced.";
 }
@@ -43,6 +44,7 @@ std::string describe(const Tree& tree, const Item& item, const Op& op) {
     case Type::rest:
     case Type::idle: return std::string(describe_inaction(tree, item));
     case Type::wait: return "It waits for another file or folder to be synced first.";
+    case Type::refused:
     case Type::unsyncable: return fmt::format("It is not synced. {}", op.reason);
     case Type::create: return "It is new on this computer and is to be uploaded.";
     case Type::upload: return "It was changed on this computer and is to be uploaded.";

@@ -2,14 +2,17 @@
 
 #include <algorithm>
 
+#include "client/sync/engine/add_planner.h"
+#include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/plan_checks.h"
 #include "client/sync/names.h"
+#include "client/sync/source.h"
 #include "common/aside_name.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::sync {
 namespace {
 
-using State = Location::State;
 using Type = Op::Type;
 
 // A request that has not shown in the feed for this long never will.
@@ -17,10 +20,7 @@ constexpr WallMicros kSentLifetime = 3600ull * 1000 * 1000;
 
 bool is_active(const Op& op) { return op.type > Type::unsyncable; }
 
-bool remote_edited(const Item& item) {
-  if (item.remote->content == item.synced->content) return false;
-  return item.remote->digest.empty() || item.remote->digest != item.synced->digest;
-}
+bool remote_edited(const Item& item) { return is_edited(Side::remote, item); }
 
 bool remote_moved(const Item& item) { return item.remote->place != item.synced->place; }
 
@@ -29,18 +29,13 @@ bool pushes_move(const Item& item) {
   return item.synced && item.remote && item.local && !remote_moved(item) && item.local->place != item.remote->place;
 }
 
-// Files written through other protocols may have no digest. Unless their size differs, only a download can tell.
-bool needs_comparing(const Remote& remote, const Local& local) {
-  return remote.digest.empty() && remote.size == local.stamp.size;
-}
-
 Op left_on_server(const ItemPtr& item) {
   return {Type::unsyncable, item, nullptr, "It was changed, moved or deleted on the server, and this folder only uploads."};
 }
 
-class Planner {
+class Planner : PlanChecks {
  public:
-  Planner(const Tree& tree, Flow flow) : tree_(tree), flow_(flow) {}
+  Planner(const Tree& tree, Flow flow) : PlanChecks(tree), flow_(flow) {}
 
   Op plan(const ItemPtr& item) const {
     if (item->kind == Kind::other || (!item->local && !item->remote)) return {Type::idle, item};
@@ -92,27 +87,6 @@ class Planner {
     return flow_ != Flow::upload || (item.kind == Kind::file && item.remote->place.name == kSharedIgnoreFile);
   }
 
-  // The server's copy of an ignored or excluded item is treated as absent.
-  bool is_on_server(const Item& item) const { return tree_.locate(Side::remote, item).state == State::included; }
-
-  bool is_on_both_sides(Key folder) const {
-    const ItemPtr item = tree_.get(folder);
-    return item && item->synced && is_on_server(*item) && tree_.path(Side::local, *item);
-  }
-
-  // Why nothing can be put on the server at a local path; `rest` if it can.
-  static Op check_local_path(const ItemPtr& item, const Location& here) {
-    if (here.state == State::ignored) return {Type::idle, item};
-    if (here.state == State::excluded) {
-      if (item->kind == Kind::folder) return {Type::idle, item};
-      return {Type::unsyncable, item, nullptr, "It is in a folder that is excluded from the sync."};
-    }
-    if (here.path.size() + (item->kind == Kind::folder ? 1 : 0) > kPathBytesMax) {
-      return {Type::unsyncable, item, nullptr, "Its path is longer than the 1,024 bytes that a disk allows."};
-    }
-    return {Type::rest, item};
-  }
-
   // What will be left in a local folder when the server's deletions and moves are carried out.
   enum class Contents { nothing, ignored, wanted };
   Contents contents_of(const Item& folder) const {
@@ -132,6 +106,7 @@ class Planner {
 
   Op only_local(const ItemPtr& item, const Location& here) const {
     if (Op refusal = check_local_path(item, here); refusal.type != Type::rest) return refusal;
+    if (Op refusal = check_refusal(item); refusal.type != Type::rest) return refusal;
     if (item->kind == Kind::file && item->local->digest.empty()) return {Type::hash, item};
     if (!is_on_both_sides(item->local->place.parent)) return {Type::idle, item};
     const ItemPtr occupant = tree_.at(Side::remote, item->local->place);
@@ -143,22 +118,23 @@ class Planner {
     return {lacks_rules(*item) ? Type::wait : Type::create, item};
   }
 
-  // The disk has ignore rules that have not reached this computer, so what is new here may have to stay here.
-  bool lacks_rules(const Item& item) const {
-    for (ItemPtr folder = tree_.get(item.local->place.parent); folder && folder->local;
-         folder = folder->key == kRoot ? nullptr : tree_.get(folder->local->place.parent)) {
-      const Place place{folder->key, std::string(kSharedIgnoreFile)};
-      const ItemPtr there = tree_.at(Side::remote, place);
-      if (there && there->kind == Kind::file && is_on_server(*there) && (!there->synced || remote_edited(*there))) return true;
-      if (folder->key == kRoot || item.local->place == place) continue;
-      // A download is known before the scanner has read it.
-      const auto rules = tree_.folder_rules().find(folder->key);
-      const bool is_known = rules != tree_.folder_rules().end();
-      const ItemPtr here = tree_.at(Side::local, place);
-      if (is_known && (!rules->second.filter || rules->second.unsettled_since)) return true;
-      if (here && here->kind == Kind::file && (!is_known || rules->second.stamp != here->local->stamp)) return true;
-    }
-    return false;
+  bool is_clutter_on_server(const Item& item) const {
+    if (item.kind != Kind::file || item.local) return false;
+    return tree_.filter().judge(tree_.path(Side::remote, item).value_or(""), false) == Verdict::clutter;
+  }
+
+  // What this computer would show of a folder on the server.
+  Contents remote_contents_of(const Item& folder) const {
+    Contents all = Contents::nothing;
+    tree_.store().for_children(Side::remote, folder.key, [&](const ItemPtr& child) {
+      const bool is_ignored = tree_.locate(Side::remote, *child).state == State::ignored;
+      if ((is_ignored && is_clutter_on_server(*child)) || (child->synced && !child->local)) return true;
+      const bool is_new_folder = child->kind == Kind::folder && !child->local;
+      const bool is_hidden = is_ignored || (is_new_folder && remote_contents_of(*child) == Contents::ignored);
+      all = is_hidden ? Contents::ignored : Contents::wanted;
+      return is_hidden;
+    });
+    return all;
   }
 
   Op only_remote(const ItemPtr& item, const Location& there) const {
@@ -172,6 +148,8 @@ class Planner {
     if (there.state != State::included || !is_on_both_sides(item->remote->place.parent)) return {Type::idle, item};
     const ItemPtr occupant = tree_.at(Side::local, item->remote->place);
     if (!occupant && !takes_from_server(*item)) return {Type::idle, item};
+    // Otherwise a deleted folder would come back.
+    if (!occupant && item->kind == Kind::folder && remote_contents_of(*item) == Contents::ignored) return {Type::idle, item};
     if (!occupant) return {item->kind == Kind::folder ? Type::make_folder : Type::download, item};
     if (occupant->kind == item->kind && !is_on_server(*occupant)) {
       if (item->kind == Kind::folder) return {Type::bind, item, occupant};
@@ -184,43 +162,32 @@ class Planner {
     return {wants_name ? Type::rename_remote_conflict : Type::idle, item};
   }
 
-  // One side has moved the file to `place`, out of a folder that the side `deleting` has deleted.
-  bool has_left_deleted_folder(const Item& item, const Place& place, Side deleting) const {
-    const Key former = item.synced->place.parent;
-    if (former == 0 || former == place.parent) return false;
-    const ItemPtr folder = tree_.get(former);
-    return !folder || (deleting == Side::local ? !folder->local : !folder->remote);
-  }
-
   Op gone_locally(const ItemPtr& item) const {
-    // The client was itself moving or removing it when it stopped.
-    if (item->synced->place.parent == 0 && !planted(Bug::sync_forget_local_change)) return {Type::unsync, item};
-    const ItemPtr successor = tree_.at(Side::local, item->remote->place);
+    const ItemPtr successor = item->synced->place.parent == 0 ? nullptr : tree_.at(Side::local, item->remote->place);
     const bool is_back = successor && successor->kind == item->kind && !successor->synced && !successor->remote;
     if (is_back && !planted(Bug::sync_no_rebind)) return {Type::bind, item, successor};
-    if (flow_ == Flow::download) return {Type::unsync, item};
+    if (flow_ == Flow::download || !deletion_covers(tree_, Side::remote, *item)) return {Type::unsync, item};
+    if (item->kind == Kind::file) return {Type::delete_remotely, item};
 
-    if (item->kind == Kind::file) {
-      const bool stays = remote_edited(*item) || has_left_deleted_folder(*item, item->remote->place, Side::local);
-      return {stays && !planted(Bug::sync_delete_beats_edit) ? Type::unsync : Type::delete_remotely, item};
-    }
     Type type = Type::delete_remotely;
+    ItemPtr clutter;
     tree_.store().for_children(Side::remote, item->key, [&](const ItemPtr& child) {
+      if (!child->synced && is_clutter_on_server(*child) && !planted(Bug::sync_clutter_keeps_folder)) {
+        clutter = child;
+        return true;
+      }
       const bool goes = child->synced && (!child->local || !remote_moved(*child));
       type = goes ? Type::wait : Type::unsync;
       return goes;
     });
-    return {type, item};
+    return clutter && type == Type::delete_remotely ? Op{type, clutter, item} : Op{type, item};
   }
 
+  // Also for an item that the server has moved out of what is synced. Its place there wins, and only an edit keeps it here.
   Op gone_remotely(const ItemPtr& item) const {
-    if (item->kind == Kind::file) {
-      if (item->local->digest.empty()) return {Type::hash, item};
-      const bool is_edited = item->local->digest != item->synced->digest && !planted(Bug::sync_delete_beats_edit);
-      const bool is_filed = !item->remote && has_left_deleted_folder(*item, item->local->place, Side::remote);
-      if (is_edited || is_filed) return {Type::unsync, item};
-      return flow_ == Flow::upload ? left_on_server(item) : Op{Type::delete_locally, item};
-    }
+    if (item->kind == Kind::file && item->local->digest.empty()) return {Type::hash, item};
+    if (item->remote ? is_edited(Side::local, *item) : !deletion_covers(tree_, Side::local, *item)) return {Type::unsync, item};
+    if (item->kind == Kind::file) return flow_ == Flow::upload ? left_on_server(item) : Op{Type::delete_locally, item};
     bool stays = false;
     bool waits = false;
     bool has_resting = false;
@@ -254,7 +221,17 @@ class Planner {
     if (!edited_there && flow_ == Flow::download) return {Type::unsync, item};
     if (!edited_there || planted(Bug::sync_local_edit_wins)) return {Type::upload, item};
     if (planted(Bug::sync_remote_edit_wins)) return {Type::download, item};
-    return {needs_comparing(remote, local) ? Type::compare : Type::unsync, item};
+    return {resolve_two_edits(*item), item};
+  }
+
+  // The server may have the same bytes as this computer, or still those of the merge base. Only digests tell.
+  static Type resolve_two_edits(const Item& item) {
+    const Remote& remote = *item.remote;
+    if (needs_comparing(remote, *item.local)) return Type::compare;
+    if (is_stand_in(item.local->digest) || planted(Bug::sync_rewrite_is_edit)) return Type::unsync;
+    const bool is_unknown = remote.digest.empty() || is_stand_in(remote.digest);
+    if (!is_stand_in(item.synced->digest)) return is_unknown ? Type::compare : Type::unsync;
+    return is_stand_in_of_size(item.synced->digest, remote.size) ? Type::compare_base : Type::unsync;
   }
 
   // Of a file that has the same bytes on both sides.
@@ -288,6 +265,7 @@ class Planner {
       return {Type::unsyncable, item, nullptr, "It was moved to a path that is excluded from the sync."};
     if (Op refusal = check_local_path(item, here); refusal.type != Type::rest) return refusal;
     const Place& target = item->local->place;
+    if (is_in_refused_folder(*item)) return {Type::forget_place, item};
     if (!is_on_both_sides(target.parent)) return {Type::wait, item};
     if (tree_.is_within(Side::remote, target.parent, item->key)) {
       // On the server the target is still inside the item. If no local move will change that, the two sides' moves form a cycle.
@@ -350,7 +328,6 @@ class Planner {
     return can_move(Side::local, *occupant, occupant->remote->place) ? Op{Type::wait, item} : parking;
   }
 
-  const Tree& tree_;
   const Flow flow_;
 };
 
@@ -358,7 +335,7 @@ class Planner {
 
 Op plan(const Tree& tree, const ItemPtr& item, WallMicros now, Flow flow) {
   if (!item->sent.empty() && item->sent.back().at + kSentLifetime < now) return {Type::expire_sent, item};
-  Op op = Planner(tree, flow).plan(item);
+  Op op = flow == Flow::add ? plan_addition(tree, item, now) : Planner(tree, flow).plan(item);
   if (op.type == Type::rest && !item->sent.empty()) op.type = Type::idle;
   return op;
 }

@@ -1,7 +1,7 @@
 // The planner decides the next step for one item from its three states and those of its neighbors. It only reads the tree.
 //
 // Content and place are merged separately. A side that differs from the merge base has changed and is copied to the other. If
-// both have changed, the server's place wins, and both contents are kept. An edit beats a deletion, and a deletion beats a move.
+// both have changed, the server's place wins, and both contents are kept. deletion_rule.h says what a deletion covers.
 // With Flow::download, the user's changes are set aside and undone. With Flow::upload, those of the server are only listed.
 // docs/design/sync.md has the table and the reasons.
 #pragma once
@@ -18,6 +18,7 @@ struct Op {
     rest,        // until something queues the item again
     idle,        // for now; this is no disagreement of its own
     wait,        // for another item
+    refused,     // by the server, for `reason`
     unsyncable,  // for `reason`
 
     // Changes of the state alone
@@ -25,6 +26,7 @@ struct Op {
     agree_on_content,
     forget_place,  // of the merge base, so that the server's place wins
     expire_sent,
+    refuse,         // like its folder: see Local::is_refused
     unsync,         // the two sides become unrelated items, so that each is copied to the other
     detach,         // an ignored item stays on both sides without a merge base
     bind,           // `other` is the local side of the item
@@ -33,13 +35,14 @@ struct Op {
 
     // Jobs
     hash,
-    compare,  // download the file to learn its digest
-    create,
+    compare,       // download the file to learn its digest
+    compare_base,  // likewise, the version of the merge base
+    create,        // as `name`, if there is one
     upload,
     move_remotely,  // to its local place
     step_aside,     // to a temporary name on the server
     rename_remote_conflict,
-    delete_remotely,
+    delete_remotely,  // with `other`: a hidden file, for the sake of that folder
 
     // Changes of the folder
     download,
@@ -55,6 +58,7 @@ struct Op {
   ItemPtr item = nullptr;  // not always the planned one: another may have to give way first
   ItemPtr other = nullptr;
   std::string_view reason = {};
+  std::string name = {};
 };
 
 Op plan(const Tree& tree, const ItemPtr& item, WallMicros now, Flow flow);

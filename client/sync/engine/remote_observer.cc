@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/sync/engine/approvals.h"
+#include "client/sync/engine/deletion_rule.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::sync {
@@ -124,10 +125,14 @@ Result<> RemoteObserver::finish_comparison(const Comparison& comparison) {
     gone.emplace_back().id = item.id;
     gone.back().deleted = true;
   });
-  for (const auto& [id, node] : comparison.nodes) {
-    if (node) apply(*node);
-  }
+  // Their order is unknown, and a deletion must not seem to have known of a move.
   for (const RemoteNode& node : gone) apply(node);
+  for (const auto& [id, node] : comparison.nodes) {
+    if (node && node->deleted) apply(*node);
+  }
+  for (const auto& [id, node] : comparison.nodes) {
+    if (node && !node->deleted) apply(*node);
+  }
   cursor_ = comparison.cursor;
   tree_.store().set("cursor", cursor_);
   return {};
@@ -211,7 +216,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
     const bool is_own = std::ranges::any_of(item.sent, [](const Sent& sent) { return sent.change == Sent::Change::remove; });
     if (is_own) {
       tree_.store().record({clock_.wall(), Event::What::deleted_remotely, tree_.shown_path(item), {}});
-      guard_.count_deletion();
+      if (item.synced) guard_.count_deletion(item);
       // If it has come back meanwhile, it is uploaded again.
       if (!planted(Bug::sync_trust_own_delete)) item.synced.reset();
     }
@@ -244,6 +249,8 @@ void RemoteObserver::apply(const RemoteNode& node) {
   item.id = node.id;
   item.kind = node.kind;
   if (!item.remote || item.remote->revision != remote.revision) confirm_sent(item, remote);
+  // Without a merge base, the folder will not show that it was moved.
+  if (!item.synced && item.remote && item.remote->place != remote.place) spare_below(tree_, Side::remote, item.key);
   item.remote = std::move(remote);
   tree_.save(std::move(item));
 }
@@ -267,6 +274,7 @@ void RemoteObserver::confirm_sent(Item& item, const Remote& remote) {
       item.synced = base;
       item.synced->place = std::move(place);
     } else if (sent.change == Sent::Change::move && item.synced && remote.place == sent.place) {
+      if (!is_listing_ && is_displaced(Side::local, item)) spare_below(tree_, Side::local, item.key);
       item.synced->place = sent.place;
       event.what = Event::What::moved_remotely;
       event.former_path = tree_.path(Side::remote, item).value_or("");

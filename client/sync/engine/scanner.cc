@@ -4,8 +4,8 @@
 #include <span>
 #include <utility>
 
+#include "client/sync/engine/deletion_rule.h"
 #include "client/sync/names.h"
-#include "common/encoding.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::sync {
@@ -26,6 +26,7 @@ bool is_same_entry(const Item& item, const Entry& entry) {
 
 void set_stamp(Local& local, const Stamp& stamp) {
   if (local.stamp != stamp) local.digest.clear();
+  if (local.stamp.size != stamp.size || local.stamp.attributes.mtime_ns != stamp.attributes.mtime_ns) local.is_refused = false;
   local.stamp = stamp;
 }
 
@@ -57,7 +58,7 @@ Scanner::Scanner(Tree& tree, Files& files, const Clock& clock, std::size_t swept
       clock_(clock),
       swept_per_round_(swept_per_round),
       withholds_(tree.store().setting("withholds") == "1"),
-      has_withheld_(!tree.store().setting("withholds").empty()) {
+      withheld_(tree) {
   for (const ItemPtr& item : tree_.store().queued(Queue::placing, 0, SIZE_MAX)) {
     const Placing& intent = *item->placing;
     if (item->kind == Kind::folder) placed_folders_[{intent.base.place.parent, intent.base.place.name}] = item->key;
@@ -103,50 +104,50 @@ void Scanner::withhold_below(Key folder) {
   if (ignored.empty()) return;
   for (const ItemPtr& item : ignored) mark(item->local->place.parent);
   mark(folder);
-  begin_withholding();
-}
-
-void Scanner::release_below(Key key) {
-  for (const ItemPtr& item : skipped_below(key, Skip::withheld)) {
-    mark(item->local->place.parent);
-    tree_.drop_local(item->key, Tree::Base::keep);
-  }
-}
-
-void Scanner::remember_withheld() {
-  std::string paths = tree_.store().setting("withheld");
-  for (const ItemPtr& item : skipped_below(kRoot, Skip::withheld)) paths += " " + hex_encode(as_bytes(tree_.shown_path(*item)));
-  if (paths.empty()) return;
-  tree_.store().set("withheld", paths);
-  begin_withholding();
-}
-
-void Scanner::begin_withholding() {
-  withholds_ = has_withheld_ = true;
+  withholds_ = true;
   tree_.store().set("withholds", "1");
 }
 
-// An entry is known by its name and by its identity, so that neither saving nor renaming the file releases it.
+void Scanner::release_below(Key key) {
+  const auto allow = [](Item& item) { item.local->is_refused = false; };
+  tree_.edit_below(Side::local, key, allow);
+  for (ItemPtr above = tree_.get(key); above && above->local->is_refused; above = tree_.get(above->local->place.parent)) {
+    Item item = *above;
+    allow(item);
+    tree_.save(std::move(item));
+  }
+  for (const ItemPtr& item : skipped_below(key, Skip::withheld)) {
+    mark(item->local->place.parent);
+    withheld_.release(*item);
+    tree_.drop_local(item->key, Tree::Base::keep);
+  }
+  withheld_.save();
+}
+
+// An entry is known by its name and by its identity, so that neither saving nor moving the file releases it.
 void Scanner::withhold(Key folder, const std::string& path, std::vector<Entry>& entries) const {
-  if (!has_withheld_) return;
+  if (!withholds_ && withheld_.text().empty()) return;
   std::set<std::string> names;
-  std::map<std::uint64_t, Identity> identities;
   tree_.store().for_children(Side::local, folder, [&](const ItemPtr& child) {
     const Local& local = *child->local;
     if (local.skip == Skip::withheld || (withholds_ && local.skip == Skip::ignored)) names.insert(local.place.name);
-    if (local.skip == Skip::withheld && local.stamp.identity.inode != 0)
-      identities[local.stamp.identity.inode] = local.stamp.identity;
     return true;
   });
-  const std::string remembered = withholds_ ? tree_.store().setting("withheld") + " " : "";
   for (Entry& entry : entries) {
     if (entry.kind == Kind::other) continue;
-    const auto known = identities.find(entry.stamp.identity.inode);
-    const bool is_known = names.contains(entry.name) || (known != identities.end() && known->second == entry.stamp.identity);
-    const bool is_remembered = remembered.size() > 1 && remembered.find(" " + hex_encode(as_bytes(join_path(path, entry.name))) +
-                                                                        " ") != std::string::npos;
-    if (is_known || is_remembered) entry = {entry.name, Kind::other, Skip::withheld, false, {entry.stamp.identity, 0, 0, {}}};
+    if (names.contains(entry.name) || withheld_.has(join_path(path, entry.name), entry.stamp.identity)) {
+      entry = {entry.name, Kind::other, Skip::withheld, false, {entry.stamp.identity, 0, 0, {}}};
+    }
   }
+}
+
+bool Scanner::may_have_deletions_below(Key folder) const {
+  const auto has_left = [&](const auto& missing) {
+    const ItemPtr item = tree_.get(missing.first);
+    return item && item->synced && tree_.is_within(Side::remote, item->key, folder);
+  };
+  return std::ranges::any_of(missing_, has_left) ||
+         std::ranges::any_of(dirty_, [&](Key key) { return tree_.is_within(Side::local, key, folder); });
 }
 
 TimePoint Scanner::next_round() const {
@@ -207,6 +208,7 @@ void Scanner::begin_round() {
   swept_ = 0;
   is_in_round_ = true;
   is_complete_ = true;
+  unlisted_ = 0;
   round_began_ = clock_.now();
   for (const auto& [key, reason] : std::exchange(unreadable_, {})) dirty_.insert(key);
   // Folders have higher keys than their parents, unless they were moved.
@@ -235,6 +237,7 @@ std::size_t Scanner::read(Key key) {
   if (!entries && planted(Bug::sync_unreadable_is_empty)) entries = std::vector<Entry>();
   if (!entries) {
     unreadable_[key] = entries.error().message;
+    unlisted_ = key;
     return 0;
   }
   listed_.insert(key);
@@ -368,6 +371,17 @@ ItemPtr Scanner::find_placed(Key folder, const Entry& entry) const {
   return nullptr;
 }
 
+void Scanner::note_move(Item& item, const Place& place) {
+  Place former = item.local->place;
+  if (former.parent == kMissing) former.parent = item.local->former_parent;
+  if (former == place) return;
+  item.local->is_refused = false;
+  // Without a merge base, a folder will not show that it was moved.
+  if (!item.synced) spare_below(tree_, Side::local, item.key);
+  // The client stopped before it could remove the entry, so the move is the user's.
+  if (item.synced && !item.remote && item.synced->place == Place{0, former.name}) item.synced->place = former;
+}
+
 void Scanner::attach(Key folder, const Entry& entry) {
   Item item;
   if (const ItemPtr placed = find_placed(folder, entry)) {
@@ -384,6 +398,7 @@ void Scanner::attach(Key folder, const Entry& entry) {
       return;
     }
     item = *moved;
+    note_move(item, {folder, entry.name});
   } else {
     item.key = tree_.store().new_key();
     item.kind = entry.kind;
@@ -429,12 +444,12 @@ Result<> Scanner::end_round() {
   is_in_round_ = false;
   reads_everything_ = false;
   ++rounds_;
+  if (withholds_ || !withheld_.text().empty()) withheld_.update(is_complete_ && unreadable_.empty() && missing_.empty());
   const auto is_unsettled = [](const auto& rules) { return rules.second.unsettled_since.has_value(); };
   if (withholds_ && is_complete_ && !has_new_rules_ && unreadable_.empty() &&
       std::ranges::none_of(tree_.folder_rules(), is_unsettled)) {
     withholds_ = false;
     tree_.store().set("withholds", "0");
-    tree_.store().set("withheld", "");
   }
   if (std::exchange(has_new_rules_, false)) mark_everything();
   return {};

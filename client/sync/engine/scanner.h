@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "client/sync/engine/tree.h"
+#include "client/sync/engine/withheld.h"
 #include "client/sync/files.h"
 
 namespace gabion::sync {
@@ -32,9 +33,9 @@ class Scanner {
   void mark_everything();
   // Before a change that comes from the server and may uncover what is ignored below the folder.
   void withhold_below(Key folder);
+  // Also of what the server has refused.
   void release_below(Key key);
-  // By their paths, before the local side of the tree is dropped.
-  void remember_withheld();
+  Withheld& withheld() { return withheld_; }
 
   // Continues the round, or begins one if it is due. Fails if the root has gone away.
   Result<> scan();
@@ -46,11 +47,14 @@ class Scanner {
   std::uint64_t rounds() const { return rounds_; }
   // With the reason.
   const std::map<Key, std::string>& unreadable() const { return unreadable_; }
+  // A folder that could not be listed, so that whatever seems deleted may be in it; null if there is none.
+  ItemPtr unlisted_folder() const { return unlisted_ == 0 ? nullptr : tree_.get(unlisted_); }
+  // Whether a deletion below the folder may have been reported, but is not concluded yet.
+  bool may_have_deletions_below(Key folder) const;
 
  private:
   bool is_looking() const { return !missing_.empty() || !placed_files_.empty() || !placed_folders_.empty(); }
   std::vector<ItemPtr> skipped_below(Key key, Skip skip) const;
-  void begin_withholding();
   void withhold(Key folder, const std::string& path, std::vector<Entry>& entries) const;
   void begin_round();
   // Returns the number of entries.
@@ -60,6 +64,7 @@ class Scanner {
   void classify(const ItemPtr& item, const std::string& folder, std::vector<Entry>& entries) const;
   void reconcile(Key folder, const std::vector<Entry>& entries);
   void attach(Key folder, const Entry& entry);
+  void note_move(Item& item, const Place& place);
   ItemPtr find_placed(Key folder, const Entry& entry) const;
   ItemPtr find_moved(Key folder, const Entry& entry) const;
   void set_missing(Key key);
@@ -80,6 +85,7 @@ class Scanner {
   TimePoint dirty_since_;
   std::unordered_set<Key> listed_;  // and therefore watched
   std::map<Key, std::string> unreadable_;
+  Key unlisted_ = 0;
   std::unordered_map<Key, TimePoint> missing_;  // since when
   TimePoint concludes_at_;                      // when the next round can decide on what is missing
   // The intents that an earlier process has left.
@@ -93,9 +99,8 @@ class Scanner {
   bool is_complete_ = true;
   bool has_new_rules_ = false;  // by which the folders below them have not been read
   bool reads_everything_ = true;
-  // Both are stored.
-  bool withholds_;     // until a round has read all by the new rules
-  bool has_withheld_;  // ever
+  bool withholds_;  // until a round has read all by the new rules; stored
+  Withheld withheld_;
   std::deque<Key> round_;
   std::vector<Key> sweep_;
   std::size_t swept_ = 0;                                // in this round

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "client/sync/engine/deletion_rule.h"
 #include "client/sync/names.h"
 
 namespace gabion::sync {
@@ -13,6 +14,8 @@ constexpr std::array kPlannedQueues = {Queue::gone_locally, Queue::gone_remotely
 // Changes of the state alone that one item goes through before the next has its turn.
 constexpr int kOpsPerTurn = 4;
 constexpr Duration kWritingShownAfter = std::chrono::seconds(10);
+constexpr Duration kUnlistedPoll = std::chrono::seconds(30);
+constexpr Duration kScanPoll = std::chrono::milliseconds(100);
 
 void retry_at(Scheduler::Findings& findings, TimePoint at, bool soon) {
   findings.retry_at = std::min(findings.retry_at, at);
@@ -31,9 +34,10 @@ bool awaits_failed_folder(const Tree& tree, const Failures& failures, const Item
 
 }  // namespace
 
-Scheduler::Scheduler(Tree& tree, Executor& executor, Failures& failures, Guards guards, const Clock& clock,
-                     const EngineOptions& options)
+Scheduler::Scheduler(Tree& tree, const Scanner& scanner, Executor& executor, Failures& failures, Guards guards,
+                     const Clock& clock, const EngineOptions& options)
     : tree_(tree),
+      scanner_(scanner),
       executor_(executor),
       failures_(failures),
       guards_(guards),
@@ -87,8 +91,11 @@ void Scheduler::end_pass() {
   ++passes_;
   last_ = std::exchange(current_, {});
   if (last_.retry_at == TimePoint::max()) written_since_.clear();
-  guards_.remote.review();
-  guards_.local.review();
+  for (DeleteGuard* guard : {&guards_.remote, &guards_.local}) {
+    const bool held = guard->holds();
+    guard->review();
+    is_requested_ |= held && !guard->holds();
+  }
   executor_.drop_unwanted_transfers();
   // Many items that cannot be synced yet must not take all the time.
   rests_until_ = clock_.now() + std::min<Duration>(planning_time_, std::chrono::seconds(2));
@@ -99,12 +106,15 @@ void Scheduler::schedule(Key key, Findings& findings) {
     const ItemPtr item = tree_.get(key);
     if (!item || std::ranges::find(kPlannedQueues, item->queue) == kPlannedQueues.end()) return failures_.remove(key);
     if (item->kind == Kind::file && item->local && !item->synced && !item->remote) guards_.remote.note_arrival(*item->local);
+    guards_.remote.note_change(*item);
+    guards_.local.note_change(*item);
     if (executor_.is_busy(key) || !dispatch(*item, plan(tree_, item, clock_.wall(), flow_of(*item)), findings)) return;
   }
 }
 
 // A change that the server has forbidden is set aside and undone. A new file keeps failing.
 Flow Scheduler::flow_of(const Item& item) {
+  if (flow_ == Flow::add) return flow_;
   if (undoes_deletions_ && item.synced && !item.local) return Flow::download;
   const auto retry = flow_ == Flow::both && item.synced ? failures_.find(item) : std::nullopt;
   if (!retry || !retry->is_forbidden) return flow_;
@@ -126,7 +136,8 @@ bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) 
     add_problem(findings.waiting, tree_, planned, "It waits for another change that cannot be made.");
     return false;
   }
-  if (op.type == Op::Type::idle || op.type == Op::Type::unsyncable) {
+  if (op.type == Op::Type::idle || op.type == Op::Type::refused || op.type == Op::Type::unsyncable) {
+    if (op.type == Op::Type::refused) add_problem(findings.failures, tree_, planned, op.reason);
     if (op.type == Op::Type::unsyncable) add_problem(findings.unsyncable, tree_, planned, op.reason);
     return false;
   }
@@ -142,10 +153,30 @@ bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) 
       return false;
     }
     if (op.type == Op::Type::hash && is_being_written(item, findings)) return false;
-    if (is_held(op) || !executor_.has_room_for(op)) return false;
+    if (may_be_hidden(op, findings) || is_held(op) || !executor_.has_room_for(op)) return false;
   }
+  if (!settle_deletions_below(item, findings) || (takes_other && !settle_deletions_below(*op.other, findings))) return false;
   executor_.prepare(op);
   return changes_state_only;
+}
+
+bool Scheduler::settle_deletions_below(const Item& folder, Findings& findings) {
+  if (folder.kind != Kind::folder || flow_ == Flow::add) return true;
+  if (is_displaced(Side::local, folder) && spare_below(tree_, Side::local, folder.key)) return false;
+  if (!is_displaced(Side::remote, folder)) return true;
+  if (!scanner_.may_have_deletions_below(folder.key)) return !spare_below(tree_, Side::remote, folder.key);
+  retry_at(findings, clock_.now() + kScanPoll, true);
+  return false;
+}
+
+bool Scheduler::may_be_hidden(const Op& op, Findings& findings) const {
+  const ItemPtr folder = op.type == Op::Type::delete_remotely ? scanner_.unlisted_folder() : nullptr;
+  if (!folder) return false;
+  add_problem(findings.failures, tree_, *op.item,
+              "It stays on the server, as it may have been moved into \"" + tree_.shown_path(*folder) +
+                  "\". Make that folder readable, or ignore it.");
+  retry_at(findings, clock_.now() + kUnlistedPoll, false);
+  return true;
 }
 
 bool Scheduler::is_being_written(const Item& item, Findings& findings) {
@@ -170,7 +201,7 @@ bool Scheduler::is_held(const Op& op) {
   }
   DeleteGuard& guard = op.type == Op::Type::delete_locally ? guards_.local : guards_.remote;
   if (reverts && !guard.holds()) guard.count_revert(op.item->key);
-  return op.item->queue == guard.queue() && guard.holds();
+  return (op.other ? op.other : op.item)->queue == guard.queue() && guard.holds();
 }
 
 }  // namespace gabion::sync

@@ -25,7 +25,8 @@ class Scheduler {
     TimePoint retry_at = TimePoint::max();
   };
 
-  Scheduler(Tree& tree, Executor& executor, Failures& failures, Guards guards, const Clock& clock, const EngineOptions& options);
+  Scheduler(Tree& tree, const Scanner& scanner, Executor& executor, Failures& failures, Guards guards, const Clock& clock,
+            const EngineOptions& options);
 
   // `finished` has the items whose jobs have ended. They come first, so that each goes through its steps without waiting for a
   // pass.
@@ -49,9 +50,13 @@ class Scheduler {
   // Returns whether the item should be planned again at once.
   bool dispatch(const Item& planned, const Op& op, Findings& findings);
   bool is_being_written(const Item& item, Findings& findings);
+  bool may_be_hidden(const Op& op, Findings& findings) const;
+  // Before an operation that may end the evidence of a folder's move. Returns whether the operation can go ahead.
+  bool settle_deletions_below(const Item& folder, Findings& findings);
   bool is_held(const Op& op);
 
   Tree& tree_;
+  const Scanner& scanner_;
   Executor& executor_;
   Failures& failures_;
   Guards guards_;

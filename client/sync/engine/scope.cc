@@ -81,6 +81,8 @@ Result<Scope::Rules> Scope::load_outer_rules() {
                  "The folder on the server was deleted. Restore it from the disk's trash, or run \"gabion-sync remove\" and "
                  "\"gabion-sync add\".");
   }
+  if (!is_kept_) TRY_OK(feed_.keep_folder(tree_.top_id()));
+  is_kept_ = true;
   std::vector<RuleFile> files = find_outer_rules(*top);
   if (*path == subfolder_ && files == rule_files_) return Rules::same;
   std::string sources = *path;

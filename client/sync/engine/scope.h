@@ -43,6 +43,7 @@ class Scope {
   std::map<std::string, std::string> nodes_;  // the ids of the excluded paths
   std::map<std::string, std::string> renamed_;
   std::string subfolder_;
+  bool is_kept_ = false;  // the server was asked to keep the subfolder
   std::vector<RuleFile> rule_files_;
 };
 

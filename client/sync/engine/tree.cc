@@ -215,6 +215,7 @@ void Tree::save(Item item) {
   }
   if (!item.remote && !item.synced && !item.placing && item.sent.empty()) item.id.clear();
   if (item.synced && !has_executable_bit_) item.synced->local_attributes.executable = false;
+  if (item.synced && item.local) item.local->is_refused = false;
   item.queue = queue_for(item);
   store_.put(std::make_shared<const Item>(std::move(item)));
 }
@@ -290,6 +291,18 @@ void Tree::edit_all(const std::function<void(Item&)>& edit) {
       edit(item);
       if (item != *before || (!item.remote && !item.local)) save(std::move(item));
     }
+  }
+}
+
+void Tree::edit_below(Side side, Key folder, const std::function<void(Item&)>& edit) {
+  for (std::vector<Key> keys = children(side, folder); !keys.empty();) {
+    const ItemPtr before = get(keys.back());
+    keys.pop_back();
+    if (!before || before->key == folder) continue;  // a hostile server can report a cycle
+    if (before->kind == Kind::folder) std::ranges::copy(children(side, before->key), std::back_inserter(keys));
+    Item item = *before;
+    edit(item);
+    if (item != *before) save(std::move(item));
   }
 }
 

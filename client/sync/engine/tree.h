@@ -84,6 +84,8 @@ class Tree {
   ItemPtr find(Side side, std::string_view path) const;
   std::vector<Key> children(Side side, Key parent) const;
   bool has_children(Side side, Key parent) const;
+  // From the item up to, but without, `top`.
+  std::optional<std::vector<ItemPtr>> ancestors(Side side, const Item& item, Key top = kRoot) const;
   // Whether `key` is `ancestor` or below it.
   bool is_within(Side side, Key key, Key ancestor) const;
   // Empty if the item is not below the root on that side.
@@ -114,12 +116,12 @@ class Tree {
   void drop_local(Key top, Base base);
   // Calls `edit` with every item but the root, and saves those that it changes.
   void edit_all(const std::function<void(Item&)>& edit);
+  // The same with all that is below a folder on one side. `edit` must leave their places.
+  void edit_below(Side side, Key folder, const std::function<void(Item&)>& edit);
   // Drops the merge base of every item on a queue of deletions, so that they are copied from the side that has them.
   void undo_deletions(Queue queue);
 
  private:
-  // From the item up to, but without, `top`.
-  std::optional<std::vector<ItemPtr>> ancestors(Side side, const Item& item, Key top = kRoot) const;
   std::optional<std::string> path_from(Key top, Side side, const Item& item) const;
 
   // `length` is that of the folder's path.

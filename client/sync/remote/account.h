@@ -52,7 +52,8 @@ struct DiskEntry {
   std::string path;
   WallMicros time = 0;  // when the server stored this version, or when the item was deleted
   bool is_current = false;
-  std::string deletion;  // of an item of the trash
+  std::string deletion;         // of an item of the trash
+  bool is_name_reused = false;  // likewise: a later file has had its path
 };
 
 struct LinkOptions {

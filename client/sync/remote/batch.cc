@@ -26,6 +26,7 @@ json::object describe_operation(JobContext& context, const Job& job) {
     operation["op"] = creates ? "mkdir" : removes ? "delete" : "move";
     operation["node"] = id_text(job.node);
     if (!creates) operation["if_revision"] = job.revision;
+    if (!job.seen.empty()) operation["seen"] = job.seen;
     if (!removes) operation["parent"] = id_text(job.parent);
     if (!removes) operation["name"] = job.name;
     if (removes && !job.deletion.empty()) operation["deletion"] = id_text(sha256(as_bytes(job.deletion)).substr(0, kIdBytes));
@@ -45,6 +46,7 @@ Body batch_body(const std::vector<Unanswered>& operations, bool attaches) {
   std::string attached;
   for (const Unanswered& operation : operations) {
     json::object& members = list.emplace_back(operation.members).get_object();
+    if (!attaches) members.erase("seen");  // the same releases lack both
     if (operation.data && attaches) {
       members["length"] = operation.data->size();
       attached += *operation.data;

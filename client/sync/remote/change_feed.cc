@@ -29,6 +29,7 @@ Error feed_error(const Failure& failure) {
 
 ChangeFeed::ChangeFeed(Upstream& upstream, std::string disk, Rng& rng, std::function<void()> wake, bool wants_locators)
     : clock_(upstream.clock),
+      facts_(upstream.facts),
       disk_(std::move(disk)),
       wake_(std::move(wake)),
       wants_locators_(wants_locators),
@@ -108,6 +109,16 @@ Result<> ChangeFeed::send_approval(const std::string& approval) {
   // A server that lacks the route is not asked again.
   if (sent || sent.error().reason == "NoSuchRoute") return {};
   return feed_error(sent.error());
+}
+
+// An older server refuses the operation, and the feed tells if the folder is gone.
+Result<> ChangeFeed::keep_folder(const std::string& id) {
+  Request request("POST", api_path(disk_, "operations"), Access::read);
+  json::array operations;
+  operations.push_back(json::object{{"op", "keep"}, {"node", id_text(id)}});
+  request.body = Body(json::serialize(json::object{{"operations", std::move(operations)}}));
+  const auto sent = reader_.send_for_json(request);
+  return sent || !sent.error().is_transient ? Result<>() : feed_error(sent.error());
 }
 
 // A poll that is waiting with an earlier cursor stays: any change ends it too.

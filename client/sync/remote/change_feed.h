@@ -25,6 +25,8 @@ class ChangeFeed final : public Feed {
   Result<std::string> read_ignore_file(const std::string& path, const std::string& revision) override;
   Result<std::vector<std::string>> approvals() override;
   Result<> send_approval(const std::string& approval) override;
+  Result<> keep_folder(const std::string& id) override;
+  bool is_read_only() const override { return facts_.get().is_read_only.value_or(false); }
   std::string new_id() override { return ids_.next(); }
 
   void stop();
@@ -36,6 +38,7 @@ class ChangeFeed final : public Feed {
   void watch();
 
   const Clock& clock_;
+  const ServerFacts& facts_;
   const std::string disk_;
   const std::function<void()> wake_;
   const bool wants_locators_;

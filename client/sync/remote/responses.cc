@@ -278,6 +278,7 @@ Outcome<DiskEntry> read_entry(const json::object& document) {
   entry.time = parse_iso_date(text_in(document, document.contains("deleted_at") ? "deleted_at" : "modified")).value_or(0);
   entry.is_current = flag_in(document, "current");
   entry.deletion = printable(text_in(document, "deletion"));
+  entry.is_name_reused = flag_in(document, "name_reused");
   return entry;
 }
 

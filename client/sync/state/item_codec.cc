@@ -4,7 +4,7 @@ namespace gabion::sync {
 namespace {
 
 constexpr std::size_t kStoredSentMax = 64;
-constexpr unsigned kHasRemote = 1, kHasLocal = 2, kHasSynced = 4, kHasPlacing = 8, kHasLocator = 16;
+constexpr unsigned kHasRemote = 1, kHasLocal = 2, kHasSynced = 4, kHasPlacing = 8, kHasLocator = 16, kIsRefused = 32;
 
 class ItemWriter {
  public:
@@ -124,7 +124,8 @@ std::string encode_item(const Item& item) {
   const bool has_locator = item.remote && !item.remote->locator.empty();
   writer.number(item.kind);
   writer.number((item.remote ? kHasRemote : 0) | (item.local ? kHasLocal : 0) | (item.synced ? kHasSynced : 0) |
-                (item.placing ? kHasPlacing : 0) | (has_locator ? kHasLocator : 0));
+                (item.placing ? kHasPlacing : 0) | (has_locator ? kHasLocator : 0) |
+                (item.local && item.local->is_refused ? kIsRefused : 0));
   writer.number(item.sent.size());
   code_item(writer, item);
   if (has_locator) writer.text(item.remote->locator, {});
@@ -148,6 +149,7 @@ std::optional<Item> decode_item(const ItemColumns& columns, std::string_view byt
   if (parts & kHasLocal) {
     item->local.emplace().place = {columns.local_parent, std::string(columns.local_name)};
     item->local->stamp.identity.inode = columns.inode;
+    item->local->is_refused = (parts & kIsRefused) != 0;
   }
   if (parts & kHasSynced) item->synced.emplace();
   if (parts & kHasPlacing) item->placing.emplace();

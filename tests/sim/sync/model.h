@@ -45,6 +45,7 @@ struct Node {
   int revision = 0;
   int content = 0;
   bool has_digest = true;
+  std::size_t position = 0;  // of the feed, after its last change
 };
 
 struct Leaf {

@@ -326,6 +326,16 @@ TEST_CASE("a file that is written all the time is reported, and the rest is sync
   CHECK(world.server.nodes.resolve("log")->token == 399);
 }
 
+TEST_CASE("a reader is not asked to approve a deletion") {
+  OneClient world(1, 3);
+  for (int i = 1; i <= 8; ++i) world.server.create(kTop, std::to_string(i), Kind::file, i);
+  world.sync();
+  world.client.is_reader = true;
+  for (int i = 1; i <= 8; ++i) world.client.folder.remove(world.local(std::to_string(i)));
+  CHECK(world.sync().agrees());
+  CHECK(world.client.folder.nodes.all.size() == 9);
+}
+
 TEST_CASE("a labelled name is valid whatever its length") {
   std::string name;
   while (name.size() < 248) name += "\xE6\x96\x87";
@@ -333,6 +343,8 @@ TEST_CASE("a labelled name is valid whatever its length") {
   CHECK(is_valid_name(copy));
   CHECK(copy.ends_with("\xE6\x96\x87 (conflict 2027-01-15 080000 a_b).docx"));
   CHECK(labelled_name(".profile", false, "x") == ".profile (x)");
+  CHECK(labelled_name("a.tar.gz", false, "x") == "a (x).tar.gz");
+  CHECK(labelled_name(".tar.gz", false, "x") == ".tar (x).gz");
   CHECK(labelled_name("v1.2", true, "x") == "v1.2 (x)");
 }
 

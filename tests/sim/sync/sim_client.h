@@ -111,6 +111,8 @@ class SimClient final : public Feed, public Jobs, public Filter {
     server_.approvals.push_back(approval);
     return {};
   }
+  Result<> keep_folder(const std::string&) override { return connect(); }
+  bool is_read_only() const override { return is_reader; }
   std::string new_id() override { return server_.new_id(); }
 
   void start(std::vector<Job> jobs) override {
@@ -141,6 +143,7 @@ class SimClient final : public Feed, public Jobs, public Filter {
   }
 
   Verdict judge(std::string_view path, bool) const override {
+    if (path.ends_with(".DS_Store")) return Verdict::clutter;
     if (!ignored_name.empty() && path.substr(path.rfind('/') + 1) == ignored_name) return Verdict::ignored;
     return std::ranges::find(excluded, path) == excluded.end() ? Verdict::included : Verdict::excluded;
   }

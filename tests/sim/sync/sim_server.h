@@ -47,6 +47,20 @@ class SimServer final : public Replica {
     return nodes.all.back().token;
   }
 
+  // As S3 does: the same bytes, as another content and without a digest.
+  void rewrite(Number file) {
+    Node& node = *nodes.find(file);
+    node.content = sequence_ + 1;
+    node.has_digest = false;
+    publish(node);
+  }
+  // Whether neither the node nor a folder above it has changed since the cursor.
+  bool was_seen(Number number, const std::string& cursor) {
+    const Node& node = *nodes.find(number);
+    return number == kTop || (node.position <= std::stoul(cursor) % kEpoch && was_seen(node.parent, cursor));
+  }
+  bool holds_lock(Number number) { return nodes.find(locked) != nullptr && nodes.is_within(locked, number); }
+
   // The request of a client, with the content that it has read.
   Result<JobOutput> apply(const Job& job, Token token) {
     Error refused(Errc::conflict, "refused");
@@ -56,6 +70,8 @@ class SimServer final : public Replica {
     if (creates ? node != nullptr : node == nullptr || (job.revision != "*" && job.revision != std::to_string(node->revision))) {
       return refused;
     }
+    if (!job.seen.empty() && !was_seen(node->number, job.seen)) return refused;
+    if (!creates && holds_lock(node->number)) return Error(Errc::invalid, "locked");
     if (creates || job.action == Job::Action::move) {
       if (!parent || nodes.at(parent->number, job.name) || (node && nodes.is_within(parent->number, node->number)))
         return refused;
@@ -84,6 +100,8 @@ class SimServer final : public Replica {
   const Node* download(const Job& job) {
     const Node* node = nodes.resolve(job.path);
     ++transfers;
+    if (const auto old = versions_.find(job.revision); old != versions_.end() && !job.compared_digest.empty())
+      return &old->second;
     return node != nullptr && node->id == job.node && std::to_string(node->content) == job.content ? node : nullptr;
   }
 
@@ -138,6 +156,8 @@ class SimServer final : public Replica {
   bool is_share = false;  // then some changes can only be learned from a listing
   int deletions = 0;      // by clients
   int transfers = 0;
+  Number locked = kNone;  // through WebDAV
+  bool keeps_versions = false;
   std::vector<std::string> approvals;  // all computers are one person's
 
  private:
@@ -180,11 +200,14 @@ class SimServer final : public Replica {
   void publish(Node& node) {
     node.revision = ++sequence_;
     feed_.push_back(describe(node));
+    node.position = feed_.size();
+    if (keeps_versions) versions_[std::to_string(node.revision)] = node;
   }
 
   Environment& environment_;
   std::vector<RemoteNode> feed_;
   std::vector<Node> trash_;
+  std::map<std::string, Node> versions_;  // by revision
   std::size_t epoch_ = 0;
   std::size_t trimmed_ = 0;
   int sequence_ = 0;

@@ -64,6 +64,7 @@ class SimUsers {
   }
 
   void remove_tree(Replica& side, Number number) {
+    has_removed_ = true;
     while (side.nodes.has_children(number)) remove_tree(side, std::ranges::find(side.nodes.all, number, &Node::parent)->number);
     alive.erase(side.nodes.find(number)->token);
     if (number != kTop) side.remove(number);
@@ -75,8 +76,8 @@ class SimUsers {
       if (leaf.kind != Kind::file) continue;
       check_visible(path, leaf.token);
       require(leaf.token != kGarbage, "I1: a damaged download is never uploaded");
-      // A file that two sides have moved out of a folder which is then deleted is kept in both places.
-      const bool was_rescued = has_removed_folder_ && moved_.contains(leaf.token);
+      // A file that two sides have moved while it is deleted is kept in both places.
+      const bool was_rescued = has_removed_ && moved_.contains(leaf.token);
       require(found.insert(leaf.token).second || may_duplicate || may_be_twice_.contains(leaf.token) || was_rescued,
               "I2: no version is there twice");
     }
@@ -109,6 +110,8 @@ class SimUsers {
                action == 'w' && sibling && sibling->number != node.number) {
       const Number other = sibling->number;
       if (is_backup(node)) backups_.insert(sibling->token);
+      note_move(side, node.number);
+      note_move(side, other);
       side.move(node.number, node.parent, "swapping");
       side.move(other, node.parent, node.name);
       side.move(node.number, node.parent, choice.name);
@@ -118,7 +121,6 @@ class SimUsers {
       note_move(side, node.number);
       side.move(node.number, replaced.parent, replaced.name);
     } else if (action == 'r' && (&side != &server_ || !nodes.is_within(top_, node.number))) {
-      has_removed_folder_ |= node.kind == Kind::folder;
       remove_tree(side, node.number);
     }
   }
@@ -149,7 +151,7 @@ class SimUsers {
   const bool has_windows_;
   std::set<Token> may_be_twice_;
   std::set<Token> moved_;
-  bool has_removed_folder_ = false;
+  bool has_removed_ = false;
   std::set<Token> backups_;  // that a user has given such a name, or written under it
 };
 

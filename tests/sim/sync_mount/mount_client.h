@@ -118,6 +118,8 @@ class MountClient final : public Feed, public Jobs {
   Result<std::string> read_ignore_file(const std::string&, const std::string&) override { throw Violation("no ignore files"); }
   Result<std::vector<std::string>> approvals() override { return std::vector<std::string>(); }
   Result<> send_approval(const std::string&) override { return {}; }
+  Result<> keep_folder(const std::string&) override { return {}; }
+  bool is_read_only() const override { return false; }
   std::string new_id() override { return server_.new_id(); }
 
   void start(std::vector<Job> jobs) override { queued_.insert(queued_.end(), jobs.begin(), jobs.end()); }

@@ -64,7 +64,7 @@ Result<Exit> show_status(const Profile& profile, const Arguments& arguments) {
   for (const json::value& folder : status.at("folders").as_array()) {
     // A daemon of an earlier release does not tell the direction.
     const std::string direction = folder.as_object().contains("direction") ? text_of(folder, "direction") : "";
-    const std::string_view arrow = direction == "download-only" ? "<-" : direction == "upload-only" ? "->" : "<->";
+    const std::string_view arrow = direction == "download-only" ? "<-" : direction.ends_with("-only") ? "->" : "<->";
     print_line(fmt::format("{} {} {}", text_of(folder, "path"), arrow, text_of(folder, "url")));
     print_line("  " + text_of(folder, "message"));
     if (const json::value* last = folder.as_object().if_contains("last_run");

@@ -134,7 +134,8 @@ class CommandLine {
     };
     auto* down = add_flow("--download-only", Flow::download, "Never change the disk; local changes are set aside");
     auto* up = add_flow("--upload-only", Flow::upload, "Leave changes on the server there")->excludes(down);
-    add_flow("--two-way", Flow::both, "Sync in both directions; the default for a new folder")->excludes(down, up);
+    auto* adding = add_flow("--add-only", Flow::add, "Upload new files; never replace, move or delete")->excludes(down, up);
+    add_flow("--two-way", Flow::both, "Sync in both directions; the default for a new folder")->excludes(down, up, adding);
     folder.add_flag("--on-demand", arguments_.on_demand, "Mount the disk, and fetch files when they are read (Linux)");
     folder.add_flag("--plain", arguments_.plain, "Keep all files on this computer; the default for a new folder")
         ->excludes("--on-demand");

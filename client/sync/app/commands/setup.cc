@@ -189,6 +189,7 @@ Result<> set_up_on_demand(const Arguments& arguments, bool has_volume, FolderSet
     }
   }
   if (folder.flow == Flow::upload) return Error(Errc::invalid, "An on-demand folder cannot be upload-only.");
+  if (folder.flow == Flow::add) return Error(Errc::invalid, "An on-demand folder cannot be add-only.");
   if (!folder.is_on_demand() || arguments.cache) {
     TRY(folder.cache_bytes, parse_cache_size(arguments.cache.value_or("20GB")));
   }

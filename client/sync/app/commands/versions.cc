@@ -114,6 +114,7 @@ Result<Version> choose_version(remote::Account& account, const Target& target, c
 Result<> restore_from_trash(remote::Account& account, const Target& target) {
   constexpr WallMicros kOneDeletion = 600'000'000;
   TRY(auto items, account.trash(target.disk, target.path));
+  std::erase_if(items, [](const remote::DiskEntry& item) { return item.is_name_reused; });
   if (items.empty()) {
     const Result<> restored = account.restore(target.disk, target.path, "");  // it may be inside a deleted folder
     if (restored) return {};

@@ -1,0 +1,47 @@
+#include "client/sync/engine/deletion_rule.h"
+
+#include <algorithm>
+
+#include "common/planted_bugs.h"
+
+namespace gabion::sync {
+namespace {
+
+Side opposite(Side side) { return side == Side::local ? Side::remote : Side::local; }
+
+}  // namespace
+
+bool is_edited(Side side, const Item& item) {
+  if (side == Side::local) return item.local->digest != item.synced->digest;
+  if (item.remote->content == item.synced->content) return false;
+  return item.remote->digest.empty() || item.remote->digest != item.synced->digest;
+}
+
+bool is_displaced(Side keeping, const Item& item) {
+  if (!item.synced || !has_side(keeping, item)) return false;
+  const Place &place = place_on(keeping, item), &base = item.synced->place;
+  // The client was itself moving or removing the local entry, so the user has neither put it there nor seen the server's place.
+  if (base.parent == 0 && (keeping == Side::local || planted(Bug::sync_forget_local_change))) return false;
+  if (base.parent != 0 && planted(item.kind == Kind::file ? Bug::sync_delete_beats_move : Bug::sync_delete_beats_filing)) {
+    return false;
+  }
+  return place != base && (!has_side(opposite(keeping), item) || place != place_on(opposite(keeping), item));
+}
+
+bool deletion_covers(const Tree& tree, Side keeping, const Item& item) {
+  if (item.kind == Kind::file && is_edited(keeping, item) && !planted(Bug::sync_delete_beats_edit)) return false;
+  const auto folders = tree.ancestors(keeping, item);
+  return folders && !is_displaced(keeping, item) &&
+         std::ranges::none_of(*folders, [&](const ItemPtr& folder) { return is_displaced(keeping, *folder); });
+}
+
+bool spare_below(Tree& tree, Side keeping, Key folder) {
+  if (tree.store().queued(keeping == Side::local ? Queue::gone_remotely : Queue::gone_locally, 0, 1).empty()) return false;
+  const std::uint64_t before = tree.version();
+  tree.edit_below(keeping, folder, [&](Item& item) {
+    if (!has_side(opposite(keeping), item)) item.synced.reset();
+  });
+  return tree.version() != before;
+}
+
+}  // namespace gabion::sync

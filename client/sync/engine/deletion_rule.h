@@ -1,0 +1,21 @@
+// A deletion covers what its author saw, where they saw it. The author saw the merge base, so the rule is the same for both
+// directions: `keeping` is the side that still has the item. The server applies it to what the client has not read yet.
+#pragma once
+
+#include "client/sync/engine/tree.h"
+
+namespace gabion::sync {
+
+// Whether the file's bytes differ from those of its merge base, or may.
+bool is_edited(Side side, const Item& item);
+
+// Whether that side has taken the item, with all below it, from where the other side saw it.
+bool is_displaced(Side keeping, const Item& item);
+
+bool deletion_covers(const Tree& tree, Side keeping, const Item& item);
+
+// Cancels the other side's deletions below a displaced folder, and returns whether there were any. It must be called before the
+// folder's merge base changes, as nothing shows the move afterwards.
+bool spare_below(Tree& tree, Side keeping, Key folder);
+
+}  // namespace gabion::sync

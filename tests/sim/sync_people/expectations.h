@@ -1,0 +1,101 @@
+// What people may expect after they have worked on one disk at once. It knows only what each of them saw and did: paths, and the
+// versions in them. Every file and folder has a name of its own, such as "f12" or "d3", to which a rename adds an "r".
+//
+//   P1  A version leaves everybody's view only if somebody has replaced it, or deleted it in the place where it was last put.
+//   P2  What somebody has deleted, and nobody has touched, stays deleted.
+//   P3  A file has a conflict copy only if its bytes were changed twice.
+//   P4  What a reader writes never reaches the disk.
+#pragma once
+
+#include <set>
+
+#include "tests/sim/sync/model.h"
+
+namespace gabion::sync::sim {
+
+inline bool is_at_or_below(const std::string& path, const std::string& top) { return (path + "/").starts_with(top + "/"); }
+inline std::string name_of(const std::string& path) { return path.substr(path.rfind('/') + 1); }
+inline std::string folder_of(const std::string& path) {
+  return path.substr(0, std::max<std::size_t>(path.rfind('/') + 1, 1) - 1);
+}
+inline std::string first_name(std::string_view name) { return std::string(name.substr(0, name.find_first_of("r "))); }
+
+class Expectations {
+ public:
+  void exists(Token token) { versions_[token]; }
+  void wrote(const std::string& path, Token token) {
+    exists(token);
+    touched(path);
+    ++writes_[first_name(name_of(path))];
+  }
+  void wrote_as_reader(Token token) { of_readers_.insert(token); }
+  void replaced(Token token) { versions_[token].is_replaced = true; }
+  void touched(const std::string& path) { touched_.merge(names_in(path)); }
+
+  // Of two moves that concern each other only one can win, which is another matter than these rules.
+  bool is_free_to_move(const Picture& view, const std::string& from, const std::string& to) const {
+    const auto is_moved = [&](const std::string& name) { return moved_.contains(name); };
+    return std::ranges::none_of(names_in(from + "/" + to), is_moved) && std::ranges::none_of(view, [&](const auto& each) {
+             return is_at_or_below(each.first, from) && around_moves_.contains(first_name(name_of(each.first)));
+           });
+  }
+
+  void moved(const Picture& view, const std::string& from, const std::string& to) {
+    touched(from + "/" + to);
+    around_moves_.merge(names_in(from + "/" + to));
+    for (const auto& [path, leaf] : view) {
+      if (!is_at_or_below(path, from)) continue;
+      moved_.insert(first_name(name_of(path)));
+      if (leaf.kind != Kind::file) continue;
+      versions_[leaf.token].filed_at = to + path.substr(from.size());
+    }
+  }
+
+  void deleted(const Picture& view, const std::string& top) {
+    for (const auto& [path, leaf] : view) {
+      if (!is_at_or_below(path, top)) continue;
+      deleted_.insert(path);
+      if (leaf.kind == Kind::file) versions_[leaf.token].deleted_at.insert(path);
+    }
+  }
+
+  void check(const Picture& disk) const {
+    std::set<Token> present;
+    for (const auto& [path, leaf] : disk) {
+      present.insert(leaf.token);
+      const std::string name = first_name(name_of(path));
+      const bool is_undisturbed = !touched_.contains(name) && !moved_.contains(name);
+      if (deleted_.contains(path) && is_undisturbed) throw Violation("P2: " + path + " has come back");
+      if (of_readers_.contains(leaf.token)) throw Violation("P4: " + path + " is a reader's");
+      const bool is_contested = (writes_.contains(name) && writes_.at(name) > 1) || moved_.contains(name);
+      if (name_of(path).find("(conflict") != std::string::npos && !is_contested) throw Violation("P3: " + path + " is needless");
+    }
+    for (const auto& [token, version] : versions_) {
+      if (!present.contains(token) && !version.may_be_gone())
+        throw Violation("P1: " + std::to_string(token) + " has disappeared");
+    }
+  }
+
+ private:
+  struct Version {
+    bool may_be_gone() const { return is_replaced || (filed_at.empty() ? !deleted_at.empty() : deleted_at.contains(filed_at)); }
+
+    bool is_replaced = false;
+    std::string filed_at;  // empty: nobody who saw it has moved it
+    std::set<std::string> deleted_at;
+  };
+
+  static std::set<std::string> names_in(const std::string& path) {
+    std::set<std::string> names;
+    for (const std::string_view name : split(path, '/')) names.insert(first_name(name));
+    return names;
+  }
+
+  std::map<Token, Version> versions_;
+  std::set<Token> of_readers_;
+  std::set<std::string> deleted_;                         // paths
+  std::set<std::string> touched_, moved_, around_moves_;  // names
+  std::map<std::string, int> writes_;
+};
+
+}  // namespace gabion::sync::sim
