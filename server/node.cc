@@ -132,7 +132,10 @@ class Front {
   std::unique_ptr<NodeReports> reports_;
   gateway::objects::ChangeWatcher watcher_;
   std::optional<TraceApi> trace_api_;
+  const std::unique_ptr<gateway::webdav::LockPages> lock_pages_ = open_lock_pages(storage_);
+  gateway::webdav::Locks locks_{*lock_pages_, clock_, rng_};
   std::unique_ptr<gateway::objects::Layer> layer_;
+  std::optional<gateway::moves::Mover> mover_;
   std::optional<NodeTiering> tiering_;  // its thread outlives the transports of the remotes, which wake it
   std::optional<NodeReplication> replication_;
   std::optional<NodeImport> import_;
@@ -206,6 +209,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   companions.second_factor = [this](Context ctx, gateway::iam::IdentityPtr who, std::string serial, std::string code) {
     return gateway::iam::api::take_second_factor(backend_, ctx, std::move(who), std::move(serial), std::move(code));
   };
+  companions.locks = &locks_;
   companions.watcher = &watcher_;
   companions.trace = &trace_api_.emplace(storage.metadata(), storage.self(), storage.ask_other_node(), clock).trace();
   storage.add_admin_part(*trace_api_);
@@ -225,6 +229,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
                                       backup_->blocking(), threads.executors()});
   links_.emplace(NodeLinks::Needs{config, storage, *layer_, clock, rng, bundle, names_bucket()}, registry);
   storage.administer_disks(*layer_, links_->links());
+  mover_.emplace(*layer_, storage.metadata(), storage.data());
   favorites_.emplace(storage.metadata(), storage.data(), clock, rng);
   favorites_sweeper_.emplace(*favorites_, storage.metadata(), storage.tenancy().directory(), clock);
   storage.add_admin_part(buckets_api_.emplace(
@@ -349,11 +354,11 @@ void Front::add_disks() {
     options.level_reached = [this] { return storage_.level() >= metadata::kLevelDisks; };
     options.quota_of = disk_quotas(storage_.tenancy().limiter());
     approvals_.emplace(storage_.metadata(), storage_.data(), "$approvals");
-    router_->add(disk_api_.emplace(*layer_, backend_, links_->links(), *approvals_, *favorites_, std::move(options)));
+    router_->add(disk_api_.emplace(*layer_, backend_, links_->links(), *approvals_, *favorites_, *mover_, std::move(options)));
     disk_api_->register_in(registry_);
   }
   if (config_.disk_webdav == "on") {
-    webdav_.emplace(NodeWebDav::Needs{storage_, *layer_, clock_, rng_, names_bucket()}, registry_).add_routes(*router_);
+    webdav_.emplace(NodeWebDav::Needs{storage_, *layer_, locks_, *mover_, names_bucket()}, registry_).add_routes(*router_);
   }
 }
 
@@ -382,6 +387,7 @@ Result<void> Front::start_s3(gateway::http::ServerOptions options) {
   edges_.start(threads_.executors().front());
   watcher_.start(threads_.executors().front());
   links_->start(threads_.executors().front());
+  mover_->start(threads_.executors().front());
   favorites_sweeper_->start(threads_.executors().front());
   return {};
 }
@@ -400,6 +406,7 @@ void Front::stop(Duration grace) {
   serving_ = false;
   const Executor executor = threads_.executors().front();
   block_on(executor, watcher_.stop());
+  block_on(executor, mover_->stop());
   links_->previews().stop();
   block_on(executor, ldap_.stop());
   if (port_ != 0) block_on(executor, s3_server_->stop(grace));

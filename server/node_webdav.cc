@@ -29,15 +29,13 @@ class LockBooks final : public gateway::webdav::LockPages {
 
 }  // namespace
 
+std::unique_ptr<gateway::webdav::LockPages> open_lock_pages(Storage& storage) { return std::make_unique<LockBooks>(storage); }
+
 struct NodeWebDav::Parts {
   explicit Parts(Needs needs)
-      : pages(needs.storage),
-        locks(pages, needs.clock, needs.rng),
-        handler({needs.layer, locks, running, set_aside}, metrics, std::move(needs.names_bucket),
+      : handler({needs.layer, needs.locks, running, set_aside, needs.mover}, metrics, std::move(needs.names_bucket),
                 [&storage = needs.storage] { return storage.level() >= metadata::kLevelDisks; }) {}
 
-  LockBooks pages;
-  gateway::webdav::Locks locks;
   gateway::webdav::Running running;
   gateway::webdav::SetAside set_aside;
   gateway::webdav::WebDavMetrics metrics;

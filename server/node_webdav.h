@@ -7,19 +7,24 @@
 
 #include "common/metrics.h"
 #include "gateway/http/router.h"
+#include "gateway/moves/mover.h"
 #include "gateway/objects/layer.h"
+#include "gateway/webdav/locks.h"
 
 namespace gabion::serve {
 
 class Storage;
+
+// Every gateway reads the locks, also one that serves no WebDAV.
+std::unique_ptr<gateway::webdav::LockPages> open_lock_pages(Storage& storage);
 
 class NodeWebDav {
  public:
   struct Needs {
     Storage& storage;
     const gateway::objects::Layer& layer;
-    Clock& clock;
-    Rng& rng;
+    gateway::webdav::Locks& locks;
+    gateway::moves::Mover& mover;
     std::function<bool(std::string_view host)> names_bucket;  // true if the host is an S3 bucket or website
   };
   NodeWebDav(Needs needs, MetricsRegistry& registry);

@@ -52,9 +52,9 @@ Outcome<> check_parameters(const Request& request) {
 }  // namespace
 
 DiskHandler::DiskHandler(const objects::Layer& layer, const iam::api::Backend& accounts, links::Links& links,
-                         usage::Books& approvals, favorites::Store& favorites, Options options)
+                         usage::Books& approvals, favorites::Store& favorites, moves::Mover& mover, Options options)
     : options_(std::move(options)),
-      service_{layer, accounts, links, approvals, favorites, rewinds_, options_.quota_of},
+      service_{layer, accounts, links, approvals, favorites, mover, rewinds_, options_.quota_of},
       counts_(all_routes().size() + 1) {
   options_.auth.signature_v2 = false;  // it does not sign the query
 }

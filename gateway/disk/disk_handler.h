@@ -25,7 +25,7 @@ class DiskHandler final : public http::Route {
   };
 
   DiskHandler(const objects::Layer& layer, const iam::api::Backend& accounts, links::Links& links, usage::Books& approvals,
-              favorites::Store& favorites, Options options);
+              favorites::Store& favorites, moves::Mover& mover, Options options);
 
   // The handler must outlive the registry's last use.
   void register_in(MetricsRegistry& registry) const;

@@ -21,6 +21,9 @@ class RewindBudget;
 namespace gabion::gateway::links {
 class Links;
 }
+namespace gabion::gateway::moves {
+class Mover;
+}
 namespace gabion::gateway::usage {
 class Books;
 }
@@ -41,6 +44,7 @@ struct Service {
   links::Links& links;
   usage::Books& approvals;
   favorites::Store& favorites;
+  moves::Mover& mover;
   files::RewindBudget& rewinds;
   const QuotaOf& quota_of;
 };
@@ -73,6 +77,8 @@ Route::Handler list_trash, purge_trash, purge_history, rewind_disk;
 Route::Handler run_operations, read_contents, upload_instantly, upload_delta, get_outline;
 // content.cc
 Route::Handler get_content;
+// moves.cc, locks.cc
+Route::Handler move_to_disk, list_moves, dismiss_move, list_locks, delete_lock;
 // favorites.cc
 Route::Handler list_favorites, add_favorite, delete_favorite;
 // previews.cc

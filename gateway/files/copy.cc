@@ -23,6 +23,10 @@ task<Outcome<metadata::Version>> copy_in_parts(const Layer& layer, const Call& c
 // `call` is a step, which may be changed.
 task<Outcome<metadata::Version>> copy_in_step(const Layer& layer, Call& call, const objects::Source& source, NewFile file,
                                               const Entry& original) {
+  if (file.options.attributes.owner() == call.bucket.record.owner()) {
+    objects::EncryptionChoice same = same_named_key(layer, call, file.options.attributes);
+    if (!same.key_id.empty()) file.options.encryption = std::move(same);
+  }
   objects::CopyOptions options;
   options.write = file.options;
   options.inherits_tags = !file.options.attributes.tags().empty();  // which checks that the caller may read them
@@ -77,11 +81,7 @@ struct FolderCopy {
   const objects::BucketRef& into;
 
   task<Outcome<metadata::Version>> folder(const Entry& original, std::string to, std::optional<std::string> parent) const {
-    objects::WriteOptions options = as_copy_of(original, new_child(std::move(parent)));
-    options.attributes.clear_tags();
-    options.attributes.mutable_entry()->set_node(random_id(layer));
-    const auto work = [&](const Call& step) { return put_folder(layer, step, to, options); };
-    CO_TRY(auto made, co_await run_step(layer, reader, into, objects::Step("PutObject", "PUT", {}, to), work));
+    CO_TRY(auto made, co_await copy_folder_itself(layer, reader, into, original, to, random_id(layer), std::move(parent)));
     const auto copy_page = [&](const std::vector<Entry>& entries) { return children(entries, to, made.entry().node()); };
     CO_CHECK(co_await for_each_page(layer, reader, original, false, copy_page));
     co_return made;
@@ -111,6 +111,26 @@ struct FolderCopy {
 };
 
 }  // namespace
+
+objects::EncryptionChoice same_named_key(const Layer& layer, const Call& call, const metadata::Version& version) {
+  objects::EncryptionChoice choice;
+  objects::Encryption encryption = layer.objects.encryption_of(call, version);
+  if (encryption.stored.key().empty()) return choice;
+  choice.method = objects::EncryptionChoice::Method::named_key;
+  choice.key_id = std::move(encryption.key_arn);
+  choice.context = encryption.stored.context();
+  return choice;
+}
+
+task<Outcome<metadata::Version>> copy_folder_itself(const Layer& layer, const Call& call, const objects::BucketRef& into,
+                                                    const Entry& folder, const std::string& to, std::string node,
+                                                    std::optional<std::string> if_parent) {
+  objects::WriteOptions options = as_copy_of(folder, new_child(std::move(if_parent)));
+  options.attributes.clear_tags();
+  options.attributes.mutable_entry()->set_node(std::move(node));
+  const auto work = [&](const Call& step) { return put_folder(layer, step, to, options); };
+  co_return co_await run_step(layer, call, into, objects::Step("PutObject", "PUT", {}, to), work);
+}
 
 task<Outcome<metadata::Version>> copy_file(const Layer& layer, const Call& call, const objects::BucketRef& from,
                                            const Entry& file, std::optional<std::string> version, const std::string& to,

@@ -64,15 +64,24 @@ task<Outcome<>> remove(const Layer& layer, const Call& call, const Entry& entry,
 
 inline constexpr s3::ErrorCode kSourceChanged{"SourceChanged", 409, "The source of the copy has changed meanwhile."};
 
+// For a write in the call's disk that copies or replaces the version: its named key, or the disk's default if it has none.
+objects::EncryptionChoice same_named_key(const Layer& layer, const Call& call, const metadata::Version& version);
+
 // A new file with the content of another, by reference, and with nothing else of it.
 task<Outcome<metadata::Version>> copy_content(const Layer& layer, const Call& call, const objects::BucketRef& from,
                                               const Entry& file, const std::string& to, objects::WriteOptions options);
 
 // Copies a file by reference from the disk `from`, which may be that of the call. `version`: an S3 version id; absent for the
 // current one. The copy keeps the source's attributes and modification time, except for what `options` has in its `entry`.
+// Within a tenant it keeps a named key too.
 task<Outcome<metadata::Version>> copy_file(const Layer& layer, const Call& call, const objects::BucketRef& from,
                                            const Entry& file, std::optional<std::string> version, const std::string& to,
                                            objects::WriteOptions options);
+
+// A new folder with the attributes of another and without its children, as a step of `call` in the disk `into`.
+task<Outcome<metadata::Version>> copy_folder_itself(const Layer& layer, const Call& call, const objects::BucketRef& into,
+                                                    const Entry& folder, const std::string& to, std::string node,
+                                                    std::optional<std::string> if_parent);
 
 // Copies a folder with everything below it to a path that is free, and stops at the first failure. Returns the new folder.
 task<Outcome<metadata::Version>> copy_folder(const Layer& layer, const Call& call, const objects::BucketRef& from,

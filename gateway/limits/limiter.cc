@@ -25,6 +25,10 @@ std::uint64_t bandwidth(const iam::Limits& limits, Permit::Direction direction) 
   return direction == Permit::Direction::in ? limits.bytes_in_per_second() : limits.bytes_out_per_second();
 }
 
+bool limits_growth(const Subject& subject, const Growth& growth) {
+  return subject.has_quota() && (!growth.only_bucket || subject.kind == Subject::Kind::bucket);
+}
+
 }  // namespace
 
 std::uint32_t tenant_number(std::string_view tenant) {
@@ -125,10 +129,11 @@ const Subject* Permit::hold(const std::vector<Held>& wanted, unsigned shares) {
 task<Result<void>> Permit::grow(Context ctx, Growth growth, Reclaim reclaim) {
   std::vector<Held> wanted;
   for (const SubjectPtr& subject : subjects_) {
-    if (subject->has_quota()) wanted.push_back({subject, growth.amount});
+    if (limits_growth(*subject, growth)) wanted.push_back({subject, growth.amount});
   }
   growth_.amount += growth.amount;
   growth_.bucket = growth.bucket;
+  growth_.only_bucket = growth.only_bucket;
   if (!growth.key.empty()) growth_.key = std::move(growth.key);
   if (hold(wanted, limiter_->gateways_.load(std::memory_order_relaxed)) == nullptr) co_return Result<void>();
   CO_TRY(wanted, co_await without_replaced(ctx));
@@ -158,7 +163,7 @@ task<Result<std::vector<Permit::Held>>> Permit::without_replaced(Context ctx) {
   if (!old && old.error().code != Errc::not_found) co_return old.error();
   std::vector<Held> out;
   for (const SubjectPtr& subject : subjects_) {
-    if (!subject->has_quota()) continue;
+    if (!limits_growth(*subject, growth_)) continue;
     out.push_back({subject, growth_.amount});
     if (!old || old->version.delete_marker()) continue;
     if (subject->kind == Subject::Kind::user && old->version.writer() != subject->id) continue;

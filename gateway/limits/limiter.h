@@ -87,6 +87,7 @@ struct Growth {
   metadata::BucketId bucket = 0;
   // Of the object in whose place this comes, which therefore does not count any more; empty: none. Told once.
   std::string key;
+  bool only_bucket = false;  // it comes from another bucket, so the tenant and the user have it already
 };
 
 // What a quota lacks for a request.

@@ -205,6 +205,8 @@ class Call {
   OpaqueIds version_ids;                     // how callers see version ids
   TimePoint received;                        // when everything needed for authorization had arrived
   std::string token;                         // on a disk: makes the call's change idempotent. See Disks::find_result()
+  std::vector<std::string> lock_tokens;      // of the WebDAV locks that the request has named
+  bool relocates = false;                    // what it writes is then erased in another disk: only the disk's quota grows
   mutable KnownBucket bucket;                // set by Buckets::open(); its owner is charged, and its limits and access log apply
   mutable CallState state;
 };

@@ -75,6 +75,10 @@ task<Outcome<>> set_attributes_change(const Backend& backend, const Call& call, 
   if (change.seen && is_disk(call.bucket.record) && has_level(backend, metadata::kLevelRights)) {
     command.set_if_posted_us(change.seen->posted_us());
   }
+  if (change.seen && is_disk(call.bucket.record) && !attributes.has_mtime_ns()) {
+    const auto mtime = mtime_in(attributes.user_metadata());
+    if (mtime && mtime != mtime_in(change.seen->user_metadata())) attributes.set_mtime_ns(*mtime);
+  }
   CO_CHECK(co_await check_link_change(backend, call, change.seen, attributes));
   // Other links cannot be changed, so they keep their creator.
   if (!attributes.has_link() || attributes.link().kind() == metadata::LINK_DYNAMIC) {

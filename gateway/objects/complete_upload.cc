@@ -183,6 +183,7 @@ task<Outcome<Stored>> Uploads::complete(const Call& call, const UploadRef& uploa
     CO_TRY(*complete.mutable_conditions(), co_await stored_conditions(backend_, call, upload.key, *options.conditions));
   }
   set_origin(call, metadata::CAUSE_COMPLETE, command);
+  if (complete.version().has_source()) complete.mutable_imported();
   const auto commit_version = complete.version().source().replica() ? &commit_replica : &commit;
   CO_TRY(auto result, co_await commit_version(backend_, call, std::move(command), {upload.key, upload.id}, nullptr));
   Stored out;

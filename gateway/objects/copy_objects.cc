@@ -142,6 +142,7 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
   put.set_key(key);
   put.set_versioning(bucket.versioning());
   put.set_absorbs(absorbs);
+  if (options.write.keeps_time) put.mutable_imported();
   *put.mutable_version() = version;
   if (options.write.conditions) {
     CO_TRY(*put.mutable_conditions(), co_await stored_conditions(backend, call, key, *options.write.conditions));

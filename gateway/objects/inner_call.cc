@@ -46,6 +46,8 @@ InnerCall::InnerCall(const Layer& layer, const Call& outer, Step step)
   upload_bytes_max = outer.upload_bytes_max;
   agrees_to_pay = outer.agrees_to_pay;
   version_ids = outer.version_ids;
+  lock_tokens = outer.lock_tokens;
+  relocates = outer.relocates;
   received = backend_.clock.now();
   state.permit = &permit_;
   if (outer.state.permit) outer.state.permit->rest();

@@ -23,6 +23,7 @@ Rng& Layer::rng() const { return backend_->rng; }
 iam::CredentialSource& Layer::credentials() const { return backend_->credentials; }
 s3::Md5Lanes* Layer::md5_lanes() const { return backend_->md5_lanes(); }
 bool Layer::stores_creators() const { return has_level(*backend_, metadata::kLevelRights); }
+bool Layer::has_disk_moves() const { return has_level(*backend_, metadata::kLevelDiskMoves); }
 
 task<Outcome<>> Layer::catch_up(Context ctx) const {
   if (backend_->credentials.current()) co_return Outcome<>();

@@ -58,6 +58,7 @@ struct Companions {
   Trace* trace = nullptr;
   ChangeWatcher* watcher = nullptr;                // without it, a long poll returns at once
   std::function<std::uint32_t()> level = nullptr;  // the cluster's feature level; without it, the newest
+  FileLocks* locks = nullptr;
 };
 
 class Layer {
@@ -74,6 +75,7 @@ class Layer {
   iam::CredentialSource& credentials() const;
   s3::Md5Lanes* md5_lanes() const;
   bool stores_creators() const;  // the cluster's feature level allows the records of creator.h
+  bool has_disk_moves() const;   // it allows moves between disks, and locks that bind every protocol
   // Before authentication: ServiceUnavailable if a revocation may be unknown to this node.
   task<Outcome<>> catch_up(Context ctx) const;
 

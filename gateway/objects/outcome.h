@@ -33,6 +33,7 @@ inline constexpr s3::ErrorCode kParentMoved{"ParentMoved", 409, "The folder was 
 inline constexpr s3::ErrorCode kNodeIdTaken{"NodeIdTaken", 409, "Another file or folder has this id."};
 inline constexpr s3::ErrorCode kStaleRevision{"StaleRevision", 412, "The file or folder has another revision now."};
 inline constexpr s3::ErrorCode kFolderNotEmpty{"FolderNotEmpty", 409, "The folder is not empty."};
+inline constexpr s3::ErrorCode kFileLocked{"FileLocked", 423, "Somebody has the file open."};
 inline constexpr s3::ErrorCode kMoveIntoItself{"MoveIntoItself", 409, "A folder cannot be moved or copied into itself."};
 inline constexpr s3::ErrorCode kPathTooLong{"PathTooLong", 409, "A path in the folder would be longer than 1024 bytes."};
 inline constexpr s3::ErrorCode kRepeated{"Repeated", 409, "An operation with this token was carried out already."};

@@ -12,6 +12,7 @@
 
 #include "common/task.h"
 #include "gateway/objects/call.h"
+#include "gateway/objects/file_locks.h"
 #include "metadata/tree.pb.h"
 
 namespace gabion::gateway::objects {
@@ -31,6 +32,10 @@ std::string_view folder_of(std::string_view path);
 
 // In nanoseconds: the time that a client reported, or else that of the write.
 std::int64_t mtime_of(const metadata::Version& version);
+// Nanoseconds from seconds since 1970, which may have a sign and a fraction.
+std::optional<std::int64_t> parse_unix_time(std::string_view value);
+// The time that rclone, s3fs and the Swift client store as the user metadata "mtime".
+std::optional<std::int64_t> mtime_in(const TagSet& user_metadata);
 
 // A sequence as callers see it. A file's revision is also the S3 version id of its current version.
 std::string revision_text(const OpaqueIds& ids, std::uint64_t sequence);
@@ -106,6 +111,13 @@ class Trees {
   // All versions and deletions at a file's path, the newest first. The path may be that of a deleted file.
   task<Outcome<EntryPage>> history(const Call& call, const NodeRef& file, const PageQuery& query) const;
 
+  // The locks in the folders that the caller may list.
+  task<Outcome<std::vector<FileLock>>> locks(const Call& call) const;
+  // Ends the locks of a path, for their creator or a manager.
+  task<Outcome<>> unlock(const Call& call, const std::string& path) const;
+  // kQuotaExceeded unless so much could be written now. Old versions may be erased for it, as for a write.
+  task<Outcome<>> check_room(const Call& call, std::uint64_t bytes, std::uint64_t objects) const;
+
   // --- For a caller that may list the whole disk. ---
 
   // All live nodes by id, without paths, so that moves hide none.
@@ -139,9 +151,9 @@ class Trees {
   task<Outcome<metadata::Version>> restore_buried(const Call& call, const Entry& file, const std::string& to) const;
   // From level 3 on, keeps a folder that find() has returned from ending when S3 or Swift empties it. Does nothing for a file.
   task<Outcome<>> keep_folder(const Call& call, const Entry& folder) const;
-  // Erases an empty version that is no longer current. The caller needs the right to write the path, and no policy may keep it
-  // from erasing versions there, but it need not be a manager.
-  task<Outcome<>> erase_empty_version(const Call& call, const std::string& path, const metadata::Version& version) const;
+  // Erases a noncurrent version that is empty, or whose bytes the call has written again. The caller needs the right to write the
+  // path, and no policy may keep it from erasing versions there, but it need not be a manager.
+  task<Outcome<>> erase_redundant_version(const Call& call, const std::string& path, const metadata::Version& version) const;
   // The version that an earlier call of this caller with the same Call::token has committed; absent if none has.
   task<Outcome<std::optional<metadata::Version>>> find_result(const Call& call) const;
 

@@ -28,6 +28,7 @@ struct WriteOptions {
   bool appendable = false;       // the first piece of an object that will be appended to; the key must be free
   bool absorbs = false;          // on a disk: if the current version has the same bytes, it is not kept
   bool keeps_writer = false;     // the server moves the object: the writer and the link's creator are those of `attributes`
+  bool keeps_time = false;       // of a copy or a new upload: modified_us and source are those of `attributes`
   metadata::Cause cause = metadata::CAUSE_PLAIN;  // CAUSE_POST for the upload of a form
 };
 

@@ -72,8 +72,10 @@ task<Result<std::uint64_t>> Books::write(Context ctx, std::string name, std::str
 }
 
 task<Result<std::uint64_t>> Books::sequence_of(Context ctx, std::string name) {
-  CO_TRY(const metadata::BucketId bucket, co_await make_bucket(ctx));
-  const auto page = co_await metadata_.object(ctx, bucket, std::move(name), metadata::Metadata::With::version);
+  const auto bucket = co_await find_bucket(ctx);
+  if (!bucket && bucket.error().code == Errc::not_found) co_return std::uint64_t{0};
+  if (!bucket) co_return bucket.error();
+  const auto page = co_await metadata_.object(ctx, *bucket, std::move(name), metadata::Metadata::With::version);
   if (page) co_return page->version.sequence();
   if (page.error().code != Errc::not_found) co_return page.error();
   co_return std::uint64_t{0};

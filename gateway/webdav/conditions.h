@@ -29,7 +29,7 @@ bool is_unmodified(const Request& request, const Resource& resource);
 // Whether If-Range is absent or names the file as it is.
 bool range_applies(const Request& request, const Resource& file);
 
-// If the request has conditions on a file's state: the revision that they were checked against, which the write must find.
+// If the file is locked, or the request has conditions on its state: the revision that was checked, which the write must find.
 std::optional<std::uint64_t> checked_revision(const Request& request, const Resource& resource);
 
 }  // namespace gabion::gateway::webdav

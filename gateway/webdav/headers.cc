@@ -74,20 +74,6 @@ std::uint64_t parse_timeout(std::string_view value) {
   return std::clamp<std::uint64_t>(seconds.value_or(kLockSecondsMax), 1, kLockSecondsMax);
 }
 
-std::optional<std::int64_t> parse_unix_time(std::string_view value) {
-  constexpr std::uint64_t kNanosPerSecond = 1'000'000'000;
-  value = without_white_space(value);
-  const bool is_negative = take_word(value, "-");
-  const auto point = value.find('.');
-  const auto seconds = parse_u64(value.substr(0, point));
-  std::string fraction(point == std::string_view::npos ? "" : value.substr(point + 1));
-  if (fraction.find_first_not_of("0123456789") != std::string::npos) return std::nullopt;
-  if (!seconds || *seconds >= INT64_MAX / kNanosPerSecond) return std::nullopt;
-  fraction.resize(9, '0');
-  const auto nanos = static_cast<std::int64_t>(*seconds * kNanosPerSecond + parse_u64(fraction).value_or(0));
-  return is_negative ? -nanos : nanos;
-}
-
 std::optional<BasicCredentials> parse_basic(std::string_view authorization) {
   if (!take_word(authorization, "Basic ")) return std::nullopt;
   const std::string decoded = base64_decode(authorization).value_or("");

@@ -21,8 +21,6 @@ Outcome<Depth> parse_depth(std::string_view value);
 Outcome<bool> parse_overwrite(std::string_view value);
 // The seconds that are granted for a Timeout header: from 1 to kLockSecondsMax.
 std::uint64_t parse_timeout(std::string_view value);
-// Nanoseconds from seconds since 1970, which may have a sign and a fraction.
-std::optional<std::int64_t> parse_unix_time(std::string_view value);
 
 struct BasicCredentials {
   std::string user, password;  // without surrounding white space

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "gateway/webdav/headers.h"
 #include "gateway/webdav/location.h"
 
 namespace gabion::gateway::webdav {
@@ -21,7 +22,9 @@ std::optional<LockTable> LockTable::decode(std::string_view page, WallMicros now
   if (!stored.ParseFromArray(page.data(), static_cast<int>(page.size()))) return std::nullopt;
   LockTable table;
   for (Lock& lock : *stored.mutable_locks()) {
-    if (lock.expires_us() > now) table.locks_.push_back(std::move(lock));
+    // A lock that was granted while the clock was ahead must not last until that time.
+    const bool is_live = lock.expires_us() > now && lock.expires_us() - now <= 2 * kLockSecondsMax * 1'000'000;
+    if (is_live) table.locks_.push_back(std::move(lock));
   }
   return table;
 }
@@ -52,6 +55,7 @@ void LockTable::confine(std::string folder, std::string_view file) {
       lock.clear_root();
       lock.clear_creator();
       lock.clear_owner();
+      lock.clear_holder();
     }
     locks_.push_back(std::move(lock));
   }

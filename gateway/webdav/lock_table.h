@@ -28,6 +28,7 @@ class LockTable {
   void confine(std::string folder, std::string_view file);
 
   std::size_t size() const { return locks_.size() + hidden_.size(); }
+  const std::vector<Lock>& all() const { return locks_; }
   // Locks of the path itself, and deep ones of the folders above it.
   Found covering(std::string_view path) const;
   // The one of them that has this token, or nullptr.

@@ -55,14 +55,11 @@ task<Outcome<bool>> create_locked_file(const Service& service, const Request& re
   file.length = 0;
   file.options.conditions.emplace().set_if_none_match_any(true);
   file.options.conditions->set_if_parent(std::move(parent));
+  file.options.encryption = inherited_key(service, target);
   co_await bring_back(service, target, *file.options.conditions);
   const auto stored = co_await files::store_file(service.layer, request, &no_bytes, std::move(file));
   if (stored || stored.error().code == &objects::kNameTaken) co_return stored.has_value();
-  const Locks::Edit undo = [&](LockTable& table) {
-    table.remove(lock.token());
-    return Outcome<>();
-  };
-  co_await service.locks.change(request, undo);
+  co_await service.locks.release(request, lock.token());
   co_return stored.error();
 }
 
@@ -79,6 +76,10 @@ Outcome<Lock> wanted_lock(const Service& service, const Request& request, const 
   lock.set_creator(request.identity->id);
   lock.set_owner(std::move(wish.owner));
   lock.set_expires_us(wanted_expiry(service, request));
+  if (service.layer.has_disk_moves()) {
+    lock.set_holder(request.identity->kind == iam::Identity::Kind::root ? "root" : request.identity->name);
+    if (!target.is_folder()) lock.set_content(target.entry ? target.entry->state().content() : 0);
+  }
   return lock;
 }
 
@@ -108,6 +109,7 @@ task<Outcome<>> lock_resource(const Service& service, Request& request) {
   CO_CHECK(co_await service.locks.change(request, add));
   bool created = false;
   if (!target.entry) {
+    request.lock_tokens.push_back(lock.token());
     CO_TRY(created, co_await create_locked_file(service, request, target, lock, std::move(parent)));
   }
   request.exchange.set_header("Lock-Token", fmt::format("<{}>", lock.token()));

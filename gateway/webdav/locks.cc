@@ -84,4 +84,26 @@ task<Outcome<>> Locks::change(const objects::Call& call, Edit edit) {
   co_return Failure(s3::kServiceUnavailable, "Too many clients are changing the locks of this disk. Please try again.");
 }
 
+task<Outcome<std::vector<objects::FileLock>>> Locks::list(const objects::Call& call) {
+  CO_TRY(const LockTable table, co_await read(call));
+  std::vector<objects::FileLock> out;
+  for (const Lock& lock : table.all()) {
+    objects::FileLock& each = out.emplace_back();
+    each.path = lock.is_folder() && !lock.root().empty() ? lock.root() + '/' : lock.root();
+    each.deep = lock.deep();
+    each.token = lock.token();
+    each.creator = lock.creator();
+    each.holder = lock.holder();
+    each.expires = lock.expires_us();
+  }
+  co_return out;
+}
+
+task<Outcome<>> Locks::release(const objects::Call& call, std::string token) {
+  return change(call, [token = std::move(token)](LockTable& table) {
+    table.remove(token);
+    return Outcome<>();
+  });
+}
+
 }  // namespace gabion::gateway::webdav

@@ -12,7 +12,7 @@
 #include <string>
 
 #include "common/rng.h"
-#include "gateway/objects/call.h"
+#include "gateway/objects/file_locks.h"
 #include "gateway/webdav/errors.h"
 #include "gateway/webdav/lock_table.h"
 
@@ -28,7 +28,7 @@ class LockPages {
   virtual task<Result<std::uint64_t>> write(Context ctx, std::string name, std::string content, std::uint64_t sequence) = 0;
 };
 
-class Locks {
+class Locks final : public objects::FileLocks {
  public:
   Locks(LockPages& pages, Clock& clock, Rng& rng) : pages_(pages), clock_(clock), rng_(rng) {}
 
@@ -37,6 +37,9 @@ class Locks {
   // Applies `edit` to the newest table, again if another change came first.
   using Edit = std::function<Outcome<>(LockTable& table)>;
   task<Outcome<>> change(const objects::Call& call, Edit edit);
+
+  task<Outcome<std::vector<objects::FileLock>>> list(const objects::Call& call) override;
+  task<Outcome<>> release(const objects::Call& call, std::string token) override;
 
  private:
   struct Page {

@@ -10,6 +10,10 @@
 #include "gateway/webdav/request.h"
 #include "gateway/webdav/running.h"
 
+namespace gabion::gateway::moves {
+class Mover;
+}
+
 namespace gabion::gateway::webdav {
 
 class SetAside;
@@ -19,6 +23,7 @@ struct Service {
   Locks& locks;
   Running& running;
   SetAside& set_aside;
+  moves::Mover& mover;
 };
 
 struct Method {

@@ -122,7 +122,7 @@ std::string_view apply_update(StoredProperties& to, const PropertyUpdate& update
   if (update.markup.empty()) return kStatusOk;
   // Clients of ownCloud set the time this way. It is no property that can be read.
   if (update.name.is_dav("lastmodified")) {
-    mtime_ns = parse_unix_time(update.text);
+    mtime_ns = objects::parse_unix_time(update.text);
     return mtime_ns ? kStatusOk : kStatusBadValue;
   }
   // Windows sends this after each upload, and a refusal would fail the copy. So a time that cannot be kept has no effect.

@@ -23,17 +23,6 @@ task<Outcome<std::optional<objects::Entry>>> find_entry(const Service& service, 
   co_return std::optional<objects::Entry>();
 }
 
-objects::EncryptionChoice same_named_key(const Service& service, const Resource& file) {
-  objects::EncryptionChoice choice;
-  if (!file.entry) return choice;
-  objects::Encryption encryption = service.layer.objects.encryption_of(file.call, file.entry->version());
-  if (encryption.stored.key().empty()) return choice;
-  choice.method = objects::EncryptionChoice::Method::named_key;
-  choice.key_id = std::move(encryption.key_arn);
-  choice.context = encryption.stored.context();
-  return choice;
-}
-
 task<Outcome<Resource>> look_up(const Service& service, const objects::Call& call, Location at) {
   Resource resource(call, std::move(at));
   CO_TRY(resource.entry, co_await find_entry(service, call, resource.at.path));

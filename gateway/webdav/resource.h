@@ -29,8 +29,6 @@ struct Resource {
 task<Outcome<>> open_disk(const Service& service, objects::Call& call, const std::string& disk);
 // Absent if nothing is there. Fails for a caller that may not know.
 task<Outcome<std::optional<objects::Entry>>> find_entry(const Service& service, const objects::Call& call, std::string path);
-// For a write that copies or replaces the file: its named key, or the disk's default if it has none.
-objects::EncryptionChoice same_named_key(const Service& service, const Resource& file);
 // The entry and the locks.
 task<Outcome<Resource>> look_up(const Service& service, const objects::Call& call, Location at);
 // The node id of the folder that the resource is or would be in. kNoParent.

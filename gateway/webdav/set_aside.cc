@@ -25,7 +25,6 @@ task<Outcome<std::uint64_t>> leave_copy(const Service& service, Resource file, s
   if (!file.entry) co_return Failure(kNotFound);
   objects::WriteOptions write;
   write.conditions.emplace().set_if_none_match_any(true);
-  write.encryption = same_named_key(service, file);
   const objects::BucketRef disk = files::disk_of(file.call);
   CO_CHECK(co_await files::copy_file(service.layer, file.call, disk, *file.entry, std::nullopt, path, std::move(write)));
   co_return file.entry->state().revision();
@@ -36,12 +35,25 @@ task<Outcome<std::uint64_t>> leave_copy(const Service& service, Resource file, s
 void SetAside::note_move(const Resource& from, const std::string& to, TimePoint now) {
   const std::string_view folder = objects::folder_of(to), path = from.at.path;
   if (!from.is_file() || objects::folder_of(path) != folder) return;
-  if (!is_aside_name(path.substr(folder.size()), std::string_view(to).substr(folder.size()))) return;
+  if (is_aside_name(path.substr(folder.size()), std::string_view(to).substr(folder.size()))) note(from, to, now);
+}
+
+void SetAside::note_deletion(const Resource& file, TimePoint now) {
+  if (file.is_file() && !file.entry->version().encryption().empty()) note(file, {}, now);
+}
+
+std::string SetAside::encryption_at(const Resource& vacant, TimePoint now) {
+  const std::scoped_lock lock(mutex_);
+  const auto found = files_.find({vacant.call.bucket.record.id(), vacant.call.bucket.full_key(vacant.at.path)});
+  return found == files_.end() || found->second.expires < now ? std::string() : found->second.encryption;
+}
+
+void SetAside::note(const Resource& from, const std::string& to, TimePoint now) {
   const std::scoped_lock lock(mutex_);
   std::erase_if(files_, [now](const auto& each) { return each.second.expires < now; });
   if (files_.size() == kAsideFilesMax) files_.erase(files_.begin());
-  files_[{from.call.bucket.record.id(), from.call.bucket.full_key(from.at.path)}] = {from.entry->state().node(), to,
-                                                                                     now + kAsideRemembered};
+  files_[{from.call.bucket.record.id(), from.call.bucket.full_key(from.at.path)}] = {
+      from.entry->state().node(), to, now + kAsideRemembered, from.entry->version().encryption()};
 }
 
 std::optional<SetAside::File> SetAside::take(const Resource& vacant, TimePoint now) {
@@ -51,9 +63,16 @@ std::optional<SetAside::File> SetAside::take(const Resource& vacant, TimePoint n
   return found.mapped();
 }
 
+objects::EncryptionChoice inherited_key(const Service& service, const Resource& target) {
+  if (target.is_file()) return files::same_named_key(service.layer, target.call, target.entry->version());
+  metadata::Version former;
+  former.set_encryption(service.set_aside.encryption_at(target, service.layer.clock().now()));
+  return files::same_named_key(service.layer, target.call, former);
+}
+
 task<void> bring_back(const Service& service, const Resource& vacant, metadata::Preconditions& conditions, std::string incoming) {
   const auto file = service.set_aside.take(vacant, service.layer.clock().now());
-  if (!file || vacant.entry || file->node == incoming) co_return;
+  if (!file || file->path.empty() || vacant.entry || file->node == incoming) co_return;
   const auto moved = co_await move_node(service, vacant.call, file->node, file->path, vacant.at.path);
   if (!moved) co_return;
   const auto revision = co_await leave_copy(service, vacant, file->path);

@@ -17,19 +17,28 @@ class SetAside {
  public:
   struct File {
     std::string node;
-    std::string path;  // where it is now
+    std::string path;  // where it is now; empty: it was deleted
     TimePoint expires;
+    std::string encryption;  // as in its version
   };
 
   // After a file was moved within the disk of `from`.
   void note_move(const Resource& from, const std::string& to, TimePoint now);
+  // After a file was deleted, as some programs do before they rename the new one. Only its named key is passed on.
+  void note_deletion(const Resource& file, TimePoint now);
+  std::string encryption_at(const Resource& vacant, TimePoint now);
   // The file that has left this path; it is forgotten.
   std::optional<File> take(const Resource& vacant, TimePoint now);
 
  private:
+  void note(const Resource& from, const std::string& to, TimePoint now);
+
   std::mutex mutex_;
   std::map<std::pair<std::uint64_t, std::string>, File> files_;  // by disk and former path; guarded by mutex_
 };
+
+// The named key of the file that a write replaces, or that has just left its path. Call it before bring_back().
+objects::EncryptionChoice inherited_key(const Service& service, const Resource& target);
 
 // Call it before a file is written to `vacant`, unless that is the node `incoming`. If a file was set aside from there, it moves
 // back and leaves a copy, and `conditions` then let the write replace it. After a failure the write makes a new file.

@@ -1,19 +1,20 @@
-// COPY and MOVE. A move between disks is a copy and a deletion.
+// COPY and MOVE.
 #include <fmt/format.h>
 
 #include <string>
 #include <utility>
 
-#include "common/crypto/digest.h"
 #include "gateway/files/files.h"
 #include "gateway/files/trash.h"
 #include "gateway/http/content_types.h"
+#include "gateway/moves/mover.h"
 #include "gateway/objects/inner_call.h"
 #include "gateway/objects/versions.h"
 #include "gateway/webdav/conditions.h"
 #include "gateway/webdav/media_types.h"
 #include "gateway/webdav/properties.h"
 #include "gateway/webdav/set_aside.h"
+#include "gateway/webdav/unseen_edits.h"
 
 namespace gabion::gateway::webdav {
 namespace {
@@ -31,13 +32,6 @@ class Transfer {
     if (moves_) CO_CHECK(co_await authorize(service_, request_, "s3:DeleteObject", source_.key()));
     const bool is_within = to.disk == source_.at.disk;
     CO_TRY(const bool replaced, co_await (is_within ? place(request_, std::move(to)) : place_in_other_disk(std::move(to))));
-    if (moves_ && !is_within) {
-      if (source_.is_folder()) CO_CHECK(co_await check_source_unchanged());
-      files::DeleteOptions how;
-      how.recursive = true;
-      if (source_.is_file()) how.if_revision = entry_.state().revision();
-      CO_CHECK(co_await files::remove(service_.layer, request_, entry_, how));
-    }
     if (moves_) co_await drop_locks(service_, source_, true);
     co_return replaced;
   }
@@ -90,30 +84,28 @@ class Transfer {
     if (moves_) CO_CHECK(check_locks(request_, source_, Effect::remove));
     CO_CHECK(check_locks(request_, target, target.entry ? Effect::replace : Effect::create));
     if (target.entry && !overwrites_) co_return exists();
+    if (moves_) CO_CHECK(co_await keep_unseen_edit(service_, request_, source_));
+    CO_CHECK(co_await keep_unseen_edit(service_, request_, target));
     const bool renames = moves_ && target.at.disk == source_.at.disk;
-    if (moves_ && !renames && source_.is_folder()) {
-      // After an interrupted move, the destination has files that the source no longer has.
-      if (target.entry) {
-        co_return Failure(s3::kPreconditionFailed,
-                          "A folder that is moved to another disk cannot replace anything. If an earlier "
-                          "move was interrupted, compare the two folders before deleting either.");
-      }
-      CO_TRY(copied_state_, co_await source_state());
-    }
     // Another request has made this move since the source was looked up.
     if (renames && target.entry && target.entry->state().node() == entry_.state().node()) co_return Failure(kNotFound);
     // A file replaces a file in one step, and the old content stays in its history.
-    const bool clears = target.entry && (source_.is_folder() || target.is_folder());
+    // A folder from another disk replaces nothing: after a move that has stopped, the destination has the only copy of some
+    // files.
+    const bool clears = target.entry && (source_.is_folder() ? renames || !moves_ : target.is_folder());
     if (clears) CO_CHECK(co_await clear(target, *target.entry, key));
     conditions.set_if_none_match_any(!overwrites_);
     if (const auto revision = checked_revision(request_, target); revision && source_.is_file()) {
       conditions.set_if_sequence(*revision);
     }
+    key_ = inherited_key(service_, target);
     if (source_.is_file()) co_await bring_back(service_, target, conditions, entry_.state().node());
-    const auto placed = co_await (renames ? rename(key, conditions) : copy(call, key, conditions));
+    auto placing = renames ? rename(key, conditions) : moves_ ? move_across(target, conditions) : copy(call, key, conditions);
+    const auto placed = co_await std::move(placing);
     if (!placed && clears) co_return co_await after_clearing(target, placed.error(), renames);
     if (!placed) co_return !overwrites_ && placed.error().code == &objects::kNameTaken ? exists() : placed.error();
     if (renames) service_.set_aside.note_move(source_, key, service_.layer.clock().now());
+    if (source_.is_file()) co_await note_seen(service_, request_, target, placed->entry().content());
     if (source_.is_file()) co_await correct_type(target, *placed);
     co_return target.entry.has_value();
   }
@@ -131,21 +123,45 @@ class Transfer {
 
   static Failure exists() { return {s3::kPreconditionFailed, "The destination exists, and Overwrite is F."}; }
 
-  // A hash of the paths and revisions of everything below the source.
-  task<Outcome<std::string>> source_state() const {
-    std::string state;
-    const files::Visitor add = [&](const objects::Entry& entry, std::string relative) -> task<Outcome<>> {
-      state = sha256(as_bytes(fmt::format("{}{} {}", state, entry.state().revision(), relative)));
-      co_return Outcome<>();
-    };
-    CO_CHECK(co_await files::walk(service_.layer, request_, entry_, add));
-    co_return state;
+  task<Outcome<metadata::Version>> move_across(const Resource& target, const metadata::Preconditions& conditions) const {
+    moves::Order order;
+    order.disk = target.at.disk;
+    order.folder = conditions.if_parent();
+    moves::Item& item = order.items.emplace_back();
+    item.set_node(entry_.state().node());
+    item.set_name(target.at.path.substr(objects::folder_of(target.at.path).size()));
+    if (const auto revision = checked_revision(request_, source_)) item.set_if_revision(*revision);
+    CO_TRY(const auto replaced, co_await find_entry(service_, target.call, target.at.path));
+    if (replaced && source_.is_file() && !replaced->state().is_folder() && !conditions.if_none_match_any()) {
+      item.set_new_node(replaced->state().node());
+      item.set_replaces(conditions.has_if_sequence() ? conditions.if_sequence() : replaced->state().revision());
+    }
+    const objects::Standby standby(target.call);
+    const auto left = co_await service_.mover.move(request_, order);
+    if (!left && left.error().code == &objects::kNameTaken && source_.is_folder()) {
+      co_return Failure(s3::kPreconditionFailed, "A folder that is moved to another disk cannot replace anything.");
+    }
+    CO_CHECK(left);
+    if (left->count != 0) {
+      co_return Failure(*left->reason->code, fmt::format("Not moved: {}, first '{}': {} Repeat the move for the rest.",
+                                                         left->count, left->path, left->reason->message));
+    }
+    const auto moved = co_await find_entry(service_, target.call, target.at.path);
+    // If it was saved again already, that is not what this request has written.
+    co_return moved && *moved && (*moved)->version().has_source() ? (*moved)->version() : metadata::Version();
   }
 
-  task<Outcome<>> check_source_unchanged() const {
-    CO_TRY(const std::string state, co_await source_state());
-    if (state == copied_state_) co_return Outcome<>();
-    co_return Failure(files::kSourceChanged, "The folder was copied, but it changed meanwhile, so it was not deleted.");
+  // A program's temporary file has the disk's default key. Returns its revision under the key of the file that it replaces.
+  task<Outcome<std::uint64_t>> change_key() const {
+    objects::Entry plain = entry_;
+    plain.mutable_version()->clear_encryption();
+    objects::WriteOptions write;
+    write.conditions.emplace().set_if_sequence(entry_.state().revision());
+    write.encryption = key_;
+    const objects::BucketRef disk = files::disk_of(request_);
+    CO_TRY(const auto keyed, co_await files::copy_file(service_.layer, request_, disk, plain, std::nullopt, plain.path(), write));
+    co_await service_.layer.trees.erase_redundant_version(request_, entry_.path(), entry_.version());
+    co_return keyed.sequence();
   }
 
   // A failed rename has put nothing at the destination, so what was there can come back. A failed copy may have.
@@ -179,6 +195,12 @@ class Transfer {
     wanted.to = key;
     wanted.source.set_if_node(entry_.state().node());
     if (const auto revision = checked_revision(request_, source_)) wanted.source.set_if_sequence(*revision);
+    const std::string own_key = files::same_named_key(service_.layer, request_, entry_.version()).key_id;
+    if (source_.is_file() && !key_.key_id.empty() && key_.key_id != own_key) {
+      CO_CHECK(co_await authorize(service_, request_, "s3:PutObject", key));
+      CO_TRY(const std::uint64_t revision, co_await change_key());
+      wanted.source.set_if_sequence(revision);
+    }
     wanted.target = conditions;
     co_return co_await files::move(service_.layer, request_, wanted);
   }
@@ -190,7 +212,7 @@ class Transfer {
     if (source_.is_file()) {
       objects::WriteOptions write;
       write.conditions = conditions;
-      write.encryption = same_named_key(service_, source_);
+      write.encryption = key_;
       std::optional<std::string> version;
       if (checked_revision(request_, source_)) version = objects::version_text(call.version_ids, entry_.version().version_id());
       co_return co_await files::copy_file(layer, call, from, entry_, std::move(version), key, std::move(write));
@@ -209,7 +231,7 @@ class Transfer {
   const bool moves_;
   bool overwrites_ = true;
   Depth depth_ = Depth::infinity;
-  std::string copied_state_;  // source_state() before a folder was copied for a move
+  objects::EncryptionChoice key_;  // of the file that is replaced
 };
 
 }  // namespace

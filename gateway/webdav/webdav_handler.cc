@@ -47,6 +47,11 @@ task<Outcome<>> WebDavHandler::serve(Request& request) {
   CO_CHECK(request.refuse_s3_protection_headers());
   if (request.method == nullptr) co_return not_allowed(request, "WebDAV has no such method.");
   CO_TRY(request.if_lists, parse_if(head.get("if")));
+  for (const IfList& list : request.if_lists) {
+    for (const IfCondition& condition : list.conditions) {
+      if (!condition.is_etag) request.lock_tokens.push_back(condition.value);
+    }
+  }
   if (request.location.disk.empty()) {
     if (request.method->needs_disk) co_return not_allowed(request, "The list of disks cannot be changed.");
   } else if (const auto opened = co_await open_disk(service_, request, request.location.disk); !opened) {

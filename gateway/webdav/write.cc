@@ -2,11 +2,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
-#include "common/crypto/digest.h"
-#include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/files/files.h"
 #include "gateway/objects/versions.h"
@@ -14,6 +11,8 @@
 #include "gateway/webdav/media_types.h"
 #include "gateway/webdav/properties.h"
 #include "gateway/webdav/set_aside.h"
+#include "gateway/webdav/stated_digests.h"
+#include "gateway/webdav/unseen_edits.h"
 
 namespace gabion::gateway::webdav {
 namespace {
@@ -39,72 +38,12 @@ Outcome<files::NewFile> describe_upload(const Request& request) {
   file.path = request.location.path;
   TRY(file.length, upload_length(head));
   if (const std::string* text = head.find("x-oc-mtime")) {
-    const auto nanos = parse_unix_time(*text);
+    const auto nanos = objects::parse_unix_time(*text);
     if (!nanos) return bad_request("X-OC-Mtime must be a number of seconds since 1970.");
     file.options.attributes.mutable_entry()->set_mtime_ns(*nanos);
   }
   return file;
 }
-
-// The digests that Content-MD5 and OC-Checksum state for the body of a PUT.
-class StatedDigests {
- public:
-  Outcome<> read(const http::RequestHead& head) {
-    for (const http::Header& header : head.headers) {
-      if (header.name == "oc-checksum") TRY_OK(read_checksums(header.value));
-      if (header.name != "content-md5") continue;
-      const auto md5 = base64_decode(header.value);
-      if (!md5 || md5->size() != 16) return Failure(s3::kInvalidDigest);
-      TRY_OK(add(DigestKind::md5, "Content-MD5", *md5));
-    }
-    return {};
-  }
-
-  void update(ByteView piece) {
-    for (auto& [kind, stated] : stated_) stated.digest.update(piece);
-  }
-
-  Outcome<> finish() {
-    for (auto& [kind, stated] : std::exchange(stated_, {})) {
-      if (stated.digest.finish() != stated.value) return mismatch(stated.header);
-    }
-    return {};
-  }
-
- private:
-  struct Stated {
-    std::string_view header;
-    std::string value;  // raw
-    Digest digest;
-  };
-
-  static Failure mismatch(std::string_view header) {
-    return {s3::kBadDigest, fmt::format("The {} header does not match the content.", header)};
-  }
-
-  // "SHA1:HEX MD5:HEX". Other algorithms are skipped.
-  Outcome<> read_checksums(std::string_view list) {
-    constexpr std::pair<std::string_view, DigestKind> kKinds[] = {
-        {"MD5:", DigestKind::md5}, {"SHA1:", DigestKind::sha1}, {"SHA256:", DigestKind::sha256}};
-    for (const std::string_view item : split(list, ' ')) {
-      for (const auto& [prefix, kind] : kKinds) {
-        if (!equals_ignoring_case(item.substr(0, prefix.size()), prefix)) continue;
-        const auto value = hex_decode(item.substr(prefix.size()));
-        if (!value) return bad_request("OC-Checksum must have the form ALGORITHM:HEX.");
-        TRY_OK(add(kind, "OC-Checksum", *value));
-      }
-    }
-    return {};
-  }
-
-  Outcome<> add(DigestKind kind, std::string_view header, const std::string& value) {
-    const auto entry = stated_.try_emplace(kind, Stated{header, value, Digest(kind)}).first;
-    if (entry->second.value != value) return mismatch(header);
-    return {};
-  }
-
-  std::map<DigestKind, Stated> stated_;
-};
 
 std::string uploaded_type(const http::RequestHead& head, const Resource& target) {
   // Office labels all its requests as text/xml.
@@ -161,19 +100,18 @@ task<Outcome<>> put(const Service& service, Request& request) {
   CO_TRY(*conditions.mutable_if_parent(), co_await find_parent(service, target));
   CO_CHECK(co_await check_conditions(service, request, target));
   CO_CHECK(check_locks(request, target, effect_of_put(target)));
-  // The commit cannot check locks, and another client can lock and save the file between the last check and the commit.
-  if (!holds_lock_of(request, target) || checked_revision(request, target)) {
-    conditions.set_if_sequence(target.entry ? target.entry->state().revision() : 0);
-  }
+  // Locks are checked before the commit, and another client can save the file in between.
+  conditions.set_if_sequence(target.entry ? target.entry->state().revision() : 0);
   if (target.entry) {
     set_stored_properties(file.options.attributes, stored_properties(target.entry->version()));
   } else if (request.head.find("if-none-match")) {
     conditions.set_if_none_match_any(true);
   }
-  file.options.encryption = same_named_key(service, target);
+  file.options.encryption = inherited_key(service, target);
   const WallMicros began = service.layer.clock().wall();
   StatedDigests digests;
-  CO_CHECK(digests.read(request.head));
+  for (const http::Header& header : request.head.headers) CO_CHECK(digests.read(header.name, header.value));
+  CO_CHECK(co_await keep_unseen_edit(service, request, target));
   objects::ByteSource source = [&] { return read_upload(service, request, target, digests); };
   co_await bring_back(service, target, conditions);
   const bool must_be_new = conditions.if_none_match_any();
@@ -184,9 +122,10 @@ task<Outcome<>> put(const Service& service, Request& request) {
   }
   CO_CHECK(version);
   // The file is stored, whether or not these steps succeed.
+  co_await note_seen(service, request, target, version->entry().content());
   if (target.entry) co_await keep_late_properties(service, request, *version);
   if (target.entry && fills_placeholder(request, target, *version, began)) {
-    co_await service.layer.trees.erase_empty_version(request, target.at.path, target.entry->version());
+    co_await service.layer.trees.erase_redundant_version(request, target.at.path, target.entry->version());
   }
   request.exchange.set_header("ETag", fmt::format("\"{}\"", objects::etag_text(*version)));
   if (request.head.find("x-oc-mtime")) request.exchange.set_header("X-OC-Mtime", "accepted");
@@ -217,10 +156,12 @@ task<Outcome<>> delete_resource(const Service& service, Request& request) {
   if (target.is_folder() && depth != Depth::infinity) co_return bad_request("DELETE of a folder needs Depth: infinity.");
   CO_CHECK(co_await check_conditions(service, request, target));
   CO_CHECK(check_locks(request, target, Effect::remove));
+  CO_CHECK(co_await keep_unseen_edit(service, request, target));
   files::DeleteOptions how;
   how.recursive = true;
   how.if_revision = checked_revision(request, target);
   CO_CHECK(co_await files::remove(service.layer, request, *target.entry, how));
+  service.set_aside.note_deletion(target, service.layer.clock().now());
   co_await drop_locks(service, target, true);
   claim.reset();
   co_return co_await request.respond_empty(204);

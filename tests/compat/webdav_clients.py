@@ -1,5 +1,6 @@
 """Unmodified WebDAV clients on a disk: all five suites of litmus, cadaver, and rclone's WebDAV backend."""
 
+import os
 import re
 import shutil
 import subprocess
@@ -8,6 +9,7 @@ from client import MIB, ODD_KEYS, Client, check_same_file, check_same_tree, writ
 from disk_api import DiskApi
 from outcome import check, check_equal, need, run_test, say
 from server import ROOT, Server
+from swift_api import Account
 
 LITMUS_TESTS = {"basic": 16, "copymove": 13, "props": 30, "locks": 41, "http": 4}
 
@@ -68,9 +70,26 @@ def rclone(client, disk, url):
     check("renamed/" in [entry["path"] for entry in disk.trash()], "a purged folder is not in the trash")
 
 
+def dates(client, disk, url):
+    settings = {"TYPE": "s3", "PROVIDER": "Other", "ENDPOINT": url.partition("/_dav")[0], "ACCESS_KEY_ID": ROOT.access_key,
+                "SECRET_ACCESS_KEY": ROOT.secret_key, "UPLOAD_CUTOFF": "1k"}
+    client.environment.update({f"RCLONE_CONFIG_STORE_{name}": value for name, value in settings.items()})
+    tree = client.directory / "dated"
+    for name, size in (("whole", 10), ("parts", 5000)):
+        write_file(tree / name, size, 1)
+    for nanos in (1_551_571_200_500_000_001, 1_400_000_000 * 10**9):  # the second time, only the dates have changed
+        for file in tree.iterdir():
+            os.utime(file, ns=(nanos, nanos))
+        client.run("rclone", "sync", tree, f"store:{disk.name}")
+        check_equal([entry["mtime_ns"] for entry in disk.children()], [nanos] * 2, "the dates that rclone sent through S3")
+    check(disk.s3.put(disk.name, "odd", b"x", {"x-amz-meta-mtime": "yesterday"}).ok, "other uses of the name are ignored")
+    Account.of(client.server).must("POST", f"{disk.name}/odd", {"x-object-meta-mtime": "12.5"})
+    check_equal(disk.entry("odd")["mtime_ns"], 12_500_000_000, "a date as rclone's Swift backend sets it")
+
+
 def body(directory):
     with Server(directory / "server", drives=1) as server:
-        for case in (litmus, cadaver, rclone):
+        for case in (litmus, cadaver, rclone, dates):
             name = case.__name__
             (directory / name).mkdir()
             case(Client(server, directory / name), DiskApi.of(server).create(name), f"{server.endpoint}/_dav/{name}/")

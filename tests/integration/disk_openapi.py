@@ -304,9 +304,18 @@ def shares_and_activity(tenant, disk):
     tenant.api.create("titled", title="First").must("PUT", "settings", {"title": "Second"})
 
 
+def moves_and_locks(tenant, disk):
+    order = {"nodes": [disk.put("a", b"a")["node"]], "disk": tenant.api.create("destination").name, "parent": "root"}
+    for preview in (True, False):
+        disk.must("POST", "moves", {**order, "preview": preview})
+    disk.must("DELETE", "moves", id=new_id(1))
+    disk.must("DELETE", "locks", path="a")
+    check_equal(disk.must("GET", "moves") | disk.must("GET", "locks"), {"moves": [], "locks": []}, "the moves and locks")
+
+
 CASES = [description, undescribed, accounts, settings, contents, reading, batches, uploads, recovery, space_and_sync, links,
          shares_and_activity]
-CASES += [thumbnails]
+CASES += [moves_and_locks, thumbnails]
 
 
 def body(directory):

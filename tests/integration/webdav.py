@@ -328,9 +328,10 @@ def interrupted(world, disk, dav):
     check(b"is in the trash" in ann.transfer(403, "COPY", "deep", "old").body, "a failed copy does not tell what it has replaced")
 
     ann.transfer(403, "MOVE", "top", "/_dav/target/top")
-    check_equal(disk.contents("top/"), {"top/stuck": b"s"}, "the source of an interrupted move")
+    check_equal((len(disk.contents("top/")), other.contents()), (2, {}), "the disks after a refused move")
+    other.put("top/theirs", b"t")
     dav.transfer(412, "MOVE", "top", "/_dav/target/top")
-    check_equal(other.contents("top/"), {"top/a": b"a", "top/stuck": b"s"}, "the destination after the move was repeated")
+    check_equal(other.contents("top/"), {"top/theirs": b"t"}, "a folder that a move from another disk would replace")
 
     disk.fill({"top/b": b"b"})
     ann.expect(403, "DELETE", "top")
@@ -380,14 +381,9 @@ def large_folder(world, disk, dav):
         with ThreadPoolExecutor(2) as pool:
             return sorted(pool.map(lambda _: world.mount(disk.name).send(method, path, **headers).status, range(2)))
 
-    # The move is repeated while it runs, and a file is saved all the while.
-    with ThreadPoolExecutor(1) as pool:
-        moves = pool.submit(twice, "MOVE", "many", destination="/_dav/elsewhere/many")
-        while not moves.done():
-            check(disk.s3.put(disk.name, files[0], b"saved").ok, "saving a file")
-    check_equal(moves.result(), [409, 423], "a slow move of a folder that changes, and its repetition")
-    check_equal((len(disk.children("many")), disk.read(files[0])), (len(files), b"saved"), "the folder that was kept")
-    check_equal(twice("DELETE", "many"), [204, 423], "a slow deletion and its repetition")
+    check_equal(twice("MOVE", "many", destination="/_dav/elsewhere/many"), [201, 423], "a slow move and its repetition")
+    check_equal((disk.children(), len(disk.api.disk("elsewhere").children("many"))), ([], len(files)), "the folder that was moved")
+    check_equal(twice("DELETE", "/_dav/elsewhere/many"), [204, 423], "a slow deletion and its repetition")
 
 
 def locks(world, disk, dav):
@@ -405,7 +401,7 @@ def locks(world, disk, dav):
     bob.transfer(423, "MOVE", "top", "moved")
     bob.transfer(423, "COPY", "top2", "top")
     bob.lock("", 423)
-    check(disk.s3.put(disk.name, "top/file", b"S3").ok, "a lock binds S3")
+    check_equal(disk.s3.put(disk.name, "top/file", b"S3").status, 423, "an S3 write of a locked file")
     dav.expect(204, "UNLOCK", "top/file", lock_token=token)
     dav.expect(409, "UNLOCK", "top/file", lock_token=token)
 

@@ -231,7 +231,7 @@ def late_locks(world, disk, dav):
         check_equal(dav.expect(200, "GET", path).body, b"bob", "a file that was saved during an upload")
     dav.expect(204, "PUT", path, b"again")
     with upload_in_progress(world, dav.url(path), 204, f"If: ({dav.lock(path)})\r\n"):
-        check(disk.s3.put(disk.name, path, b"s3").ok, "a write during the upload of the lock's holder")
+        check_equal(disk.s3.put(disk.name, path, b"s3").status, 423, "a write during the upload of the lock's holder")
 
 
 def checksums(world, disk, dav):
@@ -250,6 +250,12 @@ def checksums(world, disk, dav):
     dav.expect(400, "PUT", "b", b"y", content_md5=md5, oc_checksum=stated("SHA1", b"y"))
     dav.expect(201, "PUT", "b", b"x", content_md5=md5, oc_checksum=stated("SHA1", b"x"))
     check_equal(disk.entry("b")["digest"], hashlib.sha256(b"x").hexdigest(), "the stored digest")
+    for header, form in (("content_digest", "crc32c=:AAAAAA==:, {}=:{}:;a=1"), ("repr_digest", "{}=:{}:"), ("digest", "{}={}")):
+        for name, algorithm in (("sha-256", "sha256"), ("SHA-512", "sha512"), ("sha", "sha1"), ("md5", "md5")):
+            value = form.format(name, base64.b64encode(hashlib.new(algorithm, b"x").digest()).decode())
+            dav.expect(400, "PUT", "b", b"y", **{header: value})
+            dav.expect(204, "PUT", "b", b"x", **{header: value})
+        dav.expect(400, "PUT", "b", b"x", **{header: "sha-256=:short:"})
 
 
 def named_keys(world, disk, dav):
@@ -267,6 +273,18 @@ def named_keys(world, disk, dav):
     dav.expect(201, "PUT", "plain", b"x")
     got = [key_of(disk.name, "copy"), key_of(other.name, "b"), key_of(disk.name, "a"), key_of(disk.name, "plain")]
     check_equal(got, ["pay", "pay", "pay", ""], "the keys after a copy, a move, a save and a new file")
+    dav.transfer(201, "COPY", "folder", "folder-copy")
+    keyed = ["folder-copy/c"]
+    for leaves, arrives in (("stays", "MOVE"), ("MOVE", "MOVE"), ("MOVE", "PUT"), ("DELETE", "MOVE"), ("DELETE", "PUT")):
+        keyed.append(name := f"{leaves}-{arrives}.odt")
+        check(disk.s3.put(disk.name, name, b"payroll", under_key).ok, "a PUT under a named key")
+        if leaves != "stays":
+            check(dav.send(leaves, name, destination=f"/_dav/{disk.name}/{name}.bak").ok, "making way for the new file")
+        dav.expect(201, "PUT", name if arrives == "PUT" else "save.tmp", b"new payroll")
+        if arrives == "MOVE":
+            dav.transfer(204 if leaves == "stays" else 201, "MOVE", "save.tmp", name)
+        check_equal(disk.read(name), b"new payroll", "the saved file")
+    check_equal([key_of(disk.name, name) for name in keyed], ["pay"] * 6, "the keys after a folder's copy and saves by rename")
 
     rule = "<ApplyServerSideEncryptionByDefault><SSEAlgorithm>aws:kms</SSEAlgorithm><KMSMasterKeyID>pay</KMSMasterKeyID>"
     document = f"<ServerSideEncryptionConfiguration><Rule>{rule}</ApplyServerSideEncryptionByDefault></Rule>"
@@ -278,6 +296,9 @@ def named_keys(world, disk, dav):
 
     world.admin.run("kms", "disable", "acme/pay")
     wait_until(lambda: not dav.send("GET", "a").ok, 30, "the key is disabled")
+    for name in keyed:
+        for version in disk.history(name):
+            check(not disk.s3.request("GET", f"/{disk.name}/{name}", [("versionId", version["revision"])]).ok, f"{name} is unreadable")
     before = sorted(dav.listing("")), len(disk.history("a"))
     for method, destination in (("PUT", None), ("COPY", f"/_dav/{other.name}/refused"), ("MOVE", f"/_dav/{other.name}/refused")):
         dav.expect(400, method, "a", destination=destination)

@@ -23,6 +23,13 @@ class Dav:
         destination = f"http://{self.s3.host}:{self.s3.port}{self.root}{urllib.parse.quote(target)}"
         return self.request(method, source, {"destination": destination, "overwrite": "T" if overwrite else "F"})
 
+    def lock(self, path, scope="exclusive"):
+        """The If header that names the new lock."""
+        body = f'<lockinfo xmlns="DAV:"><lockscope><{scope}/></lockscope><locktype><write/></locktype></lockinfo>'
+        response = self.request("LOCK", path, body=body.encode())
+        check_equal(response.status, 200, f"LOCK of {path!r}")
+        return f"({response.headers['lock-token']})"
+
     def walk(self, folder=""):
         """The size of every file below a folder, and None for every folder, by path."""
         response = self.request("PROPFIND", folder, {"depth": "1"})

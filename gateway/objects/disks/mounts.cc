@@ -50,7 +50,8 @@ task<Outcome<WallMicros>> Trees::last_change(const Call& call) const {
   co_return time.size() == sizeof(WallMicros) ? load_be64(time.data()) : WallMicros{0};
 }
 
-task<Outcome<>> Trees::erase_empty_version(const Call& call, const std::string& path, const metadata::Version& version) const {
+task<Outcome<>> Trees::erase_redundant_version(const Call& call, const std::string& path,
+                                               const metadata::Version& version) const {
   if (!call.identity || call.bucket.record.mfa_delete()) co_return Failure(s3::kAccessDenied);
   CO_CHECK(authorize_tagged(backend_, call, call.bucket, "s3:PutObject", path, version.tags()));
   KnownBucket managed = call.bucket;
@@ -65,7 +66,6 @@ task<Outcome<>> Trees::erase_empty_version(const Call& call, const std::string& 
   removal.set_key(path);
   removal.set_version_id(version.version_id());
   removal.set_if_noncurrent(true);
-  removal.set_if_size(0);
   CO_CHECK(co_await commit(backend_, call, std::move(command)));
   co_return Outcome<>();
 }

@@ -19,7 +19,7 @@ Outcome<> fill_disk_entry(std::string_view path, const metadata::Version& attrib
   metadata::DiskEntry& entry = *out.mutable_entry();
   entry.set_node(sent.node());
   entry.set_mode(sent.mode() & kPermissionBits);
-  if (sent.has_mtime_ns()) entry.set_mtime_ns(sent.mtime_ns());
+  if (const auto mtime = sent.has_mtime_ns() ? sent.mtime_ns() : mtime_in(attributes.user_metadata())) entry.set_mtime_ns(*mtime);
   return {};
 }
 

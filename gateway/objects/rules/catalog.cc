@@ -1,6 +1,7 @@
 #include "gateway/objects/rules/catalog.h"
 
 #include "common/log.h"
+#include "gateway/objects/disks/locks.h"
 #include "gateway/objects/disks/roles.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/disks/shares.h"
@@ -65,6 +66,11 @@ Outcome<> prepare_for_disk(const Backend& backend, const Call& call, metadata::C
   if (!call.token.empty()) add_token(call, command);
   if (call.identity && has_level(backend, metadata::kLevelRights)) command.mutable_origin()->set_author(call.identity->id);
   return call.bucket.share ? confine_command(call.bucket, command) : Outcome<>();
+}
+
+task<Result<metadata::CommandResult>> send_command(const Backend& backend, const Call& call, metadata::Command&& command) {
+  if (is_disk(call.bucket.record)) return commit_unless_locked(backend, call, std::move(command));
+  return backend.metadata.commit(call.context, std::move(command));
 }
 
 }  // namespace
@@ -207,7 +213,7 @@ void set_origin(const Call& call, metadata::Cause cause, metadata::Command& comm
 task<Outcome<metadata::CommandResult>> commit(const Backend& backend, const Call& call, metadata::Command command,
                                               Subject subject, data::Writer* writer) {
   if (is_disk(call.bucket.record)) CO_CHECK(prepare_for_disk(backend, call, command));
-  auto result = co_await backend.metadata.commit(call.context, std::move(command));
+  auto result = co_await send_command(backend, call, std::move(command));
   if (result && call.bucket.share) confine_result(*call.bucket.share, *result);
   if (writer && data::may_have_committed(result)) writer->release();
   if (!result) co_return failure(call, result.error());
@@ -218,7 +224,7 @@ task<Outcome<metadata::CommandResult>> commit(const Backend& backend, const Call
 task<Outcome<metadata::CommandResult>> try_commit(const Backend& backend, const Call& call, metadata::Command command,
                                                   data::Writer* writer) {
   if (is_disk(call.bucket.record)) CO_CHECK(prepare_for_disk(backend, call, command));
-  auto result = co_await backend.metadata.commit(call.context, std::move(command));
+  auto result = co_await send_command(backend, call, std::move(command));
   if (result && call.bucket.share) confine_result(*call.bucket.share, *result);
   if (writer && data::may_have_committed(result)) writer->release();
   co_return answered(call, std::move(result));
@@ -231,7 +237,9 @@ Failure refusal(const Call& call, const metadata::CommandResult& result, Subject
       return result.detail().empty() ? no_such_key(subject.key) : is_delete_marker(call);
     case metadata::NO_SUCH_VERSION:
       return result.detail().empty() ? Failure(s3::kNoSuchVersion).with("Key", std::string(subject.key)) : is_delete_marker(call);
-    case metadata::LOCKED: return Failure(s3::kAccessDenied, "Access Denied because object protected by object lock.");
+    case metadata::LOCKED:
+      if (is_disk(call.bucket.record)) return {kFileLocked, result.detail()};
+      return Failure(s3::kAccessDenied, "Access Denied because object protected by object lock.");
     case metadata::NO_SUCH_UPLOAD: return no_such_upload(subject.upload_id);
     case metadata::BUCKET_EXISTS: return Failure(s3::kBucketAlreadyExists).with("BucketName", call.bucket.shown);
     case metadata::BUCKET_NOT_EMPTY: return not_empty(call);

@@ -57,10 +57,22 @@ task<Outcome<>> make_room(const Backend& backend, const Call& call, std::string_
   growth.amount = {bytes, objects};
   const metadata::Bucket& bucket = call.bucket.record;
   growth.bucket = bucket.id();
+  growth.only_bucket = call.relocates;
   if (objects != 0 && (absorbs || bucket.versioning() == metadata::VERSIONING_NEVER)) growth.key = call.bucket.full_key(key);
   limits::Reclaim reclaim;
   if (is_disk(bucket)) reclaim = [&](limits::Shortage lack) { return erase_old_versions(backend, call, std::move(lack)); };
   co_return kept(call, co_await call.state.permit->grow(call.context, std::move(growth), std::move(reclaim)));
+}
+
+task<Outcome<>> Trees::check_room(const Call& call, std::uint64_t bytes, std::uint64_t objects) const {
+  // An interrupted move can leave a file in both disks. This keeps repeated ones from growing beyond a quota.
+  if (call.relocates && call.state.permit != nullptr && call.state.permit->has_quota()) {
+    CO_TRY(const auto quotas, answered(call, co_await call.state.permit->byte_quotas(call.bucket.record.id())));
+    for (const limits::ByteQuota& quota : quotas) {
+      if (quota.used > quota.limit) co_return Failure(kQuotaExceeded);
+    }
+  }
+  co_return co_await make_room(backend_, call, {}, bytes, objects);
 }
 
 task<Outcome<>> confirm_room(const Call& call) {

@@ -143,6 +143,10 @@ Outcome<> fill_new_version(const Backend& backend, const Call& call, std::string
   if (std::string writer = options.keeps_writer ? attributes.writer() : writer_of(call); !writer.empty()) {
     out.set_writer(std::move(writer));
   }
+  if (options.keeps_time) {
+    out.set_modified_us(attributes.modified_us());
+    *out.mutable_source() = attributes.source();
+  }
   if (!options.keeps_writer) set_link_creator(backend, call, out.has_link(), *out.mutable_headers());
   TRY_OK(set_lock(backend, call, key, options, out));
   TRY_OK(set_owner_and_acl(backend, call, key, options, out));

@@ -11,6 +11,7 @@
 #include "gateway/webdav/media_types.h"
 #include "gateway/webdav/origins.h"
 #include "gateway/webdav/properties.h"
+#include "gateway/webdav/stated_digests.h"
 
 namespace {
 
@@ -69,7 +70,12 @@ void check_url(std::string_view text) {
 void check_headers(std::string_view text) {
   const std::uint64_t seconds = parse_timeout(text);
   GABION_CHECK(seconds >= 1 && seconds <= kLockSecondsMax, "locks expire");
-  GABION_CHECK(!parse_unix_time(text) || text.find_first_of("0123456789") != std::string_view::npos, "a time has digits");
+  for (const std::string_view header : {"content-digest", "digest", "oc-checksum", "content-md5"}) {
+    StatedDigests digests;
+    if (digests.read(header, text)) GABION_CHECK(digests.read(header, text).has_value(), "a header agrees with itself");
+  }
+  GABION_CHECK(!gateway::objects::parse_unix_time(text) || text.find_first_of("0123456789") != std::string_view::npos,
+               "a time has digits");
   GABION_CHECK(lists_etag(text, "a", true) || !lists_etag(text, "a", false), "a strong match is a weak one too");
   if (const auto sent = parse_basic(text)) GABION_CHECK(sent->user.find(':') == std::string::npos, "a colon ends the user");
   GABION_CHECK(!is_application_origin(text) || !text.starts_with("https:"), "no web page is an application");
