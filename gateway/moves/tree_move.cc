@@ -49,7 +49,7 @@ class TreeMove {
       if (is_gone) co_return Outcome<>();
     }
     if (leftovers_.count != left_before) co_return Outcome<>();
-    co_return Failure(objects::kFolderNotEmpty, "Files are still being added to it.");
+    co_return Failure(files::kSourceChanged, "Files are still being added to it.");
   }
 
   // Returns whether it has left the source. Fails if there is no point in going on with the item.

@@ -149,6 +149,13 @@ Result<FeedPage> Account::changes(const std::string& disk, const std::string& cu
   return command_error(document.error());
 }
 
+Result<std::vector<OpenFile>> Account::open_files(const std::string& disk) {
+  Request request("GET", api_path(disk, "locks"), Access::read);
+  request.stall_timeout = std::chrono::seconds(2);
+  TRY(const json::object document, for_command(parts_->caller.attempt_for_json(request)));
+  return for_command(read_open_files(document));
+}
+
 Result<> Account::create_folder(const std::string& disk, const std::string& path) {
   return parts_->run(disk, {{"op", "mkdir"}, {"path", path}});
 }

@@ -56,6 +56,12 @@ struct DiskEntry {
   bool is_name_reused = false;  // likewise: a later file has had its path
 };
 
+// A file that somebody has open over WebDAV, or a folder, whose path then ends with a slash.
+struct OpenFile {
+  std::string path;
+  std::string holder;
+};
+
 struct LinkOptions {
   std::string access = "download";    // view, download or upload
   std::string code;                   // that visitors must enter
@@ -90,6 +96,7 @@ class Account {
   Result<DiskEntry> find_node(const std::string& disk, const std::string& id);
   // One short attempt.
   Result<FeedPage> changes(const std::string& disk, const std::string& cursor);
+  Result<std::vector<OpenFile>> open_files(const std::string& disk);  // likewise
   // With the folders above it.
   Result<> create_folder(const std::string& disk, const std::string& path);
   Result<Link> create_link(const std::string& disk, const std::string& path, const LinkOptions& options);

@@ -248,6 +248,13 @@ Outcome<DeviceKey> read_device_key(const json::object& document) {
   return key;
 }
 
+Outcome<std::vector<OpenFile>> read_open_files(const json::object& document) {
+  return read_array<OpenFile>(document, "locks", [](const json::object& object) -> Outcome<OpenFile> {
+    const std::string_view holder = text_in(object, "holder");
+    return OpenFile{std::string(text_in(object, "path")), holder.empty() ? "Somebody" : printable(holder)};
+  });
+}
+
 Outcome<std::vector<DiskInfo>> read_disks(const json::object& document) {
   return read_array<DiskInfo>(document, "disks", [](const json::object& object) -> Outcome<DiskInfo> {
     const std::string_view name = text_in(object, "name");

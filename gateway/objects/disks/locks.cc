@@ -39,7 +39,7 @@ struct LockJudge {
   }
 
   Outcome<> move(const metadata::MoveNode& node) const {
-    if (node.restored_marker() != 0) return key(node.key());  // the live file at the source stays
+    if (node.has_restored_marker()) return key(node.key());  // the live file at the source stays
     TRY_OK(key(node.source()));
     const std::string_view source = std::string_view(node.source()).substr(root);
     for (const FileLock& lock : locks) {

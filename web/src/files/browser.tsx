@@ -8,11 +8,13 @@ import { DropZone, type Picked } from "../upload/picking";
 import { drained } from "../upload/queue";
 import { startUploads, UploadMenu } from "../upload/start";
 import { Actions } from "./actions";
+import { MoveNotices } from "./disk_moves";
 import type { DiskStore } from "./disk_store";
 import { contentOf } from "./download";
 import { isFavorite, loadFavorites } from "./favorites";
 import { FileList } from "./list";
 import { useListing } from "./listing";
+import { useLocks } from "./locks";
 import { askForName } from "./name_dialog";
 import { NoResults, searched, SearchField, searchQuery } from "./search_field";
 import { ancestorsOf, baseName, type Item, mayArrange, parentPath, type Store } from "./store";
@@ -22,7 +24,7 @@ import { t } from "./texts";
 async function uploadInto(store: Store, folder: Item, picked: Picked[]) {
   const pages: Item[][] = [];
   for await (const { items } of store.list(folder, new AbortController().signal)) pages.push(items);
-  await startUploads(store, folder.path, pages.flat(), picked);
+  await startUploads(store, folder, pages.flat(), picked);
 }
 
 function makeTextFile(disk: DiskStore, folder: Item) {
@@ -41,6 +43,7 @@ export function Browser({ store, disks }: { store: Store; disks: DiskStore[] }) 
   const listing = useListing((signal) => (text ? store.search(text, signal) : store.watch(where, signal)), [subject], live);
   const { folder, items = [] } = listing;
   useLoad(async (signal) => disk && loadFavorites(disk, signal), [disk]);
+  const locks = useLocks(disk, subject);
 
   // A disk's folder follows the change feed. Everything else is listed again.
   const changed = useRef(listing.reload);
@@ -54,7 +57,7 @@ export function Browser({ store, disks }: { store: Store; disks: DiskStore[] }) 
 
   const path = folder?.path ?? (text ? "" : where.path);
   const titleOf = (of: string) => (of ? baseName(of) || "/" : store.title);
-  const receive = folder && mayArrange(store) && ((picked: Picked[]) => startUploads(store, folder.path, items, picked));
+  const receive = folder && mayArrange(store) && ((picked: Picked[]) => startUploads(store, folder, items, picked));
   const folderAt = (element: Element) => {
     const id = element.closest<HTMLElement>("[data-folder]")?.dataset.folder;
     const into = id === undefined ? undefined : items.find((one) => one.id === id);
@@ -102,15 +105,17 @@ export function Browser({ store, disks }: { store: Store; disks: DiskStore[] }) 
       breadcrumb={breadcrumb}
       actions={searchAll || buttons}
     >
+      {disk?.writable && <MoveNotices {...{ disk, disks }} />}
       <FileList
         {...{ listing, subject, content, empty }}
-        actions={(chosen) => actions.forItems(chosen, !!text)}
+        actions={(chosen) => [...actions.forItems(chosen, !!text), locks.unlockAction(chosen)]}
         onOpen={(item) => actions.open(item)}
         onUp={path ? () => navigate(store.href({ path: parentPath(path) })) : undefined}
         onMove={store.writable ? (chosen, into) => actions.moveInto(chosen, into) : undefined}
         takesFiles={!!receive}
         withPaths={!!text}
         isStarred={(item) => isFavorite(store, item)}
+        holderOf={locks.holderOf}
         tools={<SearchField label={t("searchIn", { name: store.title })} />}
       />
       {receive && <DropZone name={titleOf(path)} onDrop={receive} targetAt={folderAt} />}

@@ -4,6 +4,8 @@ import { useMemo, useState } from "preact/hooks";
 import { Button, common, Failure, FormDialog, Icon, Loading, Name, Select, useLoad } from "../kit";
 import { KindIcon } from "../preview/thumbnail";
 import { listBuckets } from "./bucket_store";
+import { MovePlan } from "./disk_moves";
+import { DiskStore } from "./disk_store";
 import { useListing, useSorted } from "./listing";
 import { describe, report } from "./report";
 import { claimName, type Item, parentPath, type Store } from "./store";
@@ -36,6 +38,12 @@ export function Destination({ action, from, disks, items, onClose }: Props) {
   );
   const isHere = (item: Item) => store.name === from.name && parentPath(item.path) === path;
   const moving = action === "move" ? items.filter((item) => !isHere(item)) : items;
+  const across = action === "move" && store instanceof DiskStore && store.name !== from.name ? store : undefined;
+  const plan = useLoad(
+    async (signal) => listing.folder && (await across?.moveFrom(from, items, listing.folder, true, signal))?.plan,
+    [across, listing.folder],
+  );
+  const isPlanning = !!across && !plan.data && !plan.error;
 
   const onSubmit = async () => {
     // A copy gets a number if its name is taken. A move fails then, as the user may not expect the other file.
@@ -48,7 +56,7 @@ export function Destination({ action, from, disks, items, onClose }: Props) {
     <FormDialog
       title={t(`${action}Title`, { what: describe(items) })}
       submit={t(`${action}Here`)}
-      disabled={!listing.folder || !store.writable || moving.length === 0}
+      disabled={!listing.folder || !store.writable || moving.length === 0 || isPlanning}
       {...{ onClose, onSubmit }}
     >
       {stores.length > 1 && (
@@ -99,6 +107,7 @@ export function Destination({ action, from, disks, items, onClose }: Props) {
           )}
         </div>
       </div>
+      {across && (isPlanning ? <Loading /> : <MovePlan of={plan} />)}
     </FormDialog>
   );
 }

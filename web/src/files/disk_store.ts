@@ -2,9 +2,9 @@ import { signal as observable } from "@preact/signals";
 import { disk as callDisk, ownChanges } from "../api/disk";
 import { ApiError, type JsonOptions, type Query } from "../api/http";
 import type * as Disk from "../generated/disk";
-import { href } from "../kit";
+import { formatName, href, messageOf } from "../kit";
 import { sleep } from "../kit/concurrency";
-import { explained, rethrow } from "./errors";
+import { explained, rethrow, rethrowWithPath } from "./errors";
 import type { Batch, Failed, Item, Sight, Store, Transfer, Version, Where } from "./store";
 import { t } from "./texts";
 
@@ -31,6 +31,11 @@ function itemOf(node: Disk.Node, path: string): Item {
 }
 
 export const entryItem = (entry: Disk.Entry) => itemOf(entry, entry.path);
+
+/** Says what a move between disks has left behind. */
+export function remainderText({ count, path, status, code, message }: Disk.Remainder): string {
+  return t("moveLeft", { count, path: formatName(path), reason: messageOf(explained(new ApiError(status, code, message))) });
+}
 
 /** The disk that the root user gets in place of a home. */
 export const ROOT_DISK = "my-files";
@@ -252,9 +257,16 @@ export class DiskStore implements Store {
         name: transfers[index]!.name,
       }));
     }
-    const failed = await this.copy(from, transfers, to);
-    const kept = new Set(failed.map(({ item }) => item));
-    return [...failed, ...(await from.remove(items.filter((item) => !kept.has(item))))];
+    const { remainder } = await this.moveFrom(from, items, to, false);
+    if (remainder) throw new Error(remainderText(remainder));
+    return [];
+  }
+
+  /** From another disk. The server finishes it, whatever becomes of the page. */
+  moveFrom(from: Store, items: Item[], to: Item, preview: boolean, signal?: AbortSignal) {
+    const body = { nodes: items.map(({ id }) => id), disk: this.name, parent: to.id, preview };
+    type Reply = { plan?: Disk.MovePlan; remainder?: Disk.Remainder };
+    return callDisk<Reply>("POST", `${from.name}/moves`, { body, signal }).catch(rethrowWithPath);
   }
 
   /** What somebody has added, changed or moved since the item was listed stays. */

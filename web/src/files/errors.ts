@@ -19,6 +19,13 @@ const TEXTS = {
     "What was added or changed in it meanwhile stays. The rest is in the trash.",
     "期间在其中新增或修改的内容已保留，其余内容已移入回收站。",
   ],
+  ParentMoved: ["The folder was moved or deleted.", "该文件夹已被移动或删除。"],
+  NotAFolder: ["A file has the name of its folder.", "已有文件与其所在文件夹同名。"],
+  FileLocked: [
+    "Somebody has it, or a file in it, open. Try again when it is closed.",
+    "有人正打开该项目或其中的文件，请在关闭后重试。",
+  ],
+  MoveRunning: ["This move is in progress. The server will finish it.", "此移动正在进行，服务器会将其完成。"],
   NoSuchKey: ["It was moved or deleted.", "该项目已被移动或删除。"],
   NoSuchDisk: ["There is no such disk, or you are not a member.", "该网盘不存在，或你不是它的成员。"],
   NoSuchBucket: ["There is no such bucket.", "该存储桶不存在。"],
@@ -40,4 +47,12 @@ export function explained(error: unknown, precondition: keyof typeof TEXTS = "Na
 /** For `promise.catch(rethrow)`. */
 export function rethrow(error: unknown): never {
   throw explained(error);
+}
+
+/** The same, keeping the path that the server has put before its message. */
+export function rethrowWithPath(error: unknown): never {
+  const known = explained(error);
+  if (known === error || !(known instanceof ApiError)) throw error;
+  const path = /^'.*': /.exec((error as ApiError).message)?.[0] ?? "";
+  throw new ApiError(known.status, known.code, path + known.message);
 }

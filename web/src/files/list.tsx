@@ -1,5 +1,5 @@
 // The list and the grid of files. Only the rows in view are rendered.
-import { ArrowDown, ArrowUp, Ellipsis, LayoutGrid, List, Star, X } from "lucide";
+import { ArrowDown, ArrowUp, Ellipsis, LayoutGrid, List, Lock, Star, X } from "lucide";
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import {
@@ -54,6 +54,8 @@ interface ListProps {
   /** Shows each item's folder below its name. */
   withPaths?: boolean;
   isStarred?: (item: Item) => boolean;
+  /** Who has it open. */
+  holderOf?: (item: Item) => string | undefined;
   /** The title of the date column. With it, the newest item comes first. */
   dateTitle?: string;
   /** At the start of the bar above the list, while nothing is selected. */
@@ -169,6 +171,7 @@ function Rows(props: RowsProps) {
       selection.choose(index, "include");
       openMenu({ left: event.clientX, right: event.clientX, top: event.clientY, bottom: event.clientY });
     };
+    const holder = props.holderOf?.(item);
     const cell = tiles ? undefined : "gridcell";
     return (
       <div
@@ -197,6 +200,12 @@ function Rows(props: RowsProps) {
               !item.folder && <small class="muted on-phone">{`${formatBytes(item.size)} · ${formatDate(item.modified)}`}</small>
             )}
           </span>
+          {holder && (
+            <span class="badge warning holder">
+              <Icon of={Lock} />
+              <span>{t("openBy", { name: holder })}</span>
+            </span>
+          )}
           {props.isStarred?.(item) && (
             <span class="starred" role="img" aria-label={t("favorite")}>
               <Icon of={Star} />

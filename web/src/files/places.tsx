@@ -126,7 +126,7 @@ export function Welcome({ reload }: { reload: () => Promise<void> }) {
   const receive = async (picked: Picked[]) => {
     const { name } = await createDisk(ROOT_DISK);
     await reload();
-    await startUploads({ name, kind: "disk" }, "", [], picked);
+    await startUploads({ name, kind: "disk" }, { id: "root", path: "" }, [], picked);
   };
   return (
     <Page fill title={t("myFiles")}>

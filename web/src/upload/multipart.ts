@@ -2,8 +2,10 @@
 import { presignOne, s3, s3Xml } from "../api/s3";
 import { escapeXml, xmlAll, xmlText } from "../api/xml";
 import { hasCode } from "../files/errors";
+import { baseName } from "../files/store";
 import { formatBytes } from "../kit";
 import { inParallel } from "../kit/concurrency";
+import type { Place } from "./folders";
 import type { Upload } from "./queue";
 import { t } from "./texts";
 import { put, retrying } from "./transfer";
@@ -15,6 +17,9 @@ const OBJECT_BYTES_MAX = 5 * 2 ** 40;
 const PARTS_AT_ONCE = 4;
 
 const begun = new WeakMap<Upload, Unfinished>();
+
+export const continues = (upload: Upload, { key, uploadId }: Unfinished) =>
+  upload.path === key || begun.get(upload)?.uploadId === uploadId;
 
 export async function abortMultipart(record: Unfinished): Promise<void> {
   forget(record);
@@ -39,16 +44,20 @@ async function listParts({ bucket, key, uploadId }: Unfinished, signal: AbortSig
 
 interface Destination {
   bucket: string;
-  isDisk: boolean;
   /** Of the object. */
   headers: Record<string, string>;
+  /** Headers for the completion. */
+  conditions: (place: Place) => Record<string, string>;
+  /** Calls `use` with the file's present place, and again after a failure that may pass. */
+  atPlace: <T>(use: (place: Place) => Promise<T>) => Promise<T>;
 }
 
 /** Continues an earlier upload of the same file if the server still has it. */
-async function open(upload: Upload, { bucket, isDisk, headers }: Destination, signal: AbortSignal) {
-  const key = upload.path;
+async function open(upload: Upload, { bucket, headers }: Destination, { key, parent }: Place, signal: AbortSignal) {
   const fingerprint = await fingerprintOf(upload.file);
-  const earlier = unfinished.value.find((one) => one.bucket === bucket && one.key === key && one.fingerprint === fingerprint);
+  const isHere = (one: Unfinished) =>
+    one.parent ? one.parent === parent && baseName(one.key) === baseName(key) : one.key === key;
+  const earlier = unfinished.value.find((one) => one.bucket === bucket && isHere(one) && one.fingerprint === fingerprint);
   if (earlier) {
     begun.set(upload, earlier);
     try {
@@ -60,23 +69,22 @@ async function open(upload: Upload, { bucket, isDisk, headers }: Destination, si
   }
   // Not aborted by the signal, as the upload's id would be lost.
   const uploadId = xmlText(await s3Xml("POST", bucket, { key, query: { uploads: "" }, headers }), "UploadId");
-  const record = { bucket, isDisk, key, fingerprint, uploadId, replace: upload.clash === "replace" };
+  const record = { bucket, isDisk: !!parent, parent, key, fingerprint, uploadId, replace: upload.clash === "replace" };
   remember(record);
   begun.set(upload, record);
   return { record, parts: new Map<number, string>() };
 }
 
-/** `conditions` are headers for the completion. */
-export async function sendParts(upload: Upload, to: Destination, conditions: Record<string, string>, signal: AbortSignal) {
-  const { file, path: key } = upload;
+export async function sendParts(upload: Upload, to: Destination, signal: AbortSignal) {
+  const { file } = upload;
   const { bucket } = to;
   if (file.size > OBJECT_BYTES_MAX) throw new Error(t("tooLarge", { size: formatBytes(OBJECT_BYTES_MAX) }));
   const partBytes = Math.ceil(file.size / PARTS_MAX / PART_BYTES) * PART_BYTES;
   const numbers = Array.from({ length: Math.ceil(file.size / partBytes) }, (_, index) => index + 1);
   const partOf = (number: number) => file.slice((number - 1) * partBytes, number * partBytes);
 
-  const { record, parts } = await retrying([upload], signal, () => open(upload, to, signal));
-  const { uploadId } = record;
+  const { record, parts } = await to.atPlace((place) => open(upload, to, place, signal));
+  const { uploadId, key } = record;
   upload.sent = [...parts.keys()].reduce((sum, number) => sum + partOf(number).size, 0);
 
   const sendPart = async (partNumber: number) => {
@@ -97,6 +105,9 @@ export async function sendParts(upload: Upload, to: Destination, conditions: Rec
   signal.throwIfAborted();
   const listed = numbers.map((one) => `<Part><PartNumber>${one}</PartNumber><ETag>${escapeXml(parts.get(one)!)}</ETag></Part>`);
   const body = `<CompleteMultipartUpload>${listed.join("")}</CompleteMultipartUpload>`;
-  await retrying([upload], signal, () => s3Xml("POST", bucket, { key, query: { uploadId }, headers: conditions, body }));
+  await to.atPlace((place) => {
+    const headers = { ...to.conditions(place), ...(place.key !== key && { "x-gabion-target": encodeURIComponent(place.key) }) };
+    return s3Xml("POST", bucket, { key, query: { uploadId }, headers, body });
+  });
   forget(record);
 }

@@ -1,8 +1,9 @@
 // Uploads photos without questions: one whose content is in the folder is skipped, and a name that is taken gets a number.
 import type { DiskStore } from "../files/disk_store";
 import { hasCode } from "../files/errors";
-import { claimName, type Item } from "../files/store";
+import { baseName, claimName, type Item, parentPath } from "../files/store";
 import { limiter } from "../kit/concurrency";
+import { Folders } from "./folders";
 import type { Picked } from "./picking";
 import { ALREADY_THERE, enqueue, type Upload } from "./queue";
 import { Comparer } from "./same_content";
@@ -24,11 +25,18 @@ export async function uploadPhotos(disk: DiskStore, folder: Item, picked: Picked
     }
   }
 
-  const plain = targetFor(disk.name, true);
+  const folders = new Folders(disk.name, { id: folder.id, path: prefix });
+  const plain = targetFor(disk.name, folders);
   const comparer = new Comparer(disk);
   const named = new WeakSet<Upload>();
   const sendUnlessThere = async (upload: Upload, paths: string[], signal: AbortSignal) => {
-    const isAmong = (some: string[]) => retrying([upload], signal, () => comparer.isAmong(upload.file, some, signal));
+    const isAmong = (some: string[]) =>
+      retrying([upload], signal, async () => {
+        if (some.length === 0) return false;
+        const now = parentPath((await folders.placeOf(upload.path)).key);
+        const present = some.map((path) => now + baseName(path));
+        return comparer.isAmong(upload.file, present, signal);
+      });
     if (await isAmong(paths)) throw ALREADY_THERE;
     for (let tried = 1; ; tried++) {
       if (tried > 1 || !named.has(upload)) upload.path = prefix + claimName(upload.file.name, false, taken);

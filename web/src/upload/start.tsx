@@ -2,13 +2,14 @@
 import { computed } from "@preact/signals";
 import { FileUp, FolderUp, ImageUp, Upload as UploadIcon, X } from "lucide";
 import { session } from "../api/session";
-import { baseName, claimName, type Item, type Store } from "../files/store";
+import { baseName, claimName, type Item, parentPath, type Store } from "../files/store";
 import { Button, Dialog, formatName, Menu, Name, openDialog, route, toastError } from "../kit";
 import { dockedPanel } from "../kit/dock";
-import { abortMultipart } from "./multipart";
+import { Folders } from "./folders";
+import { abortMultipart, continues } from "./multipart";
 import { pick, type Picked } from "./picking";
 import { clear, enqueue, queue, resume, suspend, unsentCount, type Upload } from "./queue";
-import { makeFolders, targetFor } from "./targets";
+import { targetFor } from "./targets";
 import { t } from "./texts";
 import { Tray, TrayRow } from "./tray";
 import { fingerprintOf, type Unfinished, unfinished } from "./unfinished";
@@ -48,7 +49,12 @@ async function askAboutClashes(names: string[], anyFolder: boolean): Promise<Cho
 }
 
 /** `present` is what the folder is known to contain. A name that turns out to be taken otherwise fails its upload. */
-export async function startUploads(store: Pick<Store, "name" | "kind">, folder: string, present: Item[], picked: Picked[]) {
+export async function startUploads(
+  store: Pick<Store, "name" | "kind">,
+  folder: Pick<Item, "id" | "path">,
+  present: Item[],
+  picked: Picked[],
+) {
   const topOf = (path: string) => path.split("/", 1)[0]!;
   const isFolder = new Map(picked.map(({ path }) => [topOf(path), path.includes("/")]));
   const taken = new Set(present.map(({ name }) => name));
@@ -63,11 +69,9 @@ export async function startUploads(store: Pick<Store, "name" | "kind">, folder: 
   const files = picked.map(({ path, file }) => {
     const top = topOf(path);
     const clash = clashing.has(top) && choice !== "keepBoth" ? choice : ("fail" as const);
-    return { path: folder + (renamed.get(top) ?? top) + path.slice(top.length), file, clash };
+    return { path: folder.path + (renamed.get(top) ?? top) + path.slice(top.length), file, clash };
   });
-  const tops = [...isFolder].filter(([, is]) => is).map(([top]) => folder + (renamed.get(top) ?? top));
-  if (store.kind === "disk") await makeFolders(store.name, tops);
-  enqueue(targetFor(store.name, store.kind === "disk"), files);
+  enqueue(targetFor(store.name, store.kind === "disk" ? new Folders(store.name, folder) : undefined), files);
 }
 
 type Receiver = (picked: Picked[]) => unknown;
@@ -86,10 +90,12 @@ export function UploadMenu({ receive, receivePhotos }: { receive: Receiver; rece
 }
 
 function interruptedRow(record: Unfinished) {
-  const { bucket, isDisk, key: path, replace } = record;
+  const { bucket, isDisk, parent, key: path, replace } = record;
+  const top = parent ? { id: parent, path: parentPath(path) } : { id: "root", path: "" };
   const proceed = async ([picked]: Picked[]) => {
     if (!picked || (await fingerprintOf(picked.file)) !== record.fingerprint) throw new Error(t("otherFile"));
-    enqueue(targetFor(bucket, isDisk), [{ path, file: picked.file, clash: replace ? "replace" : "fail" }]);
+    const target = targetFor(bucket, isDisk ? new Folders(bucket, top) : undefined);
+    enqueue(target, [{ path, file: picked.file, clash: replace ? "replace" : "fail" }]);
   };
   const label = t("cancel", { name: formatName(baseName(path)) });
   return (
@@ -103,7 +109,7 @@ function interruptedRow(record: Unfinished) {
 }
 
 function UserTray() {
-  const isQueued = ({ key }: Unfinished) => queue.value.uploads.some(({ path, state }) => path === key && state !== "done");
+  const isQueued = (record: Unfinished) => queue.value.uploads.some((one) => one.state !== "done" && continues(one, record));
   return <Tray interrupted={unfinished.value.filter((record) => !isQueued(record)).map(interruptedRow)} />;
 }
 

@@ -6,6 +6,8 @@ import { readBytes } from "./transfer";
 export interface Unfinished {
   bucket: string;
   isDisk: boolean;
+  /** The id of its folder on a disk. Earlier releases stored none. */
+  parent?: string | undefined;
   key: string;
   fingerprint: string;
   uploadId: string;

@@ -52,6 +52,25 @@ void print_usage(const json::value& usage) {
   }
 }
 
+// Says who has files open at or below a path of the folder. Fails if the server cannot tell.
+Result<> print_open_files(const Settings& settings, const FolderSettings& folder, const std::string& path) {
+  if (folder.paused) return {};
+  TRY(remote::Server server, settings.server(folder));
+  remote::Account account = account_at(std::move(server));
+  TRY(const auto files, account.open_files(folder.disk));
+  if (files.empty()) return {};
+  TRY(std::string top, disk_path(account, folder, {}));
+  if (!top.empty()) top.push_back('/');
+  const std::string wanted = path.empty() ? top : top + path + '/';
+  std::size_t count = 0;
+  for (const remote::OpenFile& file : files) {
+    if (!file.path.starts_with(top) || !(file.path + '/').starts_with(wanted) || ++count > kPathsInStatus) continue;
+    print_line(fmt::format("  {} has {} open.", file.holder, file.path == top ? "this folder" : file.path.substr(top.size())));
+  }
+  if (count > kPathsInStatus) print_line(fmt::format("  {} more are open.", count - kPathsInStatus));
+  return {};
+}
+
 }  // namespace
 
 Result<Exit> show_status(const Profile& profile, const Arguments& arguments) {
@@ -60,6 +79,8 @@ Result<Exit> show_status(const Profile& profile, const Arguments& arguments) {
     print_json(status);
     return Exit::done;
   }
+  const auto settings = profile.load();
+  bool asks_server = settings.has_value();  // until it has failed once
   if (status.at("folders").as_array().empty()) print_line(no_folders().message);
   for (const json::value& folder : status.at("folders").as_array()) {
     // A daemon of an earlier release does not tell the direction.
@@ -73,6 +94,10 @@ Result<Exit> show_status(const Profile& profile, const Arguments& arguments) {
     }
     if (const json::value* usage = folder.as_object().if_contains("on_demand")) print_usage(*usage);
     for (const std::string& line : detail_lines(folder, kPathsInStatus)) print_line(line);
+    for (std::size_t i = 0; asks_server && i < settings->folders.size(); ++i) {
+      const FolderSettings& known = settings->folders[i];
+      if (known.path == text_of(folder, "path")) asks_server = print_open_files(*settings, known, {}).has_value();
+    }
     const json::array& excluded = folder.at("excluded").as_array();
     if (!excluded.empty()) print_line(fmt::format("  Excluded ({}):", excluded.size()));
     for (const json::value& path : excluded) print_line("    " + std::string(path.as_string()));
@@ -110,6 +135,7 @@ Result<Exit> explain_path(const Profile& profile, const Arguments& arguments) {
   TRY(const json::object explanation, ask(profile, {Request::Command::why, folder.id, found.path}));
   print_line(fmt::format("{}{}{}: {}", folder.path, found.path.empty() ? "" : "/", found.path, text_of(explanation, "state")));
   for (const json::value& event : explanation.at("events").as_array()) print_line("  " + event_text(event));
+  (void)print_open_files(settings, folder, found.path);
   if (folder.paused) print_line("The folder is paused, so later changes are not known.");
   if (!folder.paused && !is_daemon_running(profile)) print_line("gabion-sync is not running, so later changes are not known.");
   return Exit::done;
