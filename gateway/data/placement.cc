@@ -35,14 +35,6 @@ std::optional<std::size_t> Placement::View::home(const BlockRef& block, unsigned
   return row[index];
 }
 
-std::vector<std::size_t> Placement::View::possible_homes(const BlockId& block, unsigned index) const {
-  std::vector<std::size_t> out;
-  for (const unsigned width : ring->widths()) {
-    if (index < width) out.push_back(ring->row(ring->partition_of(block), width)[index]);
-  }
-  return out;
-}
-
 std::vector<std::size_t> Placement::View::former_homes(const BlockRef& block, unsigned index) const {
   std::vector<std::size_t> out;
   const auto current = home(block, index);

@@ -67,8 +67,6 @@ class Placement {
     bool spread(const std::vector<std::optional<std::size_t>>& placed) const;
     // Where shard `index` of the block belongs; nullopt when the row has fewer drives.
     std::optional<std::size_t> home(const BlockRef& block, unsigned index) const;
-    // For a block whose code is not known: the shard's home in each table of the ring that is wide enough.
-    std::vector<std::size_t> possible_homes(const BlockId& block, unsigned index) const;
     // Where it belonged by the previous rings, newest first, as far as those drives are here; without its home.
     std::vector<std::size_t> former_homes(const BlockRef& block, unsigned index) const;
     std::optional<std::size_t> find(const DriveId& id) const;

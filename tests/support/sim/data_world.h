@@ -70,7 +70,10 @@ class DataWorld {
   gateway::data::BlockRef block(metadata::ManifestId id, int index = 0) const {
     return *gateway::data::block_ref(metadata.at(id), id, index);
   }
-  std::size_t home(const BlockId& id, unsigned shard) const { return placement.view()->possible_homes(id, shard).back(); }
+  std::size_t home(const BlockId& id, unsigned shard) const {
+    const auto ring = placement.view()->ring;
+    return ring->row(ring->partition_of(id))[shard];
+  }
   FakeShardStore& home_drive(const BlockId& id, unsigned shard) { return *drives[home(id, shard)]; }
   static ShardKey key(const BlockId& id, unsigned shard) { return {id, static_cast<std::uint8_t>(shard)}; }
   // All shards of the block are at home, and nowhere else.

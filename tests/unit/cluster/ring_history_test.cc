@@ -154,7 +154,7 @@ void check_room(const History& history, Rng& rng) {
 }
 
 int history_seeds() {
-  const char* const wanted = std::getenv("GABION_SIM_SEEDS");
+  const char* const wanted = std::getenv("GABION_RING_SEEDS");
   return wanted != nullptr ? std::stoi(wanted) : 4;
 }
 

@@ -109,7 +109,8 @@ class HealthWorld {
   void lose_shards(const std::string& key, unsigned count) {
     const BlockId block = gateway::data::block_ref(object(key).manifest, 0, 0)->id;
     for (unsigned shard = 0; shard < count; ++shard) {
-      drives[placement.view()->possible_homes(block, shard).back()]->lose({block, static_cast<std::uint8_t>(shard)});
+      const auto ring = placement.view()->ring;
+      drives[ring->row(ring->partition_of(block))[shard]]->lose({block, static_cast<std::uint8_t>(shard)});
     }
   }
   std::string text(std::size_t size) { return random_text(world.rng(), size); }
