@@ -158,6 +158,8 @@ task<Result<void>> StateHost::install(NodeId from, std::uint64_t index) {
 task<void> StateHost::close() {
   const auto turn = co_await turn_.take();
   const std::weak_ptr<KvStore> closing = close_state();
+  // No drive resumes for this replica any more, and an open store would keep its files from being removed.
+  for (auto& [drive, store] : std::exchange(hanging_, {})) asio::post(watched(drive).threads, [left = std::move(store)] {});
   const auto hangs = [this] { return is_watched(primary_) && watched(primary_).calls->given_up(); };
   while (!closing.expired() && !hangs()) co_await options_.clock->sleep(kClosePoll);
 }

@@ -122,6 +122,22 @@ def second_copy(directory, sickness):
         check_sweep(ledger, server.s3(), "without the third metadata drive")
 
 
+def grown(directory, sickness):
+    """Health is not OK until an added drive has its copy of the metadata."""
+    server, ledger = store(directory, sickness, drives=1)
+    added = directory / "drive2"
+    added.mkdir()
+    with sickness.of(added / "metadata", "full"):
+        admin(server, "drive", "add", "n1", str(added), "--yes", "--wait")
+        wait_code(server, "METADATA_COPYING")
+        wait_code(server, "METADATA_ONE_COPY")
+    wait_settled(server, lambda status: survives(status) == (0, 1))
+    server.kill()
+    server.drives = [added]
+    with server:
+        check_sweep(ledger, server.s3(), "from the added drive alone")
+
+
 def only_drive(directory, sickness):
     server, ledger = store(directory, sickness, drives=1, arguments=["--gc-grace", "1"])
     with sickness.of(directory / "drive1", "read-only"):
@@ -160,7 +176,7 @@ def slow_leader(directory, sickness):
 
 
 def body(directory):
-    cases = {case.__name__: case for case in (slow, needed, hung, unreadable, replaced, second_copy, only_drive, slow_leader)}
+    cases = {case.__name__: case for case in (slow, needed, hung, unreadable, replaced, second_copy, grown, only_drive, slow_leader)}
     sickness = Sickness(directory / "sickness")
     for name in sys.argv[1:] or cases:
         say(name)
