@@ -124,8 +124,26 @@ def reader_with_a_policy(scene):
     check_equal(scene.disk.read("inbox/scan"), b"scan", "what the policy allows")
 
 
+def colleagues_meanwhile(scene):
+    """Of files that have no digest, and that this computer has never read."""
+    disk = scene.disk
+    for name in ("same", "changed", "inbox/taxes/a/x", "inbox/junk"):
+        succeeds(disk.s3.put(disk.name, name, b"old"))
+    laptop = mounted(scene)
+    laptop.run("pause")
+    laptop.write({"same": b"edited", "changed": b"mine"})
+    (laptop.folder / "inbox/taxes").rename(laptop.folder / "taxes")
+    succeeds(disk.s3.put(disk.name, "same", b"old"))
+    succeeds(disk.s3.put(disk.name, "changed", b"new"))
+    disk.delete("inbox")
+    laptop.run("resume")
+    laptop.sync()
+    files = {path.split(" 2")[0]: data for path, data in disk.contents().items() if data}
+    check_equal(files, {"same": b"edited", "changed": b"new", "changed (conflict": b"mine", "taxes/a/x": b"old"}, "the disk")
+
+
 CASES = [cache_leaves_room, copy_waits_for_uploads, failed_save_is_not_uploaded, client_ends_during_a_save, damage_is_found,
-         file_managers_trash, reader_with_a_policy]
+         file_managers_trash, reader_with_a_policy, colleagues_meanwhile]
 
 
 def body(directory):
