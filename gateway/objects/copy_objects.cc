@@ -178,7 +178,7 @@ task<Outcome<Stored>> Objects::copy(const Call& call, const Source& source, cons
     to.key = key;
     to.may_share = attempt + 1 < kCopyAttempts;
     CO_TRY(to.storage_class, choose_storage_class(backend_, call, options.write.storage_class));
-    CO_TRY(to.encryption, co_await choose_encryption(backend_, call, options.write.encryption));
+    CO_TRY(to.encryption, co_await choose_encryption(backend_, call, key, options.write));
     CO_TRY(auto version, co_await copy_once(backend_, call, source, key, options, to));
     if (!version) continue;
     Stored out;

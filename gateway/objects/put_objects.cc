@@ -135,7 +135,7 @@ task<Outcome<Stored>> Objects::put(const Call& call, const std::string& key, Bod
   if (is_disk(bucket) && key.ends_with('/')) CO_CHECK(prepare_folder(backend_, call, key, body, put));
   if (options.replica) CO_CHECK(mark_replica(backend_, call, key, *options.replica, version));
   CO_CHECK(authorize_tags(backend_, call, key, version.tags()));
-  CO_TRY(to.encryption, co_await choose_encryption(backend_, call, options.encryption));
+  CO_TRY(to.encryption, co_await choose_encryption(backend_, call, key, options));
   keep_encryption(to.encryption, version);
   if (bucket.object_lock()) CO_CHECK(co_await retain_by_default(backend_, call, version));
   if (version.has_link()) CO_CHECK(co_await authorize_link(backend_, call, version.link()));

@@ -165,7 +165,7 @@ task<Outcome<BegunUpload>> Uploads::begin(const Call& call, const std::string& k
   CO_CHECK(fill_new_version(backend_, call, key, options.attributes, options, attributes));
   if (options.replica) CO_CHECK(mark_replica(backend_, call, key, *options.replica, attributes));
   CO_CHECK(authorize_tags(backend_, call, key, attributes.tags()));
-  CO_TRY(to.encryption, co_await choose_encryption(backend_, call, options.encryption));
+  CO_TRY(to.encryption, co_await choose_encryption(backend_, call, key, options));
   CO_CHECK(co_await check_named_key(backend_, call, to));
   attributes.set_storage_class(to.storage_class);
   keep_encryption(to.encryption, attributes);

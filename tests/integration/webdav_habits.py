@@ -285,6 +285,14 @@ def named_keys(world, disk, dav):
             dav.transfer(204 if leaves == "stays" else 201, "MOVE", "save.tmp", name)
         check_equal(disk.read(name), b"new payroll", "the saved file")
     check_equal([key_of(disk.name, name) for name in keyed], ["pay"] * 6, "the keys after a folder's copy and saves by rename")
+    edits = {"the disk API": lambda: disk.put("a", b"1"), "S3": lambda: disk.s3.put(disk.name, "a", b"2"),
+             "parts": lambda: disk.s3.multipart(disk.name, "a", [b"3"]), "a copy": lambda: disk.s3.copy(disk.name, "a", disk.name, "plain")}
+    for (way, edit), data in zip(edits.items(), (b"1", b"2", b"3", b"x")):
+        edit()
+        check_equal((disk.read("a"), key_of(disk.name, "a")), (data, "pay"), f"the key after an edit through {way}")
+    keyed.append("a")
+    disk.s3.put(disk.name, "copy", b"x", {"x-amz-server-side-encryption": "AES256"})
+    check_equal(key_of(disk.name, "copy"), "", "the key after a write that asks for the tenant's")
 
     rule = "<ApplyServerSideEncryptionByDefault><SSEAlgorithm>aws:kms</SSEAlgorithm><KMSMasterKeyID>pay</KMSMasterKeyID>"
     document = f"<ServerSideEncryptionConfiguration><Rule>{rule}</ApplyServerSideEncryptionByDefault></Rule>"

@@ -54,6 +54,14 @@ Outcome<Encryption> with_customer_key(const Backend& backend, std::string_view o
   return out;
 }
 
+task<Outcome<Encryption>> encryption_of_edit(const Backend& backend, const Call& call, const std::string& key,
+                                             const EncryptionChoice& choice) {
+  CO_TRY(const auto replaced, co_await current_version(backend, call, key));
+  Encryption kept = replaced ? describe_encryption(backend, call.bucket.record.owner(), *replaced) : Encryption();
+  if (!kept.stored.key().empty()) co_return kept;
+  co_return co_await choose_encryption(backend, call, choice);
+}
+
 }  // namespace
 
 task<Outcome<Encryption>> choose_encryption(const Backend& backend, const Call& call, const EncryptionChoice& choice) {
@@ -97,6 +105,15 @@ task<Outcome<Encryption>> choose_encryption(const Backend& backend, const Call& 
   }
   CO_CHECK(set_key_context(choice.context, stored));
   co_return described(backend, bucket.owner(), std::move(stored));
+}
+
+task<Outcome<Encryption>> choose_encryption(const Backend& backend, const Call& call, const std::string& key,
+                                            const WriteOptions& options) {
+  const EncryptionChoice& choice = options.encryption;
+  const bool asks = choice.method != EncryptionChoice::Method::bucket_default || choice.customer || !choice.context.empty();
+  const bool is_new = options.conditions && options.conditions->if_none_match_any();
+  const bool is_edit = is_disk(call.bucket.record) && !is_new && !options.replica && !options.keeps_time;
+  return is_edit && !asks ? encryption_of_edit(backend, call, key, choice) : choose_encryption(backend, call, choice);
 }
 
 Outcome<Encryption> encryption_of_part(const Backend& backend, const Call& call, const metadata::Upload& upload,

@@ -7,6 +7,9 @@ namespace gabion::gateway::objects {
 
 // For a new object in Call::bucket: as the caller asks, or else as the bucket says.
 task<Outcome<Encryption>> choose_encryption(const Backend& backend, const Call& call, const EncryptionChoice& choice);
+// The same, but a file of a disk keeps its named key unless the caller asks for another: browsers and sync clients name none.
+task<Outcome<Encryption>> choose_encryption(const Backend& backend, const Call& call, const std::string& key,
+                                            const WriteOptions& options);
 // For a part: as chosen when the upload was created, with the same key of the client's.
 Outcome<Encryption> encryption_of_part(const Backend& backend, const Call& call, const metadata::Upload& upload,
                                        const PartOptions& part);
