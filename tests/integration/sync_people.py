@@ -121,19 +121,66 @@ def add_only(scene):
     check_same_tree(files(camera.tree()), wanted, "the folder after a change of the direction")
 
 
+def add_repository(computer, name, count, options=""):
+    """Its branch "full" has the files in src, and "bare" has none."""
+    computer.write({f"{name}/src/deep/{i}": b"%d" % i for i in range(count)})
+    shell(computer, f"""cd {name}; git init -q -b bare --template= {options}
+        git config user.name a; git config user.email a@example.com
+        git commit -q --allow-empty -m 1; git switch -q -c full; git add src; git commit -q -m 2""")
+
+
 def git_asks_nothing(scene):
     laptop, desktop = added(scene), added(scene, name="desktop")
-    laptop.write({f"repo/src/{i}": b"%d" % i for i in range(110)})
-    start = """git init -q -b bare --template=; git config user.name a; git config user.email a@example.com
-        git commit -q --allow-empty -m 1; git switch -q -c full; git add .; git commit -q -m 2"""
-    for script in start, "git switch -q bare", "git gc -q", "git switch -q full":
-        shell(laptop, "cd repo; " + script)
+    add_repository(laptop, "large", 110)
+    add_repository(laptop, "small", 60, "--object-format=sha256")
+    for command in ("small update-index --index-version 4", "large switch -q bare", "large gc -q", "small switch -q bare",
+                    "small switch -q full", "small switch -q bare"):
+        shell(laptop, "git -C " + command)
         laptop.sync()
         desktop.sync()
     check_same_tree(desktop.tree(), laptop.tree(), "the other computer")
-    for computer, script in (laptop, "rm -r repo/src"), (laptop, "git -C repo switch -q -c later"), (desktop, "rm -rf repo"):
-        shell(computer, script)
-        computer.sync(code=5)
+
+
+def git_hides_no_accident(scene):
+    laptop = added(scene)
+    add_repository(laptop, "repo", 110)
+    laptop.write({f"repo/data/{i}": b"" for i in range(110)})
+    laptop.sync()
+    desktop = added(scene, name="desktop")
+    for script in "rm -rf ../repo", "git switch -q -c new; rm -r src", "git reset -q --hard; rm -r data":
+        shell(laptop, "cd repo; " + script)
+        laptop.sync(code=5)
+        laptop.run("reject-deletes")
+        laptop.sync()
+    shell(laptop, "git -C repo switch -q bare")
+    laptop.sync()
+    scene.disk.delete("repo/data")
+    desktop.sync(code=5)
+
+
+def name_of_filed_file(scene):
+    for flow, script in ("--two-way", "rm scan; printf new > scan"), ("--upload-only", "printf new > scan"):
+        laptop = added(scene, flow, "--create", path="/" + flow, name=flow)
+        laptop.write({"scan": b"contract"})
+        laptop.sync()
+        scene.disk.move(f"{flow}/scan", f"{flow}/filed/contract")
+        shell(laptop, script)
+        laptop.sync()
+        check_equal(files(scene.disk.contents(flow)), {f"{flow}/scan": b"new", f"{flow}/filed/contract": b"contract"}, flow)
+
+
+def file_replaces_folder(scene):
+    scene.disk.fill({"p/a/y": b"old", "q/a/y": b"old"} | {f"many/{i}": b"" for i in range(110)})
+    laptop, desktop = added(scene), added(scene, name="desktop")
+    for name, order in ("p", (laptop, desktop)), ("q", (desktop, laptop)):
+        shell(laptop, f"rm -r {name}; touch {name}")
+        desktop.write({f"{name}/a/y": b"edited"})
+        for computer in order * 2:
+            computer.sync()
+    shell(laptop, "rm -r many; touch many")
+    laptop.sync(code=5)
+    names = sorted(each["name"].split(" 2")[0] for each in scene.disk.children())
+    check_equal(names, ["many", "p", "p (conflict", "q", "q (conflict"], "the names")
 
 
 def moved_out_of_sight(scene):
@@ -172,7 +219,7 @@ def withheld_for_good(scene):
 
 
 CASES = [filed_and_deleted, hidden_files, equal_bytes, subfolder_emptied, reader_becomes_editor, add_only, git_asks_nothing,
-         moved_out_of_sight, withheld_for_good]
+         git_hides_no_accident, name_of_filed_file, file_replaces_folder, moved_out_of_sight, withheld_for_good]
 
 
 def body(directory):

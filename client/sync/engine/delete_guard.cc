@@ -16,19 +16,18 @@ constexpr WallMicros kGuardPeriod = 600ull * 1000 * 1000;
 constexpr std::uint64_t kGuardPercent = 5;
 constexpr std::size_t kExaminedMax = 1000;
 constexpr std::size_t kRevertsKept = 8;
-constexpr Duration kCheckoutMax = std::chrono::minutes(1);  // from its first deletions to its change of HEAD
 
 }  // namespace
 
-DeleteGuard::DeleteGuard(const Tree& tree, const Clock& clock, Queue queue, std::uint64_t deletes_max)
-    : store_(tree.store()),
+DeleteGuard::DeleteGuard(Store& store, const GitActivity& git, const Clock& clock, Queue queue, std::uint64_t deletes_max)
+    : store_(store),
       clock_(clock),
       queue_(queue),
       deletes_max_(deletes_max),
       name_(queue == Queue::gone_locally ? "remote_deletes" : "local_deletes"),
       saved_(store_.setting(name_)),
       saved_reverts_(store_.setting(name_ + " reverted")),
-      git_(tree, clock, queue == Queue::gone_locally ? Side::local : Side::remote) {
+      git_(git) {
   for (const std::string_view word : split(saved_reverts_, ' ')) {
     const std::uint64_t number = parse_u64(word).value_or(0);
     if (reverted_at_ != 0) reverted_.insert(static_cast<Key>(number));
@@ -49,7 +48,6 @@ void DeleteGuard::review() {
   if (!holds_ && since_ + kGuardPeriod < clock_.wall()) done_ = 0;
   if (!holds_ && reverted_at_ + kGuardPeriod < clock_.wall()) reverted_.clear();
   if (arrived_at_ + kGuardPeriod < clock_.wall()) arrivals_.clear();
-  if (!holds_) held_since_ = clock_.now();
   holds_ = waiting > approved_ && (is_mass(waiting) || looks_like_old_copy()) && !planted(Bug::sync_no_delete_guard);
   if (!holds_) mass_size_ = 0;
 }
@@ -59,7 +57,7 @@ bool DeleteGuard::is_mass(std::uint64_t waiting) {
   const std::uint64_t limit = std::max(deletes_max_, (store_.size() + done_) * kGuardPercent / 100);
   const std::uint64_t allowed = approved_ + limit - std::min(limit, done_);
   if (waiting <= allowed) return false;
-  if (waiting == mass_size_) return true;
+  if (std::exchange(git_version_, git_.version()) == git_.version() && waiting == mass_size_) return true;
   std::uint64_t counted = 0;
   for (auto page = store_.queued(queue_, 0, kExaminedMax); !page.empty() && counted <= allowed;
        page = store_.queued(queue_, page.back()->key, kExaminedMax)) {
@@ -67,17 +65,6 @@ bool DeleteGuard::is_mass(std::uint64_t waiting) {
   }
   mass_size_ = counted > allowed ? waiting : 0;
   return counted > allowed;
-}
-
-// A later checkout must not release an accident that is held.
-void DeleteGuard::note_change(const Item& item) {
-  if (holds_ && held_since_ + kCheckoutMax < clock_.now()) return;
-  const bool is_pack = item.remote && item.remote->place.name.ends_with(".pack");
-  if (git_.note(item) || is_pack) mass_size_ = 0;
-}
-
-void DeleteGuard::note_quiet() {
-  if (store_.queued(queue_, 0, 1).empty()) git_.end_checkouts();
 }
 
 // One file may be reverted on purpose. Not so with a second one, or while files disappear.

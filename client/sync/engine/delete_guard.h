@@ -14,17 +14,13 @@ namespace gabion::sync {
 class DeleteGuard {
  public:
   // `queue` has the items that are to be deleted.
-  DeleteGuard(const Tree& tree, const Clock& clock, Queue queue, std::uint64_t deletes_max);
+  DeleteGuard(Store& store, const GitActivity& git, const Clock& clock, Queue queue, std::uint64_t deletes_max);
 
   Queue queue() const { return queue_; }
   // Decides again, from the deletions of the last ten minutes and those that are waiting.
   void review();
   bool holds() const { return holds_; }
   void count_deletion(const Item& item);
-  // For each changed item that is planned.
-  void note_change(const Item& item);
-  // When the tree has all that was reported.
-  void note_quiet();
   void count_revert(Key key);
   // A file that is new on this computer.
   void note_arrival(const Local& local);
@@ -47,9 +43,9 @@ class DeleteGuard {
   std::uint64_t deletes_max_;
   std::string name_;
   std::string saved_, saved_reverts_;
-  GitActivity git_;
-  std::uint64_t mass_size_ = 0;  // of the queue when it was last found to be a mass deletion
-  TimePoint held_since_ = TimePoint::min();
+  const GitActivity& git_;
+  std::uint64_t mass_size_ = 0;    // of the queue when it was last found to be a mass deletion
+  std::uint64_t git_version_ = 0;  // at that time
 
   WallMicros since_ = 0;  // the first deletion of this period
   std::uint64_t done_ = 0;

@@ -30,12 +30,13 @@ struct Engine::Parts {
         flow(options.flow),
         tree(ports.store, ports.filter, options.top_id, ports.files.has_executable_bit()),
         scope(tree, ports.feed),
-        remote_guard(tree, ports.clock, Queue::gone_locally, options.deletes_max),
-        local_guard(tree, ports.clock, Queue::gone_remotely,
+        git(tree, ports.files, ports.clock),
+        remote_guard(ports.store, git, ports.clock, Queue::gone_locally, options.deletes_max),
+        local_guard(ports.store, git, ports.clock, Queue::gone_remotely,
                     flow == Flow::upload || flow == Flow::add ? UINT64_MAX : options.deletes_max),
         approvals(ports.store, ports.feed, local_guard, ports.clock),
         observer(tree, ports.feed, remote_guard, ports.clock),
-        scanner(tree, ports.files, ports.clock, options.page_size),
+        scanner(tree, git, ports.files, ports.clock, options.page_size),
         failures(ports.clock),
         executor(ports, tree, scanner, failures, local_guard, options.device),
         scheduler(tree, scanner, executor, failures, {remote_guard, local_guard}, ports.clock, options),
@@ -99,10 +100,12 @@ struct Engine::Parts {
     if (approvals.exchange()) scheduler.request_pass();
     const std::vector<Key> released = executor.release();
     finished.insert(finished.end(), released.begin(), released.end());
+    const std::uint64_t git_version = git.version();
     if (Result<> scanned = scanner.scan(); !scanned) {
       scanner.mark_everything();
       return std::move(scanned).error();
     }
+    if (git.version() != git_version) scheduler.request_pass();
     return !scanner.is_in_round();
   }
 
@@ -140,10 +143,6 @@ struct Engine::Parts {
     if (!is_observing) scheduler.plan_page(std::exchange(finished, {}));
     // A reader has nothing to approve.
     if (!is_observing && remote_guard.holds() && ports.feed.is_read_only()) tree.undo_deletions(Queue::gone_locally);
-    if (!is_observing && scanner.is_quiet()) {
-      remote_guard.note_quiet();
-      local_guard.note_quiet();
-    }
     if (only_downloaded != (flow == Flow::download || flow == Flow::add) && (!only_downloaded || phase() == Phase::idle)) {
       only_downloaded = !only_downloaded;
       ports.store.set("only_downloaded", only_downloaded ? "1" : "");
@@ -179,6 +178,7 @@ struct Engine::Parts {
   const Flow flow;
   Tree tree;
   Scope scope;
+  GitActivity git;
   DeleteGuard remote_guard;
   DeleteGuard local_guard;
   Approvals approvals;

@@ -132,7 +132,7 @@ Result<> Executor::change_folder(const LocalChange& change, Item& item) {
   Event event{ports_.clock.wall(), Event::What::downloaded, join_path(parent->path, target.name), {}};
   if (change.type == Op::Type::download) {
     TRY_OK(place_download(item, current, *parent));
-    if (target.name == kSharedIgnoreFile) scanner_.mark(target.parent);
+    if (target.name == kSharedIgnoreFile || event.path.ends_with(".git/index")) scanner_.mark(target.parent);
   } else if (change.type == Op::Type::make_folder) {
     TRY(const Stamp stamp, ports_.files.make_folder(*parent, target.name));
     item.local = Local{target, 0, Skip::none, {stamp.identity, 0, 0, {}}, {}};

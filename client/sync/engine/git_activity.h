@@ -1,8 +1,9 @@
 // GitActivity tells the deletions that git makes in its ordinary work from those of a person: git removes its own files when it
-// packs them, and files of the work tree when it checks out another commit. Nothing is stored.
+// packs them, and files of the work tree when they leave its index. What each index last had is kept in the Store.
 #pragma once
 
 #include <map>
+#include <vector>
 
 #include "client/sync/engine/tree.h"
 
@@ -10,23 +11,32 @@ namespace gabion::sync {
 
 class GitActivity {
  public:
-  GitActivity(const Tree& tree, const Clock& clock, Side deleting) : tree_(tree), clock_(clock), deleting_(deleting) {}
+  GitActivity(const Tree& tree, Files& files, const Clock& clock) : tree_(tree), files_(files), clock_(clock) {}
 
-  // Begins a checkout if the item is a repository's HEAD that the deleting side has changed. Returns whether it is a new one.
-  bool note(const Item& item);
-  // For when no deletion is left or expected.
-  void end_checkouts();
+  // For each folder that the scanner has listed.
+  void read(const Item& folder, const std::string& path, const std::vector<Entry>& entries);
+  // Grows whenever explains() may allow more.
+  std::uint64_t version() const { return version_; }
   bool explains(const Item& deleted) const;
+  // The ".git" of the nearest work tree around an item that one side has deleted; null if there is none.
+  ItemPtr repository_of(const Item& deleted) const;
 
  private:
-  // The ".git" in a folder, if the deleting side has it with its HEAD.
-  ItemPtr repository_in(Key folder) const;
-  bool has_packs(const Item& repository) const;
+  using Hashes = std::vector<std::uint64_t>;  // of paths in the work tree, sorted
+  struct Departures {
+    Hashes paths;
+    WallMicros at = 0;  // of the last ones
+  };
+
+  Result<Hashes> read_index(const Seen& file) const;
+  void update(const std::string& setting, const Hashes& tracked, Departures& departed);
+  bool is_packed(Side side, const Item& repository) const;
 
   const Tree& tree_;
+  Files& files_;
   const Clock& clock_;
-  const Side deleting_;
-  std::map<Key, TimePoint> checkouts_;  // by the key of ".git", with when they were last noted
+  std::map<Key, Departures> work_trees_;
+  std::uint64_t version_ = 0;
 };
 
 }  // namespace gabion::sync

@@ -218,6 +218,8 @@ class Planner : PlanChecks {
     const bool edited_here = local.digest != base.digest;
     if (local.digest == (edited_there ? remote.digest : base.digest)) return merge_attributes(item);
     if (!edited_here) return takes_from_server(*item) ? Op{Type::download, item} : left_on_server(item);
+    // This folder never follows the move, so its next files of that name would all replace the one that was filed.
+    if (flow_ == Flow::upload && is_displaced(Side::remote, *item)) return {Type::unsync, item};
     if (!edited_there && flow_ == Flow::download) return {Type::unsync, item};
     if (!edited_there || planted(Bug::sync_local_edit_wins)) return {Type::upload, item};
     if (planted(Bug::sync_remote_edit_wins)) return {Type::download, item};
@@ -295,6 +297,16 @@ class Planner : PlanChecks {
     return occupant ? free_local_name(item, occupant) : Op{Type::move_locally, item};
   }
 
+  // Whether the other side has moved something out of the folder that it has deleted.
+  bool has_leavers(Side side, const Item& folder) const {
+    bool found = false;
+    tree_.store().for_children(side, folder.key, [&](const ItemPtr& child) {
+      found = (child->local && child->remote) || (child->kind == Kind::folder && has_leavers(side, *child));
+      return !found;
+    });
+    return found;
+  }
+
   // `item` wants the name that `occupant` has on the server. If the occupant is to keep it, its own plan renames the item.
   Op free_remote_name(const ItemPtr& item, const ItemPtr& occupant) const {
     if (!is_on_server(*occupant)) return {Type::unsyncable, item, nullptr, "An ignored entry has its name on the server."};
@@ -306,8 +318,8 @@ class Planner : PlanChecks {
     const bool is_stuck = pushes_move(*occupant) && tree_.path(Side::local, *occupant) &&
                           !can_move(Side::remote, *occupant, occupant->local->place);
     // What a deleted folder still contains may be waiting to move into the item.
-    const bool is_replaced_folder = occupant->synced && !occupant->local && tree_.has_children(Side::remote, occupant->key) &&
-                                    gone_locally(occupant).type == Type::wait;
+    const bool is_replaced_folder =
+        occupant->synced && !occupant->local && has_leavers(Side::remote, *occupant) && gone_locally(occupant).type == Type::wait;
     return is_stuck || is_replaced_folder ? Op{Type::step_aside, occupant} : Op{Type::wait, item};
   }
 
@@ -321,7 +333,7 @@ class Planner : PlanChecks {
     if (const ItemPtr saved = saved_over(*occupant)) return {Type::keep_name, occupant, saved};
     const Op parking{Type::park, occupant, tree_.get(occupant->local->place.parent)};
     if (!is_on_server(*occupant)) {
-      const bool is_emptying = occupant->kind == Kind::folder && gone_remotely(occupant).type == Type::wait;
+      const bool is_emptying = has_leavers(Side::local, *occupant) && gone_remotely(occupant).type == Type::wait;
       return is_emptying ? parking : Op{Type::wait, item};
     }
     if (!remote_moved(*occupant)) return {Type::rename_conflict, occupant};

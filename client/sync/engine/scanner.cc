@@ -52,8 +52,9 @@ Result<std::vector<std::string>> read_ignore_files(Files& files, const std::stri
 
 }  // namespace
 
-Scanner::Scanner(Tree& tree, Files& files, const Clock& clock, std::size_t swept_per_round)
+Scanner::Scanner(Tree& tree, GitActivity& git, Files& files, const Clock& clock, std::size_t swept_per_round)
     : tree_(tree),
+      git_(git),
       files_(files),
       clock_(clock),
       swept_per_round_(swept_per_round),
@@ -245,6 +246,7 @@ std::size_t Scanner::read(Key key) {
   if (key != kRoot) read_rules(key, seen->path, *entries);
   classify(folder, seen->path, *entries);
   withhold(key, seen->path, *entries);
+  git_.read(*folder, seen->path, *entries);
   reconcile(key, *entries);
   return entries->size();
 }
@@ -328,6 +330,8 @@ void Scanner::reconcile(Key folder, const std::vector<Entry>& entries) {
     const ItemPtr before = tree_.get(key);
     if (!before) continue;
     Item item = *before;
+    // Without an inode number, nothing shows whether this is the download. Bytes like those of the merge base prove nothing then.
+    if (item.placing && item.synced && now->stamp.identity.inode == 0) item.synced->digest.clear();
     set_stamp(*item.local, now->stamp);
     tree_.save(std::move(item));
   }
@@ -513,6 +517,9 @@ bool Scanner::rebind(const Item& item, std::vector<Key>& missing) {
   }
   // Without a place in the merge base, it may have been the client that took the entry away.
   if (!item.synced || item.synced->place.parent == 0 || !is_new(successor) || planted(Bug::sync_no_rebind)) return false;
+  // Another file of its name must not replace one that has been filed elsewhere.
+  const bool is_filed = is_displaced(Side::remote, item) && item.remote->place.parent != item.synced->place.parent;
+  if (item.kind == Kind::file && is_filed && successor->local->place == item.synced->place) return false;
   if (item.kind == Kind::folder) {
     for (const Key child : tree_.children(Side::local, item.key)) {
       set_missing(child);

@@ -19,6 +19,7 @@
 #include <unordered_set>
 #include <vector>
 
+#include "client/sync/engine/git_activity.h"
 #include "client/sync/engine/tree.h"
 #include "client/sync/engine/withheld.h"
 #include "client/sync/files.h"
@@ -27,7 +28,7 @@ namespace gabion::sync {
 
 class Scanner {
  public:
-  Scanner(Tree& tree, Files& files, const Clock& clock, std::size_t swept_per_round);
+  Scanner(Tree& tree, GitActivity& git, Files& files, const Clock& clock, std::size_t swept_per_round);
 
   void mark(Key folder);
   void mark_everything();
@@ -36,6 +37,7 @@ class Scanner {
   // Also of what the server has refused.
   void release_below(Key key);
   Withheld& withheld() { return withheld_; }
+  const GitActivity& git() const { return git_; }
 
   // Continues the round, or begins one if it is due. Fails if the root has gone away.
   Result<> scan();
@@ -77,6 +79,7 @@ class Scanner {
   bool rebind(const Item& item, std::vector<Key>& missing);
 
   Tree& tree_;
+  GitActivity& git_;
   Files& files_;
   const Clock& clock_;
   const std::size_t swept_per_round_;  // entries

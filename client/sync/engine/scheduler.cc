@@ -106,8 +106,6 @@ void Scheduler::schedule(Key key, Findings& findings) {
     const ItemPtr item = tree_.get(key);
     if (!item || std::ranges::find(kPlannedQueues, item->queue) == kPlannedQueues.end()) return failures_.remove(key);
     if (item->kind == Kind::file && item->local && !item->synced && !item->remote) guards_.remote.note_arrival(*item->local);
-    guards_.remote.note_change(*item);
-    guards_.local.note_change(*item);
     if (executor_.is_busy(key) || !dispatch(*item, plan(tree_, item, clock_.wall(), flow_of(*item)), findings)) return;
   }
 }
@@ -153,7 +151,7 @@ bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) 
       return false;
     }
     if (op.type == Op::Type::hash && is_being_written(item, findings)) return false;
-    if (may_be_hidden(op, findings) || is_held(op) || !executor_.has_room_for(op)) return false;
+    if (may_be_hidden(op, findings) || awaits_git_index(op, findings) || is_held(op) || !executor_.has_room_for(op)) return false;
   }
   if (!settle_deletions_below(item, findings) || (takes_other && !settle_deletions_below(*op.other, findings))) return false;
   executor_.prepare(op);
@@ -167,6 +165,16 @@ bool Scheduler::settle_deletions_below(const Item& folder, Findings& findings) {
   if (!scanner_.may_have_deletions_below(folder.key)) return !spare_below(tree_, Side::remote, folder.key);
   retry_at(findings, clock_.now() + kScanPoll, true);
   return false;
+}
+
+// The server's index tells whether the deletion counts.
+bool Scheduler::awaits_git_index(const Op& op, Findings& findings) const {
+  const ItemPtr repository = op.type == Op::Type::delete_locally ? scanner_.git().repository_of(*op.item) : nullptr;
+  const ItemPtr index = repository ? tree_.at(Side::local, {repository->key, "index"}) : nullptr;
+  if (!index || !index->synced || !index->remote || failures_.find(*index)) return false;
+  if (!is_edited(Side::remote, *index) && !scanner_.may_have_deletions_below(repository->key)) return false;
+  retry_at(findings, clock_.now() + kScanPoll, true);
+  return true;
 }
 
 bool Scheduler::may_be_hidden(const Op& op, Findings& findings) const {

@@ -50,6 +50,7 @@ class Scheduler {
   // Returns whether the item should be planned again at once.
   bool dispatch(const Item& planned, const Op& op, Findings& findings);
   bool is_being_written(const Item& item, Findings& findings);
+  bool awaits_git_index(const Op& op, Findings& findings) const;
   bool may_be_hidden(const Op& op, Findings& findings) const;
   // Before an operation that may end the evidence of a folder's move. Returns whether the operation can go ahead.
   bool settle_deletions_below(const Item& folder, Findings& findings);

@@ -90,6 +90,7 @@ class Tree {
   bool is_within(Side side, Key key, Key ancestor) const;
   // Empty if the item is not below the root on that side.
   std::optional<std::string> path(Side side, const Item& item) const;
+  std::optional<std::string> path_from(Key top, Side side, const Item& item) const;
   // The path in the disk of an item outside the synced subfolder, or of that subfolder.
   std::optional<std::string> outer_path(const Item& item) const;
   // The path in the disk of an item that is synced.
@@ -122,8 +123,6 @@ class Tree {
   void undo_deletions(Queue queue);
 
  private:
-  std::optional<std::string> path_from(Key top, Side side, const Item& item) const;
-
   // `length` is that of the folder's path.
   void add_filter(std::vector<ScopedFilter>& filters, Key folder, std::size_t length) const;
 
