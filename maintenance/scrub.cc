@@ -29,6 +29,8 @@ Error scrub_interrupted() { return {Errc::cancelled, "the job was interrupted"};
 
 std::string scrub_position_key(NodeId node) { return fmt::format("{}{}", kScrubPositionRecords, to_string(node)); }
 
+std::string scrub_findings_key(NodeId node) { return fmt::format("health/scrub-findings/{}", to_string(node)); }
+
 DriveScrubPosition encode_check(const DriveId& drive, const DriveCheck& check) {
   DriveScrubPosition out;
   out.set_drive(std::string(drive.raw()));
@@ -147,11 +149,16 @@ task<Result<void>> Scrubber::carry_out(Context ctx, Assignment work) {
 
 task<Result<void>> Scrubber::load_position(Context ctx, Assignment work) {
   if (job_ == work.job) co_return Result<void>();
+  bad_in_step_ = bad_before_restart_ = 0;
   ScrubPosition position;
   if (work.indexed && options_.objects != nullptr) {
     const std::string key = scrub_position_key(options_.self);
     CO_TRY(const auto stored, co_await options_.objects->records().read<ScrubPosition>(ctx, key));
     if (!stored.empty() && stored.front().key == key && stored.front().value.job() == work.job) position = stored.front().value;
+    CO_TRY(const auto findings, co_await options_.objects->records().read<ScrubReport>(ctx, scrub_findings_key(options_.self)));
+    for (const auto& [name, revision, found] : findings) {
+      if (name == scrub_findings_key(options_.self) && found.job() == work.job) bad_before_restart_ = found.bad_shards();
+    }
   }
   checks_.clear();
   for (const DriveScrubPosition& drive : position.drives()) {
@@ -176,6 +183,12 @@ task<void> Scrubber::save_position(Context ctx, Assignment work) {
   auto saved = co_await repairer_.flush(ctx);
   if (saved)
     saved = co_await options_.objects->records().write(ctx, scrub_position_key(options_.self), position.SerializeAsString());
+  if (saved && bad_in_step_ != 0) {
+    ScrubReport found;
+    found.set_job(work.job);
+    found.set_bad_shards(std::max(bad_before_restart_, audit_.report().bad_shards() + bad_in_step_));
+    saved = co_await options_.objects->records().write(ctx, scrub_findings_key(options_.self), found.SerializeAsString());
+  }
   if (!saved) LOG(debug, "scrub", "cannot store the position", field("error", saved.error().message));
 }
 
@@ -239,7 +252,7 @@ task<Result<void>> Scrubber::read_drive(Context ctx, Assignment work, LocalDrive
 task<Result<void>> Scrubber::audit_blocks(Context ctx, Assignment work, AuditScope scope) {
   scope.may_continue = [this, work] { return keeps_share(work); };
   scope.indexed = work.indexed;
-  scope.verified = [this](std::uint64_t bytes) { work_.edit()->bytes_verified += bytes; };
+  scope.verified = [this, ctx, work](std::uint64_t bytes, bool is_bad) { return count_verified(ctx, work, bytes, is_bad); };
   if (work.indexed) {
     const IndexRewrite rewrite{core_.deps.metadata, core_.deps.clock, work.job, work.share, scope.may_continue};
     CO_TRY(scope.without_index, co_await rewrite_block_index(ctx, rewrite));
@@ -250,17 +263,28 @@ task<Result<void>> Scrubber::audit_blocks(Context ctx, Assignment work, AuditSco
   while (audit_.stage() == ScrubPosition::Audit::BLOCKS) {
     ScrubPosition::Audit next = audit_;
     const BlockRange range{next.next_block(), next.next_block() + std::min(width, UINT64_MAX - next.next_block())};
-    CO_TRY(const std::uint64_t strays, co_await audit_shards(core_, ctx, scope, range, next));
+    const auto strays = co_await audit_shards(core_, ctx, scope, range, next);
+    bad_in_step_ = 0;
+    if (!strays) co_return strays.error();
+    next.mutable_report()->set_bad_shards(std::max(next.report().bad_shards(), bad_before_restart_));
     next.set_next_block(range.last + 1);
     if (range.last == UINT64_MAX) next.set_stage(ScrubPosition::Audit::TIERS);
     audit_ = std::move(next);
-    work_.edit()->strays += strays;
+    work_.edit()->strays += *strays;
     work_.edit()->bad_shards = audit_.report().bad_shards();
     co_await save_position(ctx, work);
   }
   repairer_.forget_unrepairable();
   repairer_.wake();
   co_return Result<void>();
+}
+
+task<void> Scrubber::count_verified(Context ctx, Assignment work, std::uint64_t bytes, bool is_bad) {
+  work_.edit()->bytes_verified += bytes;
+  if (is_bad && bad_in_step_++ == 0) save_at_ = core_.deps.clock.now();
+  if (bad_in_step_ == 0) co_return;
+  co_await save_position(ctx, work);
+  work_.edit()->bad_shards = audit_.report().bad_shards() + bad_in_step_;
 }
 
 // Blocks in a remote class are not in the index. Groups that are split off meanwhile have greater numbers.

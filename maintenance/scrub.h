@@ -76,6 +76,7 @@ class Scrubber {
   task<Result<AuditScope>> read_drives(Context ctx, Assignment work);
   task<Result<void>> read_drive(Context ctx, Assignment work, LocalDrive drive, std::uint64_t shards);
   task<Result<void>> audit_blocks(Context ctx, Assignment work, AuditScope scope);
+  task<void> count_verified(Context ctx, Assignment work, std::uint64_t bytes, bool is_bad);
   task<Result<void>> audit_tiers(Context ctx, Assignment work);
   task<Result<void>> audit_tiers_in(Context ctx, Assignment work, metadata::GroupId group);
   task<Result<void>> verify_objects(Context ctx, Assignment work);
@@ -89,6 +90,8 @@ class Scrubber {
   std::uint64_t job_ = 0;
   std::map<DriveId, chunkserver::DriveCheck> checks_;
   ScrubPosition::Audit audit_;
+  // Bad shards of a step that a restart interrupts may be repaired before it is repeated. They still count.
+  std::uint64_t bad_in_step_ = 0, bad_before_restart_ = 0;
   TimePoint began_, save_at_;
   mutable std::mutex mutex_;
   std::vector<LocalDrive> drives_;  // guarded by mutex_

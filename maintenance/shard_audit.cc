@@ -71,7 +71,7 @@ class ShardAudit {
           CO_CHECK(co_await check_wanted());
           co_await core_.work_limit.take(info.length);
           good = co_await drive.checks->verify(ctx_, info.key);
-          scope_.verified(info.length);
+          co_await scope_.verified(info.length, !good && good.error().code == Errc::corrupt);
         }
         if (!good && good.error().code == Errc::not_found) continue;
         if (!good && good.error().code != Errc::corrupt) co_return good.error();

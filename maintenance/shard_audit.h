@@ -30,7 +30,7 @@ struct AuditScope {
   bool indexed = false;      // false: the manifests of all groups are scanned
   std::set<metadata::GroupId> without_index;
   MayContinue may_continue;
-  std::function<void(std::uint64_t bytes)> verified;  // for each shard that was in doubt
+  std::function<task<void>(std::uint64_t bytes, bool is_bad)> verified;  // for each shard that was in doubt
 };
 
 inline constexpr std::size_t kEndangeredMax = 100'000;  // manifests whose objects are searched for

@@ -3,8 +3,8 @@
 import os
 
 from disk_api import DiskApi
-from health import wait_settled
-from operator_cli import admin, admin_json
+from health import codes, wait_settled
+from operator_cli import admin, admin_json, wait_status
 from outcome import check, check_equal, run_test, say, wait_until
 from server import Server
 
@@ -48,6 +48,24 @@ def after_a_crash(server):
     wait_until(lambda: server.metric_sum("gabion_repair_shards_total") == 2, 60, "the shard is repaired", 0.3)
 
 
+def repaired_by_the_start(directory):
+    """After a crash, a node drops the bad records of its last segment and rebuilds them, before the scrub can find them again."""
+    with Server(directory, drives=2) as server:
+        s3 = server.s3()
+        check(s3.create_bucket("data").ok and all(s3.put("data", str(i), bytes(SIZE)).ok for i in range(20)), "cannot store")
+        flip(max((server.drives[0] / "segments").iterdir()), 20_000)
+        admin(server, "repair", "set-rate", "256KiB")
+        admin(server, "scrub", "start")
+        wait_until(lambda: server.metric_sum("gabion_drive_corrupt_reads_total"), 120, "the scrub meets the bad shard", 0.1)
+        admin(server, "job", "pause", job(server)["name"], code=None)
+        wait_until(lambda: job(server)["failedBlocks"] == 1, 30, "the scrub shows the bad shard", 0.1)
+        server.kill()
+        server.start()
+        wait_status(server, lambda status: not {"DRIVE_INCOMPLETE", "REPAIR_WAITING"} & codes(status), "the shard is repaired")
+        admin(server, "job", "resume", job(server)["name"], code=None)
+        check_equal(finish(server, JOB_FAILED)["badShards"], 1, "what the scrub had found before the crash")
+
+
 def renames(server):
     s3 = server.s3()
     admin(server, "repair", "set-rate", "1MiB")
@@ -66,7 +84,8 @@ def renames(server):
 
 
 def main(directory):
-    with Server(directory, drives=3, arguments=["--standard", "2+1"]) as server:
+    repaired_by_the_start(directory / "small")
+    with Server(directory / "server", drives=3, arguments=["--standard", "2+1"]) as server:
         s3 = server.s3()
         check(s3.create_bucket("early").ok, "cannot create the bucket")
         DiskApi(s3).create("team")
