@@ -64,10 +64,12 @@ def client_ends_during_a_save(scene):
         file.write(b"ha")
         laptop.write({"closed": b"new"})
         laptop.kill()
-    laptop.mount().sync(code=1)
+    with open(laptop.mount().folder / "open", "ab") as file:
+        file.write(b"+")
+    laptop.sync(code=1)
     check_equal(scene.disk.contents(), {"open": b"old", "closed": b"new"}, "the disk")
     laptop.run("remove", laptop.folder)
-    check_equal(laptop.tree(), {"open (incomplete)": b"ha"}, "what a removal leaves")
+    check_equal(laptop.tree(), {"open (incomplete)": b"ha+"}, "what a removal leaves")
 
 
 def damage_is_found(scene):

@@ -25,7 +25,7 @@ constexpr std::chrono::seconds kUpkeepInterval(1);
 
 constexpr std::pair<std::string_view, std::string_view> kNotices[] = {
     {kRecoveredFolder, "These files are damaged or have no record, and may not be on the server. Move them out, or delete them."},
-    {kLostFolder, "The content of these files is neither here nor on the server. Delete the folder when you have seen them."}};
+    {kLostFolder, "These files are neither here nor in this disk, but may be in another. Note them, and delete the folder."}};
 
 std::string describe_row(const Row& row) {
   if (row.is_folder()) return row.is_pinned ? "It is pinned." : "";

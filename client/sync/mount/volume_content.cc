@@ -63,6 +63,8 @@ Result<> Volume::acquire(Row row, Use use) {
     open_.emplace(inode, std::move(file));
   }
   OpenFile& file = open_.at(inode);
+  // Another program does not know what is missing, so appending does not make the file whole.
+  if (use == Use::write && file.writers == 0 && row.backing == Backing::incomplete) file.failed_at = 0;
   ++file.handles;
   file.writers += use == Use::write ? 1 : 0;
   return {};
