@@ -260,6 +260,8 @@ void RemoteObserver::confirm_sent(Item& item, const Remote& remote) {
   std::vector<Sent> requests = std::exchange(item.sent, {});
   // The same bytes may have been sent with different attributes.
   std::ranges::partition(requests, [&](const Sent& sent) { return sent.attributes == remote.attributes; });
+  // A listing can show a new node only after somebody has moved it.
+  const bool is_moved = std::ranges::count(requests, remote.place, &Sent::place) == 0;
   for (const Sent& sent : requests) {
     const Synced base{remote.place, remote.content, sent.digest, sent.attributes, sent.attributes};
     // A change of the attributes alone leaves the content's id.
@@ -267,8 +269,9 @@ void RemoteObserver::confirm_sent(Item& item, const Remote& remote) {
                             (item.remote->attributes != remote.attributes && sent.attributes == remote.attributes);
     const bool has_content = remote.digest == sent.digest && is_written;
     Event event{clock_.wall(), Event::What::uploaded, {}, {}};
-    if (sent.change == Sent::Change::create && !item.synced && has_content && remote.place == sent.place) {
+    if (sent.change == Sent::Change::create && !item.synced && has_content && (remote.place == sent.place || is_moved)) {
       item.synced = base;
+      item.synced->place = sent.place;
     } else if (sent.change == Sent::Change::update && item.synced && has_content) {
       Place place = std::move(item.synced->place);
       item.synced = base;

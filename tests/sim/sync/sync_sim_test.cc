@@ -37,6 +37,8 @@ TEST_CASE("a download that was placed before a crash is recognized when an earli
   CHECK(simulate(956'610) == "");
 }
 
+TEST_CASE("an upload that is moved before a share is listed again is not repeated") { CHECK(simulate(114'058) == ""); }
+
 TEST_CASE("the simulation notices every safety rule that is switched off") {
   constexpr std::uint64_t kSeedsMax = 50'000;
   for (auto bug = static_cast<int>(Bug::sync_upload_unconditionally); bug <= static_cast<int>(Bug::sync_no_swap); ++bug) {

@@ -55,7 +55,7 @@ class Expectations {
     for (const auto& [path, leaf] : view) {
       if (!is_at_or_below(path, top)) continue;
       deleted_.insert(path);
-      if (leaf.kind == Kind::file) versions_[leaf.token].deleted_at.insert(path);
+      if (leaf.kind == Kind::file) versions_[leaf.token].deleted_at.insert(path.substr(0, path.find(" (conflict")));
     }
   }
 
