@@ -38,6 +38,11 @@ task<void> LossWatch::cycle() {
   ctx.priority = Priority::background;
   Clock& clock = core_.deps.clock;
   Result<void> done;
+  // Health and the checks before a stop must learn of bad shards even while repair is paused or busy.
+  if (!core_.repairs.empty()) {
+    done = co_await repairer_.flush(ctx);
+    repairer_.wake();
+  }
   if (const TimePoint began = clock.now(); began >= next_search_) {
     done = co_await list_unrepairable(ctx);
     next_search_ = clock.now() + (clock.now() - began) * kLossRestFactor;

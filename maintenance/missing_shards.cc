@@ -1,5 +1,7 @@
 #include "maintenance/missing_shards.h"
 
+#include <map>
+
 #include "gateway/data/group_walk.h"
 #include "gateway/data/shard_presence.h"
 #include "maintenance/block_walk.h"
@@ -118,7 +120,28 @@ class MissingShardSearch {
   std::uint64_t found_ = 0;
 };
 
-task<bool> is_lost_with(Core& core, Context ctx, BlockRef block, const std::set<DriveId>& drives) {
+// A bit for each shard that waits for repair. A drive may list such a shard although it is bad.
+using SuspectShards = std::map<BlockId, std::uint64_t>;
+
+task<Result<SuspectShards>> read_suspect_shards(Core& core, Context ctx) {
+  SuspectShards suspects;
+  for (GroupWalk groups(core.deps.metadata);;) {
+    CO_TRY(const auto group, co_await groups.next(ctx));
+    if (!group) co_return suspects;
+    for (std::string after;;) {
+      if (core.deps.clock.now() >= ctx.deadline) co_return Error(Errc::deadline, "too many repairs are pending");
+      CO_TRY(const auto page, co_await core.deps.metadata.repairs(ctx, *group, after, kIntentsInCommand));
+      if (page.empty()) break;
+      after = page.back().block();
+      for (const metadata::RepairIntent& intent : page) {
+        std::uint64_t& bits = suspects[BlockId::from_raw(intent.block()).value_or(BlockId{})];
+        for (const std::uint32_t shard : intent.shards()) bits |= shard < 64 ? std::uint64_t{1} << shard : 0;
+      }
+    }
+  }
+}
+
+task<bool> is_lost_with(Core& core, Context ctx, BlockRef block, const std::set<DriveId>& drives, std::uint64_t suspect) {
   const auto view = core.deps.placement.view();
   const BlockLayout layout(block);
   bool is_concerned = false;
@@ -128,17 +151,19 @@ task<bool> is_lost_with(Core& core, Context ctx, BlockRef block, const std::set<
     is_concerned = is_concerned || (home && drives.contains(view->drives[*home].id));
   }
   for (unsigned shard = 0; is_concerned && shard < layout.shards() && present < layout.needed(); ++shard) {
+    if ((suspect >> shard & 1) != 0) continue;
     present += co_await find_shard(*view, ctx, block, shard, ShardCheck::listed) == Presence::present ? 1 : 0;
   }
   if (!is_concerned || present >= layout.needed()) co_return false;
-  co_return (co_await find_holders(*view, ctx, block, 0)).size() < layout.needed();
+  co_return (co_await find_holders(*view, ctx, block, suspect)).size() < layout.needed();
 }
 
 task<Result<void>> count_page(Core& core, Context ctx, const BlockWalk::Page& page, const std::set<DriveId>& drives,
-                              std::set<metadata::ManifestId>& lost, LossCount& count) {
+                              const SuspectShards& suspects, std::set<metadata::ManifestId>& lost, LossCount& count) {
   for (const BlockWalk::Found& each : page.found) {
     if (lost.contains(each.block.manifest)) continue;
-    const bool is_lost = co_await is_lost_with(core, ctx, each.block, drives);
+    const auto suspect = suspects.find(each.block.id);
+    const bool is_lost = co_await is_lost_with(core, ctx, each.block, drives, suspect == suspects.end() ? 0 : suspect->second);
     if (core.deps.clock.now() >= ctx.deadline) break;
     if (!is_lost) continue;
     lost.insert(each.block.manifest);
@@ -174,8 +199,10 @@ task<Result<BlockHolders>> find_block_holders(Core& core, Context ctx, metadata:
 
 task<LossCount> count_losses(Core& core, Context ctx, std::set<DriveId> drives) {
   LossCount count;
+  const auto suspects = co_await read_suspect_shards(core, ctx);
+  if (!suspects) co_return count;
   std::set<metadata::ManifestId> lost;
-  const BlockVisitor visit = [&](const auto& page) { return count_page(core, ctx, page, drives, lost, count); };
+  const BlockVisitor visit = [&](const auto& page) { return count_page(core, ctx, page, drives, *suspects, lost, count); };
   count.complete = (co_await for_blocks_on(core, drives, visit)).has_value();
   co_return count;
 }

@@ -54,6 +54,17 @@ class ObjectAttempt {
     return conclude(State::damaged, may_pass ? DAMAGE_UNAVAILABLE : DAMAGE_CORRUPT, error.message);
   }
 
+  // A drive that the cluster marked out by itself may return with the shards that are lacking.
+  task<Result<void>> block_failure(BlockRef block, Error error) {
+    if (error.code == Errc::corrupt && block.tier == 0 && core_.deps.placement.view()->shards_lost(block.id) != 0) {
+      CO_TRY(const auto current, co_await core_.deps.metadata.cluster_state(ctx_));
+      if (!current.state.awaited_nodes().empty() || !current.state.awaited_drives().empty()) {
+        error = Error(Errc::unavailable, "it has shards on a drive that was marked out: " + error.message);
+      }
+    }
+    co_return data_failure(error);
+  }
+
   task<Result<void>> verify(const metadata::Object& object) {
     const metadata::Manifest& manifest = object.manifest;
     const Pins::Pin pin = core_.pins.pin(object.version.manifest());
@@ -125,7 +136,7 @@ class ObjectAttempt {
       if (block.tier == 0) turn.emplace(co_await core_.pace.turn());
       CO_TRY(auto lease, co_await core_.memory_for(block).acquire(ctx_, memory_for_segments(block, range)));
       const auto plain = co_await read_segments(core_, ctx_, open, block, range, std::move(lease), avoided_);
-      if (!plain) co_return data_failure(plain.error());
+      if (!plain) co_return co_await block_failure(block, plain.error());
       for (Bytes stored = plain->slice(begin % kSegmentBytes, stop - begin); !stored.empty();) {
         const auto decoded = decoder.decode(stored);
         if (!decoded) co_return data_failure(decoded.error());

@@ -274,6 +274,8 @@ task<Result<void>> Scrubber::audit_blocks(Context ctx, Assignment work, AuditSco
     work_.edit()->bad_shards = audit_.report().bad_shards();
     co_await save_position(ctx, work);
   }
+  // Plans that give up a drive go by the stored intents. After a failure, the repairer stores them later.
+  (void)co_await repairer_.flush(ctx);
   repairer_.forget_unrepairable();
   repairer_.wake();
   co_return Result<void>();

@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "common/time_judge.h"
 #include "metadata/cluster/absences.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/each_group.h"
@@ -380,11 +381,13 @@ bool Controller::follow_drives(ClusterState& state) {
 
 bool Controller::start_due(ClusterState& state, JobKind kind, Duration every, WallMicros last) {
   if (every == Duration(0)) return false;
-  const Facts facts = this->facts();
+  const WallMicros back = jumped_back(*options_.clock);
+  Facts facts = this->facts();
+  facts.now_us += back;
   const bool open = std::any_of(state.jobs().begin(), state.jobs().end(),
                                 [kind](const Job& job) { return job.kind() == kind && active(job); });
   const auto interval = static_cast<std::uint64_t>(every / std::chrono::microseconds(1));
-  const WallMicros now = kind == JOB_SCRUB ? facts.now_us : options_.clock->believed();  // an early scrub does no harm
+  const WallMicros now = kind == JOB_SCRUB ? facts.now_us : options_.clock->believed() + back;  // an early scrub does no harm
   // A start that was stamped by a wrong clock must not put off the next one.
   const bool is_due = now >= last + interval || last > facts.now_us + interval;
   if (open || facts.workers.empty() || !is_due) return false;

@@ -3,9 +3,9 @@
 from datetime import datetime, timedelta, timezone
 from email.utils import parsedate_to_datetime
 
-from operator_cli import admin, wait_code, wait_code_gone
+from operator_cli import admin, admin_json, wait_code, wait_code_gone
 from outcome import check, check_equal, run_test, say, wait_until
-from server import ROOT, Server
+from server import ROOT, Server, pause
 from shifted import DAY, SharedShift, ShiftedClient, content_md5
 
 RULE = (
@@ -45,6 +45,7 @@ def main(directory):
     say("60 days behind")
     clock.set(-60 * DAY)
     wait_code(server.restart(), "CLOCK_JUMPED")
+    pause(2)  # for the schedule of jobs
     check(s3().put("plain", "note", b"text").ok, "an ordinary upload is rejected")
     check_equal((put_locked(), s3().copy("vault", "copy", "plain", "note").status), (503, 503), "a locked upload and a copy")
     modified = parsedate_to_datetime(s3().head("plain", "note").headers["last-modified"])
@@ -52,6 +53,7 @@ def main(directory):
     clock.set(0)
     wait_code_gone(server, "CLOCK_JUMPED")
     check_retained()
+    check_equal(admin_json(server, "job", "ls")["items"], [], "jobs that the wrong clock has started")
 
     for days in (7, -7):
         say(f"garbage collection, {days:+} days")

@@ -4,9 +4,10 @@ import os
 import shutil
 
 from health import codes, wait_settled
-from operator_cli import admin, wait_status
+from operator_cli import admin, admin_json, wait_code, wait_status
 from outcome import check, check_equal, run_test, say
 from s3 import Unknown
+from server import Server
 from trio import start_trio
 
 REFUSED = 5
@@ -21,7 +22,32 @@ def content_of(s3, name):
     return answer.body if answer.ok else None
 
 
+def bad_shards_beside_an_absent_drive(directory):
+    with Server(directory, drives=7, arguments=["--standard", "4+2"]) as server:
+        check(server.s3().create_bucket("team").ok and server.s3().put("team", "key", bytes(400_000)).ok, "cannot store")
+        server.stop()
+        holders = [drive for drive in server.drives if any(path.stat().st_size > 50_000 for path in drive.glob("segments/*"))]
+        for drive in holders[3:5]:
+            with max((drive / "segments").iterdir(), key=lambda path: path.stat().st_size).open("r+b") as segment:
+                os.pwrite(segment.fileno(), bytes(100), 20_000)
+        absent = holders[5]
+        absent.rename(directory / "away")
+        absent.mkdir()
+        admin(server.start(), "repair", "pause")
+        server.restart()
+        check_equal(content_of(server.s3(), "key"), None, "an object with three shards")
+        wait_code(server, "REPAIR_WAITING")
+        refusal = admin(server, "drive", "replace", f"n1/{absent.name}", "--with", str(absent), "--yes", code=REFUSED).stderr
+        check("would be lost" in refusal, refusal)
+        server.arguments += ["--out-after", "1"]
+        wait_code(server.restart(), "DRIVE_OUT")
+        admin(server.restart(), "repair", "resume")
+        wait_code(server, "OBJECTS_LOST")
+        check_equal([item["state"] for item in admin_json(server, "repair", "lost")["items"]], ["unavailable"], "the object")
+
+
 def main(directory):
+    bad_shards_beside_an_absent_drive(directory / "single")
     first, second, third = start_trio(directory, 3)
     admin(first, "disk", "create", "team")
     s3 = first.s3()

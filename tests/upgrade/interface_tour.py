@@ -316,7 +316,7 @@ def growth(tour):
         repair resume
         """)
     tour.admin("node ok-to-stop", "n1", code=5)
-    tour.admin("node maintenance", "n1", "--for", "0")
+    tour.admin("node maintenance", "n1 --for 0")
     job = tour.admin("job ls")["items"][0]["name"]
     tour.admin("job show", job)
     return second
