@@ -62,6 +62,7 @@ bool tables_fit(const ring::Widths& widths, unsigned bits) {
 // The widths that get a table in a ring whose rows have up to `widest` drives. Data may exist for each table of the old ring,
 // unless the census says otherwise. A wrong census loses nothing, as a rebalance moves the blocks of a table that is dropped.
 ring::Widths widths_for(const ClusterState& state, const ring::Ring& old, unsigned widest, const Facts& facts, Rebuild rebuild) {
+  if (widest == 0) return {};
   ring::Widths widths{widest};
   if (state.level() < kLevelRingWidths) return widths;
   const auto add = [&](unsigned width) {

@@ -257,7 +257,7 @@ TEST_CASE("an audit log that fails or has lost records is a warning, and so is a
   for (const auto& problem : serve::problems(view)) {
     if (problem.code.starts_with("AUDIT") || problem.code == "CLOCK_WRONG") found.push_back(problem.message);
   }
-  CHECK(found == std::vector<std::string>{"n2 cannot write its audit log", "n3 has lost 7 audit records since it started",
+  CHECK(found == std::vector<std::string>{"n2 cannot write its audit log", "n3 has lost 7 audit records",
                                           "the clock of n4 is 2h slow; the node uses cluster time instead"});
 }
 
@@ -276,7 +276,7 @@ TEST_CASE("a status that lacks a part, and rows of other keys, are reported for 
   for (const bool is_broken : {true, false}) {
     serve::ClusterView view = example_view();
     part.outcome = is_broken ? Error(Errc::unavailable, "no leader") : Result<void>();
-    view.nodes[1].foreign_rows = is_broken ? 3 : 0;  // a restart resets the counter
+    view.nodes[1].foreign_rows = is_broken ? 3 : 0;
     block_on(thread.get_executor(), parts.report(Context(), view));
     for (const char* const code : {"STATUS_INCOMPLETE", "METADATA_MISMATCH"}) {
       CHECK(std::ranges::count(serve::problems(view), code, &serve::Problem::code) == (is_broken ? 1 : 0));

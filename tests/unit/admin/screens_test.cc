@@ -160,11 +160,14 @@ TEST_CASE("drives, ring, capacity, raft") {
         "DRIVE     STATE  WEIGHT  PLACES  SHARE\n"
         "n1/disk1  up     100.0   1024    16.7%\n");
   rig.control.cluster.nodes.resize(1);
+  rig.control.cluster.data_shards = 1;
+  rig.control.cluster.parity_shards = 0;
+  rig.control.cluster.stored.rings = {ring::build({}, {{rig.control.cluster.drives[0].id, 100, {"n1"}}}, 1, 4).value()};
   CHECK(rig.admin(admin::capacity) == Exit::ok);
   CHECK(rig.out ==
-        "NODE   RAW        USED      USED%  FREE      FREE AT 4+2  SAVED  RECLAIMABLE  STORED\n"
-        "n1     100.0 GiB  10.0 GiB  10.0%  90.0 GiB  60.0 GiB     -      0 B          -\n"
-        "total  100.0 GiB  10.0 GiB  10.0%  90.0 GiB  60.0 GiB     0 B    0 B          3.0 GiB\n");
+        "NODE   RAW        USED      USED%  FREE      FREE AT 1+0  SAVED  RECLAIMABLE  STORED\n"
+        "n1     100.0 GiB  10.0 GiB  10.0%  90.0 GiB  90.0 GiB     -      0 B          -\n"
+        "total  100.0 GiB  10.0 GiB  10.0%  90.0 GiB  90.0 GiB     0 B    0 B          3.0 GiB\n");
   // A new leader knows of no figures before the node has reported to it.
   rig.control.cluster.drives[0].capacity = 0;
   CHECK(rig.admin(admin::drive_list) == Exit::ok);
@@ -175,7 +178,7 @@ TEST_CASE("drives, ring, capacity, raft") {
         "01000000000000000000000000000000  -\n");
   CHECK(rig.admin(admin::capacity) == Exit::ok);
   CHECK(rig.out ==
-        "NODE   RAW  USED  USED%  FREE  FREE AT 4+2  SAVED  RECLAIMABLE  STORED\n"
+        "NODE   RAW  USED  USED%  FREE  FREE AT 1+0  SAVED  RECLAIMABLE  STORED\n"
         "n1     -    -     -      -     -            -      -            -\n"
         "total  -    -     -      -     -            0 B    -            3.0 GiB\n");
   CHECK(rig.admin(admin::raft_status) == Exit::ok);

@@ -57,13 +57,16 @@ TEST_CASE("voters: a drain that costs one needs an override, unless a node that 
   drain.allow_fewer_voters = true;
   const auto allowed = rig.plan(drain);
   REQUIRE(allowed.has_value());
-  REQUIRE(allowed->warnings.size() == 1);
+  REQUIRE(allowed->warnings.size() == 2);
   CHECK(allowed->warnings[0].starts_with("the metadata would go from 3 voters to 2"));
+  const std::string spread =
+      "afterwards, data with the code 4+2 survives 1 node or 2 drives; now it survives 2 nodes or 2 drives";
+  CHECK(allowed->warnings[1] == spread);
   drain.allow_fewer_voters = false;
   CHECK(rig.apply(drain, allowed->id).error().code == Errc::denied);
 
   give_metadata_role(rig, 3);
-  CHECK(rig.plan(drain).value().warnings.empty());
+  CHECK(rig.plan(drain).value().warnings == std::vector{spread});
   rig.reports[3].up = false;
   CHECK(rig.plan(drain).error().code == Errc::denied);
 }
@@ -74,7 +77,7 @@ TEST_CASE("voters: giving up a lost one is not refused, and the plan says what r
   rig.reports[2].up = false;
   const auto plan = rig.plan(of_node(ChangeKind::give_up_node, 3));
   REQUIRE(plan.has_value());
-  REQUIRE(plan->warnings.size() == 1);
+  REQUIRE(plan->warnings.size() == 2);
   CHECK(plan->warnings[0].starts_with("the metadata would go from 3 voters to 2"));
 }
 

@@ -13,6 +13,7 @@
 #include "metadata/cluster/weights.h"
 #include "metadata/level.h"
 #include "ring/room.h"
+#include "tests/support/fakes/fake_shard_store.h"
 #include "tests/unit/cluster/states.h"
 
 namespace gabion::metadata::cluster::test {
@@ -115,6 +116,8 @@ Codes weaker_than_fresh(const History& history) {
 std::uint64_t bytes_that_fit(const ring::Ring& ring, ring::Spread spread, std::vector<std::uint64_t> free) {
   using gateway::data::DriveState;
   const auto view = std::make_shared<gateway::data::Placement::View>(*gateway::data::Placement(ring).view());
+  gabion::test::FakeShardStore store;
+  for (auto& drive : view->drives) drive.store = &store;
   const int nodes = tolerance_on(ring, spread).nodes;
   gateway::data::BlockRef block;
   block.profile = {spread.needed, spread.shards - spread.needed};
