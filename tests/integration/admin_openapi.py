@@ -399,6 +399,10 @@ def grow(api, directory):
     joining = ["--cluster-listen", f"127.0.0.1:{free_port()}", "--join", grant["join"], "--token", grant["token"]]
     second = Server(directory / "second", drives=1, arguments=[*joining, "--roles", "gateway"]).start()
     check(api("CheckStop", nodes=["n1"])["reasons"], "the only node with data may stop")
+    wait_until(lambda: api("CheckStop", nodes=["n2"])["ok"], 60, "the gateway may stop", 0.3)
+    check(api("SetMaintenance", node="n2", seconds=600)["until"], "the window has no end")
+    api("ListNodes")
+    api("SetMaintenance", node="n2", seconds=0)
     api("GetRaft")
     api("TransferLeader", to="n1", group=0)
     api("RotateAuthority")
