@@ -3,6 +3,7 @@
 
 #include "common/disk/shortage.h"
 #include "common/log.h"
+#include "common/rocks/thread_pools.h"
 #include "metadata/cluster/layout.h"
 #include "server/cluster/drive_monitor.h"
 #include "server/storage.h"
@@ -12,6 +13,7 @@ namespace {
 
 constexpr Duration kMonitorInterval = std::chrono::milliseconds(500);
 constexpr Duration kAbsentDriveInterval = std::chrono::seconds(10);
+constexpr Duration kStalledCall = std::chrono::seconds(1);
 constexpr std::size_t kRemotePeersMax = 5;
 
 task<std::vector<Duration>> remote_latencies(gateway::data::Placement& placement, const LocalDrives& own, Clock& clock) {
@@ -49,6 +51,10 @@ task<void> Storage::monitor_drives() {
     const auto sick_count = [this] { return std::ranges::count(drives_.all(), false, &LocalDrive::is_well); };
     const auto sick_before = sick_count();
     monitor.run_round(remote);
+    const auto is_stalling = [](const auto& drive) {
+      return drive->files.is_slow() || drive->calls.overdue(kStalledCall) || drive->calls.hangs();
+    };
+    size_rocks_thread_pools(std::ranges::any_of(drives_.all(), is_stalling));
     if (sick_count() < sick_before) maintenance_->wake_repair();
     if (metadata_->member() != nullptr) metadata_->member()->avoid_sick_drives();
     for (const auto& drive : drives_.all()) {

@@ -174,8 +174,13 @@ task<void> LocalMetadata::suspend_drive(std::size_t drive) {
 task<void> LocalMetadata::resume_drive(std::size_t drive, std::uint64_t free) {
   if (options_.clock->now() < next_resume_[drive] || watched_[drive].sickness() != Sickness::none) co_return;
   co_await let_states_follow_log();
-  // Appends wait while the log is copied, so it is cut first.
-  Result<void> resumed = co_await node_->checkpoint();
+  // Appends wait while the log is copied, so it is cut first, unless a sick drive could hold that up for ever.
+  bool has_sick_member = false;
+  for (std::size_t i = 0; i < drives_.size(); ++i) {
+    has_sick_member = has_sick_member || (log_->healthy(i) && watched_[i].sickness() != Sickness::none);
+  }
+  Result<void> resumed;
+  if (!has_sick_member) resumed = co_await node_->checkpoint();
   if (!resumed && resumed.error().code == Errc::exhausted) resumed = {};  // another drive is full, so this one is needed
   if (resumed && free < roomy_from() + log_->bytes()) {
     resumed = Error(Errc::exhausted, "the drive has no room for the log");

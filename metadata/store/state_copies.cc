@@ -29,7 +29,10 @@ task<StateHost::Checkpoint> StateHost::make_checkpoint() {
     checkpoint.primary = primary_;
     checkpoint.index = applied_;
     if (view_) store = view_->store;
+    // A copy that is to take over from a sick drive must not wait for it.
+    const bool is_urgent = std::ranges::any_of(copies_, [](const StateCopyStatus& copy) { return copy.healthy && copy.resumed; });
     for (std::size_t i = 0; i < copies_.size(); ++i) {
+      if (is_urgent && !copies_[i].resumed && is_watched(i) && watched(i).sickness() != Sickness::none) continue;
       if (copies_[i].healthy && i != primary_) checkpoint.drives.push_back(i);
     }
   }

@@ -169,6 +169,9 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
   out.founding = out.fresh && out.membership.certificate().empty();
   if (out.fresh) TRY_OK(write_membership(disks_of(out.drives), out.membership));
   if (joined) forget_join_key(disks_of(out.drives));
+  if (out.membership.state().nodes_size() < 2 && metadata_disks_of(out.drives).empty()) {
+    return Error(Errc::invalid, "none of the metadata drives is present and writable: check that the disks are mounted");
+  }
   TRY(out.secrets, load_secrets(metadata_disks_of(out.drives), out.founding, rng, getenv, place));
   if (joined) TRY_OK(check_secrets(*joined, out.secrets));
   return out;

@@ -40,6 +40,9 @@ def body(directory):
         server, ledger = filled(directory / "server", drives=drives, count=1, sizes=SIZES[:1])
         server.stop()
 
+        with unmounted(drives[:3]):
+            refusal(server, "check that the disks are mounted")
+
         (drives[3] / "other").write_bytes(bytes(shutil.disk_usage(drives[3]).free - (20 << 20)))
         write_without(server, ledger, drives[:2], "beside-a-full-drive")
         (drives[3] / "other").unlink()

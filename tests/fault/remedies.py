@@ -62,8 +62,8 @@ def rebalance_stopped(directory):
 
 def all_drives_exchanged(directory):
     """The remedy for drives on one device."""
-    server, ledger = filled(directory / "server", drives=3, sizes=SIZES)
-    old, new = server.drives, [directory / f"new{number}" for number in range(3)]
+    server, ledger = filled(directory / "server", drives=4, sizes=SIZES)  # no new drive gets a further copy
+    old, new = server.drives, [directory / f"new{number}" for number in range(4)]
     for drive in new:
         drive.mkdir()
         admin(server, "drive", "add", "n1", str(drive), "--yes", "--wait")

@@ -83,6 +83,23 @@ def hung(directory, sickness):
     check("without a clean shutdown" not in server.log_tail(), "a drive that hung once prevents the clean shutdown")
 
 
+def two_hung(directory, sickness):
+    """The second drive that hangs has the open state, or a standby copy. Neither takes a third drive with it."""
+    for second in (2, 3):
+        root = directory.with_name(f"hung{second}")
+        drives = [root / ("sick" if number in (1, second) else "well") / f"drive{number}" for number in range(1, 7)]
+        server, ledger = store(root / "n1", sickness, drives=drives, arguments=["--drive-timeout", "8"])
+        with sickness.of(drives[0], "frozen"):
+            write(server, ledger, "one")
+            with sickness.of(root / "sick", "frozen"):
+                server.s3().delete(BUCKET, "absent")  # meets the second drive
+                server.wait_log("a drive has caught up with the metadata", 45)
+                write(server, ledger, "two")
+        wait_settled(server)
+        check_sweep(ledger, server.s3(), "after two drives hung")
+        server.kill()
+
+
 def unreadable(directory, sickness):
     server, ledger = store(directory, sickness)
     for path, restart in ((server.drives[0], False), (server.drives[0], True), (server.drives[0] / "index", True)):
@@ -176,7 +193,8 @@ def slow_leader(directory, sickness):
 
 
 def body(directory):
-    cases = {case.__name__: case for case in (slow, needed, hung, unreadable, replaced, second_copy, grown, only_drive, slow_leader)}
+    known = (slow, needed, hung, two_hung, unreadable, replaced, second_copy, grown, only_drive, slow_leader)
+    cases = {case.__name__: case for case in known}
     sickness = Sickness(directory / "sickness")
     for name in sys.argv[1:] or cases:
         say(name)

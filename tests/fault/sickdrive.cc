@@ -19,7 +19,7 @@
 
 namespace {
 
-enum class Mode : int { well, slow, paused, read_only, full, unreadable };
+enum class Mode : int { well, slow, paused, read_only, full, unreadable, frozen };
 enum class Call { read, grow, change, sync };
 
 struct Control {
@@ -59,7 +59,8 @@ Mode mode_of(int descriptor, const char* path) {
 // Delays the call, or sets errno and returns true.
 bool fails(Call call, int descriptor, const char* path = "") {
   const Mode mode = mode_of(descriptor, path);
-  while (mode == Mode::paused && control->mode == mode) usleep(kPollMicros);
+  const bool waits = mode == Mode::paused || (mode == Mode::frozen && call != Call::read);
+  while (waits && control->mode == mode) usleep(kPollMicros);
   for (int i = 0; mode == Mode::slow && call == Call::sync && i < kSlowSyncPolls; ++i) usleep(kPollMicros);
   int error = 0;
   if (mode == Mode::read_only && (call == Call::grow || call == Call::change)) error = EROFS;

@@ -15,6 +15,7 @@ CODES = {
     "read-only": {"DRIVE_DOWN"},
     "full": {"DRIVE_FULL"},
     "unreadable": {"DRIVE_DOWN"},
+    "frozen": {"DRIVE_SLOW", "DRIVE_DOWN"},  # as paused, but it can be read
 }
 
 
