@@ -76,6 +76,8 @@ task<Result<void>> LocalMetadata::avoid_full_drives() {
     const std::string name = "metadata drive " + drive_name(i);
     result = watched_[i].sickness() == Sickness::read_only ? Error(Errc::exhausted, name + " is read-only") : drive_full(name);
   }
+  // Otherwise nothing has changed that would justify a second attempt.
+  if (result && std::ranges::none_of(log_->status(), &LogReplicaStatus::suspended)) result = drive_full("a metadata drive");
   gate_.leave();
   co_return result;
 }
