@@ -28,10 +28,10 @@ class SickLog {
     bool done = false;
     Gate gate;
     spawn(world_.executor(), gate, "the life of a log", live(done));
-    for (std::uint64_t steps = below(3000); steps != 0; steps -= log_ ? 1 : 0) step();
+    for (std::uint64_t steps = 1 + below(3000); steps != 0; steps -= log_ ? 1 : 0) step();
     std::vector<std::size_t> members;
     for (std::size_t i = 0; i < added_; ++i) {
-      if (log_ && log_->healthy(i)) members.push_back(i);
+      if (i != returning_ && log_->healthy(i)) members.push_back(i);
     }
     const std::vector<std::string> acknowledged = acknowledged_;
     is_over_ = true;
@@ -89,7 +89,9 @@ class SickLog {
       if (added_ < drives_.size() && below(20) == 0) {
         if (co_await log_->check_new(log_drive(added_))) log_->add(log_drive(added_++));
       }
-      if (co_await log_->resume(below(added_))) ++resumed;
+      returning_ = below(added_);
+      if (co_await log_->resume(returning_)) ++resumed;
+      returning_ = SIZE_MAX;
       co_await let_others_run();
     }
     done = true;
@@ -103,10 +105,7 @@ class SickLog {
     }
     options.segment_bytes = KiB;
     const auto log = world_.run(MirroredLog::open(std::move(options), world_.rng()));
-    // A drive that is just returning still says that others went on without it. That refusal loses nothing.
-    if (!log)
-      return log.error().message.starts_with("the available drives are stale") ? check_all(lost, acknowledged)
-                                                                               : log.error().message;
+    if (!log) return log.error().message;
     for (std::size_t next = 0; next < acknowledged.size();) {
       const auto entries = world_.run((*log)->read(next + 1));
       if (!entries || entries->empty()) return fmt::format("entry {} is lost", next + 1);
@@ -117,14 +116,11 @@ class SickLog {
     return {};
   }
 
-  std::string check_all(const std::vector<std::size_t>& lost, const std::vector<std::string>& acknowledged) {
-    return lost.empty() ? "all drives together are stale" : check_without({}, acknowledged);
-  }
-
   sim::SimWorld world_;
   std::array<Drive, 4> drives_;
   std::size_t added_ = 3, paused_ = SIZE_MAX;
-  std::optional<std::size_t> late_;  // and not suspended yet
+  std::optional<std::size_t> late_;   // and not suspended yet
+  std::size_t returning_ = SIZE_MAX;  // it counts as a copy only once resume() has returned
   bool is_over_ = false;
   std::unique_ptr<MirroredLog> log_;
   std::vector<std::string> acknowledged_;
