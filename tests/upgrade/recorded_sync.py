@@ -48,7 +48,9 @@ def check_unchanged(laptop, disk, front):
     front.reset()
     laptop.says("Home: Up to date", "run", "--once", code=1)  # the other folder is paused
     check(any(map(FEED.match, front.requests)), f"the client did not read the feed: {front.requests}")
-    check_equal(list(filter(TRANSFER.match, front.requests)), [], "the transfers for a folder that is in sync")
+    # Each synced subfolder asks the server once to keep it.
+    keeping = ["POST /_disk/v1/one-way/operations HTTP/1.1" for name in ONE_WAY if (laptop.home / name).exists()]
+    check_equal(list(filter(TRANSFER.match, front.requests)), keeping, "the transfers for a folder that is in sync")
     check_equal([line for line in front.requests if "/nodes" in line], [], "listings in place of the recorded cursor")
     check_equal(disk.changes(cursor)[0], [], "the changes on the disk")
     check_same_tree(read_tree(laptop.home / "Home"), before, "the folder that was in sync")

@@ -519,7 +519,9 @@ bool Scanner::rebind(const Item& item, std::vector<Key>& missing) {
   if (!item.synced || item.synced->place.parent == 0 || !is_new(successor) || planted(Bug::sync_no_rebind)) return false;
   // Another file of its name must not replace one that has been filed elsewhere.
   const bool is_filed = is_displaced(Side::remote, item) && item.remote->place.parent != item.synced->place.parent;
-  if (item.kind == Kind::file && is_filed && successor->local->place == item.synced->place) return false;
+  const Stamp &was = item.local->stamp, &is = successor->local->stamp;
+  const bool is_copy = was.size == is.size && was.attributes.mtime_ns == is.attributes.mtime_ns;
+  if (item.kind == Kind::file && is_filed && !is_copy && successor->local->place == item.synced->place) return false;
   if (item.kind == Kind::folder) {
     for (const Key child : tree_.children(Side::local, item.key)) {
       set_missing(child);
