@@ -69,10 +69,27 @@ task<Result<void>> Worker::find_missing_files(repository::Repository repository)
   std::vector<metadata::BucketId> ids;
   ids.reserve(buckets_.size());
   for (const auto& [id, bucket] : buckets_) ids.push_back(id);
+  // seems_whole() adds up the packs' sizes, so the new pack of a running pass can make up for one that was cut short. For
+  // `backup now`, a look that meets a pass is repeated, and the catalogue is verified if the bucket stays busy.
+  constexpr Duration kPassPatience = std::chrono::seconds(5), kPoll = std::chrono::milliseconds(50);
+  const bool is_asked_for = definition_.flushes_wanted() > mark_.flushes;
+  const TimePoint give_up = work_.clock.now() + kPassPatience;
+  const auto idle_cursor = [this](metadata::BucketId id) -> std::optional<std::string> {
+    const auto bucket = buckets_.find(id);
+    if (bucket == buckets_.end()) return "";
+    return bucket->second.busy ? std::nullopt : std::optional(bucket->second.cursor.SerializeAsString());
+  };
+  const auto may_wait = [&] { return is_asked_for && !stopping() && work_.clock.now() < give_up; };
   const auto look = [&](std::size_t i) -> task<Result<void>> {
-    CO_TRY(const bool whole, co_await repository::seems_whole(repository, repository::bucket_id(cluster_, ids[i])));
+    bool whole = false, met_a_pass = false;
+    do {
+      while (!idle_cursor(ids[i]) && may_wait()) co_await work_.clock.sleep(kPoll);
+      const auto before = idle_cursor(ids[i]);
+      CO_TRY(whole, co_await repository::seems_whole(repository, repository::bucket_id(cluster_, ids[i])));
+      met_a_pass = is_asked_for && (!before || before != idle_cursor(ids[i]));
+    } while (whole && met_a_pass && may_wait());
     const auto bucket = buckets_.find(ids[i]);
-    if (bucket != buckets_.end() && (!whole || !bucket->second.damage.empty())) bucket->second.suspect = true;
+    if (bucket != buckets_.end() && (!whole || met_a_pass || !bucket->second.damage.empty())) bucket->second.suspect = true;
     co_return Result<void>();
   };
   co_return co_await for_each_index(ids.size(), kBucketsListedAtOnce, look);
