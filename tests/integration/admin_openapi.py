@@ -394,6 +394,7 @@ def edges(api, server):
 def grow(api, directory):
     for operation in ("GetClock", "AcceptClock", "StartCompaction", "GetCompaction"):
         api(operation)
+    check(not api("AcknowledgeProblem", code="AUDIT_LOST")["ended"], "an alarm has ended that was never raised")
     api("InitCluster", listen=f"127.0.0.1:{free_port()}")
     grant = api("CreateJoinToken", validSeconds=600)
     joining = ["--cluster-listen", f"127.0.0.1:{free_port()}", "--join", grant["join"], "--token", grant["token"]]

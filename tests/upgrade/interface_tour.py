@@ -304,6 +304,7 @@ def growth(tour):
         range auto: on
         node drain: n2 --dry-run
         drive drain: n2/drive1 --dry-run
+        drive weight: n2/drive1 1GiB --dry-run
         class set: STANDARD_IA 2+1 --yes
         class default: {ACME} STANDARD_IA
         range split: --bucket acme:photos --key 2 --dry-run

@@ -148,7 +148,7 @@ void check_room(const History& history, Rng& rng) {
   std::vector<std::uint64_t> free;
   // Other programs have taken most of one drive in five.
   for (const ring::Drive& drive : ring.drives())
-    free.push_back(static_cast<std::uint64_t>(drive.weight) * (rng.below(5) == 0 ? 1 : 4));
+    free.push_back(static_cast<std::uint64_t>(drive.weight) * (rng.below(5) == 0 ? 2 : 8));
   const auto [data, width] = *std::next(history.codes.begin(), static_cast<std::ptrdiff_t>(rng.below(history.codes.size())));
   const std::uint64_t promised = ring::room(ring, {data, width}, free).bytes, fits = bytes_that_fit(ring, {data, width}, free);
   CAPTURE(data, width, free, fits);

@@ -106,7 +106,8 @@ struct IndexWorld : CopyWorld {
     return std::ranges::count_if(names, [&](const std::string& key) {
       const BlockId block = block_of(key);
       for (unsigned shard = 0; shard < kProfile.total(); ++shard) {
-        auto* const home = static_cast<FakeShardStore*>(view->drives[view->ring->row(view->ring->partition_of(block))[shard]].store);
+        auto* const home =
+            static_cast<FakeShardStore*>(view->drives[view->ring->row(view->ring->partition_of(block))[shard]].store);
         if (!home->has({block, static_cast<std::uint8_t>(shard)})) return true;
       }
       return false;

@@ -8,7 +8,7 @@ import { commandLine, ServerText } from "./action";
 import { post } from "./api";
 import { t } from "./texts";
 
-export type Change = Admin.Change;
+export type Change = Omit<Admin.Change, "kind"> & { kind: Exclude<Admin.Change["kind"], "weigh-drive"> };
 
 const needsPath = ({ kind }: Change) => kind === "add-drive" || kind === "replace-drive";
 const titleOf = ({ kind, node, drive, class: name }: Change) =>

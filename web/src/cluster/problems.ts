@@ -118,7 +118,10 @@ const REMEDIES = {
     "Check the node's log. Free disk space, or set audit.directory.",
     "请查看节点日志。释放磁盘空间，或设置 audit.directory。",
   ],
-  AUDIT_LOST: ["Make sure that the node can write its audit log, then acknowledge the loss.", "请确保该节点可以写入审计日志，然后确认该告警。"],
+  AUDIT_LOST: [
+    "Make sure that the node can write its audit log, then acknowledge the loss.",
+    "请确保该节点可以写入审计日志，然后确认该告警。",
+  ],
   EVENTS_FAILING: ["Remove the cause. Delivery then continues by itself.", "请排除原因，之后投递会自动继续。"],
   EVENTS_LOST: ["Have the consumer list the bucket, then acknowledge the loss.", "请让接收方重新列出存储桶，然后确认该告警。"],
   BACKUP_FAILING: ["Remove the cause. The backup then continues by itself.", "请排除原因，之后备份会自动继续。"],
