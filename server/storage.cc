@@ -92,6 +92,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   known_state_.set({membership_.state(), membership_.version()});
   witnesses_ = std::make_unique<MarkWitnesses>(*port_, clock_, marks_->of_metadata(), config_.accept_older_metadata);
   if (!fresh && membership_.metadata()) witnesses_->start(background_.executor(), other_nodes());
+  if (!fresh) TRY_OK(marks_->check_left_behind());
   if (!fresh) TRY_OK(membership_.state().nodes_size() < 2 ? marks_->check_drives() : check_against_peers());
   if (!fresh && membership_.metadata()) TRY_OK(choose_metadata_drives(getenv));
   drives_.adopt(std::move(unwritable));  // the checks above must not rely on them
@@ -184,6 +185,9 @@ Result<void> Storage::open_metadata(bool founding, bool fresh) {
   NodeMetadata::Options options{config_, *port_, drives_, background_.executor(), readers_.get_executor(),
                                 clock_,  rng_,   registry_};
   options.is_confirmed_by = [this](NodeId node) { return witnesses_->is_confirmed_by(node); };
+  options.left_behind = [this]() -> task<void> {
+    if (started_ && !stopping_) co_await run_on(background_.executor(), marks_->note_left_behind(gate_, clock_));
+  };
   metadata_ = std::make_unique<NodeMetadata>(options);
   const auto start = founding ? NodeMetadata::Start::found : fresh ? NodeMetadata::Start::join : NodeMetadata::Start::restart;
   const Result<void> opened = membership_.metadata() ? metadata_->open_member(self(), cluster_, start) : Result<void>();

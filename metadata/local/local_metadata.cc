@@ -66,6 +66,7 @@ task<Result<void>> LocalMetadata::start() {
     log.drives.emplace_back(drive.id, drive.disk, drive.executor, drive.watched.calls);
   log.required = options_.required_log_replicas;
   log.can_spare = [this](std::size_t drive) { return started_ && can_continue_without(drive); };
+  log.left_behind = options_.left_behind;
   log.allow_new = options_.allow_new;
   log.segment_bytes = options_.log_segment_bytes;
   CO_TRY(log_, co_await MirroredLog::open(std::move(log), *options_.rng));

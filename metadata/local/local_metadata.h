@@ -78,6 +78,7 @@ struct LocalMetadataOptions {
   std::function<RangeInfo(GroupId)> placement_of;
   std::function<bool(NodeId)> is_confirmed_by;  // as in RaftNodeOptions. Thread-safe
   std::size_t required_log_replicas = 1;  // fewer refuse every change
+  std::function<task<void>()> left_behind;  // as in LogOptions
   // Start with nothing when all drives are empty. Leave it off when other drives show that there was metadata before.
   bool allow_new = false;
   std::uint64_t checkpoint_log_bytes = 64 * MiB;

@@ -18,7 +18,10 @@ Error stopped() {
 }  // namespace
 
 MirroredLog::MirroredLog(const LogOptions& options)
-    : required_(options.required), segment_bytes_(options.segment_bytes), can_spare_(options.can_spare) {
+    : required_(options.required),
+      segment_bytes_(options.segment_bytes),
+      can_spare_(options.can_spare),
+      left_behind_(options.left_behind) {
   for (const LogDrive& drive : options.drives) replicas_.emplace_back(drive, segment_bytes_);
 }
 
@@ -197,6 +200,7 @@ task<Error> MirroredLog::take_back(Operation operation, std::vector<std::size_t>
 task<void> MirroredLog::exclude(std::vector<std::size_t> failed) {
   co_await write_members();
   if (healthy_count() == 0) co_return;  // nobody goes on, so nobody is left behind
+  if (left_behind_) co_await left_behind_();
   const Members others = members();
   for (const std::size_t i : failed) {
     Replica& replica = replicas_[i];

@@ -37,6 +37,8 @@ struct LogOptions {
   std::size_t segment_bytes = 8 * MiB;
   // Whether to suspend a replica whose drive rejects a write, instead of refusing the write. Empty: never.
   std::function<bool(std::size_t drive)> can_spare;
+  // Runs after replicas were left behind, before anything more is acknowledged. A sick drive cannot record that it is stale.
+  std::function<task<void>()> left_behind;
 };
 
 struct LogEntry {
@@ -163,6 +165,7 @@ class MirroredLog {
   const std::size_t required_;
   const std::size_t segment_bytes_;
   const std::function<bool(std::size_t)> can_spare_;
+  const std::function<task<void>()> left_behind_;
   std::deque<Replica> replicas_;
   mutable std::mutex status_mutex_;  // of `healthy`, `suspended` and `error`, which only the owner's executor changes
 

@@ -40,6 +40,7 @@ Result<bool> is_blank(Disk& disk, std::string_view besides = {}) {
     if (name == "lost+found" || name == kLockFile || name == std::string(chunkserver::kIdentityFile) + ".new") continue;
     if (name.starts_with(kJoinKeyFile) || (!besides.empty() && name.starts_with(besides))) continue;
     if (name == kRunMarkFile || name == std::string(kRunMarkFile) + ".new") continue;  // written after the drive was wiped
+    if (name.starts_with(kLeftBehindFile)) continue;  // likewise
     if (name != "segments") return false;
     TRY(const auto segments, disk.list(name));
     if (!segments.empty()) return false;

@@ -65,6 +65,7 @@ Result<void> NodeMetadata::open_member(NodeId self, const ClusterId& cluster, St
   if (options.drives.empty()) return Error(Errc::unavailable, "none of the metadata drives is present");
   options.self = self;
   options.cluster = cluster;
+  options.left_behind = options_.left_behind;
   options.founders.clear();
   if (start != Start::join) options.founders.push_back({self, metadata::raft::MemberRole::voter});
   options.transport = &transport_;

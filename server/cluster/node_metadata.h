@@ -32,6 +32,7 @@ class NodeMetadata {
     Rng& rng;
     MetricsRegistry& registry;
     std::function<bool(NodeId)> is_confirmed_by = nullptr;  // as in RaftNodeOptions
+    std::function<task<void>()> left_behind = nullptr;      // as in LogOptions
   };
   explicit NodeMetadata(Options options);
   ~NodeMetadata();

@@ -13,6 +13,7 @@ namespace {
 using gateway::data::RunMark;
 
 constexpr std::size_t kRunMarkBytesMax = MiB;
+constexpr Duration kLeftBehindPatience = std::chrono::seconds(2);  // for a further drive that hangs
 
 std::string run_key(NodeId node) { return fmt::format("{}{}/", gateway::data::kRunRecords, to_string(node)); }
 
@@ -22,9 +23,9 @@ std::uint32_t checksum_of(RunMark mark) {
 }
 
 // A drive without a readable mark counts as the oldest.
-RunMark read_run_mark(Disk& disk) {
+RunMark read_run_mark(Disk& disk, const char* file = kRunMarkFile) {
   RunMark mark;
-  const auto content = read_file(disk, kRunMarkFile, kRunMarkBytesMax);
+  const auto content = read_file(disk, file, kRunMarkBytesMax);
   return content && mark.ParseFromString(*content) && mark.crc32c() == checksum_of(mark) ? mark : RunMark();
 }
 
@@ -45,6 +46,13 @@ task<bool> write_run_mark(LocalDrive& drive, RunMark mark) {
   LOG(warn, "serve", "cannot mark a drive; it will be checked at the next start", field("drive", drive.open.path),
       field("error", written.error().message));
   co_return false;
+}
+
+task<void> write_left_behind(LocalDrive& drive, std::string content, std::shared_ptr<std::size_t> pending) {
+  auto write = [&disk = drive.files, content] { return replace_file(disk, kLeftBehindFile, content); };
+  // A drive that fails here is sick too, and the others have the note.
+  (void)co_await drive.calls.run(drive.readers.get_executor(), std::move(write));
+  --*pending;
 }
 
 }  // namespace
@@ -83,6 +91,46 @@ task<Result<void>> RunMarks::check_metadata(Context ctx, metadata::Metadata& met
 
 Result<void> RunMarks::check_drives() const {
   return refuse_if_any([this](const Mark& mark) { return of_metadata_.count() != 0 && mark.written() > of_metadata_.count(); });
+}
+
+task<void> RunMarks::note_left_behind(Gate& gate, Clock& clock) {
+  Mark note;
+  std::vector<LocalDrive*> witnesses;
+  for (const auto& drive : drives_.all()) {
+    if (drive->open.identity.metadata && lacks_log_(drive->id())) {
+      auto& stale = *note.add_others();
+      stale.set_key(std::string(drive->id().raw()));
+      stale.set_written(count_);
+      drive->missed_mark = true;
+    } else if (drive->is_well() && !drive->open.identity.metadata) {
+      witnesses.push_back(drive.get());
+    }
+  }
+  note.set_crc32c(checksum_of(note));
+  const Executor executor = co_await asio::this_coro::executor;
+  const auto pending = std::make_shared<std::size_t>(witnesses.size());
+  for (LocalDrive* const drive : witnesses) {
+    if (!spawn(executor, gate, "note a stale drive", write_left_behind(*drive, note.SerializeAsString(), pending))) --*pending;
+  }
+  const TimePoint give_up = clock.now() + kLeftBehindPatience;
+  while (*pending != 0 && clock.now() < give_up) co_await clock.sleep(std::chrono::milliseconds(2));
+}
+
+Result<void> RunMarks::check_left_behind() const {
+  std::map<std::string, std::uint64_t, std::less<>> stale_at;
+  const Mark* witness = nullptr;
+  for (const auto& drive : drives_.all()) {
+    const Mark note = read_run_mark(*drive->open.disk, kLeftBehindFile);
+    for (const auto& stale : note.others()) stale_at[stale.key()] = std::max(stale_at[stale.key()], stale.written());
+    const Mark& mark = found_.at(drive->id());
+    if (!note.others().empty() && (witness == nullptr || mark.count() > witness->count())) witness = &mark;
+  }
+  const auto may_be_current = [&](const auto& drive) {
+    const auto stale = stale_at.find(drive->id().raw());
+    return drive->open.identity.metadata && found_.at(drive->id()).count() > (stale == stale_at.end() ? 0 : stale->second);
+  };
+  if (of_metadata_.count() == 0 || std::ranges::any_of(drives_.all(), may_be_current)) return {};
+  return refuse_if_any([witness](const Mark& mark) { return &mark == witness; });
 }
 
 Result<void> RunMarks::refuse_if_any(const std::function<bool(const Mark&)>& is_newer) const {
@@ -176,23 +224,24 @@ task<void> RunMarks::write_marks(bool closed) {
       other.set_written(written);
     }
   }
-  std::vector<task<bool>> writes;
-  std::vector<const LocalDrive*> marked;
-  for (const auto& drive : drives_.all()) {
-    if (!drive->takes_writes() || (drive->open.identity.metadata && lacks_log_(drive->id()))) {
-      drive->missed_mark = drive->open.identity.metadata;
-      continue;
+  // The metadata drives come first. A newer mark on another drive then proves them old, before their log is opened.
+  for (const bool of_metadata : {true, false}) {
+    std::vector<task<bool>> writes;
+    for (const auto& drive : drives_.all()) {
+      if (drive->open.identity.metadata != of_metadata) continue;
+      if (!drive->takes_writes() || (of_metadata && lacks_log_(drive->id()))) {
+        drive->missed_mark = of_metadata;
+        continue;
+      }
+      mark.set_whole(closed && !drive->is_incomplete());
+      writes.push_back(write_run_mark(*drive, mark));
     }
-    mark.set_whole(closed && !drive->is_incomplete());
-    writes.push_back(write_run_mark(*drive, mark));
-    marked.push_back(drive.get());
+    if (writes.empty()) continue;
+    const auto done = co_await gather(std::move(writes));
+    if (!of_metadata || std::ranges::count(done, false) != 0) continue;
+    written_ = mark.count();
+    mark.set_written(written_);
   }
-  if (writes.empty()) co_return;
-  const auto done = co_await gather(std::move(writes));
-  for (std::size_t i = 0; i < done.size(); ++i) {
-    if (!done[i] && marked[i]->open.identity.metadata) co_return;
-  }
-  if (std::ranges::any_of(marked, [](const LocalDrive* drive) { return drive->open.identity.metadata; })) written_ = mark.count();
 }
 
 void RunMarks::follow(const metadata::Record& record) {

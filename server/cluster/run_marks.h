@@ -21,6 +21,7 @@
 namespace gabion::serve {
 
 inline constexpr const char* kRunMarkFile = "run";
+inline constexpr const char* kLeftBehindFile = "left-behind";
 
 // Of the drive's mark; 0 without a readable one.
 std::uint64_t run_mark_count(Disk& disk);
@@ -38,6 +39,11 @@ class RunMarks final : public rpc::Handler {
   // denied: other drives prove that the metadata drives are older, and the operator has not accepted that. For a single node,
   // before its log is opened, which would begin a history of its own on those drives.
   Result<void> check_drives() const;
+  // The next mark may be seconds away when the log goes on without a drive. So this tells the other drives at once which metadata
+  // drives lack the log, and at which count. A newer mark on such a drive shows that it has returned. `gate` holds late writes.
+  task<void> note_left_behind(Gate& gate, Clock& clock);
+  // denied: every metadata drive that is here was left behind, and the operator has not accepted that. Blocks.
+  Result<void> check_left_behind() const;
   // denied: the drives have seen more than this metadata, and the operator has not accepted that. Changes nothing.
   task<Result<void>> check_metadata(Context ctx, metadata::Metadata& metadata);
   // Doubts the drives that are not known to be whole, and sets the first mark. `fresh`: the node has never stored anything.

@@ -71,6 +71,22 @@ def needed(directory, sickness):
         check_sweep(ledger, server.s3(), "from the slow drive alone")
 
 
+def left_behind(directory, sickness):
+    """The node crashes right after it has gone on without a drive, and finds only that one of its metadata drives."""
+    server, ledger = store(directory, sickness)
+    with sickness.of(server.drives[0], "read-only"):
+        write(server, ledger, "around")
+        server.kill()
+    for drive in server.drives[1:3]:
+        drive.rename(f"{drive}-away")
+    server.start(wait=False)
+    check_equal(server.wait_exit(), 69, "the exit code of a start from the stale drive")
+    check("metadata is older" in server.log_tail(), "the refusal does not say why")
+    for drive in server.drives[1:3]:
+        shutil.move(f"{drive}-away", drive)
+    check_caught_up(server.start(), ledger)
+
+
 def hung(directory, sickness):
     server, ledger = store(directory, sickness, arguments=["--drive-timeout", "5"])
     with sickness.of(server.drives[0], "paused"):
@@ -193,7 +209,7 @@ def slow_leader(directory, sickness):
 
 
 def body(directory):
-    known = (slow, needed, hung, two_hung, unreadable, replaced, second_copy, grown, only_drive, slow_leader)
+    known = (slow, needed, left_behind, hung, two_hung, unreadable, replaced, second_copy, grown, only_drive, slow_leader)
     cases = {case.__name__: case for case in known}
     sickness = Sickness(directory / "sickness")
     for name in sys.argv[1:] or cases:

@@ -25,9 +25,8 @@ class SickLog {
 
   // What went wrong; empty if nothing did.
   std::string run() {
-    bool done = false;
     Gate gate;
-    spawn(world_.executor(), gate, "the life of a log", live(done));
+    spawn(world_.executor(), gate, "the life of a log", live());
     for (std::uint64_t steps = 1 + below(3000); steps != 0; steps -= log_ ? 1 : 0) step();
     std::vector<std::size_t> members;
     for (std::size_t i = 0; i < added_; ++i) {
@@ -36,7 +35,7 @@ class SickLog {
     const std::vector<std::string> acknowledged = acknowledged_;
     is_over_ = true;
     for (Drive& drive : drives_) drive.disk->cut_power_after(0);
-    while (!done) step();
+    while (!has_ended_) step();
     for (Drive& drive : drives_) {
       while (run_call(drive)) continue;
       drive.disk->set_capacity(GiB);
@@ -74,7 +73,7 @@ class SickLog {
     log_->stop_waiting_for(paused_);
   }
 
-  task<void> live(bool& done) {
+  task<void> live() {
     LogOptions options;
     for (std::size_t i = 0; i < added_; ++i) options.drives.push_back(log_drive(i));
     options.allow_new = true;
@@ -94,7 +93,7 @@ class SickLog {
       returning_ = SIZE_MAX;
       co_await let_others_run();
     }
-    done = true;
+    has_ended_ = true;
   }
 
   std::string check_without(const std::vector<std::size_t>& lost, const std::vector<std::string>& acknowledged) {
@@ -121,7 +120,7 @@ class SickLog {
   std::size_t added_ = 3, paused_ = SIZE_MAX;
   std::optional<std::size_t> late_;   // and not suspended yet
   std::size_t returning_ = SIZE_MAX;  // it counts as a copy only once resume() has returned
-  bool is_over_ = false;
+  bool is_over_ = false, has_ended_ = false;
   std::unique_ptr<MirroredLog> log_;
   std::vector<std::string> acknowledged_;
 };
