@@ -22,8 +22,7 @@ Context comparison_step(const Core& core) {
   return ctx;
 }
 
-task<Result<void>> for_blocks_on(Core& core, const std::set<DriveId>& drives, const BlockVisitor& visit) {
-  const BlockRanges ranges = partitions_on(*core.deps.placement.view()->ring, drives);
+task<Result<void>> for_blocks_in(Core& core, BlockRanges ranges, const BlockVisitor& visit) {
   GroupWalk groups(core.deps.metadata);
   for (;;) {
     CO_TRY(const auto group, co_await groups.next(comparison_step(core)));
@@ -149,6 +148,7 @@ task<bool> is_lost_with(Core& core, Context ctx, BlockRef block, const std::set<
   for (unsigned shard = 0; shard < layout.shards(); ++shard) {
     const auto home = view->home(block, shard);
     is_concerned = is_concerned || (home && drives.contains(view->drives[*home].id));
+    for (const std::size_t former : view->former_homes(block, shard)) is_concerned |= drives.contains(view->drives[former].id);
   }
   for (unsigned shard = 0; is_concerned && shard < layout.shards() && present < layout.needed(); ++shard) {
     if ((suspect >> shard & 1) != 0) continue;
@@ -179,7 +179,7 @@ task<Result<void>> count_page(Core& core, Context ctx, const BlockWalk::Page& pa
 task<Result<std::uint64_t>> queue_missing_shards(Core& core, std::set<DriveId> drives, std::function<bool()> stopping) {
   MissingShardSearch search(core, drives, std::move(stopping));
   const BlockVisitor visit = [&](const auto& page) { return search.search(page); };
-  CO_CHECK(co_await for_blocks_on(core, drives, visit));
+  CO_CHECK(co_await for_blocks_in(core, partitions_on(*core.deps.placement.view()->ring, drives), visit));
   CO_CHECK(co_await search.search_queues());
   co_return search.found();
 }
@@ -203,7 +203,10 @@ task<LossCount> count_losses(Core& core, Context ctx, std::set<DriveId> drives) 
   if (!suspects) co_return count;
   std::set<metadata::ManifestId> lost;
   const BlockVisitor visit = [&](const auto& page) { return count_page(core, ctx, page, drives, *suspects, lost, count); };
-  count.complete = (co_await for_blocks_on(core, drives, visit)).has_value();
+  // A drive also holds shards outside its partitions: those that a drain has not moved yet.
+  const auto view = core.deps.placement.view();
+  BlockRanges ranges = view->previous.empty() ? partitions_on(*view->ring, drives) : all_partitions(*view->ring);
+  count.complete = (co_await for_blocks_in(core, std::move(ranges), visit)).has_value();
   co_return count;
 }
 

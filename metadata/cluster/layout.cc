@@ -227,8 +227,11 @@ Result<Change> undrain_node(ClusterState state, NodeId id, const Facts& facts) {
 Result<Change> mark_node_out(ClusterState state, NodeId id, const Facts& facts) {
   const ClusterState before = state;
   TRY(NodeInfo* const node, need_node(state, id));
+  // A node that drains has no places to give away, but what it still holds must be rebuilt.
+  const bool is_half_drained = node->draining() && !node->out() && !state.previous_rings().empty();
   node->set_out(true);
-  return with_ring(before, std::move(state), fmt::format("node {} lost", to_string(id)), facts);
+  return with_ring(before, std::move(state), fmt::format("node {} lost", to_string(id)), facts, FollowClass::wider_only,
+                   is_half_drained ? Rebuild::always : Rebuild::on_change);
 }
 
 Result<Change> remove_node(ClusterState state, NodeId id, const Facts& facts) {

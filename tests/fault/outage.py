@@ -22,6 +22,21 @@ def content_of(s3, name):
     return answer.body if answer.ok else None
 
 
+def half_drained_drive(directory):
+    with Server(directory, drives=7) as server:
+        s3 = server.s3()
+        check(s3.create_bucket("team").ok and all(s3.put("team", str(n), bytes(50_000)).ok for n in range(30)), "cannot store")
+        admin(server, "repair", "pause")
+        admin(server, "drive", "drain", "n1/drive7", "--yes")
+        server.stop()
+        for drive in server.drives[4:]:
+            shutil.rmtree(drive)
+            drive.mkdir()
+        wait_code(server.start(), "DATA_UNAVAILABLE")
+        done = admin(server, "drive", "replace", "n1/drive7", "--with", str(server.drives[6]), "--yes", code=REFUSED)
+        check("be lost" in done.stderr, f"refused for another reason: {done.stderr}")
+
+
 def bad_shards_beside_an_absent_drive(directory):
     with Server(directory, drives=7, arguments=["--standard", "4+2"]) as server:
         check(server.s3().create_bucket("team").ok and server.s3().put("team", "key", bytes(400_000)).ok, "cannot store")
@@ -47,6 +62,7 @@ def bad_shards_beside_an_absent_drive(directory):
 
 
 def main(directory):
+    half_drained_drive(directory / "half-drained")
     bad_shards_beside_an_absent_drive(directory / "single")
     first, second, third = start_trio(directory, 3)
     admin(first, "disk", "create", "team")
