@@ -140,30 +140,40 @@ task<Result<SuspectShards>> read_suspect_shards(Core& core, Context ctx) {
   }
 }
 
-task<bool> is_lost_with(Core& core, Context ctx, BlockRef block, const std::set<DriveId>& drives, std::uint64_t suspect) {
-  const auto view = core.deps.placement.view();
+// A read-only drive still answers, until it is given up.
+Placement::View view_without(const Core& core, const std::set<DriveId>& drives) {
+  Placement::View view = *core.deps.placement.view();
+  for (Placement::Member& member : view.drives) {
+    if (drives.contains(member.id)) member.state = DriveState::failed;
+  }
+  return view;
+}
+
+task<bool> is_lost_with(const Placement::View& view, Context ctx, BlockRef block, const std::set<DriveId>& drives,
+                        std::uint64_t suspect) {
   const BlockLayout layout(block);
   bool is_concerned = false;
   unsigned present = 0;
   for (unsigned shard = 0; shard < layout.shards(); ++shard) {
-    const auto home = view->home(block, shard);
-    is_concerned = is_concerned || (home && drives.contains(view->drives[*home].id));
-    for (const std::size_t former : view->former_homes(block, shard)) is_concerned |= drives.contains(view->drives[former].id);
+    const auto home = view.home(block, shard);
+    is_concerned = is_concerned || (home && drives.contains(view.drives[*home].id));
+    for (const std::size_t former : view.former_homes(block, shard)) is_concerned |= drives.contains(view.drives[former].id);
   }
   for (unsigned shard = 0; is_concerned && shard < layout.shards() && present < layout.needed(); ++shard) {
     if ((suspect >> shard & 1) != 0) continue;
-    present += co_await find_shard(*view, ctx, block, shard, ShardCheck::listed) == Presence::present ? 1 : 0;
+    present += co_await find_shard(view, ctx, block, shard, ShardCheck::listed) == Presence::present ? 1 : 0;
   }
   if (!is_concerned || present >= layout.needed()) co_return false;
-  co_return (co_await find_holders(*view, ctx, block, suspect)).size() < layout.needed();
+  co_return (co_await find_holders(view, ctx, block, suspect)).size() < layout.needed();
 }
 
 task<Result<void>> count_page(Core& core, Context ctx, const BlockWalk::Page& page, const std::set<DriveId>& drives,
                               const SuspectShards& suspects, std::set<metadata::ManifestId>& lost, LossCount& count) {
+  const Placement::View view = view_without(core, drives);
   for (const BlockWalk::Found& each : page.found) {
     if (lost.contains(each.block.manifest)) continue;
     const auto suspect = suspects.find(each.block.id);
-    const bool is_lost = co_await is_lost_with(core, ctx, each.block, drives, suspect == suspects.end() ? 0 : suspect->second);
+    const bool is_lost = co_await is_lost_with(view, ctx, each.block, drives, suspect == suspects.end() ? 0 : suspect->second);
     if (core.deps.clock.now() >= ctx.deadline) break;
     if (!is_lost) continue;
     lost.insert(each.block.manifest);

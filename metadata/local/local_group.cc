@@ -168,6 +168,11 @@ task<Result<CommandResult>> LocalGroup::commit(Context ctx, Command command) {
   CommandResult result;
   GABION_CHECK(result.ParseFromString(encoded), "results are encoded by us");
   if (result.outcome() == MOVED) co_return Error(Errc::moved, "the key has moved to another metadata group");
+  // The log may have lost a drive while it wrote this very command.
+  if (result.outcome() == APPLIED && stores_object(command) && options_.lacks_copies()) {
+    const auto copied = co_await options_.wait_for_copies(ctx);
+    if (!copied) co_return Error(Errc::unknown_outcome, copied.error().message);
+  }
   co_return result;
 }
 

@@ -56,7 +56,10 @@ def slow(directory, sickness):
 def needed(directory, sickness):
     """One of two drives is waited for while it is slow. Without it nothing is stored."""
     server, ledger = store(directory, sickness, drives=2)
+    server.s3().create_bucket("other")
+    wait_settled(server.restart())
     with sickness.of(server.drives[1], "read-only"):
+        check(not server.s3().put("other", "first", b"small").ok, "the write that met the fault is acknowledged with one copy")
         server.restart()
         check_equal(server.s3().put(BUCKET, "one-copy", b"small").status, 503, "a small write with one usable drive")
         check_sweep(ledger, server.s3(), "from one drive")
@@ -85,6 +88,20 @@ def left_behind(directory, sickness):
     for drive in server.drives[1:3]:
         shutil.move(f"{drive}-away", drive)
     check_caught_up(server.start(), ledger)
+
+
+def last_shards(directory, sickness):
+    """A read-only drive is not replaced while objects need it."""
+    server, ledger = store(directory, sickness)
+    server.stop()
+    for drive in server.drives[3:5]:
+        wipe(drive)
+    (directory / "new").mkdir()
+    with sickness.of(server.drives[5], "read-only"), server:
+        wait_named(server, "n1/drive6", "read-only")
+        done = admin(server, "drive", "replace", "n1/drive6", "--with", str(directory / "new"), "--yes", code=5)
+        check("be lost" in done.stderr, f"refused for another reason: {done.stderr}")
+        check_sweep(ledger, server.s3(), "from the read-only drive")
 
 
 def hung(directory, sickness):
@@ -209,7 +226,7 @@ def slow_leader(directory, sickness):
 
 
 def body(directory):
-    known = (slow, needed, left_behind, hung, two_hung, unreadable, replaced, second_copy, grown, only_drive, slow_leader)
+    known = (slow, needed, left_behind, last_shards, hung, two_hung, unreadable, replaced, second_copy, grown, only_drive, slow_leader)
     cases = {case.__name__: case for case in known}
     sickness = Sickness(directory / "sickness")
     for name in sys.argv[1:] or cases:
