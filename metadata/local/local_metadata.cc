@@ -65,7 +65,11 @@ task<Result<void>> LocalMetadata::start() {
   for (const MetadataDrive& drive : options_.drives)
     log.drives.emplace_back(drive.id, drive.disk, drive.executor, drive.watched.calls);
   log.required = options_.required_log_replicas;
-  log.can_spare = [this](std::size_t drive) { return started_ && can_continue_without(drive); };
+  log.can_spare = [this](std::size_t drive) {
+    if (started_) return can_continue_without(drive);
+    // Nothing watches the drives yet, so the start would wait for ever for one that has just turned read-only.
+    return log_ != nullptr && log_->healthy_count() > 1 && watched_[drive].sickness() > Sickness::slow;
+  };
   log.left_behind = options_.left_behind;
   log.allow_new = options_.allow_new;
   log.segment_bytes = options_.log_segment_bytes;
