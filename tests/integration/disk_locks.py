@@ -72,14 +72,14 @@ def unseen_edits(scene):
     for way in ("put", "rename", "delete"):
         path = f"{way}/text.odt"
         disk.put(path, b"base")
-        hers, his = ({"if": each.lock(path, "shared")} for each in (ann, bob))
-        succeeds(ann.request("PUT", path, hers, b"Ann's"))
+        ann_token, bob_token = ({"if": each.lock(path, "shared")} for each in (ann, bob))
+        succeeds(ann.request("PUT", path, ann_token, b"Ann's"))
         if way == "rename":
             succeeds(bob.request("PUT", "temporary", body=b"Bob's"))
-            succeeds(bob.request("MOVE", "temporary", his | {"destination": bob.root + path}))
+            succeeds(bob.request("MOVE", "temporary", bob_token | {"destination": bob.root + path}))
         if way == "delete":
-            succeeds(bob.request("DELETE", path, his))
-        succeeds(bob.request("PUT", path, {} if way == "delete" else his, b"Bob's again"))
+            succeeds(bob.request("DELETE", path, bob_token))
+        succeeds(bob.request("PUT", path, {} if way == "delete" else bob_token, b"Bob's again"))
         found = [(re.sub(r" 2[-\d .]+\)", ")", name), data) for name, data in sorted(disk.contents(way).items())]
         check_equal(found, [(f"{way}/text (conflict).odt", b"Ann's"), (path, b"Bob's again")], f"the files after a save by {way}")
 
