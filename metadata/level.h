@@ -58,6 +58,14 @@ inline constexpr Level kLevelIndexedScrub = 3;
 inline constexpr Level kLevelSeenDeletions = 3;
 // Also level 3: moves between disks, and locks that every protocol sees.
 inline constexpr Level kLevelDiskMoves = 3;
+// Also level 3: disks that are closed while they are restored, and that tell their clients the restore point.
+inline constexpr Level kLevelRestorePoints = 3;
+// Also level 3: one owner for each remote place, and rehearsals.
+inline constexpr Level kLevelPlaces = 3;
+// Also level 3: recovery of a cluster that has more data in remote classes than its drives hold.
+inline constexpr Level kLevelTieredRecovery = 3;
+// Also level 3: what MinIO's clients can store, such as its event format and its forms of policies and accounts.
+inline constexpr Level kLevelMinio = 3;
 inline constexpr Level kNewestLevel = 3;
 
 }  // namespace gabion::metadata
