@@ -1,19 +1,18 @@
-// The worker's verifications: they check the repository, compare it with the cluster, and have what is damaged saved again.
+#include "maintenance/backup/verifier.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "common/text.h"
+#include "maintenance/backup/bucket_pass.h"
 #include "maintenance/backup/condition.h"
 #include "maintenance/backup/repository/reader.h"
 #include "maintenance/backup/repository/repair.h"
-#include "maintenance/backup/worker.h"
 
 namespace gabion::backup {
 namespace {
 
-constexpr Duration kVerifyTick = std::chrono::milliseconds(100);
-constexpr Duration kScanTimeout = std::chrono::seconds(30);
 constexpr Duration kReverifyPause = std::chrono::seconds(20);
 constexpr Duration kScheduleRetry = std::chrono::hours(1);
 constexpr std::uint64_t kScheduleSeconds = 86400;
@@ -36,7 +35,7 @@ task<Result<metadata::BucketCount>> count_objects(repository::Reader& reader, co
 
 }  // namespace
 
-struct Worker::Check {
+struct Verifier::Check {
   repository::VerifyOptions options;
   repository::Loss loss = repository::Loss::keep;
   bool follows_repair = false;
@@ -54,7 +53,7 @@ struct Worker::Check {
   std::string error() const;
 };
 
-std::string Worker::Check::summary() const {
+std::string Verifier::Check::summary() const {
   std::string text = fmt::format("checked {} versions in {} buckets, and read {} of them ({}): {} damaged", verified.versions,
                                  verified.buckets, verified.read_versions, format_size(verified.read_bytes), verified.damaged);
   text += fmt::format("; compared {} buckets and the configuration with the cluster: {} differ", compared, differences);
@@ -62,7 +61,7 @@ std::string Worker::Check::summary() const {
   return text;
 }
 
-std::string Worker::Check::error() const {
+std::string Verifier::Check::error() const {
   if (verified.damaged == 0 && differences == 0) {
     return scanning == 0 ? std::string() : fmt::format("{} buckets are not in the repository yet", scanning);
   }
@@ -75,28 +74,29 @@ std::string Worker::Check::error() const {
          "accept their loss with `gabion admin backup verify --accept-loss`";
 }
 
-task<void> Worker::verify_if_due() {
-  const Outcome earlier = status_.verify();
-  const std::uint64_t number = definition_.verifies_wanted();
-  const auto any = [this](bool Followed::* flag) {
-    return std::ranges::any_of(buckets_, [flag](const auto& entry) { return entry.second.*flag; });
+task<void> Verifier::verify_if_due() {
+  const Outcome earlier = state_.status.verify();
+  const std::uint64_t number = state_.definition.verifies_wanted();
+  const auto any = [this](bool FollowedBucket::* flag) {
+    return std::ranges::any_of(state_.buckets, [flag](const auto& entry) { return entry.second.*flag; });
   };
   const TimePoint now = work_.clock.now();
-  const bool is_calm = repository_ && surveyed_ && !any(&Followed::scanning);
-  const WallMicros last = status_.scheduled_us() > work_.clock.wall() ? 0 : status_.scheduled_us();
+  const bool is_calm = state_.repository && state_.surveyed && !any(&FollowedBucket::scanning);
+  const WallMicros last = state_.status.scheduled_us() > work_.clock.wall() ? 0 : state_.status.scheduled_us();
   const bool is_asked = number > earlier.number();
-  const bool is_scheduled = is_calm && now >= schedule_at_ &&
-                            seconds_since(std::max(last, definition_.created_us()), work_.clock.believed()) >= kScheduleSeconds;
+  const bool is_scheduled =
+      is_calm && now >= schedule_at_ &&
+      seconds_since(std::max(last, state_.definition.created_us()), work_.clock.believed()) >= kScheduleSeconds;
   Check check;
   check.follows_repair = earlier.repairing() && is_calm && now >= reverify_at_;
-  if (!is_asked && !is_scheduled && !check.follows_repair && !(repository_ && any(&Followed::suspect))) co_return;
+  if (!is_asked && !is_scheduled && !check.follows_repair && !(state_.repository && any(&FollowedBucket::suspect))) co_return;
 
   check.options.repairs = true;
-  if (is_asked) check.options.read_share = definition_.read_share();
-  if (definition_.loss_accepted() > earlier.number()) check.loss = repository::Loss::accept;
+  if (is_asked) check.options.read_share = state_.definition.read_share();
+  if (state_.definition.loss_accepted() > earlier.number()) check.loss = repository::Loss::accept;
   if (check.follows_repair) check.options.read_buckets.insert(earlier.reread().begin(), earlier.reread().end());
-  if (is_scheduled) check.options.turns = read_days(definition_);
-  check.options.turn = std::min(status_.read_turn(), std::max(check.options.turns, 1U) - 1);
+  if (is_scheduled) check.options.turns = read_days(state_.definition);
+  check.options.turn = std::min(state_.status.read_turn(), std::max(check.options.turns, 1U) - 1);
   const repository::VerifyOptions options = check.options;
   auto done = co_await verify(check);
   if (done && check.loss == repository::Loss::accept && !check.verified.harm.empty()) {
@@ -104,7 +104,7 @@ task<void> Worker::verify_if_due() {
     check.options.repairs = true;
     done = co_await verify(check);
   }
-  if (stopping()) co_return;
+  if (state_.stopping()) co_return;
 
   Outcome& outcome = check.outcome;
   outcome.set_error(done ? check.error() : done.error().message);
@@ -124,98 +124,77 @@ task<void> Worker::verify_if_due() {
   }
   if (is_scheduled && !done) schedule_at_ = work_.clock.now() + kScheduleRetry;
   if (is_scheduled && done) {
-    status_.set_scheduled_us(work_.clock.wall());
-    status_.set_read_turn(options.turn + 1 < options.turns ? options.turn + 1 : 0);
+    state_.status.set_scheduled_us(work_.clock.wall());
+    state_.status.set_read_turn(options.turn + 1 < options.turns ? options.turn + 1 : 0);
   }
-  if (done && (options.read_share >= 1 || options.turn + 1 == options.turns)) status_.set_all_read_us(work_.clock.wall());
+  if (done && (options.read_share >= 1 || options.turn + 1 == options.turns)) state_.status.set_all_read_us(work_.clock.wall());
   reverify_at_ = work_.clock.now() + kReverifyPause;
-  finish(*status_.mutable_verify(), std::move(outcome), is_asked ? number : earlier.number());
-  if (!done && !is_asked) co_await stopping_->sleep(work_.clock, std::chrono::seconds(1));
+  state_.finish(*state_.status.mutable_verify(), std::move(outcome), is_asked ? number : earlier.number());
+  if (!done && !is_asked) co_await state_.stop_flag->sleep(work_.clock, std::chrono::seconds(1));
 }
 
-task<Result<void>> Worker::verify(Check& check) {
-  CO_TRY(const repository::Repository repository, co_await open_for_care());
-  CO_TRY(const auto lacking, co_await compare_buckets(repository, true));
+task<Result<void>> Verifier::verify(Check& check) {
+  CO_TRY(const repository::Repository repository, co_await claim_.open_as_owner());
+  CO_TRY(const auto lacking, co_await surveyor_.compare_buckets(repository, true));
   for (const std::string& name : lacking) check.differ(name + ": the repository lacked its latest changes");
   check.outcome.set_repairing(!lacking.empty());
   // Damage to the configuration fails every survey.
-  const auto surveyed = co_await wait_for_survey();
+  const auto surveyed = co_await surveyor_.wait_for_survey();
   CO_CHECK(co_await finish_repairs(repository));
   std::vector<metadata::BucketId> suspects;
-  for (const auto& [id, bucket] : buckets_) {
+  for (const auto& [id, bucket] : state_.buckets) {
     if (bucket.suspect) suspects.push_back(id);
   }
-  CO_TRY(check.verified, co_await repository::verify(repository, check.options, pace()));
+  CO_TRY(check.verified, co_await repository::verify(repository, check.options, state_.pace()));
   for (const repository::Damage& damage : check.verified.damage) add_finding(check.outcome, repository::describe(damage));
   if (surveyed) {
     CO_CHECK(co_await compare_configuration(repository, check));
     CO_CHECK(co_await compare_counts(repository, check));
   }
   // The index may name a missing pack that no point needs.
-  for (const metadata::BucketId id : suspects) check.verified.harm[repository::bucket_id(cluster_, id)];
+  for (const metadata::BucketId id : suspects) check.verified.harm[repository::bucket_id(state_.cluster, id)];
   CO_CHECK(co_await begin_repairs(repository, check));
-  for (auto& [id, bucket] : buckets_) {
+  for (auto& [id, bucket] : state_.buckets) {
     const bool was_sound = bucket.is_sound();
-    if (!check.verified.harm.contains(repository::bucket_id(cluster_, id))) bucket.damage.clear();
+    if (!check.verified.harm.contains(repository::bucket_id(state_.cluster, id))) bucket.damage.clear();
     if (std::ranges::count(suspects, id) != 0) bucket.suspect = false;
-    if (!was_sound && bucket.is_sound()) enqueue(id);
+    if (!was_sound && bucket.is_sound()) state_.enqueue(id);
   }
   co_return check.verified.harm.contains(repository::kConfigShelf) ? Result<void>() : surveyed;
 }
 
-// Also for the passes that it causes, unless they take long or fail.
-task<Result<void>> Worker::wait_for_survey() {
-  const std::uint64_t wanted = surveys_begun_ + 1;
-  for (survey_retry_.at = TimePoint::min(); mark_.survey < wanted; co_await work_.clock.sleep(kVerifyTick)) {
-    if (stopping()) co_return Error(Errc::cancelled, "the backup is stopping");
-    if (surveys_begun_ >= wanted && !repository_ && !survey_retry_.error.empty()) {
-      co_return Error(Errc::unavailable, survey_retry_.error);
-    }
-    if (surveys_begun_ < wanted) survey_at_ = TimePoint::min();
-  }
-  const auto is_pending = [wanted](const auto& entry) {
-    const Followed& bucket = entry.second;
-    return bucket.reached.survey < wanted && bucket.is_sound() && bucket.retry.error.empty();
-  };
-  const TimePoint end = work_.clock.now() + kScanTimeout;
-  while (!stopping() && work_.clock.now() < end && std::ranges::any_of(buckets_, is_pending)) {
-    co_await work_.clock.sleep(kVerifyTick);
-  }
-  co_return Result<void>();
-}
-
 // What a prune cannot read, the verification reports.
-task<Result<void>> Worker::finish_repairs(repository::Repository repository) {
-  CO_TRY(const repository::Keep keep, repository::parse_keep(definition_.keep()));
+task<Result<void>> Verifier::finish_repairs(repository::Repository repository) {
+  CO_TRY(const repository::Keep keep, repository::parse_keep(state_.definition.keep()));
   CO_TRY(const auto saved, co_await repository.buckets());
   for (const repository::SavedBucket& bucket : saved) {
     if (!bucket.wants_prune) continue;
-    const auto pruned =
-        co_await exclusively(bucket.info.bucket().id(), repository::prune_bucket(repository, bucket.id, keep, pace()));
+    const auto pruned = co_await state_.exclusively(bucket.info.bucket().id(),
+                                                    repository::prune_bucket(repository, bucket.id, keep, state_.pace()));
     if (!pruned && pruned.error().code != Errc::corrupt) co_return pruned.error();
   }
   CO_TRY(const repository::SavedBucket configuration, co_await repository.config_head());
   if (!configuration.wants_prune) co_return Result<void>();
-  const auto pruned = co_await repository::prune_config(repository, keep, pace());
+  const auto pruned = co_await repository::prune_config(repository, keep, state_.pace());
   co_return pruned || pruned.error().code == Errc::corrupt ? Result<void>() : pruned.error();
 }
 
 // The survey has just compared its digest with the cluster's accounts and buckets.
-task<Result<void>> Worker::compare_configuration(repository::Repository repository, Check& check) {
-  const std::string before = saved_configuration_;
+task<Result<void>> Verifier::compare_configuration(repository::Repository repository, Check& check) {
+  const std::string before = surveyor_.saved_configuration();
   const auto newest = co_await repository.config(std::nullopt);
   if (!newest && newest.error().code != Errc::corrupt && newest.error().code != Errc::not_found) co_return newest.error();
-  if (before.empty() || before != saved_configuration_ || (newest && digest_of(newest->content) == before))
+  if (before.empty() || before != surveyor_.saved_configuration() || (newest && configuration_digest(newest->content) == before))
     co_return Result<void>();
   check.differ("the latest snapshot of accounts and buckets is missing");
   check.verified.harm[repository::kConfigShelf].lacks_rows = true;
   co_return Result<void>();
 }
 
-task<Result<void>> Worker::compare_counts(repository::Repository repository, Check& check) {
+task<Result<void>> Verifier::compare_counts(repository::Repository repository, Check& check) {
   std::map<metadata::BucketId, std::string> names;
-  for (const auto& [id, bucket] : buckets_) {
-    if (bucket.info.deleted_us() != 0 || check.verified.harm.contains(repository::bucket_id(cluster_, id))) continue;
+  for (const auto& [id, bucket] : state_.buckets) {
+    if (bucket.info.deleted_us() != 0 || check.verified.harm.contains(repository::bucket_id(state_.cluster, id))) continue;
     if (!bucket.scanning && !bucket.cursor.id().empty()) {
       names.emplace(id, bucket.info.bucket().name());
     } else if (bucket.scanning || !bucket.retry.error.empty()) {
@@ -223,23 +202,24 @@ task<Result<void>> Worker::compare_counts(repository::Repository repository, Che
     }
   }
   for (const auto& [id, name] : names) {
-    const std::string saved_id = repository::bucket_id(cluster_, id);
+    const std::string saved_id = repository::bucket_id(state_.cluster, id);
     metadata::CountRequest request;
     request.buckets.push_back(id);
     // In this order, the changes that are not saved account for any difference.
-    CO_CHECK(co_await hold(id));
+    CO_CHECK(co_await state_.hold(id));
     const auto reader = co_await repository::Reader::open(repository, saved_id, repository::Query());
     const auto live = co_await work_.metadata.counts(work_.soon(), std::move(request));
     Result<std::optional<std::uint64_t>> unsaved = std::optional<std::uint64_t>();
-    if (reader && buckets_.contains(id)) unsaved = co_await count_unsaved(work_, definition_, id, (*reader)->bucket().cursor);
-    cared_for_.reset();
-    if (!buckets_.contains(id)) continue;
+    if (reader && state_.buckets.contains(id))
+      unsaved = co_await count_unsaved(work_, state_.definition, id, (*reader)->bucket().cursor);
+    state_.release();
+    if (!state_.buckets.contains(id)) continue;
     if (!reader) co_return reader.error();
     CO_CHECK(live);
     CO_CHECK(unsaved);
     const metadata::BucketCount here = live->counts.front();
     if (!*unsaved || !here.complete) continue;
-    CO_TRY(const metadata::BucketCount there, co_await count_objects(**reader, pace()));
+    CO_TRY(const metadata::BucketCount there, co_await count_objects(**reader, state_.pace()));
     ++check.compared;
     const std::uint64_t distance = std::max(here.objects, there.objects) - std::min(here.objects, there.objects);
     if (**unsaved == 0 ? here == there : distance <= **unsaved) continue;
@@ -251,27 +231,24 @@ task<Result<void>> Worker::compare_counts(repository::Repository repository, Che
   co_return Result<void>();
 }
 
-task<Result<void>> Worker::begin_repairs(repository::Repository repository, Check& check) {
+task<Result<void>> Verifier::begin_repairs(repository::Repository repository, Check& check) {
   Outcome& outcome = check.outcome;
   std::map<std::string, metadata::BucketId> followed;
-  for (const auto& [id, bucket] : buckets_) followed.emplace(repository::bucket_id(cluster_, id), id);
+  for (const auto& [id, bucket] : state_.buckets) followed.emplace(repository::bucket_id(state_.cluster, id), id);
   for (const auto& [saved_id, harm] : check.verified.harm) {
     const metadata::BucketId id = followed.contains(saved_id) ? followed.at(saved_id) : 0;
-    CO_CHECK(co_await hold(id));
+    CO_CHECK(co_await state_.hold(id));
     const auto lacks = co_await repository::note_harm(repository, saved_id, harm, check.loss);
-    cared_for_.reset();
+    state_.release();
     if (harm.in_contents) outcome.set_needs_full_read(true);
     if (harm.in_contents && static_cast<std::size_t>(outcome.reread_size()) < kRereadMax) outcome.add_reread(saved_id);
     // A prune replaces tables that have one good copy.
     const bool is_mendable = harm.packs.empty() && !harm.has_holes && !harm.is_unusable && !check.follows_repair;
     if (!lacks || *lacks || is_mendable || harm.in_contents) outcome.set_repairing(true);
     if (!lacks) add_finding(outcome, "the repair waits: " + lacks.error().message);
-    if (saved_id == repository::kConfigShelf && lacks && *lacks) {
-      configuration_is_damaged_ = true;
-      survey_at_ = survey_retry_.at = TimePoint::min();
-    }
-    if (!buckets_.contains(id)) continue;
-    Followed& bucket = buckets_.at(id);
+    if (saved_id == repository::kConfigShelf && lacks && *lacks) surveyor_.save_configuration_again();
+    if (!state_.buckets.contains(id)) continue;
+    FollowedBucket& bucket = state_.buckets.at(id);
     bucket.damage.clear();
     if (!lacks && (harm.lacks_rows || !harm.packs.empty())) bucket.damage = lacks.error().message;
     if (harm.is_unusable && check.loss == repository::Loss::keep) {
@@ -285,7 +262,7 @@ task<Result<void>> Worker::begin_repairs(repository::Repository repository, Chec
       bucket.retry = Retry();
       bucket.cursor.Clear();
     }
-    enqueue(id);
+    state_.enqueue(id);
   }
   if (check.verified.replaced != 0) outcome.set_repairing(true);
   co_return Result<void>();

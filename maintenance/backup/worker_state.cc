@@ -1,0 +1,75 @@
+#include "maintenance/backup/worker_state.h"
+
+#include "common/check.h"
+#include "common/log.h"
+#include "maintenance/backup/row_writer.h"
+
+namespace gabion::backup {
+
+void Retry::fail(TimePoint now, std::string why) {
+  at = now + backoff.next(now);
+  if (++failures > 1 || !error.empty()) error = std::move(why);
+}
+
+Outcome failed_outcome(const Error& error) {
+  Outcome outcome;
+  outcome.set_error(error.message);
+  return outcome;
+}
+
+WorkerState::WorkerState(const Work& work, Backup backup)
+    : definition(std::move(backup.definition)),
+      status(std::move(backup.status)),
+      first_epoch(status.epoch()),
+      reported_epoch(status.epoch()),
+      mark{status.protected_until_us(), status.flushes_done()},
+      work_(work) {
+  status.set_id(definition.id());
+  status.set_node(work.self);
+  survey_retry.error = status.error();
+}
+
+void WorkerState::enqueue(metadata::BucketId id) {
+  if (!std::exchange(buckets.at(id).queued, true)) queue.push_back(id);
+}
+
+task<void> WorkerState::write_latest(repository::Repository into) {
+  return latest.write(std::move(into), work_.clock, stop_flag, !queue.empty());
+}
+
+repository::Pace WorkerState::pace() {
+  return [this](std::uint64_t bytes) { return take_bandwidth(work_, bytes, stop_flag); };
+}
+
+// An interrupted step has no outcome, so the next worker repeats it.
+void WorkerState::finish(Outcome& into, Outcome outcome, std::uint64_t number) {
+  if (stopping()) return;
+  into = std::move(outcome);
+  into.set_number(number);
+  into.set_finished_us(work_.clock.wall());
+  status_changed = true;
+  if (into.error().empty()) return;
+  LOG(warn, "backup", "a verification, prune or lock failed", field("backup", definition.name()), field("error", into.error()));
+}
+
+task<Result<void>> WorkerState::hold(metadata::BucketId id) {
+  GABION_CHECK(!held_ || stopping(), "a repository is maintained one step at a time");
+  held_ = id;
+  while (!stopping() && is_busy(id)) co_await work_.clock.sleep(kWorkerTick);
+  if (stopping()) co_return Error(Errc::cancelled, "the backup is stopping");
+  co_return Result<void>();
+}
+
+void WorkerState::release() {
+  GABION_CHECK(held_ && !is_busy(*held_), "no pass writes to a bucket that is held");
+  held_.reset();
+}
+
+task<Result<repository::Removed>> WorkerState::exclusively(metadata::BucketId id, task<Result<repository::Removed>> step) {
+  CO_CHECK(co_await hold(id));
+  auto removed = co_await std::move(step);
+  release();
+  co_return removed;
+}
+
+}  // namespace gabion::backup
