@@ -155,6 +155,11 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   TRY_OK(with_quorum([this](Context ctx) { return time_keeper_->load(ctx); }, "read the believed time"));
   block_on(background_.executor(), witnesses_->stop());
   TRY_OK(with_quorum([this, fresh](Context ctx) { return marks_->begin(ctx, metadata(), fresh); }, "check the drives"));
+  if (founding) {
+    // The copy policy and the checks of the next start need the list of drives before the first write.
+    TRY(current, wait_for_cluster());
+    block_on(background_.executor(), keep_state(std::move(current)));
+  }
   mark_cluster_complete();
   register_metrics();
   return {};
@@ -186,7 +191,12 @@ Result<void> Storage::open_metadata(bool founding, bool fresh) {
                                 clock_,  rng_,   registry_};
   options.is_confirmed_by = [this](NodeId node) { return witnesses_->is_confirmed_by(node); };
   options.left_behind = [this]() -> task<void> {
-    if (started_ && !stopping_) co_await run_on(background_.executor(), marks_->note_left_behind(gate_, clock_));
+    if (!started_ || stopping_) co_return;
+    const auto review = [this]() -> task<void> {
+      marks_->forget_witnesses();
+      co_await review_metadata_copies();
+    };
+    co_await run_on(background_.executor(), review());
   };
   metadata_ = std::make_unique<NodeMetadata>(options);
   const auto start = founding ? NodeMetadata::Start::found : fresh ? NodeMetadata::Start::join : NodeMetadata::Start::restart;
@@ -401,6 +411,7 @@ void Storage::start() {
   tenancy_->bookkeeper().start(background_.executor());
   administration_->traffic().start(background_.executor(), registry_);
   started_ = true;
+  block_on(background_.executor(), review_metadata_copies());
   alarms_->start(background_.executor());
   health_metric_->start(moving_.executor());
   spawn(background_.executor(), marking_, "place the replacements", place_replacements());

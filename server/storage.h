@@ -169,6 +169,8 @@ class Storage {
   bool lacks_log(const DriveId& drive) const;
   // Sets the copy policy. Returns a drive that should get a further copy, or nullptr.
   LocalDrive* plan_metadata_copies();
+  // The same, after the drives have been told which of them lack the log.
+  task<LocalDrive*> review_metadata_copies();
   task<Result<void>> add_metadata_drive(LocalDrive& drive);
   task<void> keep_metadata_copies();
 

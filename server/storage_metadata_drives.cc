@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <set>
 
 #include "chunkserver/identity.h"
 #include "common/log.h"
@@ -25,17 +26,22 @@ void sort_by_free_space(std::vector<LocalDrive*>& drives) {
   std::ranges::sort(drives, std::greater(), [&](const LocalDrive* drive) { return available[drive]; });
 }
 
-// A node's metadata begins on its first parity+1 drives. A copy that another drive got later must not let a second set of drives
-// start by itself: the absent ones may have served without them.
-Result<void> check_later_copy(const LocalDrive& last, std::size_t absent, std::size_t all, unsigned parity,
-                              const Config& config) {
-  if (last.open.identity.position <= parity || absent <= parity || 2 * absent < all) return {};
-  const std::string code = last.id().to_hex().substr(0, 8);
+Result<void> refuse_absent_drives(const LocalDrive& present, std::size_t absent, std::size_t all, const Config& config) {
+  const std::string code = present.id().to_hex().substr(0, 8);
   if (config.accept_older_metadata == code) return {};
   return Error(Errc::denied,
                fmt::format("{} of {} drives are absent, and may have newer metadata than {}. Bring them back. If they "
                            "are lost, start with --accept-older-metadata {}",
-                           absent, all, last.open.path, code));
+                           absent, all, present.open.path, code));
+}
+
+std::vector<DriveId> staying_drives_of(const metadata::ClusterState& state, NodeId node) {
+  std::vector<DriveId> ids;
+  for (const metadata::DriveInfo& info : state.drives()) {
+    if (NodeId{info.node()} != node || info.draining() || info.out()) continue;
+    ids.push_back(DriveId::from_raw(info.id()).value_or(DriveId{}));
+  }
+  return ids;
 }
 
 }  // namespace
@@ -44,28 +50,27 @@ Result<void> check_later_copy(const LocalDrive& last, std::size_t absent, std::s
 // which copies it to every drive that is to hold it.
 Result<void> Storage::choose_metadata_drives(const GetEnv& getenv) {
   const metadata::ClusterState& state = membership_.state();
+  const std::vector<DriveId> ids = staying_drives_of(state, self());
   std::vector<LocalDrive*> staying;
-  std::size_t absent = 0;
-  for (const metadata::DriveInfo& info : state.drives()) {
-    if (NodeId{info.node()} != self() || info.draining() || info.out()) continue;
-    const auto& all = drives_.all();
-    const auto drive = std::ranges::find_if(all, [&](const auto& each) { return each->id().raw() == info.id(); });
-    if (drive == all.end()) {
-      ++absent;
-    } else {
-      staying.push_back(drive->get());
-    }
+  for (const DriveId& id : ids) {
+    if (LocalDrive* const drive = drives_.find(id)) staying.push_back(drive);
   }
+  const std::size_t absent = ids.size() - staying.size();
   const auto has_copy = [](const LocalDrive* drive) { return drive->open.identity.metadata; };
-  std::size_t wanted = metadata::cluster::metadata_copies_for(state, staying.size() + absent);
+  std::size_t wanted = metadata::cluster::metadata_copies_for(state, ids.size());
+  // Most drives know where the newest objects are (see plan_metadata_copies), so any half includes one that does. A half that
+  // cannot read the data should not begin a history of its own either, unless it has all copies.
+  const bool is_poor_half =
+      2 * absent == ids.size() && absent > state.parity_shards() && drives_.metadata_disks().size() < wanted;
+  const auto first = std::ranges::find_if(staying, has_copy);
+  if (state.nodes_size() == 1 && wanted > 1 && first != staying.end() && (2 * absent > ids.size() || is_poor_half)) {
+    TRY_OK(refuse_absent_drives(**first, absent, ids.size(), config_));
+  }
   if (absent != 0) {
     // An absent drive may come back with a copy, so it is not replaced. But a last copy gets a second one: what is acknowledged
     // meanwhile must survive the loss of one more drive.
     if (drives_.metadata_disks().size() != 1) return {};
     wanted = std::min<std::size_t>(wanted, 2);
-    if (const auto last = std::ranges::find_if(staying, has_copy); last != staying.end() && state.nodes_size() == 1) {
-      TRY_OK(check_later_copy(**last, absent, absent + staying.size(), state.parity_shards(), config_));
-    }
     sort_by_free_space(staying);
   }
   bool has_chosen = false;
@@ -118,10 +123,30 @@ LocalDrive* Storage::plan_metadata_copies() {
   policy.kept = voters > 1 ? 1 : 2;  // with several voters, another node has every acknowledged change too
   // A node that has just grown from one drive keeps accepting objects.
   policy.needed = state.nodes_size() == 1 && wanted > 1 && (is_any_sick || status.log.size() > 1) ? 2 : 1;
+  if (state.nodes_size() == 1 && wanted > 1 && marks_->has_left_behind()) {
+    // Otherwise the drives that know nothing of the new objects could start by themselves.
+    const auto is_witness = [this](const DriveId& id) { return lacks_log(id) && marks_->has_told(id); };
+    const auto witnesses = static_cast<std::size_t>(std::ranges::count_if(staying_drives_of(state, self()), is_witness));
+    const std::size_t majority = staying / 2 + 1;
+    policy.needed = std::max(policy.needed, majority - std::min(majority, witnesses));
+  }
   metadata_->member()->set_copy_policy(policy);
   // As at the start: a sick drive may come back with its copy.
   if (is_any_sick) wanted = std::min(wanted, policy.kept);
   return copies < wanted ? roomiest : nullptr;
+}
+
+task<LocalDrive*> Storage::review_metadata_copies() {
+  if (metadata_->member() == nullptr) co_return nullptr;
+  std::set<DriveId> stale;
+  for (const DriveId& id : staying_drives_of(membership_.state(), self())) {
+    if (drives_.find(id) == nullptr) stale.insert(id);
+  }
+  for (const auto& drive : drives_.all()) {
+    if (drive->open.identity.metadata && lacks_log(drive->id())) stale.insert(drive->id());
+  }
+  co_await marks_->note_left_behind(std::move(stale), gate_, clock_);
+  co_return plan_metadata_copies();
 }
 
 task<Result<void>> Storage::add_metadata_drive(LocalDrive& drive) {
@@ -154,7 +179,7 @@ task<void> Storage::keep_metadata_copies() {
     return std::ranges::count(member->status().log, drive.id(), &metadata::LogReplicaStatus::drive) == 0;
   };
   for (; !stopping_; co_await stopping_.sleep(clock_, kCopiesInterval)) {
-    const LocalDrive* const further = member == nullptr ? nullptr : plan_metadata_copies();
+    const LocalDrive* const further = co_await review_metadata_copies();
     for (std::size_t i = 0; i < drives_.all().size(); ++i) {  // a drive may be added meanwhile
       LocalDrive& drive = *drives_.all()[i];
       if (!drive.is_well() || clock_.now() < drive.next_copy || (&drive != further && !is_missed(drive))) continue;

@@ -217,6 +217,13 @@ task<Result<void>> Controller::tell_rings_to(GroupId group, std::uint64_t epoch,
   co_return Result<void>();
 }
 
+bool Controller::has_unreadable_drives() const {
+  const std::set<DriveId> read_only = registry_.read_only_drives();
+  const auto is_unreadable = [&](const auto& failed) { return !read_only.contains(failed.first); };
+  const auto is_down = [this](const NodeStatus& node) { return node.down_for >= options_.down_after; };
+  return std::ranges::any_of(registry_.failed_drives(), is_unreadable) || std::ranges::any_of(registry_.nodes(), is_down);
+}
+
 // One at a time: each may change what is possible for the next.
 Result<bool> Controller::give_up_lost(ClusterState& state) {
   if (options_.out_after == Duration(0)) return false;
@@ -237,6 +244,7 @@ Result<bool> Controller::give_up_lost(ClusterState& state) {
   }
   for (const auto& [drive, failed_for] : registry_.failed_drives()) {
     if (failed_for < options_.out_after) continue;
+    if (registry_.read_only_drives().contains(drive) && has_unreadable_drives()) continue;  // reads may need it
     if (!give_up("drive " + drive.to_hex(), mark_drive_out(state, drive, layout_facts(state)))) continue;
     await_drive(state, drive);
     return true;
@@ -264,7 +272,11 @@ bool Controller::take_back_needed(ClusterState& state) {
   for (const NodeId node : registry_.returned()) {
     if (take_back("node " + to_string(node), undrain_node(state, node, layout_facts(state)))) return true;
   }
-  for (const DriveId& drive : registry_.returned_drives()) {
+  std::vector<DriveId> readable = registry_.returned_drives();
+  for (const DriveId& drive : registry_.read_only_drives()) {
+    if (is_awaited(state, drive) && (job->failed_blocks() != 0 || has_unreadable_drives())) readable.push_back(drive);
+  }
+  for (const DriveId& drive : readable) {
     const DriveInfo* const known = find_drive(state, drive);
     if (known == nullptr || !known->out()) continue;
     if (const auto is_empty = drained(state, drive); is_empty && *is_empty) continue;

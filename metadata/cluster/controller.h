@@ -77,6 +77,7 @@ class Controller final : public rpc::Handler {
   Facts layout_facts(const ClusterState& state) const;  // facts(), with the unconfirmed drives
   // What is to be changed. False: nothing.
   Result<bool> give_up_lost(ClusterState& state);
+  bool has_unreadable_drives() const;
   bool take_back_needed(ClusterState& state);
   bool take_back_awaited(ClusterState& state);
   bool update_windows(ClusterState& state);

@@ -184,6 +184,17 @@ bool Registry::is_fit(NodeId node) const {
   return heard.at - heard.up_since >= down_after_ && has_drive && !heard.last.metadata_failed();
 }
 
+std::set<DriveId> Registry::read_only_drives() const {
+  const std::lock_guard lock(mutex_);
+  std::set<DriveId> out;
+  for (const auto& [node, heard] : heard_) {
+    for (const DriveReport& drive : heard.last.drives()) {
+      if (const auto id = DriveId::from_raw(drive.id()); id && drive.read_only() && up(node)) out.insert(*id);
+    }
+  }
+  return out;
+}
+
 std::vector<DriveId> Registry::returned_drives() const {
   const std::lock_guard lock(mutex_);
   std::vector<DriveId> out;

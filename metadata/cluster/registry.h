@@ -53,6 +53,7 @@ class Registry {
   // It has been up for as long as it takes to count as down, and its metadata and at least one of its drives work.
   bool is_fit(NodeId node) const;
   std::vector<DriveId> returned_drives() const;  // that work, although the state has them as out or not at all
+  std::set<DriveId> read_only_drives() const;  // of the nodes that are up
   // Since when the drive does not work, as its node says or does not say any more; nullopt: it works, or the node is down.
   std::map<DriveId, Duration> failed_drives() const;
   std::uint64_t stored_bytes() const;

@@ -51,7 +51,7 @@ void LocalMetadata::set_copy_policy(CopyPolicy policy) {
 task<Result<void>> LocalMetadata::wait_for_copies(Context ctx) {
   while (lacks_copies()) {
     if (options_.clock->now() >= std::min(ctx.deadline, had_copies_at_.load() + kCopyWait)) {
-      co_return Error(Errc::unavailable, "too few drives are up: only one can store the metadata");
+      co_return Error(Errc::unavailable, "too few drives are up and writable to store the metadata safely");
     }
     co_await options_.clock->sleep(kSuspensionPoll);
   }

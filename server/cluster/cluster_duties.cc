@@ -183,6 +183,7 @@ void ClusterDuties::report_drives(Heartbeat& heartbeat) const {
     auto* const report = heartbeat.add_drives();
     report->set_id(std::string(drive->id().raw()));
     report->set_failed(!drive->takes_writes());
+    report->set_read_only(drive->up && report->failed());
     if (report->failed()) report->set_reason(drive->up ? "read-only: " + drive->files.rejection() : drive->outage);
     report->set_total_bytes(drive->total_bytes);
     report->set_available_bytes(drive->available_bytes);

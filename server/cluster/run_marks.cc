@@ -48,13 +48,6 @@ task<bool> write_run_mark(LocalDrive& drive, RunMark mark) {
   co_return false;
 }
 
-task<void> write_left_behind(LocalDrive& drive, std::string content, std::shared_ptr<std::size_t> pending) {
-  auto write = [&disk = drive.files, content] { return replace_file(disk, kLeftBehindFile, content); };
-  // A drive that fails here is sick too, and the others have the note.
-  (void)co_await drive.calls.run(drive.readers.get_executor(), std::move(write));
-  --*pending;
-}
-
 }  // namespace
 
 std::uint64_t run_mark_count(Disk& disk) { return read_run_mark(disk).count(); }
@@ -93,27 +86,43 @@ Result<void> RunMarks::check_drives() const {
   return refuse_if_any([this](const Mark& mark) { return of_metadata_.count() != 0 && mark.written() > of_metadata_.count(); });
 }
 
-task<void> RunMarks::note_left_behind(Gate& gate, Clock& clock) {
-  Mark note;
-  std::vector<LocalDrive*> witnesses;
-  for (const auto& drive : drives_.all()) {
-    if (drive->open.identity.metadata && lacks_log_(drive->id())) {
+task<void> RunMarks::write_left_behind(LocalDrive& drive) {
+  while (!has_told(drive.id())) {
+    const std::uint64_t number = note_;
+    Mark note;
+    for (const DriveId& id : stale_) {
       auto& stale = *note.add_others();
-      stale.set_key(std::string(drive->id().raw()));
+      stale.set_key(std::string(id.raw()));
       stale.set_written(count_);
-      drive->missed_mark = true;
-    } else if (drive->is_well() && !drive->open.identity.metadata) {
-      witnesses.push_back(drive.get());
+      if (LocalDrive* const here = drives_.find(id)) here->missed_mark = true;
     }
+    note.set_crc32c(checksum_of(note));
+    auto write = [&disk = drive.files, content = note.SerializeAsString()] {
+      return replace_file(disk, kLeftBehindFile, content);
+    };
+    const auto written = co_await drive.calls.run(drive.readers.get_executor(), std::move(write));
+    if (!written) break;  // it does not count as a witness
+    told_[drive.id()] = number;
   }
-  note.set_crc32c(checksum_of(note));
+  being_told_.erase(drive.id());
+}
+
+task<void> RunMarks::note_left_behind(std::set<DriveId> stale, Gate& gate, Clock& clock) {
   const Executor executor = co_await asio::this_coro::executor;
-  const auto pending = std::make_shared<std::size_t>(witnesses.size());
-  for (LocalDrive* const drive : witnesses) {
-    if (!spawn(executor, gate, "note a stale drive", write_left_behind(*drive, note.SerializeAsString(), pending))) --*pending;
+  if (stale != stale_) forget_witnesses();
+  stale_ = std::move(stale);
+  if (stale_.empty()) co_return;
+  for (const auto& drive : drives_.all()) {
+    const DriveId& id = drive->id();
+    if (!drive->takes_writes() || !lacks_log_(id) || has_told(id) || !being_told_.insert(id).second) continue;
+    if (!spawn(executor, gate, "note a stale drive", write_left_behind(*drive))) being_told_.erase(id);
   }
+  const auto is_awaited = [this](const auto& drive) {
+    return being_told_.contains(drive->id()) && drive->is_well() && !stale_.contains(drive->id());
+  };
   const TimePoint give_up = clock.now() + kLeftBehindPatience;
-  while (*pending != 0 && clock.now() < give_up) co_await clock.sleep(std::chrono::milliseconds(2));
+  while (std::ranges::any_of(drives_.all(), is_awaited) && clock.now() < give_up)
+    co_await clock.sleep(std::chrono::milliseconds(2));
 }
 
 Result<void> RunMarks::check_left_behind() const {

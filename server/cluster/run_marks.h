@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 
 #include "common/rng.h"
@@ -39,9 +40,13 @@ class RunMarks final : public rpc::Handler {
   // denied: other drives prove that the metadata drives are older, and the operator has not accepted that. For a single node,
   // before its log is opened, which would begin a history of its own on those drives.
   Result<void> check_drives() const;
-  // The next mark may be seconds away when the log goes on without a drive. So this tells the other drives at once which metadata
-  // drives lack the log, and at which count. A newer mark on such a drive shows that it has returned. `gate` holds late writes.
-  task<void> note_left_behind(Gate& gate, Clock& clock);
+  // The next mark may be seconds away when the log goes on without a drive. So this tells the drives without the log which ones
+  // are `stale`, and at which count, unless they know. A newer mark on such a drive shows that it has returned. `gate` holds late
+  // writes.
+  task<void> note_left_behind(std::set<DriveId> stale, Gate& gate, Clock& clock);
+  void forget_witnesses() { ++note_; }  // a drive may have returned and left again
+  bool has_left_behind() const { return !stale_.empty(); }
+  bool has_told(const DriveId& drive) const { return told_.contains(drive) && told_.at(drive) == note_; }
   // denied: every metadata drive that is here was left behind, and the operator has not accepted that. Blocks.
   Result<void> check_left_behind() const;
   // denied: the drives have seen more than this metadata, and the operator has not accepted that. Changes nothing.
@@ -72,6 +77,7 @@ class RunMarks final : public rpc::Handler {
   task<Result<void>> set_mark(Context ctx, Stored record, WallMicros recovered_us);
   void witness(const std::string& key, const Mark& mark);
   task<void> write_marks(bool closed);
+  task<void> write_left_behind(LocalDrive& drive);
 
   const std::string key_;
   LocalDrives& drives_;
@@ -81,6 +87,9 @@ class RunMarks final : public rpc::Handler {
   Mark of_metadata_;
   std::uint64_t newest_at_start_ = 0;
   std::function<bool(const DriveId&)> lacks_log_ = [](const DriveId&) { return false; };
+  std::set<DriveId> stale_, being_told_;
+  std::uint64_t note_ = 0;                 // counts the changes of stale_
+  std::map<DriveId, std::uint64_t> told_;  // the latest note that a drive has stored
   bool leads_alone_ = false;
   std::uint64_t written_ = 0;  // as in RunMark
   std::unique_ptr<gateway::data::HealthRecords> records_;

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 
 from drive_full import SmallDisks
 from load import check_sweep, put_all
-from outcome import check, run_test
+from outcome import check, check_equal, run_test, wait_until
 from read_only_drive import remount
 from scenario import BUCKET, SIZES, filled
 
@@ -34,7 +34,43 @@ def refusal(server, text):
     return server.log_tail(1)
 
 
+def halves(directory, drives):
+    """Either half of four drives serves, so neither may store an object. One drive alone does not start."""
+    server, ledger = filled(directory, drives=drives, count=1, sizes=SIZES[:1])
+    server.stop()
+    with unmounted(drives[1:]):
+        refusal(server, "3 of 4 drives are absent")
+    for absent in (drives[2:], drives[:2]):
+        with unmounted(absent), server:
+            check_sweep(ledger, server.s3(), "from half of the drives")
+            check_equal(server.s3().put(BUCKET, "on-one-half", b"small").status, 503, "a write to half of the drives")
+        with server:
+            put_all(ledger, server.s3(), BUCKET, SIZES[:1], prefix=absent[0].name)
+
+
+def full_witnesses(directory, drives):
+    """Drives that cannot record which one is stale could later start with it."""
+    server, ledger = filled(directory, drives=drives, count=1, sizes=SIZES[:1])
+    server.stop()
+    for drive in drives[3:]:
+        subprocess.run(["cp", "/dev/zero", drive / "other"], capture_output=True, check=False)
+    with unmounted(drives[:1]):
+        server.start(wait=False)
+        server.wait_log('"missing":1')
+        check_equal(server.s3().put(BUCKET, "unwitnessed", b"small").status, 503, "a write that only two of six drives know of")
+        for drive in drives[3:]:
+            (drive / "other").unlink()
+        wait_until(lambda: server.s3().put(BUCKET, "witnessed", b"small").ok, 60, "writes resume")
+        server.kill()
+    with unmounted(drives[1:3]):
+        refusal(server, "metadata is older")
+
+
 def body(directory):
+    for case, count in ((halves, 4), (full_witnesses, 6)):
+        (directory / case.__name__).mkdir()
+        with SmallDisks(directory / case.__name__, count) as disks:
+            case(directory / case.__name__ / "server", disks.points)
     with SmallDisks(directory, 6) as disks:
         drives = disks.points
         server, ledger = filled(directory / "server", drives=drives, count=1, sizes=SIZES[:1])

@@ -57,7 +57,6 @@ def needed(directory, sickness):
     """One of two drives is waited for while it is slow. Without it nothing is stored."""
     server, ledger = store(directory, sickness, drives=2)
     server.s3().create_bucket("other")
-    wait_settled(server.restart())
     with sickness.of(server.drives[1], "read-only"):
         check(not server.s3().put("other", "first", b"small").ok, "the write that met the fault is acknowledged with one copy")
         server.restart()
@@ -102,6 +101,23 @@ def last_shards(directory, sickness):
         done = admin(server, "drive", "replace", "n1/drive6", "--with", str(directory / "new"), "--yes", code=5)
         check("be lost" in done.stderr, f"refused for another reason: {done.stderr}")
         check_sweep(ledger, server.s3(), "from the read-only drive")
+
+
+def marked_out(directory, sickness):
+    """A read-only drive that was marked out is read again when two others fail before the rebuild."""
+    server, ledger = store(directory, sickness, drives=7, arguments=["--out-after", "3"])
+    put_all(ledger, server.s3(), BUCKET, range(400 * KIB, 400 * KIB + 12), prefix="more")
+    admin(server, "repair", "pause")
+    with sickness.of(server.drives[6], "read-only"):
+        server.restart().wait_log("marked out, rebuilding its data", 60)
+        server.stop()
+        for drive in server.drives[4:6]:
+            wipe(drive)
+        server.arguments = []
+        server.start(wait=False).wait_log("as the rebuild needs its shards", 60)
+        wait_named(server, "n1/drive7", "read-only")
+        check_sweep(ledger, server.restart().s3(), "from the read-only drive")
+        server.kill()
 
 
 def hung(directory, sickness):
@@ -226,7 +242,7 @@ def slow_leader(directory, sickness):
 
 
 def body(directory):
-    known = (slow, needed, left_behind, last_shards, hung, two_hung, unreadable, replaced, second_copy, grown, only_drive, slow_leader)
+    known = (slow, needed, left_behind, last_shards, marked_out, hung, two_hung, unreadable, replaced, second_copy, grown, only_drive, slow_leader)
     cases = {case.__name__: case for case in known}
     sickness = Sickness(directory / "sickness")
     for name in sys.argv[1:] or cases:
