@@ -20,6 +20,8 @@ constexpr std::uint64_t kBatchBytes = 256 * MiB;
 constexpr std::size_t kReasonBytesMax = 200;
 constexpr std::size_t kFolderDigits = 16;
 constexpr Duration kDrivePatience = std::chrono::seconds(30);  // long enough for a node to restart
+// Drives may be gone for good, and what is deleted meanwhile takes space. Well below the week after which a feed expires.
+constexpr WallMicros kHeldMaxUs = 4 * 86'400'000'000ULL;
 
 VersionFeed feed_of(const Work& work, const Definition& definition, metadata::BucketId bucket) {
   return {work.metadata, bucket, "backup/" + definition.id()};
@@ -37,6 +39,8 @@ class BucketPass {
   void note_unreadable(const std::vector<FeedItem>& items, const std::vector<repository::Damage>& missing);
   task<Result<std::optional<FeedItem>>> find_stored(const Unreadable& version);
   task<Result<void>> try_unreadable();
+  void hold_changes(WallMicros through);
+  task<Result<void>> try_held();
   task<Result<void>> catch_up(TimePoint end);
   task<Result<void>> commit(bool in_any_case);
   bool needs_scan() const;
@@ -89,6 +93,11 @@ void BucketPass::note_unreadable(const std::vector<FeedItem>& items, const std::
   const auto is_written = [&latest](const Unreadable& one) {
     return latest.contains(Identity(one.stored_key(), one.sequence()));
   };
+  // A scanned version is not held, so its deletion takes the content from the points that have it.
+  const auto is_lost = [&](const Unreadable& one) {
+    return is_written(one) && one.time_us() == 0 && latest.at(Identity(one.stored_key(), one.sequence()))->removed;
+  };
+  if (std::ranges::any_of(listed, is_lost)) order_.progress({.gap = true});
   listed.erase(std::remove_if(listed.begin(), listed.end(), is_written), listed.end());
   for (const repository::Damage& damage : missing) {
     const auto found = latest.find(Identity(damage.key, damage.sequence));
@@ -141,10 +150,13 @@ task<Result<void>> BucketPass::take_batch() {
     writer_.begin_scan();
     cursor_.clear_unreadable();
     cursor_.clear_unlisted();
+    batch.gap = batch.gap || cursor_.has_held();
+    cursor_.clear_held();
     through_ = 0;
   }
   cursor_.set_scanning(batch.scan);
   CO_CHECK(co_await write(batch.items, kDrivePatience));
+  if (!batch.scan && !batch.items.empty() && rows_.met_absent_drives()) hold_changes(batch.items.back().order);
   if (batch.scan_ended) writer_.end_scan(answered);
   const auto versions =
       static_cast<std::uint64_t>(std::ranges::count_if(batch.items, [](const FeedItem& item) { return !item.removed; }));
@@ -188,6 +200,36 @@ task<Result<void>> BucketPass::try_unreadable() {
   co_return co_await write(items, Duration());
 }
 
+void BucketPass::hold_changes(WallMicros through) {
+  HeldChanges& held = *cursor_.mutable_held();
+  held.set_through_us(std::max<WallMicros>(held.through_us(), through));
+  if (!held.feed().empty()) return;
+  held.set_feed(position_.SerializeAsString());
+  held.set_since_us(work_.clock.wall());
+}
+
+// The repository reads only the contents that it lacks.
+task<Result<void>> BucketPass::try_held() {
+  HeldChanges& held = *cursor_.mutable_held();
+  FeedCursor from;
+  bool is_given_up = !from.ParseFromString(held.feed());
+  for (bool more = !is_given_up; more;) {
+    CO_TRY(FeedBatch batch, co_await feed_.next(work_.soon(), from));
+    is_given_up = is_given_up || batch.scan;
+    if (batch.scan) break;
+    std::erase_if(batch.items, [&held](const FeedItem& item) { return item.order > held.through_us(); });
+    CO_CHECK(co_await rows_.write_again(std::move(batch.items)));
+    if (rows_.met_absent_drives() && work_.clock.believed() < held.since_us() + kHeldMaxUs) co_return Result<void>();
+    is_given_up = is_given_up || rows_.met_absent_drives();
+    from = std::move(batch.cursor);
+    held.set_feed(from.SerializeAsString());
+    more = !batch.caught_up && batch.reached < held.through_us();
+  }
+  cursor_.clear_held();
+  order_.progress({.gap = is_given_up});
+  co_return Result<void>();
+}
+
 task<Result<void>> BucketPass::commit(bool in_any_case) {
   cursor_.set_feed(position_.SerializeAsString());
   repository::Commit commit;
@@ -199,13 +241,13 @@ task<Result<void>> BucketPass::commit(bool in_any_case) {
   commit.cursor = cursor_.SerializeAsString();
   CO_CHECK(co_await writer_.commit(std::move(commit)));
   if (deleted) co_return co_await feed_.stop(work_.soon());
-  if (position_.scanning()) co_return Result<void>();
+  if (position_.scanning() || cursor_.has_held()) co_return Result<void>();
   co_return co_await feed_.release(work_.soon(), position_);
 }
 
 // Some listed versions have become readable or are gone, so the unlisted ones may be too.
 bool BucketPass::needs_scan() const {
-  return order_.info.deleted_us() == 0 && cursor_.unlisted() != 0 &&
+  return order_.info.deleted_us() == 0 && cursor_.unlisted() != 0 && !cursor_.has_held() &&
          static_cast<std::size_t>(cursor_.unreadable_size()) < kUnreadableListed;
 }
 
@@ -234,6 +276,8 @@ task<Result<Passed>> BucketPass::run() {
   caught_up_ = deleted && position_.spans().empty();
   CO_CHECK(co_await catch_up(end()));
   if (caught_up_ && order_.thorough && !deleted) CO_CHECK(co_await try_unreadable());
+  if (caught_up_ && (order_.thorough || deleted) && cursor_.has_held()) CO_CHECK(co_await try_held());
+  if (deleted && cursor_.has_held()) order_.progress({.gap = true});
   CO_CHECK(co_await commit(order_.thorough));
   out.commit = writer_.commit_name();
   out.cursor = cursor_;

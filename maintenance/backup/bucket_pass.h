@@ -14,7 +14,7 @@ namespace gabion::backup {
 struct Progress {
   std::uint64_t versions = 0, bytes = 0;
   bool scanning = false;
-  bool gap = false;  // changes were missed, and a scan has begun
+  bool gap = false;  // changes or their contents were missed for good
 };
 
 struct PassOrder {

@@ -101,8 +101,11 @@ task<Result<Bytes>> RowWriter::Stream::next() {
     if (!again) continue;
     const Error& error = bytes.error();
     if (error.code == Errc::exhausted || owner_.options_.stopping->is_set()) co_return Error(Errc::unavailable, error.message);
-    const bool lost = error.code == Errc::corrupt || error.code == Errc::denied || work.clock.now() >= give_up;
-    if (lost) co_return Error(Errc::corrupt, error.message);
+    if (error.code == Errc::corrupt || error.code == Errc::denied) co_return Error(Errc::corrupt, error.message);
+    if (work.clock.now() >= give_up) {
+      owner_.met_absent_drives_ = true;
+      co_return Error(Errc::corrupt, error.message);
+    }
     co_await owner_.options_.stopping->sleep(work.clock, kReadAgain);
   }
 }
@@ -186,6 +189,7 @@ task<Result<void>> RowWriter::write_rows(std::vector<Described> described, std::
 task<Result<std::vector<repository::Damage>>> RowWriter::write(const std::vector<gateway::upkeep::FeedItem>& items,
                                                                Duration patience) {
   patience_ = patience;
+  met_absent_drives_ = false;
   // The items may be under a key that was made a moment ago.
   CO_CHECK(co_await work_.keys.catch_up(work_.soon()));
   std::vector<repository::Damage> missing;
@@ -197,6 +201,7 @@ task<Result<std::vector<repository::Damage>>> RowWriter::write(const std::vector
     auto found = co_await gather(std::move(lookups));
     for (auto& one : found) {
       if (!one) co_return one.error();
+      if (skips_gone_ && one->row.extents().empty()) continue;
       bytes += one->row.ByteSizeLong() + (one->leaf ? one->leaf->ByteSizeLong() : 0);
       described.push_back(*std::move(one));
     }
@@ -205,6 +210,14 @@ task<Result<std::vector<repository::Damage>>> RowWriter::write(const std::vector
     bytes = 0;
   }
   co_return missing;
+}
+
+task<Result<void>> RowWriter::write_again(std::vector<gateway::upkeep::FeedItem> items) {
+  skips_gone_ = true;
+  const auto written = co_await write(items, Duration());
+  skips_gone_ = false;
+  CO_CHECK(written);
+  co_return Result<void>();
 }
 
 }  // namespace gabion::backup

@@ -25,6 +25,10 @@ class RowWriter {
   // Gives the versions that were stored without their content. Those that were deleted or destroyed meanwhile are not among them.
   // `patience` is how long each content waits for drives that do not answer.
   task<Result<std::vector<repository::Damage>>> write(const std::vector<gateway::upkeep::FeedItem>& items, Duration patience);
+  // For changes that were written before. It leaves out those whose content is gone, which a purge may have removed.
+  task<Result<void>> write_again(std::vector<gateway::upkeep::FeedItem> items);
+  // The last write lacked a content that may come back with its drives.
+  bool met_absent_drives() const { return met_absent_drives_; }
 
  private:
   struct Described {
@@ -44,6 +48,7 @@ class RowWriter {
   repository::Writer& writer_;
   const Options options_;
   Duration patience_{};
+  bool met_absent_drives_ = false, skips_gone_ = false;
 };
 
 // Waits until the node's limit for background work allows these bytes. cancelled: the work is stopping.

@@ -251,11 +251,12 @@ task<Result<std::vector<std::string>>> Surveyor::compare_buckets(repository::Rep
 }
 
 task<Result<void>> Surveyor::find_missing_files(repository::Repository repository) {
+  using repository::Presence;
   constexpr std::size_t kBucketsListedAtOnce = 8;
   const auto unlocks = co_await apply_unlock_files(repository, state_.definition);
   if (!unlocks && unlocks.error().code != Errc::denied) co_return unlocks;  // a lock ends in time
-  CO_TRY(const bool has_configuration, co_await repository::seems_whole(repository, repository::kConfigShelf));
-  if (!has_configuration) {
+  CO_TRY(const Presence configuration, co_await repository::check_presence(repository, repository::kConfigShelf));
+  if (configuration == Presence::lacking) {
     const auto newest = co_await repository.config(std::nullopt);
     configuration_is_damaged_ = !newest || !newest->problem.empty();
     CO_CHECK(co_await save_configuration(repository));
@@ -263,27 +264,20 @@ task<Result<void>> Surveyor::find_missing_files(repository::Repository repositor
   std::vector<metadata::BucketId> ids;
   ids.reserve(state_.buckets.size());
   for (const auto& [id, bucket] : state_.buckets) ids.push_back(id);
-  // seems_whole() adds up the packs' sizes, so the new pack of a running pass can make up for one that was cut short. For
-  // `backup now`, a look that meets a pass is repeated, and the catalogue is verified if the bucket stays busy.
-  constexpr Duration kPassPatience = std::chrono::seconds(5), kPoll = std::chrono::milliseconds(50);
+  // Uncommitted packs are usually those of a running pass. `backup now` waits for that, and verifies the catalogue if they stay.
+  constexpr Duration kPassPatience = std::chrono::seconds(5);
   const bool is_asked_for = state_.definition.flushes_wanted() > state_.mark.flushes;
   const TimePoint give_up = work_.clock.now() + kPassPatience;
-  const auto idle_cursor = [this](metadata::BucketId id) -> std::optional<std::string> {
-    const auto bucket = state_.buckets.find(id);
-    if (bucket == state_.buckets.end()) return "";
-    return bucket->second.busy ? std::nullopt : std::optional(bucket->second.cursor.SerializeAsString());
-  };
-  const auto may_wait = [&] { return is_asked_for && !state_.stopping() && work_.clock.now() < give_up; };
   const auto look = [&](std::size_t i) -> task<Result<void>> {
-    bool whole = false, met_a_pass = false;
-    do {
-      while (!idle_cursor(ids[i]) && may_wait()) co_await work_.clock.sleep(kPoll);
-      const auto before = idle_cursor(ids[i]);
-      CO_TRY(whole, co_await repository::seems_whole(repository, repository::bucket_id(state_.cluster, ids[i])));
-      met_a_pass = is_asked_for && (!before || before != idle_cursor(ids[i]));
-    } while (whole && met_a_pass && may_wait());
+    const std::string saved_id = repository::bucket_id(state_.cluster, ids[i]);
+    CO_TRY(Presence found, co_await repository::check_presence(repository, saved_id));
+    if (found == Presence::undecided && is_asked_for) {
+      while (state_.is_busy(ids[i]) && !state_.stopping() && work_.clock.now() < give_up) co_await work_.clock.sleep(kWorkerTick);
+      CO_TRY(found, co_await repository::check_presence(repository, saved_id));
+    }
+    const bool is_suspect = found == Presence::lacking || (found == Presence::undecided && is_asked_for);
     const auto bucket = state_.buckets.find(ids[i]);
-    if (bucket != state_.buckets.end() && (!whole || met_a_pass || !bucket->second.damage.empty())) bucket->second.suspect = true;
+    if (bucket != state_.buckets.end() && (is_suspect || !bucket->second.damage.empty())) bucket->second.suspect = true;
     co_return Result<void>();
   };
   co_return co_await for_each_index(ids.size(), kBucketsListedAtOnce, look);

@@ -54,6 +54,7 @@ class WorkerState {
   WorkerState(const Work& work, Backup backup);
 
   bool stopping() const { return stop_flag->is_set(); }
+  bool is_busy(metadata::BucketId id) const { return buckets.contains(id) && buckets.at(id).busy; }
   void enqueue(metadata::BucketId id);
   task<void> write_latest(repository::Repository into);
   repository::Pace pace();
@@ -87,8 +88,6 @@ class WorkerState {
   Retry survey_retry;
 
  private:
-  bool is_busy(metadata::BucketId id) const { return buckets.contains(id) && buckets.at(id).busy; }
-
   const Work& work_;
   std::optional<metadata::BucketId> held_;
 };

@@ -1,6 +1,8 @@
 """Backups in a cluster: another node continues when the worker's node dies, a bound backup is served through any node, and objects
 on drives that are away are named, do not stop the rest, and are saved when the drives return."""
 
+from contextlib import contextmanager
+
 from backups import JOB_FAILED, check_saved, points, saved, status, wait_no_problem, wait_problem
 from disaster import Repository, flush, moment
 from disk_tenant import succeeds
@@ -41,6 +43,22 @@ def takeover(directory):
         node.kill()
 
 
+@contextmanager
+def drives_away(server):
+    server.stop()
+    for drive in server.drives[3:]:
+        drive.rename(drive.with_suffix(".away"))
+        drive.mkdir()
+    server.start(wait=False)
+    wait_until(lambda: admin(server, "backup", "ls", code=None).returncode == 0, 60, "the server answers")
+    yield
+    server.stop()
+    for drive in server.drives[3:]:
+        drive.rmdir()
+        drive.with_suffix(".away").rename(drive)
+    server.start()
+
+
 def unreadable(directory):
     repository = Repository(directory)
     with Server(directory / "server") as server:
@@ -49,30 +67,39 @@ def unreadable(directory):
         set_versioning(s3, "data")
         for key, data in (("a", b"inline"), ("b\x1b[2J", DATA), ("c", b"inline too"), ("history", DATA), ("history", b"newer")):
             succeeds(s3.put("data", key, data))
-        server.stop()
-        for drive in server.drives[3:]:
-            drive.rename(drive.with_suffix(".away"))
-            drive.mkdir()
-        server.start(wait=False)
-        wait_until(lambda: admin(server, "backup", "ls", code=None).returncode == 0, 60, "the server answers")
-        admin(server, "backup", "add", "main", str(repository.path), "--passphrase-file", str(repository.passphrase))
-        said = admin(server, "backup", "now", "--wait", code=JOB_FAILED).stdout
-        check("unreadable\tdata/b\\x1b[2J" in said and "5 versions" in said, f"the unreadable object: {said}")
-        wait_problem(server, "BACKUP_INCOMPLETE", "cannot read: 2")
-        then = moment()
-        server.stop()
-        for drive in server.drives[3:]:
-            drive.rmdir()
-            drive.with_suffix(".away").rename(drive)
-        server.start()
+        with drives_away(server):
+            admin(server, "backup", "add", "main", str(repository.path), "--passphrase-file", str(repository.passphrase))
+            said = admin(server, "backup", "now", "--wait", code=JOB_FAILED).stdout
+            check("unreadable\tdata/b\\x1b[2J" in said and "5 versions" in said, f"the unreadable object: {said}")
+            wait_problem(server, "BACKUP_INCOMPLETE", "cannot read: 2")
+            then = moment()
         flush(server)
         wait_no_problem(server)
         check_saved(server, "data", "after the drives have returned")
         check(saved(server, "data", "--at", then)["b\x1b[2J"] == DATA, "the object at a time when it was unreadable")
 
 
+def deleted_while_away(directory):
+    repository = Repository(directory)
+    with Server(directory / "server") as server:
+        succeeds(server.s3().create_bucket("data"))
+        repository.add(server)
+        flush(server)
+        repository.path.rename(directory / "unplugged")
+        succeeds(server.s3().put("data", "key", DATA))
+        then = moment()
+        succeeds(server.s3().delete("data", "key"))
+        with drives_away(server):
+            (directory / "unplugged").rename(repository.path)
+            flush(server)
+        flush(server)
+        check(saved(server, "data", "--at", then) == {"key": DATA}, "a version that was deleted before its drives returned")
+        check_equal(saved(server, "data"), {}, "the latest point")
+        wait_no_problem(server)
+
+
 def body(directory):
-    for case in (unreadable, takeover):
+    for case in (deleted_while_away, unreadable, takeover):
         say(case.__name__)
         case(directory / case.__name__)
 

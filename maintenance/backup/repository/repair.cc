@@ -63,9 +63,9 @@ void reset_head(Head& head, bool is_config, WallMicros now) {
 
 }  // namespace
 
-task<Result<bool>> seems_whole(Repository repository, std::string id) {
+task<Result<Presence>> check_presence(Repository repository, std::string id) {
   CO_TRY(const auto shelf, co_await Shelf::load(std::move(repository), std::move(id)));
-  if (!shelf->problem().empty()) co_return false;
+  if (!shelf->problem().empty()) co_return Presence::lacking;
   const Head& head = shelf->head();
   std::set<std::string> needed;
   for (const DataKey& key : head.keys()) {
@@ -73,15 +73,17 @@ task<Result<bool>> seems_whole(Repository repository, std::string id) {
   }
   const Runs latest = runs_of_scan(head, head.scan());
   const auto named = co_await add_tables(*shelf, latest, needed);
-  if (!named && named.error().code == Errc::corrupt) co_return false;
+  if (!named && named.error().code == Errc::corrupt) co_return Presence::lacking;
   CO_CHECK(named);
   for (const char* kind : {kKeys, kTables}) {
     CO_TRY(const auto files, co_await shelf->target().list(shelf->folder(kind), Target::kAll));
     for (const FileInfo& file : files) needed.erase(shelf->folder(kind) + "/" + std::string(original_name(file.name)));
   }
-  if (!needed.empty()) co_return false;
+  if (!needed.empty()) co_return Presence::lacking;
   CO_TRY(const std::uint64_t bytes, co_await bytes_of_used_packs(*shelf));
-  co_return bytes >= head.pack_bytes();
+  if (shelf->head_name().empty()) co_return Presence::complete;  // the first pass has not committed
+  if (bytes < head.pack_bytes()) co_return Presence::lacking;
+  co_return bytes == head.pack_bytes() ? Presence::complete : Presence::undecided;
 }
 
 task<Result<bool>> note_harm(Repository repository, std::string id, Harm harm, Loss loss) {

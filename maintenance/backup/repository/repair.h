@@ -9,8 +9,14 @@
 
 namespace gabion::repository {
 
-// Whether the files that the newest head needs seem to be there. It lists them, and reads no catalogue.
-task<Result<bool>> seems_whole(Repository repository, std::string id);
+enum class Presence {
+  complete,
+  lacking,
+  undecided,  // packs that no commit names may make up for missing bytes
+};
+
+// Whether the files that the newest head needs are there. It lists them, and reads no catalogue.
+task<Result<Presence>> check_presence(Repository repository, std::string id);
 
 enum class Loss {
   keep,

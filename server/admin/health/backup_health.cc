@@ -59,7 +59,7 @@ void report_backup(const backup::Backup& backup, Duration interval, WallMicros n
          "status");
   }
   if (status.gap_us() != 0 && backup::seconds_since(status.gap_us(), now) < kGapShown) {
-    warn("BACKUP_GAP", fmt::format("had to scan a bucket again {} ago; some times cannot be restored", age(status.gap_us())),
+    warn("BACKUP_GAP", fmt::format("missed changes or contents {} ago; some times cannot be restored", age(status.gap_us())),
          "points");
   }
   if (!status.verify().error().empty()) warn("BACKUP_CHECK_FAILED", "failed to verify: " + status.verify().error(), "verify");

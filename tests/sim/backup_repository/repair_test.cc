@@ -130,12 +130,14 @@ TEST_CASE("after any loss of files the latest point is whole again, and no earli
     }
     const WallMicros before = rig.points().back().to_us();
     const std::string kind = std::array{"packs/", "tables/", "keys/"}[seed % 3];
-    if (lose_files(rig, kind) && kind != "tables/") CHECK(!MUST(rig.world.run(seems_whole(*rig.repository, rig.id))));
+    if (lose_files(rig, kind) && kind != "tables/") {
+      CHECK(MUST(rig.world.run(check_presence(*rig.repository, rig.id))) == Presence::lacking);
+    }
     repair(rig, kind == "keys/" ? Loss::accept : Loss::keep);
     CHECK(MUST(rig.read(Query())) == rig.expected(rig.now()));
     repair(rig, Loss::accept);
     CHECK(verify_for_repair(rig).damaged == 0);
-    CHECK(MUST(rig.world.run(seems_whole(*rig.repository, rig.id))));
+    CHECK(MUST(rig.world.run(check_presence(*rig.repository, rig.id))) == Presence::complete);
 
     Query earlier;
     earlier.at = before;
