@@ -21,6 +21,17 @@ void note(google::protobuf::RepeatedPtrField<KeyUpTo>& keys, const KeyId& met) {
   if (!known) keys.Add()->set_id(std::string(met.raw()));
 }
 
+// A copy is under the key above those of the buckets. Old metadata has its data key under that of its first bucket too, and
+// nothing says which one that was.
+void note_keys_below(google::protobuf::RepeatedPtrField<KeyUpTo>& met, const KnownKeys& known) {
+  std::set<std::string, std::less<>> noted;
+  for (const KeyUpTo& key : met) noted.insert(key.id());
+  for (const auto& [id, key] : known.keys) {
+    const bool is_below = noted.contains(key->record.above()) && key->record.state() != KEY_DESTROYED;
+    if (is_below && !noted.contains(id.raw())) met.Add()->set_id(std::string(id.raw()));
+  }
+}
+
 // Those of buckets go a moment after the one above them.
 bool has_material(const KnownKeys& known, const KeyUpTo& up_to) {
   const auto id = KeyId::from_raw(up_to.id());
@@ -98,6 +109,7 @@ task<Result<void>> Destroyer::find_erased_manifests(Context ctx, Destruction& wh
 task<Result<void>> Destroyer::rotate_keys(Context ctx, Destruction& what) {
   if (what.met_size() != 0) {
     CO_CHECK(co_await keys_.catch_up(ctx));
+    note_keys_below(*what.mutable_met(), *keys_.known());
     for (const KeyUpTo& met : what.met()) {
       const auto id = KeyId::from_raw(met.id());
       const KnownKeyPtr key = id ? keys_.known()->find(*id) : nullptr;

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "common/background.h"
 #include "gateway/console/files.h"
 #include "gateway/iam/passwords.h"
 #include "gateway/links/codes.h"
@@ -64,7 +65,18 @@ struct NodeLinks::Parts {
                 link_settings(needs.config, needs.storage, needs.bundle)},
         links(service),
         handler(service, std::move(needs.names_bucket)),
-        sweeper(store, needs.storage.metadata(), needs.clock) {}
+        sweeper(store, needs.storage.metadata(), needs.clock),
+        keys(needs.storage.keys()),
+        destruction_watch(needs.clock, std::chrono::seconds(2)) {}
+
+  // The cache does not know which files an order covers.
+  task<void> forget_destroyed_previews() {
+    const auto known = keys.known();
+    const auto done =
+        std::ranges::count_if(known->destructions, [](const auto& order) { return order.second->removed_us() != 0; });
+    if (std::exchange(destructions_done, done) != done) previews.clear_cache();
+    co_return;
+  }
 
   gateway::usage::Books books;
   gateway::links::Store store;
@@ -77,6 +89,9 @@ struct NodeLinks::Parts {
   gateway::links::Links links;
   gateway::links::Handler handler;
   gateway::links::Sweeper sweeper;
+  const gateway::data::KeyStore& keys;
+  gateway::data::Background destruction_watch;
+  std::ptrdiff_t destructions_done = 0;
 };
 
 NodeLinks::NodeLinks(Needs needs, MetricsRegistry& registry) : parts_(std::make_unique<Parts>(std::move(needs), registry)) {
@@ -91,8 +106,14 @@ gateway::previews::Previews& NodeLinks::previews() { return parts_->previews; }
 
 void NodeLinks::add_routes(gateway::http::Router& router) { router.add(parts_->handler); }
 
-void NodeLinks::start(const Executor& executor) { parts_->sweeper.start(executor); }
+void NodeLinks::start(const Executor& executor) {
+  parts_->sweeper.start(executor);
+  parts_->destruction_watch.start(executor, [this] { return parts_->forget_destroyed_previews(); });
+}
 
-task<void> NodeLinks::stop() { return parts_->sweeper.stop(); }
+task<void> NodeLinks::stop() {
+  co_await parts_->destruction_watch.stop();
+  co_await parts_->sweeper.stop();
+}
 
 }  // namespace gabion::serve

@@ -118,7 +118,10 @@ task<void> Console::serve_api(http::Exchange& exchange) {
   if (!is_recorded) {
     result = Failure(s3::kServiceUnavailable, "The request may have been executed, but could not be recorded in the audit log.");
   }
-  if (visit.change == Visit::Change::ended) exchange.set_header("Set-Cookie", set_cookie(visit.head, ""));
+  if (visit.change == Visit::Change::ended) {
+    exchange.set_header("Set-Cookie", set_cookie(visit.head, ""));
+    exchange.set_header("Clear-Site-Data", R"("cache")");  // the thumbnails
+  }
   if (visit.change == Visit::Change::began && result) {
     if (options_.rights_level_reached()) co_await note_session(backend_, exchange, *visit.visitor);
     exchange.set_header("Set-Cookie", set_cookie(visit.head, visit.visitor->cookie()));

@@ -23,6 +23,11 @@ void Cache::put(const std::string& key, Result<Preview> result, TimePoint now) {
   used_ += cost;
 }
 
+void Cache::clear() {
+  const std::lock_guard lock(mutex_);
+  while (!entries_.empty()) erase(entries_.begin());
+}
+
 void Cache::erase(Entries::iterator entry) {
   used_ -= entry->cost;
   by_key_.erase(entry->key);

@@ -28,6 +28,7 @@ class Cache {
 
   std::optional<Result<Preview>> find(const std::string& key, TimePoint now);
   void put(const std::string& key, Result<Preview> result, TimePoint now);
+  void clear();
 
  private:
   struct Entry {

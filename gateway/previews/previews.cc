@@ -209,6 +209,8 @@ task<Outcome<Preview>> Previews::get(const objects::Call& call, const objects::O
   co_return co_await parts_->find_or_make(job);
 }
 
+void Previews::clear_cache() { parts_->cache.clear(); }
+
 void Previews::stop() { parts_->sandbox.stop(); }
 
 }  // namespace gabion::gateway::previews

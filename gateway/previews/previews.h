@@ -35,6 +35,7 @@ class Previews {
   // It may wait for a long time, so the caller checks its rights again afterwards.
   task<objects::Outcome<Preview>> get(const objects::Call& call, const objects::OpenObject& file, std::string name,
                                       Rendition wanted);
+  void clear_cache();
   // Fails the conversions that run or wait.
   void stop();
 

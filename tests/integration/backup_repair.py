@@ -73,6 +73,16 @@ def packs_are_gone(server, repository, bucket):
     wait_sound(server)
 
 
+def orphan_hides_a_cut(server, repository, bucket):
+    pack = next((repository.path / "packs" / fill(server, repository, bucket)).iterdir())
+    content = pack.read_bytes()
+    pack.with_name("0" * len(pack.name)).write_bytes(content)
+    pack.write_bytes(content[:len(content) // 2])
+    flush(server)
+    check_saved(server, bucket, "the first flush after a pack was cut short beside an uncommitted one")
+    wait_sound(server)
+
+
 def single_copies(server, repository, bucket):
     shelf = fill(server, repository, bucket)
     lost = [repository.path / "format", *(next(repository.path.glob(f"{kind}/{shelf}/*.copy")) for kind in ("keys", "tables"))]
@@ -183,7 +193,7 @@ def main(directory):
         transition(server, aging)
     with Server(directory / "server", drives=1, arguments=arguments[:2], environment=clock.environment) as server:
         repository.add(server)
-        for case in (flipped_bit, drill_meets_damage, packs_are_gone, single_copies, unlock_files_are_gone, old_version_is_lost, catalogue_is_gone,
+        for case in (flipped_bit, drill_meets_damage, packs_are_gone, orphan_hides_a_cut, single_copies, unlock_files_are_gone, old_version_is_lost, catalogue_is_gone,
                      keys_are_gone, configuration_is_gone):  # fmt: skip
             say(case.__name__)
             case(server, repository, case.__name__.replace("_", "-"))

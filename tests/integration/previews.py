@@ -86,6 +86,9 @@ def caching(tenant, disk):
         check_equal(shown(thumbnail(disk, name))[2], BLUE, f"other content named {name}")
     check_equal(visitor.get("thumbnail", condition).status, 200, "with an outdated ETag")
     check_equal(thumbnail(disk, "b.png", revision=revision).body, first.body, "the earlier version")
+    before = decoded(tenant.server)
+    admin(tenant.server, "destroy", "object", "--tenant", "acme", disk.name, "a.png", "--confirm", "a.png")
+    wait_until(lambda: thumbnail(disk, "b.png").ok and decoded(tenant.server) > before, 30, "a destruction empties the cache")
 
 
 def rights(tenant, disk):

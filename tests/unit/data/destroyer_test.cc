@@ -106,10 +106,10 @@ TEST_CASE("a destroyed bucket cannot be read from the order on, and copies elsew
   CHECK(w.world.run(w.metadata.bucket(Context(), "one")).error().code == Errc::not_found);
   CHECK(w.state(id).objects() == 2);
   CHECK(w.state(id).own_size() == 1);
-  // What old copies of the metadata have of the one that was shared is under the tenant's key, which is rotated alone.
+  // What old copies of the metadata have of the one that was shared is under the tenant's key, which is rotated.
   CHECK(w.version("acme") == 2);
   REQUIRE(w.world.run(w.keys.align_bucket_keys(Context())).has_value());
-  CHECK(w.version("acme#" + std::to_string(two)) == 1);
+  CHECK(w.version("acme#" + std::to_string(two)) == 2);
   CHECK(w.has(two, "copy"));
   CHECK(w.opens(w.wrapped_key(copied)));
 }
@@ -140,6 +140,17 @@ TEST_CASE("a destroyed object leaves no manifest that it had for itself, and its
   CHECK(w.state(second).manifests_size() == 0);
   CHECK(w.state(second).shared_bytes() == 1000);
   CHECK(w.has(two, "copy"));
+}
+
+TEST_CASE("destroying a copy retires the key of the bucket that it came from") {
+  DestroyerWorld w;
+  const auto one = w.make("one"), two = w.make("two");
+  w.copy(two, "copy", w.put(one, "original"));
+  const KeyId id = w.order("two", "copy");
+  w.carry_out();
+  const KnownKeyPtr first = w.keys.known()->named("acme#" + std::to_string(one));
+  CHECK(first->newest() == 2);
+  CHECK(std::ranges::count(w.state(id).keys(), first->id.raw(), &KeyUpTo::id) == 1);
 }
 
 TEST_CASE("an order names the master key only when nothing is left of the keys that the object was under") {
