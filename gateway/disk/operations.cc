@@ -15,7 +15,8 @@ using metadata::Version;
 using objects::Entry;
 using Kind = Operation::Kind;
 
-constexpr int kPlacingAttempts = 4;  // while the folders above a node are being moved
+constexpr int kPlacingAttempts = 4;                     // while the folders above a node are being moved
+constexpr WallMicros kReplacementMicros = 600'000'000;  // between the deletion of a file and the move that replaces it
 
 task<Outcome<ByteView>> give(ByteView bytes) { co_return bytes; }
 
@@ -112,6 +113,21 @@ struct Performance {
     co_return co_await files::store_file(layer, call, std::move(source), std::move(file));
   }
 
+  // The named key of the file that a move replaces. A sync client deletes that file first.
+  task<Outcome<objects::EncryptionChoice>> replaced_key(const std::string& path) const {
+    const auto ref = objects::NodeRef::by_path(path);
+    const objects::PageQuery newest({}, 2);
+    const auto history = co_await layer.trees.history(call, ref, newest);
+    if (!history && history.error().code->status >= 500) co_return history.error();
+    if (!history || history->entries.empty()) co_return objects::EncryptionChoice();
+    const Version& top = history->entries.front().version();
+    const bool is_expected = !op.replaced.has_if_sequence() || op.replaced.if_sequence() == top.sequence();
+    const bool replaces =
+        top.delete_marker() ? layer.clock().wall() < top.modified_us() + kReplacementMicros : !op.replaced.if_none_match_any();
+    if (!is_expected || !replaces) co_return objects::EncryptionChoice();
+    co_return files::same_named_key(layer, call, top.delete_marker() ? history->entries.back().version() : top);
+  }
+
   task<Outcome<Version>> move() const {
     CO_TRY(const Entry entry, co_await subject());
     objects::Move wanted;
@@ -123,6 +139,11 @@ struct Performance {
     wanted.source.set_if_node(op.node);
     if (op.if_revision) wanted.source.set_if_sequence(*op.if_revision);
     wanted.target = op.replaced;
+    CO_TRY(const objects::EncryptionChoice key, co_await replaced_key(wanted.to));
+    call.token.clear();  // it belongs to the move itself
+    const Outcome<> keyed = co_await files::take_over_key(layer, call, entry, key, wanted);
+    call.token = op.token;
+    CO_CHECK(keyed);
     co_return co_await files::move(layer, call, wanted);
   }
 

@@ -78,6 +78,8 @@ Outcome<objects::WriteOptions> read_write(const OpaqueIds& ids, const Fields& fi
     return invalid("'content_type' must be at most 255 printable ASCII characters.");
   }
   options.attributes.set_content_type(type.value_or(""));
+  TRY(const auto key_from, fields.text("key_from"));
+  options.key_from = typed_path(key_from.value_or(""));
   return options;
 }
 

@@ -122,6 +122,25 @@ objects::EncryptionChoice same_named_key(const Layer& layer, const Call& call, c
   return choice;
 }
 
+task<Outcome<>> take_over_key(const Layer& layer, const Call& call, const Entry& file, const objects::EncryptionChoice& key,
+                              objects::Move& wanted) {
+  if (file.state().is_folder() || key.key_id.empty() || key.key_id == same_named_key(layer, call, file.version()).key_id) {
+    co_return Outcome<>();
+  }
+  const objects::ObjectRef target(wanted.to);
+  CO_CHECK(co_await layer.objects.authorize(call, "s3:PutObject", target));
+  Entry plain = file;
+  plain.mutable_version()->clear_encryption();
+  objects::WriteOptions write;
+  write.conditions.emplace().set_if_sequence(file.state().revision());
+  write.encryption = key;
+  const objects::BucketRef disk = disk_of(call);
+  CO_TRY(const auto keyed, co_await copy_file(layer, call, disk, plain, std::nullopt, plain.path(), write));
+  co_await layer.trees.erase_redundant_version(call, file.path(), file.version());
+  wanted.source.set_if_sequence(keyed.sequence());
+  co_return Outcome<>();
+}
+
 task<Outcome<metadata::Version>> copy_folder_itself(const Layer& layer, const Call& call, const objects::BucketRef& into,
                                                     const Entry& folder, const std::string& to, std::string node,
                                                     std::optional<std::string> if_parent) {

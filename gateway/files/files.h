@@ -67,6 +67,10 @@ inline constexpr s3::ErrorCode kSourceChanged{"SourceChanged", 409, "The source 
 // For a write in the call's disk that copies or replaces the version: its named key, or the disk's default if it has none.
 objects::EncryptionChoice same_named_key(const Layer& layer, const Call& call, const metadata::Version& version);
 
+// Before a move that replaces a file with a named key: encrypts the moved file with it, and makes the move expect the result.
+task<Outcome<>> take_over_key(const Layer& layer, const Call& call, const Entry& file, const objects::EncryptionChoice& key,
+                              objects::Move& wanted);
+
 // A new file with the content of another, by reference, and with nothing else of it.
 task<Outcome<metadata::Version>> copy_content(const Layer& layer, const Call& call, const objects::BucketRef& from,
                                               const Entry& file, const std::string& to, objects::WriteOptions options);

@@ -24,6 +24,7 @@ struct WriteOptions {
   std::optional<bool> legal_hold;
   std::optional<std::string> storage_class;
   EncryptionChoice encryption;
+  std::string key_from;          // on a disk: the path of a file, which may be deleted, whose named key is the default
   std::optional<Stamp> replica;  // of a PUT or a new upload: see rules/replicas.h
   bool appendable = false;       // the first piece of an object that will be appended to; the key must be free
   bool absorbs = false;          // on a disk: if the current version has the same bytes, it is not kept

@@ -151,19 +151,6 @@ class Transfer {
     co_return moved && *moved && (*moved)->version().has_source() ? (*moved)->version() : metadata::Version();
   }
 
-  // A program's temporary file has the disk's default key. Returns its revision under the key of the file that it replaces.
-  task<Outcome<std::uint64_t>> change_key() const {
-    objects::Entry plain = entry_;
-    plain.mutable_version()->clear_encryption();
-    objects::WriteOptions write;
-    write.conditions.emplace().set_if_sequence(entry_.state().revision());
-    write.encryption = key_;
-    const objects::BucketRef disk = files::disk_of(request_);
-    CO_TRY(const auto keyed, co_await files::copy_file(service_.layer, request_, disk, plain, std::nullopt, plain.path(), write));
-    co_await service_.layer.trees.erase_redundant_version(request_, entry_.path(), entry_.version());
-    co_return keyed.sequence();
-  }
-
   // A failed rename has put nothing at the destination, so what was there can come back. A failed copy may have.
   task<Failure> after_clearing(const Resource& target, Failure failure, bool renames) const {
     if (renames) {
@@ -195,12 +182,7 @@ class Transfer {
     wanted.to = key;
     wanted.source.set_if_node(entry_.state().node());
     if (const auto revision = checked_revision(request_, source_)) wanted.source.set_if_sequence(*revision);
-    const std::string own_key = files::same_named_key(service_.layer, request_, entry_.version()).key_id;
-    if (source_.is_file() && !key_.key_id.empty() && key_.key_id != own_key) {
-      CO_CHECK(co_await authorize(service_, request_, "s3:PutObject", key));
-      CO_TRY(const std::uint64_t revision, co_await change_key());
-      wanted.source.set_if_sequence(revision);
-    }
+    CO_CHECK(co_await files::take_over_key(service_.layer, request_, entry_, key_, wanted));
     wanted.target = conditions;
     co_return co_await files::move(service_.layer, request_, wanted);
   }

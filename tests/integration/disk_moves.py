@@ -95,6 +95,9 @@ def history_and_keys(office):
     target = new.entry("api/a/b/c/text.txt")
     check_equal(office.dav_move("one", target["path"]).status, 204, "a file that replaces another")
     check_equal((new.entry(target["path"])["id"], len(new.history(target["path"]))), (target["id"], 4), "the replaced file")
+    old.put("two", b"replacement")
+    succeeds(office.dav_move("two", "api/a/secret"))
+    check(KEY_HEADER in new.s3.head("new", "api/a/secret").headers, "the replaced file has lost its key")
 
     old.put("sealed", b"an earlier version")
     succeeds(old.s3.put("old", "sealed", b"the current one", headers))

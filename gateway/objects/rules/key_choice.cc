@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include "common/crypto/digest.h"
+#include "gateway/objects/disks/rules.h"
+#include "gateway/objects/rules/access.h"
 #include "gateway/objects/rules/catalog.h"
 
 namespace gabion::gateway::objects {
@@ -54,12 +56,32 @@ Outcome<Encryption> with_customer_key(const Backend& backend, std::string_view o
   return out;
 }
 
-task<Outcome<Encryption>> encryption_of_edit(const Backend& backend, const Call& call, const std::string& key,
-                                             const EncryptionChoice& choice) {
+// Of the newest version at a path of the disk, if the caller may read it.
+task<Outcome<Encryption>> last_encryption_at(const Backend& backend, const Call& call, const std::string& path) {
+  if (!check_path(path)) co_return Encryption();
+  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_HISTORY);
+  request.set_path(path);
+  request.set_limit(2);  // the first may be a delete marker
+  const auto page = co_await backend.metadata.tree(call.context, std::move(request));
+  if (!page && page.error().code != Errc::not_found) co_return failure(call, page.error());
+  if (!page) co_return Encryption();
+  for (const metadata::TreeEntry& entry : page->entries()) {
+    if (entry.version().delete_marker()) continue;
+    if (!authorize_tagged(backend, call, call.bucket, "s3:GetObject", entry.path(), entry.version().tags())) break;
+    co_return describe_encryption(backend, call.bucket.record.owner(), entry.version());
+  }
+  co_return Encryption();
+}
+
+task<Outcome<Encryption>> inherited_encryption(const Backend& backend, const Call& call, const std::string& key,
+                                               const WriteOptions& options) {
   CO_TRY(const auto replaced, co_await current_version(backend, call, key));
   Encryption kept = replaced ? describe_encryption(backend, call.bucket.record.owner(), *replaced) : Encryption();
+  if (kept.stored.key().empty() && !options.key_from.empty()) {
+    CO_TRY(kept, co_await last_encryption_at(backend, call, options.key_from));
+  }
   if (!kept.stored.key().empty()) co_return kept;
-  co_return co_await choose_encryption(backend, call, choice);
+  co_return co_await choose_encryption(backend, call, options.encryption);
 }
 
 }  // namespace
@@ -112,8 +134,9 @@ task<Outcome<Encryption>> choose_encryption(const Backend& backend, const Call& 
   const EncryptionChoice& choice = options.encryption;
   const bool asks = choice.method != EncryptionChoice::Method::bucket_default || choice.customer || !choice.context.empty();
   const bool is_new = options.conditions && options.conditions->if_none_match_any();
-  const bool is_edit = is_disk(call.bucket.record) && !is_new && !options.replica && !options.keeps_time;
-  return is_edit && !asks ? encryption_of_edit(backend, call, key, choice) : choose_encryption(backend, call, choice);
+  const bool is_edit = !is_new && !options.replica && !options.keeps_time;
+  const bool inherits = is_disk(call.bucket.record) && !asks && (is_edit || !options.key_from.empty());
+  return inherits ? inherited_encryption(backend, call, key, options) : choose_encryption(backend, call, choice);
 }
 
 Outcome<Encryption> encryption_of_part(const Backend& backend, const Call& call, const metadata::Upload& upload,
