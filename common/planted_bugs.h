@@ -96,6 +96,7 @@ enum class Bug {
   sync_clutter_keeps_folder,    // a hidden file on the server brings a deleted folder back
   sync_rewrite_is_edit,         // the same bytes, written again without a digest, count as an edit
   sync_retry_forbidden,         // a reader's new file is sent again until the server takes it
+  sync_successor_beats_filing,  // a new file at an old path replaces the one that was filed elsewhere
 };
 
 #ifdef GABION_PLANTED_BUGS

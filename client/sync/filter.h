@@ -13,6 +13,7 @@ namespace gabion::sync {
 
 inline constexpr std::string_view kSharedIgnoreFile = ".gabionignore";
 inline constexpr std::size_t kIgnoreFileBytesMax = 256 * KiB;
+inline constexpr std::size_t kWithheldBytesMax = 256 * MiB;  // of the list of withheld files
 
 inline bool is_ignore_file(std::string_view path) { return path.substr(path.rfind('/') + 1) == kSharedIgnoreFile; }
 

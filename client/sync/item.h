@@ -32,6 +32,7 @@ struct Local {
   std::string digest;  // empty until the file is hashed
   // It is new, and the server has forbidden it. It stays here until the user changes or includes it.
   bool is_refused = false;
+  std::string origin = {};  // of a new file: see engine/key_origin.h
   bool operator==(const Local&) const = default;
 };
 

@@ -3,12 +3,10 @@ Arguments choose cases."""
 
 import os
 import shutil
-import sys
 
-from disk_tenant import Tenant, succeeds
-from outcome import check, check_equal, need, run_test
-from server import Server
-from sync_client import check_same_tree, paths_in, run_scenes
+from disk_tenant import succeeds
+from outcome import check, check_equal, need
+from sync_client import check_same_tree, paths_in, run_cases
 
 
 def added(scene, *flags, path="", key=None, name="laptop"):
@@ -268,11 +266,6 @@ CASES = [subfolder, download_only, reader, upload_only, renamed_exclusion, one_a
          deleted_folder_with_ignored_files, old_copy_after_a_rename, moved_folder_of_another_disk, small_changes_of_large_files]
 
 
-def body(directory):
-    with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
-
-
 if __name__ == "__main__":
     need("setpriv")
-    run_test(body)
+    run_cases(CASES)

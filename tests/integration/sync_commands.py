@@ -10,17 +10,14 @@ import signal
 import socket
 import stat
 import subprocess
-import sys
 import termios
 import time
 import urllib.request
 from pathlib import Path
 
-from disk_tenant import Tenant
-from outcome import check, check_equal, need, run_test, wait_until
+from outcome import check, check_equal, need, wait_until
 from s3 import Credentials, xml_text
-from server import Server
-from sync_client import SECONDS, check_same_tree, run_scenes, write_tree
+from sync_client import SECONDS, check_same_tree, run_cases, write_tree
 from totp import one_time_code
 
 PASSWORD = " Correct horse 7 电池 "
@@ -266,11 +263,6 @@ def daemon_and_service(scene):
 CASES = [login_and_logout, add_and_remove, settings_and_directories, pause_and_resume, share_history_restore, daemon_and_service]
 
 
-def body(directory):
-    with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
-
-
 if __name__ == "__main__":
     need("setpriv")
-    run_test(body)
+    run_cases(CASES)

@@ -1,12 +1,10 @@
 """A plain folder becomes an on-demand one and back, and what `remove` says and advises. Arguments choose cases."""
 
 import os
-import sys
 
-from disk_tenant import Tenant, succeeds
-from outcome import check, check_equal, run_test, wait_until
-from server import Server
-from sync_client import SECONDS, check_same_tree, run_scenes
+from disk_tenant import succeeds
+from outcome import check, check_equal, wait_until
+from sync_client import SECONDS, check_same_tree, run_cases
 from sync_mount import MIB, Mounted, is_mounted, mounted, need_mounts, with_small_drive
 
 NAMES = ("mine", "theirs", "saved", "deleted here", "deleted there", "a/b/moved", "a/b/unread", "old/x")
@@ -150,11 +148,6 @@ CASES = [to_on_demand, to_plain, state_on_another_drive, refusals, killed_halfwa
          removal_names_unsent_files]
 
 
-def body(directory):
-    need_mounts()
-    with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
-
-
 if __name__ == "__main__":
-    run_test(body)
+    need_mounts()
+    run_cases(CASES)

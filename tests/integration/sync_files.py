@@ -8,15 +8,14 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import unicodedata
 
-from disk_tenant import Tenant, succeeds
-from outcome import check, check_equal, need, run_test, wait_until
+from disk_tenant import succeeds
+from outcome import check, check_equal, need, wait_until
 from relay import Relay
-from server import Server, pause
+from server import pause
 from shifted import shifted_environment
-from sync_client import SECONDS, check_same_tree, paths_in, read_tree, run_scenes, write_tree
+from sync_client import SECONDS, check_same_tree, paths_in, read_tree, run_cases, write_tree
 
 
 def first_sync_merges(scene):
@@ -331,11 +330,6 @@ CASES = [first_sync_merges, changes_travel_while_running, renames_transfer_nothi
          open_database, wrong_clock, odd_names, git_checkout_and_build]
 
 
-def body(directory):
-    with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
-
-
 if __name__ == "__main__":
     need("git", "ninja", "clang-19", "setpriv")
-    run_test(body)
+    run_cases(CASES)

@@ -2,13 +2,10 @@
 
 import os
 import subprocess
-import sys
 from contextlib import contextmanager
 
-from disk_tenant import Tenant
-from outcome import can_mount, check, check_equal, leave_out, need, run_test, wait_until
-from server import Server
-from sync_client import SECONDS, check_same_tree, paths_in, read_tree, run_scenes, write_tree
+from outcome import can_mount, check, check_equal, leave_out, need, wait_until
+from sync_client import SECONDS, check_same_tree, paths_in, read_tree, run_cases, write_tree
 
 
 def succeeds(*command):
@@ -123,11 +120,6 @@ def drive_without_birth_times(scene):
 CASES = [mounts_inside_the_folder, drive_without_birth_times, drive_that_ignores_case, drive_that_comes_back]
 
 
-def body(directory):
-    with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
-
-
 if __name__ == "__main__":
     need("setpriv", "mkfs.ext4", "mkfs.exfat", "mount.exfat-fuse")
-    run_test(body)
+    run_cases(CASES)

@@ -2,12 +2,10 @@
 
 import os
 import shutil
-import sys
 
-from disk_tenant import Tenant, succeeds
-from outcome import check, check_equal, run_test, wait_until
-from server import Server
-from sync_client import SECONDS, check_same_tree, run_scenes
+from disk_tenant import succeeds
+from outcome import check, check_equal, wait_until
+from sync_client import SECONDS, check_same_tree, run_cases
 from sync_mount import MIB, Mounted, check_fails, is_mounted, mounted, need_mounts
 
 LARGE = os.urandom(12 * MIB + 3)
@@ -184,11 +182,6 @@ CASES = [fetches_what_is_read, uploads_changes, open_file_keeps_its_version, pin
          adding_and_removing]
 
 
-def body(directory):
-    need_mounts()
-    with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
-
-
 if __name__ == "__main__":
-    run_test(body)
+    need_mounts()
+    run_cases(CASES)

@@ -7,17 +7,15 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import threading
 import time
 
-from disk_tenant import Tenant, allow, succeeds
+from disk_tenant import allow, succeeds
 from meddler import Meddler
-from outcome import check, check_equal, run_test, wait_until
+from outcome import check, check_equal, wait_until
 from relay import Relay
-from server import Server
 from shifted import DAY, shifted_environment
-from sync_client import SECONDS, check_same_tree, read_tree, run_scenes
+from sync_client import SECONDS, check_same_tree, read_tree, run_cases
 from sync_mount import MIB, Mounted, check_fails, mounted, need_mounts, unmount, with_small_drive
 
 LARGE = os.urandom(12 * MIB)
@@ -216,11 +214,6 @@ CASES = [killed_while_writing, state_lost_or_put_back, server_put_back, full_dri
          rights_change, wrong_clock]
 
 
-def body(directory):
-    need_mounts()
-    with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
-
-
 if __name__ == "__main__":
-    run_test(body)
+    need_mounts()
+    run_cases(CASES)

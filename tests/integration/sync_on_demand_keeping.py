@@ -3,12 +3,9 @@
 import os
 import shutil
 import subprocess
-import sys
 
-from disk_tenant import Tenant
-from outcome import at_end, can_mount, check, check_equal, run_test, wait_until
-from server import Server
-from sync_client import SECONDS, read_tree, run_scenes
+from outcome import at_end, can_mount, check, check_equal, wait_until
+from sync_client import SECONDS, read_tree, run_cases
 from sync_mount import MIB, Mounted, mounted, need_mounts
 
 
@@ -196,11 +193,6 @@ CASES = [destroyed_in_a_pause, disk_made_again, server_put_back, access_lost, ev
          without_fuse_device]
 
 
-def body(directory):
-    need_mounts()
-    with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
-
-
 if __name__ == "__main__":
-    run_test(body)
+    need_mounts()
+    run_cases(CASES)

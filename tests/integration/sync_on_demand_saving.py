@@ -3,12 +3,10 @@ Arguments choose cases."""
 
 import contextlib
 import os
-import sys
 
-from disk_tenant import Tenant, allow, succeeds
-from outcome import check, check_equal, run_test, wait_until
-from server import Server
-from sync_client import SECONDS, check_same_tree, run_scenes
+from disk_tenant import allow, succeeds
+from outcome import check, check_equal, wait_until
+from sync_client import SECONDS, check_same_tree, run_cases
 from sync_mount import MIB, check_fails, mounted, need_mounts, with_small_drive
 from sync_on_demand_keeping import local_file
 
@@ -48,10 +46,11 @@ def failed_save_is_not_uploaded(scene):
         return
     for name in ("talk", "draft"):
         check_fails(lambda: laptop.write({name: bytes(40 * MIB)}), "ENOSPC", "a save that does not fit")
-        (laptop.folder / name).rename(laptop.folder / "talk")
+        os.truncate(laptop.folder / name, MIB)
         laptop.kill()
         check("Save it again" in laptop.mount().sync(code=1), "the failed save is not reported")
         check_equal(scene.disk.contents(), {"talk": b"whole"}, "the disk")
+    (laptop.folder / "draft").unlink()
     laptop.write({"talk": b"shorter"})
     laptop.sync()
     check_equal(scene.disk.contents(), {"talk": b"shorter"}, "the disk after a good save")
@@ -64,12 +63,15 @@ def client_ends_during_a_save(scene):
         file.write(b"ha")
         laptop.write({"closed": b"new"})
         laptop.kill()
-    with open(laptop.mount().folder / "open", "ab") as file:
-        file.write(b"+")
+    failed = laptop.mount().folder / "open"
+    for mode in "ab", "r+b":
+        with open(failed, mode) as file:
+            file.write(b"+")
+    check_fails(lambda: failed.rename(laptop.folder / "closed"), "EIO", "moving a failed save over another file")
     laptop.sync(code=1)
     check_equal(scene.disk.contents(), {"open": b"old", "closed": b"new"}, "the disk")
     laptop.run("remove", laptop.folder)
-    check_equal(laptop.tree(), {"open (incomplete)": b"ha+"}, "what a removal leaves")
+    check_equal(laptop.tree(), {"open (incomplete)": b"+a+"}, "what a removal leaves")
 
 
 def damage_is_found(scene):
@@ -144,15 +146,23 @@ def colleagues_meanwhile(scene):
     check_equal(files, {"same": b"edited", "changed": b"new", "changed (conflict": b"mine", "taxes/a/x": b"old"}, "the disk")
 
 
+def withheld_after_removal(scene):
+    scene.disk.fill({".gabionignore": b"*.env\n"})
+    laptop = mounted(scene)
+    laptop.write({"s.env": b"private"})
+    laptop.sync()
+    scene.disk.delete(".gabionignore")
+    laptop.sync()
+    laptop.run("remove", laptop.folder)
+    laptop.add(scene.url, scene.tenant.root)
+    laptop.sync()
+    check_equal((laptop.tree(), scene.disk.contents()), ({"s.env": b"private"}, {}), "the folder and the disk")
+
+
 CASES = [cache_leaves_room, copy_waits_for_uploads, failed_save_is_not_uploaded, client_ends_during_a_save, damage_is_found,
-         file_managers_trash, reader_with_a_policy, colleagues_meanwhile]
-
-
-def body(directory):
-    need_mounts()
-    with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
+         file_managers_trash, reader_with_a_policy, colleagues_meanwhile, withheld_after_removal]
 
 
 if __name__ == "__main__":
-    run_test(body)
+    need_mounts()
+    run_cases(CASES)

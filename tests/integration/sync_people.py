@@ -1,15 +1,13 @@
-"""Two people at once, with the real client: what a deletion covers, readers, folders that only add, and git.
+"""Two people at once, with the real client: what a deletion covers, readers, folders that only add, and keys.
 Arguments choose cases."""
 
 import shutil
 import subprocess
-import sys
 
-from disk_tenant import Tenant, succeeds
-from outcome import check, check_equal, need, run_test
-from server import Server
+from disk_tenant import succeeds
+from outcome import check, check_equal, need
 from sync_choices import added
-from sync_client import check_same_tree, run_scenes
+from sync_client import check_same_tree, run_cases
 
 
 def files(tree):
@@ -84,6 +82,13 @@ def reader_becomes_editor(scene):
     disk.share("editor", user="rita")
     check("gabion-sync include" in laptop.sync(code=1), "what was set aside is not listed")
     check_same_tree(disk.contents(), before, "the disk")
+    shutil.rmtree(laptop.state)
+    laptop.sync(code=1)
+    laptop.run("remove", laptop.folder)
+    shell(laptop, 'cp -r "$PWD" ../copy; rm -r "$PWD"; mv "${PWD%/*}/copy" "$PWD"')
+    laptop.add(scene.url, key)
+    laptop.sync(code=1)
+    check_same_tree(disk.contents(), before, "the disk after the database was lost and a copy of the folder was added")
     laptop.run("include", laptop.folder / "new/deep/a")
     laptop.sync(code=1)
     check_equal([path for path, data in disk.contents().items() if data == b"mine"], ["new/deep/a"], "what was included")
@@ -121,52 +126,70 @@ def add_only(scene):
     check_same_tree(files(camera.tree()), wanted, "the folder after a change of the direction")
 
 
-def add_repository(computer, name, count, options=""):
-    """Its branch "full" has the files in src, and "bare" has none."""
-    computer.write({f"{name}/src/deep/{i}": b"%d" % i for i in range(count)})
-    shell(computer, f"""cd {name}; git init -q -b bare --template= {options}
-        git config user.name a; git config user.email a@example.com
-        git commit -q --allow-empty -m 1; git switch -q -c full; git add src; git commit -q -m 2""")
-
-
-def git_asks_nothing(scene):
-    laptop, desktop = added(scene), added(scene, name="desktop")
-    add_repository(laptop, "large", 110)
-    add_repository(laptop, "small", 60, "--object-format=sha256")
-    for command in ("small update-index --index-version 4", "large switch -q bare", "large gc -q", "small switch -q bare",
-                    "small switch -q full", "small switch -q bare"):
-        shell(laptop, "git -C " + command)
-        laptop.sync()
-        desktop.sync()
-    check_same_tree(desktop.tree(), laptop.tree(), "the other computer")
-
-
-def git_hides_no_accident(scene):
-    laptop = added(scene)
-    add_repository(laptop, "repo", 110)
-    laptop.write({f"repo/data/{i}": b"" for i in range(110)})
-    laptop.sync()
-    desktop = added(scene, name="desktop")
-    for script in "rm -rf ../repo", "git switch -q -c new; rm -r src", "git reset -q --hard; rm -r data":
-        shell(laptop, "cd repo; " + script)
-        laptop.sync(code=5)
-        laptop.run("reject-deletes")
-        laptop.sync()
-    shell(laptop, "git -C repo switch -q bare")
-    laptop.sync()
-    scene.disk.delete("repo/data")
-    desktop.sync(code=5)
-
-
 def name_of_filed_file(scene):
-    for flow, script in ("--two-way", "rm scan; printf new > scan"), ("--upload-only", "printf new > scan"):
+    moves = {"filed": ("in/scan", "filed/contract"), "renamed": ("in/scan", "in/contract"), "folder": ("in", "2025")}
+    reuses = {"file": "rm in/scan", "folder": "rm -r in; mkdir in", "aside": "mv in/scan in/scan.old"}
+    for flow, scripts in ("--two-way", reuses), ("--upload-only", reuses | {"overwritten": ":"}):
         laptop = added(scene, flow, "--create", path="/" + flow, name=flow)
-        laptop.write({"scan": b"contract"})
+        tops = {f"{move}-{reuse}": (moves[move], scripts[reuse]) for move in moves for reuse in scripts}
+        laptop.write({f"{top}/in/scan": b"contract" for top in tops})
         laptop.sync()
-        scene.disk.move(f"{flow}/scan", f"{flow}/filed/contract")
-        shell(laptop, script)
+        for top, (paths, script) in tops.items():
+            scene.disk.move(*(f"{flow}/{top}/{path}" for path in paths))
+            shell(laptop, f"cd {top}; {script}; printf menu > in/scan")
         laptop.sync()
-        check_equal(files(scene.disk.contents(flow)), {f"{flow}/scan": b"new", f"{flow}/filed/contract": b"contract"}, flow)
+        for top, ((_, target), _) in tops.items():
+            found = files(scene.disk.contents(f"{flow}/{top}"))
+            check_equal(sorted(found.values()), [b"contract", b"menu"], f"{flow} {top}")
+            check(any(f"{top}/{target}" in path and data == b"contract" for path, data in found.items()), found)
+    shell(laptop, "printf edited > folder-overwritten/in/scan")
+    laptop.sync()
+    found = files(scene.disk.contents("--upload-only/folder-overwritten"))
+    check_equal(sorted(found.values()), [b"contract", b"edited"], "the files after a further edit")
+
+
+def approved_before_rename(scene):
+    laptop = added(scene, "--upload-only")
+    laptop.write({f"p/{i % 2}/{i}": b"" for i in range(200)})
+    laptop.sync()
+    shell(laptop, "rm -r p; printf file > p")
+    scene.disk.put("p/0/0", b"edited")
+    laptop.sync(code=5)
+    check_equal(len(files(scene.disk.contents("p"))), 200, "the files before the approval")
+    laptop.run("approve-deletes")
+    laptop.sync()
+    check_equal(sorted(files(scene.disk.contents()).values()), [b"edited", b"file"], "the files")
+
+
+def named_keys(scene):
+    disk, header = scene.disk, "x-amz-server-side-encryption-aws-kms-key-id"
+    scene.tenant.admin("kms", "create", "pay")
+    # What the user does before each of two syncs.
+    edit, large = ("echo e >> s", ":"), ("head -c 2M /dev/urandom > s", ":")
+    habits = {"conflict": edit, "large": large, "known": ("cp ../../plain s", ":"), "deleted": edit, "emptied": edit,
+              "filed": ("sed -i s/s/SS/ s", ":"), "renamed": ("mv s t", ":"), "backup": ("sed -i.1 s/s/S/ s", ":"),
+              "copied": ("cp s s.bak", ":"), "slow": ("echo t > t", "mv t s"), "aside": ("mv s s.bak", "echo n > s")}
+    for flow in "--two-way", "--upload-only":
+        for name in habits:
+            succeeds(disk.s3.put(disk.name, f"{flow}/keyed/{name}/s", b"secret",
+                                 {"x-amz-server-side-encryption": "aws:kms", header: "pay"}))
+        laptop = added(scene, path="/" + flow, name=flow)
+        laptop.write({"plain": bytes(2 << 20)})
+        laptop.add(f"{scene.url}/{flow}", scene.tenant.root, flow)
+        laptop.sync()
+        top = flow + "/keyed"
+        for name in "conflict", "large", "known":
+            disk.put(f"{top}/{name}/s", b"theirs")
+        for path in "deleted/s", "renamed/s", "emptied":
+            disk.delete(f"{top}/{path}")
+        disk.move(f"{top}/filed/s", f"{top}/s")
+        for step in 0, 1:
+            shell(laptop, "; ".join(f"(cd keyed/{name}; {steps[step]})" for name, steps in habits.items()))
+            laptop.sync()
+        paths = files(disk.contents(flow))
+        check_equal([path for path in paths if header not in disk.s3.head(disk.name, path).headers], [flow + "/plain"],
+                    "the files without the key")
+        check_equal(len(paths), 19, "the number of files")
 
 
 def file_replaces_folder(scene):
@@ -218,16 +241,10 @@ def withheld_for_good(scene):
     check_equal(files(scene.disk.contents()), {"b/t": b"private"}, "the disk after the file was included")
 
 
-CASES = [filed_and_deleted, hidden_files, equal_bytes, subfolder_emptied, reader_becomes_editor, add_only, git_asks_nothing,
-         git_hides_no_accident, name_of_filed_file, file_replaces_folder, moved_out_of_sight, withheld_for_good]
-
-
-def body(directory):
-    with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
+CASES = [filed_and_deleted, hidden_files, equal_bytes, subfolder_emptied, reader_becomes_editor, add_only, named_keys,
+         approved_before_rename, name_of_filed_file, file_replaces_folder, moved_out_of_sight, withheld_for_good]
 
 
 if __name__ == "__main__":
     need("setpriv")
-    need("git")
-    run_test(body)
+    run_cases(CASES)

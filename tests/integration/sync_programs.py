@@ -7,10 +7,8 @@ import time
 import zipfile
 from pathlib import Path
 
-from disk_tenant import Tenant
-from outcome import check, check_equal, leave_out, need, run_test, wait_until
-from server import Server
-from sync_client import SECONDS, check_same_tree, read_tree, run_scenes
+from outcome import check, check_equal, leave_out, need, wait_until
+from sync_client import SECONDS, check_same_tree, read_tree, run_cases
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 EDIT = """
@@ -145,11 +143,6 @@ def saves_on_davfs2(scene):
 CASES = [saves_on_two_computers, saves_on_davfs2, git_checkouts, system_documentation]
 
 
-def body(directory):
-    with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
-
-
 if __name__ == "__main__":
     need("setpriv", "git", "vim", "soffice", "mount.davfs")
-    run_test(body)
+    run_cases(CASES)

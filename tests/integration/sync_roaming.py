@@ -1,17 +1,15 @@
 """The sync client on a network that breaks, changes or is slow, and with a server whose address changes. Arguments choose cases."""
 
 import os
-import sys
 from concurrent.futures import ThreadPoolExecutor
 
 from disk_api import DiskApi
-from disk_tenant import Tenant
-from outcome import check, check_equal, run_test, wait_until
+from outcome import check, check_equal, wait_until
 from poor_link import UP, PoorLink
 from relay import Relay
 from server import ROOT, Server
 from shifted import DAY, SharedShift, shifted_environment
-from sync_client import SECONDS, check_same_tree, run_scenes
+from sync_client import SECONDS, check_same_tree, run_cases
 from sync_mount import MIB, mounted, need_mounts
 from sync_transfers import unfinished_uploads
 
@@ -149,11 +147,6 @@ CASES = [link_keeps_breaking, killed_within_a_part, file_just_fits_the_quota, fe
          network_changes, new_address, clock_ahead_keeps_the_trash]
 
 
-def body(directory):
-    need_mounts()
-    with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
-
-
 if __name__ == "__main__":
-    run_test(body)
+    need_mounts()
+    run_cases(CASES)

@@ -9,17 +9,16 @@ import resource
 import shutil
 import stat
 import subprocess
-import sys
 import threading
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
 from disk_api import DiskApi, parsed
 from disk_tenant import Tenant, succeeds
-from outcome import can_mount, check, check_equal, need, run_test, wait_until
+from outcome import can_mount, check, check_equal, need, wait_until
 from relay import Relay
 from server import ROOT, Server, free_port
-from sync_client import SECONDS, check_same_tree, paths_in, read_tree, run_scenes, write_tree
+from sync_client import SECONDS, check_same_tree, paths_in, read_tree, run_cases, write_tree
 
 FILES = {"a.txt": b"a", "docs/": None, "docs/b.txt": b"b", "docs/deep/": None, "docs/deep/c.txt": b"c"}
 
@@ -451,11 +450,6 @@ CASES = [rules_come_first, filed_before_its_folder_was_deleted, login_to_another
          hostile_server]
 
 
-def body(directory):
-    with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
-
-
 if __name__ == "__main__":
     need("setpriv")
-    run_test(body)
+    run_cases(CASES)

@@ -4,16 +4,15 @@ and a private CA. Arguments choose cases."""
 import os
 import shutil
 import subprocess
-import sys
 import time
 
 from disk_api import DiskApi
-from disk_tenant import Tenant, succeeds
-from outcome import check, check_equal, need, run_test, wait_until
+from disk_tenant import succeeds
+from outcome import check, check_equal, need, wait_until
 from relay import Relay
 from s3 import S3, unverified_tls
 from server import ROOT, Server
-from sync_client import SECONDS, check_same_tree, run_scenes
+from sync_client import SECONDS, check_same_tree, run_cases
 
 MIB = 1 << 20
 
@@ -161,11 +160,6 @@ CASES = [small_files_go_in_batches, instant_and_delta_uploads, transfers_resume_
          private_ca]
 
 
-def body(directory):
-    with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), CASES, sys.argv[1:])
-
-
 if __name__ == "__main__":
     need("openssl", "setpriv")
-    run_test(body)
+    run_cases(CASES)

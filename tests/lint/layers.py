@@ -139,7 +139,7 @@ LAYERS.update({folder: BELOW_SERVER + SERVER_FOLDERS for folder in SERVER_FOLDER
 
 # include prefix -> path prefixes that may use it
 LIBRARIES = {
-    "boost/beast": ["common/third", "gateway/http/parser"],
+    "boost/beast": ["client/sync/engine/git_objects.cc", "common/third", "gateway/http/parser"],
     "boost/asio/ssl": ["common/third", "common/net"],
     "boost/asio/ip": ["common/net", "server", "tools"],
     "rocksdb/": ["chunkserver", "common/rocks", "metadata/store", "server"],

@@ -4,10 +4,12 @@ import json
 import os
 import signal
 import subprocess
+import sys
 from pathlib import Path
 
-from outcome import Failed, at_end, check, check_equal, say, wait_until
-from server import clean_environment
+from disk_tenant import Tenant
+from outcome import Failed, at_end, check, check_equal, run_test, say, wait_until
+from server import Server, clean_environment
 
 SECONDS = 60
 # Root reads every folder unless it gives up these capabilities.
@@ -191,3 +193,13 @@ def run_scenes(directory, tenant, cases, chosen, make_scene=Scene):
         for computer in scene.computers:
             if computer.daemon is not None:
                 computer.stop()
+
+
+def run_cases(cases):
+    """A whole test: runs the cases that the arguments choose against one server."""
+
+    def body(directory):
+        with Server(directory / "server", drives=1) as server:
+            run_scenes(directory, Tenant(server, "acme"), cases, sys.argv[1:])
+
+    run_test(body)

@@ -289,7 +289,6 @@ std::string Worker::withheld_path() const {
 }
 
 Result<> Worker::load_withheld() {
-  constexpr std::size_t kWithheldBytesMax = 256 * MiB;
   if (open_->withheld) return {};
   auto text = read_whole_file(withheld_path(), kWithheldBytesMax, withheld_path());
   if (!text && text.error().code != Errc::not_found) return Error(Errc::unavailable, text.error().message);

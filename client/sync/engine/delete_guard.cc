@@ -19,7 +19,7 @@ constexpr std::size_t kRevertsKept = 8;
 
 }  // namespace
 
-DeleteGuard::DeleteGuard(Store& store, const GitActivity& git, const Clock& clock, Queue queue, std::uint64_t deletes_max)
+DeleteGuard::DeleteGuard(Store& store, GitActivity& git, const Clock& clock, Queue queue, std::uint64_t deletes_max)
     : store_(store),
       clock_(clock),
       queue_(queue),

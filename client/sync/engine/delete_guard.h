@@ -14,7 +14,7 @@ namespace gabion::sync {
 class DeleteGuard {
  public:
   // `queue` has the items that are to be deleted.
-  DeleteGuard(Store& store, const GitActivity& git, const Clock& clock, Queue queue, std::uint64_t deletes_max);
+  DeleteGuard(Store& store, GitActivity& git, const Clock& clock, Queue queue, std::uint64_t deletes_max);
 
   Queue queue() const { return queue_; }
   // Decides again, from the deletions of the last ten minutes and those that are waiting.
@@ -43,7 +43,7 @@ class DeleteGuard {
   std::uint64_t deletes_max_;
   std::string name_;
   std::string saved_, saved_reverts_;
-  const GitActivity& git_;
+  GitActivity& git_;
   std::uint64_t mass_size_ = 0;    // of the queue when it was last found to be a mass deletion
   std::uint64_t git_version_ = 0;  // at that time
 

@@ -2,12 +2,16 @@
 
 #include <algorithm>
 
+#include "client/sync/engine/key_origin.h"
 #include "common/planted_bugs.h"
+#include "common/text.h"
 
 namespace gabion::sync {
 namespace {
 
 Side opposite(Side side) { return side == Side::local ? Side::remote : Side::local; }
+
+std::string filing_setting(Key folder) { return "filed " + std::to_string(folder); }
 
 }  // namespace
 
@@ -35,11 +39,26 @@ bool deletion_covers(const Tree& tree, Side keeping, const Item& item) {
          std::ranges::none_of(*folders, [&](const ItemPtr& folder) { return is_displaced(keeping, *folder); });
 }
 
+bool is_filed_away(const Tree& tree, const Item& item) {
+  if (planted(Bug::sync_successor_beats_filing)) return false;
+  const auto took_it_along = [&](const ItemPtr& folder) {
+    if (!is_displaced(Side::remote, *folder)) return false;
+    const auto next_key = parse_u64(tree.store().setting(filing_setting(folder->key)));
+    return !next_key || item.key < static_cast<Key>(*next_key);
+  };
+  const auto folders = tree.ancestors(Side::remote, item);
+  return is_displaced(Side::remote, item) || (folders && std::ranges::any_of(*folders, took_it_along));
+}
+
+void note_filing(Tree& tree, Key folder) { tree.store().set(filing_setting(folder), std::to_string(tree.store().new_key())); }
+
 bool spare_below(Tree& tree, Side keeping, Key folder) {
   if (tree.store().queued(keeping == Side::local ? Queue::gone_remotely : Queue::gone_locally, 0, 1).empty()) return false;
   const std::uint64_t before = tree.version();
   tree.edit_below(keeping, folder, [&](Item& item) {
-    if (!has_side(opposite(keeping), item)) item.synced.reset();
+    if (has_side(opposite(keeping), item) || !item.synced) return;
+    if (item.local) item.local->origin = last_disk_path(tree, item);
+    item.synced.reset();
   });
   return tree.version() != before;
 }

@@ -14,6 +14,12 @@ bool is_displaced(Side keeping, const Item& item);
 
 bool deletion_covers(const Tree& tree, Side keeping, const Item& item);
 
+// Whether the server has moved or renamed the item, or a folder above it, and this computer has not followed. Replacing a file
+// deletes it, so another file at its local path must then leave it alone.
+bool is_filed_away(const Tree& tree, const Item& item);
+// When the server has moved a synced folder. What this computer adds to it afterwards was not filed away with it.
+void note_filing(Tree& tree, Key folder);
+
 // Cancels the other side's deletions below a displaced folder, and returns whether there were any. It must be called before the
 // folder's merge base changes, as nothing shows the move afterwards.
 bool spare_below(Tree& tree, Side keeping, Key folder);

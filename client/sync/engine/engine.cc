@@ -30,7 +30,7 @@ struct Engine::Parts {
         flow(options.flow),
         tree(ports.store, ports.filter, options.top_id, ports.files.has_executable_bit()),
         scope(tree, ports.feed),
-        git(tree, ports.files, ports.clock),
+        git(tree, ports.files),
         remote_guard(ports.store, git, ports.clock, Queue::gone_locally, options.deletes_max),
         local_guard(ports.store, git, ports.clock, Queue::gone_remotely,
                     flow == Flow::upload || flow == Flow::add ? UINT64_MAX : options.deletes_max),
@@ -140,7 +140,11 @@ struct Engine::Parts {
     }
     is_observing = !*is_current;
     scheduler.undo_deletions(only_downloaded);
+    const std::uint64_t passes = scheduler.passes();
     if (!is_observing) scheduler.plan_page(std::exchange(finished, {}));
+    if (scheduler.passes() != passes) {
+      scanner.withheld().note_refused(scheduler.findings().refused, scanner.is_quiet() && scanner.unreadable().empty());
+    }
     // A reader has nothing to approve.
     if (!is_observing && remote_guard.holds() && ports.feed.is_read_only()) tree.undo_deletions(Queue::gone_locally);
     if (only_downloaded != (flow == Flow::download || flow == Flow::add) && (!only_downloaded || phase() == Phase::idle)) {
@@ -206,6 +210,7 @@ Engine::~Engine() = default;
 Result<Duration> Engine::step() {
   const bool was_idle = phase() == Phase::idle;
   Result<Duration> wait = parts_->step();
+  parts_->git.close_files();
   if (!was_idle || phase() != Phase::idle) ++parts_->busy_steps;
   return wait;
 }

@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "client/sync/engine/key_origin.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
 
@@ -44,6 +45,7 @@ void Executor::change_state(const Op& op) {
   if (op.type == Op::Type::keep_name) {
     Item aside;
     aside.local = op.item->local;
+    aside.local->origin = last_disk_path(tree_, *op.item);
     tree_.transfer_local(*op.other, *op.item);
     tree_.add(std::move(aside));
     return;
@@ -67,11 +69,11 @@ void Executor::change_state(const Op& op) {
   tree_.save(std::move(item));
 }
 
-void Executor::unsync(const Item& item) {
+void Executor::unsync(Item item) {
+  if (item.local && item.local->origin.empty()) item.local->origin = last_disk_path(tree_, item);
   if (!item.local || !item.remote) {
-    Item unrelated = item;
-    unrelated.synced.reset();
-    return tree_.save(std::move(unrelated));
+    item.synced.reset();
+    return tree_.save(std::move(item));
   }
   Item local;
   local.key = ports_.store.new_key();

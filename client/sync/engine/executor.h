@@ -60,7 +60,7 @@ class Executor {
 
   bool is_downloaded(const Item& item) const;
   void change_state(const Op& op);
-  void unsync(const Item& item);
+  void unsync(Item item);
   void bind(const Item& item, const Item& local);
   void prepare_job(const Op& op);
   void describe_change(const Op& op, Item& item, Job& job);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/sync/engine/executor.h"
+#include "client/sync/engine/key_origin.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
 
@@ -74,6 +75,8 @@ void Executor::prepare_local_change(const Op& op) {
     change.target = {op.other->key, free_name(Side::local, item, op.other->key, "moving")};
   } else if (op.type == Op::Type::rename_conflict) {
     change.target.name = free_name(Side::local, item, change.target.parent, conflict_label(ports_.clock.wall(), device_));
+    const ItemPtr rival = tree_.at(Side::remote, item.local->place);
+    if (rival && !item.synced && item.local->origin.empty()) item.local->origin = last_disk_path(tree_, *rival);
   }
   if (item.local && item.kind == Kind::folder && op.type != Op::Type::delete_locally) scanner_.withhold_below(item.key);
   if (takes_rules_away(op)) scanner_.withhold_below(item.local->place.parent);
@@ -132,7 +135,7 @@ Result<> Executor::change_folder(const LocalChange& change, Item& item) {
   Event event{ports_.clock.wall(), Event::What::downloaded, join_path(parent->path, target.name), {}};
   if (change.type == Op::Type::download) {
     TRY_OK(place_download(item, current, *parent));
-    if (target.name == kSharedIgnoreFile || event.path.ends_with(".git/index")) scanner_.mark(target.parent);
+    if (target.name == kSharedIgnoreFile || is_in_git_folder(event.path)) scanner_.mark(target.parent);
   } else if (change.type == Op::Type::make_folder) {
     TRY(const Stamp stamp, ports_.files.make_folder(*parent, target.name));
     item.local = Local{target, 0, Skip::none, {stamp.identity, 0, 0, {}}, {}};

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "client/sync/engine/executor.h"
+#include "client/sync/engine/key_origin.h"
 #include "client/sync/names.h"
 #include "client/sync/source.h"
 #include "common/planted_bugs.h"
@@ -108,6 +109,7 @@ void Executor::describe_change(const Op& op, Item& item, Job& job) {
     job.digest = sent.digest = item.local->digest;
     sent.attributes = tree_.attributes_to_send(item);
     sent.change = type == Op::Type::create ? Sent::Change::create : Sent::Change::update;
+    if (type == Op::Type::create) job.key_from = key_origin(tree_, item);
     if (type == Op::Type::upload) {
       job.replaced_digest = item.remote->digest.empty() ? item.synced->digest : item.remote->digest;
       if (planted(Bug::sync_upload_unconditionally)) job.revision = "*";
@@ -132,6 +134,11 @@ void Executor::describe_change(const Op& op, Item& item, Job& job) {
   if (const ItemPtr parent = tree_.get(target.parent)) {
     job.parent = parent->key == kRoot ? tree_.top_id() : parent->id;
     job.path = join_path(tree_.disk_path(*parent), target.name);
+  }
+  if (const ItemPtr heir = type == Op::Type::rename_remote_conflict ? tree_.at(Side::local, item.remote->place) : nullptr) {
+    Item successor = *heir;
+    successor.local->origin = job.path;
+    tree_.save(std::move(successor));
   }
   job.name = target.name;
   sent.place = std::move(target);

@@ -1,41 +1,42 @@
-// GitActivity tells the deletions that git makes in its ordinary work from those of a person: git removes its own files when it
-// packs them, and files of the work tree when they leave its index. What each index last had is kept in the Store.
+// GitActivity tells the deletions that git makes in its ordinary work from accidents. A deletion is git's only if the repository
+// shows that git has made it and can undo it. Nothing is stored. For the engine's thread.
 #pragma once
 
 #include <map>
-#include <vector>
 
-#include "client/sync/engine/tree.h"
+#include "client/sync/engine/git_repository.h"
 
 namespace gabion::sync {
 
+inline bool is_in_git_folder(std::string_view path) { return path.ends_with(".git") || path.find(".git/") != path.npos; }
+
 class GitActivity {
  public:
-  GitActivity(const Tree& tree, Files& files, const Clock& clock) : tree_(tree), files_(files), clock_(clock) {}
+  GitActivity(const Tree& tree, Files& files) : tree_(tree), files_(files) {}
 
   // For each folder that the scanner has listed.
-  void read(const Item& folder, const std::string& path, const std::vector<Entry>& entries);
+  void note_listing(std::string_view path);
   // Grows whenever explains() may allow more.
   std::uint64_t version() const { return version_; }
-  bool explains(const Item& deleted) const;
-  // The ".git" of the nearest work tree around an item that one side has deleted; null if there is none.
-  ItemPtr repository_of(const Item& deleted) const;
+  bool is_in_repository(const Item& deleted) const { return context_of(deleted).entry != nullptr; }
+  bool explains(const Item& deleted);
+  // At the end of each step, so that git can replace its packs.
+  void close_files();
 
  private:
-  using Hashes = std::vector<std::uint64_t>;  // of paths in the work tree, sorted
-  struct Departures {
-    Hashes paths;
-    WallMicros at = 0;  // of the last ones
+  // The nearest work tree, or repository's own folder, around a deleted item.
+  struct Context {
+    Key top = 0;
+    ItemPtr entry = nullptr;  // for GitRepository
   };
 
-  Result<Hashes> read_index(const Seen& file) const;
-  void update(const std::string& setting, const Hashes& tracked, Departures& departed);
-  bool is_packed(Side side, const Item& repository) const;
+  Context context_of(const Item& deleted) const;
+  bool examine(const Item& deleted);
 
   const Tree& tree_;
   Files& files_;
-  const Clock& clock_;
-  std::map<Key, Departures> work_trees_;
+  std::map<Key, GitRepository> repositories_;
+  std::map<Key, std::string> explained_;  // with their digests, until a repository changes
   std::uint64_t version_ = 0;
 };
 

@@ -64,7 +64,7 @@ class Planner : PlanChecks {
   // The new file that a program has put in the place of this one, after renaming that aside.
   ItemPtr saved_over(const Item& item) const {
     if (item.kind != Kind::file || !item.synced || !item.local || !item.remote) return nullptr;
-    if (planted(Bug::sync_node_follows_backup)) return nullptr;
+    if (is_displaced(Side::remote, item) || planted(Bug::sync_node_follows_backup)) return nullptr;
     const Place &was = item.synced->place, &is = item.local->place;
     if (is.parent != was.parent || is == item.remote->place || !is_aside_name(was.name, is.name)) return nullptr;
     if (std::ranges::count(item.sent, Sent::Change::move, &Sent::change) != 0) return nullptr;
@@ -159,13 +159,26 @@ class Planner : PlanChecks {
     }
     if (takes_from_server(*item)) return free_local_name(item, occupant);
     const bool wants_name = occupant->kind != Kind::other && (!occupant->synced || pushes_move(*occupant));
-    return {wants_name ? Type::rename_remote_conflict : Type::idle, item};
+    if (!wants_name) return {Type::idle, item};
+    // Renaming a folder would cancel the deletions in it.
+    return {has_pending_deletions(*item) ? Type::wait : Type::rename_remote_conflict, item};
+  }
+
+  bool has_pending_deletions(const Item& folder) const {
+    bool found = false;
+    tree_.store().for_children(Side::remote, folder.key, [&](const ItemPtr& child) {
+      const bool is_deleted = child->synced && !child->local;
+      found =
+          (is_deleted && !has_leavers(Side::remote, *child)) || (child->kind == Kind::folder && has_pending_deletions(*child));
+      return !found;
+    });
+    return found;
   }
 
   Op gone_locally(const ItemPtr& item) const {
     const ItemPtr successor = item->synced->place.parent == 0 ? nullptr : tree_.at(Side::local, item->remote->place);
     const bool is_back = successor && successor->kind == item->kind && !successor->synced && !successor->remote;
-    if (is_back && !planted(Bug::sync_no_rebind)) return {Type::bind, item, successor};
+    if (is_back && !is_filed_away(tree_, *item) && !planted(Bug::sync_no_rebind)) return {Type::bind, item, successor};
     if (flow_ == Flow::download || !deletion_covers(tree_, Side::remote, *item)) return {Type::unsync, item};
     if (item->kind == Kind::file) return {Type::delete_remotely, item};
 
@@ -219,7 +232,7 @@ class Planner : PlanChecks {
     if (local.digest == (edited_there ? remote.digest : base.digest)) return merge_attributes(item);
     if (!edited_here) return takes_from_server(*item) ? Op{Type::download, item} : left_on_server(item);
     // This folder never follows the move, so its next files of that name would all replace the one that was filed.
-    if (flow_ == Flow::upload && is_displaced(Side::remote, *item)) return {Type::unsync, item};
+    if (flow_ == Flow::upload && is_filed_away(tree_, *item)) return {Type::unsync, item};
     if (!edited_there && flow_ == Flow::download) return {Type::unsync, item};
     if (!edited_there || planted(Bug::sync_local_edit_wins)) return {Type::upload, item};
     if (planted(Bug::sync_remote_edit_wins)) return {Type::download, item};

@@ -251,6 +251,8 @@ void RemoteObserver::apply(const RemoteNode& node) {
   if (!item.remote || item.remote->revision != remote.revision) confirm_sent(item, remote);
   // Without a merge base, the folder will not show that it was moved.
   if (!item.synced && item.remote && item.remote->place != remote.place) spare_below(tree_, Side::remote, item.key);
+  const bool is_moved_folder = item.kind == Kind::folder && item.remote && item.remote->place != remote.place;
+  if (is_moved_folder && item.synced && item.synced->place != remote.place) note_filing(tree_, item.key);
   item.remote = std::move(remote);
   tree_.save(std::move(item));
 }

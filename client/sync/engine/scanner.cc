@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/key_origin.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
 
@@ -246,7 +247,7 @@ std::size_t Scanner::read(Key key) {
   if (key != kRoot) read_rules(key, seen->path, *entries);
   classify(folder, seen->path, *entries);
   withhold(key, seen->path, *entries);
-  git_.read(*folder, seen->path, *entries);
+  git_.note_listing(seen->path);
   reconcile(key, *entries);
   return entries->size();
 }
@@ -407,11 +408,13 @@ void Scanner::attach(Key folder, const Entry& entry) {
     item.key = tree_.store().new_key();
     item.kind = entry.kind;
   }
-  if (!item.local) item.local = Local();
+  const bool is_new = !item.local;
+  if (is_new) item.local = Local();
   item.local->place = {folder, entry.name};
   item.local->former_parent = 0;
   item.local->skip = entry.skip;
   set_stamp(*item.local, entry.stamp);
+  if (is_new && !withheld_.text().empty()) item.local->is_refused = withheld_.was_refused(tree_.shown_path(item), entry.stamp);
   missing_.erase(item.key);
   if (item.kind == Kind::folder) visit(item.key);
   tree_.save(std::move(item));
@@ -517,11 +520,14 @@ bool Scanner::rebind(const Item& item, std::vector<Key>& missing) {
   }
   // Without a place in the merge base, it may have been the client that took the entry away.
   if (!item.synced || item.synced->place.parent == 0 || !is_new(successor) || planted(Bug::sync_no_rebind)) return false;
-  // Another file of its name must not replace one that has been filed elsewhere.
-  const bool is_filed = is_displaced(Side::remote, item) && item.remote->place.parent != item.synced->place.parent;
   const Stamp &was = item.local->stamp, &is = successor->local->stamp;
-  const bool is_copy = was.size == is.size && was.attributes.mtime_ns == is.attributes.mtime_ns;
-  if (item.kind == Kind::file && is_filed && !is_copy && successor->local->place == item.synced->place) return false;
+  const bool is_copy = item.kind == Kind::file && was.size == is.size && was.attributes.mtime_ns == is.attributes.mtime_ns;
+  if (!is_copy && successor->local->place == item.synced->place && is_filed_away(tree_, item)) {
+    Item separate = *successor;
+    separate.local->origin = last_disk_path(tree_, item);
+    if (separate != *successor) tree_.save(std::move(separate));
+    return false;
+  }
   if (item.kind == Kind::folder) {
     for (const Key child : tree_.children(Side::local, item.key)) {
       set_missing(child);

@@ -52,6 +52,7 @@ TimePoint Scheduler::next_page() const {
 
 void Scheduler::plan_page(const std::vector<Key>& finished) {
   are_guards_reviewed_ = false;
+  is_git_arriving_.reset();
   Findings unused;
   for (const Key key : finished) schedule(key, unused);
   is_requested_ |= !finished.empty();
@@ -135,6 +136,7 @@ bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) 
     return false;
   }
   if (op.type == Op::Type::idle || op.type == Op::Type::refused || op.type == Op::Type::unsyncable) {
+    if (op.type == Op::Type::refused) findings.refused.push_back(op.item->key);
     if (op.type == Op::Type::refused) add_problem(findings.failures, tree_, planned, op.reason);
     if (op.type == Op::Type::unsyncable) add_problem(findings.unsyncable, tree_, planned, op.reason);
     return false;
@@ -151,7 +153,7 @@ bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) 
       return false;
     }
     if (op.type == Op::Type::hash && is_being_written(item, findings)) return false;
-    if (may_be_hidden(op, findings) || awaits_git_index(op, findings) || is_held(op) || !executor_.has_room_for(op)) return false;
+    if (may_be_hidden(op, findings) || awaits_repository(op) || is_held(op) || !executor_.has_room_for(op)) return false;
   }
   if (!settle_deletions_below(item, findings) || (takes_other && !settle_deletions_below(*op.other, findings))) return false;
   executor_.prepare(op);
@@ -167,14 +169,16 @@ bool Scheduler::settle_deletions_below(const Item& folder, Findings& findings) {
   return false;
 }
 
-// The server's index tells whether the deletion counts.
-bool Scheduler::awaits_git_index(const Op& op, Findings& findings) const {
-  const ItemPtr repository = op.type == Op::Type::delete_locally ? scanner_.git().repository_of(*op.item) : nullptr;
-  const ItemPtr index = repository ? tree_.at(Side::local, {repository->key, "index"}) : nullptr;
-  if (!index || !index->synced || !index->remote || failures_.find(*index)) return false;
-  if (!is_edited(Side::remote, *index) && !scanner_.may_have_deletions_below(repository->key)) return false;
-  retry_at(findings, clock_.now() + kScanPoll, true);
-  return true;
+// What git has written on the other computer tells whether the deletion counts.
+bool Scheduler::awaits_repository(const Op& op) {
+  if (op.type != Op::Type::delete_locally || !scanner_.git().is_in_repository(*op.item)) return false;
+  const auto is_arriving = [&](const ItemPtr& item) {
+    if (!is_in_git_folder(tree_.path(Side::remote, *item).value_or("")) || failures_.find(*item)) return false;
+    const Op::Type next = plan(tree_, item, clock_.wall(), flow_).type;
+    return next == Op::Type::download || next == Op::Type::make_folder;
+  };
+  if (!is_git_arriving_) is_git_arriving_ = std::ranges::any_of(tree_.store().queued(Queue::changed, 0, page_size_), is_arriving);
+  return *is_git_arriving_;
 }
 
 bool Scheduler::may_be_hidden(const Op& op, Findings& findings) const {

@@ -21,6 +21,7 @@ class Scheduler {
     Problems failures;
     Problems unsyncable;
     Problems waiting;
+    std::vector<Key> refused;
     bool retries_soon = false;
     TimePoint retry_at = TimePoint::max();
   };
@@ -50,7 +51,7 @@ class Scheduler {
   // Returns whether the item should be planned again at once.
   bool dispatch(const Item& planned, const Op& op, Findings& findings);
   bool is_being_written(const Item& item, Findings& findings);
-  bool awaits_git_index(const Op& op, Findings& findings) const;
+  bool awaits_repository(const Op& op);
   bool may_be_hidden(const Op& op, Findings& findings) const;
   // Before an operation that may end the evidence of a folder's move. Returns whether the operation can go ahead.
   bool settle_deletions_below(const Item& folder, Findings& findings);
@@ -68,7 +69,8 @@ class Scheduler {
   bool undoes_deletions_ = false;
   bool is_requested_ = true;
   bool is_in_pass_ = false;
-  bool are_guards_reviewed_ = false;  // in this step
+  bool are_guards_reviewed_ = false;     // in this step
+  std::optional<bool> is_git_arriving_;  // likewise
   std::uint64_t planned_version_ = 0;
   std::size_t queue_ = 0;
   Key after_ = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/sync/engine/key_origin.h"
 #include "client/sync/names.h"
 #include "common/text.h"
 
@@ -215,7 +216,10 @@ void Tree::save(Item item) {
   }
   if (!item.remote && !item.synced && !item.placing && item.sent.empty()) item.id.clear();
   if (item.synced && !has_executable_bit_) item.synced->local_attributes.executable = false;
-  if (item.synced && item.local) item.local->is_refused = false;
+  if (item.synced && item.local) {
+    item.local->is_refused = false;
+    item.local->origin.clear();
+  }
   item.queue = queue_for(item);
   store_.put(std::make_shared<const Item>(std::move(item)));
 }
@@ -310,6 +314,7 @@ void Tree::undo_deletions(Queue queue) {
   for (auto page = store_.queued(queue, 0, kEditPage); !page.empty(); page = store_.queued(queue, page.back()->key, kEditPage)) {
     for (const ItemPtr& found : page) {
       Item item = *found;
+      if (item.local) item.local->origin = last_disk_path(*this, item);
       item.synced.reset();
       save(std::move(item));
     }

@@ -14,6 +14,10 @@ constexpr std::size_t kAbsentIdentitiesMax = 10'000;
 
 std::string word_for(const std::string& path) { return hex_encode(as_bytes(path)); }
 std::string word_for(const Identity& identity) { return fmt::format("{}:{}", identity.inode, identity.birth_ns); }
+std::string refusal_word(const std::string& path, const Stamp& stamp) {
+  return fmt::format("!{}-{}", word_for(path), stamp.size);
+}
+bool is_refusal_word(const std::string& word) { return word.starts_with('!'); }
 
 }  // namespace
 
@@ -42,9 +46,23 @@ void Withheld::update(bool is_complete) {
   }
   const bool is_crowded = words_.size() > present.size() + kAbsentIdentitiesMax;
   if (is_complete)
-    std::erase_if(words_, [&](const std::string& word) { return is_crowded || word.find(':') == std::string::npos; });
+    std::erase_if(words_, [&](const std::string& word) {
+      return !is_refusal_word(word) && (is_crowded || word.find(':') == std::string::npos);
+    });
   words_.merge(present);
   save();
+}
+
+bool Withheld::was_refused(const std::string& path, const Stamp& stamp) const {
+  return words_.contains(refusal_word(path, stamp));
+}
+
+void Withheld::note_refused(const std::vector<Key>& keys, bool are_all) {
+  const std::size_t forgotten = are_all ? std::erase_if(words_, is_refusal_word) : 0;
+  for (const Key key : keys) {
+    if (const auto file = tree_.seen(tree_.get(key))) words_.insert(refusal_word(file->path, file->stamp));
+  }
+  if (forgotten != 0 || !keys.empty()) save();
 }
 
 void Withheld::release(const Item& item) {

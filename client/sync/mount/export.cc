@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <tuple>
 
+#include "client/sync/filter.h"
 #include "client/sync/mount/confirmation.h"
 #include "client/sync/mount/fuse_mount.h"
 #include "client/sync/mount/on_demand.h"
@@ -24,7 +25,7 @@ class Exporter {
  public:
   Exporter(Volume& volume, fs::path top) : volume_(volume), catalog_(volume.catalog()), top_(std::move(top)) {}
 
-  Result<> run(Exported& out) {
+  Result<> run(const fs::path& directory, Exported& out) {
     const std::optional<Row> root = catalog_.get(kRootInode);
     if (!root) return catalog_.state();
     const auto is_kept = [&](const std::optional<Row>& row) {
@@ -51,11 +52,12 @@ class Exporter {
     TRY_OK(catalog_.state());
     out.kept = files_.size();
     if (!missing.empty()) {
-      out.missing_list = top_ / kPrivateFolder / "missing.txt";
+      out.missing_list = lists_.emplace_back(top_ / kPrivateFolder / "missing.txt");
       TRY_OK(make_folder(top_ / kPrivateFolder));
       TRY_OK(replace_whole_file(out.missing_list, missing));
     }
     if (files_.empty()) return {};
+    TRY_OK(keep_withheld(directory / "withheld"));
     const FileHandle folder(::open(top_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!folder || ::syncfs(folder.get()) != 0) return errno_error(errno, "Cannot write", top_.native());
     set_attributes();
@@ -65,6 +67,7 @@ class Exporter {
   // The folder can only be mounted again if it is empty.
   void undo() const {
     for (const auto& [inode, path] : files_) ::unlink(path.c_str());
+    for (const fs::path& path : lists_) ::unlink(path.c_str());
     for (const fs::path& path : folders_) {
       if (path != top_) ::rmdir(path.c_str());
     }
@@ -78,6 +81,15 @@ class Exporter {
     fs::create_directories(path, error);
     if (error) return errno_error(error.value(), "Cannot create", path.native());
     return {};
+  }
+
+  // Without this list, adding the folder again would upload what is withheld.
+  Result<> keep_withheld(const fs::path& list) {
+    const Result<std::string> text = read_whole_file(list, kWithheldBytesMax, list.native());
+    if (!text && text.error().code != Errc::not_found) return text.error();
+    if (!text || text->empty()) return {};
+    TRY_OK(make_folder(top_ / kPrivateFolder));
+    return replace_whole_file(lists_.emplace_back(top_ / kPrivateFolder / list.filename()), *text);
   }
 
   // A hard link needs no space.
@@ -120,6 +132,7 @@ class Exporter {
   Catalog& catalog_;
   const fs::path top_;
   std::vector<std::pair<Inode, fs::path>> files_;
+  std::vector<fs::path> lists_;
   std::set<fs::path, std::greater<>> folders_;  // children first
 };
 
@@ -136,7 +149,7 @@ Result<Exported> export_local_files(const OnDemand::Options& options, const Resu
   Exported exported;
   exported.confirmation = store ? confirm_disk(server, options.disk, **store, clock) : Result<>(store.error());
   Exporter exporter(*volume, options.mount_point);
-  const Result<> done = exporter.run(exported);
+  const Result<> done = exporter.run(options.directory, exported);
   if (done) return exported;
   exporter.undo();
   return done.error();

@@ -130,6 +130,7 @@ Answer<> FileSystem::rename(const Name& from, const Name& to, bool may_replace) 
   if (row->is_folder() && catalog_.is_within(to.parent, row->inode)) return Errno(EINVAL);
   if (replaced) {
     TRY_OK(check_removable(*replaced, row->is_folder() ? Kind::folder : Kind::file));
+    if (row->backing == Backing::incomplete) return Errno(EIO);  // a failed save must not replace a whole file
     volume_.unlink(*replaced, kUnlinked);
   }
   volume_.link(*row, to.parent, to.name);

@@ -22,7 +22,7 @@ void PlaceholderJobs::start(std::vector<Job> jobs) {
 // A pinned file stays readable until its next version is complete.
 bool PlaceholderJobs::needs_bytes(const Job& download) {
   if (!download.compared_digest.empty()) return !is_stand_in(download.compared_digest);
-  if (download.name.starts_with(kSharedIgnoreFile) || download.path.ends_with(".git/index")) return true;
+  if (download.name.starts_with(kSharedIgnoreFile)) return true;
   if (download.file.path.empty()) return false;
   const Result<Row> replaced = files_.find(download.file);
   return replaced && replaced->is_pinned;

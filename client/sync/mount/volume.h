@@ -124,6 +124,7 @@ class Volume {
     int writes_waiting = 0;
     int verdicts = 0;                        // of verify()
     bool is_rewritten = false;               // its present writers have emptied it
+    bool was_incomplete = false;             // before they opened it, and they have not emptied it
     std::optional<std::uint64_t> failed_at;  // the offset of their first write that is missing
     std::optional<BlockSums> sums;
     FileHandle local;

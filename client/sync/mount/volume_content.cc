@@ -63,8 +63,8 @@ Result<> Volume::acquire(Row row, Use use) {
     open_.emplace(inode, std::move(file));
   }
   OpenFile& file = open_.at(inode);
-  // Another program does not know what is missing, so appending does not make the file whole.
-  if (use == Use::write && file.writers == 0 && row.backing == Backing::incomplete) file.failed_at = 0;
+  // Another program does not know what is missing, so it must write the whole file again.
+  if (use == Use::write && file.writers == 0) file.was_incomplete = row.backing == Backing::incomplete;
   ++file.handles;
   file.writers += use == Use::write ? 1 : 0;
   return {};

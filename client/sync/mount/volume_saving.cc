@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <thread>
 #include <tuple>
+#include <utility>
 
 #include "client/sync/mount/volume.h"
 
@@ -38,7 +39,8 @@ Result<Row> Volume::begin_write(Inode inode) {
 Result<> Volume::end_write(Row row, std::uint64_t size) {
   const OpenFile& file = open_.at(row.inode);
   const Backing before = row.backing;
-  row.backing = file.failed_at ? Backing::incomplete : file.is_rewritten ? Backing::rewriting : Backing::unknown;
+  const bool is_incomplete = file.was_incomplete || file.failed_at;
+  row.backing = is_incomplete ? Backing::incomplete : file.is_rewritten ? Backing::rewriting : Backing::unknown;
   row.size = size;
   row.mtime_ns = row.ctime_ns = now_ns();
   catalog_->put(row);
@@ -125,6 +127,7 @@ Result<> Volume::resize(Lock& lock, Inode inode, std::uint64_t size, const Waite
     return error;
   }
   file.is_rewritten |= size == 0 && row.size != 0;
+  if (size == 0 && std::exchange(file.was_incomplete, false)) file.failed_at = 0;
   if (file.failed_at) file.failed_at = std::min(*file.failed_at, size);
   return end_write(row, size);
 }

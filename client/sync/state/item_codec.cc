@@ -4,7 +4,8 @@ namespace gabion::sync {
 namespace {
 
 constexpr std::size_t kStoredSentMax = 64;
-constexpr unsigned kHasRemote = 1, kHasLocal = 2, kHasSynced = 4, kHasPlacing = 8, kHasLocator = 16, kIsRefused = 32;
+constexpr unsigned kHasRemote = 1, kHasLocal = 2, kHasSynced = 4, kHasPlacing = 8, kHasLocator = 16, kIsRefused = 32,
+                   kHasOrigin = 64;
 
 class ItemWriter {
  public:
@@ -122,13 +123,15 @@ void code_item(auto& coder, auto& item) {
 std::string encode_item(const Item& item) {
   ItemWriter writer;
   const bool has_locator = item.remote && !item.remote->locator.empty();
+  const bool has_origin = item.local && !item.local->origin.empty();
   writer.number(item.kind);
   writer.number((item.remote ? kHasRemote : 0) | (item.local ? kHasLocal : 0) | (item.synced ? kHasSynced : 0) |
                 (item.placing ? kHasPlacing : 0) | (has_locator ? kHasLocator : 0) |
-                (item.local && item.local->is_refused ? kIsRefused : 0));
+                (item.local && item.local->is_refused ? kIsRefused : 0) | (has_origin ? kHasOrigin : 0));
   writer.number(item.sent.size());
   code_item(writer, item);
   if (has_locator) writer.text(item.remote->locator, {});
+  if (has_origin) writer.text(item.local->origin, {});
   return std::move(writer.bytes);
 }
 
@@ -156,6 +159,7 @@ std::optional<Item> decode_item(const ItemColumns& columns, std::string_view byt
   item->sent.resize(sent);
   code_item(reader, *item);
   if ((parts & kHasLocator) != 0 && item->remote) reader.text(item->remote->locator, {});
+  if ((parts & kHasOrigin) != 0 && item->local) reader.text(item->local->origin, {});
   if (!reader.has_read_all()) item.reset();
   return item;
 }

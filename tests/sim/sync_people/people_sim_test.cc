@@ -23,12 +23,12 @@ constexpr const char* kSubfolder = "d0";
 constexpr const char* kHidden = ".DS_Store";
 
 // f: new file, d: new folder, e: edit, m: move, n: rename, r: remove, c: remove a folder's contents, p: load the page,
-// l: lock and open a file, or save and unlock it, s: store the same bytes again.
+// l: lock and open a file, or save and unlock it, s: store the same bytes again, u: delete a file and use its name again.
 std::string_view habits_of(Role role) {
   if (role == Role::add_only) return "ffder";
   if (role == Role::browser) return "pppfemmnrrc";
   if (role == Role::webdav) return "llllmr";
-  return role == Role::s3 ? "ssssfer" : "fdeemmmmnrrc";
+  return role == Role::s3 ? "ssssfer" : "fdeemmmmnrrcuu";
 }
 
 enum class Locks { bind_everybody, bind_only_webdav };
@@ -180,6 +180,7 @@ class Office {
     if (action == 'p') browser_->reload();
     if (action == 'f' || action == 'd') write(person, view, join_path(folder, fmt::format("{}{}", action, tokens_ + 1)));
     if (action == 'e' && !file.empty()) write(person, view, file);
+    if (action == 'u' && !file.empty()) reuse_name(person, view, file);
     if (action == 'm' && !any.empty()) move(person, view, any, join_path(folder, name_of(any)));
     if (action == 'n' && !any.empty()) move(person, view, any, any + "r");
     if (action == 'r' && !any.empty()) remove(person, view, any);
@@ -231,6 +232,14 @@ class Office {
       // The page says what has stayed.
       if (person.role == Role::browser && server_.nodes.resolve(path) != nullptr) expected_.touched(path);
     }
+  }
+
+  // That is also how programs save, so it replaces the file unless the disk has it elsewhere already.
+  void reuse_name(const Person& person, Picture view, const std::string& path) {
+    const auto node = std::ranges::find(server_.nodes.all, view.at(path).token, &Node::token);
+    remove(person, view, path);
+    if (node != server_.nodes.all.end() && server_.nodes.path(*node) != path) view.erase(path);
+    write(person, view, path);
   }
 
   // The program trusts its lock, and writes without a condition.
@@ -297,7 +306,8 @@ TEST_CASE("nobody's work disappears when people work at once") {
 TEST_CASE("the people notice each planted bug") {
   const std::map<Bug, std::string_view> bugs = {{Bug::sync_delete_beats_filing, "P1"},   {Bug::sync_delete_beats_move, "P1"},
                                                 {Bug::sync_delete_without_cursor, "P1"}, {Bug::sync_clutter_keeps_folder, "P2"},
-                                                {Bug::sync_rewrite_is_edit, "P3"},       {Bug::sync_retry_forbidden, "P4"}};
+                                                {Bug::sync_rewrite_is_edit, "P3"},       {Bug::sync_retry_forbidden, "P4"},
+                                                {Bug::sync_successor_beats_filing, "P1"}};
   for (const auto& [bug, expectation] : bugs) {
     const PlantedBug planted_bug(bug);
     INFO("planted bug " << static_cast<int>(bug));

@@ -1,0 +1,85 @@
+"""Git in a synced folder: its ordinary work needs no approval, and hides no accident. Arguments choose cases."""
+
+from outcome import check_equal, need
+from sync_choices import added
+from sync_client import check_same_tree, run_cases
+from sync_people import shell
+
+# `fill FOLDER TEXT` writes more files than may be deleted unasked. They are alike, so that a pack stores them as deltas.
+PRELUDE = """export GIT_AUTHOR_NAME=a GIT_COMMITTER_NAME=a EMAIL=a@example.com; exec >/dev/null
+    fill() { mkdir -p $1; lines=$(seq 3000); for i in $(seq 105); do echo "$lines $i $2" > $1/$i; done; }
+    mkdir -p repo; cd repo
+"""
+
+
+def work(computer, script, code=0):
+    shell(computer, PRELUDE + script)
+    computer.sync(code=code)
+
+
+def repository(scene, options=""):
+    """Returns two computers. The branch "full" has the files in src, and "bare" has none."""
+    laptop = added(scene)
+    work(laptop, f"""git init -b bare --template= {options}; git commit --allow-empty -m 1
+                     git switch -qc full; fill src/deep; git add src; git commit -m 2""")
+    return laptop, added(scene, name="desktop")
+
+
+def unasked(computers, *rounds):
+    """The other computer is off during the scripts of each round."""
+    laptop, desktop = computers
+    for scripts in rounds:
+        for script in scripts:
+            work(laptop, script)
+        desktop.sync()
+    check_same_tree(desktop.tree(), laptop.tree(), "the other computer")
+
+
+def asked(computer, script):
+    work(computer, script, code=5)
+    computer.run("reject-deletes")
+    computer.sync()
+
+
+def switches(scene):
+    unasked(repository(scene),
+            ["git update-index --split-index; git switch -q bare", "git switch -q full"],
+            ["fill src/deep edited; git commit -am 3; git switch -q bare", "fill new"],
+            ["git switch -qc new; git add new; git commit -m 4; git gc -q; git switch -q bare"])
+
+
+def packs_and_linked_tree(scene):
+    unasked(repository(scene, "--object-format=sha256"),
+            ["git -c core.autocrlf=true worktree add -q ../linked; for i in $(seq 105); do git tag $i; done"],
+            ["git -c repack.useDeltaBaseOffset=false gc -q; git -C ../linked switch -qf bare"])
+
+
+def accidents(scene):
+    laptop, _ = repository(scene)
+    for script in ("rm -rf ../repo", "git switch -qc new; rm -r src", "git rm -r --cached src; git commit -m 3; rm -r src",
+                   "git reset full; git switch -q bare; rm -rf .git; git init -q --template="):
+        asked(laptop, script)
+
+
+def content_that_git_lacks(scene):
+    laptop, desktop = repository(scene)
+    work(laptop, "git gc -q; git switch -q bare; fill src/deep unseen")
+    desktop.sync()
+    for script in "rm -r src", "git add src; git reset --hard", "rm -rf .git/objects/??":
+        asked(laptop, script)
+    scene.disk.delete("repo/src")
+    desktop.sync(code=5)
+    check_equal(len(list(desktop.folder.glob("repo/src/deep/*"))), 105, "the files on the other computer")
+
+
+def pack_is_deleted_too(scene):
+    laptop, desktop = repository(scene)
+    unasked((laptop, desktop), ["git gc -q"])
+    work(laptop, "git switch -q bare")
+    scene.disk.delete("repo/.git/objects/pack")
+    desktop.sync(code=5)
+
+
+if __name__ == "__main__":
+    need("git")
+    run_cases([switches, packs_and_linked_tree, accidents, content_that_git_lacks, pack_is_deleted_too])
