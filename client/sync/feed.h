@@ -4,6 +4,7 @@
 // cannot be reached. Every message is a sentence for the user.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,14 @@ struct ListingPage {
   std::string cursor;             // that of the first page is where the feed continues
 };
 
+// What a restore of the disk from a backup means for a cursor from before it.
+struct RestorePoint {
+  enum class Later { none, lost, left_out };
+  Later later = Later::none;  // the changes after the restored time that the cursor has seen
+  bool is_complete = false;   // a node that the restored state lacks did not exist at that time
+  std::string cursor;         // of the restored state; empty: unknown
+};
+
 struct FeedPage {
   // list_again: the cursor is valid, but a listing must tell what has changed since.
   enum class Refusal { none, expired, foreign, list_again };
@@ -25,6 +34,7 @@ struct FeedPage {
   std::vector<RemoteNode> changes;
   std::string cursor;
   bool more = false;
+  std::optional<RestorePoint> restore = {};  // of a foreign cursor
 };
 
 class Feed {
@@ -34,6 +44,8 @@ class Feed {
   virtual Result<ListingPage> list(const std::string& page) = 0;
   // Includes every change that was acknowledged before the call, unless `more` is set. Does not wait for changes.
   virtual Result<FeedPage> changes(const std::string& cursor) = 0;
+  // The same with the state before each change. Only for the cursor of a RestorePoint, and those that follow it.
+  virtual Result<FeedPage> states_before(const std::string& /*cursor*/) { return FeedPage{FeedPage::Refusal::expired, {}, {}}; }
   // Whether changes(cursor) would return a change or fail. Does not block: it keeps a long poll running from this cursor.
   virtual bool has_news(const std::string& cursor) = 0;
   // A version of a file of at most kIgnoreFileBytesMax, by its path in the disk.

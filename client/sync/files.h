@@ -103,6 +103,8 @@ class Files {
   virtual Result<Stamp> move(const Seen& entry, const Seen& parent, const std::string& name) = 0;
   // A folder must be empty. Anything else goes to the local trash.
   virtual Result<> remove(const Seen& entry) = 0;
+  // Moves a file to its path below kLeftOutFolder.
+  virtual Result<> set_aside(const Seen& file) = 0;
 
   // Makes all finished downloads and all changes above durable. The first call also covers those of earlier processes. A failure
   // is final: the object must not be used again.

@@ -13,7 +13,8 @@ namespace gabion::sync {
 using Key = std::int64_t;
 
 inline constexpr std::string_view kRootId = "root";
-inline constexpr std::string_view kPrivateFolder = ".gabion";  // in the root; never synced
+inline constexpr std::string_view kPrivateFolder = ".gabion";           // in the root; never synced
+inline constexpr std::string_view kLeftOutFolder = ".gabion/left-out";  // by a restore of the disk; never emptied
 
 enum class Kind : std::uint8_t { file, folder, other };
 

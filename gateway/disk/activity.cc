@@ -13,6 +13,7 @@ namespace {
 std::string_view action_of(const metadata::JournalEntry& change) {
   const metadata::NodeState &now = change.node(), &before = change.before();
   if (now.deleted()) return "deleted";
+  if (change.origin().cause() == metadata::CAUSE_RESTORE && change.former_key().empty()) return "restored";
   if (!change.has_before()) return change.kind() == metadata::JOURNAL_DELETE ? "restored" : "created";
   if (now.parent() != before.parent()) return "moved";
   if (now.name() != before.name()) return "renamed";

@@ -22,9 +22,9 @@ json::object entries_json(const Request& request, const objects::EntryPage& page
   return body;
 }
 
-Outcome<bool> wants_locators(const Request& request) {
-  const std::string* const value = request.parameter("locators");
-  if (value != nullptr && *value != "true") return invalid("The parameter 'locators' must be 'true'.");
+Outcome<bool> flag_parameter(const Request& request, const std::string& name) {
+  const std::string* const value = request.parameter(name);
+  if (value != nullptr && *value != "true") return invalid("The parameter '" + name + "' must be 'true'.");
   return value != nullptr;
 }
 
@@ -63,7 +63,7 @@ task<Outcome<>> list_children(const Service& service, Request& request) {
 
 task<Outcome<>> list_nodes(const Service& service, Request& request) {
   CO_TRY(const auto query, request.page_query());
-  CO_TRY(const bool locators, wants_locators(request));
+  CO_TRY(const bool locators, flag_parameter(request, "locators"));
   CO_TRY(const objects::EntryPage page, co_await service.layer.trees.nodes(request, query));
   json::array nodes, stored;
   for (const objects::Entry& entry : page.entries) {
@@ -84,7 +84,8 @@ task<Outcome<>> list_changes(const Service& service, Request& request) {
   CO_TRY(std::string cursor, request.required("cursor"));
   CO_TRY(const auto query, request.page_query());
   CO_TRY(const auto wait, request.number("wait", 0, kWaitSecondsMax));
-  CO_TRY(const bool locators, wants_locators(request));
+  CO_TRY(const bool locators, flag_parameter(request, "locators"));
+  CO_TRY(const bool before, flag_parameter(request, "before"));
   if (cursor == "now") {
     CO_TRY(cursor, co_await trees.cursor_at(request, std::nullopt));
   }
@@ -92,11 +93,27 @@ task<Outcome<>> list_changes(const Service& service, Request& request) {
   CO_TRY(const objects::ChangePage page, co_await trees.changes(request, cursor, query.limit, patience));
   state_access(service, request);
   json::array changes;
-  for (const metadata::JournalEntry& entry : page.changes) changes.push_back(located_json(request, entry.node(), locators));
+  for (const metadata::JournalEntry& entry : page.changes) {
+    json::object node = located_json(request, before && entry.has_before() ? entry.before() : entry.node(), locators);
+    if (before && !entry.has_before()) node["deleted"] = true;
+    changes.push_back(std::move(node));
+  }
   json::object body;
   body["changes"] = std::move(changes);
   body["cursor"] = page.cursor;
   body["more"] = page.more;
+  co_return co_await request.respond(std::move(body));
+}
+
+task<Outcome<>> get_restore_point(const Service& service, Request& request) {
+  using enum objects::RestorePoint::Later;
+  CO_TRY(const std::string cursor, request.required("cursor"));
+  CO_TRY(const objects::RestorePoint point, co_await service.layer.trees.restore_point(request, cursor));
+  json::object body;
+  body["time"] = iso_date(point.time);
+  body["later_changes"] = point.later == none ? "none" : point.later == lost ? "lost" : "left_out";
+  body["complete"] = point.complete;
+  if (!point.cursor.empty()) body["cursor"] = point.cursor;
   co_return co_await request.respond(std::move(body));
 }
 

@@ -68,7 +68,7 @@ struct Route {
 std::span<const Route> all_routes();
 
 // reading.cc
-Route::Handler get_node, list_children, list_nodes, list_changes, search_names, list_history;
+Route::Handler get_node, list_children, list_nodes, list_changes, get_restore_point, search_names, list_history;
 // activity.cc
 Route::Handler list_activity;
 // recovery.cc

@@ -39,6 +39,7 @@ struct PublicAccessBlock {
 
 struct Acl;
 class Container;
+class DiskRestore;
 class Members;
 
 // Everything that says who may use a bucket.
@@ -50,6 +51,7 @@ struct BucketAccess {
   PublicAccessBlock block;
   std::shared_ptr<const Container> container;    // Swift's settings; nullptr: it has none
   std::shared_ptr<const Members> members;        // of a disk; nullptr: it has none
+  std::shared_ptr<const DiskRestore> restore;    // of a disk; nullptr: it was never restored
 };
 
 // Whether the bucket takes the ACL, for itself or one of its objects: AccessControlListNotSupported, or AccessDenied for a public

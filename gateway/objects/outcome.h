@@ -43,6 +43,9 @@ inline constexpr s3::ErrorCode kForeignCursor{"ForeignCursor", 410, "The cursor 
 inline constexpr s3::ErrorCode kListAgain{
     "ListAgain", 410,
     "A folder was moved into the shared folder or out of it. List it again; gabion-sync does that from version 0.3.0 on."};
+inline constexpr s3::ErrorCode kRestoreInProgress{
+    "RestoreInProgress", 503, "The disk is being restored from a backup. It can be changed and synced when that is complete."};
+inline constexpr s3::ErrorCode kChangesLeftOut{"ChangesLeftOut", 410, "The disk was restored to a time before this cursor."};
 inline constexpr s3::ErrorCode kShareMoved{"ServiceUnavailable", 503, "The shared folder has just been moved. Please try again."};
 inline constexpr s3::ErrorCode kNotInShares{"AccessDenied", 403, "Only the members of the whole disk can do this."};
 

@@ -82,6 +82,17 @@ struct ChangePage {
   bool more = false;
 };
 
+// What a restore from a backup means for the holder of a cursor from before it.
+struct RestorePoint {
+  RestorePoint() = default;
+
+  enum class Later { none, lost, left_out };
+  Later later = Later::none;  // the changes after `time` that the cursor has seen
+  WallMicros time = 0;
+  bool complete = false;  // a node that the restored state lacks did not exist at `time`
+  std::string cursor;     // of the restored state; empty: unknown
+};
+
 struct ActivityPage {
   ActivityPage() = default;
 
@@ -129,8 +140,10 @@ class Trees {
   task<Outcome<ActivityPage>> activity(const Call& call, const NodeRef& ref, const PageQuery& query) const;
   // The version that has the content of an earlier state; absent if it has expired.
   task<Outcome<std::optional<Entry>>> find_content(const Call& call, const metadata::NodeState& state) const;
-  // kCursorExpired, kForeignCursor or kListAgain. Waits up to `wait` for a change, without its admission slot.
+  // kCursorExpired, kForeignCursor, kListAgain or kChangesLeftOut. Waits up to `wait`, without its admission slot.
   task<Outcome<ChangePage>> changes(const Call& call, const std::string& cursor, std::size_t limit, Duration wait = {}) const;
+  // For a cursor that changes() refuses. kForeignCursor unless a restore is the reason.
+  task<Outcome<RestorePoint>> restore_point(const Call& call, const std::string& cursor) const;
   // The cursor of a moment, or without one of the present. kCursorExpired.
   task<Outcome<std::string>> cursor_at(const Call& call, std::optional<WallMicros> moment) const;
   // The sequence up to which a cursor has seen the disk; kForeignCursor. Without one, that of the present, for any caller.

@@ -177,6 +177,13 @@ bool Policy::is_public() const {
 
 bool Policy::has_deny() const { return !statements_.empty() && statements_.front().denies; }
 
+bool Policy::denies_only(std::string_view one, std::string_view other, const Facts& facts, Extent extent) const {
+  return std::ranges::any_of(statements_, [&](const Statement& statement) {
+    return statement.denies && statement.resources.match(one, facts, true, extent) &&
+           !statement.resources.match(other, facts, true, extent);
+  });
+}
+
 std::vector<std::string> Policy::actions() const { return collect(statements_, &Statement::actions); }
 std::vector<std::string> Policy::resources() const { return collect(statements_, &Statement::resources); }
 

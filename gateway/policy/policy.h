@@ -54,6 +54,8 @@ class Policy {
   // addresses, accounts or principals: what AWS calls public.
   bool is_public() const;
   bool has_deny() const;
+  // Whether a Deny covers the resource `one` but not `other`, whatever its actions, principals and conditions.
+  bool denies_only(std::string_view one, std::string_view other, const Facts& facts, Extent extent) const;
   // As written, of all statements: for services that take only their own actions and resources.
   std::vector<std::string> actions() const;
   std::vector<std::string> resources() const;

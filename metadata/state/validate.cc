@@ -432,6 +432,10 @@ Result<void> validate(const Command& command) {
 }
 
 Level level_needed(const Command& command) {
+  if (command.set_document().kind() == DOCUMENT_RESTORE ||
+      std::ranges::count(command.create_bucket().documents(), DOCUMENT_RESTORE, &Document::kind) != 0) {
+    return kLevelRestorePoints;
+  }
   if (command.change_version().has_keep_folder() || command.move_node().has_restored_marker()) return kLevelSeenDeletions;
   if (command.change_version().has_if_posted_us() || command.put_object().absorbs() || command.has_within()) return kLevelRights;
   if (needs_tiers(command)) return kLevelTiers;

@@ -1,13 +1,17 @@
 """Writes and changes of the configuration mix with ordinary events on the server and its repository. Whenever the backup says that
-it is current, a recovery onto an empty node must equal the ledger. GABION_BACKUP_SEED and GABION_BACKUP_ROUNDS choose the run."""
+it is current, a recovery onto an empty node must equal the ledger. GABION_BACKUP_SEED and GABION_BACKUP_ROUNDS choose the run.
+
+With the argument "office", production itself is recovered and restored, with sync clients, a remote class and a replica."""
 
 import copy
 import json
 import os
 import random
 import shutil
+import sys
 from dataclasses import dataclass, field
 
+from backup_office import OFFICE_EVENTS, Office
 from disaster import Repository
 from operator_cli import admin, admin_json
 from outcome import check, check_equal, run_test, say, wait_until
@@ -15,6 +19,8 @@ from replication import must
 from server import Server, pause
 from shifted import DAY, SharedShift
 from trio import Snapshot
+
+SEED = int(os.environ.get("GABION_BACKUP_SEED", "1"))
 
 
 @dataclass
@@ -149,16 +155,20 @@ def server_crashes(world):
 EVENTS = (repository_put_back, server_put_back, files_are_lost, packs_are_cut_short, target_is_away, clock_jumps, server_crashes)
 
 
-def main(directory):
-    seed = int(os.environ.get("GABION_BACKUP_SEED", "1"))
-    world, events = World(directory, random.Random(seed)), []
+def schedule(kinds, rng):
+    events = []
+    for _ in range(int(os.environ.get("GABION_BACKUP_ROUNDS", len(kinds)))):
+        events = events or rng.sample(kinds, len(kinds))
+        say(f"seed {SEED}: {events[-1].__name__}")
+        yield events.pop()
+
+
+def run_repository(directory):
+    world = World(directory, random.Random(SEED))
     with world.server:
         world.work()
         world.repository.add(world.server)
-        for _ in range(int(os.environ.get("GABION_BACKUP_ROUNDS", len(EVENTS)))):
-            events = events or world.rng.sample(EVENTS, len(EVENTS))
-            event = events.pop()
-            say(f"seed {seed}: {event.__name__}")
+        for event in schedule(EVENTS, world.rng):
             event(world)
             if world.rng.random() < 0.6:
                 world.work()
@@ -166,4 +176,14 @@ def main(directory):
             world.check_recovery()
 
 
-run_test(main)
+def run_office(directory):
+    office = Office(directory, random.Random(SEED))
+    for event in schedule(OFFICE_EVENTS, office.rng):
+        office.work()
+        event(office)
+        office.check_ledger()
+    office.close()
+    office.far.stop()
+
+
+run_test(run_office if sys.argv[1:] == ["office"] else run_repository)

@@ -9,11 +9,12 @@ import zipfile
 from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
+from disaster import Repository, flush, moment, restore
 from disk_api import PREFIX, copy_record, digest, failure, literal_record, parsed, put_operation
 from disk_schema import DESCRIPTION, CheckedApi, body_schema, described, exercised, operations, parameters, violation
 from disk_tenant import Tenant, run_cases, succeeds
 from jsonschema import Draft202012Validator
-from outcome import check, check_equal, run_test
+from outcome import check, check_equal, run_test, wait_until
 from pictures import png
 from s3 import Credentials, xml_text
 from server import Server
@@ -313,9 +314,22 @@ def moves_and_locks(tenant, disk):
     check_equal(disk.must("GET", "moves") | disk.must("GET", "locks"), {"moves": [], "locks": []}, "the moves and locks")
 
 
+def restore_point(tenant, disk):
+    cursor = disk.head()
+    disk.put("a", b"a")
+    check_equal([node.get("deleted") for node in disk.changes(cursor, before="true")[0]], [True], "the state before a creation")
+    Repository(tenant.server.directory).add(tenant.server, "--tenant", tenant.name, "--bucket", disk.name)
+    then = moment()
+    flush(tenant.server)
+    tenant.admin("destroy", "bucket", disk.name, "--confirm", disk.name)
+    wait_until(lambda: disk.call("GET", "settings").status == 404, 60, "the disk is gone")
+    restore(tenant.server, "--tenant", tenant.name, "--bucket", disk.name, "--in-place", "--undelete", "--at", then, "--yes")
+    check_equal(disk.must("GET", "restore-point", cursor=cursor)["later_changes"], "none", "what an earlier cursor has seen")
+
+
 CASES = [description, undescribed, accounts, settings, contents, reading, batches, uploads, recovery, space_and_sync, links,
          shares_and_activity]
-CASES += [moves_and_locks, thumbnails]
+CASES += [moves_and_locks, thumbnails, restore_point]
 
 
 def body(directory):

@@ -8,6 +8,8 @@
 
 #include "client/sync/app/control.h"
 #include "client/sync/app/terminal.h"
+#include "client/sync/names.h"
+#include "client/sync/platform/system.h"
 #include "common/text.h"
 
 namespace gabion::sync::app {
@@ -48,8 +50,14 @@ std::string message_of(const Status& status, State state) {
   return "Up to date.";
 }
 
-json::array warnings_of(const Report& report) {
+json::array warnings_of(const FolderSettings& folder, const Report& report) {
   json::array warnings;
+  if (folder.is_on_demand() ? report.usage.has_left_out : path_exists(join_path(folder.path, kLeftOutFolder))) {
+    warnings.emplace_back(
+        fmt::format("The disk was restored to an earlier time. This computer's later versions are in {}. "
+                    "Copy back those that you want, and delete that folder.",
+                    kLeftOutFolder));
+  }
   if (report.lost_database) {
     warnings.emplace_back("The database was damaged and has been set aside. Both sides are merged, and nothing is deleted.");
   }
@@ -129,7 +137,7 @@ json::object folder_json(const FolderSettings& folder, const Report& report, Sta
   out["state"] = name_of(state);
   out["message"] = message_of(status, state);
   if (state == State::stopped) out["cause"] = status.obstacle.code == Errc::denied ? "denied" : "unavailable";
-  out["warnings"] = warnings_of(report);
+  out["warnings"] = warnings_of(folder, report);
   out["excluded"] = json::array(folder.excluded.begin(), folder.excluded.end());
   out["remaining"] = json::object{{"items", status.remaining.items}, {"bytes", status.remaining.bytes}};
   out["held_on_server"] = problems_json(status.held_on_server);

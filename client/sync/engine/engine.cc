@@ -8,6 +8,7 @@
 #include "client/sync/engine/approvals.h"
 #include "client/sync/engine/explain.h"
 #include "client/sync/engine/remote_observer.h"
+#include "client/sync/engine/restore_rule.h"
 #include "client/sync/engine/scheduler.h"
 #include "client/sync/engine/scope.h"
 #include "common/planted_bugs.h"
@@ -234,6 +235,7 @@ Result<> Engine::accept_renames() {
 Result<bool> Engine::release(const std::string& path) {
   const ItemPtr item = parts_->tree.find(Side::local, path);
   const std::uint64_t before = parts_->tree.version();
+  if (item) release_left_out(parts_->tree, *item);
   if (item) parts_->scanner.release_below(item->key);
   TRY_OK(parts_->commit());
   return parts_->tree.version() != before;

@@ -18,7 +18,8 @@ bool takes_rules_away(const Op& op) {
   const Item& item = *op.item;
   if (item.kind != Kind::file || !item.local || !item.local->place.name.starts_with(kSharedIgnoreFile)) return false;
   if (op.type == Op::Type::download) return item.remote->size == 0;
-  return op.type == Op::Type::delete_locally || op.type == Op::Type::move_locally || op.type == Op::Type::park;
+  return op.type == Op::Type::delete_locally || op.type == Op::Type::set_aside || op.type == Op::Type::move_locally ||
+         op.type == Op::Type::park;
 }
 
 // A failure is listed under the item's present path, which says nothing of the names that clash.
@@ -148,6 +149,11 @@ Result<> Executor::change_folder(const LocalChange& change, Item& item) {
     item.synced = agreed_base(item);
     item.synced->place = place;
     return {};
+  } else if (change.type == Op::Type::set_aside) {
+    TRY_OK(ports_.files.set_aside(*current));
+    item.local.reset();
+    item.synced.reset();
+    event = {event.at, Event::What::moved_locally, join_path(kLeftOutFolder, current->path), current->path};
   } else if (change.type == Op::Type::delete_locally) {
     if (item.kind == Kind::folder && tree_.has_children(Side::local, item.key)) return moved_meanwhile();
     TRY_OK(ports_.files.remove(*current));

@@ -55,6 +55,7 @@ std::string describe(const Tree& tree, const Item& item, const Op& op) {
     case Type::set_attributes: return "Its time or executable bit was changed on the server.";
     case Type::move_locally: return "It was moved on the server and is to be moved here.";
     case Type::delete_locally: return "It was deleted on the server, or excluded, and is to be moved to the local trash.";
+    case Type::set_aside: return "A restore of the disk left this version out, and it is to be set aside.";
     default: return "Its two sides are being compared.";
   }
 }

@@ -5,6 +5,7 @@
 #include "client/sync/engine/add_planner.h"
 #include "client/sync/engine/deletion_rule.h"
 #include "client/sync/engine/plan_checks.h"
+#include "client/sync/engine/restore_rule.h"
 #include "client/sync/names.h"
 #include "client/sync/source.h"
 #include "common/aside_name.h"
@@ -360,6 +361,7 @@ class Planner : PlanChecks {
 
 Op plan(const Tree& tree, const ItemPtr& item, WallMicros now, Flow flow) {
   if (!item->sent.empty() && item->sent.back().at + kSentLifetime < now) return {Type::expire_sent, item};
+  if (std::optional<Op> op = plan_left_out(tree, item, flow)) return *std::move(op);
   Op op = flow == Flow::add ? plan_addition(tree, item, now) : Planner(tree, flow).plan(item);
   if (op.type == Type::rest && !item->sent.empty()) op.type = Type::idle;
   return op;

@@ -52,6 +52,7 @@ struct Op {
     park,          // under a temporary name in the folder `other`
     rename_conflict,
     delete_locally,
+    set_aside,  // a file that a restore has left out
   };
 
   Type type = Type::rest;

@@ -5,12 +5,29 @@
 
 #include "client/sync/engine/approvals.h"
 #include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/restore_rule.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::sync {
 namespace {
 
 constexpr int kPagesPerStep = 8;
+
+// A restored disk uses revisions again, and has other locators.
+bool is_known_state(const Tree& tree, const RemoteNode& node) {
+  const ItemPtr known = tree.store().with_id(node.id);
+  if (node.deleted || !known || !known->remote) return false;
+  const Remote& remote = *known->remote;
+  const ItemPtr folder = node.parent == tree.top_id() ? tree.get(kRoot) : tree.store().with_id(node.parent);
+  if (remote.revision != node.revision || !folder || remote.place != Place{folder->key, node.name}) return false;
+  return node.kind != Kind::file || (remote.attributes == node.attributes && remote.locator == node.locator);
+}
+
+Error another_disk() {
+  return {Errc::conflict,
+          "The disk has none of the files that were synced, so it may be another one of the same name. To merge the folder "
+          "with it, run \"gabion-sync remove\" and \"gabion-sync add\", without --on-demand."};
+}
 
 }  // namespace
 
@@ -53,19 +70,12 @@ Result<> RemoteObserver::read_listing() {
 
 Result<> RemoteObserver::read_feed() {
   TRY(const FeedPage page, feed_.changes(cursor_));
-  if (page.refusal == FeedPage::Refusal::list_again && !is_listing_) {
-    comparison_.emplace();
+  if ((page.refusal == FeedPage::Refusal::list_again || page.restore) && !is_listing_) {
+    comparison_.emplace().restore = page.restore;
     return {};
   }
   if (page.refusal != FeedPage::Refusal::none) {
-    if (page.refusal == FeedPage::Refusal::foreign && !planted(Bug::sync_trust_restored_server)) {
-      is_foreign_ = true;
-      tree_.store().set("foreign", "1");
-    }
-    is_listing_ = true;
-    cursor_.clear();
-    tree_.store().set("cursor", cursor_);
-    tree_.store().set("listed", "");
+    list_again(page.refusal);
     return {};
   }
   for (const RemoteNode& node : page.changes) apply(node);
@@ -90,14 +100,23 @@ Result<> RemoteObserver::read_feed() {
   return {};
 }
 
+void RemoteObserver::list_again(FeedPage::Refusal refusal) {
+  if (refusal == FeedPage::Refusal::foreign && !planted(Bug::sync_trust_restored_server)) {
+    is_foreign_ = true;
+    tree_.store().set("foreign", "1");
+  }
+  is_listing_ = true;
+  cursor_.clear();
+  tree_.store().set("cursor", cursor_);
+  tree_.store().set("listed", "");
+}
+
 // After a failure or a refusal, the old cursor tells what to do next.
 Result<> RemoteObserver::read_comparison() {
+  if (!comparison_->undone_to.empty()) return read_restored_states();
   Comparison comparison = *std::exchange(comparison_, std::nullopt);
   const auto add = [&](const RemoteNode& node) {
-    const ItemPtr known = tree_.store().with_id(node.id);
-    const bool is_same = !node.deleted && known && known->remote && known->remote->revision == node.revision &&
-                         (node.kind != Kind::file || known->remote->attributes == node.attributes);
-    comparison.nodes[node.id] = is_same ? nullptr : std::make_unique<RemoteNode>(node);
+    comparison.nodes[node.id] = is_known_state(tree_, node) ? nullptr : std::make_unique<RemoteNode>(node);
   };
   if (comparison.cursor.empty() || !comparison.next_page.empty()) {
     TRY(const ListingPage page, feed_.list(comparison.next_page));
@@ -109,7 +128,11 @@ Result<> RemoteObserver::read_comparison() {
     if (page.refusal != FeedPage::Refusal::none) return {};
     std::ranges::for_each(page.changes, add);
     comparison.cursor = page.cursor;
-    if (!page.more) return finish_comparison(comparison);
+    if (!page.more) {
+      if (!comparison.restore) return finish_comparison(comparison);
+      if (comparison.restore->cursor.empty()) return finish_restore(comparison);
+      comparison.undone_to = comparison.restore->cursor;
+    }
   }
   comparison_ = std::move(comparison);
   return {};
@@ -119,14 +142,8 @@ Result<> RemoteObserver::finish_comparison(const Comparison& comparison) {
   // An absent node is a deleted one only if the server has not been put back meanwhile.
   TRY(const FeedPage check, feed_.changes(cursor_));
   if (check.refusal != FeedPage::Refusal::list_again) return {};
-  std::vector<RemoteNode> gone;
-  tree_.edit_all([&](const Item& item) {
-    if (!item.remote || comparison.nodes.contains(item.id)) return;
-    gone.emplace_back().id = item.id;
-    gone.back().deleted = true;
-  });
   // Their order is unknown, and a deletion must not seem to have known of a move.
-  for (const RemoteNode& node : gone) apply(node);
+  for (const RemoteNode& node : absent_from(comparison)) apply(node);
   for (const auto& [id, node] : comparison.nodes) {
     if (node && node->deleted) apply(*node);
   }
@@ -136,6 +153,74 @@ Result<> RemoteObserver::finish_comparison(const Comparison& comparison) {
   cursor_ = comparison.cursor;
   tree_.store().set("cursor", cursor_);
   return {};
+}
+
+std::vector<RemoteNode> RemoteObserver::absent_from(const Comparison& comparison) {
+  std::vector<RemoteNode> gone;
+  tree_.edit_all([&](const Item& item) {
+    if (!item.remote || comparison.nodes.contains(item.id)) return;
+    gone.emplace_back().id = item.id;
+    gone.back().deleted = true;
+  });
+  return gone;
+}
+
+Result<> RemoteObserver::read_restored_states() {
+  Comparison comparison = *std::exchange(comparison_, std::nullopt);
+  TRY(const FeedPage page, feed_.states_before(comparison.undone_to));
+  if (page.refusal == FeedPage::Refusal::foreign) return {};
+  if (page.refusal != FeedPage::Refusal::none) {
+    comparison.restore->cursor.clear();
+    return finish_restore(comparison);
+  }
+  for (const RemoteNode& node : page.changes) comparison.restored.try_emplace(node.id, node);
+  comparison.undone_to = page.cursor;
+  if (page.more) {
+    comparison_ = std::move(comparison);
+    return {};
+  }
+  for (auto& [id, node] : comparison.restored) comparison.nodes[id] = std::make_unique<RemoteNode>(std::move(node));
+  comparison.cursor = comparison.restore->cursor;
+  return finish_restore(comparison);
+}
+
+Result<> RemoteObserver::finish_restore(Comparison& comparison) {
+  const RestorePoint& restore = *comparison.restore;
+  // Without the restored state, a lost change cannot be told from one that was made since.
+  if (restore.later == RestorePoint::Later::lost && restore.cursor.empty()) {
+    list_again(FeedPage::Refusal::foreign);
+    return {};
+  }
+  std::erase_if(comparison.nodes, [](const auto& entry) { return entry.second && entry.second->deleted; });
+  const std::vector<RemoteNode> absent = absent_from(comparison);
+  const auto is_known = [&](const auto& entry) { return tree_.store().with_id(entry.first) != nullptr; };
+  if (!restore.is_complete && !absent.empty() && std::ranges::none_of(comparison.nodes, is_known)) return another_disk();
+  tree_.edit_all([](Item& item) { item.sent.clear(); });
+  for (const RemoteNode& node : absent) rebase(node, restore.later);
+  for (const auto& [id, node] : comparison.nodes) {
+    if (node) rebase(*node, restore.later);
+  }
+  note_return();
+  cursor_ = comparison.cursor;
+  tree_.store().set("cursor", cursor_);
+  return {};
+}
+
+void RemoteObserver::rebase(const RemoteNode& node, RestorePoint::Later later) {
+  const ItemPtr before = tree_.store().with_id(node.id);
+  apply(node);
+  const ItemPtr after = tree_.store().with_id(node.id);
+  if (!after) return;
+  Item item = *after;
+  if (before && before->remote && item.synced) {
+    rebase_on_restore(item, *before->remote, later, clock_.wall());
+  } else if (!before && item.kind == Kind::file && later == RestorePoint::Later::lost) {
+    // A lost file that had replaced this one is sent as its next version.
+    const ItemPtr successor = tree_.at(Side::local, item.remote->place);
+    if (successor && successor->kind == Kind::file && !successor->remote && !successor->sent.empty())
+      item.synced = base_of(*item.remote);
+  }
+  if (item != *after) tree_.save(std::move(item));
 }
 
 void RemoteObserver::note_return() {
@@ -166,10 +251,7 @@ bool RemoteObserver::is_another_disk() {
 Result<> RemoteObserver::merge_with_foreign_disk() {
   is_another_disk_ = is_another_disk_ || is_another_disk();
   if (is_another_disk_ && !planted(Bug::sync_fill_other_disk)) {
-    return Error(
-        Errc::conflict,
-        "The disk has none of the files that were synced, so it may be another one of the same name. To merge the folder "
-        "with it, run \"gabion-sync remove\" and \"gabion-sync add\", without --on-demand.");
+    return another_disk();
   }
   tree_.edit_all([&](Item& item) {
     const std::optional<Synced> base = std::exchange(item.synced, std::nullopt);

@@ -29,12 +29,21 @@ class RemoteObserver {
   struct Comparison {
     std::string next_page, cursor;
     std::map<std::string, std::unique_ptr<RemoteNode>> nodes;  // by id; nullptr: the tree has it as it is
+    // Then `nodes` is taken back to the restored state, and the feed continues from there.
+    std::optional<RestorePoint> restore;
+    std::string undone_to;                       // a cursor; empty until `nodes` is complete
+    std::map<std::string, RemoteNode> restored;  // the nodes that have changed since the restore, as they were
   };
 
   Result<> read_listing();
   Result<> read_feed();
   Result<> read_comparison();
   Result<> finish_comparison(const Comparison& comparison);
+  Result<> read_restored_states();
+  Result<> finish_restore(Comparison& comparison);
+  std::vector<RemoteNode> absent_from(const Comparison& comparison);
+  void rebase(const RemoteNode& node, RestorePoint::Later later);
+  void list_again(FeedPage::Refusal refusal);
   void note_return();
   void forget_server();
   bool is_another_disk();

@@ -151,7 +151,7 @@ class OnDemandFolder final : public OnDemand {
       const Result<> checked = volume_->check_presence(*row);
       return checked ? describe_row(*row) : checked.error().message;
     }
-    for (const std::string_view folder : {kTrashFolder, kLostFolder}) {
+    for (const std::string_view folder : {kTrashFolder, kLostFolder, kLeftOutFolder}) {
       const std::string aside = join_path(folder, path);
       if (volume_->catalog().resolve(aside)) return fmt::format("It was moved to \"{}\".", aside);
     }
@@ -190,6 +190,7 @@ class OnDemandFolder final : public OnDemand {
                 bytes(Shelf::unsynced),
                 has_entries(kTrashFolder),
                 {fetched.begin(), fetched.end()}};
+    usage.has_left_out = has_entries(kLeftOutFolder);
     std::ranges::sort(usage.programs, std::greater(), [](const auto& program) { return program.second; });
     usage.programs.resize(std::min(usage.programs.size(), kProgramsShown));
     return usage;

@@ -26,6 +26,7 @@ struct Usage {
   std::uint64_t unsynced = 0;
   bool has_trash = false;
   std::vector<std::pair<std::string, std::uint64_t>> programs;  // the few that have fetched most since the start
+  bool has_left_out = false;
 };
 
 enum class Keep { pin, unpin, free };

@@ -83,7 +83,8 @@ class TrackingStore final : public Store {
     for (const auto& [inode, backing] : std::exchange(dropped_, {})) {
       std::optional<Row> row = catalog_.get(inode);
       if (!row || !row->has_source() || std::ranges::any_of(store_.with_inode(inode), is_local_file)) continue;
-      if (catalog_.path_of(*row).starts_with(kLostFolder)) continue;
+      const std::string path = catalog_.path_of(*row);
+      if (path.starts_with(kLostFolder) || path.starts_with(kLeftOutFolder)) continue;
       row->backing = backing;
       catalog_.put(*row);
       TRY_OK(volume_.unseal_if_stranded(inode));

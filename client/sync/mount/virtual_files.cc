@@ -152,6 +152,18 @@ Result<> VirtualFiles::remove(const Seen& entry) {
   return catalog_.state();
 }
 
+// No server has the bytes that a placeholder lacks.
+Result<> VirtualFiles::set_aside(const Seen& file) {
+  const Volume::Lock lock = volume_.lock();
+  TRY(const Row row, find_unwritten(file));
+  if (row.is_local || row.block_bytes >= row.size) {
+    volume_.set_aside(row, join_path(kLeftOutFolder, file.path));
+  } else {
+    volume_.unlink(row, kSuperseded);
+  }
+  return catalog_.state();
+}
+
 Result<> VirtualFiles::flush() {
   const Volume::Lock lock = volume_.lock();
   return volume_.flush();

@@ -25,6 +25,7 @@ class VirtualFiles final : public LocalFiles {
   Result<Stamp> set_attributes(const Seen& file, Attributes attributes) override;
   Result<Stamp> move(const Seen& entry, const Seen& parent, const std::string& name) override;
   Result<> remove(const Seen& entry) override;
+  Result<> set_aside(const Seen& file) override;
   Result<> flush() override;
 
   FolderWait tend() override;

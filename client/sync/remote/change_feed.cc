@@ -72,10 +72,7 @@ Result<FeedPage> ChangeFeed::changes(const std::string& cursor) {
   Request request = feed_request("changes");
   request.query["cursor"] = cursor;
   const auto document = reader_.send_for_json(request);
-  if (!document) {
-    if (auto refused = refused_page(document.error())) return *std::move(refused);
-    return feed_error(document.error());
-  }
+  if (!document) return read_refusal(cursor, document.error());
   TRY(FeedPage page, read_changes(*document));
   if (page.cursor != cursor) return page;
   if (page.more || !page.changes.empty()) return malformed_response();
@@ -83,6 +80,32 @@ Result<FeedPage> ChangeFeed::changes(const std::string& cursor) {
   const std::lock_guard lock(mutex_);
   if (watched_ == cursor) has_news_ = false;
   has_changed_.notify_all();
+  return page;
+}
+
+Result<FeedPage> ChangeFeed::read_refusal(const std::string& cursor, const Failure& failure) {
+  std::optional<FeedPage> page = refused_page(failure);
+  if (!page) return feed_error(failure);
+  if (page->refusal != FeedPage::Refusal::foreign) return *std::move(page);
+  Request request("GET", api_path(disk_, "restore-point"), Access::read);
+  request.query["cursor"] = cursor;
+  const auto document = reader_.send_for_json(request);
+  if (document) {
+    TRY(page->restore, read_restore_point(*document));
+  } else if (document.error().reason != failure.reason && document.error().reason != "NoSuchRoute") {
+    return feed_error(document.error());
+  }
+  return *std::move(page);
+}
+
+Result<FeedPage> ChangeFeed::states_before(const std::string& cursor) {
+  Request request = feed_request("changes");
+  request.query["cursor"] = cursor;
+  request.query["before"] = "true";
+  const auto document = reader_.send_for_json(request);
+  if (!document) return read_refusal(cursor, document.error());
+  TRY(FeedPage page, read_changes(*document));
+  if (page.more && page.cursor == cursor) return malformed_response();
   return page;
 }
 

@@ -21,6 +21,7 @@ class ChangeFeed final : public Feed {
 
   Result<ListingPage> list(const std::string& page) override;
   Result<FeedPage> changes(const std::string& cursor) override;
+  Result<FeedPage> states_before(const std::string& cursor) override;
   bool has_news(const std::string& cursor) override;
   Result<std::string> read_ignore_file(const std::string& path, const std::string& revision) override;
   Result<std::vector<std::string>> approvals() override;
@@ -32,6 +33,7 @@ class ChangeFeed final : public Feed {
   void stop();
 
  private:
+  Result<FeedPage> read_refusal(const std::string& cursor, const Failure& failure);
   Request feed_request(std::string_view route) const;
   // Whether there are changes after the cursor.
   Outcome<bool> poll(const std::string& cursor, bool waits);

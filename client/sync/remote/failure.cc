@@ -40,6 +40,7 @@ constexpr Meaning kMeanings[] = {
     {"NoSuchVersion", Errc::conflict, "This version of the file does not exist on the server."},
     {"BadDigest", Errc::conflict, "The file changed while it was being uploaded."},
     {"PreconditionFailed", Errc::conflict, "Another file or folder has this name."},
+    {"RestoreInProgress", Errc::unavailable},
     {"FileLocked", Errc::invalid},
     {"StaleRevision", Errc::conflict},
     {"ForeignCursor", Errc::conflict},

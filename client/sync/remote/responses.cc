@@ -177,10 +177,21 @@ Outcome<ListingPage> read_listing(const json::object& document) {
 std::optional<FeedPage> refused_page(const Failure& failure) {
   FeedPage refused;
   if (failure.reason == "CursorExpired") refused.refusal = FeedPage::Refusal::expired;
-  if (failure.reason == "ForeignCursor") refused.refusal = FeedPage::Refusal::foreign;
+  if (failure.reason == "ForeignCursor" || failure.reason == "ChangesLeftOut") refused.refusal = FeedPage::Refusal::foreign;
   if (failure.reason == "ListAgain") refused.refusal = FeedPage::Refusal::list_again;
   if (refused.refusal == FeedPage::Refusal::none) return std::nullopt;
   return refused;
+}
+
+Outcome<RestorePoint> read_restore_point(const json::object& document) {
+  using enum RestorePoint::Later;
+  const std::string_view later = text_in(document, "later_changes");
+  if (later != "none" && later != "lost" && later != "left_out") return malformed_response();
+  TRY(std::string cursor, position_in(document, "cursor", false));
+  return RestorePoint{later == "none"   ? none
+                      : later == "lost" ? lost
+                                        : left_out,
+                      flag_in(document, "complete"), std::move(cursor)};
 }
 
 Outcome<FeedPage> read_changes(const json::object& document) {

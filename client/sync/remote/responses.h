@@ -33,6 +33,7 @@ std::optional<Refusal> refusal_in(const json::object& document, int status);
 
 Outcome<ListingPage> read_listing(const json::object& document);
 Outcome<FeedPage> read_changes(const json::object& document);
+Outcome<RestorePoint> read_restore_point(const json::object& document);
 // Absent unless the failure is the refusal of a cursor.
 std::optional<FeedPage> refused_page(const Failure& failure);
 // Of a batch of `count` operations.

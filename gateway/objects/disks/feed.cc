@@ -1,11 +1,14 @@
 // The change feed of a disk. A cursor is the encrypted sequence of a journal entry, its time, and a tag that binds both to the
 // cluster and the bucket. It reveals nothing of other tenants' activity, and a restored server or a recreated disk refuses it.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/objects/change_watcher.h"
+#include "gateway/objects/disk_restore.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/inner_call.h"
 #include "gateway/objects/rules/catalog.h"
@@ -14,20 +17,28 @@
 namespace gabion::gateway::objects {
 namespace {
 
+const DiskRestore& restore_of(const Call& call) {
+  return call.bucket.restore ? *call.bucket.restore : DiskRestore::default_instance();
+}
+
+std::string own_cursor_key(const Call& call) { return cursor_key(call.version_ids, call.bucket.record.id(), restore_of(call)); }
+
+std::string with_cursor_tag(const std::string& key, const std::string& cluster, const std::string& text) {
+  constexpr std::size_t kTagBytes = 12;
+  return text + "." + hex_encode(as_bytes(hmac_sha256(key, cluster + text).substr(0, kTagBytes)));
+}
+
 // `page` has the id of the cluster.
 std::string cursor_text(const Call& call, const metadata::TreePage& page, const metadata::TreePosition& position) {
-  constexpr std::size_t kTagBytes = 12;
   const std::string text = revision_text(call.version_ids, position.number()) + "." + hex_encode(as_bytes(position.text()));
-  const std::string tag = hmac_sha256(revision_text(call.version_ids, call.bucket.record.id()), page.cluster() + text);
-  return text + "." + hex_encode(as_bytes(tag.substr(0, kTagBytes)));
+  return with_cursor_tag(own_cursor_key(call), page.cluster(), text);
 }
 
 constexpr std::size_t kCursorNonceBytes = 12;
 
 // Its own inverse.
-std::string mask_cursor(const Call& call, std::string bytes) {
+std::string mask_cursor(const std::string& key, std::string bytes) {
   std::string stream = bytes.substr(0, kCursorNonceBytes);
-  const std::string key = revision_text(call.version_ids, call.bucket.record.id());
   while (stream.size() < bytes.size()) stream += hmac_sha256(key, stream);
   for (std::size_t i = kCursorNonceBytes; i < bytes.size(); ++i) bytes[i] = static_cast<char>(bytes[i] ^ stream[i]);
   return bytes;
@@ -39,25 +50,84 @@ std::string shown_cursor(const Backend& backend, const Call& call, const metadat
   if (!call.bucket.share) return cursor;
   cursor.insert(0, kCursorNonceBytes, '\0');
   backend.rng.fill(std::as_writable_bytes(std::span(cursor).first(kCursorNonceBytes)));
-  return hex_encode(as_bytes(mask_cursor(call, std::move(cursor))));
+  return hex_encode(as_bytes(mask_cursor(own_cursor_key(call), std::move(cursor))));
 }
 
-std::string plain_cursor(const Call& call, const std::string& shown) {
+std::string plain_cursor(const Call& call, const std::string& key, const std::string& shown) {
   constexpr std::size_t kShownBytesMax = 512;
   if (!call.bucket.share) return shown;
-  return mask_cursor(call, hex_decode(shown.substr(0, kShownBytesMax)).value_or("")).erase(0, kCursorNonceBytes);
+  return mask_cursor(key, hex_decode(shown.substr(0, kShownBytesMax)).value_or("")).erase(0, kCursorNonceBytes);
+}
+
+std::optional<WallMicros> time_of_cursor(std::string_view cursor) {
+  const std::vector<std::string_view> fields = split(cursor, '.');
+  const auto time = fields.size() == 3 ? hex_decode(fields[1]) : std::nullopt;
+  if (!time || time->size() != sizeof(WallMicros)) return std::nullopt;
+  return load_be64(time->data());
 }
 
 std::optional<metadata::TreePosition> parse_cursor(const Call& call, std::string_view cursor) {
-  const std::vector<std::string_view> fields = split(cursor, '.');
-  if (fields.size() != 3) return std::nullopt;
-  const auto sequence = parse_revision(call.version_ids, fields[0]);
-  const auto time = hex_decode(fields[1]);
-  if (!sequence || !time || time->size() != sizeof(WallMicros)) return std::nullopt;
+  const auto sequence = parse_revision(call.version_ids, cursor.substr(0, cursor.find('.')));
+  const auto time = time_of_cursor(cursor);
+  if (!sequence || !time) return std::nullopt;
   metadata::TreePosition position;
   position.set_number(*sequence);
-  position.set_text(*time);
+  append_be64(*position.mutable_text(), *time);
   return position;
+}
+
+// Whether the cursor has seen changes after the restored time; absent if it is not one of that disk.
+std::optional<bool> is_past_point(const Call& call, const FormerDisk& former, const std::string& shown) {
+  const std::string cursor = plain_cursor(call, former.cursor_key(), shown);
+  const auto time = time_of_cursor(cursor);
+  // A share's tag covers a folder number, which a restore changes. Its mask identifies the disk.
+  const std::string tagged = with_cursor_tag(former.cursor_key(), former.cluster(), cursor.substr(0, cursor.rfind('.')));
+  if (!time || (!call.bucket.share && !equal_in_constant_time(cursor, tagged))) return std::nullopt;
+  const auto position = parse_cursor(call, cursor);
+  if (position && position->number() <= former.last_sequence()) return false;
+  // An erasure leaves no row, so its time must tell, unless the clock has gone back.
+  return *time > former.point_us() || (position && *time < former.last_row_us());
+}
+
+// `opened` is the cursor of the state that the last restore left.
+std::optional<RestorePoint> find_restore_point(const Call& call, const std::string& shown, std::string opened) {
+  using enum RestorePoint::Later;
+  const DiskRestore& restore = restore_of(call);
+  RestorePoint point;
+  point.complete = true;
+  point.cursor = std::move(opened);
+  for (const FormerDisk& former : restore.former()) {
+    point.time = former.point_us();
+    point.complete = point.complete && former.complete();
+    if (const auto is_past = is_past_point(call, former, shown)) {
+      if (*is_past) point.later = former.leaves_out() ? left_out : lost;
+      return point;
+    }
+    point.cursor.clear();
+  }
+  // It may be from another restore of the same backup, which an operator has given up for this one.
+  const auto time = time_of_cursor(plain_cursor(call, own_cursor_key(call), shown));
+  const bool is_earlier = call.bucket.share ? !time : time && *time < restore.started_us();
+  if (restore.former().empty() || !restore.former(0).leaves_out() || !is_earlier) return std::nullopt;
+  point.later = left_out;
+  point.time = restore.former(0).point_us();
+  point.complete = false;
+  return point;
+}
+
+// gabion-sync up to 0.3.0 takes the disk's state after kListAgain, uploads what differs after kForeignCursor, and otherwise
+// waits.
+Failure explain_refusal(const Call& call, const std::string& cursor, const Failure& refused) {
+  const auto point = refused.code == &kForeignCursor ? find_restore_point(call, cursor, {}) : std::nullopt;
+  if (!point) return refused;
+  const std::string restored = fmt::format("The disk was restored as of {}", iso_date(point->time));
+  if (point->later == RestorePoint::Later::left_out) {
+    return {kChangesLeftOut, restored +
+                                 ", and this computer has later changes that must not come back. Upgrade gabion-sync, "
+                                 "which sets them aside, or sync the disk into a new, empty folder."};
+  }
+  if (point->later == RestorePoint::Later::lost || !point->complete) return refused;
+  return {kListAgain, restored + ". List it again; gabion-sync does that from version 0.3.0 on."};
 }
 
 // maintenance/destroyer.cc empties a disk as this author before it deletes it. A client must not copy those changes.
@@ -66,7 +136,7 @@ bool shows_destruction(const metadata::TreePage& page) {
 }
 
 task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call, const std::string& shown, std::size_t limit) {
-  const std::string cursor = plain_cursor(call, shown);
+  const std::string cursor = plain_cursor(call, own_cursor_key(call), shown);
   const auto after = parse_cursor(call, cursor);
   if (!after) co_return Failure(kForeignCursor);
   metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_CHANGES);
@@ -95,16 +165,24 @@ task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call,
   co_return out;
 }
 
+task<Outcome<ChangePage>> read_first_changes(const Backend& backend, const Call& call, const std::string& shown,
+                                             std::size_t limit) {
+  CO_CHECK(check_open(call.bucket));
+  auto page = co_await read_changes(backend, call, shown, limit);
+  if (!page) co_return explain_refusal(call, shown, page.error());
+  co_return page;
+}
+
 }  // namespace
 
 task<Outcome<ChangePage>> Trees::changes(const Call& call, const std::string& cursor, std::size_t limit, Duration wait) const {
   CO_CHECK(co_await renew_rights(backend_, call));
   CO_CHECK(require_whole_disk(backend_, call, "s3:ListBucket"));
   ChangeWatcher* const watcher = backend_.companions.watcher;
-  if (watcher == nullptr || wait == Duration::zero()) co_return co_await read_changes(backend_, call, cursor, limit);
+  if (watcher == nullptr || wait == Duration::zero()) co_return co_await read_first_changes(backend_, call, cursor, limit);
   const TimePoint until = backend_.clock.now() + wait;
   ChangeWatcher::Watch watch = watcher->watch(call.bucket.record.id());
-  CO_TRY(ChangePage page, co_await read_changes(backend_, call, cursor, limit));
+  CO_TRY(ChangePage page, co_await read_first_changes(backend_, call, cursor, limit));
   const Standby standby(call);
   while (page.changes.empty() && !page.more) {
     const bool may_have_changed = co_await watch.wait(until);
@@ -115,7 +193,21 @@ task<Outcome<ChangePage>> Trees::changes(const Call& call, const std::string& cu
   if (page.changes.empty()) co_return page;
   CO_CHECK(co_await renew_rights(backend_, call));
   CO_CHECK(require_whole_disk(backend_, call, "s3:ListBucket"));
+  CO_CHECK(check_open(call.bucket));
   co_return page;
+}
+
+task<Outcome<RestorePoint>> Trees::restore_point(const Call& call, const std::string& cursor) const {
+  CO_CHECK(require_whole_disk(backend_, call, "s3:ListBucket"));
+  CO_CHECK(check_open(call.bucket));
+  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_MOMENT);
+  request.set_time_us(UINT64_MAX);
+  CO_TRY(auto page, answered(call, co_await backend_.metadata.tree(call.context, std::move(request))));
+  page.mutable_next()->set_number(restore_of(call).opened_sequence());
+  page.mutable_next()->set_text(restore_of(call).opened_mark());
+  auto point = find_restore_point(call, cursor, shown_cursor(backend_, call, page));
+  if (!point) co_return Failure(kForeignCursor);
+  co_return *std::move(point);
 }
 
 task<Outcome<std::uint64_t>> Trees::sequence_at(const Call& call, std::optional<std::string> cursor) const {
@@ -128,11 +220,12 @@ task<Outcome<std::uint64_t>> Trees::sequence_at(const Call& call, std::optional<
   // The changes since the cursor need not be readable.
   const auto read = co_await read_changes(backend_, call, *cursor, 1);
   if (!read && read.error().code != &kCursorExpired && read.error().code != &kListAgain) co_return read.error();
-  co_return parse_cursor(call, plain_cursor(call, *cursor))->number();
+  co_return parse_cursor(call, plain_cursor(call, own_cursor_key(call), *cursor))->number();
 }
 
 task<Outcome<std::string>> Trees::cursor_at(const Call& call, std::optional<WallMicros> moment) const {
   CO_CHECK(require_whole_disk(backend_, call, "s3:ListBucket"));
+  CO_CHECK(check_open(call.bucket));
   metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_MOMENT);
   request.set_time_us(moment.value_or(UINT64_MAX));
   const auto page = co_await backend_.metadata.tree(call.context, std::move(request));
@@ -140,6 +233,9 @@ task<Outcome<std::string>> Trees::cursor_at(const Call& call, std::optional<Wall
     co_return Failure(kCursorExpired, "The changes since this moment are no longer kept.");
   }
   if (!page) co_return failure(call, page.error());
+  if (page->next().number() < restore_of(call).opened_sequence()) {
+    co_return Failure(kCursorExpired, "The disk was restored from a backup after this moment, and has no earlier changes.");
+  }
   co_return shown_cursor(backend_, call, *page);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/encoding.h"
+#include "gateway/objects/disk_restore.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/disks/shares.h"
 #include "gateway/objects/rules/access.h"
@@ -177,6 +178,7 @@ task<Outcome<std::optional<Entry>>> Trees::find_content(const Call& call, const 
   if (!read && read.error().code == Errc::not_found && call.bucket.share) co_return out;  // it is outside the share
   CO_TRY(auto page, answered(call, std::move(read)));
   if (page.entries_size() != 0) out = std::move(*page.mutable_entries(0));
+  if (!out) CO_CHECK(check_open(call.bucket));  // it may yet arrive
   co_return out;
 }
 

@@ -6,6 +6,7 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/objects/disk_restore.h"
 #include "gateway/objects/disks/roles.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/catalog.h"
@@ -102,6 +103,7 @@ task<Outcome<bool>> find_share(const Backend& backend, const Call& call, const B
   } else {
     CO_TRY(disk.share, answered(call, co_await locate_share(backend, call, disk.record, disk.shown, share->node())));
   }
+  if (!disk.share) CO_CHECK(check_open(disk));
   if (!disk.share) co_return false;
   out = std::move(disk);
   co_return true;

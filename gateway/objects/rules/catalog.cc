@@ -1,6 +1,7 @@
 #include "gateway/objects/rules/catalog.h"
 
 #include "common/log.h"
+#include "gateway/objects/disk_restore.h"
 #include "gateway/objects/disks/locks.h"
 #include "gateway/objects/disks/roles.h"
 #include "gateway/objects/disks/rules.h"
@@ -42,6 +43,7 @@ task<Result<std::shared_ptr<const BucketAccess>>> read_access(const Backend& bac
   if (ownership) bucket.ownership = *ownership;
   CO_TRY(bucket.container, co_await documents.find(ctx, record, metadata::DOCUMENT_SWIFT, &decode_container));
   CO_TRY(bucket.members, co_await documents.find(ctx, record, metadata::DOCUMENT_MEMBERS, &decode_members));
+  CO_TRY(bucket.restore, co_await documents.find(ctx, record, metadata::DOCUMENT_RESTORE, &decode_disk_restore));
   if (bucket.ownership != Ownership::bucket_owner_enforced) {
     CO_TRY(bucket.acl, co_await documents.find(ctx, record, metadata::DOCUMENT_ACL, &decode_acl));
   }
@@ -63,6 +65,7 @@ void set_access(KnownBucket& bucket, const BucketAccess& access, const iam::Tena
 }
 
 Outcome<> prepare_for_disk(const Backend& backend, const Call& call, metadata::Command& command) {
+  TRY_OK(check_open_for(call.bucket, command));
   if (!call.token.empty()) add_token(call, command);
   if (call.identity && has_level(backend, metadata::kLevelRights)) command.mutable_origin()->set_author(call.identity->id);
   return call.bucket.share ? confine_command(call.bucket, command) : Outcome<>();

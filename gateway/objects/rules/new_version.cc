@@ -7,6 +7,7 @@
 #include "common/text.h"
 #include "common/time_judge.h"
 #include "gateway/objects/creator.h"
+#include "gateway/objects/disk_restore.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
@@ -134,6 +135,7 @@ Outcome<std::string> choose_storage_class(const Backend& backend, const Call& ca
 
 Outcome<> fill_new_version(const Backend& backend, const Call& call, std::string_view key, const metadata::Version& attributes,
                            const WriteOptions& options, metadata::Version& out) {
+  TRY_OK(check_open(call.bucket));  // before the body is read
   if (metadata::is_disk(call.bucket.record.id())) TRY_OK(fill_disk_entry(key, attributes, options, out));
   if (!attributes.content_type().empty()) out.set_content_type(attributes.content_type());
   *out.mutable_headers() = attributes.headers();

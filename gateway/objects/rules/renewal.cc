@@ -31,7 +31,7 @@ task<Outcome<>> renew_caller(const Backend& backend, const Call& call) {
 // Each document is parsed once for each revision, so an unchanged one has the same address.
 bool is_same_access(const BucketAccess& a, const BucketAccess& b) {
   return a.policy == b.policy && a.acl == b.acl && a.container == b.container && a.members == b.members &&
-         a.ownership == b.ownership && a.block.encode() == b.block.encode();
+         a.restore == b.restore && a.ownership == b.ownership && a.block.encode() == b.block.encode();
 }
 
 task<Outcome<>> renew_bucket_access(const Backend& backend, const Call& call) {

@@ -2,8 +2,8 @@
 #include <limits>
 
 #include "maintenance/backup/repository/compaction.h"
+#include "maintenance/backup/repository/hindsight.h"
 #include "maintenance/backup/repository/keep.h"
-#include "maintenance/backup/repository/reader.h"
 #include "maintenance/backup/repository/sweep.h"
 
 namespace gabion::repository {
@@ -27,40 +27,6 @@ task<Result<Removed>> compact_and_sweep(Shelf& shelf, History::Unwanted unwanted
     CO_CHECK(co_await sweep_later(shelf, std::move(packs), pace, removed));
   }
   co_return removed;
-}
-
-// Where an object is stored. The rows of a disk also know their file by its node.
-struct Whereabouts {
-  std::set<std::string> stored_keys, nodes;
-};
-
-task<Result<Whereabouts>> locate(Repository repository, SavedBucket bucket, std::string key, WallMicros before) {
-  Whereabouts found;
-  if (!bucket.info.disk()) {
-    found.stored_keys.insert(std::move(key));
-    co_return found;
-  }
-  if (bucket.points.empty()) co_return Error(Errc::unavailable, "the disk's first full backup has not finished");
-  Query query;
-  query.prefix = key;
-  query.at = bucket.points.front().from_us();
-  for (const Interval& point : bucket.points) {
-    if (point.from_us() <= before) query.at = std::min<WallMicros>(before, point.to_us());
-  }
-  CO_TRY(const auto reader, co_await Reader::open(std::move(repository), bucket.id, std::move(query)));
-  for (bool more = true; more;) {
-    CO_TRY(const Batch batch, co_await reader->next());
-    if (!batch.damage.empty()) co_return Error(Errc::corrupt, describe(batch.damage.front()));
-    more = !batch.last;
-    for (const Entry& entry : batch.entries) {
-      more = more && entry.key == key;
-      // Without its row, everything below a folder would be lost.
-      if (entry.key != key || key.ends_with('/')) break;
-      found.stored_keys.insert(entry.row.stored_key());
-      if (!entry.row.version().entry().node().empty()) found.nodes.insert(entry.row.version().entry().node());
-    }
-  }
-  co_return found;
 }
 
 }  // namespace

@@ -76,6 +76,7 @@ task<Result<void>> Copy::feed() {
   const std::string after = tracker_.progress().after();
   if (!after.empty()) CO_CHECK(co_await recall_contents(after));
   CO_CHECK(co_await pass_.open(tracker_.job().prefix(), after, true));
+  CO_CHECK(co_await pass_.read_revoked_grants());
   std::vector<repository::Entry> entries;
   for (;;) {
     CO_TRY(auto entry, co_await pass_.next());

@@ -24,6 +24,16 @@ void Destroyed::add(const Snapshot& snapshot) {
   }
 }
 
+std::vector<SavedOrder> Destroyed::orders_in(const metadata::Bucket& bucket) const {
+  std::vector<SavedOrder> out;
+  for (auto at = orders_.upper_bound(Names(bucket.name(), "")); at != orders_.end() && at->first.first == bucket.name(); ++at) {
+    if (reaches(at->second, bucket, 0)) out.push_back(at->second);
+  }
+  return out;
+}
+
+void Destroyed::add_node(const SavedOrder& order, const std::string& node) { nodes_.emplace(Names(order.bucket(), node), order); }
+
 bool Destroyed::covers(const metadata::Bucket& bucket) const {
   const auto is_ordered = [&](const std::string& name) {
     const auto [first, last] = orders_.equal_range(Names(name, ""));
@@ -35,10 +45,11 @@ bool Destroyed::covers(const metadata::Bucket& bucket) const {
 bool Destroyed::covers(const metadata::Bucket& bucket, const std::string& key, const metadata::Version& version) const {
   // An imported version is older than its arrival.
   const WallMicros stored_at = std::max(version.modified_us(), version.class_since_us());
-  if (!orders_.empty()) {
-    const auto [first, last] = orders_.equal_range(Names(bucket.name(), key));
-    if (std::any_of(first, last, [&](const auto& each) { return reaches(each.second, bucket, stored_at); })) return true;
-  }
+  const auto is_in = [&](const std::multimap<Names, SavedOrder>& orders, const std::string& name) {
+    const auto [first, last] = orders.equal_range(Names(bucket.name(), name));
+    return std::any_of(first, last, [&](const auto& each) { return reaches(each.second, bucket, stored_at); });
+  };
+  if (!orders_.empty() && (is_in(orders_, key) || is_in(nodes_, version.entry().node()))) return true;
   gateway::objects::ObjectEncryption encryption;
   if (keys_.empty() || version.delete_marker() || !encryption.ParseFromString(version.encryption())) return false;
   const auto destroyed = keys_.find(Names(bucket.owner(), encryption.key()));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "maintenance/backup/restore/damage.h"
+#include "maintenance/backup/restore/layout.h"
 #include "maintenance/backup/restore/pass.h"
 #include "maintenance/backup/restore/rights.h"
 #include "maintenance/backup/restore/window.h"
@@ -44,14 +45,23 @@ class InPlace {
         tracker_(tracker),
         target_(target),
         dry_run_(tracker.job().dry_run()),
+        replaces_namesakes_(!dry_run_ && !tracker.job().exact() && !tracker.progress().keeps_unknown()),
         began_(tracker.job().started_us()),
         pass_(services, tracker, source, source.buckets.front()),
         damage_(services, target.id(), tracker.job().exact()),
+        denials_(services, target),
+        layout_(services, tracker, source, target, denials_),
         window_(services, tracker) {}
 
-  task<Result<void>> run(bool deletes) {
+  task<Result<void>> run(const Source& source, bool deletes) {
+    CO_TRY(Yield denied, co_await denials_.load(tracker_, source));
+    if (!deletes) CO_CHECK(co_await layout_.put_folders_back());
     auto fed = co_await (deletes ? feed_deletions() : feed_writes());
-    co_return co_await window_.close(std::move(fed));
+    CO_CHECK(co_await window_.close(std::move(fed)));
+    if (deletes) co_return Result<void>();
+    CO_CHECK(co_await layout_.make_folders_implied());
+    tracker_.count(std::move(denied));
+    co_return Result<void>();
   }
 
  private:
@@ -60,6 +70,12 @@ class InPlace {
   task<Result<std::optional<repository::Entry>>> next_object();
   task<Result<std::optional<metadata::Version>>> newest_version(std::string key) const;
   task<Result<Yield>> remove(std::string key) const;
+  task<Result<bool>> add_marker(std::string key, std::uint64_t sequence, bool keeps_folder) const;
+  task<Result<bool>> remove_namesake(const repository::Entry& entry, const metadata::Version& live) const;
+  // The restore's own moves set the times of a disk's folders.
+  bool is_written_meanwhile(const std::string& key, const metadata::Version& live) const {
+    return live.modified_us() >= began_ && !(live.has_entry() && key.ends_with('/'));
+  }
   task<Result<Yield>> write(repository::Entry entry) const;
   task<Result<bool>> load(const repository::Entry& entry, loader::Item item, Yield& yield) const;
   // What became of a stored version with the entry's content. `counted`: `yield` has it as restored or as failed.
@@ -72,16 +88,19 @@ class InPlace {
   Tracker& tracker_;
   const metadata::Bucket& target_;
   const bool dry_run_;
+  const bool replaces_namesakes_;
   const WallMicros began_;
   Pass pass_;
   DamageCheck damage_;
+  Denials denials_;
+  Layout layout_;
   Window window_;
 };
 
 task<Result<std::optional<repository::Entry>>> InPlace::next_object() {
   for (;;) {
     CO_TRY(auto entry, co_await pass_.next());
-    if (!entry || is_current_object(*entry)) co_return entry;
+    if (!entry || is_live_entry(*entry)) co_return entry;
   }
 }
 
@@ -116,6 +135,7 @@ task<Result<void>> InPlace::feed_deletions() {
 task<Result<void>> InPlace::feed_writes() {
   CO_CHECK(co_await pass_.open(tracker_.job().prefix(), tracker_.progress().after(), false));
   CO_CHECK(co_await damage_.load());
+  CO_CHECK(co_await pass_.read_revoked_grants());
   CO_TRY(auto next, co_await pass_.next());
   for (;;) {
     window_.carry(pass_.take_damage());
@@ -140,22 +160,39 @@ task<Result<std::optional<metadata::Version>>> InPlace::newest_version(std::stri
   co_return version;
 }
 
+// False: a client has written the key meanwhile.
+task<Result<bool>> InPlace::add_marker(std::string key, std::uint64_t sequence, bool keeps_folder) const {
+  metadata::Command command;
+  metadata::DeleteObject& deletion = *command.mutable_delete_object();
+  deletion.set_bucket(target_.id());
+  deletion.set_key(std::move(key));
+  deletion.set_versioning(target_.versioning());
+  deletion.set_keeps_folder(keeps_folder);
+  deletion.mutable_conditions()->set_if_sequence(sequence);
+  CO_TRY(const auto result, co_await services_.metadata.commit(services_.soon(), std::move(command)));
+  if (result.outcome() == metadata::NO_SUCH_BUCKET) co_return bucket_gone(target_.name());
+  co_return result.outcome() == metadata::APPLIED;
+}
+
+// Deletes a later file that has the name of a deleted one, so that its links do not lead to the other's content.
+task<Result<bool>> InPlace::remove_namesake(const repository::Entry& entry, const metadata::Version& live) const {
+  const std::string& node = entry.row.version().entry().node();
+  if (node == live.entry().node() || entry.key.ends_with('/') || is_written_meanwhile(entry.key, live)) co_return false;
+  if (!replaces_namesakes_ || pass_.is_destroyed(entry) || !entry.row.missing().empty()) co_return false;
+  CO_TRY(const auto elsewhere, co_await find_node(services_, target_.id(), node));
+  if (elsewhere) co_return false;
+  co_return co_await add_marker(entry.key, live.sequence(), true);
+}
+
 task<Result<Yield>> InPlace::remove(std::string key) const {
   Yield yield;
   CO_TRY(const auto live, co_await newest_version(key));
-  if (!live || live->modified_us() >= began_) co_return yield;
+  if (!live || is_written_meanwhile(key, *live) || denials_.freezes(key)) co_return yield;
   if (dry_run_) {
     yield.report(Finding::WOULD_DELETE, target_.name(), std::move(key));
   } else {
-    metadata::Command command;
-    metadata::DeleteObject& deletion = *command.mutable_delete_object();
-    deletion.set_bucket(target_.id());
-    deletion.set_key(std::move(key));
-    deletion.set_versioning(target_.versioning());
-    deletion.mutable_conditions()->set_if_sequence(live->sequence());
-    CO_TRY(const auto result, co_await services_.metadata.commit(services_.soon(), std::move(command)));
-    if (result.outcome() == metadata::NO_SUCH_BUCKET) co_return bucket_gone(target_.name());
-    if (result.outcome() != metadata::APPLIED) co_return yield;  // a client has written it meanwhile
+    CO_TRY(const bool is_deleted, co_await add_marker(std::move(key), live->sequence(), false));
+    if (!is_deleted) co_return yield;
   }
   yield.tally.set_deleted(1);
   co_return yield;
@@ -222,13 +259,19 @@ task<Result<Yield>> InPlace::write(repository::Entry entry) const {
   if (!target_.object_lock()) saved.clear_lock();
   if (saved.delete_at_us() <= services_.clock.wall()) saved.clear_delete_at_us();
   yield.count_passed(saved);
-  CO_TRY(const auto live, co_await newest_version(entry.key));
+  if (denials_.freezes(entry.key)) co_return yield;
+  CO_TRY(auto live, co_await newest_version(entry.key));
   if (live) {
+    denials_.keep_tags(*live, saved);
     const std::string& owner = saved.owner().empty() ? target_.owner() : saved.owner();
     saved.set_acl(common_acl(saved.acl(), live->acl(), owner));
+    CO_TRY(const bool is_removed, co_await remove_namesake(entry, *live));
+    if (is_removed) live.reset();
   }
-  // A write without a mode keeps the present one.
-  if (live && live->entry().mode() != 0 && saved.entry().mode() == 0) saved.mutable_entry()->set_mode(live->entry().mode());
+  // A write without a mode would keep the present one. Such a file was not executable.
+  const std::uint32_t kept_bits = entry.key.ends_with('/') ? 0777 : 0666;
+  if (live && live->entry().mode() != 0 && saved.entry().mode() == 0)
+    saved.mutable_entry()->set_mode(live->entry().mode() & kept_bits);
   const WallMicros now = services_.clock.wall();
   const bool is_same = live && appearance(*live, now) == appearance(saved, now), is_later = live && live->modified_us() >= began_;
   if (is_later) {
@@ -252,14 +295,20 @@ task<Result<Yield>> InPlace::write(repository::Entry entry) const {
 
 task<Result<void>> delete_later_objects(const Services& services, Tracker& tracker, const Source& source,
                                         const metadata::Bucket& target) {
+  if (tracker.progress().after().empty()) {
+    Denials denials(services, target);
+    CO_CHECK(co_await denials.load(tracker, source));
+    Layout layout(services, tracker, source, target, denials);
+    CO_CHECK(co_await layout.put_nodes_back());
+  }
   InPlace pass(services, tracker, source, target);
-  co_return co_await pass.run(true);
+  co_return co_await pass.run(source, true);
 }
 
 task<Result<void>> write_earlier_objects(const Services& services, Tracker& tracker, const Source& source,
                                          const metadata::Bucket& target) {
   InPlace pass(services, tracker, source, target);
-  co_return co_await pass.run(false);
+  co_return co_await pass.run(source, false);
 }
 
 }  // namespace gabion::backup::restore

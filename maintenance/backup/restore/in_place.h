@@ -2,7 +2,7 @@
 // after the job began is left alone. A dry run names the keys instead.
 //
 // Both passes continue after the tracker's key, and their arguments outlive the tasks. The deletions come first, as on a disk
-// they free names and node ids.
+// they free names. Before them, a disk's files and folders are moved back: see layout.h.
 #pragma once
 
 #include "maintenance/backup/restore/source.h"

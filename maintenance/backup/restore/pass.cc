@@ -9,6 +9,8 @@
 
 #include "common/backoff.h"
 #include "gateway/iam/directory.h"
+#include "maintenance/backup/repository/hindsight.h"
+#include "maintenance/backup/restore/rights.h"
 
 namespace gabion::backup::restore {
 namespace {
@@ -31,6 +33,10 @@ bool is_hidden_folder(const repository::Entry& entry) {
 }
 
 bool is_current_object(const repository::Entry& entry) { return entry.latest && !entry.row.version().delete_marker(); }
+
+bool is_live_entry(const repository::Entry& entry) {
+  return is_current_object(entry) || (entry.latest && entry.row.version().entry().implied());
+}
 
 // The repository's stream from an offset.
 class Pass::Stream final : public gateway::data::Reader {
@@ -79,6 +85,28 @@ task<Result<void>> Pass::open(std::string prefix, std::string after, bool with_c
   co_return Result<void>();
 }
 
+task<Result<void>> Pass::read_revoked_grants() {
+  const bool has_acls =
+      std::ranges::count(bucket_.saved.documents(), metadata::DOCUMENT_OWNERSHIP, &metadata::Document::kind) != 0;
+  if (!has_acls || metadata::is_disk(bucket_.saved.id())) co_return Result<void>();
+  std::pair<std::string, std::uint64_t> identity;
+  std::string acl;
+  const repository::VisitRow visit = [&](const repository::Row& row, bool is_later) {
+    const metadata::Version& version = row.version();
+    if (!is_later) {
+      identity = {row.stored_key(), version.sequence()};
+      acl = version.acl();
+    } else if (!acl.empty() && acl != version.acl() && identity == std::pair(row.stored_key(), version.sequence())) {
+      acl = reduced_acls_[identity] =
+          common_acl(acl, version.acl(), version.owner().empty() ? bucket_.saved.owner() : version.owner());
+    }
+    return tracker_.check();
+  };
+  const auto read =
+      co_await repository::visit_rows(source_.repository, bucket_.id, tracker_.job().prefix(), tracker_.job().at_us(), visit);
+  co_return read ? read : of_target(read.error());
+}
+
 task<Result<std::optional<repository::Entry>>> Pass::next() {
   std::optional<repository::Entry> entry;
   while (place_ == batch_.entries.size()) {
@@ -94,6 +122,9 @@ task<Result<std::optional<repository::Entry>>> Pass::next() {
   }
   if (is_exact_ && batch_.entries[place_].key != tracker_.job().prefix()) co_return entry;
   entry = std::move(batch_.entries[place_++]);
+  if (const auto acl = reduced_acls_.find({entry->key, entry->row.version().sequence()}); acl != reduced_acls_.end()) {
+    entry->row.mutable_version()->set_acl(acl->second);
+  }
   if (entry->row.version().size() > kPrefetchedMax) entry->prefetched.reset();
   co_return entry;
 }

@@ -2,6 +2,7 @@
 // entries, and loading one of them. Everything that it is given outlives it.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,6 +19,8 @@ namespace gabion::backup::restore {
 bool is_hidden_folder(const repository::Entry& entry);
 // What a client would get for its key.
 bool is_current_object(const repository::Entry& entry);
+// Also a folder of a disk that only its children imply.
+bool is_live_entry(const repository::Entry& entry);
 
 Error bucket_gone(std::string_view name);
 
@@ -28,6 +31,10 @@ class Pass {
 
   // --- For one task ---
   task<Result<void>> open(std::string prefix, std::string after, bool with_contents);
+  // From then on, entries lack the ACL grants that were revoked after the job's time.
+  task<Result<void>> read_revoked_grants();
+  // The time that is read: the job's, or the bucket's last point if that is earlier.
+  WallMicros at() const { return reader_->at(); }
   // nullopt at the end.
   task<Result<std::optional<repository::Entry>>> next();
   // The damage to the catalogue that was met since the last call.
@@ -58,6 +65,7 @@ class Pass {
   repository::Batch batch_;
   std::size_t place_ = 0;
   Yield damage_;
+  std::map<std::pair<std::string, std::uint64_t>, std::string> reduced_acls_;  // by key and sequence
   bool has_met_damage_ = false;
   bool is_exact_ = false;  // it ends after the key that is its prefix
 };

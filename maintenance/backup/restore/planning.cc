@@ -290,6 +290,7 @@ task<Result<Plan>> plan_restore(const Services& services, Wish wish, const std::
   job.set_undeletes(wish.undeletes);
   job.set_at_text(wish.at_text.empty() && wish.at ? exact_date(*wish.at) : wish.at_text);
   job.set_dry_run(wish.dry_run);
+  job.set_leaves_out(wish.at.has_value());
   const auto make = wish.bucket.empty() ? &plan_accounts : &plan_bucket;
   CO_TRY(Plan plan, co_await make(services, std::move(wish), std::move(job), known));
   if (plan.job.id() == 0 && plan.job.undeletes() && !plan.job.dry_run()) {

@@ -8,6 +8,7 @@
 
 #include "common/log.h"
 #include "maintenance/backup/backups.h"
+#include "maintenance/backup/restore/closed_disks.h"
 #include "maintenance/backup/restore/run.h"
 #include "maintenance/backup/restore/source.h"
 
@@ -15,6 +16,7 @@ namespace gabion::backup::restore {
 namespace {
 
 constexpr Duration kIdleLookInterval = std::chrono::seconds(3);
+constexpr Duration kDiskCheckInterval = std::chrono::minutes(5);
 constexpr Duration kLookTime = std::chrono::seconds(5);
 constexpr WallMicros kScheduleIntervalMax = 60'000'000;
 constexpr WallMicros kDaysBetweenDrills = 7;
@@ -73,6 +75,13 @@ class RestoreJob final : public gabion::jobs::LeasedJob {
   task<void> run(SharedStopFlag stopping) override {
     Tracker tracker(services_, jobs_, taken_, std::move(stopping));
     co_await run_job(services_, jobs_, tracker);
+    if (tracker.job().state() != STATE_RUNNING) co_return;
+    Context ctx;
+    ctx.deadline = services_.clock.now() + std::chrono::seconds(1);  // the node may be stopping
+    const auto stored = co_await jobs_.find(ctx, taken_.id());
+    if (!stored || stored->state() == STATE_RUNNING) co_return;
+    const auto opened = co_await open_remaining_disks(services_, jobs_, 0);
+    if (!opened) LOG(warn, "restore", "cannot open the disks, will retry", field("error", opened.error().message));
   }
 
   // A job stays with its node, which continues it after a restart.
@@ -163,6 +172,7 @@ task<Result<Job>> Restores::cancel(std::uint64_t id) {
   };
   auto cancelled = co_await jobs_.change(services_.soon(), id, edit);
   runner_.wake();
+  if (cancelled) CO_CHECK(co_await open_remaining_disks(services_, jobs_, 0));
   co_return cancelled;
 }
 
@@ -205,6 +215,12 @@ task<Result<gabion::jobs::JobRunner::Names>> Restores::list_running(Context ctx)
     auto scheduled = co_await jobs_.forget_old(ctx);
     if (scheduled) scheduled = co_await schedule_drills(known);
     if (!scheduled) LOG(warn, "restore", "cannot schedule the drills, will retry", field("error", scheduled.error().message));
+  }
+  // A worker may close a disk before it notices that its job has ended, and a node may die while it cancels one.
+  const auto is_restore = [](const Job& job) { return job.kind() != KIND_DRILL && !job.dry_run(); };
+  if (services_.clock.now() >= check_disks_at_ && std::ranges::any_of(known, is_restore)) {
+    const auto opened = co_await open_remaining_disks(services_, jobs_, 0);
+    if (opened) check_disks_at_ = services_.clock.now() + kDiskCheckInterval;
   }
   gabion::jobs::JobRunner::Names names;
   for (const Job& job : known) {

@@ -44,6 +44,7 @@ class Restores {
   Jobs jobs_;
   // On the executor.
   std::map<std::string, std::shared_ptr<Job>> listed_;  // the running jobs as they were read last, by name
+  TimePoint check_disks_at_;
   TimePoint schedule_at_;
   gabion::jobs::JobRunner runner_;
 };

@@ -242,8 +242,8 @@ std::string access_note(const Job& job, const metadata::Bucket& saved) {
   const std::string_view name = gateway::objects::name_in_tenant(job.target());
   if (job.kind() == KIND_IN_PLACE) {
     return fmt::format(
-        "{} keeps its present policy, members and links. Objects get their earlier paths and tags, which policies "
-        "may treat differently; one that was deleted also gets its earlier ACL and links",
+        "{} keeps its present policy, members and links. A deleted object gets back the ACL grants and links "
+        "that were not revoked",
         name);
   }
   if (job.target() == job.bucket()) {
@@ -280,8 +280,7 @@ std::string describe_grants(const metadata::Bucket& bucket, const Snapshot& snap
     grants.emplace_back(policy && (*policy)->is_public() ? "a PUBLIC bucket policy" : "a bucket policy");
   }
   if (!content_of(bucket, metadata::DOCUMENT_ACL).empty()) grants.emplace_back("a bucket ACL");
-  if (!content_of(bucket, metadata::DOCUMENT_OWNERSHIP).empty())
-    grants.emplace_back("the ACLs that its objects had at that time");
+  if (!content_of(bucket, metadata::DOCUMENT_OWNERSHIP).empty()) grants.emplace_back("the ACLs of its objects");
   const auto container = parsed_content<Container>(bucket, metadata::DOCUMENT_SWIFT);
   if (!container.read_acl().empty() || !container.write_acl().empty()) grants.emplace_back("Swift ACLs");
   if (!container.secrets().empty()) grants.emplace_back("TempURL keys");

@@ -17,6 +17,7 @@
 #include "maintenance/backup/backups.h"
 #include "maintenance/backup/restore/accounts.h"
 #include "maintenance/backup/restore/buckets.h"
+#include "maintenance/backup/restore/closed_disks.h"
 #include "maintenance/backup/restore/copy.h"
 #include "maintenance/backup/restore/drill.h"
 #include "maintenance/backup/restore/in_place.h"
@@ -112,6 +113,10 @@ task<bool> Run::work() {
   Backoff backoff(kFirstRetryPause, kRetryPauseMax);
   for (int attempts = 1;; ++attempts) {
     done = co_await attempt();
+    if (!is_drill && tracker_.check() && (done || !is_passing(done.error()))) {
+      const auto opened = co_await open_remaining_disks(services_, jobs_, job_.id());
+      if (!opened) done = opened;
+    }
     if (done || !tracker_.check() || !is_passing(done.error()) || (is_drill && attempts == kDrillAttempts)) break;
     if (job_.problem() != done.error().message) {
       LOG(warn, "restore", "a restore waits", field("job", job_name(job_.id())), field("error", done.error().message));
@@ -244,7 +249,8 @@ task<Result<void>> Run::restore_configuration(const Source& source) {
 
 task<Result<void>> Run::make_bucket(const Source& source, const SourceBucket& bucket) {
   if (job_.kind() == KIND_COPY) CO_CHECK(co_await create_keys(services_, source.newest, bucket.saved.owner(), job_.undeletes()));
-  const auto made = co_await create_bucket(services_, bucket.saved, target_name(bucket), creation_time(job_, bucket.saved));
+  CO_TRY(const metadata::Bucket model, co_await as_closed(services_, job_, source.then, bucket.saved));
+  const auto made = co_await create_bucket(services_, model, target_name(bucket), creation_time(job_, bucket.saved));
   if (!made && (is_passing(made.error()) || job_.kind() == KIND_COPY)) co_return made.error();
   if (!made) {
     Yield failure;
@@ -275,6 +281,7 @@ task<Result<void>> Run::load_bucket(const Source& source, const SourceBucket& bu
   if (bucket.id.empty()) co_return Result<void>();
   CO_TRY(auto target, co_await target_of(bucket));
   Result<void> done = bucket_gone(bucket.saved.name());
+  if (target) CO_CHECK(co_await close_disk(services_, job_, target->id()));
   if (target) done = co_await copy_versions(services_, tracker_, source, bucket, *target);
   if (target && done) done = co_await check_bucket(source, bucket, target->id());
   if (done || is_passing(done.error()) || job_.kind() != KIND_CLUSTER) co_return done;
@@ -312,6 +319,7 @@ task<Result<void>> Run::change_in_place(const Source& source) {
   const SourceBucket& bucket = source.buckets.front();
   if (bucket.id.empty()) co_return Result<void>();
   CO_TRY(const auto target, co_await target_of(bucket));
+  CO_CHECK(co_await close_disk(services_, job_, target->id()));
   if (job_.progress().phase() == PHASE_VERSIONS) co_return co_await write_earlier_objects(services_, tracker_, source, *target);
   if (!job_.progress().keeps_unknown()) CO_CHECK(co_await delete_later_objects(services_, tracker_, source, *target));
   if (job_.progress().keeps_unknown()) tracker_.note("later objects were not deleted, as the repository's catalogue is damaged");

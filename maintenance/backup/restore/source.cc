@@ -10,6 +10,7 @@
 #include "common/exact_date.h"
 #include "gateway/iam/directory.h"
 #include "maintenance/backup/backups.h"
+#include "maintenance/backup/repository/hindsight.h"
 #include "maintenance/backup/repository/latest.h"
 #include "maintenance/backup/restore/capture.h"
 #include "maintenance/backup/restore/narrowing.h"
@@ -175,6 +176,26 @@ task<Result<void>> add_live_orders(const Services& services, Source& source, con
   co_return Result<void>();
 }
 
+// An order names the path that a file of a disk had last.
+task<Result<void>> add_destroyed_nodes(Source& source, const Job& job) {
+  for (const SourceBucket& bucket : source.buckets) {
+    if (bucket.id.empty() || !metadata::is_disk(bucket.saved.id())) continue;
+    for (const SavedOrder& order : source.destroyed.orders_in(bucket.saved)) {
+      if (order.ordered_us() <= job.at_us()) continue;
+      CO_TRY(repository::SavedBucket stored, co_await source.repository.bucket(bucket.id));
+      const auto found = co_await repository::locate(source.repository, std::move(stored), order.object(), order.ordered_us());
+      if (!found && found.error().code != Errc::corrupt) co_return Error(Errc::unavailable, found.error().message);
+      if (!found) {
+        source.damage.push_back(fmt::format("{}: the destroyed file '{}' may return under an earlier path: {}",
+                                            bucket.saved.name(), order.object(), found.error().message));
+        continue;
+      }
+      for (const std::string& node : found->nodes) source.destroyed.add_node(order, node);
+    }
+  }
+  co_return Result<void>();
+}
+
 }  // namespace
 
 task<Result<repository::Repository>> unlock_repository(const Services& services, repository::Location location,
@@ -263,6 +284,7 @@ task<Result<Source>> open_source(const Services& services, const Job& job, std::
     CO_CHECK(co_await add_one_bucket(services, source, job));
   }
   CO_CHECK(co_await note_lost_commits(source, job));
+  CO_CHECK(co_await add_destroyed_nodes(source, job));
   co_return source;
 }
 

@@ -47,6 +47,7 @@ doc::BucketInfo bucket_info(const metadata::Bucket& record) {
   out.versioning = is_off ? "off" : without_enum_prefix(metadata::Versioning_Name(record.versioning()));
   out.object_lock = record.object_lock();
   for (const metadata::Document& document : record.documents()) {
+    if (document.kind() == metadata::DOCUMENT_RESTORE) continue;  // state, not a setting
     out.settings.push_back(without_enum_prefix(metadata::DocumentKind_Name(document.kind())));
   }
   return out;

@@ -35,6 +35,7 @@ void check_json(std::string_view text) {
   const auto document = parse_object(text);
   if (!document) return;
   if (const auto page = read_listing(*document)) check_nodes(page->nodes);
+  (void)read_restore_point(*document);
   if (const auto page = read_changes(*document)) check_nodes(page->changes);
   if (const auto results = read_results(*document, 2)) {
     for (const Outcome<>& result : *results) check_shown(result ? "" : result.error().message);

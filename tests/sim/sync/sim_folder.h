@@ -118,6 +118,8 @@ class SimFolder final : public Replica, public Files {
     rename(*node, folder, name);
     return end_change(*node);
   }
+  Result<> set_aside(const Seen& file) override { return remove(file); }
+
   Result<> remove(const Seen& entry) override {
     begin_change();
     TRY(const Node* node, find_closed(entry));

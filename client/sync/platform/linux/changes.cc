@@ -201,6 +201,13 @@ Result<Stamp> FolderChanges::move(const Seen& entry, const Seen& parent, const s
   return stamp_after_rename(slot, found.inode.stamp);
 }
 
+Result<> FolderChanges::set_aside(const Seen& file) {
+  TRY(const FoundEntry found, find_unchanged(tree_, file));
+  TRY(const TrashPlace place, find_place_below(tree_, std::string(kLeftOutFolder), file.path, clock_.wall(), flusher_));
+  flusher_.changed(parent_path(file.path));
+  return tree_.rename(found.slot(), place.slot());
+}
+
 Result<> FolderChanges::remove(const Seen& entry) {
   TRY(const FoundEntry found, find_unchanged(tree_, entry));
   flusher_.changed(parent_path(entry.path));

@@ -21,6 +21,7 @@ class FolderChanges {
   Result<Stamp> set_attributes(const Seen& file, Attributes attributes);
   Result<Stamp> move(const Seen& entry, const Seen& parent, const std::string& name);
   Result<> remove(const Seen& entry);
+  Result<> set_aside(const Seen& file);
 
  private:
   Result<FileHandle> open_parent(const Seen& parent, const std::string& name) const;

@@ -102,6 +102,11 @@ class LinuxFolder final : public LocalFiles {
     return changes.move(entry, parent, name);
   }
 
+  Result<> set_aside(const Seen& file) override {
+    TRY(FolderChanges changes, begin_change());
+    return changes.set_aside(file);
+  }
+
   Result<> remove(const Seen& entry) override {
     TRY(FolderChanges changes, begin_change());
     return changes.remove(entry);

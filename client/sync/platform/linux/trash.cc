@@ -125,9 +125,13 @@ bool is_in_trash(std::string_view path) {
 }
 
 Result<TrashPlace> find_trash_place(const FolderTree& tree, std::string_view path, WallMicros now, Flusher& flusher) {
+  return find_place_below(tree, trash_of_day(now), path, now, flusher);
+}
+
+Result<TrashPlace> find_place_below(const FolderTree& tree, const std::string& top, std::string_view path, WallMicros now,
+                                    Flusher& flusher) {
   std::vector<std::string> changed;
-  const std::string day = trash_of_day(now);
-  Result<TrashPlace> place = make_trash_folder(tree, day, parent_path(path), now, changed);
+  Result<TrashPlace> place = make_trash_folder(tree, top, parent_path(path), now, changed);
   for (const std::string& folder : changed) flusher.changed(folder);
   if (!place) return place;
   flusher.changed(place->path);

@@ -20,6 +20,9 @@ bool is_in_trash(std::string_view path);
 
 // A free name in the trash for the entry at `path`, in folders that exist.
 Result<TrashPlace> find_trash_place(const FolderTree& tree, std::string_view path, WallMicros now, Flusher& flusher);
+// The same below another folder of the private one.
+Result<TrashPlace> find_place_below(const FolderTree& tree, const std::string& top, std::string_view path, WallMicros now,
+                                    Flusher& flusher);
 
 // Deletes some of what has been in the trash for more than 30 days. Returns whether there may be more.
 bool purge_trash(const FolderTree& tree, WallMicros now);

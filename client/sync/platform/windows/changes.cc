@@ -150,6 +150,11 @@ Result<Stamp> FolderChanges::move(const Seen& entry, const Seen& parent, const s
   return current_stamp(found);
 }
 
+Result<> FolderChanges::set_aside(const Seen& file) const {
+  TRY(const OpenEntry found, tree_->open_seen(file, without_writers(file, DELETE)));
+  return move_below(*tree_, kLeftOutFolder, found, file.path, now_);
+}
+
 Result<> FolderChanges::remove(const Seen& entry) const {
   const bool is_folder = entry.kind == Kind::folder;
   TRY(const OpenEntry found,

@@ -20,6 +20,7 @@ class FolderChanges {
   Result<Stamp> set_attributes(const Seen& file, Attributes attributes) const;
   Result<Stamp> move(const Seen& entry, const Seen& parent, const std::string& name) const;
   Result<> remove(const Seen& entry) const;
+  Result<> set_aside(const Seen& file) const;
 
   // Of a process that ended between the two renames.
   Result<> finish_replacements() const;

@@ -19,9 +19,9 @@ Result<std::string> with_free_name(std::string_view name, bool is_folder, WallMi
 }
 
 // A name on the way may be taken by a file that was deleted earlier.
-Result<std::string> make_trash_folder(const FolderTree& tree, std::string_view path, WallMicros now) {
-  if (path.empty()) return trash_of_day(now);
-  TRY(const std::string parent, make_trash_folder(tree, parent_path(path), now));
+Result<std::string> make_trash_folder(const FolderTree& tree, std::string_view top, std::string_view path, WallMicros now) {
+  if (path.empty()) return std::string(top);
+  TRY(const std::string parent, make_trash_folder(tree, top, parent_path(path), now));
   const auto make = [&](const std::string& name) { return tree.make_folders(join_path(parent, name)); };
   TRY(const std::string name, with_free_name(last_name(path), true, now, make));
   return join_path(parent, name);
@@ -48,7 +48,11 @@ void find_trashed(const FolderTree& tree, std::string_view path, std::vector<See
 }  // namespace
 
 Result<> move_to_trash(const FolderTree& tree, const OpenEntry& entry, std::string_view path, WallMicros now) {
-  TRY(const std::string parent, make_trash_folder(tree, parent_path(path), now));
+  return move_below(tree, trash_of_day(now), entry, path, now);
+}
+
+Result<> move_below(const FolderTree& tree, std::string_view top, const OpenEntry& entry, std::string_view path, WallMicros now) {
+  TRY(const std::string parent, make_trash_folder(tree, top, parent_path(path), now));
   TRY(const OpenEntry folder, tree.make_folders(parent));
   TRY_OK(with_free_name(last_name(path), false, now, [&](const std::string& name) { return rename_entry(entry, folder, name); }));
   return {};

@@ -9,6 +9,8 @@ namespace gabion::sync {
 
 // `entry` is open with DELETE access, and is at `path`.
 Result<> move_to_trash(const FolderTree& tree, const OpenEntry& entry, std::string_view path, WallMicros now);
+// The same into another folder of the private one.
+Result<> move_below(const FolderTree& tree, std::string_view top, const OpenEntry& entry, std::string_view path, WallMicros now);
 
 // Deletes some of what has been in the trash for more than 30 days. Returns whether there may be more.
 bool purge_trash(const FolderTree& tree, WallMicros now);

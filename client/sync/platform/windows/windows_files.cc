@@ -93,6 +93,11 @@ class WindowsFolder final : public LocalFiles {
     return changes.move(entry, parent, name);
   }
 
+  Result<> set_aside(const Seen& file) override {
+    TRY(const FolderChanges changes, begin_change());
+    return changes.set_aside(file);
+  }
+
   Result<> remove(const Seen& entry) override {
     TRY(const FolderChanges changes, begin_change());
     return changes.remove(entry);

@@ -1,0 +1,85 @@
+#include "client/sync/engine/restore_rule.h"
+
+#include "client/sync/source.h"
+
+namespace gabion::sync {
+namespace {
+
+// Stored as Synced::content. No server's content id has a space.
+constexpr std::string_view kLeftOutContent = "left out";
+
+// A restored disk uses the content ids of lost versions again.
+bool has_bytes_of(const std::optional<Remote>& restored, const std::string& content, const std::string& digest) {
+  if (!restored) return false;
+  const auto is_real = [](const std::string& text) { return !text.empty() && !is_stand_in(text); };
+  return is_real(digest) && is_real(restored->digest) ? digest == restored->digest : content == restored->content;
+}
+
+// The intent keeps the node's id, and recognizes the change if another computer sends it first.
+void expect_resend(Item& item, Sent::Change change, WallMicros now) {
+  const Synced& base = *item.synced;
+  if (item.local) item.sent.push_back({change, base.place, base.digest, base.remote_attributes, now});
+}
+
+void take_remote_content_as_base(Item& item) {
+  const Place place = item.synced->place;
+  item.synced = base_of(*item.remote);
+  item.synced->place = place;
+}
+
+}  // namespace
+
+Synced base_of(const Remote& remote) {
+  return {remote.place, remote.content, remote.digest, remote.attributes, remote.attributes};
+}
+
+void rebase_on_restore(Item& item, const Remote& known, RestorePoint::Later later, WallMicros now) {
+  using enum RestorePoint::Later;
+  if (is_left_out(item)) return;
+  Synced& base = *item.synced;
+  const bool has_later_bytes = item.kind == Kind::file && !has_bytes_of(item.remote, known.content, known.digest) &&
+                               !has_bytes_of(item.remote, base.content, base.digest);
+  if (later == left_out) {
+    if (has_later_bytes) base.content = kLeftOutContent;
+  } else if (!item.remote) {
+    expect_resend(item, Sent::Change::create, now);
+    item.synced.reset();
+  } else if (later == lost) {
+    if (base.place == known.place) base.place = item.remote->place;
+    if (!has_later_bytes) return;
+    if (base.content != known.content) {
+      base.content = kLeftOutContent;  // a download was pending, so this version may be older or newer than the restored one
+      return;
+    }
+    expect_resend(item, Sent::Change::update, now);
+    take_remote_content_as_base(item);
+  }
+}
+
+bool is_left_out(const Item& item) { return item.synced && item.synced->content == kLeftOutContent; }
+
+std::optional<Op> plan_left_out(const Tree& tree, const ItemPtr& item, Flow flow) {
+  using Type = Op::Type;
+  if (!is_left_out(*item) || !tree.path(Side::local, *item)) return std::nullopt;
+  if (item->local->digest.empty()) return Op{Type::hash, item};
+  if (item->remote && item->remote->digest == item->local->digest) return Op{Type::agree_on_content, item};
+  if (item->local->digest != item->synced->digest) return Op{Type::unsync, item};
+  if (flow == Flow::both || flow == Flow::download) return Op{Type::set_aside, item};
+  return Op{Type::unsyncable, item, nullptr,
+            "A restore of the disk left this version out. To upload it again, run: gabion-sync include PATH"};
+}
+
+void release_left_out(Tree& tree, const Item& top) {
+  const auto release = [](Item& item) {
+    if (!is_left_out(item)) return;
+    if (item.remote) return take_remote_content_as_base(item);
+    item.synced.reset();
+  };
+  tree.edit_below(Side::local, top.key, release);
+  if (!is_left_out(top)) return;
+  Item file = top;
+  release(file);
+  tree.save(std::move(file));
+}
+
+}  // namespace gabion::sync

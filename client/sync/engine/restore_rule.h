@@ -1,0 +1,25 @@
+// What becomes of an item when the disk was restored from a backup. The merge base is rewritten so that the planner sends lost
+// changes again, and sets aside those that were left out. docs/design/restore.md has the table.
+#pragma once
+
+#include <optional>
+
+#include "client/sync/engine/planner.h"
+#include "client/sync/feed.h"
+
+namespace gabion::sync {
+
+// `item.remote` is the restored state, and `known` what the server had before. The item has a merge base.
+void rebase_on_restore(Item& item, const Remote& known, RestorePoint::Later later, WallMicros now);
+
+// Whether the merge base is a version that the restored disk is not to get back.
+bool is_left_out(const Item& item);
+// Absent if the usual rules apply.
+std::optional<Op> plan_left_out(const Tree& tree, const ItemPtr& item, Flow flow);
+// Turns the left-out files at or below `top` into changes of the user.
+void release_left_out(Tree& tree, const Item& top);
+
+// Makes the local file count as an edit of the server's.
+Synced base_of(const Remote& remote);
+
+}  // namespace gabion::sync

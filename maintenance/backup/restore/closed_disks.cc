@@ -1,0 +1,163 @@
+#include "maintenance/backup/restore/closed_disks.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "gateway/objects/bucket_documents.h"
+#include "gateway/objects/disk_restore.h"
+#include "maintenance/backup/restore/pass.h"
+#include "metadata/level.h"
+#include "metadata/tree.pb.h"
+
+namespace gabion::backup::restore {
+namespace {
+
+using gateway::objects::DiskRestore;
+using gateway::objects::FormerDisk;
+
+constexpr int kFormerDisksMax = 8;
+
+struct DiskState {
+  DiskState() = default;
+  metadata::BucketId id = 0;
+  std::uint64_t revision = 0;
+  DiskRestore restore;
+};
+
+task<Result<bool>> can_be_closed(const Services& services, metadata::BucketId bucket) {
+  if (!metadata::is_disk(bucket)) co_return false;
+  CO_TRY(const auto current, co_await services.metadata.cluster_state(services.soon()));
+  co_return current.state.level() >= metadata::kLevelRestorePoints;
+}
+
+task<Result<DiskState>> read_disk_state(const Services& services, metadata::BucketId id) {
+  DiskState disk;
+  disk.id = id;
+  const auto document = co_await services.metadata.document(services.soon(), id, metadata::DOCUMENT_RESTORE);
+  if (!document && document.error().code != Errc::not_found) co_return document.error();
+  if (!document) co_return disk;
+  disk.revision = document->revision();
+  disk.restore = *gateway::objects::decode_disk_restore(document->content());
+  co_return disk;
+}
+
+task<Result<void>> write_disk_state(const Services& services, DiskState disk) {
+  metadata::Command command;
+  metadata::SetDocument& set = *command.mutable_set_document();
+  set.set_bucket(disk.id);
+  set.set_kind(metadata::DOCUMENT_RESTORE);
+  set.set_content(disk.restore.SerializeAsString());
+  set.set_revision(disk.revision);
+  CO_TRY(const auto result, co_await services.metadata.commit(services.soon(), std::move(command)));
+  if (result.outcome() == metadata::APPLIED || result.outcome() == metadata::NO_SUCH_BUCKET) co_return Result<void>();
+  co_return Error(Errc::unavailable, "another node is opening or closing the disk");
+}
+
+bool was_never_open(const DiskRestore& restore) { return restore.started_us() != 0 && !restore.has_opened_sequence(); }
+
+task<Result<void>> open_disk(const Services& services, DiskState disk) {
+  if (was_never_open(disk.restore)) {
+    metadata::TreeRequest request;
+    request.set_bucket(disk.id);
+    request.set_read(metadata::TREE_MOMENT);
+    request.set_time_us(UINT64_MAX);
+    CO_TRY(const metadata::TreePage page, co_await services.metadata.tree(services.soon(), std::move(request)));
+    disk.restore.set_opened_sequence(page.next().number());
+    disk.restore.set_opened_mark(page.next().text());
+  }
+  disk.restore.clear_closed_by();
+  co_return co_await write_disk_state(services, std::move(disk));
+}
+
+// No client has written to the disk, so its number of objects tells whether all have arrived.
+task<Result<void>> describe_point(const Services& services, const Job& job, Pass& pass, metadata::BucketId target,
+                                  FormerDisk& out) {
+  CO_CHECK(co_await pass.open("", "", false));
+  std::uint64_t saved = 0;
+  for (;;) {
+    CO_TRY(const auto entry, co_await pass.next());
+    if (!entry) break;
+    if (is_current_object(*entry) && !pass.is_destroyed(*entry)) ++saved;
+    if (entry->row.version().sequence() <= out.last_sequence()) continue;
+    out.set_last_sequence(entry->row.version().sequence());
+    out.set_last_row_us(entry->row.version().modified_us());
+  }
+  metadata::CountRequest request;
+  request.buckets.push_back(target);
+  CO_TRY(const metadata::CountPage counts, co_await services.metadata.counts(services.soon(), std::move(request)));
+  out.set_complete(job.prefix().empty() && !pass.has_met_damage() && counts.counts.front().objects >= saved);
+  out.set_point_us(pass.at());
+  co_return Result<void>();
+}
+
+}  // namespace
+
+task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& job, const Snapshot& then, metadata::Bucket saved) {
+  auto& documents = *saved.mutable_documents();
+  DiskRestore earlier;
+  if (const auto found = std::ranges::find(documents, metadata::DOCUMENT_RESTORE, &metadata::Document::kind);
+      found != documents.end()) {
+    earlier = *gateway::objects::decode_disk_restore(found->content());
+    documents.erase(found);
+  }
+  CO_TRY(const bool closes, co_await can_be_closed(services, saved.id()));
+  if (!closes) co_return saved;
+  DiskRestore restore;
+  restore.set_closed_by(job.id());
+  restore.set_started_us(job.started_us());
+  if (job.target() == job.bucket()) {
+    CO_TRY(const SecretKey secret, SecretKey::from_raw(then.ids_secret()));
+    FormerDisk& former = *restore.add_former();
+    former.set_cursor_key(gateway::objects::cursor_key(OpaqueIds(secret), saved.id(), earlier));
+    former.set_cluster(then.cluster());
+    former.set_point_us(job.at_us());
+    former.set_leaves_out(job.leaves_out());
+    for (int i = 0; i < std::min(earlier.former_size(), kFormerDisksMax - 1); ++i) *restore.add_former() = earlier.former(i);
+  }
+  metadata::Document& added = *documents.Add();
+  added.set_kind(metadata::DOCUMENT_RESTORE);
+  added.set_content(restore.SerializeAsString());
+  co_return saved;
+}
+
+task<Result<void>> close_disk(const Services& services, const Job& job, metadata::BucketId target) {
+  if (job.dry_run() || job.exact()) co_return Result<void>();
+  CO_TRY(const bool closes, co_await can_be_closed(services, target));
+  if (!closes) co_return Result<void>();
+  CO_TRY(DiskState disk, co_await read_disk_state(services, target));
+  const bool is_loaded = job.kind() != KIND_IN_PLACE && !disk.restore.former().empty() && disk.restore.former(0).complete();
+  if (is_loaded || disk.restore.closed_by() == job.id()) co_return Result<void>();
+  if (disk.restore.closed_by() != 0) {
+    co_return Error(Errc::unavailable, job_name(disk.restore.closed_by()) + " is restoring the same disk");
+  }
+  disk.restore.set_closed_by(job.id());
+  co_return co_await write_disk_state(services, std::move(disk));
+}
+
+task<Result<void>> open_loaded_disk(const Services& services, Tracker& tracker, const Source& source, const SourceBucket& bucket,
+                                    metadata::BucketId target) {
+  CO_TRY(const bool closes, co_await can_be_closed(services, target));
+  if (!closes) co_return Result<void>();
+  CO_TRY(DiskState disk, co_await read_disk_state(services, target));
+  if (disk.restore.closed_by() != tracker.job().id()) co_return Result<void>();
+  if (was_never_open(disk.restore) && !disk.restore.former().empty()) {
+    Pass pass(services, tracker, source, bucket);
+    CO_CHECK(co_await describe_point(services, tracker.job(), pass, target, *disk.restore.mutable_former(0)));
+  }
+  co_return co_await open_disk(services, std::move(disk));
+}
+
+task<Result<void>> open_remaining_disks(const Services& services, Jobs& jobs, std::uint64_t ending) {
+  CO_TRY(const auto buckets, co_await services.metadata.buckets(services.soon()));
+  for (const metadata::Bucket& bucket : buckets) {
+    if (gateway::objects::document_revision(bucket, metadata::DOCUMENT_RESTORE) == 0) continue;
+    CO_TRY(DiskState disk, co_await read_disk_state(services, bucket.id()));
+    if (disk.restore.closed_by() == 0) continue;
+    const auto job = co_await jobs.find(services.soon(), disk.restore.closed_by());
+    if (!job && job.error().code != Errc::not_found) co_return job.error();
+    if (!job || job->id() == ending || job->state() != STATE_RUNNING) CO_CHECK(co_await open_disk(services, std::move(disk)));
+  }
+  co_return Result<void>();
+}
+
+}  // namespace gabion::backup::restore

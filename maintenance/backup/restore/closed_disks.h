@@ -1,0 +1,20 @@
+// Keeps a disk closed while a restore writes to it, and records the restore point for its clients. Before level 3, and for other
+// buckets, nothing is done. Every step can be repeated. The arguments outlive the tasks.
+#pragma once
+
+#include "maintenance/backup/restore/source.h"
+#include "maintenance/backup/restore/tracker.h"
+
+namespace gabion::backup::restore {
+
+// `saved` with the document that makes the job's target begin closed.
+task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& job, const Snapshot& then, metadata::Bucket saved);
+// For a restore in place, or one that continues after it had ended.
+task<Result<void>> close_disk(const Services& services, const Job& job, metadata::BucketId target);
+// Opens a disk that the job has created, after its last version is loaded.
+task<Result<void>> open_loaded_disk(const Services& services, Tracker& tracker, const Source& source, const SourceBucket& bucket,
+                                    metadata::BucketId target);
+// Opens the disks that are closed by the job `ending`, or by one that does not run. 0: no job is ending.
+task<Result<void>> open_remaining_disks(const Services& services, Jobs& jobs, std::uint64_t ending);
+
+}  // namespace gabion::backup::restore
