@@ -81,6 +81,15 @@ task<Result<void>> Destroyer::note_keys(Context ctx, Destruction& what, const me
       }
     }
   }
+  if (!what.object().empty() && !what.object().ends_with('/') && metadata::is_disk(what.bucket_number())) {
+    for (const metadata::DeleteObject& object : objects.objects()) {
+      const auto file =
+          co_await metadata_.version(ctx, object.bucket(), object.key(), object.version_id(), metadata::Metadata::With::version);
+      if (!file && file.error().code != Errc::not_found) co_return file.error();
+      if (!file || what.nodes_size() == kManifestsNoted) continue;
+      if (std::ranges::count(what.nodes(), file->version.entry().node()) == 0) what.add_nodes(file->version.entry().node());
+    }
+  }
   if (what.ByteSizeLong() != before) CO_CHECK(co_await save(ctx, what));
   co_return Result<void>();
 }

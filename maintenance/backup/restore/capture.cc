@@ -262,6 +262,7 @@ Result<void> Capture::Reader::add_keys(Snapshot& out) const {
     saved.set_removed_us(order->removed_us());
     saved.set_ordered_us(order->ordered_us());
     saved.set_id(order->id());
+    *saved.mutable_nodes() = order->nodes();
   }
   return {};
 }

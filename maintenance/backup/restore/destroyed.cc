@@ -16,7 +16,10 @@ bool reaches(const SavedOrder& order, const metadata::Bucket& bucket, WallMicros
 }  // namespace
 
 void Destroyed::add(const Snapshot& snapshot) {
-  for (const SavedOrder& order : snapshot.orders()) orders_.emplace(Names(order.bucket(), order.object()), order);
+  for (const SavedOrder& order : snapshot.orders()) {
+    orders_.emplace(Names(order.bucket(), order.object()), order);
+    for (const std::string& node : order.nodes()) add_node(order, node);
+  }
   for (const SavedKey& key : snapshot.keys()) {
     if (key.destroyed_us() == 0) continue;
     WallMicros& destroyed = keys_[Names(key.tenant(), key.name())];

@@ -5,11 +5,13 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <map>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "common/text.h"
+#include "gateway/iam/record_names.h"
 #include "gateway/links/link.pb.h"
 #include "gateway/objects/acl.h"
 #include "gateway/objects/bucket_access.h"
@@ -190,6 +192,32 @@ std::string describe_member(const Member& member, const gateway::iam::TenantView
   return fmt::format("{} as {}", name, to_lower(role.substr(role.find('_') + 1)));
 }
 
+// Of a user, or of a tenant's root.
+template <class Holder>
+void keep_common_keys(Holder& holder, const Holder& later, std::vector<std::string>& notes) {
+  for (gateway::iam::AccessKey& key : *holder.mutable_keys()) {
+    const auto kept = std::ranges::find(later.keys(), key.id(), &gateway::iam::AccessKey::id);
+    const bool is_kept =
+        kept != later.keys().end() && !kept->inactive() && kept->secret() == key.secret() && kept->policy() == key.policy();
+    if (is_kept || key.inactive()) continue;
+    key.set_inactive(true);
+    notes.push_back(fmt::format("the key {} of {} is inactive, as it was revoked or changed later", key.id(), holder.name()));
+  }
+}
+
+void keep_common_user(gateway::iam::User& user, const gateway::iam::User& later, std::vector<std::string>& notes) {
+  if (!user.disabled() && (later.id() != user.id() || later.disabled())) {
+    user.set_disabled(true);
+    notes.push_back(fmt::format("the user {} is disabled, as it was disabled or deleted later", user.name()));
+  }
+  if (later.id() != user.id()) return;
+  keep_common_keys(user, later, notes);
+  if (user.has_password() && user.password().verifier() != later.password().verifier()) {
+    user.clear_password();
+    notes.push_back(fmt::format("the user {} needs a new password, as it was changed later", user.name()));
+  }
+}
+
 }  // namespace
 
 std::string common_acl(std::string_view one, std::string_view other, std::string_view owner) {
@@ -208,16 +236,37 @@ void keep_common_rights(metadata::Bucket& bucket, const metadata::Bucket& later)
   keep_common_members(bucket, later);
 }
 
-void keep_common_links(Snapshot& snapshot, const Snapshot& later) {
+void keep_common_links(Snapshot& snapshot, const Snapshot& later, std::uint64_t disk) {
   gateway::links::Record link;
   std::set<std::string> earlier;
-  for (const std::string& saved : snapshot.links()) {
-    if (link.ParseFromString(saved)) earlier.insert(link.id());
+  for (std::string& saved : std::exchange(*snapshot.mutable_links(), {})) {
+    if (link.ParseFromString(saved) && link.bucket() == disk) {
+      earlier.insert(link.id());
+    } else {
+      snapshot.add_links(std::move(saved));
+    }
   }
-  snapshot.clear_links();
   for (const std::string& saved : later.links()) {
     if (link.ParseFromString(saved) && earlier.contains(link.id())) snapshot.add_links(saved);
   }
+}
+
+std::vector<std::string> keep_common_credentials(Snapshot& snapshot, const Snapshot& later) {
+  std::map<std::string, std::string> values;
+  for (const metadata::Record& record : later.accounts()) values[record.key()] = record.value();
+  std::vector<std::string> notes;
+  for (metadata::Record& record : *snapshot.mutable_accounts()) {
+    const auto reduce = [&]<class Entity>(void (*keep)(Entity&, const Entity&, std::vector<std::string>&)) {
+      Entity entity, last;
+      if (!entity.ParseFromString(record.value()) || !last.ParseFromString(values[record.key()])) return;
+      keep(entity, last, notes);
+      record.set_value(entity.SerializeAsString());
+    };
+    const gateway::iam::RecordName name = gateway::iam::parse_record_name(record.key());
+    if (name.kind == "user") reduce(&keep_common_user);
+    if (name.kind == "tenant") reduce(&keep_common_keys<gateway::iam::Tenant>);
+  }
+  return notes;
 }
 
 void close_as_copy(metadata::Bucket& bucket, std::string_view name) {

@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "gateway/iam/tenant_view.h"
 #include "maintenance/backup/restore/job.pb.h"
@@ -16,8 +17,11 @@ std::string common_acl(std::string_view one, std::string_view other, std::string
 
 // Leaves `bucket` the grants that `later`, its own later state, has too, and the restrictions of both.
 void keep_common_rights(metadata::Bucket& bucket, const metadata::Bucket& later);
-// Leaves `snapshot` the share links that `later` has too, with their later counts.
-void keep_common_links(Snapshot& snapshot, const Snapshot& later);
+// Leaves `snapshot` those share links of a disk that `later` has too, with their later counts.
+void keep_common_links(Snapshot& snapshot, const Snapshot& later, std::uint64_t disk);
+// Switches off the users, keys and passwords of one tenant that `later` lacks or has changed.
+// Returns notes for the operator.
+std::vector<std::string> keep_common_credentials(Snapshot& snapshot, const Snapshot& later);
 
 // Makes `bucket` the model of a copy `name`. IAM policies that name the original miss a copy, and its files may have had other
 // paths. So it grants nothing, and its policy denies everybody but the tenant's root and the members that it is given later.

@@ -335,7 +335,15 @@ task<Result<void>> Run::link_disks(const Source& source) {
     if (target) disks.emplace(bucket.saved.id(), *std::move(target));
   }
   CO_CHECK(co_await restore_favorites(services_, source.then, disks));
-  co_return co_await restore_links(services_, source.then, disks);
+  CO_CHECK(co_await restore_links(services_, source.then, disks));
+  for (const SourceBucket& bucket : source.buckets) {
+    const auto disk = disks.find(bucket.saved.id());
+    if (disk == disks.end() || bucket.id.empty()) continue;
+    const auto opened = co_await open_loaded_disk(services_, tracker_, source, bucket, disk->second.id());
+    // A disk whose catalogue is unreadable was reported, and opens when the job ends.
+    if (!opened && is_passing(opened.error())) co_return opened;
+  }
+  co_return Result<void>();
 }
 
 task<Result<void>> Run::turn_rules_on() {

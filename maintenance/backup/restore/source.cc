@@ -87,11 +87,42 @@ task<Result<WallMicros>> apply_later_rights(Source& source, const Job& job, cons
     CO_TRY(const Snapshot later, parse_snapshot(config.content));
     if (const metadata::Bucket* const saved = find_saved(later, info)) {
       keep_common_rights(source.buckets.front().saved, *saved);
-      keep_common_links(source.then, later);
+      keep_common_links(source.then, later, saved->id());
       co_return config.time_us;
     }
     at = config.time_us - 1;
   }
+}
+
+// The same for a tenant's credentials and for each of its buckets.
+task<Result<void>> apply_later_tenant_rights(Source& source, const Job& job) {
+  const std::string id = tenant_id(source.then, job.tenant());
+  std::map<metadata::BucketId, metadata::Bucket*> pending;
+  for (metadata::Bucket& bucket : *source.then.mutable_buckets()) pending[bucket.id()] = &bucket;
+  std::optional<Snapshot> last;
+  for (std::optional<WallMicros> at; !last || !pending.empty();) {
+    CO_TRY(const repository::Config config, co_await source.repository.config(at));
+    if (config.time_us <= job.at_us() || (at && config.time_us > *at)) break;
+    at = config.time_us - 1;
+    CO_TRY(Snapshot later, parse_snapshot(config.content));
+    if (tenant_id(later, job.tenant()) != id) continue;
+    narrow_to_tenant(later, job.tenant());
+    for (const metadata::Bucket& bucket : later.buckets()) {
+      const auto earlier = pending.extract(bucket.id());
+      if (!earlier) continue;
+      keep_common_rights(*earlier.mapped(), bucket);
+      keep_common_links(source.then, later, bucket.id());
+    }
+    if (!last) last = std::move(later);
+  }
+  if (last) std::ranges::move(keep_common_credentials(source.then, *last), std::back_inserter(source.notes));
+  // What else was changed is reported against the tenant's last state.
+  if (tenant_id(source.newest, job.tenant()) != id) {
+    *source.newest.mutable_accounts() = (last ? *last : source.then).accounts();
+    *source.newest.mutable_buckets() = source.then.buckets();
+    *source.newest.mutable_links() = source.then.links();
+  }
+  co_return Result<void>();
 }
 
 task<Result<void>> set_rights(const Services& services, Source& source, const Job& job, const repository::BucketInfo& info) {
@@ -176,12 +207,12 @@ task<Result<void>> add_live_orders(const Services& services, Source& source, con
   co_return Result<void>();
 }
 
-// An order names the path that a file of a disk had last.
+// An order of an older release names only the path that a file of a disk had last.
 task<Result<void>> add_destroyed_nodes(Source& source, const Job& job) {
   for (const SourceBucket& bucket : source.buckets) {
     if (bucket.id.empty() || !metadata::is_disk(bucket.saved.id())) continue;
     for (const SavedOrder& order : source.destroyed.orders_in(bucket.saved)) {
-      if (order.ordered_us() <= job.at_us()) continue;
+      if (!order.nodes().empty() || order.ordered_us() <= job.at_us()) continue;
       CO_TRY(repository::SavedBucket stored, co_await source.repository.bucket(bucket.id));
       const auto found = co_await repository::locate(source.repository, std::move(stored), order.object(), order.ordered_us());
       if (!found && found.error().code != Errc::corrupt) co_return Error(Errc::unavailable, found.error().message);
@@ -267,6 +298,7 @@ task<Result<Source>> open_source(const Services& services, const Job& job, std::
     lift_orders_of(job, source, *snapshot);
     source.destroyed.add(*snapshot);
   }
+  if (!job.tenant().empty()) CO_CHECK(co_await apply_later_tenant_rights(source, job));
   if (job.kind() != KIND_CLUSTER || job.merges() || job.undeletes() || !job.tenant().empty()) {
     CO_CHECK(co_await add_live_orders(services, source, job));
   }
