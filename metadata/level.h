@@ -64,6 +64,9 @@ inline constexpr Level kLevelRestorePoints = 3;
 inline constexpr Level kLevelPlaces = 3;
 // Also level 3: recovery of a cluster that has more data in remote classes than its drives hold.
 inline constexpr Level kLevelTieredRecovery = 3;
+// Also level 3: replicas that are stored below newer ones. Each replica leaves so many sequences free for them.
+inline constexpr Level kLevelReplicaHistory = 3;
+inline constexpr std::uint64_t kSequencesBelowReplica = 4096;
 // Also level 3: what MinIO's clients can store, such as its event format and its forms of policies and accounts.
 inline constexpr Level kLevelMinio = 3;
 inline constexpr Level kNewestLevel = 3;

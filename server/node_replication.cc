@@ -24,7 +24,7 @@ struct NodeReplication::Parts final : gateway::s3::Replication {
                     static_cast<std::uint32_t>(storage.self()),
                     [&storage] { return storage.level() >= metadata::kLevelImports; }}),
         remotes_api(remotes, storage.tenancy().directory()),
-        replication_api(overview, storage.version_ids(), clock) {}
+        replication_api(overview, storage.metadata(), remotes, storage.version_ids(), clock) {}
 
   task<Result<bool>> has_remote(Context ctx, std::string tenant, std::string name) override {
     const auto remote = co_await remotes.find(ctx, std::move(name));

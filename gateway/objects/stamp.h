@@ -15,6 +15,8 @@ namespace gabion::gateway::objects {
 // In a write: it is a replica. In an answer: the stamp of the version, if kAskStampHeader was sent.
 inline constexpr std::string_view kStampHeader = "x-gabion-replica";
 inline constexpr std::string_view kAskStampHeader = "x-gabion-ask-replica";
+// In the answer to a HeadBucket with kAskStampHeader: Stamp.origin of the bucket's own versions.
+inline constexpr std::string_view kOriginHeader = "x-gabion-replica-origin";
 // Other servers keep the stamp as this user metadata. Gabion drops it from a write that has kStampHeader.
 inline constexpr std::string_view kStampMetadata = "gabion-replica";
 
@@ -29,6 +31,13 @@ struct Stamp {
   std::string origin;   // its bucket
   std::string version;  // its sequence
 };
+
+// In another server's answer to a HEAD with kAskStampHeader.
+template <class Answer>
+std::optional<Stamp> stamp_in(const Answer& head) {
+  const std::string_view told = head.header(std::string(kStampHeader));
+  return Stamp::parse(told.empty() ? head.header(std::string("x-amz-meta-").append(kStampMetadata)) : told);
+}
 
 // Of a replica the stamp that it came with, and of any other version its own.
 Stamp stamp_of(const OpaqueIds& ids, std::uint64_t bucket, const metadata::Version& version);

@@ -6,9 +6,8 @@
 #include <chrono>
 #include <utility>
 
-#include "common/crypto/digest.h"
-#include "common/encoding.h"
 #include "common/log.h"
+#include "maintenance/remotes/import_origin.h"
 
 namespace gabion::importer {
 namespace {
@@ -62,26 +61,9 @@ void Job::report(Tally& tally, const Finding& finding) const {
   tally.mutable_findings()->set_count(tally.findings().count() + 1);
 }
 
-constexpr std::size_t kOriginMarkDigits = 8;
-
 std::string origin_of(const Job& job, const std::string& bucket) {
-  const auto mark = [](const std::string& text) {
-    return hex_encode(as_bytes(sha256(as_bytes(text)))).substr(0, kOriginMarkDigits);
-  };
   const auto listed = job.source_buckets.find(bucket);
-  const bool has_time = listed != job.source_buckets.end() && listed->second != 0;
-  return fmt::format("import:{}/{} {}{}", job.order.remote(), bucket, mark(job.source_url),
-                     has_time ? mark(std::to_string(listed->second)) : "");
-}
-
-bool is_same_origin(std::string_view stored, std::string_view origin) {
-  const std::size_t marks = origin.rfind(' ') + 1;
-  if (stored == origin.substr(0, marks - 1)) return true;  // 0.2.0 stored only the names
-  if (stored.size() < marks + kOriginMarkDigits || !stored.starts_with(origin.substr(0, marks))) return false;
-  const std::string_view time = origin.substr(marks + kOriginMarkDigits);
-  const std::string_view stored_time = stored.substr(marks + kOriginMarkDigits);
-  if (!time.empty() && !stored_time.empty()) return stored_time == time;
-  return stored.substr(marks, kOriginMarkDigits) == origin.substr(marks, kOriginMarkDigits);
+  return remotes::import_origin(job.order.remote(), bucket, job.source_url, listed == job.source_buckets.end() ? 0 : listed->second);
 }
 
 Finding finding_of(std::string_view bucket, std::string_view key, std::string_view version, std::string_view reason) {

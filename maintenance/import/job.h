@@ -66,10 +66,8 @@ struct BucketPair {
   bool takes_acls = false;  // they count here
 };
 
-// An origin names the remote and the bucket, then the server's address and the bucket's creation time. Names can be given
-// again, so the creation time must agree too, or the address where a time is not known.
+// See remotes/import_origin.h.
 std::string origin_of(const Job& job, const std::string& bucket);
-bool is_same_origin(std::string_view stored, std::string_view origin);
 
 Finding finding_of(std::string_view bucket, std::string_view key, std::string_view version, std::string_view reason);
 void add_to(Tally& sum, const Tally& more);

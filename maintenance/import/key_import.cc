@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <list>
 #include <map>
 #include <set>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "common/storage_classes.h"
 #include "gateway/iam/directory.h"
 #include "gateway/objects/names.h"
+#include "gateway/objects/stamp.h"
 #include "gateway/objects/versions.h"
 #include "maintenance/import/source_version.h"
 
@@ -21,6 +23,7 @@ namespace {
 constexpr int kVersionAttempts = 3;
 constexpr std::uint64_t kLargeVersion = 1 * MiB;
 constexpr Duration kComparisonTime = std::chrono::hours(48);
+constexpr WallMicros kClockSkewMax = 900'000'000;  // beyond it, a server rejects signatures
 
 using Pairs = google::protobuf::RepeatedPtrField<metadata::Pair>;
 
@@ -178,8 +181,57 @@ task<Result<void>> KeyImport::copy(SourceVersion& source, const s3client::Listed
 // The first reason is usually that it still cannot be read.
 task<Result<void>> KeyImport::explain_gap(SourceVersion& source, const s3client::Listed& listed) {
   if (!listed.delete_marker) CO_CHECK(co_await source.attributes());
+  if (has_replicas_) {
+    co_return Error(Errc::conflict, "the key was written here before this version was imported, so only the source's history has it; "
+                                    "copy it if you need it, and delete it there");
+  }
   if (job_.step() == STEP_VERIFY) co_return Error(Errc::conflict, "it is missing here");
   co_return Error(Errc::conflict, "newer versions are imported already: delete all versions of the key here to import it again");
+}
+
+task<Result<std::optional<WallMicros>>> KeyImport::stamped_time(const s3client::Listed& listed) const {
+  s3client::Request request("HEAD", s3client::ObjectName(bucket_.name, key_, listed.version));
+  request.headers[std::string(gateway::objects::kAskStampHeader)] = "true";
+  const auto head = co_await job_.source->call(std::move(request));
+  std::optional<WallMicros> time;
+  if (!head && s3client::retry_helps(head.error())) co_return head.error();
+  if (!head) co_return time;  // copying it reports the cause
+  if (const auto stamp = gateway::objects::stamp_in(*head)) time = stamp->time;
+  co_return time;
+}
+
+// The listings decide most cases, so that a pass makes no request for each replica. A client that copies an object at the source
+// copies its stamp too, so each version here has at most one replica.
+task<Result<void>> KeyImport::match_replicas() {
+  if (std::ranges::count(imports_, std::optional<std::size_t>()) == 0) co_return Result<void>();
+  std::list<std::size_t> own;
+  for (std::size_t i = 0; i < local_.size(); ++i) {
+    if (is_matched_[i] || bucket_.record.versioning() == metadata::VERSIONING_NEVER) continue;
+    CO_TRY(const auto object, co_await read_local(local_[i]));
+    if (object && !is_import(object->version)) own.push_back(i);
+  }
+  const bool replicates =
+      std::ranges::count(bucket_.record.documents(), metadata::DOCUMENT_REPLICATION, &metadata::Document::kind) != 0;
+  for (std::size_t i = 0; i < source_.size() && !own.empty(); ++i) {
+    if (imports_[i]) continue;
+    const metadata::Version there = stored_form(source_[i]);
+    // A delete marker has no stamp that could make up for a slow clock.
+    const WallMicros arrived = there.modified_us() + (there.delete_marker() && replicates ? kClockSkewMax : 0);
+    auto original = std::ranges::find_if(own, [&](std::size_t place) {
+      const metadata::ListedVersion& here = local_[place];
+      return here.etag == there.etag() && here.size == there.size() && here.modified / 1'000'000 <= arrived / 1'000'000;
+    });
+    if (original == own.end() && !there.delete_marker()) {
+      CO_TRY(const auto time, co_await stamped_time(source_[i]));
+      original = std::ranges::find_if(own, [&](std::size_t place) { return local_[place].modified == time; });
+    }
+    if (original == own.end()) continue;
+    imports_[i] = *original;
+    is_matched_[*original] = true;
+    has_replicas_ = true;
+    own.erase(original);
+  }
+  co_return Result<void>();
 }
 
 bool KeyImport::source_has_gone_back() const {
@@ -334,6 +386,7 @@ task<Result<void>> KeyImport::run() {
     const Work work = [this, i](SourceVersion& source) { return compare(source, local_[*imports_[i]]); };
     if (imports_[i] && !source_[i].delete_marker) CO_CHECK(co_await attempt(source_[i], work));
   }
+  CO_CHECK(co_await match_replicas());
   CO_CHECK(co_await copy_missing());
   const bool keeps_all = job_.step() == STEP_COPY || (job_.step() == STEP_FINISH && source_has_gone_back());
   if (!keeps_all) CO_CHECK(co_await remove_surplus());

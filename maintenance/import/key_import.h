@@ -1,5 +1,5 @@
 // KeyImport does a job's step for one key, given its versions on both sides. It never replaces, covers or removes a version
-// that a client has written here. The job and the bucket outlive it.
+// that a client has written here, unless the source has its replica and then a later version. The job and the bucket outlive it.
 #pragma once
 
 #include <cstddef>
@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "maintenance/import/listings.h"
+#include "maintenance/remotes/import_origin.h"
 
 namespace gabion::importer {
 
@@ -33,7 +34,12 @@ class KeyImport {
   task<Result<Fate>> attempt(const s3client::Listed& listed, const Work& work);
   // Absent: the version has changed or gone since it was listed.
   task<Result<std::optional<metadata::Object>>> read_local(const metadata::ListedVersion& listed) const;
-  bool is_import(const metadata::Version& version) const { return is_same_origin(version.source().origin(), bucket_.origin); }
+  bool is_import(const metadata::Version& version) const { return remotes::is_same_origin(version.source().origin(), bucket_.origin); }
+
+  // Matches the source's versions that are replicas of versions written here.
+  task<Result<void>> match_replicas();
+  // The time of its original, if the source has stored a stamp with it.
+  task<Result<std::optional<WallMicros>>> stamped_time(const s3client::Listed& listed) const;
 
   // The source has replaced the newest version here by an earlier one.
   bool source_has_gone_back() const;
@@ -55,6 +61,7 @@ class KeyImport {
   std::vector<std::optional<std::size_t>> imports_;  // for each version of the source, its place in local_
   std::vector<bool> is_matched_;                     // for each of local_
   std::uint64_t newest_sequence_ = 0;                // of the key here
+  bool has_replicas_ = false;
   Tally tally_;
 };
 

@@ -84,6 +84,7 @@ task<Result<std::vector<Standing>>> Overview::standings(Context ctx) {
       const Route& route = known->routes[i];
       const std::string order_key = record_key(kOrderRecords, stream_name(bucket.id(), route.destination()));
       Standing& standing = out.emplace_back();
+      standing.route = route;
       standing.begun = known->progress[i].rules() == route.fingerprint && !known->progress[i].ended();
       standing.ordered = std::ranges::any_of(orders, [&](const auto& order) { return order.key == order_key; });
       if (standing.begun) standing.progress = known->progress[i];

@@ -17,6 +17,7 @@ namespace gabion::replication {
 // One bucket and destination, as its rules want it.
 struct Standing {
   Standing() = default;
+  Route route;
   Progress progress;     // before it has begun, only the names
   bool begun = false;    // with today's rules
   bool ordered = false;  // an order has not been taken yet

@@ -149,11 +149,6 @@ bool is_later_write(const s3client::Answer& head, const metadata::Version& versi
          parse_http_date(head.header("last-modified")).value_or(0) > stamp.time;
 }
 
-std::optional<Stamp> stamp_in(const s3client::Answer& head) {
-  const std::string_view told = head.header(std::string(gateway::objects::kStampHeader));
-  return Stamp::parse(told.empty() ? head.header(stamp_metadata_header()) : told);
-}
-
 std::vector<s3client::Request> attribute_requests(const s3client::ObjectName& replica, const s3client::Answer& head,
                                                   const metadata::Version& version, bool tags_changed, WallMicros now) {
   std::vector<s3client::Request> out;

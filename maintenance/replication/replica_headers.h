@@ -12,6 +12,7 @@
 namespace gabion::replication {
 
 using gateway::objects::Stamp;
+using gateway::objects::stamp_in;
 
 // invalid if HTTP cannot carry one of them.
 Result<s3client::Fields> replica_headers(const metadata::Version& version, const Rule& rule, const Stamp& stamp, WallMicros now);
@@ -23,8 +24,6 @@ bool has_metadata(const s3client::Answer& head, const s3client::Fields& wanted);
 // Whether the answer to a HEAD is of an object that a client of the target wrote after the version.
 bool is_later_write(const s3client::Answer& head, const metadata::Version& version, const Stamp& stamp);
 
-// What a target answered to a HEAD with kAskStampHeader.
-std::optional<Stamp> stamp_in(const s3client::Answer& head);
 // The requests that give a replica, of which `head` tells, the tags and the lock of `version`. A retention is never weakened.
 std::vector<s3client::Request> attribute_requests(const s3client::ObjectName& replica, const s3client::Answer& head,
                                                   const metadata::Version& version, bool tags_changed, WallMicros now);

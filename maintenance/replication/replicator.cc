@@ -237,6 +237,7 @@ task<Result<void>> Replicator::launch(Context ctx, Gate& gate, const std::string
   if (rescans || progress.ended() || progress.rules() != wanted.route.fingerprint) {
     restart(progress, order.replicas() || progress.replicas(), now);
   }
+  if (rescans) progress.set_fills_history(true);
   if (retries) progress.set_pending_objects(progress.pending_objects() + failed_count(progress));
   name_progress(wanted.bucket, wanted.route, progress);
   progress.set_rules(wanted.route.fingerprint);
@@ -246,6 +247,7 @@ task<Result<void>> Replicator::launch(Context ctx, Gate& gate, const std::string
   CO_CHECK(co_await save(running, progress));
   if (retries) CO_CHECK(co_await claims_.erase(ctx, order_record(name), given.revision));
   Stream::Needs needs{running.source, needs_.cluster.clock, needs_.ids, link->slots, totals_, {}, {}};
+  needs.url = [&running] { return running.link.url; };
   needs.connect = [this, &running] { return connect(running); };
   needs.save = [this, &running](Progress next) { return save(running, std::move(next)); };
   needs.must_connect = cluster.state.recovered_us() != 0;

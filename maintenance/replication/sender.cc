@@ -7,6 +7,7 @@
 
 #include "common/crypto/digest.h"
 #include "gateway/objects/versions.h"
+#include "maintenance/remotes/import_origin.h"
 
 namespace gabion::replication {
 namespace {
@@ -73,6 +74,10 @@ task<Result<Delivered>> Sender::send(bool careful) {
 
 task<Result<Delivered>> Sender::deliver(bool careful) {
   const bool is_marker = item_.version.delete_marker();
+  if (remotes::is_import_of(item_.version.source().origin(), name_.bucket)) {
+    CO_TRY(const bool is_there, co_await has_original());
+    if (is_there) co_return co_await update_original();
+  }
   if (careful) {
     CO_TRY(const Position position, co_await find_position());
     const std::optional<Stamp> there = position.newest ? position.newest->stamp : std::nullopt;
@@ -91,12 +96,8 @@ task<Result<Delivered>> Sender::deliver(bool careful) {
                                      "the target has a later version that this bucket once sent and no longer has; copy that one "
                                      "back, or upload or copy the object again");
       }
-      // A scan takes the place of the changes that were pending when it began.
-      const bool has_attributes =
-          item_.kind == Item::Kind::scanned && (!item_.version.tags().empty() || item_.version.has_lock());
-      if (!is_marker && (item_.kind == Item::Kind::changed || has_attributes)) co_return co_await update_noncurrent();
-      const bool lost = item_.kind == Item::Kind::added && there->origin != stamp_.origin;
-      co_return Delivered{lost ? Delivered::How::superseded : Delivered::How::needless};
+      if (item_.kind != Item::Kind::added) co_return co_await deliver_noncurrent(*position.newest);
+      co_return Delivered{there->origin != stamp_.origin ? Delivered::How::superseded : Delivered::How::needless};
     }
     if (position.newest && is_later_write(position.newest->head, item_.version, stamp_)) {
       co_return Delivered{Delivered::How::superseded};
@@ -166,19 +167,69 @@ task<Result<Sender::Position>> Sender::find_position() {
   co_return out;
 }
 
-// --- Attributes ---
+// Sending an imported version back would put it above later writes there, or undo its deletion.
+task<Result<bool>> Sender::has_original() {
+  CO_TRY(const bool is_origin, co_await needs_.target.is_origin_of(needs_.client, item_.version));
+  if (is_origin && !needs_.sends_back) co_return true;
+  // The same server may have two addresses.
+  const auto versions = co_await list_versions(kVersionsSearched);
+  if (!versions && s3client::retry_helps(versions.error())) co_return versions.error();
+  const std::string& id = item_.version.source().version();
+  const auto is_original = [&](const s3client::Listed& listed) {
+    return listed.version == (id.empty() ? "null" : id) && listed.modified == item_.version.modified_us();
+  };
+  co_return versions.has_value() && std::ranges::any_of(*versions, is_original);
+}
 
-task<Result<Delivered>> Sender::update_noncurrent() {
-  CO_TRY(auto versions, co_await list_versions(kVersionsSearched));
+// A version with the same ETag counts if it has no stamp, for which its metadata may have left no room.
+task<Result<std::optional<Sender::Replica>>> Sender::find_replica(std::vector<s3client::Listed> versions) {
   // Most targets keep the ETag, so the first question usually finds it.
   const std::string etag = gateway::objects::etag_text(item_.version);
   std::ranges::stable_partition(versions, [&](const s3client::Listed& listed) { return listed.etag == etag; });
+  std::optional<Replica> unstamped;
   for (const s3client::Listed& listed : versions) {
     if (listed.delete_marker || (listed.size != item_.version.size() && !item_.version.has_link())) continue;
     CO_TRY(Replica replica, co_await describe(listed.version));
-    if (replica.stamp && replica.stamp->names_same_version(stamp_)) co_return co_await update(std::move(replica), false);
+    if (replica.stamp && replica.stamp->names_same_version(stamp_)) co_return std::optional(std::move(replica));
+    if (!replica.stamp && listed.etag == etag) unstamped = std::move(replica);
   }
-  co_return Delivered();
+  co_return unstamped;
+}
+
+// --- History ---
+
+task<Result<Delivered>> Sender::deliver_noncurrent(const Replica& newest) {
+  const bool fills = needs_.fills_history && !newest.name.version.empty() && newest.name.version != "null";
+  // Only Gabion stores a replica by its time. Any other server would make it the current version.
+  const bool can_insert =
+      !newest.head.header(std::string(gateway::objects::kStampHeader)).empty() && newest.stamp->time > stamp_.time;
+  if (item_.version.delete_marker()) {
+    if (fills && can_insert) co_return co_await put_marker();
+    co_return Delivered();
+  }
+  // A scan takes the place of the changes that were pending when it began.
+  const bool updates = item_.kind == Item::Kind::changed || !item_.version.tags().empty() || item_.version.has_lock();
+  if (!fills && !updates) co_return Delivered();
+  CO_TRY(auto versions, co_await list_versions(kVersionsSearched));
+  const bool has_all = versions.size() < kVersionsSearched;
+  CO_TRY(auto replica, co_await find_replica(std::move(versions)));
+  if (replica && replica->stamp && updates) co_return co_await update(*std::move(replica), false);
+  if (replica || !fills || !has_all) co_return Delivered();
+  if (!can_insert) co_return Delivered{Delivered::How::gap};
+  auto stored = co_await put_content(stamp_);
+  if (!stored && s3client::error_code(stored.error()) == "ReplicaSuperseded") co_return Delivered{Delivered::How::gap};
+  co_return stored;
+}
+
+// --- Attributes ---
+
+task<Result<Delivered>> Sender::update_original() {
+  if (item_.kind != Item::Kind::changed || item_.version.delete_marker()) co_return Delivered();
+  const std::string& id = item_.version.source().version();
+  auto original = co_await describe(id.empty() ? "null" : id);
+  if (!original && original.error().code != Errc::not_found) co_return original.error();
+  if (!original || s3client::object_info(original->head).etag != gateway::objects::etag_text(item_.version)) co_return Delivered();
+  co_return co_await update(*std::move(original), item_.current);
 }
 
 task<Result<Delivered>> Sender::update(Replica replica, bool is_current) {

@@ -6,6 +6,7 @@
 #include "common/crypto/opaque_ids.h"
 #include "maintenance/replication/replica_headers.h"
 #include "maintenance/replication/source.h"
+#include "maintenance/replication/target_identity.h"
 
 namespace gabion::replication {
 
@@ -14,6 +15,7 @@ struct Delivered {
     sent,
     needless,    // the target has it or a later version of this bucket, or it is gone here
     superseded,  // the target has a later version from another writer
+    gap,         // the target lacks it, and cannot store it below its later versions
   };
   How how = How::needless;
   std::uint64_t bytes = 0;
@@ -28,6 +30,9 @@ class Sender {
     Clock& clock;
     const OpaqueIds& ids;
     metadata::BucketId bucket;
+    TargetIdentity& target;
+    bool sends_back;     // also what was imported from the target, if that lacks it
+    bool fills_history;  // also if the target has a later version
   };
   Sender(const Needs& needs, const Item& item, const Rule& rule);
 
@@ -57,7 +62,10 @@ class Sender {
   task<Result<std::vector<s3client::Listed>>> list_versions(std::uint32_t limit);
   task<Result<void>> check_name();
   task<Result<Position>> find_position();
-  task<Result<Delivered>> update_noncurrent();
+  task<Result<bool>> has_original();
+  task<Result<Delivered>> update_original();
+  task<Result<std::optional<Replica>>> find_replica(std::vector<s3client::Listed> versions);
+  task<Result<Delivered>> deliver_noncurrent(const Replica& newest);
   task<Result<Delivered>> update(Replica replica, bool is_current);
   task<Result<Delivered>> put_marker();
   task<Result<Delivered>> put_content(Stamp stamp);

@@ -14,6 +14,7 @@ constexpr Duration kCountGap = std::chrono::seconds(1);
 constexpr Duration kFirstPause = std::chrono::milliseconds(250), kLongestPause = std::chrono::seconds(15);
 constexpr Duration kBusyCheckGap = std::chrono::seconds(10), kIdleCheckGap = std::chrono::seconds(60);
 constexpr int kReadAttempts = 25;  // about five minutes, in which a node can restart
+constexpr int kGapsListed = 20;
 constexpr std::size_t kReasonBytesMax = 500;
 
 std::string reason_of(const Error& error) {
@@ -37,6 +38,8 @@ void restart(Progress& progress, bool replicas, WallMicros now) {
   progress.set_oldest_pending_us(now);
   progress.set_replicas(replicas);
   progress.clear_witness();
+  progress.clear_history_gaps();
+  progress.clear_listed_gaps();
   clear_failures(progress);
 }
 
@@ -88,6 +91,7 @@ task<Result<void>> Stream::step() {
     if (!spawn(executor, gate_, "check a replication target", check_target())) checking_ = false;
   }
   advance();
+  if (caught_up_ && lanes_.empty()) has_waited_ = false;
   CO_CHECK(co_await save(false));
   co_return fetched;
 }
@@ -211,6 +215,7 @@ void Stream::advance() {
     if (std::ranges::none_of(marks_, is_scan)) {
       progress_.clear_scan_us();
       progress_.clear_replicas();
+      progress_.clear_fills_history();
     }
     marks_.pop_front();
   }
@@ -357,7 +362,7 @@ task<bool> Stream::send_version(const Item& item, bool careful) {
   if (rule == nullptr) co_return true;
   Backoff backoff(kFirstPause, kLongestPause);
   for (int unreadable = 0; !stopping_;) {
-    const auto delivered = co_await attempt(item, *rule, careful || backoff.has_failed());
+    const auto delivered = co_await attempt(item, *rule, careful || backoff.has_failed() || has_waited_);
     if (stopping_ && !delivered) break;
     const Errc code = delivered ? Errc{} : delivered.error().code;
     if (!delivered && code != Errc::invalid && (code != Errc::corrupt || ++unreadable < kReadAttempts)) {
@@ -366,7 +371,7 @@ task<bool> Stream::send_version(const Item& item, bool careful) {
     }
     troubles_.erase(item.key);
     if (delivered) {
-      count(*delivered);
+      count(item, *delivered);
       if (!delivered->version.empty() && delivered->version != "null") note_witness(item.key, delivered->version);
     } else {
       note_failure(item, delivered.error());
@@ -379,7 +384,10 @@ task<bool> Stream::send_version(const Item& item, bool careful) {
 task<Result<Delivered>> Stream::attempt(const Item& item, const Rule& rule, bool careful) {
   const auto client = co_await needs_.connect();
   if (!client) co_return Error(Errc::unavailable, client.error().message);
-  Sender sender({needs_.source, **client, needs_.clock, needs_.ids, progress_.bucket()}, item, rule);
+  if (!target_) target_.emplace(route_, needs_.url());
+  const bool is_scanned = item.time == 0;
+  Sender sender({needs_.source, **client, needs_.clock, needs_.ids, progress_.bucket(), *target_,
+                 is_scanned && progress_.replicas(), is_scanned && progress_.fills_history()}, item, rule);
   co_await needs_.slots.take();
   Result<Delivered> delivered = Error(Errc::cancelled, "replication is stopping");
   if (!stopping_) delivered = co_await sender.send(careful);
@@ -392,14 +400,21 @@ task<void> Stream::back_off(const std::string& key, const Error& error, Backoff&
     LOG(warn, "replication", "replication is waiting, and will retry", field("bucket", progress_.bucket_name()),
         field("destination", route_.destination()), field("error", error.message));
   }
+  has_waited_ = true;
   Trouble& trouble = troubles_[key];
   trouble.message = reason_of(error);
   if (trouble.since == 0) trouble.since = needs_.clock.wall();
   co_await stopping_.sleep(needs_.clock, backoff.next(needs_.clock.now()));
 }
 
-void Stream::count(const Delivered& delivered) {
-  if (delivered.how == Delivered::How::superseded) {
+void Stream::count(const Item& item, const Delivered& delivered) {
+  if (delivered.how == Delivered::How::gap) {
+    progress_.set_history_gaps(progress_.history_gaps() + 1);
+    if (progress_.listed_gaps_size() == kGapsListed) return;
+    FailedVersion& gap = *progress_.add_listed_gaps();
+    gap.set_key(item.key);
+    gap.set_version_id(item.version.version_id());
+  } else if (delivered.how == Delivered::How::superseded) {
     progress_.set_superseded(progress_.superseded() + 1);
     needs_.totals.superseded.add();
   } else if (delivered.how == Delivered::How::sent) {

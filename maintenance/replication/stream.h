@@ -40,6 +40,7 @@ class Stream {
     std::size_t window = 4000;                                                 // unfinished items, beyond which none are fetched
     std::size_t workers = 32;
     bool must_connect = false;  // also while there is nothing to send
+    std::function<std::string()> url = [] { return std::string(); };  // the target's, once connect() has succeeded
   };
   Stream(Needs needs, Route route, Progress progress);
 
@@ -93,13 +94,14 @@ class Stream {
   task<Result<Delivered>> attempt(const Item& item, const Rule& rule, bool careful);
   task<void> back_off(const std::string& key, const Error& error, Backoff& backoff);
   void note_witness(const std::string& key, const std::string& version);
-  void count(const Delivered& delivered);
+  void count(const Item& item, const Delivered& delivered);
   void note_failure(const Item& item, const Error& error);
   void forget_failures(const std::function<bool(const FailedVersion&)>& which);
 
   const Needs needs_;
   const Route route_;
   Progress progress_;
+  std::optional<TargetIdentity> target_;
   std::string saved_, released_;  // the serialized progress, and its cursor
   TimePoint next_save_ = TimePoint::min();
 
@@ -107,6 +109,7 @@ class Stream {
   bool caught_up_ = false;
   // Versions may be at the target already: after a start, and whenever whole keys were sent ahead of the changes.
   bool careful_ = true;
+  bool has_waited_ = false;  // since the queue was last empty, so clients may have written later versions at the target
   std::size_t whole_keys_ = 0;
   std::string last_whole_key_;
   std::list<Mark> marks_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "metadata/level.h"
 #include "metadata/state/keys.h"
 #include "metadata/state/tree.h"
 
@@ -43,6 +44,11 @@ Result<Refusal> check_original(Transaction& tx, const Step& step, BucketId bucke
   return Tree(tx, step, bucket).check_names(before.walk, key);
 }
 
+std::uint64_t noncurrent_sequence(Transaction& tx, const Predecessors& before) {
+  const bool applies = before.imported != nullptr && !is_original(before) && tx.totals().level >= kLevelReplicaHistory;
+  return applies ? before.imported->noncurrent_sequence() : 0;
+}
+
 }  // namespace
 
 bool has_identity(BucketId bucket, const Version& version) {
@@ -66,6 +72,11 @@ Result<Refusal> check_place(Transaction& tx, const Step& step, BucketId bucket, 
     const bool has_version = before.current && !(is_disk(bucket) && tree::is_hidden(*before.current));
     if (before.imported->after() != (has_version ? before.current->sequence() : 0)) return Refusal(refuse(STALE, "after"));
   }
+  if (const std::uint64_t sequence = noncurrent_sequence(tx, before); sequence != 0) {
+    TRY(const bool is_taken, tx.exists(Table::objects, keys::version_row(bucket, key, sequence)));
+    const bool has_gap = !is_taken && !is_disk(bucket) && before.current && sequence < before.current->sequence();
+    if (!has_gap) return Refusal(refuse(STALE, "after"));
+  }
   if (!is_disk(bucket)) return Refusal();
   return Tree(tx, step, bucket).check_addition(before, key, conditions, version.entry().node());
 }
@@ -79,6 +90,13 @@ Result<void> place_version(Transaction& tx, const Step& step, BucketId bucket, c
   if (is_original(before) && before.current && version.sequence() < before.current->sequence()) {
     return add_older_version(tx, step, bucket, key, version);
   }
+  if (const std::uint64_t sequence = noncurrent_sequence(tx, before); sequence != 0) {
+    version.set_sequence(sequence);
+    version.set_version_id(keys::version_id(sequence));
+    return add_older_version(tx, step, bucket, key, version);
+  }
+  const bool is_new_replica = before.imported != nullptr && !is_original(before) && version.source().replica();
+  if (is_new_replica && tx.totals().level >= kLevelReplicaHistory) tx.totals().sequence += kSequencesBelowReplica;
   TRY_OK(add_version(tx, step, bucket, key, version, before));
   return version.delete_marker() && before.imported != nullptr ? note_deletion(tx, bucket, key) : Result<void>();
 }

@@ -3,6 +3,7 @@
 // "drain-node". An empty std::optional is left out. Pure.
 #pragma once
 
+#include <algorithm>
 #include <boost/core/type_name.hpp>
 #include <boost/describe.hpp>
 #include <boost/json.hpp>
@@ -46,8 +47,22 @@ inline constexpr bool kIs<Template<Arguments...>, Template> = true;
 template <class T>
 using Members = boost::describe::describe_members<T, boost::describe::mod_public | boost::describe::mod_inherited>;
 
-std::string member_name(std::string_view identifier);
-std::string enumerator_name(std::string_view identifier);
+inline std::string member_name(std::string_view identifier) {
+  std::string out;
+  bool starts_word = false;
+  for (const char c : identifier) {
+    if (c != '_') out.push_back(starts_word && c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c);
+    starts_word = c == '_';
+  }
+  return out;
+}
+
+inline std::string enumerator_name(std::string_view identifier) {
+  std::string out(identifier);
+  std::ranges::replace(out, '_', '-');
+  return out;
+}
+
 boost::json::value time_json(Time time);
 
 // Without namespaces: the "kind" of a document, and its name in the description.

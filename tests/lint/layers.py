@@ -130,7 +130,9 @@ LAYERS = {
     "gateway/links": DIALECT + ["gateway/previews", "gateway/files", "gateway/usage/books.h", "metadata/metadata.h"],
     "gateway/webdav": DIALECT + ["gateway/files", "gateway/moves"],
     "tools": BASE + ["gateway/console/bundle.h", "server/node.h", "server/cluster/metadata_recovery.h", "server/config", "tools/admin", "tools/backup", "tools/bench"],
-    "tools/admin": CURL + ["maintenance/backup/repository/target.h", "maintenance/import/minio", "client/s3", "gateway/audit", "gateway/aws/xml.h", "gateway/billing"],
+    "tools/admin": CURL + ["maintenance/backup/repository/target.h", "maintenance/import/minio", "client/s3", "gateway/audit", "gateway/aws/xml.h", "gateway/billing",
+                           "server/admin/described.h", "server/admin/backup/replication_documents.h",
+                           "server/admin/backup/restore_documents.h"],
     "tools/references": ["gateway/iam_api/actions.h", "gateway/s3/routes.h"],
     "tools/bench": NET + ["client/s3"],
 }

@@ -10,7 +10,9 @@
 #include "common/text.h"
 #include "common/text_file.h"
 #include "common/typed.h"
+#include "server/admin/backup/replication_documents.h"
 #include "tools/admin/command_line.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
@@ -31,6 +33,7 @@ struct ReplicationWish {
   std::string tenant = "default";
   std::string bucket, destination;
   bool replicas = false;
+  std::uint64_t compared_max = 100'000;
 };
 
 // --- Remotes ---
@@ -174,31 +177,78 @@ Table replication_table(Session& session, const boost::json::object& body) {
   return table;
 }
 
-// Without --wait, it shows the answer. With it, it asks until every change is replicated.
-int show_replication(Session& session, const ReplicationWish& wish, Answer answer) {
+// Stops at the first page that shows a loss.
+int compare_replicas(Session& session, const ReplicationWish& wish, const doc::Replication& one) {
+  ReplicationWish of = wish;
+  of.tenant = one.tenant;
+  of.bucket = one.bucket;
+  const std::string what = fmt::format("{} to {}", one.bucket, one.destination);
+  boost::json::object body;
+  body["destination"] = one.destination;
+  for (std::uint64_t listed = 0; listed < wish.compared_max;) {
+    Answer answer = session.client.post(replication_path(of) + "/compare", body);
+    const auto page = read_answer<doc::ReplicaComparison>(answer);
+    if (!page && answer.exit != Exit::not_found) return session.fail(answer);
+    if (!page || page->refusal) {  // an earlier release has no such route
+      session.note(fmt::format("{} was not compared: {}\n", what, printable(page ? *page->refusal : answer.message)));
+      return 0;
+    }
+    for (const std::string& key : page->missing) session.note(fmt::format("missing\t{}\n", escaped_text(key)));
+    if (!page->missing.empty()) {
+      return session.fail(Exit::job_failed,
+                          fmt::format("{0} has lost the current versions of these keys, and perhaps more. If that was on purpose, delete "
+                                      "them here too; otherwise run: gabion admin replication resync {1} --tenant {2} --destination {0} --replicas --wait",
+                                      one.destination, one.bucket, one.tenant));
+    }
+    if (!page->next) return 0;
+    body["after"] = *page->next;
+    listed += page->listed;
+  }
+  session.note(fmt::format("{}: only the first {} versions were compared; --compare sets the limit\n", what, wish.compared_max));
+  return 0;
+}
+
+int report_history_gaps(Session& session, const ReplicationWish&, const doc::Replication& one) {
+  if (!one.history_gaps) return 0;
+  for (const doc::HistoryGap& gap : one.history_gaps->items) {
+    session.note(fmt::format("missing\t{}\t{}\n", escaped_text(gap.key), gap.version_id));
+  }
+  return session.fail(Exit::job_failed,
+                      fmt::format("{} lacks {} noncurrent versions, and cannot store them below its later ones. If you need them there, "
+                                  "and this site has the current versions, delete all versions of these keys there and resync again",
+                                  one.destination, one.history_gaps->count));
+}
+
+// Returns an exit code.
+using FinalCheck = int (*)(Session&, const ReplicationWish&, const doc::Replication&);
+
+// Without --wait, it shows the answer. With it, it asks until every change is replicated. `check` may be nullptr.
+int show_replication(Session& session, const ReplicationWish& wish, Answer answer, FinalCheck check) {
   const TimePoint began = session.clock.now();
   std::string told;
-  std::uint64_t failed = 0;
-  while (session.options.wait && answer.exit == Exit::ok) {
-    std::string unfinished;
-    failed = 0;
-    for (const auto& item : list_of(answer.body, "items")) {
-      const boost::json::object& one = item.as_object();
-      if (!wish.destination.empty() && text_of(one, "destination") != wish.destination) continue;
-      failed += number_of(one, "failedObjects");
-      if (text_of(one, "state") == "current") continue;
-      unfinished = fmt::format("{} to {} is {}{}{}", text_of(one, "bucket"), text_of(one, "destination"), text_of(one, "state"),
-                               one.contains("problem") ? ": " : "", text_of(one, "problem"));
-    }
-    if (unfinished.empty()) break;
+  std::vector<doc::Replication> awaited;
+  while (session.options.wait) {
+    auto list = read_answer<doc::ReplicationList>(answer);
+    if (!list) return session.fail(answer);
+    awaited = std::move(list->items);
+    std::erase_if(awaited, [&](const auto& one) { return !wish.destination.empty() && one.destination != wish.destination; });
+    const auto busy = std::ranges::find_if(awaited, [](const auto& one) { return one.state != doc::ReplicationState::current; });
+    if (busy == awaited.end()) break;
+    const std::string unfinished = fmt::format("{} to {} is {}{}", busy->bucket, busy->destination,
+                                               boost::describe::enum_to_string(busy->state, ""), busy->problem ? ": " + *busy->problem : "");
     if (std::exchange(told, unfinished) != unfinished) session.note(unfinished + "\n");
     const std::uint64_t limit = session.options.wait_seconds;
     if (limit != 0 && session.clock.now() - began > std::chrono::seconds(limit)) return session.fail(Exit::timeout, unfinished);
     if (!session.client.pause(kReplicationLook)) return session.fail(Exit::interrupted, "replication goes on");
     answer = session.client.get(replication_path(wish));
   }
-  const int shown = session.show_table(answer, [&](const boost::json::object& body) { return replication_table(session, body); });
-  if (shown != 0 || failed == 0) return shown;
+  int code = session.show_table(answer, [&](const boost::json::object& body) { return replication_table(session, body); });
+  std::uint64_t failed = 0;
+  for (const doc::Replication& one : awaited) {
+    failed += one.failed_objects;
+    if (check != nullptr && one.failed_objects == 0) code = std::max(code, check(session, wish, one));
+  }
+  if (failed == 0) return code;
   return session.fail(Exit::job_failed, fmt::format("{} versions have failed; see: gabion admin replication failed", failed));
 }
 
@@ -223,8 +273,8 @@ Table replication_failures(const boost::json::object& body) {
 // What the operator does next may rely on the order being in force.
 Answer await_order(Session& session, const ReplicationWish& wish, Answer answer) {
   const TimePoint end = session.clock.now() + kOrderPatience;
-  const auto is_starting = [](const boost::json::value& item) { return text_of(item.as_object(), "state") == "starting"; };
-  while (answer.exit == Exit::ok && std::ranges::any_of(list_of(answer.body, "items"), is_starting)) {
+  while (const auto list = read_answer<doc::ReplicationList>(answer)) {
+    if (std::ranges::count(list->items, doc::ReplicationState::starting, &doc::Replication::state) == 0) break;
     if (session.clock.now() > end) return {Exit::timeout, "the order is stored, but no node has taken it yet", {}};
     if (!session.client.pause(kReplicationLook)) return {Exit::interrupted, "the order is stored", {}};
     answer = session.client.get(replication_path(wish));
@@ -238,7 +288,7 @@ int order_replication(Session& session, const ReplicationWish& wish, std::string
   if (!wish.destination.empty()) body["destination"] = wish.destination;
   if (wish.replicas) body["replicas"] = true;
   const Answer given = session.client.post(fmt::format("{}/{}", replication_path(wish), what), body);
-  return show_replication(session, wish, await_order(session, wish, given));
+  return show_replication(session, wish, await_order(session, wish, given), what == "resync" ? report_history_gaps : nullptr);
 }
 
 void add_replication_noun(CLI::App& app, Options& options, const AddVerb& verb) {
@@ -247,7 +297,9 @@ void add_replication_noun(CLI::App& app, Options& options, const AddVerb& verb) 
   noun->require_subcommand(1)->fallthrough();
   noun->add_option("--tenant", wish->tenant, "tenant of the bucket")->capture_default_str();
   CLI::App* status = verb(noun, "status", "Show the lag of each bucket and destination",
-                          [wish](Session& s) { return show_replication(s, *wish, s.client.get(replication_path(*wish))); });
+                          [wish](Session& s) { return show_replication(s, *wish, s.client.get(replication_path(*wish)), wish->compared_max != 0 ? compare_replicas : nullptr); });
+  status->add_option("--compare", wish->compared_max, "with --wait: look for losses at the target among so many versions; 0: do not")
+      ->check(CLI::NonNegativeNumber)->capture_default_str();
   CLI::App* failed = verb(noun, "failed", "List the versions that could not be replicated, and why", [wish](Session& s) {
     return s.show_table(s.client.get(replication_path(*wish)), replication_failures);
   });
@@ -255,7 +307,7 @@ void add_replication_noun(CLI::App& app, Options& options, const AddVerb& verb) 
                          [wish](Session& s) { return order_replication(s, *wish, "retry"); });
   CLI::App* resync = verb(noun, "resync", "Compare all versions of a bucket with the target, and send what it lacks",
                           [wish](Session& s) { return order_replication(s, *wish, "resync"); });
-  resync->add_flag("--replicas", wish->replicas, "also send versions that are replicas, to fill a site that was lost");
+  resync->add_flag("--replicas", wish->replicas, "also send versions that came from other sites, to fill a site that was lost");
   for (CLI::App* command : {status, failed}) command->add_option("BUCKET", wish->bucket, "default: all buckets of all tenants");
   for (CLI::App* command : {retry, resync}) command->add_option("BUCKET", wish->bucket, "bucket name")->required();
   for (CLI::App* command : {status, retry, resync}) {

@@ -1,5 +1,7 @@
 #include "gateway/objects/rules/replicas.h"
 
+#include <algorithm>
+
 #include "gateway/objects/rules/new_version.h"
 #include "metadata/level.h"
 
@@ -33,6 +35,37 @@ task<Outcome<metadata::Version>> newest_version(const Backend& backend, const Ca
   co_return metadata::Version();
 }
 
+// A free sequence between the versions that were written just before and just after the replica.
+task<Outcome<std::uint64_t>> place_in_history(const Backend& backend, const Call& call, std::string_view key,
+                                              const metadata::Version& replica) {
+  constexpr std::uint64_t kStride = 4;  // leaves gaps for replicas that arrive out of order
+  if (!has_level(backend, metadata::kLevelReplicaHistory)) co_return Failure(kReplicaSuperseded);
+  metadata::ListVersionsRequest request;
+  request.bucket = call.bucket.record.id();
+  request.prefix = key;
+  CO_TRY(const auto page, answered(call, co_await read_listing(backend, call, std::move(request))));
+  VersionId newer, older;
+  bool has_all = !page.truncated;
+  for (const metadata::ListedVersion& listed : page.versions) {
+    has_all = has_all || listed.key != key;
+    if (listed.key != key) break;
+    if (listed.modified == replica.modified_us() && listed.etag == replica.etag()) co_return Failure(kReplicaExists);
+    if (!older) (listed.modified > replica.modified_us() ? newer : older) = listed.version_id;
+  }
+  if (!newer || (!older && !has_all)) co_return Failure(kReplicaSuperseded);
+  CO_TRY(const auto above, answered(call, co_await read_version(backend, call, call.bucket, key, newer, With::version)));
+  // Below any other version, a sequence may be the id of one that was deleted.
+  if (!above.version.source().replica()) co_return Failure(kReplicaSuperseded);
+  const std::uint64_t high = above.version.sequence();
+  std::uint64_t low = high - std::min(high, metadata::kSequencesBelowReplica);
+  if (older) {
+    CO_TRY(const auto below, answered(call, co_await read_version(backend, call, call.bucket, key, older, With::version)));
+    low = std::max(low, below.version.sequence());
+  }
+  if (low + 1 >= high) co_return Failure(kReplicaSuperseded);
+  co_return low + std::min(kStride, (high - low) / 2);
+}
+
 }  // namespace
 
 Outcome<> mark_replica(const Backend& backend, const Call& call, std::string_view key, const Stamp& stamp,
@@ -56,14 +89,18 @@ task<Outcome<metadata::CommandResult>> commit_replica(const Backend& backend, co
                                                       Subject subject, data::Writer* writer) {
   const metadata::BucketId bucket = call.bucket.record.id();
   const bool is_put = command.has_put_object();
-  const Stamp stamp =
-      stamp_of(call.version_ids, bucket, is_put ? command.put_object().version() : command.complete_upload().version());
+  const metadata::Version& replica = is_put ? command.put_object().version() : command.complete_upload().version();
+  const Stamp stamp = stamp_of(call.version_ids, bucket, replica);
   metadata::Imported& imported =
       is_put ? *command.mutable_put_object()->mutable_imported() : *command.mutable_complete_upload()->mutable_imported();
   for (int attempt = 0; attempt < kReplicaAttempts; ++attempt) {
     CO_TRY(const metadata::Version newest, co_await newest_version(backend, call, subject.key, attempt != 0));
     if (stamp_of(call.version_ids, bucket, newest).names_same_version(stamp)) co_return Failure(kReplicaExists);
-    if (newest.modified_us() > stamp.time) co_return Failure(kReplicaSuperseded);
+    imported.clear_noncurrent_sequence();
+    if (newest.modified_us() > stamp.time) {
+      CO_TRY(const std::uint64_t sequence, co_await place_in_history(backend, call, subject.key, replica));
+      imported.set_noncurrent_sequence(sequence);
+    }
     imported.set_after(newest.sequence());
     CO_TRY(auto result, co_await try_commit(backend, call, command, writer));
     if (result.outcome() == metadata::APPLIED) co_return result;

@@ -12,7 +12,7 @@ Outcome<> mark_replica(const Backend& backend, const Call& call, std::string_vie
                        metadata::Version& version);
 
 // As commit(), for a PutObject or CompleteUpload of a marked version. ReplicaExists if that is the key's newest version already,
-// ReplicaSuperseded if a later one is.
+// ReplicaSuperseded if a later one is and the replica cannot be stored below that.
 task<Outcome<metadata::CommandResult>> commit_replica(const Backend& backend, const Call& call, metadata::Command command,
                                                       Subject subject, data::Writer* writer = nullptr);
 

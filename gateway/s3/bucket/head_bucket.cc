@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "gateway/s3/operations.h"
+#include "gateway/objects/stamp.h"
 #include "gateway/s3/owner.h"
 
 namespace gabion::gateway::s3 {
@@ -14,6 +15,10 @@ task<S3Result<>> head_bucket(const Service& service, Request& request) {
     CO_TRY(const auto sizes, co_await service.buckets.sizes(request, bucket));
     request.exchange.set_header("x-gabion-bytes", std::to_string(sizes.front().bytes));
     request.exchange.set_header("x-gabion-objects", std::to_string(sizes.front().objects));
+  }
+  if (request.head.find(objects::kAskStampHeader) != nullptr) {
+    const objects::Stamp stamp = objects::stamp_of(request.version_ids, request.bucket.record.id(), metadata::Version());
+    request.exchange.set_header(objects::kOriginHeader, stamp.origin);
   }
   request.exchange.set_header("x-amz-bucket-region", service.options.region);
   request.exchange.set_header("x-amz-bucket-arn", bucket_arn(request.target.bucket));

@@ -8,6 +8,7 @@
 #include "gateway/data/keys/key_records.pb.h"
 #include "gateway/objects/names.h"
 #include "gateway/objects/versions.h"
+#include "maintenance/replication/comparison.h"
 #include "maintenance/replication/overview.h"
 #include "server/admin/backup/replication_documents.h"
 #include "server/admin/cluster_view.h"
@@ -20,7 +21,7 @@ constexpr std::uint64_t kReplicationLagSecondsMax = 900;
 constexpr WallMicros kReplicationHiccup = 3'000'000;  // a failure that passes so soon is no finding
 
 struct ReplicationRoute {
-  enum class Does { list, retry, resync };
+  enum class Does { list, retry, resync, compare };
   AdminOperation operation;
   Does does;
 };
@@ -38,6 +39,9 @@ constexpr std::array kReplicationRoutes = {
     ReplicationRoute{http_post<doc::ReplicationList, doc::ReplicationOrder>(
                          "replication/{tenant}/{bucket}/resync", "ResyncReplication", "Send all that the target lacks."),
                      ReplicationRoute::Does::resync},
+    ReplicationRoute{http_post<doc::ReplicaComparison, doc::ReplicaComparisonRequest>(
+                         "replication/{tenant}/{bucket}/compare", "CompareReplicas", "Find current versions that the target has lost, one page at a time."),
+                     ReplicationRoute::Does::compare},
 };
 
 std::string replicated_bucket(const replication::Progress& progress) {
@@ -66,6 +70,12 @@ doc::Replication replication_document(const replication::Progress& progress, con
   for (const replication::FailedVersion& failed : progress.failed()) {
     out.failures.push_back(
         {failed.key(), gateway::objects::version_text(ids, failed.version_id()), failed.reason(), {failed.time_us()}});
+  }
+  if (progress.history_gaps() != 0) {
+    out.history_gaps.emplace().count = progress.history_gaps();
+    for (const replication::FailedVersion& gap : progress.listed_gaps()) {
+      out.history_gaps->items.push_back({gap.key(), gateway::objects::version_text(ids, gap.version_id())});
+    }
   }
   out.problem = doc::text_if_set(progress.problem());
   if (out.problem) out.problem_since = doc::Time{progress.problem_since_us()};
@@ -137,6 +147,13 @@ task<Result<boost::json::object>> ReplicationApi::answer(Context ctx, std::strin
   if (replicas && !order.resync()) co_return Error(Errc::invalid, "only a resync sends replicas");
   CO_TRY(auto standings, co_await overview_.standings(ctx));
   CO_CHECK(select_standings(found.names, destination, standings));
+  if (found.route->does == ReplicationRoute::Does::compare) {
+    if (destination.empty()) co_return Error(Errc::invalid, "give the destination, as REMOTE:BUCKET");
+    CO_TRY(std::string after, text_in(body, "after"));
+    const auto page = co_await replication::compare_page(ctx, metadata_, remotes_, standings.front(), std::move(after));
+    if (!page) co_return Error(Errc::conflict, fmt::format("cannot compare with {}: {}", destination, page.error().message));
+    co_return doc::write(doc::ReplicaComparison{page->listed, page->missing, doc::text_if_set(page->next), doc::text_if_set(page->refusal)});
+  }
   doc::ReplicationList out;
   for (replication::Standing& standing : standings) {
     if (found.route->does != ReplicationRoute::Does::list) {

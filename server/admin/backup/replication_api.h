@@ -1,5 +1,5 @@
 // The part of the admin API about replication, with its health findings and its entries in destruction receipts. Thread-safe;
-// `overview` and `clock` outlive it.
+// what it refers to outlives it.
 #pragma once
 
 #include <vector>
@@ -8,6 +8,12 @@
 #include "server/admin/admin_part.h"
 #include "server/admin/operation.h"
 
+namespace gabion::metadata {
+class Metadata;
+}
+namespace gabion::remotes {
+class Remotes;
+}
 namespace gabion::replication {
 class Overview;
 }
@@ -16,8 +22,8 @@ namespace gabion::serve {
 
 class ReplicationApi final : public AdminPart {
  public:
-  ReplicationApi(replication::Overview& overview, OpaqueIds ids, Clock& clock)
-      : overview_(overview), ids_(std::move(ids)), clock_(clock) {}
+  ReplicationApi(replication::Overview& overview, metadata::Metadata& metadata, remotes::Remotes& remotes, OpaqueIds ids, Clock& clock)
+      : overview_(overview), metadata_(metadata), remotes_(remotes), ids_(std::move(ids)), clock_(clock) {}
 
   static std::vector<AdminOperation> operations();
   bool serves(std::string_view path) const override;
@@ -27,6 +33,8 @@ class ReplicationApi final : public AdminPart {
 
  private:
   replication::Overview& overview_;
+  metadata::Metadata& metadata_;
+  remotes::Remotes& remotes_;
   const OpaqueIds ids_;
   Clock& clock_;
 };

@@ -56,6 +56,18 @@ struct ReplicationFailure {
 };
 BOOST_DESCRIBE_STRUCT(ReplicationFailure, (), (key, version_id, reason, time))
 
+struct HistoryGap {
+  std::string key, version_id;
+};
+BOOST_DESCRIBE_STRUCT(HistoryGap, (), (key, version_id))
+
+// Noncurrent versions that the target lacks, and that the last resync could not store below its later ones.
+struct HistoryGaps {
+  std::uint64_t count = 0;
+  std::vector<HistoryGap> items;  // at most 20 of them
+};
+BOOST_DESCRIBE_STRUCT(HistoryGaps, (), (count, items))
+
 BOOST_DEFINE_ENUM_CLASS(ReplicationState, starting, scanning, sending, waiting, current)
 
 // One bucket and destination.
@@ -67,10 +79,11 @@ struct Replication {
   std::vector<ReplicationFailure> failures;  // at most 100 of them
   std::optional<std::string> problem;
   std::optional<Time> problem_since;
+  std::optional<HistoryGaps> history_gaps;
 };
 BOOST_DESCRIBE_STRUCT(Replication, (),
                       (tenant, bucket, destination, state, lag_seconds, pending_objects, pending_bytes, sent_objects, sent_bytes,
-                       superseded, failed_objects, failures, problem, problem_since))
+                       superseded, failed_objects, failures, problem, problem_since, history_gaps))
 
 struct ReplicationList {
   std::vector<Replication> items;
@@ -82,5 +95,19 @@ struct ReplicationOrder {
   std::optional<bool> replicas;            // of a resync
 };
 BOOST_DESCRIBE_STRUCT(ReplicationOrder, (), (destination, replicas))
+
+struct ReplicaComparisonRequest {
+  std::string destination;
+  std::optional<std::string> after;  // `next` of the page before
+};
+BOOST_DESCRIBE_STRUCT(ReplicaComparisonRequest, (), (destination, after))
+
+struct ReplicaComparison {
+  std::uint64_t listed = 0;
+  std::vector<std::string> missing;  // keys whose current version the target has lost
+  std::optional<std::string> next;
+  std::optional<std::string> refusal;  // the remote's key may not list the target, so nothing was compared
+};
+BOOST_DESCRIBE_STRUCT(ReplicaComparison, (), (listed, missing, next, refusal))
 
 }  // namespace gabion::serve::doc

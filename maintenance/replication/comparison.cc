@@ -1,0 +1,110 @@
+#include "maintenance/replication/comparison.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "gateway/objects/stamp.h"
+#include "gateway/objects/versions.h"
+#include "gateway/upkeep/version_feed.h"
+#include "maintenance/remotes/remotes.h"
+#include "maintenance/replication/target_identity.h"
+
+namespace gabion::replication {
+namespace {
+
+constexpr int kKeysAskedInPage = 25;  // one by one, so this bounds the time of a page
+
+// Some servers list whole seconds.
+bool is_earlier_second(WallMicros one, WallMicros other) { return one / 1'000'000 < other / 1'000'000; }
+
+// `there` is nullptr if the target lists no such object. A target that encrypts has other ETags.
+bool listings_agree(const metadata::ListedVersion& here, const s3client::Listed* there) {
+  if (there == nullptr || here.delete_marker) return there == nullptr && here.delete_marker;
+  metadata::Version version;
+  version.set_etag(here.etag);
+  version.set_etag_parts(here.etag_parts);
+  return there->etag == gateway::objects::etag_text(version) || (there->size == here.size && there->modified >= here.modified);
+}
+
+// A later write or deletion at the target is no loss.
+task<Result<bool>> target_lacks(s3client::Client& client, std::string bucket, const metadata::ListedVersion& here) {
+  s3client::Request request("HEAD", s3client::ObjectName(bucket, here.key));
+  request.headers[std::string(gateway::objects::kAskStampHeader)] = "true";
+  const auto head = co_await client.call(std::move(request));
+  if (head) {
+    const auto stamp = gateway::objects::stamp_in(*head);
+    co_return stamp ? stamp->time < here.modified : is_earlier_second(s3client::object_info(*head).modified, here.modified);
+  }
+  if (s3client::retry_helps(head.error())) co_return head.error();
+  if (here.delete_marker || head.error().code != Errc::not_found) co_return false;
+  if (s3client::error_code(head.error()) != "DeleteMarker") co_return true;
+  s3client::ListOptions options;
+  options.prefix = here.key;
+  options.limit = 1;
+  CO_TRY(const auto newest, co_await client.list_versions(std::move(bucket), std::move(options)));
+  co_return newest.entries.empty() || is_earlier_second(newest.entries.front().modified, here.modified);
+}
+
+// Whether the version has been sent to the target, or is a replica from there. What was imported from there is the import's concern.
+task<Result<bool>> belongs_there(s3client::Client& client, TargetIdentity& target, const Standing& standing, std::string key,
+                                 metadata::Version version) {
+  if (standing.route.select(key, version) == nullptr) co_return false;
+  CO_TRY(const bool is_from_there, co_await target.is_origin_of(client, version));
+  if (version.source().replica()) co_return is_from_there;
+  gateway::upkeep::FeedCursor cursor;
+  const bool passed = cursor.ParseFromString(standing.progress.cursor()) && has_passed(cursor, key, version.sequence());
+  co_return !is_from_there && status_of(standing.route, standing.progress, key, version, passed) == Status::completed;
+}
+
+}  // namespace
+
+task<Result<ComparedPage>> compare_page(Context ctx, metadata::Metadata& metadata, remotes::Remotes& remotes,
+                                        const Standing& standing, std::string after) {
+  const Route& route = standing.route;
+  metadata::ListVersionsRequest request;
+  request.bucket = standing.progress.bucket();
+  request.key_marker = after;
+  if (route.rules.size() == 1) request.prefix = route.rules.front().prefix();
+  CO_TRY(const metadata::VersionPage ours, co_await metadata.list_versions(ctx, request));
+  ComparedPage out;
+  if (ours.truncated) out.next = ours.next_key_marker;
+  if (ours.versions.empty()) co_return out;
+
+  CO_TRY(const auto client, co_await remotes.client(ctx, route.remote));
+  s3client::ListOptions options;
+  options.prefix = request.prefix;
+  options.start_after = after;
+  const auto theirs = co_await client->list_objects(route.target, std::move(options));
+  if (!theirs && s3client::error_code(theirs.error()) != "AccessDenied") co_return theirs.error();
+  if (!theirs) {
+    out.refusal = theirs.error().message;
+    out.next.clear();
+    co_return out;
+  }
+  std::map<std::string_view, const s3client::Listed*> listed;
+  for (const s3client::Listed& entry : theirs->entries) listed[entry.key] = &entry;
+  const std::string_view their_end = theirs->truncated && !listed.empty() ? listed.rbegin()->first : std::string_view();
+  if (their_end > after && their_end < ours.versions.back().key) out.next = their_end;
+
+  TargetIdentity target(route, standing.progress.url());
+  int asked = 0;
+  for (const metadata::ListedVersion& here : ours.versions) {
+    if (!out.next.empty() && here.key > out.next) break;
+    ++out.listed;
+    const auto there = listed.find(here.key);
+    if (!here.current || listings_agree(here, there == listed.end() ? nullptr : there->second)) continue;
+    auto found = co_await metadata.version(ctx, request.bucket, here.key, here.version_id, metadata::Metadata::With::version);
+    if (!found && found.error().code != Errc::not_found) co_return found.error();
+    if (!found) continue;
+    CO_TRY(const bool belongs, co_await belongs_there(*client, target, standing, here.key, std::move(found->version)));
+    if (!belongs) continue;
+    CO_TRY(const bool lacks, co_await target_lacks(*client, route.target, here));
+    if (lacks) out.missing.push_back(here.key);
+    if (++asked == kKeysAskedInPage) out.next = here.key;
+  }
+  if (asked < kKeysAskedInPage) out.listed = std::max<std::uint64_t>(out.listed, listed.size());
+  co_return out;
+}
+
+}  // namespace gabion::replication

@@ -1,0 +1,27 @@
+// Compares the current versions of a replicated bucket with its target, one page of both listings at a time. It changes nothing
+// and keeps no state, so any node can do it. The arguments outlive the task.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "maintenance/replication/overview.h"
+
+namespace gabion::remotes {
+class Remotes;
+}
+
+namespace gabion::replication {
+
+struct ComparedPage {
+  ComparedPage() = default;
+  std::uint64_t listed = 0;          // entries of the longer listing
+  std::vector<std::string> missing;  // keys whose current version the target had, and has lost
+  std::string next;                  // `after` of the next page; empty: there is none
+  std::string refusal;               // why the target cannot be listed
+};
+
+task<Result<ComparedPage>> compare_page(Context ctx, metadata::Metadata& metadata, remotes::Remotes& remotes,
+                                        const Standing& standing, std::string after);
+
+}  // namespace gabion::replication

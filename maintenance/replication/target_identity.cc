@@ -1,0 +1,43 @@
+#include "maintenance/replication/target_identity.h"
+
+#include <algorithm>
+
+#include "gateway/objects/stamp.h"
+#include "maintenance/remotes/import_origin.h"
+
+namespace gabion::replication {
+
+task<Result<std::string>> TargetIdentity::read_import_origin(s3client::Client& client) const {
+  const auto buckets = co_await client.list_buckets();
+  if (!buckets && s3client::retry_helps(buckets.error())) co_return buckets.error();
+  WallMicros created = 0;  // the key need not have the right to list buckets
+  if (buckets) {
+    const auto found = std::ranges::find(*buckets, bucket_, &s3client::ListedBucket::name);
+    if (found != buckets->end()) created = found->created;
+  }
+  co_return remotes::import_origin(remote_, bucket_, url_, created);
+}
+
+task<Result<std::string>> TargetIdentity::read_stamp_origin(s3client::Client& client) const {
+  s3client::Request request("HEAD", s3client::ObjectName(bucket_, ""));
+  request.headers[std::string(gateway::objects::kAskStampHeader)] = "true";
+  CO_TRY(const auto head, co_await client.call(std::move(request)));
+  co_return std::string(head.header(std::string(gateway::objects::kOriginHeader)));
+}
+
+task<Result<bool>> TargetIdentity::is_origin_of(s3client::Client& client, const metadata::Version& version) {
+  const metadata::VersionSource& source = version.source();
+  if (source.replica()) {
+    if (!stamp_origin_) {
+      CO_TRY(stamp_origin_, co_await read_stamp_origin(client));
+    }
+    co_return source.origin() == *stamp_origin_;
+  }
+  if (!remotes::is_import_of(source.origin(), bucket_)) co_return false;
+  if (!import_origin_) {
+    CO_TRY(import_origin_, co_await read_import_origin(client));
+  }
+  co_return remotes::is_same_bucket(source.origin(), *import_origin_);
+}
+
+}  // namespace gabion::replication
