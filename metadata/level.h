@@ -62,7 +62,8 @@ inline constexpr Level kLevelDiskMoves = 3;
 inline constexpr Level kLevelRestorePoints = 3;
 // Also level 3: one owner for each remote place, and rehearsals.
 inline constexpr Level kLevelPlaces = 3;
-// Also level 3: recovery of a cluster that has more data in remote classes than its drives hold.
+// Also level 3: recovery of a cluster that has more data in remote classes than its drives hold, and the records of
+// the repositories that a recovery inherits.
 inline constexpr Level kLevelTieredRecovery = 3;
 // Also level 3: replicas that are stored below newer ones. Each replica leaves so many sequences free for them.
 inline constexpr Level kLevelReplicaHistory = 3;

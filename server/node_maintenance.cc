@@ -75,21 +75,22 @@ gateway::data::Collector::CollectorOptions NodeMaintenance::collector_options() 
   collect.interval = std::min(collect.interval, collect.grace);
   collect.collects_here = [this] { return needs_.duties().collects_here(); };
   collect.led_groups = [this] { return needs_.duties().led_groups(); };
-  collect.is_full = [this] { return has_full_drive(); };
+  collect.is_full = [this] { return needs_space(); };
   collect.pinned_elsewhere = [this](Context ctx) { return needs_.duties().pinned_elsewhere(ctx); };
   return collect;
 }
 
-bool NodeMaintenance::has_full_drive() const {
+bool NodeMaintenance::needs_space() const {
   const auto* const controller = needs_.duties().controller();
   if (controller == nullptr || !controller->leads()) return false;
+  if (is_staging_) return true;
   return std::ranges::any_of(reports_of(controller->nodes()), [](const NodeReport& node) {
     return node.up && std::ranges::any_of(node.drives, [](const DriveReport& drive) { return drive.up && drive.full; });
   });
 }
 
 void NodeMaintenance::collect_if_full() {
-  if (has_full_drive()) collector_->wake();
+  if (needs_space()) collector_->wake();
 }
 
 void NodeMaintenance::add_to(MetricsRegistry& registry) {

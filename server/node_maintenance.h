@@ -2,6 +2,7 @@
 // lifecycle rules, and the rotation and destruction of keys. Called from one thread. Everything that it is given must outlive it.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 
@@ -64,6 +65,8 @@ class NodeMaintenance {
   gateway::data::Collector::CollectorOptions collector_options() const;
   void wake_repair() { repairer_->wake(); }
   void collect_if_full();
+  // While a restore passes data through the drives, garbage is collected as if they were full. Thread-safe.
+  void set_staging(bool is_staging) { is_staging_ = is_staging; }
   // After the believed time has changed at once.
   void wake_timed() {
     lifecycle_->wake();
@@ -71,7 +74,7 @@ class NodeMaintenance {
   }
 
  private:
-  bool has_full_drive() const;  // as far as this node knows as the leader
+  bool needs_space() const;  // as far as this node knows as the leader
   // Removes erased records, and these manifests, from this node's metadata files.
   task<Result<void>> forget_erased(std::vector<metadata::ManifestId> gone);
 
@@ -94,6 +97,7 @@ class NodeMaintenance {
   std::unique_ptr<gateway::data::Collector> collector_;
   std::unique_ptr<gateway::upkeep::Lifecycle> lifecycle_;
   std::unique_ptr<gateway::upkeep::Expirer> expirer_;
+  std::atomic<bool> is_staging_ = false;
 };
 
 }  // namespace gabion::serve

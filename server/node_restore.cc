@@ -1,14 +1,25 @@
 #include "server/node_restore.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/async.h"
 #include "maintenance/backup/restore/restores.h"
 #include "server/admin/backup/restore_api.h"
+#include "server/admin/cluster/cluster_control.h"
+#include "server/admin/cluster/room_view.h"
 #include "server/storage.h"
 
 namespace gabion::serve {
 namespace {
+
+task<Result<std::uint64_t>> space_for_restore(Storage& storage, Context ctx) {
+  CO_TRY(ClusterView view, co_await storage.cluster_control().view(ctx));
+  if (std::ranges::none_of(view.drives, &DriveView::known))
+    co_return Error(Errc::unavailable, "no drive has reported its space yet");
+  for (DriveView& drive : view.drives) drive.available += drive.reclaimable;
+  co_return room_for(view, {view.data_shards, view.parity_shards}, &DriveView::available);
+}
 
 backup::restore::Services restore_services(const NodeRestore::Needs& needs) {
   Storage& storage = needs.storage;
@@ -24,7 +35,9 @@ backup::restore::Services restore_services(const NodeRestore::Needs& needs) {
           needs.rng,
           static_cast<std::uint32_t>(storage.self()),
           needs.blocking,
-          needs.io};
+          needs.io,
+          [&storage](Context ctx) { return space_for_restore(storage, ctx); },
+          [&storage](bool is_staging) { storage.maintenance().set_staging(is_staging); }};
 }
 
 }  // namespace

@@ -100,6 +100,15 @@ task<Result<Backup>> Backups::find(Context ctx, std::string name) {
   co_return no_such_backup(name);
 }
 
+task<Result<void>> Backups::remember_foreign(Context ctx, Definition definition) {
+  const std::string key = std::string(kFormerRecords) + definition.repository();
+  definition.set_read_only(true);
+  BackupRecord record;
+  *record.mutable_definition() = std::move(definition);
+  const auto written = co_await records_.replace(ctx, key, 0, record.SerializeAsString());
+  co_return written || written.error().code == Errc::conflict ? Result<void>() : written;
+}
+
 task<Result<std::vector<Definition>>> Backups::former(Context ctx) {
   CO_TRY(const auto records, co_await records_.read<BackupRecord>(ctx, std::string(kFormerRecords)));
   std::vector<Definition> out;
@@ -179,7 +188,7 @@ task<Result<void>> Backups::check_unused(Context ctx, const Definition& definiti
 task<Result<void>> Backups::adopt(Context ctx, Definition& definition, const repository::Repository& repository) {
   CO_TRY(const auto earlier, co_await former(ctx));
   for (const Definition& old : earlier) {
-    if (old.repository() != definition.repository()) continue;
+    if (old.repository() != definition.repository() || old.read_only()) continue;
     if (old.tenant() != definition.tenant() || old.bucket() != definition.bucket()) {
       co_return Error(Errc::conflict,
                       "this repository was made for another scope; give the same --tenant and --bucket, or use "

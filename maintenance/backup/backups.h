@@ -51,6 +51,8 @@ class Backups {
   task<Result<Backup>> find(Context ctx, std::string name);
   // Removed backups, whose repositories may still exist.
   task<Result<std::vector<Definition>>> former(Context ctx);
+  // Adds another cluster's repository to those, as read-only, unless it is among them.
+  task<Result<void>> remember_foreign(Context ctx, Definition definition);
 
   // Only where the definition's `node` is 0 or this node. Open it again after a failure, to get a remote's updated credentials.
   // An empty or foreign target is an error. Requests to a remote end when `stopping` is true; any thread may call it.

@@ -63,7 +63,8 @@ void Job::report(Tally& tally, const Finding& finding) const {
 
 std::string origin_of(const Job& job, const std::string& bucket) {
   const auto listed = job.source_buckets.find(bucket);
-  return remotes::import_origin(job.order.remote(), bucket, job.source_url, listed == job.source_buckets.end() ? 0 : listed->second);
+  return remotes::import_origin(job.order.remote(), bucket, job.source_url,
+                                listed == job.source_buckets.end() ? 0 : listed->second);
 }
 
 Finding finding_of(std::string_view bucket, std::string_view key, std::string_view version, std::string_view reason) {

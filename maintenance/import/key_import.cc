@@ -182,8 +182,9 @@ task<Result<void>> KeyImport::copy(SourceVersion& source, const s3client::Listed
 task<Result<void>> KeyImport::explain_gap(SourceVersion& source, const s3client::Listed& listed) {
   if (!listed.delete_marker) CO_CHECK(co_await source.attributes());
   if (has_replicas_) {
-    co_return Error(Errc::conflict, "the key was written here before this version was imported, so only the source's history has it; "
-                                    "copy it if you need it, and delete it there");
+    co_return Error(Errc::conflict,
+                    "the key was written here before this version was imported, so only the source's history has it; "
+                    "copy it if you need it, and delete it there");
   }
   if (job_.step() == STEP_VERIFY) co_return Error(Errc::conflict, "it is missing here");
   co_return Error(Errc::conflict, "newer versions are imported already: delete all versions of the key here to import it again");

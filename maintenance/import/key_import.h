@@ -34,7 +34,9 @@ class KeyImport {
   task<Result<Fate>> attempt(const s3client::Listed& listed, const Work& work);
   // Absent: the version has changed or gone since it was listed.
   task<Result<std::optional<metadata::Object>>> read_local(const metadata::ListedVersion& listed) const;
-  bool is_import(const metadata::Version& version) const { return remotes::is_same_origin(version.source().origin(), bucket_.origin); }
+  bool is_import(const metadata::Version& version) const {
+    return remotes::is_same_origin(version.source().origin(), bucket_.origin);
+  }
 
   // Matches the source's versions that are replicas of versions written here.
   task<Result<void>> match_replicas();

@@ -124,11 +124,11 @@ metadata::Versioning Loader::Load::versioning() const {
 Result<void> Loader::Load::prepare() {
   if (version_.size() > kVersionBytesMax) return Error(Errc::too_large, "the version is larger than 10,000 parts of 5 GiB");
   if (!encryption_.stored.ParseFromString(version_.encryption())) return Error(Errc::invalid, "its encryption cannot be read");
-  if (!version_.storage_class().empty() && !loader_.data_.has_class(version_.storage_class())) version_.clear_storage_class();
+  if (item_.tier == 0 && !loader_.data_.has_class(version_.storage_class())) version_.clear_storage_class();
   if (version_.owner().empty()) version_.set_owner(bucket_.owner());
   repaired_manifest_ = version_.manifest();
   version_.clear_manifest();
-  version_.clear_tier();
+  version_.set_tier(item_.tier);
   version_.clear_restored_until_us();
   if (!metadata::is_disk(bucket_.id())) version_.clear_entry();
   return {};
@@ -211,7 +211,7 @@ task<Result<Loader::Load::Piece>> Loader::Load::store(Content& content, std::uin
   const Context ctx = background(loader_.clock_, kPieceTime);
   std::string key = objects::key_name(bucket_, encryption_);
   auto scope = objects::scope_of_bucket(loader_.accounts_, bucket_, item_.key);
-  if (!item_.deduplicates || has_customer_key() || offset >= objects::kDeduplicatedMax) scope.reset();
+  if (!item_.deduplicates || item_.tier != 0 || has_customer_key() || offset >= objects::kDeduplicatedMax) scope.reset();
   const std::string& storage_class = version_.storage_class();
   const bool compress = !has_customer_key() && objects::compresses(loader_.accounts_, bucket_);
   auto opening = scope      ? loader_.data_.write_deduplicated(ctx, std::move(key), length, storage_class, *std::move(scope))

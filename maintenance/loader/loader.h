@@ -61,7 +61,8 @@ struct Item {
   OpenContent content;  // not called if the version has no bytes, is there already, or shares its bytes
   // The ETag need not be a digest of the content. Otherwise content that matches neither ETag nor checksum is corrupt.
   bool opaque_etag = false;
-  bool deduplicates = true;                       // false where the stored pieces of this content may be damaged
+  std::uint64_t tier = 0;    // of the version's class, if that is a remote one. The blocks follow in the background
+  bool deduplicates = true;  // false where the stored pieces of this content may be damaged
   metadata::Cause cause = metadata::CAUSE_PLAIN;  // for the journal
 };
 

@@ -11,7 +11,9 @@ namespace {
 constexpr std::string_view kImportScheme = "import:";
 constexpr std::size_t kOriginMarkDigits = 8;
 
-std::string origin_mark(std::string_view text) { return hex_encode(as_bytes(sha256(as_bytes(text)))).substr(0, kOriginMarkDigits); }
+std::string origin_mark(std::string_view text) {
+  return hex_encode(as_bytes(sha256(as_bytes(text)))).substr(0, kOriginMarkDigits);
+}
 
 std::string_view without_remote(std::string_view origin) { return origin.substr(origin.find('/') + 1); }
 

@@ -46,7 +46,8 @@ task<Result<bool>> target_lacks(s3client::Client& client, std::string bucket, co
   co_return newest.entries.empty() || is_earlier_second(newest.entries.front().modified, here.modified);
 }
 
-// Whether the version has been sent to the target, or is a replica from there. What was imported from there is the import's concern.
+// Whether the version has been sent to the target, or is a replica from there. What was imported from there is the import's
+// concern.
 task<Result<bool>> belongs_there(s3client::Client& client, TargetIdentity& target, const Standing& standing, std::string key,
                                  metadata::Version version) {
   if (standing.route.select(key, version) == nullptr) co_return false;

@@ -228,7 +228,8 @@ task<Result<Delivered>> Sender::update_original() {
   const std::string& id = item_.version.source().version();
   auto original = co_await describe(id.empty() ? "null" : id);
   if (!original && original.error().code != Errc::not_found) co_return original.error();
-  if (!original || s3client::object_info(original->head).etag != gateway::objects::etag_text(item_.version)) co_return Delivered();
+  if (!original || s3client::object_info(original->head).etag != gateway::objects::etag_text(item_.version))
+    co_return Delivered();
   co_return co_await update(*std::move(original), item_.current);
 }
 

@@ -387,7 +387,8 @@ task<Result<Delivered>> Stream::attempt(const Item& item, const Rule& rule, bool
   if (!target_) target_.emplace(route_, needs_.url());
   const bool is_scanned = item.time == 0;
   Sender sender({needs_.source, **client, needs_.clock, needs_.ids, progress_.bucket(), *target_,
-                 is_scanned && progress_.replicas(), is_scanned && progress_.fills_history()}, item, rule);
+                 is_scanned && progress_.replicas(), is_scanned && progress_.fills_history()},
+                item, rule);
   co_await needs_.slots.take();
   Result<Delivered> delivered = Error(Errc::cancelled, "replication is stopping");
   if (!stopping_) delivered = co_await sender.send(careful);

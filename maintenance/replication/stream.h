@@ -39,7 +39,7 @@ class Stream {
     std::function<task<Result<void>>(Progress)> save;                          // conflict ends the stream
     std::size_t window = 4000;                                                 // unfinished items, beyond which none are fetched
     std::size_t workers = 32;
-    bool must_connect = false;  // also while there is nothing to send
+    bool must_connect = false;                                        // also while there is nothing to send
     std::function<std::string()> url = [] { return std::string(); };  // the target's, once connect() has succeeded
   };
   Stream(Needs needs, Route route, Progress progress);

@@ -53,6 +53,7 @@ int run_command(Given& given, const Command& command, bool needs_server) {
     return static_cast<int>(exit);
   };
   for (const std::string& warning : given.machine.warnings()) terminal.err("gabion admin: warning: " + warning + "\n");
+  given.target.aws_key_is_foreign = given.options.aws_key_is_foreign;
   auto target = needs_server ? find_target(given.target, given.machine) : Result<Target>(Target());
   if (!target) return refuse(target.error().code == Errc::denied ? Exit::denied : Exit::usage, target.error().message);
   if (!given.options.wait_text.empty()) {

@@ -102,7 +102,7 @@ void BackupNoun::restores() {
   const auto wish = std::make_shared<RestoreWish>();
   CLI::App* restore = verb_(noun_, "restore", "Restore an object, a bucket or disk, a tenant, or a whole backup",
                             [wish](Session& session) { return backup_restore(session, *wish); });
-  restore->add_option("NAME", wish->name, "backup name; with --status, --cancel and --resume, a restore such as R-1");
+  restore->add_option("NAME", wish->name, "backup name");
   auto* bucket = restore->add_option("--bucket", wish->bucket, "the bucket or disk; it may have been deleted since");
   auto* tenant =
       restore->add_option("--tenant", wish->tenant, "the bucket's tenant; alone: this tenant with its accounts and buckets");
@@ -115,19 +115,29 @@ void BackupNoun::restores() {
       ->excludes(to);
   auto* cluster = restore->add_flag("--cluster", wish->cluster, "restore everything in the repository")->excludes(bucket, tenant);
   restore->add_option("--from", wish->from, "the repository: a directory on the node, or https://HOST/BUCKET[/PREFIX]")
-      ->needs(cluster);
+      ->needs(cluster)
+      ->each(
+          [&options = options_](const std::string& from) { options.aws_key_is_foreign = from.find("://") != std::string::npos; });
   restore->add_option("--passphrase-file", wish->passphrase_file, "file with the repository's passphrase")->needs(cluster);
   restore->add_option("--as-of", wish->as_of, kAsOfHelp)->needs(cluster);
   restore->add_flag("--undelete", wish->undelete, "also what was deleted or destroyed after --at; corrects the receipts");
   auto* dry_run = restore->add_flag("--dry-run", options_.dry_run, "only show what would be restored");
   restore->add_flag("-y,--yes", options_.yes, "do not ask for confirmation");
   wait_flag(restore, "wait until it finishes; --wait=SECONDS stops waiting after that time");
-  auto* status = restore->add_flag("--status", wish->status, "list the restores, or show one with its failures");
-  auto* cancel =
-      restore->add_flag("--cancel", wish->cancel, "stop a restore; repeating its command continues it")->excludes(status);
-  auto* resume = restore->add_flag("--resume", wish->resume, "turn on the lifecycle and other rules of the restored buckets");
+  auto* status = restore->add_flag("--status", wish->status, "the same as the subcommand status");
+  auto* cancel = restore->add_flag("--cancel", wish->cancel, "the same as the subcommand cancel")->excludes(status);
+  auto* resume = restore->add_flag("--resume", wish->resume, "the same as the subcommand enable-rules");
   resume->excludes(status, cancel);
   for (CLI::Option* other : {status, cancel, resume}) other->excludes(bucket, tenant, cluster, at, dry_run);
+  const auto subcommand = [&](const char* name, const char* help) {
+    CLI::App* added = restore->add_subcommand(name, help)->fallthrough()->callback([wish, name] { wish->verb = name; });
+    added->add_option("RESTORE", wish->name, "a restore such as R-1");
+    return added;
+  };
+  wait_flag(subcommand("status", "List the restores, or show one with its findings"),
+            "wait until it finishes; --wait=SECONDS stops waiting after that time");
+  subcommand("cancel", "Stop a restore; repeating its command continues it");
+  subcommand("enable-rules", "Turn on the lifecycle and other rules of the restored buckets, which may delete data");
 
   CLI::App* drill = verb_(noun_, "drill", "Restore a sample into a hidden bucket as a test; also runs weekly",
                           [wish](Session& session) { return backup_drill(session, *wish); });

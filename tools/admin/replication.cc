@@ -195,10 +195,12 @@ int compare_replicas(Session& session, const ReplicationWish& wish, const doc::R
     }
     for (const std::string& key : page->missing) session.note(fmt::format("missing\t{}\n", escaped_text(key)));
     if (!page->missing.empty()) {
-      return session.fail(Exit::job_failed,
-                          fmt::format("{0} has lost the current versions of these keys, and perhaps more. If that was on purpose, delete "
-                                      "them here too; otherwise run: gabion admin replication resync {1} --tenant {2} --destination {0} --replicas --wait",
-                                      one.destination, one.bucket, one.tenant));
+      return session.fail(
+          Exit::job_failed,
+          fmt::format("{0} has lost the current versions of these keys, and perhaps more. If that was on purpose, delete "
+                      "them here too; otherwise run: gabion admin replication resync {1} --tenant {2} --destination {0} "
+                      "--replicas --wait",
+                      one.destination, one.bucket, one.tenant));
     }
     if (!page->next) return 0;
     body["after"] = *page->next;
@@ -213,10 +215,11 @@ int report_history_gaps(Session& session, const ReplicationWish&, const doc::Rep
   for (const doc::HistoryGap& gap : one.history_gaps->items) {
     session.note(fmt::format("missing\t{}\t{}\n", escaped_text(gap.key), gap.version_id));
   }
-  return session.fail(Exit::job_failed,
-                      fmt::format("{} lacks {} noncurrent versions, and cannot store them below its later ones. If you need them there, "
-                                  "and this site has the current versions, delete all versions of these keys there and resync again",
-                                  one.destination, one.history_gaps->count));
+  return session.fail(
+      Exit::job_failed,
+      fmt::format("{} lacks {} noncurrent versions, and cannot store them below its later ones. If you need them there, "
+                  "and this site has the current versions, delete all versions of these keys there and resync again",
+                  one.destination, one.history_gaps->count));
 }
 
 // Returns an exit code.
@@ -234,8 +237,9 @@ int show_replication(Session& session, const ReplicationWish& wish, Answer answe
     std::erase_if(awaited, [&](const auto& one) { return !wish.destination.empty() && one.destination != wish.destination; });
     const auto busy = std::ranges::find_if(awaited, [](const auto& one) { return one.state != doc::ReplicationState::current; });
     if (busy == awaited.end()) break;
-    const std::string unfinished = fmt::format("{} to {} is {}{}", busy->bucket, busy->destination,
-                                               boost::describe::enum_to_string(busy->state, ""), busy->problem ? ": " + *busy->problem : "");
+    const std::string unfinished =
+        fmt::format("{} to {} is {}{}", busy->bucket, busy->destination, boost::describe::enum_to_string(busy->state, ""),
+                    busy->problem ? ": " + *busy->problem : "");
     if (std::exchange(told, unfinished) != unfinished) session.note(unfinished + "\n");
     const std::uint64_t limit = session.options.wait_seconds;
     if (limit != 0 && session.clock.now() - began > std::chrono::seconds(limit)) return session.fail(Exit::timeout, unfinished);
@@ -296,10 +300,15 @@ void add_replication_noun(CLI::App& app, Options& options, const AddVerb& verb) 
   CLI::App* noun = app.add_subcommand("replication", "Watch and repair the replication of buckets to remotes");
   noun->require_subcommand(1)->fallthrough();
   noun->add_option("--tenant", wish->tenant, "tenant of the bucket")->capture_default_str();
-  CLI::App* status = verb(noun, "status", "Show the lag of each bucket and destination",
-                          [wish](Session& s) { return show_replication(s, *wish, s.client.get(replication_path(*wish)), wish->compared_max != 0 ? compare_replicas : nullptr); });
-  status->add_option("--compare", wish->compared_max, "with --wait: look for losses at the target among so many versions; 0: do not")
-      ->check(CLI::NonNegativeNumber)->capture_default_str();
+  CLI::App* status = verb(noun, "status", "Show the lag of each bucket and destination", [wish](Session& s) {
+    return show_replication(s, *wish, s.client.get(replication_path(*wish)),
+                            wish->compared_max != 0 ? compare_replicas : nullptr);
+  });
+  status
+      ->add_option("--compare", wish->compared_max,
+                   "with --wait: look for losses at the target among so many versions; 0: do not")
+      ->check(CLI::NonNegativeNumber)
+      ->capture_default_str();
   CLI::App* failed = verb(noun, "failed", "List the versions that could not be replicated, and why", [wish](Session& s) {
     return s.show_table(s.client.get(replication_path(*wish)), replication_failures);
   });

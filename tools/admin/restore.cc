@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -11,7 +12,9 @@
 #include "common/text_file.h"
 #include "common/typed.h"
 #include "maintenance/backup/repository/target.h"
+#include "server/admin/backup/restore_documents.h"
 #include "tools/admin/change.h"
+#include "tools/admin/typed_answer.h"
 #include "tools/admin/when.h"
 
 namespace gabion::admin {
@@ -24,172 +27,193 @@ constexpr std::size_t kRestoreBarCells = 20;
 
 std::string restore_path(std::string_view name) { return "restores/" + percent_encode(name, Slash::encode); }
 
-std::string restore_subject(const object& job) {
-  const std::string type = text_of(job, "type"), bucket = text_of(job, "bucket");
-  if (type == "cluster") return "cluster";
-  if (type == "tenant") return "tenant " + text_of(job, "tenant");
-  if (type == "drill") return "drill of " + text_of(job, "backup");
-  const std::string what = job.contains("prefix") ? bucket + "/" + text_of(job, "prefix") : bucket;
-  return type == "in-place" ? what + " in place" : what + " to " + text_of(job, "to");
+bool is_running(const doc::Restore& job) { return job.state == "running"; }
+bool holds_rules(const doc::Restore& job) { return job.held_buckets != 0; }
+
+std::string restore_subject(const doc::Restore& job) {
+  if (job.type == "cluster") return "cluster";
+  if (job.type == "tenant") return "tenant " + job.tenant.value_or("");
+  if (job.type == "drill") return "drill of " + job.backup.value_or("");
+  const std::string what = job.bucket.value_or("") + (job.prefix ? "/" + *job.prefix : "");
+  return job.type == "in-place" ? what + " in place" : what + " to " + job.to.value_or("");
 }
 
-std::string restore_line(const Session& session, const object& job) {
-  const double part = real_of(job, "fraction");
-  std::string out = fmt::format("{} {}  {} {}  {} versions, {}", text_of(job, "name"), text_of(job, "phase"),
-                                progress_bar(part, kRestoreBarCells), percent(part), number_of(job, "versions"),
-                                session.size(number_of(job, "bytes")));
-  if (number_of(job, "failed") != 0) out += fmt::format("  {} failed", number_of(job, "failed"));
-  return job.contains("problem") ? out + "  waits: " + printable(text_of(job, "problem")) : out;
+std::string restore_line(const Session& session, const doc::Restore& job) {
+  std::string out =
+      fmt::format("{} {}  {} {}  {} versions, {}", job.name, job.phase, progress_bar(job.fraction, kRestoreBarCells),
+                  percent(job.fraction), job.versions, session.size(job.bytes));
+  if (job.failed != 0) out += fmt::format("  {} failed", job.failed);
+  return job.problem ? out + "  waits: " + printable(*job.problem) : out;
 }
 
-std::string restore_facts(const Session& session, const object& job) {
+std::string_view fit_text(doc::RestoreFit fits) {
+  switch (fits) {
+    case doc::RestoreFit::yes: return "fits";
+    case doc::RestoreFit::if_reduced: return "fits only if compression and deduplication save enough";
+    case doc::RestoreFit::with_remote_class: return "fits only once the remote classes are defined";
+    case doc::RestoreFit::no: break;
+  }
+  return "does not fit";
+}
+
+std::string restore_facts(const Session& session, const doc::Restore& job) {
   std::string out;
   const auto add = [&](std::string_view name, const std::string& value) {
     if (value.empty()) return;
     out += session.terminal.out_is_terminal ? fmt::format("{:<12}", name) : fmt::format("{}\t", name);
     out += printable(value) + "\n";
   };
-  add("name", text_of(job, "name"));
-  add(flag_of(job, "dryRun") ? "dry run" : "restores", restore_subject(job));
-  add("at", text_of(job, "at"));
-  add("state", text_of(job, "state"));
-  if (text_of(job, "state") == "running") {
-    add("progress", fmt::format("{} ({})", percent(real_of(job, "fraction")), text_of(job, "phase")));
-    add("bucket", text_of(job, "currentBucket"));
+  add("name", job.name);
+  add(job.dry_run ? "dry run" : "restores", restore_subject(job));
+  add("at", job.at);
+  add("state", job.state);
+  if (is_running(job)) {
+    add("progress", fmt::format("{} ({})", percent(job.fraction), job.phase));
+    add("bucket", job.current_bucket.value_or(""));
   }
-  add("problem", text_of(job, "problem"));
-  add("versions", std::to_string(number_of(job, "versions")));
-  add("size", session.size(number_of(job, "bytes")));
-  for (const char* name : {"unchanged", "deleted", "destroyed", "failed"}) {
-    if (number_of(job, name) != 0) add(name, std::to_string(number_of(job, name)));
+  add("problem", job.problem.value_or(""));
+  add("versions", std::to_string(job.versions));
+  add("size", session.size(job.bytes));
+  if (job.space && job.dry_run) {
+    add("space", fmt::format("{}: about {} needed, {} free", fit_text(job.space->fits), session.size(job.space->needed_bytes),
+                             session.size(job.space->available_bytes)));
   }
-  for (const auto& note : list_of(job, "notes")) add("note", note.is_string() ? std::string(note.get_string()) : "");
+  const std::pair<const char*, std::uint64_t> counts[] = {
+      {"unchanged", job.unchanged}, {"deleted", job.deleted}, {"destroyed", job.destroyed}, {"failed", job.failed}};
+  for (const auto& [name, count] : counts) {
+    if (count != 0) add(name, std::to_string(count));
+  }
+  for (const std::string& note : job.notes) add("note", note);
   return out;
 }
 
-std::string finding_line(const object& finding) {
-  std::string out = text_of(finding, "what");
-  for (const char* name : {"bucket", "key", "versionId", "reason"}) out += "\t" + escaped_text(or_dash(text_of(finding, name)));
+std::string finding_line(const doc::RestoreFinding& finding) {
+  std::string out = finding.what;
+  for (const auto* text : {&finding.bucket, &finding.key, &finding.version_id, &finding.reason}) {
+    out += "\t" + escaped_text(text->value_or("-"));
+  }
   return out + "\n";
 }
 
-// Prints the job and everything that it reports by name.
-int print_restore(Session& session, object job) {
+// Prints the job and everything that it reports by name. `body` is its JSON, in which a later release may have more.
+int print_restore(Session& session, const doc::Restore& job, object body) {
   if (!session.options.json) session.terminal.out(restore_facts(session, job));
   boost::json::array all;
-  for (std::uint64_t page = 0; page < number_of(job, "findingPages"); ++page) {
-    const Answer answer = session.client.get(fmt::format("{}/findings/{}", restore_path(text_of(job, "name")), page));
-    if (answer.exit != Exit::ok) return session.fail(answer);
-    for (const auto& finding : list_of(answer.body, "items")) {
-      if (session.options.json)
-        all.push_back(finding);
-      else if (finding.is_object())
-        session.terminal.out(finding_line(finding.get_object()));
+  for (std::uint64_t page = 0; page < job.finding_pages; ++page) {
+    Answer answer = session.client.get(fmt::format("{}/findings/{}", restore_path(job.name), page));
+    const auto findings = read_answer<doc::RestoreFindingList>(answer);
+    if (!findings) return session.fail(answer);
+    if (session.options.json) {
+      for (const auto& finding : list_of(answer.body, "items")) all.push_back(finding);
+    } else {
+      for (const doc::RestoreFinding& finding : findings->items) session.terminal.out(finding_line(finding));
     }
   }
-  job["findings"] = std::move(all);
-  if (session.options.json) session.terminal.out(boost::json::serialize(job) + "\n");
+  body["findings"] = std::move(all);
+  if (session.options.json) session.terminal.out(boost::json::serialize(body) + "\n");
   return kRestoreOk;
 }
 
-int end_of_restore(Session& session, const object& job) {
-  if (const int printed = print_restore(session, job); printed != kRestoreOk) return printed;
-  const std::string name = text_of(job, "name"), state = text_of(job, "state");
-  if (number_of(job, "heldBuckets") != 0) {
+int end_of_restore(Session& session, const doc::Restore& job, const object& body) {
+  if (const int printed = print_restore(session, job, body); printed != kRestoreOk) return printed;
+  if (holds_rules(job)) {
     session.note(
         fmt::format("Lifecycle, notification, replication and inventory rules of {} buckets are off. Check the data, then "
-                    "run: gabion admin backup restore --resume {}\n",
-                    number_of(job, "heldBuckets"), name));
+                    "run: gabion admin backup restore enable-rules {}\n",
+                    job.held_buckets, job.name));
   }
-  if (state == "done" || state == "running") return kRestoreOk;
-  if (state == "cancelled") return session.fail(Exit::job_failed, name + " was cancelled");
-  if (state == "failed") return session.fail(Exit::job_failed, fmt::format("{} failed: {}", name, text_of(job, "problem")));
+  if (job.state == "done" && job.dry_run && job.space && job.space->fits != doc::RestoreFit::yes) {
+    return session.fail(Exit::job_failed, fmt::format("the data {}; see the notes above", fit_text(job.space->fits)));
+  }
+  if (job.state == "done" || is_running(job)) return kRestoreOk;
+  if (job.state == "cancelled") return session.fail(Exit::job_failed, job.name + " was cancelled");
+  if (job.state == "failed")
+    return session.fail(Exit::job_failed, fmt::format("{} failed: {}", job.name, job.problem.value_or("")));
   return session.fail(Exit::job_failed, fmt::format("{} is incomplete: {} items could not be restored, and are listed above",
-                                                    name, number_of(job, "failed")));
+                                                    job.name, job.failed));
 }
 
-int follow_restore(Session& session, const std::string& name) {
+int end_of_enabling(Session& session, const doc::Restore& job, const object& body) {
+  if (holds_rules(job)) {
+    return session.fail(Exit::job_failed,
+                        fmt::format("some rules of {} are still off: {}", job.name, job.problem.value_or("cancelled")));
+  }
+  if (session.options.json) session.terminal.out(boost::json::serialize(body) + "\n");
+  session.note(fmt::format("The rules of the buckets of {} are on.\n", job.name));
+  return kRestoreOk;
+}
+
+int follow_restore(Session& session, const std::string& name, decltype(&end_of_restore) end = end_of_restore) {
   Followed followed;
   followed.path = restore_path(name);
   followed.what = name;
-  followed.command = fmt::format("gabion admin backup restore --status {} --wait", name);
-  followed.line = [&session](const object& job) { return restore_line(session, job); };
-  followed.end = [&session](const object& job) -> std::optional<int> {
-    if (text_of(job, "state") == "running") return std::nullopt;
-    return end_of_restore(session, job);
+  followed.command = fmt::format("gabion admin backup restore status {} --wait", name);
+  followed.line = [&session](const object& body) {
+    Answer answer{Exit::ok, {}, body};
+    const auto job = read_answer<doc::Restore>(answer);
+    return job ? restore_line(session, *job) : answer.message;
+  };
+  followed.end = [&session, end](const object& body) -> std::optional<int> {
+    Answer answer{Exit::ok, {}, body};
+    const auto job = read_answer<doc::Restore>(answer);
+    if (!job) return session.fail(answer);
+    if (is_running(*job)) return std::nullopt;
+    return end(session, *job, body);
   };
   return follow(session, followed);
 }
 
-int report_start(Session& session, const Answer& answer, bool waits) {
-  if (answer.exit != Exit::ok) return session.fail(answer);
-  const std::string name = text_of(answer.body, "name");
-  if (waits) return follow_restore(session, name);
-  if (text_of(answer.body, "state") == "running") {
-    session.note(fmt::format("Follow it with: gabion admin backup restore --status {} --wait\n", name));
-  }
-  return end_of_restore(session, answer.body);
-}
-
-int list_restores(Session& session) {
-  return session.show_table(session.client.get("restores"), [&](const object& list) {
-    Table table({"NAME", "RESTORES", "AT", "STATE", "DONE", "FAILED", "RULES OFF"});
-    for (const auto& item : list_of(list, "items")) {
-      if (!item.is_object()) continue;
-      const object& job = item.get_object();
-      table.add({text_of(job, "name"), restore_subject(job) + (flag_of(job, "dryRun") ? " (dry run)" : ""), text_of(job, "at"),
-                 text_of(job, "state"), percent(real_of(job, "fraction")), std::to_string(number_of(job, "failed")),
-                 std::to_string(number_of(job, "heldBuckets"))});
-    }
-    return table;
-  });
+int report_start(Session& session, Answer answer, bool waits) {
+  const auto job = read_answer<doc::Restore>(answer);
+  if (!job) return session.fail(answer);
+  if (waits) return follow_restore(session, job->name);
+  if (is_running(*job)) session.note(fmt::format("Follow it with: gabion admin backup restore status {} --wait\n", job->name));
+  return end_of_restore(session, *job, answer.body);
 }
 
 int show_restore(Session& session, const std::string& name) {
-  if (name.empty()) return list_restores(session);
   if (session.options.wait) return follow_restore(session, name);
-  const Answer answer = session.client.get(restore_path(name));
-  return answer.exit == Exit::ok ? print_restore(session, answer.body) : session.fail(answer);
+  Answer answer = session.client.get(restore_path(name));
+  const auto job = read_answer<doc::Restore>(answer);
+  return job ? print_restore(session, *job, answer.body) : session.fail(answer);
 }
 
-// Without a name: the only restore that `applies` to.
-Result<std::string> only_restore(const object& list, bool (*applies)(const object&), std::string_view which) {
-  std::string name;
-  for (const auto& item : list_of(list, "items")) {
-    if (!item.is_object() || !applies(item.get_object())) continue;
-    if (!name.empty()) return Error(Errc::invalid, fmt::format("several restores {}; name one (see --status)", which));
-    name = text_of(item.get_object(), "name");
+// `follows`: it waits for the latest restore instead, or an earlier one that still runs.
+int list_restores(Session& session, bool follows) {
+  Answer answer = session.client.get("restores");
+  const auto list = read_answer<doc::RestoreList>(answer);
+  if (!list) return session.fail(answer);
+  const doc::Restore* latest = nullptr;
+  Table table({"NAME", "RESTORES", "AT", "STATE", "DONE", "FAILED", "RULES OFF"});
+  for (const doc::Restore& job : list->items) {
+    if (job.type != "drill" && (latest == nullptr || is_running(job) || !is_running(*latest))) latest = &job;
+    table.add({job.name, restore_subject(job) + (job.dry_run ? " (dry run)" : ""), job.at, job.state, percent(job.fraction),
+               std::to_string(job.failed), std::to_string(job.held_buckets)});
   }
-  if (name.empty()) return Error(Errc::not_found, fmt::format("there are no restores that {}", which));
-  return name;
+  if (follows && latest != nullptr) return follow_restore(session, latest->name);
+  return session.show_table(answer, [&table](const object&) { return table; });
 }
 
-int act_on_restore(Session& session, const RestoreWish& wish) {
-  Result<std::string> name = wish.name;
-  if (wish.name.empty()) {
-    const Answer all = session.client.get("restores");
-    if (all.exit != Exit::ok) return session.fail(all);
-    const auto runs = [](const object& job) { return text_of(job, "state") == "running"; };
-    const auto holds = [](const object& job) { return number_of(job, "heldBuckets") != 0; };
-    name = wish.cancel ? only_restore(all.body, runs, "are running") : only_restore(all.body, holds, "keep rules off");
+// Without a name, it acts on the only restore that it can apply to.
+int act_on_restore(Session& session, std::string name, bool cancels) {
+  if (name.empty()) {
+    Answer all = session.client.get("restores");
+    auto list = read_answer<doc::RestoreList>(all);
+    if (!list) return session.fail(all);
+    std::erase_if(list->items, std::not_fn(cancels ? is_running : holds_rules));
+    const std::string_view which = cancels ? "are running" : "keep rules off";
+    if (list->items.empty()) return session.fail(Exit::not_found, fmt::format("there are no restores that {}", which));
+    if (list->items.size() > 1) {
+      return session.fail(Exit::usage,
+                          fmt::format("several restores {}; name one (see: gabion admin backup restore status)", which));
+    }
+    name = list->items.front().name;
   }
-  if (!name) return session.fail(name.error().code == Errc::invalid ? Exit::usage : Exit::not_found, name.error().message);
-  const Answer answer = session.client.post(restore_path(*name) + (wish.cancel ? "/cancel" : "/resume"), {});
-  if (answer.exit != Exit::ok) return session.fail(answer);
-  if (wish.cancel) return session.show(answer, [&](const object& job) { return restore_facts(session, job); });
-  Followed followed;
-  followed.path = restore_path(*name);
-  followed.what = *name;
-  followed.command = "gabion admin backup restore --status " + *name;
-  followed.line = [](const object&) { return std::string("turning the rules on"); };
-  followed.end = [&](const object& job) -> std::optional<int> {
-    if (text_of(job, "state") == "running") return std::nullopt;
-    if (number_of(job, "heldBuckets") != 0) return end_of_restore(session, job);
-    if (session.options.json) session.terminal.out(boost::json::serialize(job) + "\n");
-    session.note(fmt::format("The rules of the buckets of {} are on.\n", *name));
-    return kRestoreOk;
-  };
-  return follow(session, followed);
+  Answer answer = session.client.post(restore_path(name) + (cancels ? "/cancel" : "/resume"), {});
+  const auto job = read_answer<doc::Restore>(answer);
+  if (!job) return session.fail(answer);
+  if (cancels) return session.show(answer, [&](const object&) { return restore_facts(session, *job); });
+  return follow_restore(session, name, end_of_enabling);
 }
 
 // A server trusts those anyway, and a bundle that has them is too large for a request.
@@ -242,7 +266,7 @@ Result<object> restore_request(const Session& session, const RestoreWish& wish) 
     return body;
   }
   if (wish.name.empty() || (wish.bucket.empty() && wish.tenant.empty())) {
-    return Error(Errc::invalid, "name a backup and --bucket or --tenant, or give --cluster, --status, --cancel or --resume");
+    return Error(Errc::invalid, "name a backup and --bucket or --tenant, or give --cluster, status, cancel or enable-rules");
   }
   body["backup"] = wish.name;
   if (!wish.tenant.empty()) body["tenant"] = wish.tenant;
@@ -259,9 +283,19 @@ Result<object> restore_request(const Session& session, const RestoreWish& wish) 
 
 }  // namespace
 
-int backup_restore(Session& session, const RestoreWish& wish) {
-  if (wish.status) return show_restore(session, wish.name);
-  if (wish.cancel || wish.resume) return act_on_restore(session, wish);
+int backup_restore(Session& session, RestoreWish wish) {
+  // A backup may have the name of a subcommand.
+  if (wish.name.empty() && !(wish.bucket.empty() && wish.tenant.empty())) wish.name = std::exchange(wish.verb, {});
+  const bool describes_restore =
+      wish.cluster || !wish.bucket.empty() || !wish.tenant.empty() || !wish.at.empty() || session.options.dry_run;
+  if (!wish.verb.empty() && (describes_restore || wish.status || wish.cancel || wish.resume)) {
+    return session.fail(Exit::usage, wish.verb + " takes only the name of a restore, such as R-1");
+  }
+  if (wish.status || wish.verb == "status") {
+    return wish.name.empty() ? list_restores(session, session.options.wait && !wish.status) : show_restore(session, wish.name);
+  }
+  if (wish.cancel || wish.resume || !wish.verb.empty())
+    return act_on_restore(session, wish.name, wish.cancel || wish.verb == "cancel");
   auto body = restore_request(session, wish);
   if (!body) return session.fail(Exit::usage, body.error().message);
   if (wish.cluster && !session.client.is_private()) {

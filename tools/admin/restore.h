@@ -9,16 +9,17 @@
 namespace gabion::admin {
 
 struct RestoreWish {
-  std::string name;  // of the backup; with `status`, `cancel` and `resume`, of the restore
+  std::string verb;  // the subcommand: status, cancel or enable-rules
+  std::string name;  // of the backup; with a subcommand, of the restore
   std::string tenant, bucket, prefix, at, to;
   std::optional<std::string> key;
   bool in_place = false, undelete = false;
   bool cluster = false;
   std::string from, passphrase_file, as_of;
-  bool status = false, cancel = false, resume = false;
+  bool status = false, cancel = false, resume = false;  // the subcommands as flags
 };
 
-int backup_restore(Session& session, const RestoreWish& wish);
+int backup_restore(Session& session, RestoreWish wish);
 int backup_drill(Session& session, const RestoreWish& wish);
 
 }  // namespace gabion::admin

@@ -21,6 +21,7 @@ struct Options {
   bool dry_run = false;
   bool allow_fewer_voters = false;
   bool accept_data_loss = false;
+  bool aws_key_is_foreign = false;  // see TargetWish
   std::string plan_id;
   std::string wait_text;  // what --wait was given; the next two are made from it
   bool wait = false;

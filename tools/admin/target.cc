@@ -57,6 +57,7 @@ Result<void> use_local_credentials(Target& target, const TargetWish& wish, const
     return Error(Errc::denied, fmt::format("no credentials{}; {}", cause, kCredentialsAdvice));
   }
   std::tie(target.credentials.access_key, target.credentials.secret_key) = *keys;
+  target.credentials.session_token.clear();
   target.source = "the local server's files";
   return {};
 }
@@ -104,7 +105,11 @@ Result<Target> find_target(const TargetWish& wish, const Machine& machine) {
     if (is_partial && has_root_variables()) {
       return Error(Errc::denied, "no credentials: GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY must be set together");
     }
-    if (is_partial) TRY_OK(use_local_credentials(target, wish, machine));
+    if (is_partial) {
+      TRY_OK(use_local_credentials(target, wish, machine));
+    } else if (wish.aws_key_is_foreign && !has_root_variables() && !use_local_credentials(target, wish, machine)) {
+      target.source += fmt::format(", which hold the repository's key; for this cluster, {}", kCredentialsAdvice);
+    }
   }
   target.credentials.region = "us-east-1";
   return target;

@@ -17,6 +17,7 @@ inline constexpr const char* kDefaultEndpoint = "http://127.0.0.1:9001";
 struct TargetWish {
   std::string endpoint, context, config;
   curl::Options trust;
+  bool aws_key_is_foreign = false;  // the command uses the AWS_* variables for another server, so they come last
 };
 
 struct Target {

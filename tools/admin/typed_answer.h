@@ -51,7 +51,8 @@ std::optional<T> read_answer(Answer& answer) {
   T out;
   std::string member;
   if (read_value(answer.body, out, member)) return out;
-  answer = {Exit::unavailable, fmt::format("the server's answer has no valid '{}'; use the same release as the server", member), {}};
+  answer = {
+      Exit::unavailable, fmt::format("the server's answer has no valid '{}'; use the same release as the server", member), {}};
   return std::nullopt;
 }
 

@@ -18,7 +18,6 @@
 #include "maintenance/remotes/remotes.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/edit_state.h"
-#include "metadata/tiers.h"
 
 namespace gabion::backup::restore {
 namespace {
@@ -195,30 +194,30 @@ task<Result<void>> restore_remotes(const Services& services, const Snapshot& sna
   co_return Result<void>();
 }
 
+Result<std::string> define_class(metadata::ClusterState& state, const metadata::StorageClass& saved, WallMicros now) {
+  namespace cluster = metadata::cluster;
+  const auto is_it = [&](const metadata::StorageClass& known) { return known.name() == saved.name(); };
+  if (std::ranges::any_of(state.classes(), is_it)) return Error(Errc::already_exists, "the operator has defined it");
+  cluster::Facts facts;
+  facts.now_us = now;
+  const erasure::Profile standard{state.data_shards(), state.parity_shards()};
+  std::string note;
+  auto change = cluster::set_class(state, saved.name(), {saved.data_shards(), saved.parity_shards()}, facts);
+  if (!change && change.error().code == Errc::denied) {
+    note = fmt::format("storage class {} is {} here: {}", saved.name(), erasure::to_string(standard), change.error().message);
+    change = cluster::set_class(state, saved.name(), standard, facts);
+  }
+  TRY_OK(change);
+  state = std::move(change->state);
+  return note;
+}
+
 task<Result<void>> restore_classes(const Services& services, const Snapshot& snapshot, Notes& notes) {
   namespace cluster = metadata::cluster;
-  for (const metadata::Tier& tier : snapshot.tiers()) {
-    if (tier.removed() || services.data.tier_of(tier.storage_class()) != 0) continue;
-    notes.push_back(
-        fmt::format("objects of the remote class {0} are restored as STANDARD; to let lifecycle rules move them again: "
-                    "gabion admin class set {0} --remote {1}",
-                    tier.storage_class(), metadata::location_of(tier)));
-  }
   for (const metadata::StorageClass& saved : snapshot.classes()) {
     std::string note;
     const cluster::Edit define = [&](metadata::ClusterState& state) -> Result<void> {
-      const auto is_it = [&](const metadata::StorageClass& known) { return known.name() == saved.name(); };
-      if (std::ranges::any_of(state.classes(), is_it)) return Error(Errc::already_exists, "the operator has defined it");
-      cluster::Facts facts;
-      facts.now_us = services.clock.wall();
-      const erasure::Profile standard{state.data_shards(), state.parity_shards()};
-      auto change = cluster::set_class(state, saved.name(), {saved.data_shards(), saved.parity_shards()}, facts);
-      if (!change && change.error().code == Errc::denied) {
-        note = fmt::format("storage class {} is {} here: {}", saved.name(), erasure::to_string(standard), change.error().message);
-        change = cluster::set_class(state, saved.name(), standard, facts);
-      }
-      TRY_OK(change);
-      state = std::move(change->state);
+      TRY(note, define_class(state, saved, services.clock.wall()));
       return {};
     };
     const auto done = co_await cluster::edit_state(services.metadata, services.soon(), define);

@@ -20,7 +20,9 @@ task<Result<void>> check_free(const Services& services, const Snapshot& snapshot
 // Unless it `merges`, with the secret of version ids, which every node adopts within a second.
 task<Result<void>> restore_accounts(const Services& services, const Snapshot& snapshot, bool merges, Notes& notes);
 task<Result<void>> restore_remotes(const Services& services, const Snapshot& snapshot, Notes& notes);
-// A class that needs more drives than the cluster has gets the profile of STANDARD.
+// A class that needs more drives than the cluster has gets the profile of STANDARD, and a note is returned.
+// already_exists: the cluster has a class of this name.
+Result<std::string> define_class(metadata::ClusterState& state, const metadata::StorageClass& saved, WallMicros now);
 task<Result<void>> restore_classes(const Services& services, const Snapshot& snapshot, Notes& notes);
 
 // Makes an enabled key for each name that has none. `tenant`: only its keys that are not destroyed; empty: all.

@@ -18,6 +18,7 @@
 #include "gateway/objects/container_secrets.h"
 #include "gateway/upkeep/claims.h"
 #include "gateway/usage/books.h"
+#include "maintenance/backup/restore/omissions.h"
 #include "maintenance/backup/restore/snapshot.h"
 #include "maintenance/remotes/remotes.h"
 
@@ -90,6 +91,9 @@ task<Result<std::string>> Capture::Reader::snapshot(Context ctx) {
   CO_CHECK(co_await records_.catch_up(ctx));
   CO_CHECK(add_accounts(out));
   CO_CHECK(add_keys(out));
+  if (is_cluster()) {
+    for (const auto& [key, stored] : records_.all()) note_service(key, stored.value, out);
+  }
   open_documents(out);
   co_return out.SerializeAsString();
 }
@@ -213,6 +217,7 @@ Result<void> Capture::Reader::add_accounts(Snapshot& out) {
     metadata::Record& record = *out.add_accounts();
     record.set_key(key);
     record.set_value(stored.value);
+    note_one_time_secrets(record, out);
     TRY_OK(convert_account_secrets(record, open));
     iam::Tenant tenant;
     if (name.kind != "tenant" || !tenant.ParseFromString(record.value())) continue;

@@ -7,8 +7,10 @@
 #include <utility>
 #include <vector>
 
+#include "gateway/iam/directory.h"
 #include "maintenance/backup/restore/pass.h"
 #include "maintenance/backup/restore/shared_contents.h"
+#include "maintenance/backup/restore/tiered.h"
 #include "maintenance/backup/restore/window.h"
 
 namespace gabion::backup::restore {
@@ -31,9 +33,11 @@ class Copy {
         source_(source),
         bucket_(bucket),
         is_disk_(metadata::is_disk(target.id())),
+        is_split_(has_tiered(tracker.job(), bucket)),
         target_(std::make_shared<const metadata::Bucket>(std::move(target))),
         pass_(services, tracker, source, bucket),
-        window_(services, tracker) {}
+        window_(services, tracker),
+        staging_(services, tracker, source, window_) {}
 
   task<Result<void>> run() {
     auto fed = co_await feed();
@@ -55,7 +59,8 @@ class Copy {
   task<Result<void>> recall_contents(std::string up_to);
   task<Result<bool>> enter_folders(std::string path);
   task<Result<void>> widen_target(const metadata::Version& version);
-  task<Result<void>> add_piece(std::vector<repository::Entry> entries, std::string ends);
+  task<Result<void>> add_piece(std::vector<repository::Entry> entries, std::string ends, std::uint64_t tier = 0);
+  task<Result<void>> add_key(std::vector<repository::Entry> entries);
   task<Result<void>> add_disk_key(std::vector<repository::Entry> entries);
   task<Result<Yield>> load(std::shared_ptr<const metadata::Bucket> target, std::vector<Step> steps) const;
 
@@ -64,9 +69,11 @@ class Copy {
   const Source& source_;
   const SourceBucket& bucket_;
   const bool is_disk_;
+  const bool is_split_;  // between PHASE_VERSIONS and PHASE_TIERED
   std::shared_ptr<const metadata::Bucket> target_;
   Pass pass_;
   Window window_;
+  Staging staging_;
   Window::Ticket last_ = 0;
   SharedContents contents_;
   std::vector<Folder> folders_;  // of the key at hand, outermost first
@@ -75,12 +82,13 @@ class Copy {
 task<Result<void>> Copy::feed() {
   const std::string after = tracker_.progress().after();
   if (!after.empty()) CO_CHECK(co_await recall_contents(after));
-  CO_CHECK(co_await pass_.open(tracker_.job().prefix(), after, true));
+  CO_CHECK(co_await pass_.open(tracker_.job().prefix(), after, !is_split_));
   CO_CHECK(co_await pass_.read_revoked_grants());
   std::vector<repository::Entry> entries;
   for (;;) {
     CO_TRY(auto entry, co_await pass_.next());
-    window_.carry(pass_.take_damage());
+    Yield damage = pass_.take_damage();
+    if (tracker_.progress().phase() != PHASE_TIERED) window_.carry(std::move(damage));  // the first pass has reported it
     if (!entry) co_return Result<void>();
     std::string ends = entry->latest ? entry->key : std::string();
     // The history of a file waits here for its current version.
@@ -88,7 +96,9 @@ task<Result<void>> Copy::feed() {
     entries.push_back(*std::move(entry));
     if (is_disk_ && !ends.empty()) {
       CO_CHECK(co_await add_disk_key(std::exchange(entries, {})));
-    } else if (!is_disk_ && (!ends.empty() || entries.size() == kVersionsInPiece)) {
+    } else if (is_split_ && !ends.empty()) {
+      CO_CHECK(co_await add_key(std::exchange(entries, {})));
+    } else if (!is_disk_ && !is_split_ && (!ends.empty() || entries.size() == kVersionsInPiece)) {
       CO_CHECK(co_await add_piece(std::exchange(entries, {}), std::move(ends)));
     }
   }
@@ -134,11 +144,26 @@ task<Result<void>> Copy::add_disk_key(std::vector<repository::Entry> entries) {
   folder.entry = folder_entry(entries.back().row.version());
   if (!is_hidden_folder(entries.back())) {
     for (const Folder& above : folders_) CO_CHECK(co_await window_.wait_for(above.ticket));
-    std::ranges::reverse(entries);
-    CO_CHECK(co_await add_piece(std::move(entries), path));
+    CO_CHECK(co_await add_key(std::move(entries)));
     folder.ticket = last_;
   }
   if (has_folders && path.ends_with('/')) folders_.push_back(std::move(folder));
+  co_return Result<void>();
+}
+
+// All versions of one key, the current one first.
+task<Result<void>> Copy::add_key(std::vector<repository::Entry> entries) {
+  const std::string key = entries.back().key;
+  const Phase phase = tracker_.progress().phase();
+  std::ranges::reverse(entries);
+  if (is_split_) keep_for_phase(phase, entries);
+  if (phase != PHASE_TIERED) co_return co_await add_piece(std::move(entries), key);
+  // One at a time, as the history of a single key may be larger than the drives.
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    if (i != 0) CO_CHECK(co_await window_.wait_for(last_));
+    CO_TRY(const std::uint64_t tier, co_await staging_.admit(entries[i].row.version()));
+    CO_CHECK(co_await add_piece(std::vector(1, entries[i]), i + 1 == entries.size() ? key : "", tier));
+  }
   co_return Result<void>();
 }
 
@@ -160,7 +185,7 @@ task<Result<void>> Copy::widen_target(const metadata::Version& version) {
   co_return Result<void>();
 }
 
-task<Result<void>> Copy::add_piece(std::vector<repository::Entry> entries, std::string ends) {
+task<Result<void>> Copy::add_piece(std::vector<repository::Entry> entries, std::string ends, std::uint64_t tier) {
   std::vector<Step> steps;
   std::uint64_t largest = 0;
   Yield skipped;
@@ -171,6 +196,7 @@ task<Result<void>> Copy::add_piece(std::vector<repository::Entry> entries, std::
     CO_CHECK(co_await widen_target(version));
     loader::Item item = Pass::item_of(entry);
     item.identity = loader::Identity::original;
+    item.tier = tier;
     for (const Folder& folder : folders_) item.folders.push_back(folder.entry);
     // An object that is brought back must not expire at once. In a cluster's restore its expiry is still its owner's wish.
     if (tracker_.job().kind() != KIND_CLUSTER && version.delete_at_us() <= services_.clock.wall())

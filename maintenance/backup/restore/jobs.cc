@@ -19,7 +19,7 @@ std::string findings_page(std::uint64_t id, std::uint32_t page) { return fmt::fo
 std::string held_pages(std::uint64_t id) { return fmt::format("{}/held/", id); }
 
 Error no_such_job(std::uint64_t id) {
-  return {Errc::not_found, fmt::format("there is no restore {}; see: gabion admin backup restore --status", job_name(id))};
+  return {Errc::not_found, fmt::format("there is no restore {}; see: gabion admin backup restore status", job_name(id))};
 }
 
 }  // namespace

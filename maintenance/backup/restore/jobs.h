@@ -1,7 +1,7 @@
 // Jobs stores restore jobs. Each is a record "restore/job/ID" of group 0. What has no bound is in pages of a hidden bucket:
 //
 //   ID/findings/PAGE   Findings
-//   ID/held/BUCKET     a metadata Bucket with the documents that wait for `restore --resume`
+//   ID/held/BUCKET     a metadata Bucket with the documents that wait for `restore enable-rules`
 //
 // Thread-safe. The services outlive it.
 #pragma once

@@ -54,6 +54,7 @@ void narrow_to_tenant(Snapshot& snapshot, const std::string& name) {
   const std::string id = tenant_id(snapshot, name);
   const auto is_other = [&name](const auto& item) { return item.tenant() != name; };
   drop_items(snapshot.mutable_accounts(), [&id](const metadata::Record& record) { return !belongs_to(record, id); });
+  drop_items(snapshot.mutable_omissions(), [&id](const Omission& omission) { return omission.tenant_id() != id; });
   drop_items(snapshot.mutable_keys(), is_other);
   drop_items(snapshot.mutable_orders(), is_other);
   drop_items(snapshot.mutable_remotes(), is_other);
@@ -93,6 +94,7 @@ Result<std::string> redact_snapshot(std::string_view snapshot, std::string_view 
   if (tenant_id(latest, what.tenant()).empty()) {
     const std::string id = tenant_id(edited, what.tenant());
     drop_items(edited.mutable_accounts(), [&id](const metadata::Record& record) { return belongs_to(record, id); });
+    drop_items(edited.mutable_omissions(), [&id](const Omission& omission) { return !id.empty() && omission.tenant_id() == id; });
     drop_items(edited.mutable_remotes(), [&what](const SavedRemote& remote) { return remote.tenant() == what.tenant(); });
   }
   return edited.SerializeAsString();

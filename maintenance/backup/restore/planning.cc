@@ -63,8 +63,7 @@ bool has_same_time(const Job& earlier, const Job& job) {
 
 Error other_time(const Job& earlier) {
   const std::string name = job_name(earlier.id());
-  const std::string way_out =
-      earlier.state() == STATE_RUNNING ? "; to stop it: gabion admin backup restore --cancel " + name : "";
+  const std::string way_out = earlier.state() == STATE_RUNNING ? "; to stop it: gabion admin backup restore cancel " + name : "";
   return {Errc::conflict, fmt::format("{} has restored here as of {}{}", name, exact_date(earlier.at_us()), way_out)};
 }
 
@@ -138,6 +137,8 @@ task<Result<Plan>> plan_accounts(const Services& services, Wish wish, Job job, c
   CO_TRY(const Snapshot snapshot, co_await wished_snapshot(repository, job));
   CO_TRY(const bool empty, co_await is_empty(services));
   job.set_merges(!empty);
+  CO_TRY(const auto cluster, co_await services.metadata.cluster_state(services.soon()));
+  job.set_defers_tiered(cluster.state.level() >= metadata::kLevelTieredRecovery);
   const auto room = co_await check_free(services, snapshot, job.undeletes());
   if (!room && room.error().code != Errc::denied) co_return room.error();
   Plan plan;
@@ -156,6 +157,7 @@ task<Result<Plan>> plan_accounts(const Services& services, Wish wish, Job job, c
     if (job.has_location()) *plan.job.mutable_location() = job.location();
     co_return plan;
   }
+  if (!room) job.mutable_progress()->add_notes("the restore would be refused: " + room.error().message);
   if (!job.dry_run()) {
     CO_CHECK(room);
     if (job.merges()) CO_CHECK(co_await check_level(services, metadata::kLevelRestores));

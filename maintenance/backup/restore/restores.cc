@@ -180,7 +180,7 @@ task<Result<Job>> Restores::turn_rules_on(std::uint64_t id) {
   const Jobs::Edit edit = [this](Job& job) -> Result<void> {
     if (job.state() == STATE_RUNNING && !job.has_ended_as()) {
       return Error(Errc::conflict,
-                   fmt::format("{} is still running; --resume turns rules on once it has ended", job_name(job.id())));
+                   fmt::format("{} is still running; its rules can be turned on once it has ended", job_name(job.id())));
     }
     if (job.state() == STATE_RUNNING || job.progress().held() == 0) return {};
     const State ended_as = job.state();
@@ -222,6 +222,8 @@ task<Result<gabion::jobs::JobRunner::Names>> Restores::list_running(Context ctx)
     const auto opened = co_await open_remaining_disks(services_, jobs_, 0);
     if (opened) check_disks_at_ = services_.clock.now() + kDiskCheckInterval;
   }
+  services_.set_staging(std::ranges::any_of(
+      known, [](const Job& job) { return job.state() == STATE_RUNNING && job.progress().phase() == PHASE_TIERED; }));
   gabion::jobs::JobRunner::Names names;
   for (const Job& job : known) {
     if (job.state() != STATE_RUNNING) continue;

@@ -22,6 +22,9 @@
 #include "maintenance/backup/restore/drill.h"
 #include "maintenance/backup/restore/in_place.h"
 #include "maintenance/backup/restore/pass.h"
+#include "maintenance/backup/restore/recovery_report.h"
+#include "maintenance/backup/restore/space.h"
+#include "maintenance/backup/restore/tiered.h"
 
 namespace gabion::backup::restore {
 namespace {
@@ -34,9 +37,17 @@ constexpr int kDrillAttempts = 3;
 std::vector<Phase> phases_of(const Job& job) {
   if (job.kind() == KIND_IN_PLACE) return {PHASE_SURVEY, PHASE_DELETIONS, PHASE_VERSIONS, PHASE_END};
   if (job.dry_run()) return {PHASE_SURVEY, PHASE_END};
-  if (job.progress().repeats()) return {PHASE_SURVEY, PHASE_BUCKETS, PHASE_VERSIONS, PHASE_END};
+  if (job.progress().repeats()) return {PHASE_SURVEY, PHASE_BUCKETS, PHASE_VERSIONS, PHASE_TIERED, PHASE_END};
   if (job.kind() == KIND_COPY) return {PHASE_SURVEY, PHASE_BUCKETS, PHASE_VERSIONS, PHASE_LINKS, PHASE_END};
-  return {PHASE_SURVEY, PHASE_ACCOUNTS, PHASE_BUCKETS, PHASE_VERSIONS, PHASE_LINKS, PHASE_KEY_STATES, PHASE_END};
+  return {PHASE_SURVEY, PHASE_ACCOUNTS, PHASE_BUCKETS, PHASE_VERSIONS, PHASE_LINKS, PHASE_TIERED, PHASE_KEY_STATES, PHASE_END};
+}
+
+Phase next_phase(const Job& job) {
+  std::vector<Phase> phases = phases_of(job);
+  if (job.progress().tiered_buckets().empty()) std::erase(phases, PHASE_TIERED);
+  const auto current = std::ranges::find(phases, job.progress().phase());
+  GABION_CHECK(phases.end() - current > 1, "a running job is in one of its phases");
+  return *(current + 1);
 }
 
 // At the end of a phase. A restore in place of a prefix that was empty has a purpose if it deletes something.
@@ -148,13 +159,12 @@ task<Result<void>> Run::attempt() {
     CO_CHECK(co_await drill(services_, tracker_, source));
     tracker_.enter(PHASE_END);
   }
-  const std::vector<Phase> phases = phases_of(job_);
   while (job_.progress().phase() != PHASE_END) {
     CO_CHECK(co_await run_phase(source));
     if (has_found_nothing(job_)) {
       co_return Error(Errc::not_found, fmt::format("the backup has nothing under '{}' at that time", job_.prefix()));
     }
-    tracker_.enter(*std::ranges::upper_bound(phases, job_.progress().phase()));
+    tracker_.enter(next_phase(job_));
   }
   co_return Result<void>();
 }
@@ -168,16 +178,23 @@ task<Result<void>> Run::run_phase(const Source& source) {
   switch (job_.progress().phase()) {
     case PHASE_SURVEY: {
       CO_CHECK(co_await for_each_bucket(source, &Run::survey));
+      if (job_.kind() != KIND_IN_PLACE && !job_.progress().repeats())
+        CO_CHECK(co_await estimate_space(services_, tracker_, source.then));
+      if (!job_.dry_run()) CO_CHECK(co_await correct_receipts(source));
       Yield damage;
       for (const std::string& problem : source.damage) damage.fail("", "", problem);
       tracker_.count(std::move(damage));
       notes = source.notes;
-      if (!job_.dry_run()) CO_CHECK(co_await correct_receipts(source));
+      if (job_.kind() == KIND_CLUSTER && !job_.progress().repeats()) report_differences(tracker_, source);
       break;
     }
     case PHASE_ACCOUNTS: co_return co_await restore_configuration(source);
     case PHASE_BUCKETS: co_return co_await for_each_bucket(source, &Run::make_bucket);
     case PHASE_LINKS: co_return co_await link_disks(source);
+    case PHASE_TIERED:
+      CO_CHECK(co_await for_each_bucket(source, &Run::load_bucket));
+      if (!job_.progress().repeats()) CO_CHECK(co_await link_disks(source));
+      break;
     case PHASE_KEY_STATES: CO_CHECK(co_await restore_key_states(services_, source.then, source.newest, notes)); break;
     default:
       if (job_.kind() == KIND_IN_PLACE) co_return co_await change_in_place(source);
@@ -204,6 +221,7 @@ task<Result<void>> Run::for_each_bucket(const Source& source, BucketStep step) {
 task<Result<void>> Run::survey(const Source& source, const SourceBucket& bucket) {
   const bool in_place = job_.kind() == KIND_IN_PLACE, is_all = job_.dry_run() && !in_place;
   Yield found, total;
+  BucketSizes sizes;
   if (bucket.id.empty()) found.fail(bucket.saved.name(), "", bucket.problem);
   Pass pass(services_, tracker_, source, bucket);
   if (!bucket.id.empty()) CO_CHECK(co_await pass.open(job_.prefix(), "", false));
@@ -212,6 +230,7 @@ task<Result<void>> Run::survey(const Source& source, const SourceBucket& bucket)
     if (!entry) break;
     if (in_place ? !is_current_object(*entry) : is_hidden_folder(*entry)) continue;
     total.count_passed(entry->row.version());
+    if (!in_place && !pass.is_destroyed(*entry)) sizes.count(*entry);
     if (is_all && pass.admits(*entry, found)) found.count_restored(entry->row.version());
   }
   if (is_all) found.add(pass.take_damage());
@@ -219,6 +238,8 @@ task<Result<void>> Run::survey(const Source& source, const SourceBucket& bucket)
   Progress& progress = tracker_.progress();
   progress.set_total_versions(progress.total_versions() + total.tally.passed_versions());
   progress.set_total_bytes(progress.total_bytes() + total.tally.passed_bytes());
+  sizes.add_to(progress);
+  if (job_.defers_tiered() && sizes.has_tiered()) progress.add_tiered_buckets(bucket.saved.id());
   if (pass.has_met_damage()) progress.set_keeps_unknown(true);
   co_return Result<void>();
 }
@@ -234,7 +255,7 @@ task<Result<void>> Run::correct_receipts(const Source& source) {
     tracker_.note(fmt::format("the receipt {} now says that its data was restored", undeletion.order()));
     CO_CHECK(co_await services_.backups.write_undeletion(services_.soon(), std::move(undeletion)));
   }
-  co_return Result<void>();
+  co_return co_await remember_repositories(services_, job_, source);
 }
 
 task<Result<void>> Run::restore_configuration(const Source& source) {
@@ -278,12 +299,14 @@ task<Result<std::optional<metadata::Bucket>>> Run::target_of(const SourceBucket&
 }
 
 task<Result<void>> Run::load_bucket(const Source& source, const SourceBucket& bucket) {
-  if (bucket.id.empty()) co_return Result<void>();
+  const bool is_second_pass = job_.progress().phase() == PHASE_TIERED;
+  if (bucket.id.empty() || (is_second_pass && !has_tiered(job_, bucket))) co_return Result<void>();
   CO_TRY(auto target, co_await target_of(bucket));
   Result<void> done = bucket_gone(bucket.saved.name());
   if (target) CO_CHECK(co_await close_disk(services_, job_, target->id()));
   if (target) done = co_await copy_versions(services_, tracker_, source, bucket, *target);
-  if (target && done) done = co_await check_bucket(source, bucket, target->id());
+  // Clients may be deleting objects during the second pass.
+  if (target && done && !is_second_pass) done = co_await check_bucket(source, bucket, target->id());
   if (done || is_passing(done.error()) || job_.kind() != KIND_CLUSTER) co_return done;
   Yield failure;
   failure.fail(bucket.saved.name(), "", done.error().message);
@@ -304,6 +327,7 @@ task<Result<void>> Run::check_bucket(const Source& source, const SourceBucket& b
   for (;;) {
     CO_TRY(const auto entry, co_await pass.next());
     if (!entry) break;
+    if (job_.defers_tiered() && entry->row.version().tier() != 0) continue;
     const WallMicros expiry = job_.kind() == KIND_CLUSTER ? entry->row.version().delete_at_us() : 0;
     if (is_current_object(*entry) && !pass.is_destroyed(*entry) && (expiry == 0 || expiry > services_.clock.wall())) ++saved;
   }
@@ -331,6 +355,7 @@ task<Result<void>> Run::link_disks(const Source& source) {
   std::map<metadata::BucketId, metadata::Bucket> disks;
   for (const SourceBucket& bucket : source.buckets) {
     if (!metadata::is_disk(bucket.saved.id()) || target_name(bucket) != bucket.saved.name()) continue;
+    if (has_tiered(job_, bucket) != (job_.progress().phase() == PHASE_TIERED)) continue;
     CO_TRY(auto target, co_await target_of(bucket));
     if (target) disks.emplace(bucket.saved.id(), *std::move(target));
   }
@@ -366,7 +391,7 @@ task<Result<void>> Run::end_drill(std::string error) {
   const Tally& tally = job_.progress().tally();
   if (error.empty() && !cleaned) error = cleaned.error().message;
   if (error.empty() && tally.failed() != 0) {
-    error = fmt::format("{} items cannot be restored; see: gabion admin backup restore --status {}", tally.failed(),
+    error = fmt::format("{} items cannot be restored; see: gabion admin backup restore status {}", tally.failed(),
                         job_name(job_.id()));
   }
   CO_TRY(const Backup backup, co_await services_.backups.find(services_.soon(), job_.backup()));

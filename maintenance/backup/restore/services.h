@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "common/clock.h"
@@ -42,6 +43,10 @@ struct Services {
   std::uint32_t self = 0;
   Executor blocking;              // for files and scrypt
   std::vector<Executor> loaders;  // the threads that versions are loaded on
+  // The bytes of STANDARD objects that still fit on the drives.
+  std::function<task<Result<std::uint64_t>>(Context)> free_space;
+  // Told whether any node is passing data through the drives to a remote class, so that garbage must be collected quickly.
+  std::function<void(bool)> set_staging;
 
   // For one step in the metadata.
   Context soon() const {

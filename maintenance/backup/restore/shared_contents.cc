@@ -10,6 +10,7 @@ namespace {
 std::string name_of_content(const repository::Row& row) {
   constexpr std::size_t kNameBytes = 15;  // fits into a string without an allocation; the loader compares the ETags too
   Digest digest(DigestKind::sha256);
+  digest.update(as_bytes(row.version().storage_class()));  // the loader shares bytes only within a class
   for (const repository::Extent& extent : row.extents()) {
     digest.update(as_bytes(fmt::format("{} {} {} {};", extent.manifest(), extent.offset(), extent.length(), extent.witness())));
   }

@@ -293,6 +293,8 @@ task<Result<Source>> open_source(const Services& services, const Job& job, std::
   Source source(*std::move(opened));
   CO_TRY(source.newest, co_await read_snapshot(source, std::nullopt));
   CO_TRY(source.then, co_await read_snapshot(source, job.at_us()));
+  CO_TRY(const auto cluster, co_await services.metadata.cluster_state(services.soon()));
+  source.is_own = source.newest.cluster() == cluster.state.cluster_id();
   for (Snapshot* const snapshot : {&source.then, &source.newest}) {
     if (!job.tenant().empty()) narrow_to_tenant(*snapshot, job.tenant());
     lift_orders_of(job, source, *snapshot);
@@ -304,11 +306,6 @@ task<Result<Source>> open_source(const Services& services, const Job& job, std::
   }
   if (job.kind() == KIND_CLUSTER && std::ranges::any_of(source.then.buckets(), replicates)) {
     source.notes.emplace_back("replication targets are not rolled back: they keep what was replicated after that time");
-  }
-  if (job.kind() == KIND_CLUSTER && source.then.SerializeAsString() != source.newest.SerializeAsString()) {
-    source.notes.emplace_back(
-        "the configuration has changed since that time: keys, users, policies, members and links that were "
-        "revoked later are valid again");
   }
   if (job.source().empty()) {
     CO_CHECK(co_await add_all_buckets(source, job.at_us()));

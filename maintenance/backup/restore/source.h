@@ -33,6 +33,7 @@ struct Source {
   explicit Source(repository::Repository opened) : repository(std::move(opened)) {}
   repository::Repository repository;
   Snapshot then, newest;
+  bool is_own = false;  // this cluster has made the backup
   Destroyed destroyed;
   std::vector<SourceBucket> buckets;  // by name, without those that were destroyed
   std::vector<std::string> damage, notes;

@@ -64,6 +64,11 @@ task<Result<void>> Window::wait_for(Ticket ticket) {
   co_return error_ ? Result<void>(*error_) : Result<void>();
 }
 
+task<Result<void>> Window::drain() {
+  while (!error_ && running_ != 0) co_await finished_.wait();
+  co_return error_ ? Result<void>(*error_) : Result<void>();
+}
+
 task<Result<void>> Window::close(Result<void> fed) {
   co_await gate_.close();
   if (error_) co_return *error_;

@@ -25,6 +25,8 @@ class Window {
   // Counted with the next piece, or at the end.
   void carry(Yield yield) { carried_.add(std::move(yield)); }
   task<Result<void>> wait_for(Ticket ticket);
+  // Waits for the pieces added so far.
+  task<Result<void>> drain();
   // Waits for all pieces. `fed` is how adding them ended. Returns the first error.
   task<Result<void>> close(Result<void> fed);
 

@@ -22,7 +22,8 @@ namespace gabion::serve {
 
 class ReplicationApi final : public AdminPart {
  public:
-  ReplicationApi(replication::Overview& overview, metadata::Metadata& metadata, remotes::Remotes& remotes, OpaqueIds ids, Clock& clock)
+  ReplicationApi(replication::Overview& overview, metadata::Metadata& metadata, remotes::Remotes& remotes, OpaqueIds ids,
+                 Clock& clock)
       : overview_(overview), metadata_(metadata), remotes_(remotes), ids_(std::move(ids)), clock_(clock) {}
 
   static std::vector<AdminOperation> operations();

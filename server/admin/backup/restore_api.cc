@@ -84,6 +84,10 @@ doc::Restore restore_document(const restoring::Job& job) {
   out.failed = progress.tally().failed();
   out.held_buckets = progress.held();
   out.finding_pages = progress.pages();
+  const restoring::Space& space = progress.space();
+  if (const auto fits = doc::enumerator_named<doc::RestoreFit>(restore_word(restoring::Fit_Name(space.fit())))) {
+    out.space = doc::RestoreSpace{*fits, space.needed(), space.available()};
+  }
   out.notes.assign(progress.notes().begin(), progress.notes().end());
   return out;
 }
@@ -98,7 +102,7 @@ ServiceJobView restore_job_view(const restoring::Job& job) {
           shown.name,
           waits ? "waiting" : shown.state,
           shown.problem.value_or(subject),
-          "gabion admin backup restore --status " + shown.name,
+          "gabion admin backup restore status " + shown.name,
           job.started_us(),
           shown.fraction,
           shown.failed};
@@ -293,11 +297,11 @@ task<Result<void>> RestoreApi::report(Context ctx, ClusterView& view) {
     view.service_jobs.push_back(restore_job_view(job));
     if (job.state() == restoring::STATE_RUNNING && !job.problem().empty() && job.kind() != restoring::KIND_DRILL) {
       view.reported.push_back({Health::warn, "RESTORE_WAITING", fmt::format("the restore {} waits: {}", name, job.problem()),
-                               "gabion admin backup restore --status " + name});
+                               "gabion admin backup restore status " + name});
     } else if (job.state() != restoring::STATE_RUNNING && restoring::leaves_rules_off(job)) {
       view.reported.push_back({Health::warn, "RESTORE_RULES_OFF",
                                fmt::format("the restore {} has left the rules of {} buckets off", name, job.progress().held()),
-                               "gabion admin backup restore --resume " + name});
+                               "gabion admin backup restore enable-rules " + name});
     }
   }
   co_return Result<void>();

@@ -38,6 +38,16 @@ struct RestoreQuestion {
 };
 BOOST_DESCRIBE_STRUCT(RestoreQuestion, (), (question))
 
+// if_reduced: by compression or deduplication. with_remote_class: once the operator has defined the remote classes.
+BOOST_DEFINE_ENUM_CLASS(RestoreFit, yes, if_reduced, with_remote_class, no)
+
+// An estimate before the restore, in bytes of STANDARD objects.
+struct RestoreSpace {
+  RestoreFit fits = RestoreFit::no;
+  std::uint64_t needed_bytes = 0, available_bytes = 0;
+};
+BOOST_DESCRIBE_STRUCT(RestoreSpace, (), (fits, needed_bytes, available_bytes))
+
 struct Restore {
   std::string name;
   std::string type;   // cluster, tenant, copy, in-place or drill
@@ -53,11 +63,12 @@ struct Restore {
   std::uint64_t versions = 0, bytes = 0, unchanged = 0, deleted = 0, destroyed = 0, failed = 0;
   std::uint64_t held_buckets = 0, finding_pages = 0;
   std::vector<std::string> notes;
+  std::optional<RestoreSpace> space;
 };
 BOOST_DESCRIBE_STRUCT(Restore, (),
                       (name, type, state, phase, dry_run, backup, from, bucket, prefix, to, current_bucket, node, problem, at,
                        started, finished, fraction, total_versions, total_bytes, versions, bytes, unchanged, deleted, destroyed,
-                       failed, held_buckets, finding_pages, notes, tenant))
+                       failed, held_buckets, finding_pages, notes, tenant, space))
 
 struct RestoreList {
   std::vector<Restore> items;
@@ -65,7 +76,7 @@ struct RestoreList {
 BOOST_DESCRIBE_STRUCT(RestoreList, (), (items))
 
 struct RestoreFinding {
-  std::string what;  // failed, write or delete
+  std::string what;  // failed, write, delete, omitted or revived
   std::optional<std::string> bucket, key, version_id, reason;
 };
 BOOST_DESCRIBE_STRUCT(RestoreFinding, (), (what, bucket, key, version_id, reason))

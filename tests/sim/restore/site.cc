@@ -92,7 +92,8 @@ Process::Process(Site& site)
       backups({metadata, remotes, site.master, site.world.clock(), site.world.rng(), site.world.executor()}),
       supervisor(backup_work(site, *this)),
       restores({metadata, blocks, keys, directory, accounts, remotes, backups, site.master, site.world.clock(), site.world.rng(),
-                kSelf, site.world.executor(), std::vector(1, site.world.executor())},
+                kSelf, site.world.executor(), std::vector(1, site.world.executor()),
+                [](Context) -> task<Result<std::uint64_t>> { co_return GiB; }, [](bool) {}},
                kDay) {
   directory.start();
   must(site.world, directory.catch_up(site.soon()));

@@ -25,12 +25,18 @@ export function subjectOf({ type, tenant = "", bucket, prefix, to = "" }: Admin.
   return type === "in-place" ? t("restoredInPlace", { source }) : t("restoredTo", { source, to });
 }
 
+const EFFECTS: Record<string, "wouldWrite" | "wouldDelete" | "validAgain"> = {
+  write: "wouldWrite",
+  delete: "wouldDelete",
+  revived: "validAgain",
+};
+
 function RestoreFindings({ job: { name, findingPages, state } }: { job: Admin.Restore }) {
   const [page, setPage] = useState(0);
   const findings = useLoad(() => get("restores/{name}/findings/{page}", name, page), [name, page, state]);
   const described = (finding: Admin.RestoreFinding) => {
     const { what, reason } = finding;
-    const effect = t(what === "write" ? "wouldWrite" : what === "delete" ? "wouldDelete" : "notRestored");
+    const effect = t(EFFECTS[what] ?? "notRestored");
     return { ...finding, reason: reason ? `${effect}: ${reason}` : effect };
   };
   return (
@@ -63,7 +69,7 @@ function Report({ job, reload }: { job: Admin.Restore; reload: () => void }) {
         explanation: t(`${action}Hint`),
         submit: t(action),
         danger: verb === "cancel",
-        command: commandLine("backup", "restore", `--${verb}`, name),
+        command: commandLine("backup", "restore", verb === "resume" ? "enable-rules" : verb, name),
         run: () => post(`restores/{name}/${verb}`, undefined, name).then(reload),
       });
     return (
@@ -103,7 +109,7 @@ function Report({ job, reload }: { job: Admin.Restore; reload: () => void }) {
         </>
       )}
       {job.findingPages > 0 && <RestoreFindings job={job} />}
-      <Command text={commandLine("backup", "restore", "--status", name)} />
+      <Command text={commandLine("backup", "restore", "status", name)} />
     </>
   );
 }

@@ -269,6 +269,7 @@ export const t = defineTexts({
   written: ["Restored", "已恢复"],
   wouldWrite: ["Would be written", "将写入"],
   wouldDelete: ["Would be deleted", "将删除"],
+  validAgain: ["Valid again", "重新生效"],
   notRestored: ["Not restored", "未恢复"],
   unchanged: ["Unchanged", "未变更"],
   destroyed: ["Left out as destroyed", "因已销毁而跳过"],
