@@ -125,6 +125,7 @@ struct ListVersionsRequest {
   std::string before = {};  // keys less than this; empty: no bound
   // Keys descend, and the oldest version of each comes first. The markers still say where the page begins: at keys less than
   // `key_marker`, or, with a version, at newer versions of this key. Pages go on by VersionPage.next_*_marker as usual.
+  // A page that would end at a null version with newer ones has one entry more than `limit`.
   bool reverse = false;
   bool attributes = false;  // see ListedObject
 };

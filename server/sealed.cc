@@ -84,7 +84,7 @@ class SealedGateway final : public http::Handler {
   SealedGateway(const Unsealing& seal, const std::vector<std::string>& domains) : seal_(seal), domains_(domains) {}
   task<void> handle(http::Exchange& exchange) override {
     s3::Request request(exchange);
-    if (!s3::is_health_check(exchange.head(), domains_)) {
+    if (!s3::is_health_check(exchange.head(), domains_) || s3::may_name_object(exchange.head())) {
       co_await s3::respond_error(request, s3::S3Error(s3::kServiceUnavailable, "This server is sealed: " + seal_.reason()));
       co_return;
     }

@@ -51,6 +51,7 @@ struct AuthConfig {
   // Below which the Host names a bucket. SigV2 signs the bucket even where the path does not show it.
   std::vector<std::string> domains;
   bool signature_v2 = true;  // is accepted
+  bool optional_payload_hash = false;  // without x-amz-content-sha256, the body counts as unsigned
 };
 
 S3Result<Authentication> authenticate(const http::RequestHead& head, const CredentialSource& credentials,

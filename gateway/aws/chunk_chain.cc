@@ -2,13 +2,9 @@
 
 #include "common/crypto/digest.h"
 #include "gateway/aws/mechanisms.h"
+#include "gateway/aws/signing.h"
 
 namespace gabion::gateway::s3 {
-namespace {
-
-constexpr std::string_view kSha256OfNothing = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
-
-}  // namespace
 
 std::string ChunkChain::chunk_text(std::string_view sha256) const {
   return fmt::format("AWS4-HMAC-SHA256-PAYLOAD\n{}\n{}\n{}\n{}\n{}", timestamp_, scope_, previous_, kSha256OfNothing,

@@ -14,6 +14,7 @@
 namespace gabion::gateway::s3 {
 
 inline constexpr std::string_view kV4Algorithm = "AWS4-HMAC-SHA256";
+inline constexpr std::string_view kSha256OfNothing = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
 // Adds `value` as SigV4 wants it: trimmed, runs of white space as one space.
 void append_canonical_value(std::string& out, std::string_view value);

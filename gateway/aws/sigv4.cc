@@ -260,14 +260,19 @@ S3Result<Authentication> authenticate_v4_header(const SignedRequest& request, st
   const std::string* payload_hash = request.head.find("x-amz-content-sha256");
   claim.payload_hash = payload_hash ? std::string_view(*payload_hash) : std::string_view();
   if (!request.body_sha256.empty()) claim.payload_hash = request.body_sha256;
-  if (claim.payload_hash.empty()) {
-    return S3Error(kInvalidRequest, "Missing required header for this request: x-amz-content-sha256");
-  }
+  const auto missing = [] { return S3Error(kInvalidRequest, "Missing required header for this request: x-amz-content-sha256"); };
+  const bool lacks_hash = claim.payload_hash.empty();
+  if (lacks_hash && !request.config.optional_payload_hash) return missing();
   Authentication out;
-  TRY_OK(set_payload_mode(claim.payload_hash, out));
+  TRY_OK(set_payload_mode(lacks_hash ? "UNSIGNED-PAYLOAD" : claim.payload_hash, out));
+  // curl 7 signs the hash of no bytes, also when it uploads a file.
+  if (lacks_hash) claim.payload_hash = kSha256OfNothing;
   TRY_OK(check_skew(request, at, claim.timestamp));
   TRY_OK(check_signed_headers(request.head, claim.signed_headers));
-  return verify(request, claim, std::move(out));
+  auto verified = verify(request, claim, std::move(out));
+  const bool may_cover_body = lacks_hash && request.head.content_length.value_or(0) != 0;
+  if (may_cover_body && !verified && verified.error().code == &kSignatureDoesNotMatch) return missing();
+  return verified;
 }
 
 S3Result<Authentication> authenticate_v4_query(const SignedRequest& request) {

@@ -24,11 +24,20 @@ ApiResult<> check_seconds(const Call& call, const Role& role, std::uint64_t seco
   return {};
 }
 
+// AWS's SDKs demand an ARN, so programs for MinIO make one up. A mistyped role must not pass for one: the session would have all
+// the caller's rights.
+bool names_no_role(const Backend& backend, const std::string& arn) {
+  for (const std::string account : {"000000000000", "123456789012"}) {
+    if (arn.starts_with("arn:aws:iam::" + account + ":")) return backend.directory.tenant(account) == nullptr;
+  }
+  return arn.empty() || (arn.starts_with("arn:") && !arn.starts_with("arn:aws:"));
+}
+
 }  // namespace
 
 task<ApiResult<>> assume_role(const Backend& backend, Call& call) {
   // Clients that were written for MinIO name no role: they want a session of their own, narrowed by a policy.
-  if (call.get("RoleArn").empty()) co_return co_await get_own_session(backend, call);
+  if (names_no_role(backend, call.get("RoleArn"))) co_return co_await get_own_session(backend, call);
   CO_CHECK(refuse_source_identity(call));
   CO_TRY(const RoleName name, role_in(call));
   CO_TRY(const std::string session_name, session_name_in(call, "RoleSessionName"));

@@ -129,8 +129,9 @@ task<Outcome<>> Visit::change_link(std::function<Outcome<>(Record& stored)> edit
 // A page in a bucket has the same origin, and a browser would add the cookie to the requests of its scripts and images. So the
 // session that a code opens is never in a browser's cookie. A browser sends Origin with the POST that has the code.
 bool Visit::takes_cookie() const {
-  const bool is_browser = head.find("origin") != nullptr || head.find("referer") != nullptr ||
-                          head.find("sec-fetch-dest") != nullptr || head.get("user-agent").starts_with("Mozilla/");
+  // PowerShell and many scripts call themselves Mozilla too.
+  const bool is_browser = head.find("origin") != nullptr || head.find("sec-fetch-dest") != nullptr ||
+                          (head.get("user-agent").starts_with("Mozilla/") && head.find("accept-language") != nullptr);
   return link.verifier().empty() || !is_browser;
 }
 

@@ -140,7 +140,7 @@ struct CallState {
   std::optional<TagSet> existing_tags;
   std::vector<metadata::Pair> begun_with;  // the facts with which the call's multipart upload was created
 
-  bool compares_link = false;  // an ETag condition was bound to the sequence of a link: see stored_conditions()
+  bool compares_sequence = false;  // a condition was bound to the sequence of a version: see stored_conditions()
 
   // For the logs.
   struct Item {

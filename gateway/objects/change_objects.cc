@@ -4,6 +4,7 @@
 #include "common/check.h"
 #include "common/time_judge.h"
 #include "gateway/objects/retention.h"
+#include "gateway/objects/rules/bound_conditions.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/links.h"
 #include "gateway/objects/rules/new_version.h"
@@ -109,7 +110,13 @@ metadata::DeleteObject delete_command(const Backend& backend, const Call& call, 
 }
 
 task<Outcome<>> resolve_conditions(const Backend& backend, const Call& call, metadata::DeleteObject& command) {
-  if (command.has_version_id()) co_return Outcome<>();
+  if (command.has_version_id()) {
+    if (!command.conditions().has_if_unmodified_since()) co_return Outcome<>();
+    const VersionId id = command.version_id();
+    const auto named = co_await read_version(backend, call, call.bucket, command.key(), id, With::version);
+    if (!named && named.error().code != Errc::not_found) co_return failure(call, named.error());
+    co_return decide_write_date(call, named ? &named->version : nullptr, *command.mutable_conditions());
+  }
   CO_TRY(*command.mutable_conditions(), co_await stored_conditions(backend, call, command.key(), command.conditions()));
   co_return Outcome<>();
 }

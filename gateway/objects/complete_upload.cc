@@ -9,6 +9,7 @@
 #include "common/text.h"
 #include "gateway/objects/checksums.h"
 #include "gateway/objects/disks.h"
+#include "gateway/objects/rules/bound_conditions.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/key_choice.h"
 #include "gateway/objects/rules/limits.h"
@@ -115,9 +116,10 @@ Outcome<std::string> object_md5(const UploadRef& ref, const std::vector<PartToCo
   return md5(as_bytes(all));
 }
 
-// If the upload is gone, the metadata may remember what it became; the ETag is enough to ask.
+// If the upload is gone, the metadata may remember what it became; the ETag is enough to ask. Otherwise `command` gets the
+// conditions of the request and of the upload.
 task<Outcome<metadata::Version>> plan_object(const Backend& backend, const Call& call, const UploadRef& ref,
-                                             const CompleteOptions& options) {
+                                             const CompleteOptions& options, metadata::CompleteUpload& command) {
   const auto uploaded = co_await find_parts(backend, call, ref);
   if (!uploaded && uploaded.error().code != &s3::kNoSuchUpload) co_return uploaded.error();
   const auto etag = object_md5(ref, options.parts);
@@ -142,6 +144,12 @@ task<Outcome<metadata::Version>> plan_object(const Backend& backend, const Call&
   if (options.check_object) CO_CHECK(options.check_object(version));
   if (is_disk(call.bucket.record) && resembles_digest(parts, version)) version.clear_checksum();
   if (has_swift_quota(call)) CO_CHECK(co_await check_swift_quotas(backend, call, ref.key, version.size()));
+  if (options.conditions) {
+    CO_TRY(*command.mutable_conditions(), co_await stored_conditions(backend, call, ref.key, *options.conditions));
+  }
+  if (const metadata::Upload& upload = uploaded->upload; upload.has_if_sequence()) {
+    CO_CHECK(bind_to_sequence(call, upload.if_sequence(), *command.mutable_conditions()));
+  }
   co_return version;
 }
 
@@ -166,7 +174,7 @@ task<Outcome<Stored>> Uploads::complete(const Call& call, const UploadRef& uploa
   const metadata::Bucket& bucket = call.bucket.record;
   metadata::Command command;
   metadata::CompleteUpload& complete = *command.mutable_complete_upload();
-  CO_TRY(*complete.mutable_version(), co_await plan_object(backend_, call, upload, options));
+  CO_TRY(*complete.mutable_version(), co_await plan_object(backend_, call, upload, options, complete));
   if (bucket.object_lock()) CO_CHECK(co_await retain_by_default(backend_, call, *complete.mutable_version()));
   complete.set_bucket(bucket.id());
   complete.set_key(upload.key);
@@ -178,9 +186,6 @@ task<Outcome<Stored>> Uploads::complete(const Call& call, const UploadRef& uploa
     named.set_number(part.number);
     named.set_md5(*hex_decode(part.etag));
     if (part.checksum.algorithm() != metadata::CHECKSUM_NONE) *named.mutable_checksum() = part.checksum;
-  }
-  if (options.conditions) {
-    CO_TRY(*complete.mutable_conditions(), co_await stored_conditions(backend_, call, upload.key, *options.conditions));
   }
   set_origin(call, metadata::CAUSE_COMPLETE, command);
   if (complete.version().has_source()) complete.mutable_imported();

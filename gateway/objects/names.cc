@@ -16,7 +16,6 @@ constexpr std::size_t kTenantNameMin = 3;
 constexpr std::size_t kTenantNameMax = 63;
 constexpr std::string_view kReservedPrefixes[] = {"xn--", "sthree-", "amzn-s3-demo-"};
 constexpr std::string_view kReservedSuffixes[] = {"-s3alias", "--ol-s3", ".mrap", "--x-s3", "--table-s3"};
-constexpr std::string_view kReservedNames[] = {"health", "minio"};
 
 bool is_lower_or_digit(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); }
 
@@ -40,7 +39,7 @@ bool is_reserved(std::string_view name) {
   for (const auto suffix : kReservedSuffixes) {
     if (name.ends_with(suffix)) return true;
   }
-  return std::find(std::begin(kReservedNames), std::end(kReservedNames), name) != std::end(kReservedNames);
+  return name == "minio";
 }
 
 }  // namespace

@@ -13,8 +13,8 @@ namespace gabion::gateway::objects {
 
 inline constexpr std::size_t kKeyBytesMax = 1024;
 
-// A name that may be created: DNS rules and AWS's reserved prefixes and suffixes. "health" and "minio" are reserved here,
-// as their paths answer health checks.
+// A name that may be created: DNS rules and AWS's reserved prefixes and suffixes. "minio" is reserved for the paths of
+// MinIO's own APIs.
 bool is_valid_bucket_name(std::string_view name);
 // A name worth looking up: what any S3 bucket ever could be called, perhaps behind a tenant's name and a colon. Others are
 // refused with InvalidBucketName at once.

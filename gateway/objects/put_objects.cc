@@ -2,6 +2,7 @@
 #include "common/crypto/digest.h"
 #include "gateway/objects/checksums.h"
 #include "gateway/objects/disks/rules.h"
+#include "gateway/objects/rules/bound_conditions.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/facts.h"
 #include "gateway/objects/rules/key_choice.h"
@@ -96,6 +97,7 @@ task<Outcome<metadata::Version>> commit_append(const Backend& backend, const Cal
                                                metadata::Version version, const StoredBody& body, const WriteOptions& options) {
   for (int attempt = 0; attempt < kAppendAttempts; ++attempt) {
     auto command = append_command(call, key, version, body, options);
+    CO_CHECK(decide_write_date(call, &version, *command.mutable_put_object()->mutable_conditions()));
     CO_TRY(const auto result, co_await try_commit(backend, call, std::move(command), body.writer.get()));
     if (result.outcome() == metadata::APPLIED) co_return result.version();
     if (result.outcome() != metadata::STALE) co_return refused_append(call, key, result);

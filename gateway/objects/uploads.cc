@@ -16,6 +16,7 @@
 #include "gateway/objects/rules/sharing.h"
 #include "gateway/objects/rules/stored_body.h"
 #include "gateway/objects/rules/upload_lookup.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -38,6 +39,16 @@ void keep_demanded_facts(const Backend& backend, const Call& call, metadata::Ver
     kept.set_name(std::string(name));
     kept.set_value(values.front());
   }
+}
+
+// The version is read first, so a write that comes between these steps defeats the upload.
+task<Outcome<>> bind_upload(const Backend& backend, const Call& call, const std::string& key,
+                            const metadata::Preconditions& conditions, metadata::Upload& upload) {
+  if (!has_level(backend, metadata::kLevelMinio)) co_return needs_upgrade("A condition at the start of an upload");
+  CO_TRY(const auto current, co_await current_version(backend, call, key));
+  upload.set_if_sequence(current ? current->sequence() : 0);
+  CO_TRY(const auto stored, co_await stored_conditions(backend, call, key, conditions));
+  co_return co_await check_conditions_early(backend, call, key, stored);
 }
 
 std::string lower_name(metadata::ChecksumAlgorithm algorithm) {
@@ -170,6 +181,7 @@ task<Outcome<BegunUpload>> Uploads::begin(const Call& call, const std::string& k
   attributes.set_storage_class(to.storage_class);
   keep_encryption(to.encryption, attributes);
   keep_demanded_facts(backend_, call, attributes);
+  if (options.binds_upload) CO_CHECK(co_await bind_upload(backend_, call, key, *options.conditions, upload));
   BegunUpload out;
   out.id = new_upload_id(backend_.clock, backend_.rng);
   out.encryption = std::move(to.encryption);

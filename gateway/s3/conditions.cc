@@ -21,6 +21,16 @@ constexpr ConditionNames kRenamedObject{"x-amz-rename-source-", "x-amz-rename-so
 
 enum class Verdict { proceed, if_match, if_unmodified_since, if_none_match, if_modified_since };
 
+// A date in whole seconds, in UTC unless it names a zone; malformed ones do not count.
+std::optional<std::uint64_t> header_seconds(const Request& request, std::string_view name) {
+  const std::string* value = request.find_header(name);
+  if (!value) return std::nullopt;
+  auto parsed = parse_http_date(*value);
+  if (!parsed) parsed = parse_http_date(*value + " GMT");
+  if (!parsed) return std::nullopt;
+  return *parsed / kMicros;
+}
+
 struct Evaluation {
   Evaluation(const Request& r, const ConditionNames& n, const metadata::Version& v, WallMicros at)
       : request(r), names(n), etag(etag_text(v)), modified(v.modified_us() / kMicros), now(at / kMicros) {}
@@ -28,14 +38,8 @@ struct Evaluation {
   std::optional<std::string> list(std::string_view name) const {
     return request.joined_header(std::string(names.prefix).append(name));
   }
-  // A date in whole seconds, in UTC unless it names a zone; malformed ones do not count.
   std::optional<std::uint64_t> date(std::string_view name) const {
-    const std::string* value = request.find_header(std::string(names.prefix).append(name));
-    if (!value) return std::nullopt;
-    auto parsed = parse_http_date(*value);
-    if (!parsed) parsed = parse_http_date(*value + " GMT");
-    if (!parsed) return std::nullopt;
-    return *parsed / kMicros;
+    return header_seconds(request, std::string(names.prefix).append(name));
   }
 
   Verdict verdict() const {
@@ -78,15 +82,6 @@ S3Result<> check_all(const Request& request, const ConditionNames& names, const 
   const Verdict verdict = Evaluation(request, names, version, now).verdict();
   if (verdict == Verdict::proceed) return {};
   return failed(names, verdict);
-}
-
-// A weak tag does not identify the bytes, so it never meets the If-Match of a write (RFC 9110, 13.1.1).
-std::string without_weak_tags(std::string_view list) {
-  std::string out;
-  for (const std::string_view item : split(list, ',')) {
-    if (!trim(item).starts_with("W/")) out.append(item).append(",");
-  }
-  return out;
 }
 
 }  // namespace
@@ -145,10 +140,12 @@ bool range_applies(const Request& request, const metadata::Version& version) {
 std::optional<metadata::Preconditions> write_conditions(const Request& request) {
   const auto match = request.joined_header("if-match");
   const auto none_match = request.joined_header("if-none-match");
-  if (!match && !none_match) return std::nullopt;
+  const auto since = header_seconds(request, "if-unmodified-since");
+  if (!match && !none_match && !since) return std::nullopt;
   metadata::Preconditions out;
+  if (since && !match) out.set_if_unmodified_since(*since);  // RFC 9110, 13.1.4
   if (match) {
-    EtagList list = EtagList::parse(without_weak_tags(*match));
+    EtagList list = EtagList::parse(*match);
     // A list that names nothing still is a condition: one that nothing meets.
     if (!list.any && list.tags.empty()) list.tags.emplace_back();
     out.set_if_match_any(list.any);

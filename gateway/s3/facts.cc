@@ -23,6 +23,9 @@ Values unless_null(const std::string* value) { return value ? fact_value(*value)
 // The source of a copy is "bucket/key", however it was written.
 Values header_value(const Request& request, std::string_view name) {
   const std::string* value = request.find_header(name);
+  if (name == "x-amz-content-sha256" && request.header(name).empty() && request.header("authorization").starts_with("AWS4")) {
+    return fact_value("UNSIGNED-PAYLOAD");
+  }
   if (!value || name != "x-amz-copy-source") return unless_null(value);
   const auto source = named_copy_source(request);
   return source ? fact_value(source->bucket + "/" + source->key) : Values();

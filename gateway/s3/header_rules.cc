@@ -59,22 +59,6 @@ S3Result<> check_content_range(const Request& request) {
   return not_implemented("Content-Range", "Objects are written as a whole.");
 }
 
-// The metadata cannot decide this condition for these operations, and ignoring it could replace or delete a newer object.
-S3Result<> check_write_date(const Request& request) {
-  constexpr std::string_view kWrites[] = {"PutObject", "PostObject", "CopyObject", "CompleteMultipartUpload", "DeleteObject"};
-  if (!request.has_header("if-unmodified-since") || std::ranges::count(kWrites, request.route->name) == 0) return {};
-  return not_implemented("If-Unmodified-Since", "Make the write conditional with If-Match.");
-}
-
-// An upload stores no conditions, and clients that send them here do not repeat them when they complete it.
-S3Result<> check_upload_conditions(const Request& request) {
-  for (const std::string_view name : {"If-Match", "If-None-Match", "If-Unmodified-Since"}) {
-    if (!request.has_header(to_lower(name))) continue;
-    return not_implemented(name, "Send If-Match or If-None-Match with CompleteMultipartUpload, or upload in one request.");
-  }
-  return {};
-}
-
 }  // namespace
 
 S3Result<> check_headers(const Request& request) {
@@ -82,8 +66,6 @@ S3Result<> check_headers(const Request& request) {
     if (header.name.starts_with("x-amz-")) TRY_OK(check_header(request, header.name, header.value));
   }
   if (request.route->name == "PutObject") TRY_OK(check_content_range(request));
-  if (request.route->name == "CreateMultipartUpload") TRY_OK(check_upload_conditions(request));
-  TRY_OK(check_write_date(request));
   TRY_OK(check_minio_extensions(request));
   // A link that says what a browser takes a public object for has to be signed.
   const auto is_override = [](const QueryParameter& parameter) { return parameter.name.starts_with("response-"); };

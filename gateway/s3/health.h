@@ -1,6 +1,4 @@
-// Health checks on the S3 port: /health/live and /health/ready, and the paths that MinIO's clients use. Answered without
-// authentication for path-style requests; in virtual-host style they are keys of the bucket. The buckets that would be
-// shadowed cannot be created (names.h).
+// Health probes on the S3 port. In virtual-host style their paths are keys of the bucket.
 #pragma once
 
 #include <string>
@@ -12,7 +10,9 @@
 namespace gabion::gateway::s3 {
 
 bool is_health_check(const http::RequestHead& head, const std::vector<std::string>& domains);
-// 200, or 503 when the node is not live or not ready, whichever is asked. References must outlive the task.
-task<void> answer_health_check(Request& request, const Service& service);
+// A signed request for /health/live reads that object, and is a probe only if there is no such bucket.
+bool may_name_object(const http::RequestHead& head);
+// References must outlive the task.
+task<S3Result<>> answer_health_check(Request& request, const Service& service);
 
 }  // namespace gabion::gateway::s3

@@ -71,6 +71,12 @@ std::string_view Request::header(std::string_view name) const {
   return value ? std::string_view(*value) : std::string_view();
 }
 
+std::string Request::stored_key(std::string name) const {
+  // A name of only slashes stays, because an empty key would address the bucket.
+  if (const auto first = name.find_first_not_of('/'); drops_leading_slash && first != std::string::npos) name.erase(0, first);
+  return name;
+}
+
 std::optional<std::string> Request::joined_header(std::string_view name) const {
   const std::string* const first = find_header(name);
   if (!first) return std::nullopt;

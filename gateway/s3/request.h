@@ -48,6 +48,8 @@ struct Request final : objects::HttpCall {
   bool has_header(std::string_view name) const { return find_header(name) != nullptr; }
   // A header that is sent several times is the list of its values (RFC 9110, 5.3).
   std::optional<std::string> joined_header(std::string_view name) const;
+  // The key under which an object with this name is stored.
+  std::string stored_key(std::string name) const;
 
   RequestTarget uri;
   Target target;
@@ -56,6 +58,8 @@ struct Request final : objects::HttpCall {
   std::optional<TagSet> sent_tags;                    // in the body; others are in x-amz-tagging
   std::optional<S3Result<metadata::Lock>> sent_lock;  // in the body: see read_sent_lock() in locks.h
   bool website = false;                               // it asks for a page
+  bool drops_leading_slash = false;                   // as in Options
+  bool source_has_plus = false;                       // a bare '+' in the source of a copy was found to be a plus
 };
 
 }  // namespace gabion::gateway::s3

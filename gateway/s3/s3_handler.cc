@@ -28,6 +28,7 @@ AuthConfig auth_config(const Options& options) {
   out.any_region = options.any_region;
   out.max_skew = options.max_skew;
   out.domains = options.domains;
+  out.optional_payload_hash = true;
   out.signature_v2 = options.signature_v2;
   return out;
 }
@@ -60,6 +61,8 @@ S3Result<> S3Handler::locate(Request& request) const {
     return {};
   }
   TRY(request.target, find_target(request.uri.path, request.head.get("host"), options_.domains));
+  request.drops_leading_slash = options_.drops_leading_slash;
+  request.target.key = request.stored_key(std::move(request.target.key));
   return {};
 }
 
@@ -91,10 +94,8 @@ task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form, PresignedE
   if (auto bucket = website_bucket(request.head.get("host"), options_.website_domains)) {
     co_return co_await answer_from_website(service_, request, *std::move(bucket));
   }
-  if (is_health_check(request.head, options_.domains)) {
-    co_await answer_health_check(request, service_);
-    co_return S3Result<>();
-  }
+  const bool is_probe = is_health_check(request.head, options_.domains);
+  if (is_probe && !may_name_object(request.head)) co_return co_await answer_health_check(request, service_);
   CO_CHECK(refuse_minio_api(request.head, options_.domains));
   if (!service_.credentials.current()) CO_CHECK(co_await service_.layer.catch_up(request.context));
   if (form) {
@@ -105,6 +106,7 @@ task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form, PresignedE
   if (request.head.method == "OPTIONS") co_return co_await answer_preflight(service_, request);
   auto admitted = identify(request, form, presigned);
   if (admitted) admitted = co_await admit(service_, request);
+  if (is_probe && !admitted && admitted.error().code == &kNoSuchBucket) co_return co_await answer_health_check(request, service_);
   if (request.head.find("origin")) co_await allow_cross_origin(service_, request);
   CO_CHECK(admitted);
   set_payer_header(request);

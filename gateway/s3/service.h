@@ -9,6 +9,7 @@
 
 #include "gateway/aws/authenticate.h"
 #include "gateway/aws/payload.h"
+#include "gateway/http/probes.h"
 #include "gateway/objects/layer.h"
 
 namespace gabion::gateway::s3 {
@@ -31,13 +32,12 @@ struct Options : objects::Options {
   Replication* replication = nullptr;   // nullptr: rules are refused
   bool create_again = false;            // making one's own bucket once more is no error
   bool any_region = false;              // signatures and location constraints may name any
+  bool drops_leading_slash = false;     // "/a" and "a" name the same key
+  bool ignores_acls = false;            // new buckets and objects are private whatever their ACL headers say
+  std::vector<std::string> cors_origins;  // are allowed everything in buckets without CORS rules
 };
 
-// For health checks, on any thread.
-struct Health {
-  std::function<bool()> ready = nullptr;           // whether the node can serve
-  std::function<const char*()> failure = nullptr;  // why the node needs a restart, or nullptr if it is live
-};
+using http::Health;
 
 struct Service {
   const Options& options;

@@ -25,7 +25,7 @@ class PayloadBody final : public objects::Body {
 
 // The grants of a canned ACL depend on the owner of the new object, which the layer decides.
 S3Result<> read_acl_choice(const Service& service, const Request& request, objects::WriteOptions& options) {
-  if (!has_acl_headers(request)) return {};
+  if (service.options.ignores_acls || !has_acl_headers(request)) return {};
   const std::string& owner = request.bucket.record.owner();
   TRY(Acl acl, read_acl_headers(service, request, AclOf::object, owner, owner));
   if (const std::string* canned = request.find_header("x-amz-acl"))

@@ -105,7 +105,7 @@ task<Result<Page>> RoutedMetadata::list(Context ctx, Request request, Ask ask) {
     request.range_from = std::max(range.start, left.from);
     request.range_to = range.end.empty() ? left.to : std::min(range.end, left.to);
     // When the page is full, whether there is more.
-    request.limit = std::max<std::size_t>(limit - entries(page), 1);
+    request.limit = entries(page) < limit ? limit - entries(page) : 1;
     Result<Page> next = Error(Errc::moved, "");
     for (std::size_t i = 0; i < range.owners.size() && has_moved(next); ++i) {
       next = co_await ask(group(range.owners[i]), ctx, request);
@@ -115,7 +115,7 @@ task<Result<Page>> RoutedMetadata::list(Context ctx, Request request, Ask ask) {
       continue;
     }
     if (!next) co_return next;
-    if (entries(page) == limit) page.truncated = entries(*next) != 0 || next->truncated;
+    if (entries(page) >= limit) page.truncated = entries(*next) != 0 || next->truncated;
     else add(page, *std::move(next));
     if (page.truncated) co_return page;
     go_on(request, page);

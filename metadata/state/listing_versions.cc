@@ -90,7 +90,7 @@ Result<std::optional<Behind>> behind_marker(const State& state, const Names& nam
 }
 
 bool is_full(const VersionPage& page, std::size_t bytes, const ListVersionsRequest& request) {
-  return page.versions.size() + page.common_prefixes.size() == request.limit || bytes >= kListedBytesMax;
+  return page.versions.size() + page.common_prefixes.size() >= request.limit || bytes >= kListedBytesMax;
 }
 
 Result<VersionPage> list_versions_backward(const State& state, const Names& names, const Asked& asked,
@@ -112,8 +112,10 @@ Result<VersionPage> list_versions_backward(const State& state, const Names& name
     }
     ListedVersion version;
     TRY_OK(decode_version(rows->value(), version, request.attributes));
-    if (!page.versions.empty() && page.versions.back().key == key) page.versions.back().superseded = version.modified;
-    page.truncated = is_full(page, bytes, request);
+    const bool is_same_key = !page.versions.empty() && page.versions.back().key == key;
+    if (is_same_key) page.versions.back().superseded = version.modified;
+    // An older null version cannot be a marker: a new one would take its id, and the next page would skip those in between.
+    page.truncated = is_full(page, bytes, request) && !(is_same_key && page.versions.back().version_id.empty());
     if (page.truncated) break;
     if (const auto common_prefix = names.common_prefix(key); !common_prefix.empty()) {
       page.next_key_marker = page.common_prefixes.emplace_back(common_prefix);

@@ -34,14 +34,14 @@ def check_copy_sources(s3):
     s3.put("box", "a+b", b"plus")
     upload = [("uploadId", xml_text(s3.request("POST", "/box/copy", [("uploads", "")]).body, "UploadId"))]
     for source, data in (("box%2Fa+b", b"space"), ("box/a%20b", b"space"), ("/box/a%2Bb", b"plus"),
-                         (f"http://{s3.host}:{s3.port}/box/a+b", b"space")):
+                         (f"http://{s3.host}:{s3.port}/box/a%20b", b"space")):
         s3.delete("box", "copy")
         s3.put("box", "copy", b"", {"x-amz-copy-source": source})
         check_equal(s3.get("box", "copy").body, data, f"a copy of {source}")
         part = s3.request("PUT", "/box/copy", [*upload, ("partNumber", "1")], {"x-amz-copy-source": source})
         check_equal(xml_text(part.body, "ETag").strip('"'), hashlib.md5(data).hexdigest(), f"a part from {source}")
     check_equal(s3.put("box", "copy", b"", {"x-amz-copy-source": "http://elsewhere/box/a+b"}).status, 400, "another host")
-    s3.request("PUT", "/box/renamed", [("renameObject", "")], {"x-amz-rename-source": "a+b"})
+    s3.request("PUT", "/box/renamed", [("renameObject", "")], {"x-amz-rename-source": "a%20b"})
     check_equal(s3.get("box", "renamed").body, b"space", "the renamed object")
 
 
@@ -85,7 +85,8 @@ def check_tags(s3):
     for empty in ("<Tagging><TagSet/></Tagging>", "<Tagging/>"):
         configure(s3, "/box", "tagging", "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>")
         check_equal(configure(s3, "/box", "tagging", empty).status, 204, empty)
-        check_equal(s3.request("GET", "/box", [("tagging", "")]).error_code(), "NoSuchTagSet", f"the tags after {empty}")
+        tags = s3.request("GET", "/box", [("tagging", "")])
+        check(tags.ok and b"<Key>" not in tags.body, f"the tags after {empty}: {tags}")
 
 
 def check_multipart(s3):
@@ -174,8 +175,8 @@ def post_form(s3, fields, expiration=FAR + "Z", conditions=(), without=(), file_
 
 def check_write_conditions(s3):
     key, etag = {"key": "guarded"}, s3.put("box", "guarded", b"old").headers["etag"]
-    for name, value, status in (("If-None-Match", "*", 412), ("If-Match", '"other"', 412), ("If-Match", f"W/{etag}", 412),
-                                ("If-Unmodified-Since", "Sat, 01 Jan 2000 00:00:00 GMT", 501),
+    for name, value, status in (("If-None-Match", "*", 412), ("If-Match", '"other"', 412), ("If-Match", 'W/"other"', 412),
+                                ("If-Unmodified-Since", "Sat, 01 Jan 2000 00:00:00 GMT", 412),
                                 ("x-gabion-if-revision", "1", 400)):
         header = {name.lower(): value}
         answers = [post_form(s3, key | {name: value}), post_form(s3, key, headers=header),
@@ -184,19 +185,18 @@ def check_write_conditions(s3):
         check_equal([answer.status for answer in answers], [status] * 5, f"writes with {header}")
         if name.startswith("If-"):
             begun = s3.request("POST", "/box/guarded", [("uploads", "")], header)
-            check_equal((begun.status, b"CompleteMultipartUpload" in begun.body), (501, True), f"a new upload with {header}")
+            check_equal(begun.status, 412, f"a new upload with {header}")
     check_equal(post_form(s3, key | {"If-Match": '"other"'}, headers={"if-match": etag}).status, 400, "a header against a field")
     check_equal(s3.get("box", "guarded", {"if-match": f"W/{etag}"}).body, b"old", "a read with a weak tag, after the refusals")
-    check_equal(post_form(s3, key | {"If-Match": f'W/"other", {etag}'}).status, 204, "an If-Match that holds")
+    check_equal(post_form(s3, key | {"If-Match": f'"other", W/{etag}'}).status, 204, "an If-Match that holds")
     check_equal(post_form(s3, {"key": "unguarded", "If-None-Match": "*"}).status, 204, "an If-None-Match that holds")
 
 
 def check_forms(s3):
     key = {"key": "form"}
-    for expiration in (FAR + "Z", FAR + ".123456Z"):
+    for expiration in (FAR + "Z", FAR + ".123456Z", FAR + "+00:00", "2090-01-01 00:00:00.5+02:00", "20900101T000000Z"):
         check_equal(post_form(s3, key, expiration).status, 204, expiration)
-    for expiration in (FAR, FAR + "+02:00", FAR + ".Z", FAR + ".1+00Z", "2090-01-01 00:00:00Z", "20900101T000000Z", "2090-01-01",
-                       "2090-01-01 00:00:00.5+00:00", "2090-13-01T00:00:00Z", "Z", ""):
+    for expiration in (FAR, "2090-01-01", "2090-13-01T00:00:00Z", "Z", ""):
         check_equal(error_of(post_form(s3, key, expiration)), (400, "InvalidPolicyDocument"), f"the expiration {expiration!r}")
     for condition in (["eq", "key", "form"], ["content-length-range", "few", "9"]):
         check_equal(error_of(post_form(s3, key, conditions=[condition]), "Message"),
@@ -211,7 +211,7 @@ def check_forms(s3):
     post_form(s3, key | {"Cache-Control": "café§€😀.", "x-amz-meta-word": word, "x-amz-meta-lines": "a\nb"})
     head = s3.head("box", "form").headers
     check_equal([head.get(name) for name in ("cache-control", "x-amz-meta-word", "x-amz-meta-lines")],
-                ["café§  .", word, "=?UTF-8?B?YQpi?="], "headers from fields")
+                ["café§€😀.".encode().decode("latin-1"), word, "=?UTF-8?B?YQpi?="], "headers from fields")
 
 
 def check_browsers(s3):

@@ -53,8 +53,7 @@ def check_writes(s3):
     for method, query, data in writes:
         for condition in ({"If-None-Match": "*"}, {"if-match": OTHER_ETAG}):
             check_equal(use(s3, method, query | condition, data).status, 412, f"{method} {query} with {condition}")
-        status = 412 if "renameObject" in query else 501
-        check_equal(use(s3, method, query | {"If-Unmodified-Since": OLD}, data).status, status, f"{method} {query} with a date")
+        check_equal(use(s3, method, query | {"If-Unmodified-Since": OLD}, data).status, 412, f"{method} {query} with a date")
     check_equal(s3.get("box", "key").body, b"first", "the object after the refused writes")
     check(use(s3, "PUT", {"If-None-Match": "*"}, b"x", path="/box/new").ok, "a condition that holds")
     check(use(s3, "PUT", {"If-Match": s3.head("box", "new").headers["etag"]}, b"y", path="/box/new").ok, "the advised If-Match")

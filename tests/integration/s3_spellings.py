@@ -57,8 +57,7 @@ def check_dates(s3, zone):
     s3.request("DELETE", "/box", [("lifecycle", "")])
 
     for moment, allowed in ((now + HOUR / 4, True), (now - HOUR / 4, False)):
-        expiration = moment.astimezone(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
-        check_equal(post_form(s3, "box", expiration).ok, allowed, f"a form that expires at {moment}")
+        check_equal(post_form(s3, "box", moment.isoformat()).ok, allowed, f"a form that expires at {moment}")
         statement = {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::box/*",
                      "Condition": {"DateLessThan": {"aws:CurrentTime": moment.strftime("%Y-%m-%dT%H:%M%z")}}}
         check(s3.request("PUT", "/box", [("policy", "")], body=json.dumps({"Statement": statement}).encode()).ok, "a policy")

@@ -249,7 +249,10 @@ def codes(w):
     program = Visitor(w.server, visitor.link)
     program.headers["Cookie"] = program.try_code(CODE).headers["set-cookie"].partition(";")[0]
     check_equal(program.get("list").status, 200, "the cookie serves a program")
-    for sign in ({"Origin": "null"}, {"Referer": w.server.endpoint}, {"Sec-Fetch-Dest": "image"}, {"User-Agent": "Mozilla/5.0"}):
+    shell = {"User-Agent": "Mozilla/5.0 (Windows NT 10.0; en-US) WindowsPowerShell/5.1", "Referer": w.server.endpoint}
+    cookie = visitor.request("POST", "unlock", json.dumps({"code": CODE}), shell).headers.get("set-cookie", "")
+    check_equal(visitor.get("list", shell | {"Cookie": cookie.partition(";")[0]}).status, 200, "the cookie serves PowerShell")
+    for sign in ({"Origin": "null"}, {"Sec-Fetch-Dest": "image"}, {"User-Agent": "Mozilla/5.0", "Accept-Language": "en"}):
         check_equal(failure(program.get("content", sign, path="plans.txt")), (403, "CodeNeeded"), f"the cookie with {sign}")
     in_browser = visitor.request("POST", "unlock", json.dumps({"code": CODE}), {"Origin": w.server.endpoint})
     check("set-cookie" not in in_browser.headers, "a browser gets no cookie that a page in a bucket could use")

@@ -259,7 +259,7 @@ Failure refusal(const Call& call, const metadata::CommandResult& result, Subject
     case metadata::MOVED: return Failure(s3::kServiceUnavailable);
     case metadata::STALE:
       if (result.detail() == "level") return needs_upgrade("A feature that this request uses");
-      return Failure(call.state.compares_link ? s3::kPreconditionFailed : kChangedMeanwhile);
+      return Failure(call.state.compares_sequence ? s3::kPreconditionFailed : kChangedMeanwhile);
     default: return disk_refusal(result);
   }
 }

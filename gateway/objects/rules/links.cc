@@ -7,6 +7,7 @@
 #include "common/check.h"
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/objects/rules/bound_conditions.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/encrypted_data.h"
 #include "gateway/objects/rules/key_choice.h"
@@ -349,8 +350,10 @@ task<Outcome<std::unique_ptr<Reader>>> open_content(const Backend& backend, cons
 
 task<Outcome<metadata::Preconditions>> stored_conditions(const Backend& backend, const Call& call, std::string_view key,
                                                          metadata::Preconditions conditions) {
-  if (conditions.if_match().empty() && conditions.if_none_match().empty()) co_return conditions;
+  const bool has_etags = !conditions.if_match().empty() || !conditions.if_none_match().empty();
+  if (!has_etags && !conditions.has_if_unmodified_since()) co_return conditions;
   CO_TRY(const auto current, co_await current_version(backend, call, key));
+  CO_CHECK(decide_write_date(call, current ? &*current : nullptr, conditions));
   if (!current || !current->has_link()) co_return conditions;
   metadata::Object link;
   link.version = *current;
@@ -365,7 +368,7 @@ task<Outcome<metadata::Preconditions>> stored_conditions(const Backend& backend,
   // Most links have the same own bytes: none.
   if (!conditions.has_if_sequence()) {
     conditions.set_if_sequence(current->sequence());
-    call.state.compares_link = true;
+    call.state.compares_sequence = true;
   }
   co_return conditions;
 }

@@ -23,7 +23,7 @@ task<Outcome<std::unique_ptr<Reader>>> open_content(const Backend& backend, cons
 task<Outcome<>> authorize_link(const Backend& backend, const Call& call, const metadata::ObjectLink& link);
 
 // Callers know a link by the ETag of its content, but the metadata compares that of the link's own bytes. Returns conditions that
-// mean the same to the metadata, as long as the key's current version stays.
+// mean the same to the metadata, as long as the key's current version stays. A condition on the date is decided here.
 task<Outcome<metadata::Preconditions>> stored_conditions(const Backend& backend, const Call& call, std::string_view key,
                                                          metadata::Preconditions conditions);
 

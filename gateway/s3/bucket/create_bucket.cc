@@ -50,7 +50,7 @@ S3Result<> read_bucket_access(const Service& service, const Request& request, ob
           .with("ArgumentName", std::string(kOwnershipHeader));
     }
   }
-  if (!has_acl_headers(request)) return {};
+  if (service.options.ignores_acls || !has_acl_headers(request)) return {};
   const std::string& tenant = bucket.tenant.empty() ? request.identity->tenant : bucket.tenant;
   TRY(bucket.acl, read_acl_headers(service, request, AclOf::bucket, tenant, tenant));
   return {};

@@ -1,6 +1,7 @@
 // CreateMultipartUpload: https://docs.aws.amazon.com/AmazonS3/latest/API/API_CreateMultipartUpload.html
 #include "common/text.h"
 #include "gateway/s3/checksums.h"
+#include "gateway/s3/conditions.h"
 #include "gateway/s3/encryption.h"
 #include "gateway/s3/lifecycle_dates.h"
 #include "gateway/s3/locks.h"
@@ -52,6 +53,7 @@ task<S3Result<>> create_multipart_upload(const Service& service, Request& reques
   const bool composite = plan.checksum_composite();
   objects::WriteOptions options;
   CO_CHECK(read_write_options(service, request, options));
+  options.binds_upload = write_conditions(request).has_value();
   CO_CHECK(read_attributes(request, options.attributes));
   CO_TRY(options.replica, read_stamp(request));
   CO_TRY(const auto begun, co_await service.uploads.begin(request, request.target.key, options, algorithm, composite));

@@ -32,7 +32,7 @@ std::string to_xml(const metadata::Part& part, WallMicros now) {
 task<S3Result<>> upload_part_copy(const Service& service, Request& request) {
   objects::PartOptions options;
   CO_TRY(options.number, parse_part_number(request.parameter("partNumber")));
-  CO_TRY(const objects::Source source, read_copy_source(service, request));
+  CO_TRY(const objects::Source source, co_await read_copy_source(service, request));
   const objects::UploadRef named = requested_upload(request);
   CO_TRY(const metadata::Upload upload, co_await service.uploads.find(request, named));
   CO_TRY(options.customer_key, read_customer_key(service, request, KeyOf::target));

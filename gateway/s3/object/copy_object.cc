@@ -77,7 +77,7 @@ task<S3Result<>> copy_object(const Service& service, Request& request) {
     co_return invalid_argument("A range can be copied only into a part of a multipart upload.",
                                "x-amz-copy-source-range", *range);
   }
-  CO_TRY(const objects::Source source, read_copy_source(service, request));
+  CO_TRY(const objects::Source source, co_await read_copy_source(service, request));
   CO_TRY(const Directive directive, read_directive(request, "x-amz-metadata-directive"));
   objects::CopyOptions options;
   CO_CHECK(read_write_options(service, request, options.write));

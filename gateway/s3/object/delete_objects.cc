@@ -16,9 +16,9 @@ namespace {
 
 constexpr std::size_t kDeletionBytesMax = 2 * MiB;
 
-objects::Removal to_removal(const KeyToDelete& key) {
+objects::Removal to_removal(const Request& request, const KeyToDelete& key) {
   objects::Removal out;
-  out.object = objects::ObjectRef(key.key, key.version_id);
+  out.object = objects::ObjectRef(request.stored_key(key.key), key.version_id);
   if (key.etag) {
     EtagList list = EtagList::parse(*key.etag);
     if (!list.any && list.tags.empty()) list.tags.emplace_back();  // a condition that nothing meets
@@ -68,7 +68,7 @@ task<S3Result<>> delete_objects(const Service& service, Request& request) {
   if (!wanted) co_return is_own(request, request.bucket.record) ? wanted.error() : S3Error(kAccessDenied);
   std::vector<objects::Removal> removals;
   removals.reserve(wanted->keys.size());
-  for (const KeyToDelete& key : wanted->keys) removals.push_back(to_removal(key));
+  for (const KeyToDelete& key : wanted->keys) removals.push_back(to_removal(request, key));
   const objects::RemoveOptions options = read_remove_options(request);
   CO_TRY(const auto results, co_await service.objects.remove(request, removals, options));
   co_return co_await respond_xml(request, to_xml(request, *wanted, results));

@@ -21,8 +21,12 @@ task<S3Result<Acl>> read_acl(const Service& service, Request& request, AclOf of,
   const bool in_headers = has_acl_headers(request);
   if (in_headers && !body.empty()) co_return S3Error(kUnexpectedContent);
   if (!in_headers && body.empty()) co_return S3Error(kMissingSecurityHeader).with("MissingHeaderName", "x-amz-acl");
-  co_return in_headers ? read_acl_headers(service, request, of, owner, request.bucket.record.owner())
-                       : parse_acl(service.credentials, std::move(body), owner);
+  auto acl = in_headers ? read_acl_headers(service, request, of, owner, request.bucket.record.owner())
+                        : parse_acl(service.credentials, std::move(body), owner);
+  if (acl && service.options.ignores_acls && !acl->is_private_to(owner)) {
+    co_return S3Error(kNotImplemented, "This server takes only private ACLs (s3.object_acls). Use a bucket policy.");
+  }
+  co_return acl;
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "gateway/s3/access.h"
+#include "gateway/s3/bare_plus.h"
 #include "gateway/s3/conditions.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/versions.h"
@@ -28,10 +29,20 @@ S3Error invalid_rename_header(const Request& request, std::string_view name) {
       .with("ArgumentValue", is_valid_utf8(value) ? std::string(value) : std::string());
 }
 
-S3Result<std::string> read_renamed(const Request& request) {
-  const auto key = percent_decode(request.header(kRenameSource), Plus::space);
+S3Result<std::string> renamed_key(const Request& request, Plus plus) {
+  const auto key = percent_decode(request.header(kRenameSource), plus);
   if (!key || key->empty()) return invalid_rename_header(request, kRenameSource);
-  return *key;
+  return request.stored_key(*key);
+}
+
+task<S3Result<std::string>> read_renamed(const Service& service, const Request& request) {
+  if (const auto plus = evident_plus(request, kRenameSource)) co_return renamed_key(request, *plus);
+  objects::Source source;
+  source.bucket = objects::BucketRef::parse(request.target.bucket);
+  CO_TRY(source.object.key, renamed_key(request, Plus::space));
+  CO_TRY(std::string literal, renamed_key(request, Plus::literal));
+  CO_TRY(const Plus plus, co_await look_up_plus(service, request, std::move(source), std::move(literal)));
+  co_return renamed_key(request, plus);
 }
 
 // Clients that hear nothing of a renaming that took place ask for it again, with the same token.
@@ -60,7 +71,7 @@ S3Result<> check_replaced(const Service& service, const Request& request, const 
 
 task<S3Result<>> rename_object(const Service& service, Request& request) {
   CO_CHECK(refuse_version_id(request));
-  CO_TRY(const std::string from, read_renamed(request));
+  CO_TRY(const std::string from, co_await read_renamed(service, request));
   objects::RenameOptions options;
   CO_CHECK(read_token(request, options));
   options.conditions = write_conditions(request);

@@ -56,8 +56,7 @@ task<S3Result<>> get_bucket_tagging(const Service& service, Request& request) {
 task<S3Result<>> put_bucket_tagging(const Service& service, Request& request) {
   CO_TRY(auto body, co_await read_configuration(request, kTaggingBytesMax));
   CO_TRY(const auto tags, parse_tagging(std::move(body), kBucketTagsMax));
-  std::string content = tags.empty() ? std::string() : tagging_xml(tags);
-  CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_TAGGING, std::move(content)));
+  CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_TAGGING, tagging_xml(tags)));
   co_await request.exchange.respond(204, {});
   co_return S3Result<>();
 }

@@ -35,19 +35,36 @@ std::string tenant_of(const Service& service, const Request& request) {
   return claimed && claimed->identity ? claimed->identity->tenant : std::string(iam::kDefaultTenant);
 }
 
-// nullptr: the bucket has none, or cannot be asked for them.
+// The rule names the request's own origin, because browsers reject a wildcard for requests with credentials.
+CorsRulesPtr server_cors_rules(const Service& service, const Request& request) {
+  if (service.options.cors_origins.empty()) return nullptr;
+  auto rules = std::make_shared<CorsRules>(1);
+  CorsRule& rule = rules->front();
+  rule.origins = service.options.cors_origins;
+  rule.methods = {"GET", "HEAD", "PUT", "POST", "DELETE"};
+  rule.headers = {"*"};
+  rule.exposed = {"Accept-Ranges", "Content-Disposition", "Content-Encoding", "Content-Range", "Date", "ETag", "Location", "*"};
+  const std::string_view origin = request.head.get("origin");
+  if (find_rule(*rules, {origin, "GET"}) == nullptr) return nullptr;
+  rule.origins = {std::string(origin)};
+  return rules;
+}
+
+// The bucket's rules, or the server's if it has none. nullptr: there are none, or they cannot be read.
 task<CorsRulesPtr> find_cors_rules(const Service& service, const Request& request) {
   metadata::Bucket bucket = request.bucket.record;
-  if (request.target.bucket.empty()) co_return CorsRulesPtr();
+  if (request.target.bucket.empty()) co_return server_cors_rules(service, request);
   if (bucket.id() == 0) {
     objects::BucketRef named = objects::BucketRef::parse(request.target.bucket);
     if (named.tenant.empty()) named.tenant = tenant_of(service, request);
     auto found = co_await service.buckets.peek(request, named);
-    if (!found || !*found) co_return CorsRulesPtr();
+    if (!found) co_return CorsRulesPtr();
+    if (!*found) co_return server_cors_rules(service, request);
     bucket = std::move((*found)->record);
   }
   auto rules = co_await service.buckets.setting(request, bucket, metadata::DOCUMENT_CORS, &read_rules);
-  co_return rules ? *std::move(rules) : CorsRulesPtr();
+  if (!rules) co_return CorsRulesPtr();
+  co_return *rules ? *std::move(rules) : server_cors_rules(service, request);
 }
 
 std::string join(const std::vector<std::string>& words) {

@@ -95,20 +95,10 @@ S3Result<> check_condition(const json::value& condition, const http::RequestHead
   return check_match("eq", {name.data(), name.size()}, view(simple->begin()->value().get_string()), fields, covered);
 }
 
-// AWS takes only "2026-01-31T12:00:00Z", with an optional fraction of a second.
-std::optional<WallMicros> parse_expiration(std::string_view text) {
-  constexpr std::string_view kShape = "0000-00-00T00:00:00";
-  const auto fits = [](char shape, char c) { return shape == '0' ? c >= '0' && c <= '9' : c == shape; };
-  if (!text.ends_with('Z') || !std::ranges::equal(kShape, text.substr(0, kShape.size()), fits)) return std::nullopt;
-  const std::string_view rest = text.substr(kShape.size());
-  const bool has_fraction = rest.starts_with('.') && rest.find_first_not_of("0123456789", 1) == rest.size() - 1;
-  return rest == "Z" || has_fraction ? parse_iso_date(text) : std::nullopt;
-}
-
 S3Result<> check_expiration(const json::object& policy, WallMicros now) {
   const json::value* expiration = policy.if_contains("expiration");
   if (!expiration || !expiration->is_string()) return invalid_policy("Policy missing expiration.");
-  const auto until = parse_expiration(view(expiration->get_string()));
+  const auto until = parse_iso_date(view(expiration->get_string()));
   if (!until) return invalid_policy(fmt::format("Invalid 'expiration' value: '{}'", view(expiration->get_string())));
   if (*until <= now) return denied("Policy expired.");
   return {};

@@ -21,9 +21,8 @@ constexpr ErrorCode kMalformedUploadForm{"MalformedPOSTRequest", 400,
 // form, which a policy covers.
 constexpr std::string_view kKeptHeaders[] = {"host", "user-agent", "referer", "origin", "access-control-request-method"};
 // Fields that a PutObject has as headers, besides all that begin with x-amz- or x-minio-.
-constexpr std::string_view kHeaderFields[] = {"content-type", "content-md5"};
-constexpr std::string_view kTextFields[] = {"content-encoding", "content-language", "content-disposition", "cache-control",
-                                            "expires"};
+constexpr std::string_view kHeaderFields[] = {"content-type",        "content-encoding", "content-language",
+                                              "content-disposition", "cache-control",    "expires", "content-md5"};
 
 template <class Names>
 bool contains(const Names& names, std::string_view name) {
@@ -56,23 +55,6 @@ std::size_t expanded_size(const http::RequestHead& fields, std::string_view file
 
 S3Error bad_field(std::string_view name, std::string message) {
   return S3Error(kInvalidArgument, std::move(message)).with("ArgumentName", std::string(name)).with("ArgumentValue", "");
-}
-
-// Fields are UTF-8, and clients read headers as ISO 8859-1. As on AWS, a character outside that set becomes a space.
-std::string to_latin1(std::string_view text) {
-  if (!is_valid_utf8(text)) return std::string(text);
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const auto lead = static_cast<unsigned char>(text[i]);
-    if (lead < 0x80) {
-      out.push_back(text[i]);
-    } else if (lead == 0xc2 || lead == 0xc3) {
-      out.push_back(static_cast<char>(lead << 6 | (text[i + 1] & 0x3f)));
-    } else if (lead > 0xc3) {
-      out.push_back(' ');
-    }
-  }
-  return out;
 }
 
 bool is_web_address(std::string_view text) { return text.starts_with("http://") || text.starts_with("https://"); }
@@ -147,7 +129,6 @@ S3Result<> FormUpload::add_headers() {
   for (const http::Header& field : fields_.headers) {
     const bool is_prefixed = field.name.starts_with("x-amz-") || field.name.starts_with("x-minio-");
     if (is_prefixed || is_write_condition(field.name) || contains(kHeaderFields, field.name)) head_.headers.push_back(field);
-    if (contains(kTextFields, field.name)) head_.headers.push_back({field.name, to_latin1(field.value)});
   }
   if (const std::string* acl = fields_.find("acl")) head_.headers.push_back({"x-amz-acl", *acl});
   if (const std::string* tagging = fields_.find("tagging")) {

@@ -40,6 +40,12 @@ task<Outcome<bool>> create_container(const Service& service, Request& request, s
   co_return created.has_value();
 }
 
+// Tools set the key along with other headers, so it is not rejected. The requests of a syncing cluster get 401.
+void warn_of_sync_key(Request& request) {
+  if (request.head.get("x-container-sync-key").empty()) return;
+  request.set_header("Warning", R"(299 - "Container sync is not supported; the sync key grants no access")");
+}
+
 }  // namespace
 
 task<Outcome<>> put_container(const Service& service, Request& request) {
@@ -47,6 +53,7 @@ task<Outcome<>> put_container(const Service& service, Request& request) {
   CO_CHECK(co_await service.layer.buckets.open_tenant(request, container, "s3:CreateBucket"));
   if (container.name == "." || container.name == "..") co_return bad_request("A container cannot be named '.' or '..'");
   CO_TRY(ContainerChanges changes, read_container_changes(request.head));
+  warn_of_sync_key(request);
   CO_TRY(const std::string_view policy, read_storage_policy(service, request));
   CO_TRY(const bool is_new, co_await create_container(service, request, policy));
   const bool has_changes = changes.changes_document() || changes.versions_enabled;
@@ -68,6 +75,7 @@ task<Outcome<>> put_container(const Service& service, Request& request) {
 task<Outcome<>> post_container(const Service& service, Request& request) {
   CO_CHECK(co_await open_container(service, request, kChangeContainerAction));
   CO_TRY(ContainerChanges changes, read_container_changes(request.head));
+  warn_of_sync_key(request);
   CO_CHECK(co_await change_container(service, request, std::move(changes)));
   co_return co_await request.respond_empty(204);
 }

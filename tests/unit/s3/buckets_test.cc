@@ -51,7 +51,7 @@ TEST_CASE("a bucket is made with all that it is to have at once, or not at all")
 
 TEST_CASE("bucket names are checked when they are created") {
   S3World world;
-  for (const char* name : {"ab", "UPPER", "a_b", "192.168.5.4", "health", "minio", "xn--abc"}) {
+  for (const char* name : {"ab", "UPPER", "a_b", "192.168.5.4", "minio", "xn--abc"}) {
     INFO(name);
     const Answer answer = world.put(std::string("/") + name);
     CHECK(answer.code() == "InvalidBucketName");

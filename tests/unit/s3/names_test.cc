@@ -45,7 +45,6 @@ TEST_CASE("bucket names follow the rules of DNS and AWS's reservations") {
                            "abc.mrap",
                            "abc--x-s3",
                            "abc--table-s3",
-                           "health",
                            "minio",
                            "a b",
                            "a/b"}) {

@@ -145,6 +145,8 @@ TEST_CASE("swift: a sync key is kept as a secret of the owner") {
   SwiftWorld world;
   world.put("/c", "", {{"x-container-sync-key", "secret"}, {"x-container-read", "acme:bob"}});
   CHECK(world.head("/c").header("x-container-sync-key") == "secret");
+  CHECK(world.post("/c", {{"x-container-sync-key", "secret"}}).has("warning"));
+  CHECK(world.post("/c", {{"x-container-sync-to", "//realm/site/AUTH_acme/c"}}).status == 400);
   CHECK_FALSE(world.head("/c").has("x-container-meta-sync-key"));
   world.token = world.add_user("bob");
   CHECK(world.head("/c").status == 204);

@@ -38,6 +38,24 @@ TEST_CASE("swift: X-Versions-Enabled keeps versions and delete markers") {
   CHECK_FALSE(world.put("/c/a", "plain").has("x-object-version-id"));
 }
 
+TEST_CASE("swift: a reverse listing skips no version when the null version is replaced between its pages") {
+  SwiftWorld world;
+  world.put("/c");
+  world.put("/c/a", "null");
+  world.post("/c", {{"x-versions-enabled", "true"}});
+  const std::string first = world.put("/c/a", "one").header("x-object-version-id");
+  const std::string second = world.put("/c/a", "two").header("x-object-version-id");
+  world.post("/c", {{"x-versions-enabled", "false"}});
+  std::vector<std::string> ids;
+  const auto read_page = [&](const std::string& query) {
+    for (const auto& entry : world.list("/c?versions&reverse=true" + query)) ids.emplace_back(entry.at("version_id").as_string());
+  };
+  read_page("&limit=1");
+  world.put("/c/a", "null again");
+  read_page("&marker=a&version_marker=" + ids.back());
+  CHECK(ids == std::vector<std::string>{"null", first, second, "null"});
+}
+
 TEST_CASE("swift: X-Versions-Location is a stack of replaced objects") {
   SwiftWorld world;
   world.put("/old");
