@@ -18,8 +18,7 @@ EarlyPorts::EarlyPorts(const Options& options, RootCredentials root, AdminAnswer
     : options_(options),
       credentials_(std::move(root)),
       front_(api, credentials_, options.config.region, options.clock),
-      admin_(
-          options.metrics, [] { return false; }, &front_),
+      admin_(options.metrics, options.config.admin_metrics == "local", {[] { return false; }}, front_),
       opened_(open(s3)) {}
 
 EarlyPorts::~EarlyPorts() {

@@ -36,6 +36,7 @@
 #include "server/admin/health/doctor_api.h"
 #include "server/admin/traffic/trace_api.h"
 #include "server/body_memory.h"
+#include "server/cluster_probes.h"
 #include "server/config/addresses.h"
 #include "server/config/descriptors.h"
 #include "server/config/event_targets.h"
@@ -44,6 +45,7 @@
 #include "server/config/machine.h"
 #include "server/config/variables.h"
 #include "server/console_url.h"
+#include "server/default_buckets.h"
 #include "server/disk_quotas.h"
 #include "server/early_ports.h"
 #include "server/edge_front.h"
@@ -156,6 +158,9 @@ class Front {
   std::optional<gateway::console::LinkAssets> link_assets_;
   std::optional<gateway::http::Router> router_;  // of the S3 port
   std::optional<gateway::console::ContentFront> content_;
+  ClusterProbes probes_{storage_, clock_};
+  const gateway::http::Health health_{[this] { return serving_ && storage_.ready(); }, [this] { return failure(); },
+                                      std::bind_front(&ClusterProbes::passes, &probes_)};
   AdminHandler admin_;
   AdminFront console_admin_;  // unlike that of the admin port it knows sessions, and only the console reaches it
   std::unique_ptr<NodeConsole> console_;
@@ -177,7 +182,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
       backend_{storage.tenancy().directory(), storage.tenancy().accounts(), sessions_, providers_, clock, rng, &ldap_.service(),
                [this](std::string_view origin) { return console_url(config_, console_port_, origin); }},
       watcher_(storage.metadata(), clock),
-      admin_(registry, [this] { return serving_ && storage_.ready(); }, &storage.administration(), [this] { return failure(); }),
+      admin_(registry, config.admin_metrics == "local", health_, storage.administration()),
       console_admin_(storage.admin_api(), sessions_, config.region, clock, storage.audit()) {
   if (storage.audit() != nullptr) refusals_.emplace(*storage.audit(), clock);
   s3_options_.region = config.region;
@@ -187,6 +192,9 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   s3_options_.disk_history_days = static_cast<std::uint32_t>(config.disk_history_days);
   s3_options_.create_again = config.create_again == "yes";
   s3_options_.any_region = config.any_region == "yes";
+  s3_options_.drops_leading_slash = config.leading_slash == "drop";
+  s3_options_.ignores_acls = config.object_acls == "ignore";
+  s3_options_.cors_origins = config.cors_origins;
   s3_options_.lifecycle_day = config.lifecycle_day_seconds * 1'000'000;
   // The configuration was checked.
   for (const EventTarget& target : *event_targets(config)) s3_options_.event_targets.push_back(target.name_and_kind());
@@ -239,8 +247,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
                                                               node_setup_reporter(config, storage.secrets(),
                                                                                   links_->previews()),
                                                               storage.metadata(), storage.tenancy().directory()}));
-  const gateway::s3::Health health{[this] { return serving_ && storage_.ready(); }, [this] { return failure(); }};
-  s3_ = std::make_unique<gateway::s3::S3Handler>(s3_options_, *layer_, s3_metrics_, health);
+  s3_ = std::make_unique<gateway::s3::S3Handler>(s3_options_, *layer_, s3_metrics_, health_);
   gateway::s3::AuthConfig auth;
   auth.region = s3_options_.region;
   auth.any_region = s3_options_.any_region;
@@ -279,6 +286,7 @@ gateway::http::ServerOptions Front::options_of(HttpPort port, const net::ListenA
 }
 
 Result<void> Front::start(const Certificates& certificates) {
+  block_on(threads_.executors().front(), create_default_buckets(config_, storage_.tenancy().directory(), s3_options_, *layer_));
   if (auto started = start_ports(certificates); !started) {
     stop(Duration::zero());
     return started;
@@ -516,6 +524,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
   end_at_once_when_told();
   apply_log_settings(config);
   for (const UnknownVariable& unknown : unknown_variables(environ)) LOG(warn, "serve", unknown.warning());
+  for (const std::string& warning : config.warnings) LOG(warn, "serve", warning);
   warn_if_processor_lacks_aes();
   if (auto raised = raise_limits(config.drives.size()); !raised) return refuse(raised.error());
   RealClock machine;

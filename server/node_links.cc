@@ -40,7 +40,8 @@ gateway::previews::Previews::Options preview_options(const Config& config) {
   std::vector<std::string>& paths = out.private_paths;
   paths.insert(paths.end(), config.tls_keys.begin(), config.tls_keys.end());
   paths.insert(paths.end(), {config.vault_token_file, config.vault_secret_id_file, config.audit_directory});
-  for (const char* const variable : {"GABION_MASTER_KEY_FILE", "GABION_ROOT_SECRET_KEY_FILE"}) {
+  for (const char* const variable : {"GABION_MASTER_KEY_FILE", "GABION_ROOT_SECRET_KEY_FILE", "MINIO_ROOT_PASSWORD_FILE",
+                                     "MINIO_SECRET_KEY_FILE", "MINIO_CONFIG_ENV_FILE"}) {
     if (const char* const file = std::getenv(variable)) paths.emplace_back(file);
   }
   std::erase(paths, "");

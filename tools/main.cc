@@ -15,6 +15,8 @@
 #include "server/config/config.h"
 #include "server/config/local_server.h"
 #include "server/config/variables.h"
+#include "server/minio_command.h"
+#include "server/config/minio_variables.h"
 #include "server/node.h"
 #include "tools/admin/admin.h"
 #include "tools/backup/backup.h"
@@ -32,8 +34,9 @@ struct ConfigFlags {
   std::string file;
   gabion::serve::Flags texts;
   std::vector<std::string> drives;
+  std::vector<gabion::serve::Preset> presets;
 
-  void add_to(CLI::App& command) {
+  void add_to(CLI::App& command, bool in_help = true) {
     command.add_option("--config", file, "TOML file with settings")->envname("GABION_CONFIG");
     for (const gabion::serve::Option& option : gabion::serve::options()) {
       if (option.flag.empty()) continue;
@@ -41,14 +44,19 @@ struct ConfigFlags {
       const auto keep = [this, key](const std::string& text) { texts.emplace(key, text); };
       const bool is_list = std::holds_alternative<std::vector<std::string> gabion::serve::Config::*>(option.target);
       command.add_option_function<std::string>(std::string(option.flag), keep, std::string(option.help))
-          ->trigger_on_parse(is_list);
+          ->trigger_on_parse(is_list)
+          ->group(in_help ? command.option_defaults()->get_group() : "");
     }
     command.add_option("DRIVE", drives, "data directories, one per drive; /disk{1...6} expands");
   }
 
-  gabion::Result<gabion::serve::Loaded> load() {
+  const gabion::serve::Flags& given() {
     for (const std::string& drive : std::exchange(drives, {})) texts.emplace("drives", drive);
-    return gabion::serve::load(file, texts, [](const char* name) { return std::getenv(name); });
+    return texts;
+  }
+
+  gabion::Result<gabion::serve::Loaded> load() {
+    return gabion::serve::load(file, given(), [](const char* name) { return std::getenv(name); }, presets);
   }
 };
 
@@ -85,20 +93,55 @@ std::optional<int> parse_words(CLI::App& app, std::vector<std::string> given) {
   }
 }
 
-int serve(ConfigFlags& flags) {
-  const auto loaded = flags.load();
-  if (!loaded) {
-    warn_of_variables();
-    print_problem(loaded.error().message);
-    return kExitConfig;
-  }
-  if (loaded->config.drives.empty()) {
+int run_server(const gabion::serve::Config& config, ConfigFlags& flags) {
+  if (config.drives.empty()) {
     warn_of_variables();
     fmt::print(stderr, "gabion: no drives: name at least one directory, as in `gabion serve /srv/gabion/drive{{1...6}}`\n");
     return kExitUsage;
   }
   // SIGHUP reads the file and the environment again for the settings that may change while running.
-  return gabion::serve::run_node(loaded->config, [&flags] { return flags.load(); }, gabion::gateway::console::embedded_bundle());
+  return gabion::serve::run_node(config, [&flags] { return flags.load(); }, gabion::gateway::console::embedded_bundle());
+}
+
+int serve(ConfigFlags& flags) {
+  auto loaded = flags.load();
+  if (!loaded) {
+    warn_of_variables();
+    print_problem(loaded.error().message);
+    return kExitConfig;
+  }
+  for (const auto& variable : gabion::serve::minio_variables_in(environ)) {
+    loaded->config.warnings.push_back(variable.first + " is ignored: only `gabion server` reads MinIO's variables");
+  }
+  return run_server(loaded->config, flags);
+}
+
+int serve_as_minio(const gabion::serve::MinioFlags& minio, ConfigFlags& flags) {
+  auto start = gabion::serve::prepare_minio_start(minio, flags.file, flags.given());
+  if (!start) {
+    warn_of_variables();
+    fmt::print(stderr, "gabion: {}\n", gabion::printable(start.error().message, "\n"));
+    return kExitConfig;
+  }
+  flags.texts = std::move(start->flags);
+  flags.presets = std::move(start->presets);
+  return run_server(start->config, flags);
+}
+
+CLI::App* add_server_command(CLI::App& app, gabion::serve::MinioFlags& minio, ConfigFlags& flags) {
+  CLI::App* command = app.add_subcommand("server", "Serve with MinIO's command line, variables and defaults");
+  command->add_option("--address", minio.address, "[HOST]:PORT of the S3 API; default: :9000, on all addresses");
+  command->add_option("--console-address", minio.console_address, "[HOST]:PORT of the console and the admin API");
+  command->add_option("-S,--certs-dir", minio.certs_dir, "folder with public.crt and private.key; default: ~/.minio/certs");
+  command->add_flag("--quiet", minio.quiet, "log only warnings and errors");
+  command->add_flag("--json", minio.json, "log as JSON");
+  flags.add_to(*command, false);
+  command->footer(
+      "Example:\n"
+      "  gabion server /data --console-address :9001\n"
+      "Root credentials: MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, or their _FILE forms; generated otherwise.\n"
+      "The flags and variables of `gabion serve` work too.");
+  return command;
 }
 
 int recover(ConfigFlags& flags, const std::vector<std::string>& lost, bool confirmed) {
@@ -145,6 +188,9 @@ int main(int argc, char** argv) {
       "Root credentials: GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY, or their _FILE forms; generated otherwise.\n"
       "Every flag has a GABION_ variable and a key in the --config file: see `gabion config show`.");
   serve_command->callback([&] { run = [&] { return serve(serve_flags); }; });
+
+  gabion::serve::MinioFlags minio;
+  add_server_command(app, minio, serve_flags)->callback([&] { run = [&] { return serve_as_minio(minio, serve_flags); }; });
 
   ConfigFlags recover_flags;
   std::vector<std::string> lost;

@@ -1,6 +1,5 @@
 #include "server/admin/admin_handler.h"
 
-#include <algorithm>
 #include <string_view>
 
 #include "server/admin/admin_front.h"
@@ -8,8 +7,8 @@
 namespace gabion::serve {
 namespace {
 
-bool is_one_of(std::string_view path, std::initializer_list<std::string_view> paths) {
-  return std::find(paths.begin(), paths.end(), path) != paths.end();
+bool is_local_peer(std::string_view peer) {
+  return peer.starts_with("127.") || peer.starts_with("[::1]:") || peer.starts_with("[::ffff:127.");
 }
 
 }  // namespace
@@ -17,20 +16,18 @@ bool is_one_of(std::string_view path, std::initializer_list<std::string_view> pa
 task<void> AdminHandler::handle(gateway::http::Exchange& exchange) {
   const auto& head = exchange.head();
   const std::string_view path = head.path();
-  if (api_ != nullptr && AdminFront::serves(path)) co_return co_await api_->handle(exchange);
+  if (AdminFront::serves(path)) co_return co_await api_.handle(exchange);
+  if (const auto probe = gateway::http::find_probe(head)) {
+    co_return co_await gateway::http::answer_probe(exchange, *probe, health_, true);
+  }
   int status = 200;
   std::string body;
   if (head.method != "GET" && head.method != "HEAD") {
     status = 405;
     exchange.set_header("Allow", "GET, HEAD");
-  } else if (is_one_of(path, {"/health/live", "/minio/health/live"})) {
-    const char* const failure = failure_ ? failure_() : nullptr;
-    status = failure == nullptr ? 200 : 503;
-    body = failure == nullptr ? "ok\n" : std::string("restart needed: ") + failure + "\n";
-  } else if (is_one_of(path, {"/health/ready", "/health/cluster", "/minio/health/ready", "/minio/health/cluster",
-                              "/minio/health/cluster/read"})) {
-    status = ready_() ? 200 : 503;
-    body = status == 200 ? "ok\n" : "not ready\n";
+  } else if (path == "/metrics" && local_metrics_ && !is_local_peer(head.peer)) {
+    status = 403;
+    body = "only this machine may read the metrics; see the setting admin.metrics\n";
   } else if (path == "/metrics") {
     body = metrics_.render();
   } else {

@@ -12,6 +12,7 @@
 #include "server/cluster/joining.h"
 #include "server/cluster/membership.h"
 #include "server/cluster/run_marks.h"
+#include "server/cluster/minio_folders.h"
 #include "server/keys/audit_key.h"
 #include "server/keys/login_pause.h"
 #include "server/keys/secrets.h"
@@ -19,7 +20,6 @@
 namespace gabion::serve {
 namespace {
 
-constexpr const char* kCompleteFile = "complete";
 constexpr std::size_t kCompleteMax = 64;
 
 // What one directory turned out to be.
@@ -34,13 +34,14 @@ struct Found {
 Error about(const std::string& path, const std::string& text) { return Error(Errc::invalid, path + ": " + text); }
 
 // Empty, or holding no more than what an interrupted formatting leaves. Names that begin with `besides` do not count.
-Result<bool> is_blank(Disk& disk, std::string_view besides = {}) {
+Result<bool> is_blank(Disk& disk, std::string_view besides, const std::vector<std::string>& bucket_folders = {}) {
   TRY(const auto names, disk.list(""));
   for (const std::string& name : names) {
     if (name == "lost+found" || name == kLockFile || name == std::string(chunkserver::kIdentityFile) + ".new") continue;
     if (name.starts_with(kJoinKeyFile) || (!besides.empty() && name.starts_with(besides))) continue;
     if (name == kRunMarkFile || name == std::string(kRunMarkFile) + ".new") continue;  // written after the drive was wiped
     if (name.starts_with(kLeftBehindFile)) continue;  // likewise
+    if (is_placeholder_file(name) || std::ranges::count(bucket_folders, name) != 0) continue;
     if (name != "segments") return false;
     TRY(const auto segments, disk.list(name));
     if (!segments.empty()) return false;
@@ -56,7 +57,7 @@ Result<bool> is_unused(Disk& disk) {
                                                    gateway::audit::kFolder, "segments"};
   TRY(const auto names, disk.list(""));
   for (const std::string& name : names) {
-    if (!kOfEveryDrive.contains(name)) return false;
+    if (!kOfEveryDrive.contains(name) && !is_placeholder_file(name)) return false;
   }
   TRY(const auto segments, disk.list("segments"));
   return segments.empty();
@@ -68,7 +69,8 @@ void leave_out(Found& found, const std::string& path, const Error& error) {
   found.missing.emplace_back(path, error);
 }
 
-Result<void> examine(const std::string& path, std::uint32_t position, Found& found) {
+Result<void> examine(const Config& config, std::uint32_t position, Found& found) {
+  const std::string& path = config.drives[position];
   auto disk = PosixDisk::open_root(path);
   if (!disk) {
     leave_out(found, path, disk.error());
@@ -93,7 +95,7 @@ Result<void> examine(const std::string& path, std::uint32_t position, Found& fou
     leave_out(found, path, identity.error());
     return {};
   }
-  auto blank = is_blank(*drive.disk);
+  auto blank = is_blank(*drive.disk, {}, config.bucket_folders);
   if (!blank) {
     leave_out(found, path, blank.error());
     return {};
@@ -251,7 +253,7 @@ Result<DriveSet> open_drives(const Config& config, erasure::Profile profile, con
     }
   }
   Found found;
-  for (std::uint32_t i = 0; i < config.drives.size(); ++i) TRY_OK(examine(config.drives[i], i, found));
+  for (std::uint32_t i = 0; i < config.drives.size(); ++i) TRY_OK(examine(config, i, found));
   if (found.identified.empty()) {
     if (!config.replace.empty()) return about(config.replace.front(), "--replace needs the other drives of the cluster");
     return format_fresh(std::move(found), profile, cluster_of_new, clock, rng);

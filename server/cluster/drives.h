@@ -22,6 +22,7 @@
 namespace gabion::serve {
 
 inline constexpr const char* kLockFile = "lock";
+inline constexpr const char* kCompleteFile = "complete";
 
 struct OpenDrive {
   std::string path;

@@ -11,16 +11,9 @@
 #include "common/text.h"
 #include "common/text_file.h"
 #include "common/typed.h"
-#include "gateway/http/address.h"
-#include "gateway/objects/bucket_access.h"
-#include "server/config/addresses.h"
-#include "server/config/disk_options.h"
-#include "server/config/event_targets.h"
-#include "server/config/http_options.h"
+#include "server/config/checks.h"
 #include "server/config/machine.h"
-#include "server/config/swift_options.h"
 #include "server/config/values.h"
-#include "server/config/web_options.h"
 
 namespace gabion::serve {
 namespace {
@@ -40,6 +33,8 @@ const std::array kOptions = {
     Option{"admin.listen", "--admin-listen", "GABION_ADMIN_LISTEN",
            "address and port of the admin API, console, metrics and health checks",
            &Config::admin_listen},
+    Option{"admin.metrics", "--admin-metrics", "GABION_ADMIN_METRICS",
+           "who may read /metrics on the admin port: public (all who reach it) or local (this machine)", &Config::admin_metrics},
     Option{"threads", "--threads", "GABION_THREADS",
            "number of request threads; 0: one per core, within the CPU affinity and the cgroup's quota",
            Number{&Config::threads, Unit::number, 0, 1024}},
@@ -56,6 +51,16 @@ const std::array kOptions = {
     Option{"s3.any_region", "--any-region", "GABION_ANY_REGION",
            "whether signatures and location constraints may name any region, as with a MinIO that has none set: yes or no",
            &Config::any_region},
+    Option{"s3.leading_slash", "--leading-slash", "GABION_LEADING_SLASH",
+           "slashes at the start of a key: keep, or drop as MinIO does; must be the same on all nodes", &Config::leading_slash},
+    Option{"s3.object_acls", "--object-acls", "GABION_OBJECT_ACLS",
+           "ACL headers of new objects and buckets: apply, or ignore as MinIO does, which also rejects later grants",
+           &Config::object_acls},
+    Option{"s3.cors_origins", "--cors-origin", "GABION_CORS_ORIGINS",
+           "origins whose pages may send any request to a bucket without CORS rules; each may have one *", &Config::cors_origins},
+    Option{"s3.default_buckets", "--default-bucket", "GABION_DEFAULT_BUCKETS",
+           "buckets to create at the start if they are missing; NAME:download, NAME:upload and NAME:public are open to anybody",
+           &Config::default_buckets},
     Option{"s3.website_domains", "--website-domain", "GABION_WEBSITE_DOMAINS",
            "domains that serve buckets as websites (bucket.DOMAIN); use TENANT:DOMAIN for a tenant's buckets",
            &Config::website_domains},
@@ -329,7 +334,8 @@ const std::array kOptions = {
            "NAME=URL of Kafka, NATS or AMQP brokers for event notifications; must be the same on all nodes",
            &Config::events_targets},
     Option{"events.authorization_files", "--events-authorization-file", "GABION_EVENTS_AUTHORIZATION_FILES",
-           "NAME=FILE with the Authorization header value for a webhook", &Config::events_authorization_files},
+           "NAME=FILE or NAME=env:VARIABLE with the Authorization header value for a webhook",
+           &Config::events_authorization_files},
     Option{"events.records_per_message", "--events-records-per-message", "GABION_EVENTS_RECORDS_PER_MESSAGE",
            "maximum number of events in one message to a webhook",
            Number{&Config::events_records_per_message, Unit::number, 1, 200}},
@@ -417,105 +423,19 @@ Result<void> load_file(const std::string& file, Loaded& loaded) {
   return load_table(table, "", file, loaded);
 }
 
-Result<void> check_audit(const Config& config) {
-  if (config.audit_log != "on" && config.audit_log != "off") return Error(Errc::invalid, "audit.log must be on or off");
-  if (config.audit_on_failure != "continue" && config.audit_on_failure != "refuse") {
-    return Error(Errc::invalid, "audit.on_failure must be continue or refuse");
-  }
-  if (!config.audit_webhook.empty()) TRY_OK(gateway::http::Address::parse(config.audit_webhook));
-  if (!config.audit_syslog.empty()) TRY_OK(gateway::http::Address::parse(config.audit_syslog, {"tls", "tcp", "udp"}));
-  return {};
-}
-
-Result<void> check_acme(const Config& config) {
-  if (config.acme_terms_agreed != "yes" && config.acme_terms_agreed != "no") {
-    return Error(Errc::invalid, "acme.terms_agreed must be yes or no");
-  }
-  if (config.acme_directory.empty()) return {};
-  if (config.acme_terms_agreed != "yes") {
-    return Error(Errc::invalid, "acme.directory needs acme.terms_agreed = \"yes\": read the CA's terms of service first");
-  }
-  if (config.acme_names.empty()) return Error(Errc::invalid, "acme.names must list the host names for the certificate");
-  for (const std::string& name : config.acme_names) {
-    constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyz0123456789.-";
-    if (name.find('.') != std::string::npos && name.find_first_not_of(kLetters) == std::string::npos) continue;
-    return Error(Errc::invalid, fmt::format("acme.names: '{}' is not a host name in lower case, such as s3.example.com", name));
-  }
-  if (config.tls_redirect_listen.empty()) {
-    return Error(Errc::invalid,
-                 "acme.directory needs tls.redirect_listen, normally \"0.0.0.0:80\": the CA sends its challenges there");
-  }
-  return {};
-}
-
-Result<void> check_tls(const Config& config) {
-  if (config.tls_certificates.size() != config.tls_keys.size()) {
-    return Error(Errc::invalid, "tls.certificate and tls.key must be given together and list the same number of files");
-  }
-  TRY_OK(check_acme(config));
-  if (config.speaks_tls()) return {};
-  if (config.tls_hsts_seconds != 0) return Error(Errc::invalid, "tls.hsts needs a certificate");
-  if (!config.tls_redirect_listen.empty()) return Error(Errc::invalid, "tls.redirect_listen needs a certificate");
-  return {};
-}
-
-Result<void> check_keys(const Config& config) {
-  if (config.signature_v2 != "yes" && config.signature_v2 != "no") return Error(Errc::invalid, "signature_v2 must be yes or no");
-  const std::string& in_clear = config.customer_keys_over_http;
-  if (in_clear != "auto" && in_clear != "yes" && in_clear != "no") {
-    return Error(Errc::invalid, "customer_keys_over_http must be auto, yes or no");
-  }
-  if (config.master_key == "auto" || config.master_key == "sealed") return {};
-  if (config.master_key != "vault") return Error(Errc::invalid, "master_key must be auto, vault or sealed");
-  if (config.vault_address.empty()) return Error(Errc::invalid, "master_key = \"vault\" needs vault.address");
-  const bool has_role = !config.vault_role_id_file.empty() && !config.vault_secret_id_file.empty();
-  if (!config.vault_token_file.empty() || has_role) return {};
-  return Error(Errc::invalid, "master_key = \"vault\" needs vault.token_file, or vault.role_id_file and vault.secret_id_file");
-}
-
-Result<void> check(const Config& config) {
-  TRY_OK(check_keys(config));
-  TRY_OK(check_tls(config));
-  TRY_OK(check_proxies(config));
-  TRY_OK(check_swift(config));
-  TRY_OK(check_disks(config));
-  TRY_OK(check_web(config));
-  if (config.usage_durable != "yes" && config.usage_durable != "no") {
-    return Error(Errc::invalid, "usage.durable must be yes or no");
-  }
-  static constexpr std::string_view kLevels[] = {"debug", "info", "warn", "error"};
-  if (std::find(std::begin(kLevels), std::end(kLevels), config.log_level) == std::end(kLevels)) {
-    return Error(Errc::invalid, "log.level must be debug, info, warn or error");
-  }
-  if (config.log_format != "auto" && config.log_format != "text" && config.log_format != "json") {
-    return Error(Errc::invalid, "log.format must be auto, text or json");
-  }
-  if (!gateway::objects::parse_ownership(config.object_ownership)) {
-    return Error(Errc::invalid, "s3.object_ownership must be BucketOwnerEnforced, BucketOwnerPreferred or ObjectWriter");
-  }
-  if (config.cluster_create != "yes" && config.cluster_create != "no") {
-    return Error(Errc::invalid, "cluster.create must be yes or no");
-  }
-  if (config.create_again != "yes" && config.create_again != "no") {
-    return Error(Errc::invalid, "s3.create_again must be yes or no");
-  }
-  if (config.any_region != "yes" && config.any_region != "no") return Error(Errc::invalid, "s3.any_region must be yes or no");
-  TRY_OK(check_audit(config));
-  TRY_OK(event_targets(config));
-  static constexpr std::string_view kRoles[] = {"gateway", "metadata", "chunkserver"};
-  for (const std::string& role : config.cluster_roles) {
-    if (std::find(std::begin(kRoles), std::end(kRoles), role) == std::end(kRoles)) {
-      return Error(Errc::invalid, fmt::format("cluster.roles: '{}' is not gateway, metadata or chunkserver", role));
+Result<void> load_presets(const std::vector<Preset>& presets, bool defaults, Loaded& loaded) {
+  for (const Preset& preset : presets) {
+    if ((preset.origin == "default") != defaults) continue;
+    const Option& option = *find_option(preset.key);
+    std::vector<std::string>* const list = list_of(loaded.config, option);
+    const bool adds = list != nullptr && loaded.origins[preset.key] != "default";
+    const std::vector<std::string> earlier = adds ? *list : std::vector<std::string>();
+    if (auto done = assign(loaded.config, option, preset.text); !done) {
+      return Error(Errc::invalid, fmt::format("{}: {}", preset.origin, done.error().message));
     }
+    if (adds) list->insert(list->begin(), earlier.begin(), earlier.end());
+    loaded.origins[preset.key] = preset.origin;
   }
-  if (!config.cluster_join.empty() && config.cluster_listen.empty()) {
-    return Error(Errc::invalid, "a node that joins a cluster needs cluster.listen so that other nodes can reach it");
-  }
-  if (!config.cluster_listen.empty()) {
-    TRY_OK(listen_address(config.cluster_listen));
-    TRY_OK(check_reachable(config.cluster_advertise.empty() ? config.cluster_listen : config.cluster_advertise));
-  }
-  if (config.cluster_roles.empty()) return Error(Errc::invalid, "cluster.roles must name at least one role");
   return {};
 }
 
@@ -523,10 +443,11 @@ Result<void> check(const Config& config) {
 
 std::span<const Option> options() { return kOptions; }
 
-Result<Loaded> load(const std::string& file, const Flags& flags,
-                    const std::function<const char*(const char*)>& getenv) {
+Result<Loaded> load(const std::string& file, const Flags& flags, const std::function<const char*(const char*)>& getenv,
+                    const std::vector<Preset>& presets) {
   Loaded loaded;
   for (const Option& option : kOptions) loaded.origins[std::string(option.key)] = "default";
+  TRY_OK(load_presets(presets, true, loaded));
   if (!file.empty()) TRY_OK(load_file(file, loaded));
   for (const Option& option : kOptions) {
     const char* value = getenv(std::string(option.env).c_str());
@@ -536,6 +457,7 @@ Result<Loaded> load(const std::string& file, const Flags& flags,
     }
     loaded.origins[std::string(option.key)] = option.env;
   }
+  TRY_OK(load_presets(presets, false, loaded));
   for (const auto& [key, text] : flags) {
     const Option* option = find_option(key);
     std::vector<std::string>* const list = list_of(loaded.config, *option);
@@ -553,7 +475,7 @@ Result<Loaded> load(const std::string& file, const Flags& flags,
     expanded.insert(expanded.end(), names.begin(), names.end());
   }
   loaded.config.drives = std::move(expanded);
-  TRY_OK(check(loaded.config));
+  TRY_OK(check_config(loaded.config));
   TRY_OK(scale_default_caches(loaded));
   return loaded;
 }

@@ -22,6 +22,7 @@ struct Config {
   std::string accept_older_metadata;
   std::string listen = "0.0.0.0:9000";
   std::string admin_listen = "127.0.0.1:9001";
+  std::string admin_metrics = "public";
   std::uint64_t threads = 0;  // 0: one for each core
   std::uint64_t turns = 16;
   std::string region = "us-east-1";
@@ -29,6 +30,10 @@ struct Config {
   std::string object_ownership = "ObjectWriter";
   std::string create_again = "no";
   std::string any_region = "no";
+  std::string leading_slash = "keep";
+  std::string object_acls = "apply";
+  std::vector<std::string> cors_origins;
+  std::vector<std::string> default_buckets;  // NAME or NAME:ACCESS
   std::vector<std::string> website_domains;  // "DOMAIN" or "TENANT:DOMAIN"
   std::vector<std::string> tls_certificates;  // and their keys, as many
   std::vector<std::string> tls_keys;
@@ -139,6 +144,10 @@ struct Config {
   std::vector<std::string> keystone_reseller_roles;
   std::vector<std::string> keystone_service_roles;
 
+  // These are no settings. The command that starts the node finds them.
+  std::vector<std::string> bucket_folders;  // empty folders that new drives may have, and that become buckets
+  std::vector<std::string> warnings;        // for the log
+
   bool speaks_tls() const { return !tls_certificates.empty() || !acme_directory.empty(); }
   bool takes_customer_keys_over_http() const {
     return customer_keys_over_http == "auto" ? !speaks_tls() : customer_keys_over_http == "yes";
@@ -176,9 +185,16 @@ struct Loaded {
 // Texts as given on the command line, by key. The texts of a list add up.
 using Flags = std::multimap<std::string, std::string>;
 
+// A value that `gabion server` has derived. It comes after the GABION_* variables, or before the file if it is a default. Its
+// items add to those of a list that has more than its default.
+struct Preset {
+  std::string key, text;
+  std::string origin = "default";
+};
+
 // `file` is a path or empty; `getenv` looks a variable up (nullptr when unset).
-Result<Loaded> load(const std::string& file, const Flags& flags,
-                    const std::function<const char*(const char*)>& getenv);
+Result<Loaded> load(const std::string& file, const Flags& flags, const std::function<const char*(const char*)>& getenv,
+                    const std::vector<Preset>& presets = {});
 
 // The effective configuration as TOML, with where each value came from as a comment.
 std::string show(const Loaded& loaded);

@@ -18,6 +18,7 @@
 #include "common/text_file.h"
 #include "common/typed.h"
 #include "server/config/addresses.h"
+#include "server/config/minio_variables.h"
 #include "server/keys/environment.h"
 #include "server/keys/kept_text.h"
 #include "server/keys/secrets.h"
@@ -129,6 +130,11 @@ Result<KeyPair> local_credentials(const std::string& config_file, std::uint16_t 
   if (config_file.empty()) {
     auto noted = noted_credentials(admin_port);
     if (noted || noted.error().code != Errc::not_found) return noted;
+  }
+  if (config_file.empty()) {
+    TRY(MinioVariables minio, read_minio_variables(environ));
+    TRY(const auto root, take_minio_root(minio));
+    if (root) return *root;
   }
   const std::string file = is_named ? config_file : installed_config();
   TRY(const FileVariables variables, variables_beside(file));

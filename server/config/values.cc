@@ -14,9 +14,10 @@
 namespace gabion::serve {
 namespace {
 
-constexpr std::array<std::string_view, 8> kLowerCaseSettings = {
-    "log.level",     "log.format",     "audit.on_failure",        "master_key",
-    "proxy_headers", "proxy_protocol", "customer_keys_over_http", "cluster.roles"};
+constexpr std::array<std::string_view, 11> kLowerCaseSettings = {
+    "log.level",     "log.format",       "audit.on_failure",        "master_key",
+    "proxy_headers", "proxy_protocol",   "customer_keys_over_http", "cluster.roles",
+    "admin.metrics", "s3.leading_slash", "s3.object_acls"};
 
 bool is_lower_case_setting(const Option& option) { return std::ranges::count(kLowerCaseSettings, option.key) != 0; }
 

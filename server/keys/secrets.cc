@@ -30,10 +30,7 @@ Result<void> load_credentials(Secrets& secrets, const std::vector<Disk*>& drives
     return Error(Errc::invalid, "GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY must be set together");
   }
   if (access) {
-    if (access->size() < 3 || secret->size() < kSecretKeyMin || access->find_first_of("/= ") != std::string::npos) {
-      return Error(Errc::invalid, fmt::format("the root access key needs at least 3 characters (none of '/', '=', space), "
-                                              "the secret key at least {}", kSecretKeyMin));
-    }
+    TRY_OK(check_root_credentials(*access, *secret));
     secrets.access_key = *access;
     secrets.secret_key = *secret;
     return {};
@@ -66,6 +63,12 @@ Result<void> load_master_key(Secrets& secrets, const std::vector<Disk*>& drives,
 }
 
 }  // namespace
+
+Result<void> check_root_credentials(std::string_view access, std::string_view secret) {
+  if (access.size() >= 3 && secret.size() >= kSecretKeyMin && access.find_first_of("/= ") == std::string::npos) return {};
+  return Error(Errc::invalid, fmt::format("the root access key needs at least 3 characters (none of '/', '=', space), "
+                                          "the secret key at least {}", kSecretKeyMin));
+}
 
 Result<Secrets> load_secrets(const std::vector<Disk*>& drives, bool create, Rng& rng,
                              const std::function<const char*(const char*)>& getenv, std::shared_ptr<MasterKeyPlace> place) {

@@ -98,10 +98,12 @@ class Server:
 
     # Life.
 
+    def verb_and_ports(self):
+        return ["serve", "--listen", f"127.0.0.1:{self.port}", "--admin-listen", f"127.0.0.1:{self.admin_port}"]
+
     def start(self, wait=True):
         check(self.process is None, "the server is running already")
-        command = [*self.wrap, *self.command, "serve", "--listen", f"127.0.0.1:{self.port}",
-                   "--admin-listen", f"127.0.0.1:{self.admin_port}"]
+        command = [*self.wrap, *self.command, *self.verb_and_ports()]
         if self.config_path is not None:
             command += ["--config", str(self.config_path)]
         environment = clean_environment(self.directory)

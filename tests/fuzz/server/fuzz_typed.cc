@@ -9,6 +9,7 @@
 #include "common/text_file.h"
 #include "common/typed.h"
 #include "server/config/local_server.h"
+#include "server/config/minio_variables.h"
 #include "server/config/values.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -21,7 +22,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   gabion::parse_days(text);
   gabion::nearest_word(text, {"status", ""});
   gabion::serve::split_list(text);
-  gabion::serve::parse_environment_file(text);
+  gabion::serve::MinioVariables minio;
+  for (const auto& [name, value] : gabion::serve::parse_environment_file(text)) minio["MINIO_" + name] = value;
+  std::ignore = gabion::serve::translate_minio_variables(minio);
   if (const auto decoded = gabion::decode_text(text)) {
     GABION_CHECK(decoded->find('\r') == std::string::npos, "a carriage return is left");
     const auto secret = gabion::secret_of(*decoded);

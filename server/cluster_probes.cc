@@ -1,0 +1,85 @@
+#include "server/cluster_probes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "gateway/data/placement.h"
+#include "server/admin/admin_api.h"
+#include "server/admin/paths.h"
+#include "server/storage.h"
+
+namespace gabion::serve {
+namespace {
+
+using DriveMap = gateway::data::Placement::View;
+
+constexpr Duration kQuorumCheckTimeout = std::chrono::seconds(3), kStopCheckTimeout = std::chrono::seconds(10);
+constexpr Duration kStopCheckInterval = std::chrono::seconds(1), kStopCheckPoll = std::chrono::milliseconds(100);
+
+bool has_read_quorum(const DriveMap& view, erasure::Profile profile) {
+  if (view.up_count() == view.drives.size()) return true;
+  for (std::uint32_t partition = 0; partition < view.ring->partitions(); ++partition) {
+    const auto row = view.ring->row(partition, profile.total());
+    const auto down = std::ranges::count_if(row, [&view](std::size_t drive) { return !view.up(drive); });
+    if (static_cast<unsigned>(down) > profile.parity) return false;
+  }
+  return true;
+}
+
+bool has_write_quorum(const DriveMap& view, erasure::Profile profile) {
+  std::vector<std::optional<std::size_t>> usable;
+  for (std::size_t drive = 0; drive < view.drives.size(); ++drive) {
+    if (view.takes_shards(drive)) usable.emplace_back(drive);
+  }
+  const gateway::data::BlockLayout layout(profile, 1, false);
+  return usable.size() >= gateway::data::Targets::drives_needed(layout, view.drives.size()) && view.spread(usable);
+}
+
+}  // namespace
+
+task<bool> ClusterProbes::passes(gateway::http::Probe probe) {
+  if (probe == gateway::http::Probe::maintenance) co_return co_await may_stop();
+  const auto view = storage_.blocks().core().deps.placement.view();
+  if (!has_read_quorum(*view, storage_.profile())) co_return false;
+  if (probe == gateway::http::Probe::writes && !has_write_quorum(*view, storage_.profile())) co_return false;
+  // A node that is no voter does not notice by itself that the leader has gone.
+  const Context ctx{.deadline = clock_.now() + kQuorumCheckTimeout};
+  const auto state = co_await storage_.metadata().cluster_state(lagging(ctx));
+  co_return state.has_value();
+}
+
+// Only a check that begins after the call counts: the caller may just have stopped another node.
+task<bool> ClusterProbes::may_stop() {
+  for (std::uint64_t wanted = 0;;) {
+    {
+      const std::lock_guard lock(mutex_);
+      if (wanted == 0) wanted = checks_begun_ + 1;
+      if (checks_ended_ >= wanted) co_return may_stop_;
+      if (checks_ended_ == checks_begun_ && clock_.now() >= next_check_) {
+        ++checks_begun_;
+        next_check_ = clock_.now() + kStopCheckInterval;
+        break;
+      }
+    }
+    co_await clock_.sleep(kStopCheckPoll);
+  }
+  const bool is_safe = co_await ask_leader();
+  const std::lock_guard lock(mutex_);
+  ++checks_ended_;
+  may_stop_ = is_safe;
+  co_return is_safe;
+}
+
+task<bool> ClusterProbes::ask_leader() {
+  AdminRequest request;
+  request.method = "POST";
+  request.path = fmt::format("{}nodes/ok-to-stop", kAdminPrefix);
+  request.body = fmt::format(R"({{"nodes":["{}"]}})", to_string(storage_.self()));
+  const Context ctx{.deadline = clock_.now() + kStopCheckTimeout};
+  const AdminAnswer answer = co_await storage_.admin_api().answer(ctx, std::move(request));
+  const auto body = answered_body(answer);
+  co_return body && body->contains("ok") && body->at("ok") == true;
+}
+
+}  // namespace gabion::serve
