@@ -291,15 +291,22 @@ task<void> Scrubber::count_verified(Context ctx, Assignment work, std::uint64_t 
 
 // Blocks in a remote class are not in the index. Groups that are split off meanwhile have greater numbers.
 task<Result<void>> Scrubber::audit_tiers(Context ctx, Assignment work) {
+  TierCheck check(core_, {}, [this, work] { return keeps_share(work); });
   while (!core_.deps.placement.view()->tiers.empty()) {
     CO_TRY(const auto groups, co_await core_.deps.metadata.groups(ctx));
     const auto group = std::ranges::find_if(groups, [&](metadata::GroupId id) {
       return id >= audit_.group() && (!work.indexed || work.share.owns_number(id));
     });
-    if (group == groups.end()) break;
+    if (group == groups.end()) {
+      if (!check.next_slice()) break;
+      // After a restart, the stored position applies to the first slice, which has got at least that far.
+      audit_.clear_group();
+      audit_.clear_after_manifest();
+      continue;
+    }
     if (*group != audit_.group()) audit_.clear_after_manifest();
     audit_.set_group(*group);
-    const auto walked = co_await audit_tiers_in(ctx, work, *group);
+    const auto walked = co_await audit_tiers_in(ctx, work, *group, check);
     if (!walked && walked.error().code != Errc::corrupt) co_return walked.error();
     if (!walked) audit_.mutable_report()->set_failed_listings(audit_.report().failed_listings() + 1);
     audit_.set_group(*group + 1);
@@ -309,16 +316,15 @@ task<Result<void>> Scrubber::audit_tiers(Context ctx, Assignment work) {
   co_return Result<void>();
 }
 
-task<Result<void>> Scrubber::audit_tiers_in(Context ctx, Assignment work, metadata::GroupId group) {
-  const MayContinue may_continue = [this, work] { return keeps_share(work); };
+task<Result<void>> Scrubber::audit_tiers_in(Context ctx, Assignment work, metadata::GroupId group, TierCheck& check) {
   for (;;) {
     CO_TRY(auto page, co_await core_.deps.metadata.manifests(ctx, group, audit_.after_manifest(), kManifestsPerPage));
     if (page.empty()) co_return Result<void>();
     const metadata::ManifestId last = page.back().id;
     if (!work.indexed) std::erase_if(page, [&](const auto& entry) { return !work.share.owns_number(entry.id); });
     TierFindings found;
-    co_await check_tier_blocks(core_, ctx, std::move(page), 0, may_continue, found);
-    const bool on = co_await may_continue();
+    co_await check.check(ctx, std::move(page), found);
+    const bool on = co_await keeps_share(work);
     if (!on) co_return scrub_interrupted();
     add_endangered(audit_, found.suspects);
     ScrubReport& report = *audit_.mutable_report();

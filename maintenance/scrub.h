@@ -19,6 +19,8 @@
 
 namespace gabion::gateway::data {
 
+class TierCheck;
+
 // What the cluster wants of this member now.
 struct ScrubWork {
   std::uint64_t job = 0;
@@ -78,7 +80,7 @@ class Scrubber {
   task<Result<void>> audit_blocks(Context ctx, Assignment work, AuditScope scope);
   task<void> count_verified(Context ctx, Assignment work, std::uint64_t bytes, bool is_bad);
   task<Result<void>> audit_tiers(Context ctx, Assignment work);
-  task<Result<void>> audit_tiers_in(Context ctx, Assignment work, metadata::GroupId group);
+  task<Result<void>> audit_tiers_in(Context ctx, Assignment work, metadata::GroupId group, TierCheck& check);
   task<Result<void>> verify_objects(Context ctx, Assignment work);
 
   Core& core_;

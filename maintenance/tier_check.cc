@@ -1,5 +1,8 @@
 #include "maintenance/tier_check.h"
 
+#include <fmt/format.h>
+
+#include "common/encoding.h"
 #include "gateway/data/block_reads.h"
 
 namespace gabion::gateway::data {
@@ -7,27 +10,71 @@ namespace {
 
 constexpr std::size_t kTierChecksAtOnce = 16;
 constexpr std::size_t kTierSuspectsMax = 100'000;
+constexpr std::size_t kUncheckedNamedMax = 256;
 
-task<Result<void>> compare_tier_block(Core& core, Context ctx, const metadata::Metadata::ListedManifest& entry, int index,
-                                      bool reads) {
+std::size_t hash_of_listed(std::uint64_t tier, const TierStore::Listed& block) {
+  return std::hash<std::string>()(fmt::format("{} {} {} {}", tier, block.name, block.size, block.etag_crc));
+}
+
+}  // namespace
+
+task<void> TierCheck::list_slice(Context ctx) {
+  std::set<std::uint64_t> tiers;
+  const auto view = core_.deps.placement.view();
+  for (const metadata::Tier& tier : view->tiers) {
+    if (tier.id() >= after_.first && (scope_.tier == 0 || scope_.tier == tier.id())) tiers.insert(tier.id());
+  }
+  for (const std::uint64_t tier : tiers) {
+    std::string after = tier == after_.first ? after_.second : std::string();
+    for (bool more = true; more && !last_;) {
+      Result<TierStore::Page> page = Error(Errc::cancelled, "the check was interrupted");
+      if (co_await may_continue_()) page = co_await core_.tiers->list(ctx, tier, after);
+      if (!page) {
+        unlisted_[tier] = page.error().message;
+        break;
+      }
+      for (const TierStore::Listed& block : page->entries) listed_.push_back(hash_of_listed(tier, block));
+      more = page->more;
+      if (more) after = page->entries.back().name;
+      if (more && listed_.size() >= scope_.slice_blocks) last_.emplace(tier, after);
+    }
+  }
+  std::ranges::sort(listed_);
+}
+
+bool TierCheck::next_slice() {
+  if (!last_) return false;
+  after_ = *std::exchange(last_, std::nullopt);
+  listed_.clear();
+  is_listed_ = false;
+  return true;
+}
+
+task<Result<void>> TierCheck::compare(Context ctx, const metadata::Metadata::ListedManifest& entry, int index, bool reads) {
   CO_TRY(const BlockRef block, block_ref(entry.manifest, entry.id, index));
-  CO_TRY(const std::uint32_t etag_crc, co_await core.tiers->stat(ctx, block));
-  if (etag_crc != entry.manifest.blocks(index).etag_crc()) co_return Error(Errc::corrupt, "the block has another ETag");
+  if (unlisted_.contains(block.tier)) co_return Error(Errc::unavailable, unlisted_.at(block.tier));
+  const TierStore::Listed expected{block.id.to_hex(), BlockLayout(block).sealed(), entry.manifest.blocks(index).etag_crc()};
+  // It may have been moved there since the listing.
+  if (!std::ranges::binary_search(listed_, hash_of_listed(block.tier, expected))) {
+    CO_TRY(const std::uint32_t etag_crc, co_await core_.tiers->stat(ctx, block));
+    if (etag_crc != expected.etag_crc) co_return Error(Errc::corrupt, "the block has another ETag");
+  }
   if (!reads) co_return Result<void>();
-  co_await core.work_limit.take(block.length);
-  CO_TRY(auto open, co_await open_manifest(core, ctx, entry.id, entry.manifest));
-  CO_CHECK(co_await read_sealed_block(core, ctx, std::move(open), block, 0, {}));
+  co_await core_.work_limit.take(block.length);
+  CO_TRY(auto open, co_await open_manifest(core_, ctx, entry.id, entry.manifest));
+  CO_CHECK(co_await read_sealed_block(core_, ctx, std::move(open), block, 0, {}));
   co_return Result<void>();
 }
 
-task<void> check_tier_block(Core& core, Context ctx, const metadata::Metadata::ListedManifest& entry, int index, bool reads,
-                            TierFindings& findings) {
-  const auto same = co_await compare_tier_block(core, ctx, entry, index, reads);
+task<void> TierCheck::check_block(Context ctx, const metadata::Metadata::ListedManifest& entry, int index, bool reads,
+                                  TierFindings& findings) {
+  const auto same = co_await compare(ctx, entry, index, reads);
   ++findings.blocks;
   if (same) {
     findings.blocks_read += reads ? 1 : 0;
   } else if (same.error().code != Errc::corrupt) {
-    ++findings.unchecked;
+    if (findings.unchecked++ < kUncheckedNamedMax)
+      findings.first_unchecked.emplace_back(entry.manifest.blocks(index).id(), reads);
     findings.problem = same.error().message;
   } else if (findings.suspects.size() < kTierSuspectsMax) {
     findings.suspects.insert(entry.id);
@@ -36,23 +83,28 @@ task<void> check_tier_block(Core& core, Context ctx, const metadata::Metadata::L
   }
 }
 
-}  // namespace
-
-task<void> check_tier_blocks(Core& core, Context ctx, std::vector<metadata::Metadata::ListedManifest> manifests,
-                             std::uint64_t read_percent, MayContinue may_continue, TierFindings& findings) {
+task<void> TierCheck::check(Context ctx, std::vector<metadata::Metadata::ListedManifest> manifests, TierFindings& findings) {
   std::vector<task<void>> checks;
   std::size_t load = 0;
   for (auto& entry : manifests) {
-    if (entry.manifest.tier() == 0 || core.deps.keys.is_destroyed(entry.manifest.wrapped_key())) continue;
+    const std::uint64_t tier = entry.manifest.tier();
+    if (tier == 0 || (scope_.tier != 0 && tier != scope_.tier)) continue;
+    if (core_.deps.keys.is_destroyed(entry.manifest.wrapped_key())) continue;
+    if (!scope_.only_unchecked && !std::exchange(is_listed_, true)) co_await list_slice(ctx);
     entry.manifest.mutable_blocks()->Swap(entry.manifest.mutable_tier_blocks());
     for (int i = 0; i < entry.manifest.blocks_size(); ++i) {
-      const bool reads = core.deps.rng.below(100) < read_percent;
-      checks.push_back(check_tier_block(core, ctx, entry, i, reads, findings));
+      const std::string& id = entry.manifest.blocks(i).id();
+      const Position position(tier, hex_encode(as_bytes(id)));
+      if (position <= after_ || (last_ && position > *last_)) continue;
+      const bool was_unchecked = scope_.unchecked.contains(id);
+      if (scope_.only_unchecked && !was_unchecked) continue;
+      const bool reads = (was_unchecked && scope_.unchecked.at(id)) || core_.deps.rng.below(100) < scope_.read_percent;
+      checks.push_back(check_block(ctx, entry, i, reads, findings));
       load += reads ? kTierChecksAtOnce / 2 : 1;  // a read takes the memory of a block
       if (load < kTierChecksAtOnce) continue;
       co_await run_together(std::exchange(checks, {}));
       load = 0;
-      if (!co_await may_continue()) co_return;
+      if (!co_await may_continue_()) co_return;
     }
   }
   if (!checks.empty()) co_await run_together(std::move(checks));

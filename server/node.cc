@@ -229,7 +229,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   companions.md5_lanes = [] { return t_md5_lanes; };
   layer_ = std::make_unique<gateway::objects::Layer>(s3_options_, storage.metadata(), storage.data(), sessions_, clock, rng,
                                                      std::move(companions));
-  s3_options_.replication = &replication_.emplace(storage, *layer_, clock, rng, registry).for_s3();
+  s3_options_.replication = &replication_.emplace(config, storage, *layer_, clock, rng, registry).for_s3();
   tiering_.emplace(storage, replication_->remotes());
   import_.emplace(NodeImport::ImportNeeds{storage, replication_->remotes(), s3_options_, *layer_, clock, rng});
   backup_.emplace(config, storage, replication_->remotes(), clock, rng, registry);

@@ -4,6 +4,7 @@
 
 #include "maintenance/backup/restore/capture.h"
 #include "maintenance/backup/restore/narrowing.h"
+#include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remotes.h"
 #include "server/config/machine.h"
 #include "server/storage.h"
@@ -14,15 +15,6 @@ namespace {
 constexpr std::size_t kBackupThreads = 4;
 constexpr std::size_t kBackupLanesMax = 4;
 constexpr std::size_t kBudgetPerBackupLane = 512 * MiB;  // a lane needs up to 270 MiB beside the budget
-
-task<Result<std::vector<std::string>>> backups_using(backup::Backups& backups, Context ctx, std::string remote) {
-  CO_TRY(const auto all, co_await backups.list(ctx));
-  std::vector<std::string> uses;
-  for (const backup::Backup& one : all) {
-    if (one.definition.remote() == remote && one.definition.removed_us() == 0) uses.push_back("backup " + one.definition.name());
-  }
-  co_return uses;
-}
 
 auto snapshots_of(Storage& storage, remotes::Remotes& remotes, Clock& clock) {
   const backup::restore::Capture::Needs needs{storage.metadata(), storage.data(), remotes, storage.secrets().master_key, clock};
@@ -50,7 +42,7 @@ NodeBackup::NodeBackup(const Config& config, Storage& storage, remotes::Remotes&
       thread_("backup", kMovingNiceness) {
   supervisor_.add_to(registry);
   storage.add_admin_part(api_);
-  remotes.add_user([this](Context ctx, std::string remote) { return backups_using(backups_, ctx, std::move(remote)); });
+  remotes.places().add_source(remotes::Purpose::backup, [this](Context ctx) { return backups_.list_places(ctx); });
 }
 
 void NodeBackup::start() { supervisor_.start(thread_.executor()); }

@@ -1,11 +1,12 @@
 #include "server/node_import.h"
 
-#include <string>
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "maintenance/import/imports.h"
 #include "maintenance/import/local_s3.h"
+#include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remotes.h"
 #include "server/admin/backup/imports_api.h"
 #include "server/config/threads.h"
@@ -14,12 +15,13 @@
 namespace gabion::serve {
 namespace {
 
-task<Result<std::vector<std::string>>> imports_from(importer::Imports& imports, Context ctx, std::string remote) {
-  const auto found = co_await imports.find(ctx, remote);
-  if (!found && found.error().code != Errc::not_found) co_return found.error();
-  std::vector<std::string> uses;
-  if (found && (!found->is_finished() || found->is_busy())) uses.push_back("import " + remote);
-  co_return uses;
+task<Result<std::vector<remotes::Place>>> import_places(importer::Imports& imports, Context ctx) {
+  CO_TRY(const auto all, co_await imports.list(ctx));
+  std::vector<remotes::Place> out;
+  for (const importer::Import& each : all) {
+    if (!each.is_finished() || each.is_busy()) std::ranges::move(importer::places_of(each.order), std::back_inserter(out));
+  }
+  co_return out;
 }
 
 }  // namespace
@@ -43,8 +45,8 @@ struct NodeImport::Parts {
 
 NodeImport::NodeImport(const ImportNeeds& needs) : parts_(std::make_unique<Parts>(needs)) {
   needs.storage.add_admin_part(parts_->api);
-  needs.remotes.add_user(
-      [this](Context ctx, std::string remote) { return imports_from(parts_->imports, ctx, std::move(remote)); });
+  needs.remotes.places().add_source(remotes::Purpose::import,
+                                    [this](Context ctx) { return import_places(parts_->imports, ctx); });
 }
 
 NodeImport::~NodeImport() = default;

@@ -1,5 +1,5 @@
-// NodeReplication is a node's remotes and its replication service, which has a thread of its own. Everything handed in outlives
-// it.
+// NodeReplication is a node's remotes, places and replication service, which have a thread of their own. Everything handed in
+// outlives it.
 #pragma once
 
 #include <memory>
@@ -21,11 +21,13 @@ class Remotes;
 namespace gabion::serve {
 
 class Storage;
+struct Config;
 
 class NodeReplication {
  public:
   // Adds its parts to the admin API.
-  NodeReplication(Storage& storage, const gateway::objects::Layer& layer, Clock& clock, Rng& rng, MetricsRegistry& registry);
+  NodeReplication(const Config& config, Storage& storage, const gateway::objects::Layer& layer, Clock& clock, Rng& rng,
+                  MetricsRegistry& registry);
   ~NodeReplication();
 
   remotes::Remotes& remotes();

@@ -1,5 +1,6 @@
 #include "server/node_tiering.h"
 
+#include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remotes.h"
 #include "maintenance/tiering/worker.h"
 #include "server/admin/tiers/tiers_api.h"
@@ -13,8 +14,8 @@ struct NodeTiering::Parts {
       : storage(of),
         core(of.blocks().core()),
         tiers(core, [&remotes](Context ctx, std::string name) { return remotes.client(ctx, std::move(name)); }),
-        ledger(core, tiers),
-        api({core, remotes, tiers, ledger, of.tenancy().directory()}) {}
+        ledger(tiers, remotes.places().ownership()),
+        api({core, remotes, ledger, of.tenancy().directory()}) {}
 
   // Gives each tier a worker.
   task<void> follow_tiers() {
@@ -58,7 +59,7 @@ struct NodeTiering::Parts {
 
 NodeTiering::NodeTiering(Storage& storage, remotes::Remotes& remotes) : parts_(std::make_unique<Parts>(storage, remotes)) {
   parts_->core.tiers = &parts_->tiers;
-  remotes.add_user([this](Context ctx, std::string name) { return parts_->api.uses_of(ctx, std::move(name)); });
+  remotes.places().add_source(remotes::Purpose::tier, [this](Context ctx) { return parts_->api.places(ctx); });
   storage.add_admin_part(parts_->api);
 }
 

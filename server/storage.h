@@ -8,6 +8,7 @@
 #include <boost/asio/thread_pool.hpp>
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -78,6 +79,8 @@ class Storage {
   const OpaqueIds& version_ids() const { return version_ids_; }  // how clients see the ids of versions
   metadata::Level level() const { return level_; }  // the cluster's feature level, as far as this node knows. Thread-safe
   NodeId self() const { return self_; }
+  const ClusterId& cluster() const { return cluster_; }
+  std::map<std::string, std::string> drive_paths() const;  // of those that are up, by id. Before start()
   std::uint16_t cluster_port() const { return port_->port(); }
   Tenancy& tenancy() { return *tenancy_; }
   gateway::audit::Trail* audit() { return audit_ ? &audit_->log() : nullptr; }  // nullptr: there is none

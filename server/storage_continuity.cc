@@ -203,4 +203,12 @@ task<void> Storage::wait_for_first_check() {
   while (std::ranges::any_of(drives_.all(), is_open) && clock_.now() < end) co_await clock_.sleep(std::chrono::milliseconds(5));
 }
 
+std::map<std::string, std::string> Storage::drive_paths() const {
+  std::map<std::string, std::string> out;
+  for (const auto& drive : drives_.all()) {
+    if (drive->up) out[drive->id().to_hex()] = drive->open.path;
+  }
+  return out;
+}
+
 }  // namespace gabion::serve

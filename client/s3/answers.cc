@@ -258,7 +258,8 @@ bool expires_or_archives(std::string_view lifecycle, std::string_view prefix) {
     if (!prefix.starts_with(below) && !below.starts_with(prefix)) continue;
     if (!rule.child("Expiration").child("Days").empty() || !rule.child("Expiration").child("Date").empty()) return true;
     for (const pugi::xml_node transition : rule.children("Transition")) {
-      if (is_archive_class(transition.child_value("StorageClass"))) return true;
+      const std::string_view name = transition.child_value("StorageClass");
+      if (is_archive_class(name) || to_lower(name).find("archive") != std::string::npos) return true;
     }
   }
   return false;

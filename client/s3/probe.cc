@@ -3,6 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
+
+#include "common/crypto/digest.h"
+#include "common/encoding.h"
 
 namespace gabion::s3client {
 namespace {
@@ -12,6 +16,7 @@ constexpr std::string_view kProbeText = "Gabion wrote this to test the bucket. I
 template <class T>
 Result<void> needed(std::string_view operation, const Result<T>& result) {
   if (result) return {};
+  if (result.error().code == Errc::cancelled) return result.error();
   const Errc code = retry_helps(result.error()) ? Errc::unavailable : Errc::invalid;
   return Error(code, fmt::format("the target fails {}: {}", operation, result.error().message));
 }
@@ -24,6 +29,7 @@ class Prober {
     auto tried = co_await try_writing();
     if (!tried) co_return tried.error();
     tried = co_await try_reading();
+    if (tried && wanted_.verifies_uploads) tried = co_await try_verifying();
     if (tried && wanted_.replicates) tried = co_await try_replicating();
     if (tried && wanted_.locks_until != 0) tried = co_await try_locking();
     const auto removed = co_await try_removing();
@@ -42,14 +48,22 @@ class Prober {
   }
 
   task<Result<void>> try_writing() {
-    const auto stored = co_await client_.put(name_, Body(Bytes::copy_of(kProbeText)), PutOptions());
+    PutOptions options;
+    if (!wanted_.storage_class.empty()) options.headers["x-amz-storage-class"] = wanted_.storage_class;
+    const auto stored = co_await client_.put(name_, Body(Bytes::copy_of(kProbeText)), std::move(options));
     co_return needed("PutObject", stored);
   }
 
   task<Result<void>> try_reading() {
     const Range range{1, 5};
     const auto download = co_await client_.get(name_, range);
+    if (!download && error_code(download.error()) == "InvalidObjectState") {
+      co_return Error(Errc::invalid, "the target puts objects into an archive class, which cannot be read without a restore");
+    }
     CO_CHECK(needed("GetObject with a range", download));
+    if (wanted_.keeps_forever && !(*download)->answer.header("x-amz-expiration").empty()) {
+      co_return Error(Errc::conflict, "a lifecycle rule at the target would delete data that is needed: remove that rule");
+    }
     CO_TRY(const std::string text, co_await read_all(**download, kProbeText.size()));
     if (text != kProbeText.substr(range.offset, range.length)) co_return Error(Errc::invalid, "the target returns other bytes");
     ListOptions options;
@@ -62,6 +76,16 @@ class Prober {
     const auto absent = co_await client_.get(ObjectName(name_.bucket, name_.key + "-absent"), std::nullopt);
     if (!absent && absent.error().code == Errc::not_found) co_return Result<void>();
     co_return needed("to report a missing object with 404", absent);
+  }
+
+  task<Result<void>> try_verifying() {
+    const auto head = co_await client_.head(name_);
+    CO_CHECK(needed("HeadObject", head));
+    const auto proof = co_await upload_proof(client_, name_);
+    if (proof && *proof == UploadProof::download) {
+      notes_.emplace_back("the target checks no checksum, so every upload is downloaded again to compare it");
+    }
+    co_return needed("PutObject", proof);
   }
 
   task<Result<void>> try_replicating() {
@@ -97,6 +121,11 @@ class Prober {
       const Listed& version = versions->entries[i];
       if (version.key == name_.key) removed = co_await client_.remove(ObjectName(name_.bucket, name_.key, version.version));
     }
+    // Credentials that may not name a version can still free the space of an unversioned bucket.
+    if (!removed && wanted_.must_delete) {
+      const auto plain = co_await client_.call(Request("DELETE", name_));
+      co_return plain && plain->header("x-amz-delete-marker") != "true" ? Result<void>() : needed("DeleteObject", removed);
+    }
     co_return optional("DeleteObject", removed, "no space is freed there");
   }
 
@@ -111,6 +140,23 @@ class Prober {
 task<Result<std::vector<std::string>>> probe(Client& client, Probe wanted) {
   Prober prober(client, std::move(wanted));
   co_return co_await prober.run();
+}
+
+task<Result<UploadProof>> upload_proof(Client& client, ObjectName object) {
+  const Body body(Bytes::copy_of(kProbeText));
+  CO_TRY(const ObjectInfo stored, co_await client.put(object, body, PutOptions()));
+  if (stored.etag == hex_encode(as_bytes(md5(as_bytes(kProbeText))))) co_return UploadProof::etag;
+  PutOptions wrong;
+  wrong.final_headers["content-md5"] = base64_encode(as_bytes(md5(as_bytes(kProbeText.substr(1)))));
+  // As a stream, which is not repeated when it is refused.
+  Bytes left = body.bytes;
+  const Source once = [&left]() -> task<Result<Bytes>> { co_return std::exchange(left, Bytes()); };
+  const auto refused = co_await client.put(object, Body(once, body.size), std::move(wrong));
+  if (refused) co_return UploadProof::download;
+  const std::string_view code = error_code(refused.error());
+  if (code == "BadDigest" || code == "InvalidDigest") co_return UploadProof::digest;
+  if (!is_refusal(refused.error()) || retry_helps(refused.error())) co_return refused.error();
+  co_return UploadProof::download;
 }
 
 }  // namespace gabion::s3client

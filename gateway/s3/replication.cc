@@ -34,4 +34,10 @@ task<void> tell_replication(const Service& service, Request& request, const meta
   if (!status.empty()) request.exchange.set_header("x-amz-replication-status", status);
 }
 
+void identify_cluster(const Service& service, Request& request) {
+  if (service.options.replication == nullptr || !request.identity || request.head.get("x-gabion-identify") != "true") return;
+  request.exchange.set_header("x-gabion-cluster", service.options.replication->cluster_id());
+  request.exchange.set_header("x-gabion-tenant", request.identity->tenant);
+}
+
 }  // namespace gabion::gateway::s3

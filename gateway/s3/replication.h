@@ -15,12 +15,16 @@ namespace gabion::gateway::s3 {
 class Replication {
  public:
   virtual ~Replication() = default;
+  virtual const std::string& cluster_id() const = 0;  // in hexadecimal
   // Whether an operator has given the tenant a remote of this name.
   virtual task<Result<bool>> has_remote(Context ctx, std::string tenant, std::string name) = 0;
   // "PENDING", "COMPLETED" or "FAILED"; empty if no rule selects the version.
   virtual task<Result<std::string_view>> status(Context ctx, const metadata::Bucket& bucket, const std::string& key,
                                                 const metadata::Version& version) = 0;
 };
+
+// If a signed request asks for it, names this cluster and the caller's tenant, so that a cluster can recognize itself.
+void identify_cluster(const Service& service, Request& request);
 
 // The stamp of a write that is a replica.
 S3Result<std::optional<objects::Stamp>> read_stamp(const Request& request);

@@ -6,13 +6,12 @@
 #include <filesystem>
 #include <system_error>
 
-#include "client/s3/probe.h"
 #include "common/async.h"
 #include "common/disk/disk.h"
 #include "common/ids.h"
 #include "common/log.h"
-#include "maintenance/backup/fence.h"
 #include "maintenance/backup/passphrases.h"
+#include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remotes.h"
 
 namespace gabion::backup {
@@ -21,6 +20,7 @@ namespace {
 constexpr std::string_view kNamedRecords = "backup/name/";
 constexpr std::string_view kFormerRecords = "backup/former/";
 constexpr std::string_view kRepositoryKeyPurpose = "gabion backup repository key";
+constexpr const char* kTokenFile = "owner";
 constexpr int kChangeAttempts = 20;
 
 std::string named_record(std::string_view name, std::string_view kind) {
@@ -31,7 +31,7 @@ std::string purge_records(std::string_view repository) { return fmt::format("bac
 
 std::string undeletion_records(std::string_view order) { return fmt::format("backup/undeletion/{}/", order); }
 
-repository::S3Place place_of(const Definition& definition) {
+repository::S3Place s3_place_of(const Definition& definition) {
   const std::string& path = definition.remote_path();
   const std::size_t end = std::min(path.find('/'), path.size());
   repository::S3Place place;
@@ -55,6 +55,12 @@ Result<void> make_repository_directory(const std::filesystem::path& directory) {
   return parent->sync_dir("");
 }
 
+task<Result<std::string>> read_repository_token(repository::Repository repository) {
+  const auto stored = co_await repository.target().get(kTokenFile, 0, remotes::kTokenBytesMax);
+  if (!stored && stored.error().code != Errc::not_found) co_return stored.error();
+  co_return stored ? std::string(stored->text()) : std::string();
+}
+
 }  // namespace
 
 bool covers(const Definition& definition, const metadata::Bucket& bucket) {
@@ -65,6 +71,26 @@ bool covers(const Definition& definition, const metadata::Bucket& bucket) {
 
 std::string target_text(const Definition& definition) {
   return definition.remote().empty() ? definition.directory() : definition.remote() + "/" + definition.remote_path();
+}
+
+remotes::Place place_of(const Definition& definition) {
+  const repository::S3Place at = s3_place_of(definition);
+  remotes::Place out;
+  out.name = "backup/" + definition.name();
+  // By the repository, so that removing a backup and adding it again is no handover.
+  out.folder = fmt::format("places/backup/{}/", definition.repository());
+  out.use = "backup " + definition.name();
+  out.directory = definition.directory();
+  out.remote = definition.remote();
+  out.bucket = at.bucket;
+  out.prefix = at.prefix.empty() ? "" : at.prefix + "/";
+  out.needs_owner = out.is_active = !definition.read_only();
+  return out;
+}
+
+remotes::TokenFile token_file(const repository::Repository& repository) {
+  return {[repository] { return read_repository_token(repository); },
+          [repository](const std::string& token) { return repository.target().put(kTokenFile, Bytes::copy_of(token)); }};
 }
 
 WallMicros lock_span(const Definition& definition) {
@@ -90,6 +116,26 @@ task<Result<std::vector<Backup>>> Backups::list(Context ctx) {
     if (record.drill().id() == backup.definition.id()) backup.drill = record.drill();
   }
   co_return out;
+}
+
+remotes::Places& Backups::places() const { return needs_.remotes.places(); }
+
+task<Result<std::vector<remotes::Place>>> Backups::list_places(Context ctx) {
+  CO_TRY(const auto all, co_await list(ctx));
+  std::vector<remotes::Place> out;
+  for (const Backup& backup : all) {
+    if (backup.definition.removed_us() != 0) continue;
+    // Only the worker's node may be able to reach the repository.
+    out.emplace_back(place_of(backup.definition)).on_handover = [this, name = backup.definition.name()](Context of_handover) {
+      return ask_to_flush(of_handover, name);
+    };
+  }
+  co_return out;
+}
+
+task<Result<void>> Backups::ask_to_flush(Context ctx, std::string name) {
+  CO_CHECK(co_await change(ctx, std::move(name), [](Definition& one) { one.set_flushes_wanted(one.flushes_wanted() + 1); }));
+  co_return Result<void>();
 }
 
 task<Result<Backup>> Backups::find(Context ctx, std::string name) {
@@ -127,7 +173,7 @@ task<Result<std::shared_ptr<repository::Target>>> Backups::target_of(Context ctx
   } else {
     CO_TRY(auto client, co_await needs_.remotes.client(ctx, definition.remote()));
     if (stopping) client = s3client::with_stopping(std::move(client), std::move(stopping));
-    target = repository::s3_target(std::move(client), place_of(definition), needs_.clock, needs_.blocking);
+    target = repository::s3_target(std::move(client), s3_place_of(definition), needs_.clock, needs_.blocking);
   }
   co_return definition.read_only() ? repository::read_only_target(std::move(target)) : target;
 }
@@ -135,14 +181,16 @@ task<Result<std::shared_ptr<repository::Target>>> Backups::target_of(Context ctx
 task<Result<std::vector<std::string>>> Backups::probe(Context ctx, Definition definition) {
   constexpr WallMicros kProbeLock = 60'000'000;
   if (definition.remote().empty() || definition.read_only()) co_return std::vector<std::string>();
-  CO_TRY(const auto client, co_await needs_.remotes.client(ctx, definition.remote()));
-  const repository::S3Place place = place_of(definition);
-  s3client::Probe wanted;
+  const remotes::Place place = place_of(definition);
+  s3client::Probe trial;
   // In the one folder that a target without a repository may have.
-  wanted.object = s3client::ObjectName(
-      place.bucket, fmt::format("{}{}unlock/probe-{:016x}", place.prefix, place.prefix.empty() ? "" : "/", needs_.rng.next()));
-  if (place.locks_for != 0) wanted.locks_until = needs_.clock.wall() + kProbeLock;
-  co_return co_await s3client::probe(*client, std::move(wanted));
+  trial.object = s3client::ObjectName(place.bucket, fmt::format("{}unlock/probe-{:016x}", place.prefix, needs_.rng.next()));
+  if (definition.lock_seconds() != 0) trial.locks_until = needs_.clock.wall() + kProbeLock;
+  CO_TRY(auto notes, co_await places().admit(ctx, place, std::move(trial)));
+  CO_TRY(const std::string tier, co_await places().tier_beside(ctx, place));
+  if (!tier.empty())
+    notes.push_back(fmt::format("{} is on the same server, so its objects would be lost with their backup", tier));
+  co_return notes;
 }
 
 task<Result<repository::Repository>> Backups::open(Context ctx, Definition definition, std::function<bool()> stopping) {
@@ -153,16 +201,25 @@ task<Result<repository::Repository>> Backups::open(Context ctx, Definition defin
     repository::Environment environment(needs_.clock, needs_.rng, needs_.blocking);
     environment.tuning.pack_bytes = needs_.pack_bytes;
     auto opened = co_await repository::Repository::open_with_key(environment, *std::move(target), key);
-    if (opened && definition.read_only()) co_return opened;
-    const auto admitted = opened ? co_await pass_fence(ctx, needs_.metadata, opened->target()) : Result<void>(opened.error());
-    if (admitted) co_return opened;
-    error = admitted.error();
+    if (opened) co_return opened;
+    error = opened.error();
   } else {
     error = target.error();
   }
   if (error.code != Errc::not_found) co_return Error(error.code, fmt::format("{}: {}", target_text(definition), error.message));
   co_return Error(Errc::unavailable, fmt::format("the repository is missing from {}{}: {}", target_text(definition),
                                                  definition.remote().empty() ? " (is it mounted?)" : "", error.message));
+}
+
+task<Result<repository::Repository>> Backups::open_as_owner(Context ctx, Definition definition, std::function<bool()> stopping) {
+  if (definition.read_only()) co_return Error(Errc::denied, "an attached repository is only read");
+  CO_TRY(repository::Repository repository, co_await open(ctx, definition, std::move(stopping)));
+  ctx.deadline = needs_.clock.now() + kTokenTime;
+  CO_TRY(const auto standing, co_await places().ownership().check(ctx, place_of(definition), token_file(repository)));
+  if (standing.token != remotes::Standing::Token::foreign || standing.was_handed_over) co_return repository;
+  co_return Error(Errc::conflict,
+                  "another copy of this cluster has written to the repository; try again after: gabion admin backup now " +
+                      definition.name());
 }
 
 task<Result<void>> Backups::check_unused(Context ctx, const Definition& definition) {

@@ -12,12 +12,17 @@
 #include "maintenance/backup/backup.pb.h"
 #include "maintenance/backup/repository/repository.h"
 #include "maintenance/health_records.h"
+#include "maintenance/remotes/ownership.h"
 
 namespace gabion::remotes {
+class Places;
 class Remotes;
-}
+}  // namespace gabion::remotes
 
 namespace gabion::backup {
+
+// For the check or the renewal of a repository's token, which waits for the target between its steps in the metadata.
+inline constexpr Duration kTokenTime = std::chrono::seconds(30);
 
 struct Backup {
   Backup() = default;
@@ -28,6 +33,8 @@ struct Backup {
 
 bool covers(const Definition& definition, const metadata::Bucket& bucket);
 std::string target_text(const Definition& definition);  // "/mnt/backup", "offsite/bucket"
+remotes::Place place_of(const Definition& definition);
+remotes::TokenFile token_file(const repository::Repository& repository);
 // How long a file is locked when it is written or its lock is extended: somewhat longer than asked, so that this is rare.
 WallMicros lock_span(const Definition& definition);
 std::uint32_t read_days(const Definition& definition);
@@ -44,6 +51,8 @@ class Backups {
     std::size_t pack_bytes = repository::Tuning().pack_bytes;
   };
   explicit Backups(Needs needs);
+  remotes::Places& places() const;
+  task<Result<std::vector<remotes::Place>>> list_places(Context ctx);
 
   // By name, with those that are being removed.
   task<Result<std::vector<Backup>>> list(Context ctx);
@@ -57,6 +66,8 @@ class Backups {
   // Only where the definition's `node` is 0 or this node. Open it again after a failure, to get a remote's updated credentials.
   // An empty or foreign target is an error. Requests to a remote end when `stopping` is true; any thread may call it.
   task<Result<repository::Repository>> open(Context ctx, Definition definition, std::function<bool()> stopping = {});
+  // The same for whatever writes or deletes. denied: the place is held.
+  task<Result<repository::Repository>> open_as_owner(Context ctx, Definition definition, std::function<bool()> stopping = {});
 
   // Creates the repository, or continues one of this cluster that the passphrase opens. Fills in ids, times and the key.
   // With `read_only`, it opens any repository and writes nothing to it.
@@ -83,6 +94,7 @@ class Backups {
  private:
   task<Result<std::shared_ptr<repository::Target>>> target_of(Context ctx, const Definition& definition,
                                                               std::function<bool()> stopping);
+  task<Result<void>> ask_to_flush(Context ctx, std::string name);
   task<Result<void>> check_unused(Context ctx, const Definition& definition);
   task<Result<void>> adopt(Context ctx, Definition& definition, const repository::Repository& repository);
   task<Result<std::vector<Outcome>>> outcomes_under(Context ctx, std::string prefix);

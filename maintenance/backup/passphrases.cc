@@ -35,7 +35,7 @@ task<Result<void>> apply_unlock_files(repository::Repository repository, Definit
 
 task<Result<Definition>> set_passphrase(Context ctx, Backups& backups, Definition definition, std::string passphrase,
                                         OldPassphrases old) {
-  CO_TRY(const repository::Repository repository, co_await backups.open(ctx, definition));
+  CO_TRY(const repository::Repository repository, co_await backups.open_as_owner(ctx, definition));
   CO_TRY(const repository::UnlockFiles present, co_await repository::read_unlock_files(repository));
   if (old == OldPassphrases::keep && present.size() >= kPassphrasesMax) {
     co_return Error(Errc::too_large, fmt::format("a repository has at most {} passphrases", kPassphrasesMax));

@@ -44,7 +44,7 @@ void Worker::update(const Definition& definition) {
     hurry(state_.survey_retry);
     for (auto& [id, bucket] : state_.buckets) hurry(bucket.retry);
   }
-  // A later claim tells a cluster that is put back to before this change that the repository knows more.
+  // A later token tells a cluster that is put back to before this change that the repository knows more.
   const auto newest_unlock = [](const Definition& one) {
     return one.unlock_files().empty() ? "" : one.unlock_files().rbegin()->name();
   };

@@ -6,56 +6,47 @@
 
 #include "common/log.h"
 #include "maintenance/backup/bucket_pass.h"
-#include "maintenance/backup/claim.h"
 #include "maintenance/backup/passphrases.h"
+#include "maintenance/remotes/places.h"
 
 namespace gabion::backup {
-namespace {
 
-constexpr std::string_view kSecondWriter =
-    "another running copy of this cluster, such as a clone, backs up to this repository. Remove the backup from the copy. If "
-    "this is the original, stop the copy and restart this node";
-
-}  // namespace
-
-// A new worker takes the repository over. If its predecessor is still running and does not lose its lease, the two belong to
-// different copies of the cluster: the predecessor takes the repository back, and the new worker yields.
+// A worker that starts and finds a foreign token belongs to a cluster that was put back, and continues. One that finds it later
+// has met a clone that nothing else has told from its original. It begins a new term, which holds the clone.
 task<Result<void>> WriterClaim::keep(repository::Repository repository) {
-  constexpr Duration kLeaseLossTime = std::chrono::seconds(10), kLastCommitTime = std::chrono::seconds(30);
-  CO_TRY(const Claim found, co_await read_claim(repository.target(), state_.definition.id()));
-  if (claim_.writer() == 0) claim_.set_writer(repository.environment().rng->below(UINT64_MAX) + 1);
-  const bool is_own = found.writer() == claim_.writer();
-  const bool is_displaced = !is_own && claim_.epoch() != 0 && found.epoch() >= claim_.epoch();
-  const TimePoint now = work_.clock.now();
-  displaced_since_ = is_displaced ? std::optional(displaced_since_.value_or(now)) : std::nullopt;
-  has_yielded_ = has_yielded_ || (is_displaced && found.contested());
-  if (has_yielded_ || (displaced_since_ && now < *displaced_since_ + kLeaseLossTime)) {
-    co_return Error(Errc::conflict, std::string(kSecondWriter));
-  }
-  if (is_own && !wants_new_claim_) co_return Result<void>();
-  if (!is_own) state_.latest.clear();
-  if (claim_.epoch() == 0 && found.epoch() > state_.first_epoch) CO_CHECK(co_await adopt_passphrases(repository));
+  using Token = remotes::Standing::Token;
+  constexpr Duration kLastCommitTime = std::chrono::seconds(30);
+  remotes::Ownership& ownership = work_.backups.places().ownership();
+  Context ctx;
+  ctx.deadline = work_.clock.now() + kTokenTime;
+  CO_TRY(remotes::Standing standing, co_await ownership.check(ctx, place_of(state_.definition), token_file(repository)));
+  if (writer_ == 0) writer_ = repository.environment().rng->below(UINT64_MAX) + 1;
+  const bool is_starting = token_count_ == 0;
+  if (!is_starting && !standing.needs_renewal && !wants_new_token_) co_return Result<void>();
+  if (standing.token != Token::own) state_.latest.clear();
+  if (standing.token == Token::foreign && is_starting) CO_CHECK(co_await adopt_passphrases(repository));
+  const bool is_displaced = standing.token == Token::foreign && !is_starting;
   if (is_displaced) {
     LOG(warn, "backup", "another copy of this cluster has written to the repository", field("backup", state_.definition.name()));
     state_.status.set_gap_us(work_.clock.wall());
-    contested_until_ = now + 2 * work_.interval + kLastCommitTime;
+    ++standing.next.term;
+  }
+  if (is_displaced || standing.was_handed_over) {
+    contested_until_ = work_.clock.now() + 2 * work_.interval + kLastCommitTime;
     state_.knows_saved = false;
   }
-  Claim next = claim_;
-  next.set_epoch(std::max(state_.status.epoch(), found.epoch()) + 1);
-  next.set_contested(is_displaced);
+  // The epochs of a successor then lie above all that were in use when this worker began.
+  standing.next.count = std::max<std::uint64_t>(standing.next.count, state_.status.epoch() + 1);
+  const auto renewed = co_await ownership.renew(ctx, standing, token_file(repository));
   // A full target must still be pruned, so the next survey tries again.
-  const auto written = co_await write_claim(repository.target(), state_.definition.id(), next);
-  if (!written) co_return is_displaced ? written : Result<void>();
-  claim_ = std::move(next);
-  displaced_since_.reset();
-  if (std::exchange(wants_new_claim_, false)) co_await begin_epoch();
+  if (!renewed) co_return is_displaced ? renewed : Result<void>();
+  token_count_ = standing.next.count;
+  wants_new_token_ = false;
   co_return Result<void>();
 }
 
 task<Result<repository::Repository>> WriterClaim::open_as_owner() {
-  if (has_yielded_ || displaced_since_) co_return Error(Errc::conflict, std::string(kSecondWriter));
-  co_return co_await work_.backups.open(work_.soon(), state_.definition, is_set_function(state_.stop_flag));
+  return work_.backups.open_as_owner(work_.soon(), state_.definition, is_set_function(state_.stop_flag));
 }
 
 // A bucket that is no longer followed is scanned again, and the times since its last commit count as a gap.
@@ -98,7 +89,7 @@ task<Result<void>> WriterClaim::adopt_passphrases(repository::Repository reposit
 // A cluster whose metadata is full must still be backed up, so the wait for the status is short.
 task<void> WriterClaim::begin_epoch() {
   constexpr Duration kPatience = std::chrono::seconds(2), kPoll = std::chrono::milliseconds(10);
-  state_.status.set_epoch(std::max(state_.status.epoch(), claim_.epoch()) + 1);
+  state_.status.set_epoch(std::max<std::uint64_t>(state_.status.epoch(), token_count_) + 1);
   state_.status_changed = true;
   const TimePoint end = work_.clock.now() + kPatience;
   while (!state_.stopping() && state_.reported_epoch != state_.status.epoch() && work_.clock.now() < end)

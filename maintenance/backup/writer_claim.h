@@ -1,8 +1,7 @@
-// WriterClaim keeps two copies of a cluster from writing to one repository, and notices a cluster that was put back. For one
-// thread.
+// WriterClaim is a backup's side of the ownership of its repository (maintenance/remotes/ownership.h): it renews the token, and
+// brings the worker up to date when another copy of the cluster has written there. For one thread.
 #pragma once
 
-#include <optional>
 #include <vector>
 
 #include "maintenance/backup/worker_state.h"
@@ -13,15 +12,15 @@ class WriterClaim {
  public:
   WriterClaim(const Work& work, WorkerState& state) : work_(work), state_(state) {}
 
-  // At each survey. conflict: the repository belongs to another writer.
+  // At each survey. denied: the repository is held.
   task<Result<void>> keep(repository::Repository repository);
-  void renew_at_next_survey() { wants_new_claim_ = true; }
-  // For whatever deletes or rewrites files. conflict: as above.
+  void renew_at_next_survey() { wants_new_token_ = true; }
+  // For whatever deletes or rewrites files. denied: as above.
   task<Result<repository::Repository>> open_as_owner();
   task<Result<void>> check_epochs(const std::vector<repository::SavedBucket>& saved);
   task<void> begin_epoch();
 
-  std::uint64_t writer() const { return claim_.writer(); }
+  std::uint64_t writer() const { return writer_; }
   // Another writer's last commits may still arrive.
   bool is_contested() const { return work_.clock.now() < contested_until_; }
 
@@ -30,10 +29,9 @@ class WriterClaim {
 
   const Work& work_;
   WorkerState& state_;
-  Claim claim_;                               // its epoch is 0 until it has been written
-  std::optional<TimePoint> displaced_since_;  // by another writer's claim
-  bool has_yielded_ = false;                  // to that writer, for as long as this worker runs
-  bool wants_new_claim_ = false;
+  std::uint64_t writer_ = 0;       // random
+  std::uint64_t token_count_ = 0;  // of the latest token that this worker has written; 0: none
+  bool wants_new_token_ = false;
   TimePoint contested_until_ = TimePoint::min();
 };
 

@@ -11,6 +11,7 @@
 #include "maintenance/health_records.h"
 #include "maintenance/import/job.h"
 #include "maintenance/jobs/runner.h"
+#include "maintenance/remotes/place.h"
 
 namespace gabion::remotes {
 class Remotes;
@@ -31,6 +32,8 @@ struct Import {
   Progress progress;  // empty until a node has begun
   std::uint64_t order_revision = 0, progress_revision = 0;
 };
+
+std::vector<remotes::Place> places_of(const Order& order);
 
 class Imports {
  public:

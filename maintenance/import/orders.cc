@@ -8,6 +8,7 @@
 #include "gateway/iam/directory.h"
 #include "gateway/objects/names.h"
 #include "maintenance/import/imports.h"
+#include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remotes.h"
 #include "metadata/level.h"
 
@@ -28,6 +29,13 @@ Result<void> add_buckets(Order& order, const Order& earlier) {
 }
 
 }  // namespace
+
+std::vector<remotes::Place> places_of(const Order& order) {
+  std::vector<remotes::Place> out;
+  for (const std::string& bucket : order.buckets()) out.push_back(remotes::import_place(order.remote(), bucket, order.tenant()));
+  if (out.empty()) out.push_back(remotes::import_place(order.remote(), {}, order.tenant()));
+  return out;
+}
 
 task<Result<std::vector<Import>>> Imports::list(Context ctx) {
   CO_TRY(auto orders, co_await records_.read<Order>(ctx, std::string(kOrderRecords)));
@@ -79,6 +87,8 @@ task<Result<void>> Imports::check_source(Context ctx, const Order& order) {
     const Errc code = listed.error().code == Errc::not_found ? Errc::not_found : Errc::conflict;
     co_return Error(code, fmt::format("the source's bucket '{}' cannot be listed: {}", name, listed.error().message));
   }
+  const std::vector<remotes::Place> places = places_of(order);
+  for (const remotes::Place& place : places) CO_CHECK(co_await remotes_.places().admit(ctx, place, {}));
   co_return Result<void>();
 }
 

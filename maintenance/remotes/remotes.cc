@@ -4,10 +4,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 
-#include "client/s3/probe.h"
 #include "client/s3/retry.h"
 #include "maintenance/health_records.h"
+#include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remote.pb.h"
 #include "metadata/level.h"
 
@@ -17,7 +18,6 @@ namespace {
 constexpr std::string_view kRemoteRecords = "remotes/";
 constexpr std::size_t kRemoteNameMax = 63;
 constexpr std::size_t kRemotesMax = 1000;
-constexpr Duration kCheckTime = std::chrono::seconds(15);
 
 using Record = gateway::data::HealthRecords::Stored<StoredRemote>;
 
@@ -58,12 +58,13 @@ Result<Remote> open_record(const MasterKeys& master, const Record& record) {
 
 }  // namespace
 
-Remotes::Remotes(metadata::Metadata& metadata, MasterKeys master, Clock& clock, Rng& rng)
+Remotes::Remotes(metadata::Metadata& metadata, MasterKeys master, Clock& clock, Rng& rng, std::uint32_t node, const Home& home)
     : metadata_(metadata),
       master_(std::move(master)),
       clock_(clock),
       rng_(rng),
-      records_(std::make_unique<gateway::data::HealthRecords>(metadata, std::string(kRemoteRecords))) {}
+      records_(std::make_unique<gateway::data::HealthRecords>(metadata, std::string(kRemoteRecords))),
+      places_(std::make_unique<Places>(*this, metadata, clock, rng, node, home)) {}
 
 Remotes::~Remotes() = default;
 
@@ -93,23 +94,11 @@ task<Result<std::shared_ptr<s3client::Client>>> Remotes::client(Context ctx, std
   co_return known.client;
 }
 
-task<Result<std::vector<std::string>>> Remotes::check(Remote remote, std::string bucket) {
-  CO_TRY(auto made, s3client::HttpClient::make(clock_, remote.settings));
-  const auto client = s3client::with_stopping(s3client::with_retries(std::move(made), clock_),
-                                              [this, end = clock_.now() + kCheckTime] { return clock_.now() > end; });
-  const auto unusable = [&remote](const Error& error) {
-    const std::string why = error.code == Errc::cancelled ? "no answer within 15 seconds" : error.message;
-    return Error(Errc::conflict, fmt::format("{} cannot be used: {}", remote.settings.url, why));
-  };
-  const auto listed = co_await client->list_buckets();
-  if (!listed && s3client::error_code(listed.error()) != "AccessDenied") co_return unusable(listed.error());
-  if (bucket.empty()) co_return std::vector<std::string>();
-  s3client::Probe wanted;
-  wanted.object = s3client::ObjectName(std::move(bucket), fmt::format(".gabion-probe-{:016x}", rng_.next()));
-  wanted.replicates = true;
-  auto notes = co_await s3client::probe(*client, std::move(wanted));
-  if (!notes) co_return unusable(notes.error());
-  co_return notes;
+task<Result<std::map<std::string, std::string>>> Remotes::tenants(Context ctx) {
+  CO_TRY(const auto records, co_await records_->read<StoredRemote>(ctx, record_key("")));
+  std::map<std::string, std::string> out;
+  for (const Record& record : records) out[record.key.substr(kRemoteRecords.size())] = record.value.tenant();
+  co_return out;
 }
 
 task<Result<void>> Remotes::add(Context ctx, Remote remote) {
@@ -149,18 +138,13 @@ task<Result<void>> Remotes::write(Context ctx, Remote remote, std::uint64_t revi
   co_return co_await records_->replace(ctx, key, revision, stored.SerializeAsString());
 }
 
-task<Result<std::vector<std::string>>> Remotes::uses(Context ctx, std::string name) {
-  std::vector<std::string> out;
-  for (const User& user : users_) {
-    CO_TRY(const auto some, co_await user(ctx, name));
-    out.insert(out.end(), some.begin(), some.end());
-  }
-  co_return out;
-}
-
 task<Result<void>> Remotes::remove(Context ctx, std::string name) {
   CO_TRY(const Record record, co_await find_record(*records_, ctx, name));
-  CO_TRY(const auto used, co_await uses(ctx, name));
+  CO_TRY(const auto places, co_await places_->list(ctx));
+  std::set<std::string> used;
+  for (const Place& place : places) {
+    if (place.remote == name && !place.use.empty()) used.insert(place.use);
+  }
   if (!used.empty()) co_return Error(Errc::conflict, fmt::format("the remote {} is in use: {}", name, fmt::join(used, ", ")));
   CO_CHECK(co_await records_->erase(ctx, record.key, record.revision));
   const auto left = co_await find_record(*records_, ctx, name);

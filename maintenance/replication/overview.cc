@@ -111,13 +111,17 @@ task<Result<std::vector<Progress>>> Overview::destinations(Context ctx) {
   co_return out;
 }
 
-task<Result<std::vector<std::string>>> Overview::uses_of(Context ctx, std::string remote) {
+task<Result<std::vector<remotes::Place>>> Overview::places(Context ctx) {
   CO_TRY(const auto buckets, co_await metadata_.buckets(ctx));
-  std::vector<std::string> out;
+  std::vector<remotes::Place> out;
   for (const metadata::Bucket& bucket : buckets) {
     if (rules_revision(bucket) == 0) continue;
     CO_TRY(const auto rules, co_await read_rules(ctx, metadata_, bucket.id()));
-    if (std::ranges::count(rules.rules(), remote, &Rule::remote) != 0) out.push_back("replication of " + bucket.name());
+    for (const Rule& rule : rules.rules()) {
+      remotes::Place& place = out.emplace_back(remotes::replica_place(rule.remote(), rule.bucket()));
+      place.use = "replication of " + bucket.name();
+      place.is_active = rule.enabled();
+    }
   }
   co_return out;
 }

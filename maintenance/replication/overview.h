@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "maintenance/health_records.h"
+#include "maintenance/remotes/place.h"
 #include "maintenance/replication/rules.h"
 
 namespace gabion::replication {
@@ -33,8 +34,8 @@ class Overview {
   task<Result<bool>> is_drained(Context ctx, Progress progress);
   // Of all destinations that may hold replicas, also those whose rules or buckets are gone.
   task<Result<std::vector<Progress>>> destinations(Context ctx);
-  // "replication of BUCKET" for each bucket with a rule, enabled or not, that names the remote.
-  task<Result<std::vector<std::string>>> uses_of(Context ctx, std::string remote);
+  // One for each rule, enabled or not.
+  task<Result<std::vector<remotes::Place>>> places(Context ctx);
   task<Result<void>> order(Context ctx, Progress of, Order order);
 
   // Absent if no rule selects the version. It may be a moment out of date. References must outlive the task.

@@ -6,7 +6,7 @@
 
 #include "common/log.h"
 #include "gateway/objects/names.h"
-#include "maintenance/backup/fence.h"
+#include "maintenance/remotes/places.h"
 #include "maintenance/replication/overview.h"
 #include "maintenance/replication/records.h"
 
@@ -15,7 +15,8 @@ namespace {
 
 constexpr Duration kReplicatorInterval = std::chrono::seconds(1);
 constexpr Duration kRemoteAgeMax = std::chrono::seconds(1);
-constexpr Duration kFenceAgeMax = std::chrono::seconds(10);
+constexpr Duration kPlaceCheckInterval = std::chrono::seconds(10);
+constexpr Duration kFailedPlaceCheckInterval = std::chrono::milliseconds(200), kPlaceCheckPoll = std::chrono::milliseconds(10);
 constexpr std::size_t kTransfersToRemote = 32;
 
 std::string progress_record(std::string_view name) { return std::string(kProgressRecords).append(name); }
@@ -82,7 +83,10 @@ struct Replicator::Running {
   std::uint64_t revision = 0;  // of its record
   const SharedStopFlag stopping = std::make_shared<StopFlag>();
   bool ended = false;
-  TimePoint fence_due = TimePoint::min();
+  TimePoint place_check_due = TimePoint::min();
+  bool is_checking_place = false;
+  Result<void> place_check;
+  std::weak_ptr<s3client::Client> checked_client;
   std::string url;  // where its progress was made
   bool has_moved() const { return !url.empty() && !link.url.empty() && url != link.url; }
 };
@@ -319,22 +323,24 @@ task<Result<void>> Replicator::refresh(Link& link, std::string name) {
 task<Result<std::shared_ptr<s3client::Client>>> Replicator::connect(Running& running) {
   Link& link = running.link;
   const std::string& name = running.wanted.route.remote;
-  const TimePoint now = needs_.cluster.clock.now();
+  Clock& clock = needs_.cluster.clock;
   CO_CHECK(co_await refresh(link, name));
   if (link.tenant != running.wanted.bucket.owner()) {
     co_return Error(Errc::denied, fmt::format("the remote {} is not for the tenant {}", name, running.wanted.bucket.owner()));
   }
   auto client = s3client::with_stopping(link.client, is_set_function(running.stopping));
-  if (now < running.fence_due) co_return client;
-  repository::S3Place place;
-  place.bucket = running.wanted.route.target;
-  place.prefix = ".gabion";
-  const Executor here = co_await asio::this_coro::executor;
-  const auto target = repository::s3_target(client, std::move(place), needs_.cluster.clock, here);
-  const auto passed = co_await backup::pass_fence(needs_.cluster.soon(), needs_.cluster.metadata, *target);
-  // The credentials need no right to that prefix.
-  if (!passed && (!s3client::is_refusal(passed.error()) || s3client::retry_helps(passed.error()))) co_return passed.error();
-  running.fence_due = now + kFenceAgeMax;
+  // One check serves all transfers of the stream. A remote with other settings may be another place.
+  const auto unwrapped = link.client;
+  while (running.is_checking_place) co_await clock.sleep(kPlaceCheckPoll);
+  if (clock.now() >= running.place_check_due || running.checked_client.lock() != unwrapped) {
+    running.is_checking_place = true;
+    running.place_check =
+        co_await needs_.remotes.places().check_replica(remotes::replica_place(name, running.wanted.route.target), client);
+    running.is_checking_place = false;
+    running.checked_client = unwrapped;
+    running.place_check_due = clock.now() + (running.place_check ? kPlaceCheckInterval : kFailedPlaceCheckInterval);
+  }
+  CO_CHECK(running.place_check);
   co_return client;
 }
 

@@ -5,6 +5,7 @@
 
 #include "common/crypto/digest.h"
 #include "gateway/objects/encryption.pb.h"
+#include "maintenance/remotes/place.h"
 
 namespace gabion::replication {
 namespace {
@@ -31,6 +32,7 @@ std::string fingerprint_of(const std::vector<Rule>& rules) {
 }  // namespace
 
 const Rule* Route::select(std::string_view key, const metadata::Version& version) const {
+  if (key.starts_with(remotes::kReplicaTokenPrefix)) return nullptr;  // it would overwrite a token at the target
   for (const Rule& rule : rules) {
     if (!key.starts_with(rule.prefix()) || !has_rule_tags(rule, version) || version.modified_us() < rule.since_us()) continue;
     return !version.delete_marker() || rule.delete_markers() ? &rule : nullptr;

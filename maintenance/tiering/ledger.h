@@ -1,9 +1,8 @@
-// Ledger keeps the records of all tiers (status.proto), and with them the proof that this cluster alone writes to a tier: a
-// random token that is both here and at the remote, and is replaced often. A clone of the cluster, a cluster that was put back
-// and a remote that was put back all show as a mismatch. Thread-safe; what it is given outlives it.
+// Ledger keeps the records of all tiers (status.proto), and asks whether this cluster owns their places. Thread-safe; what it is
+// given outlives it.
 #pragma once
 
-#include "maintenance/health_records.h"
+#include "maintenance/remotes/ownership.h"
 #include "maintenance/tiering/remote_tiers.h"
 #include "maintenance/tiering/status.pb.h"
 #include "metadata/tiering.pb.h"
@@ -14,16 +13,17 @@ inline constexpr std::uint64_t kUsualReadPercent = 1;
 
 class Ledger {
  public:
-  Ledger(data::Core& core, RemoteTiers& remotes) : core_(core), remotes_(remotes), records_(core.deps.metadata, "tiers/") {}
+  Ledger(RemoteTiers& remotes, remotes::Ownership& ownership)
+      : remotes_(remotes), ownership_(ownership), records_(ownership.records()) {}
 
-  // Precedes every write and erasure. denied: a mismatch.
-  task<Result<void>> check_token(Context ctx, Tier tier);
-  // After check_token().
-  task<Result<void>> renew_token(Context ctx, Tier tier);
-  // After a mismatch: spoils the token, so that a copy of the cluster that has taken it stops too.
+  // Precedes every write and erasure. denied: the place is held.
+  task<Result<remotes::Standing>> check_token(Context ctx, Tier tier);
+  task<Result<void>> renew_token(Context ctx, Tier tier, remotes::Standing standing);
   task<Result<void>> contest(Context ctx, Tier tier);
-  // Takes the remote as it is now, and orders a verification.
+  // After a handover: takes the remote as it is, and orders a verification.
   task<Result<void>> accept(Context ctx, Tier tier);
+  // conflict: the latest probe has found the place unsafe, so no more blocks may go there.
+  task<Result<void>> check_safe(Context ctx, Tier tier);
 
   // Records that this work fails, or no longer does.
   task<void> report(Context ctx, std::uint64_t tier, std::string work, Result<void> outcome);
@@ -39,14 +39,11 @@ class Ledger {
   task<Result<void>> forget(Context ctx, std::uint64_t tier);
 
  private:
-  template <class Message>
-  task<Result<data::HealthRecords::Stored<Message>>> read(Context ctx, std::uint64_t tier, std::string name);
-  template <class Message>
-  task<Result<Message>> edit(Context ctx, std::uint64_t tier, std::string name, std::function<void(Message&)> change);
+  remotes::TokenFile token_file(Context ctx, const Tier& tier);
 
-  data::Core& core_;
   RemoteTiers& remotes_;
-  data::HealthRecords records_;
+  remotes::Ownership& ownership_;
+  remotes::PlaceRecords& records_;
 };
 
 // The sums over all groups, by tier.

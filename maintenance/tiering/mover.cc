@@ -1,5 +1,6 @@
 #include "maintenance/tiering/mover.h"
 
+#include "common/check.h"
 #include "common/encoding.h"
 #include "maintenance/block_rewrite.h"
 #include "metadata/tiers.h"
@@ -37,7 +38,7 @@ struct Mover::Page {
 struct Mover::Move {
   Page& page;
   metadata::ManifestId top = 0;
-  bool goes_home = false;
+  bool to_drives = false;
   std::set<metadata::ManifestId> leaves = {};  // that are left
   bool is_postponed = false;                   // as others refer to some of them
 };
@@ -62,7 +63,7 @@ task<Result<bool>> Mover::run_once(Context ctx, Tier tier) {
     const auto due = co_await core_.deps.metadata.tiering(ctx, group, request);
     if (!due) outcome = due.error();
     if (!due || due->moves().empty()) continue;
-    const auto may_upload = co_await ledger_.check_token(ctx, tier);
+    const auto may_upload = co_await check_place(ctx, tier);
     Page page{tier, group, {due->moves().begin(), due->moves().end()}, core_.deps.clock.now() + kPageTime, may_upload};
     const auto done = co_await run_lanes(kMovesAtOnce, [&] { return take_moves(ctx, page); });
     if (!done) outcome = done.error();
@@ -71,22 +72,28 @@ task<Result<bool>> Mover::run_once(Context ctx, Tier tier) {
   co_return has_progress ? true : outcome;
 }
 
+task<Result<void>> Mover::check_place(Context ctx, const Tier& tier) {
+  CO_CHECK(co_await ledger_.check_safe(ctx, tier));
+  CO_CHECK(co_await ledger_.check_token(ctx, tier));
+  co_return Result<void>();
+}
+
 task<Result<void>> Mover::take_moves(Context ctx, Page& page) {
   while (!page.rows.empty() && !stopping_() && core_.deps.clock.now() < page.end) {
     metadata::TierMove row = std::move(page.rows.front());
     page.rows.pop_front();
-    CO_CHECK(co_await carry_out(ctx, page, std::move(row)));
+    CO_CHECK(co_await move_manifest(ctx, page, std::move(row)));
   }
   co_return Result<void>();
 }
 
-task<Result<void>> Mover::carry_out(Context ctx, Page& page, metadata::TierMove row) {
+task<Result<void>> Mover::move_manifest(Context ctx, Page& page, metadata::TierMove row) {
   const auto top = co_await core_.deps.metadata.manifest(ctx, page.group, row.manifest());
   Move move{page, row.manifest(), row.home_until_us() > core_.deps.clock.believed()};
   Result<void> moved;
   if (!top) {
     moved = top.error();
-  } else if (!move.goes_home && page.tier.recalled()) {
+  } else if (!move.to_drives && page.tier.recalled()) {
     move.is_postponed = true;
   } else {
     if (top->slices().empty()) move.leaves.insert(move.top);
@@ -104,10 +111,11 @@ task<Result<void>> Mover::carry_out(Context ctx, Page& page, metadata::TierMove 
   if (!moved || move.is_postponed) {
     const WallMicros pause = std::min(kSecond << std::min(row.attempts(), 20U), moved ? kSharedRetryMax : kFailureRetryMax);
     settle.set_due_us(core_.deps.clock.believed() + pause);
-  } else if (move.goes_home) {
+  } else if (move.to_drives) {
     settle.set_at_home(true);
     settle.set_due_us(row.home_until_us());
   }
+  GABION_CHECK(!moved || move.is_postponed || move.leaves.empty(), "a move is settled only when no leaf is left");
   CO_CHECK(co_await core_.deps.metadata.commit(ctx, std::move(command)));
   page.has_progress = page.has_progress || moved.has_value();
   co_return Result<void>();
@@ -130,17 +138,19 @@ task<Result<void>> Mover::move_leaf(Context ctx, Move& move, metadata::ManifestI
   // The pin keeps the old blocks while they are read, and the reservation of the new ones.
   const data::Pins::Pin pin = core_.pins.pin(id);
   CO_TRY(auto manifest, co_await core_.deps.metadata.manifest(ctx, move.page.group, id));
-  if (manifest.blocks().empty() || manifest.tier() == (move.goes_home ? 0 : move.page.tier.id())) co_return Result<void>();
+  if (manifest.blocks().empty() || manifest.tier() == (move.to_drives ? 0 : move.page.tier.id())) co_return Result<void>();
   if (core_.deps.keys.is_destroyed(manifest.wrapped_key())) {
-    if (move.goes_home) co_return Error(Errc::denied, "the key of an object is destroyed, so it can only be deleted");
+    if (move.to_drives) co_return Error(Errc::denied, "the key of an object is destroyed, so it can only be deleted");
     co_return Result<void>();
   }
   CO_TRY(const auto leaf, co_await data::open_manifest(core_, ctx, id, std::move(manifest)));
-  auto work = move.goes_home ? bring_home(ctx, move, leaf) : send_away(ctx, move, leaf);
+  auto work = move.to_drives ? download_leaf(ctx, move, leaf) : upload_leaf(ctx, move, leaf);
   co_return co_await std::move(work);
 }
 
-task<Result<void>> Mover::send_away(Context ctx, Move& move, std::shared_ptr<data::OpenManifest> leaf) {
+task<Result<void>> Mover::upload_leaf(Context ctx, Move& move, std::shared_ptr<data::OpenManifest> leaf) {
+  GABION_CHECK(!move.to_drives && leaf->manifest.tier() != move.page.tier.id(), "blocks are uploaded only to where they belong");
+  GABION_CHECK(core_.pins.pinned(leaf->id), "the pin keeps the old blocks and the reservation from the collector");
   CO_CHECK(move.page.may_upload);
   metadata::ReplaceBlocks replace;
   replace.set_manifest(leaf->id);
@@ -166,6 +176,8 @@ task<Result<void>> Mover::send_away(Context ctx, Move& move, std::shared_ptr<dat
       block.set_id(metadata::reserved_block_id(block.id(), replace.reservation()));
       CO_CHECK(co_await upload(ctx, move.page.tier, leaf, i, block));
     }
+    GABION_CHECK(fresh.blocks_size() == leaf->manifest.blocks_size(),
+                 "every block is uploaded before the old ones become garbage");
     // The name of the remote may have been given to another server meanwhile.
     CO_CHECK(co_await ledger_.check_token(ctx, move.page.tier));
     has_uploaded_ = true;
@@ -186,20 +198,29 @@ task<Result<data::MemoryBudget::Lease>> Mover::admit(Context ctx, data::BlockRef
 
 task<Result<void>> Mover::upload(Context ctx, const Tier& tier, std::shared_ptr<data::OpenManifest> leaf, int index,
                                  metadata::Block& to) {
+  GABION_CHECK(to.id() != leaf->manifest.blocks(index).id(), "an upload has a new id, so it overwrites nothing that is in use");
   CO_TRY(const data::BlockRef block, data::block_ref(leaf->manifest, leaf->id, index));
   CO_TRY(auto lease, co_await admit(ctx, block, false));
   const Buffer sealed = buffers_.allocate(std::move(lease), data::BlockLayout(block).sealed());
   {
     CO_TRY(const auto verified, co_await data::read_sealed_block(core_, ctx, std::move(leaf), block, 0, {}));
     std::byte* at = sealed.data();
-    for (const Bytes& piece : verified.pieces) at = std::copy_n(piece.data(), piece.size(), at);
+    std::size_t left = sealed.size();
+    for (const Bytes& piece : verified.pieces) {
+      GABION_CHECK(piece.size() <= left, "a verified block has the size of its layout");
+      at = std::copy_n(piece.data(), piece.size(), at);
+      left -= piece.size();
+    }
+    GABION_CHECK(left == 0, "only whole blocks are uploaded");
   }
   CO_TRY(const std::uint32_t etag_crc, co_await remotes_.write(ctx, tier, hex_encode(as_bytes(to.id())), Bytes(sealed)));
   to.set_etag_crc(etag_crc);
   co_return Result<void>();
 }
 
-task<Result<void>> Mover::bring_home(Context ctx, Move& move, std::shared_ptr<data::OpenManifest> leaf) {
+task<Result<void>> Mover::download_leaf(Context ctx, Move& move, std::shared_ptr<data::OpenManifest> leaf) {
+  GABION_CHECK(move.to_drives && leaf->manifest.tier() != 0, "only blocks at a remote are downloaded");
+  GABION_CHECK(core_.pins.pinned(leaf->id), "the pin keeps the remote blocks from the collector");
   CO_CHECK(co_await data::check_free_space(core_, ctx));
   data::BlockRewrite rewrite(core_, *core_.deps.placement.view(), {});
   for (int i = 0; i < leaf->manifest.blocks_size(); ++i) {

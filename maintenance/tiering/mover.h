@@ -22,14 +22,15 @@ class Mover {
   struct Page;
   struct Move;
 
+  task<Result<void>> check_place(Context ctx, const Tier& tier);
   task<Result<void>> take_moves(Context ctx, Page& page);
-  task<Result<void>> carry_out(Context ctx, Page& page, metadata::TierMove row);
+  task<Result<void>> move_manifest(Context ctx, Page& page, metadata::TierMove row);
   task<Result<void>> take_leaves(Context ctx, Move& move);
   task<Result<void>> move_leaf(Context ctx, Move& move, metadata::ManifestId id);
-  task<Result<void>> send_away(Context ctx, Move& move, std::shared_ptr<data::OpenManifest> leaf);
+  task<Result<void>> upload_leaf(Context ctx, Move& move, std::shared_ptr<data::OpenManifest> leaf);
   task<Result<void>> upload(Context ctx, const Tier& tier, std::shared_ptr<data::OpenManifest> leaf, int index,
                             metadata::Block& to);
-  task<Result<void>> bring_home(Context ctx, Move& move, std::shared_ptr<data::OpenManifest> leaf);
+  task<Result<void>> download_leaf(Context ctx, Move& move, std::shared_ptr<data::OpenManifest> leaf);
   // Waits for the memory and the bandwidth of one block.
   task<Result<data::MemoryBudget::Lease>> admit(Context ctx, data::BlockRef block, bool is_coded);
 

@@ -1,5 +1,6 @@
 #include "maintenance/tiering/recall.h"
 
+#include "common/check.h"
 #include "common/encoding.h"
 #include "gateway/data/group_walk.h"
 #include "gateway/usage/stock.h"
@@ -76,10 +77,14 @@ task<Result<bool>> has_garbage(metadata::Metadata& metadata, Context ctx, std::u
 
 // Blocks that no manifest names remain after the cluster was put back.
 task<Result<void>> empty_folder(RemoteTiers& remotes, Ledger& ledger, Context ctx, const Tier& tier) {
+  GABION_CHECK(tier.removed() && !tier.abandoned(), "only the folder of a removed class is emptied");
   for (std::vector<std::string> before;;) {
     CO_CHECK(co_await ledger.check_token(ctx, tier));
-    CO_TRY(auto names, co_await remotes.list(ctx, tier));
-    std::erase_if(names, [](const std::string& name) { return !BlockId::from_hex(name); });
+    CO_TRY(const auto page, co_await remotes.list(ctx, tier.id(), {}));
+    std::vector<std::string> names;
+    for (const auto& entry : page.entries) {
+      if (BlockId::from_hex(entry.name) || entry.name == RemoteTiers::kProbeObject) names.push_back(entry.name);
+    }
     if (names.empty()) co_return Result<void>();
     if (names == before) co_return Error(Errc::unavailable, "the remote " + tier.remote() + " lists blocks that it has erased");
     for (const std::string& name : names) CO_CHECK(co_await remotes.erase(ctx, tier, name));
@@ -122,6 +127,7 @@ task<Result<void>> recall_once(data::Core& core, Context ctx, Tier tier, std::fu
 }
 
 task<Result<bool>> retire(data::Core& core, RemoteTiers& remotes, Ledger& ledger, Context ctx, Tier tier) {
+  GABION_CHECK(tier.removed(), "a class that can still get blocks is not retired");
   metadata::Metadata& metadata = core.deps.metadata;
   // In this order, as blocks only go from the totals to the garbage meanwhile.
   CO_TRY(const auto totals, co_await read_totals(metadata, ctx));

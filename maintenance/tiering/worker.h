@@ -5,6 +5,7 @@
 
 #include "maintenance/collector.h"
 #include "maintenance/object_scrub.h"
+#include "maintenance/tier_check.h"
 #include "maintenance/tiering/mover.h"
 
 namespace gabion::tiering {
@@ -19,6 +20,7 @@ class Worker {
     data::Collector::CollectorOptions collection;  // as for the drives. `collects_here` decides where all the work runs
     std::function<bool()> is_paused;
     std::function<void()> review_lost;
+    Duration tick = std::chrono::seconds(1);
   };
 
   Worker(Needs needs, std::uint64_t tier);
@@ -28,18 +30,20 @@ class Worker {
  private:
   using Step = task<void> (Worker::*)(Context, Tier);
 
-  // Runs `step` every second, and rests `rest` times as long as it took.
-  task<void> repeat(Step step, int rest);
+  // Runs `step` at each tick, and pauses `pause_factor` times as long as it took.
+  task<void> repeat(Step step, int pause_factor);
   bool is_interrupted() const;
   data::Collector::CollectorOptions collector_options();
   task<void> report(Context ctx, std::string work, Result<void> outcome);
 
   task<void> keep_token(Context ctx, Tier tier);
-  task<void> watch_rules(Context ctx, Tier tier);
+  task<Result<void>> check_and_renew(Context ctx, Tier tier, TimePoint now);
   task<void> move(Context ctx, Tier tier);
   task<void> recall(Context ctx, Tier tier);
   task<void> verify_if_due(Context ctx, Tier tier);
-  task<Result<Verification>> verify(Context ctx, std::uint64_t read_percent);
+  task<Result<Verification>> verify(Context ctx, data::TierCheck::Scope scope);
+  task<Result<Verification>> verify_all(Context ctx, std::uint64_t read_percent, Verification last);
+  task<Result<Verification>> retry_unchecked(Context ctx, Verification last);
   task<Result<void>> suspect_lost_objects(Context ctx, std::set<metadata::ManifestId>& suspects);
   task<Result<void>> erase(Context ctx, std::vector<data::Discard> blocks);
 
@@ -51,7 +55,6 @@ class Worker {
   StopFlag stop_;
   Gate gate_;
   TimePoint check_at_ = TimePoint::min(), renew_at_ = TimePoint::min();  // of the token
-  TimePoint rules_at_ = TimePoint::min();
   bool has_checked_ = false, has_mismatch_ = false;
 };
 

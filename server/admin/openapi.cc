@@ -11,6 +11,7 @@
 #include "server/admin/accounts/usage_api.h"
 #include "server/admin/backup/backups_api.h"
 #include "server/admin/backup/imports_api.h"
+#include "server/admin/backup/places_api.h"
 #include "server/admin/backup/remotes_api.h"
 #include "server/admin/backup/replication_api.h"
 #include "server/admin/backup/restore_api.h"
@@ -55,7 +56,7 @@ std::vector<AdminOperation> all_admin_operations() {
         BackupsApi::operations(),        RestoreApi::operations(), EdgesApi::operations(),   TiersApi::operations(),
         AccountsApi::operations(),       PeopleApi::operations(),  DisksApi::operations(),   KeysApi::operations(),
         UsageApi::operations(),          DoctorApi::operations(),  ClockApi::operations(),   CompactApi::operations(),
-        LastingAlarms::operations()}) {
+        LastingAlarms::operations(),     PlacesApi::operations()}) {
     all.insert(all.end(), part.begin(), part.end());
   }
   return all;

@@ -75,6 +75,7 @@ struct Config {
   std::string cluster_token;
   std::string cluster_create = "yes";
   std::string cluster_marker;
+  std::string cluster_machine_id;
   std::vector<std::string> cluster_domain;   // failure domain above the node, widest first
   std::vector<std::string> cluster_roles = {"gateway", "metadata", "chunkserver"};
   std::uint64_t cluster_out_after_seconds = 600;

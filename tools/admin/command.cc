@@ -542,6 +542,7 @@ void Builder::build() {
   usage();
   add_key_commands(app_, given_->options, add_verb);
   add_replication_commands(app_, given_->options, add_verb);
+  add_place_commands(app_, given_->options, add_verb);
   add_import_commands(app_, given_->options, add_verb);
   add_backup_commands(app_, given_->options, add_verb);
   add_upgrade_commands(app_, given_->options, add_verb);

@@ -48,6 +48,7 @@ void add_edge_commands(CLI::App& app, const AddVerb& verb);
 // import.
 void add_import_commands(CLI::App& app, Options& options, const AddVerb& verb);
 // remote, replication.
+void add_place_commands(CLI::App& app, Options& options, const AddVerb& verb);
 void add_replication_commands(CLI::App& app, Options& options, const AddVerb& verb);
 // backup.
 void add_backup_commands(CLI::App& app, Options& options, const AddVerb& verb);

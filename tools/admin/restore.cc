@@ -261,6 +261,7 @@ Result<object> restore_request(const Session& session, const RestoreWish& wish) 
   if (wish.cluster) {
     if (!wish.name.empty()) return Error(Errc::invalid, "--cluster takes the repository from --from, not the name of a backup");
     TRY_OK(add_repository(wish, body));
+    if (wish.rehearsal) body["rehearsal"] = true;
     TRY(const std::string as_of, time_of(wish.as_of, session.clock.wall()));
     if (!as_of.empty()) body["asOf"] = as_of;
     return body;

@@ -13,7 +13,7 @@ struct RestoreWish {
   std::string name;  // of the backup; with a subcommand, of the restore
   std::string tenant, bucket, prefix, at, to;
   std::optional<std::string> key;
-  bool in_place = false, undelete = false;
+  bool in_place = false, undelete = false, rehearsal = false;
   bool cluster = false;
   std::string from, passphrase_file, as_of;
   bool status = false, cancel = false, resume = false;  // the subcommands as flags

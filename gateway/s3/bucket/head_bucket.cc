@@ -5,6 +5,7 @@
 #include "gateway/s3/operations.h"
 #include "gateway/objects/stamp.h"
 #include "gateway/s3/owner.h"
+#include "gateway/s3/replication.h"
 
 namespace gabion::gateway::s3 {
 
@@ -20,6 +21,7 @@ task<S3Result<>> head_bucket(const Service& service, Request& request) {
     const objects::Stamp stamp = objects::stamp_of(request.version_ids, request.bucket.record.id(), metadata::Version());
     request.exchange.set_header(objects::kOriginHeader, stamp.origin);
   }
+  identify_cluster(service, request);
   request.exchange.set_header("x-amz-bucket-region", service.options.region);
   request.exchange.set_header("x-amz-bucket-arn", bucket_arn(request.target.bucket));
   request.exchange.set_header("x-amz-access-point-alias", "false");

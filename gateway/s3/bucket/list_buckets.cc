@@ -6,6 +6,7 @@
 #include "gateway/s3/opaque_token.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/owner.h"
+#include "gateway/s3/replication.h"
 #include "gateway/s3/respond.h"
 
 namespace gabion::gateway::s3 {
@@ -83,6 +84,7 @@ task<S3Result<>> list_buckets(const Service& service, Request& request) {
   }
   const bool truncated = page.size() > query.limit;
   if (truncated) page.resize(query.limit);
+  identify_cluster(service, request);
   co_return co_await respond_xml(request, to_xml(service, tenant, query, page, truncated));
 }
 

@@ -15,6 +15,7 @@
 #include "gateway/iam/record_names.h"
 #include "maintenance/backup/restore/narrowing.h"
 #include "maintenance/backup/restore/snapshot.h"
+#include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remotes.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/edit_state.h"
@@ -176,7 +177,22 @@ task<Result<void>> restore_accounts(const Services& services, const Snapshot& sn
 }
 
 task<Result<void>> restore_remotes(const Services& services, const Snapshot& snapshot, Notes& notes) {
+  CO_TRY(const auto cluster, co_await services.metadata.cluster_state(services.soon()));
+  CO_TRY(const auto present, co_await services.remotes.tenants(services.soon()));
   for (const SavedRemote& saved : snapshot.remotes()) {
+    // The restored rules would also use a remote of this name that the operator has added for their tenant.
+    const bool is_inherited =
+        !present.contains(saved.name()) || (!saved.tenant().empty() && present.at(saved.name()) == saved.tenant());
+    if (is_inherited && snapshot.cluster() != cluster.state.cluster_id()) {
+      remotes::Holds& holds = services.remotes.places().ownership().holds();
+      CO_CHECK(
+          co_await holds.inherit(services.soon(), saved.name(), saved.lineage().empty() ? snapshot.cluster() : saved.lineage()));
+      CO_TRY(const bool rehearses, co_await holds.is_rehearsal(services.soon()));
+      if (!saved.tenant().empty() && !rehearses) {
+        notes.push_back(
+            fmt::format("nothing is replicated to {0} until: gabion admin place take-over replication/{0}", saved.name()));
+      }
+    }
     remotes::Remote remote;
     remote.name = saved.name();
     remote.tenant = saved.tenant();

@@ -20,6 +20,7 @@
 #include "gateway/usage/books.h"
 #include "maintenance/backup/restore/omissions.h"
 #include "maintenance/backup/restore/snapshot.h"
+#include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remotes.h"
 
 namespace gabion::backup::restore {
@@ -187,6 +188,7 @@ task<Result<void>> Capture::Reader::add_remotes(Context ctx, Snapshot& out) {
     saved.set_secret_key(remote.settings.secret_key);
     saved.set_session_token(remote.settings.session_token);
     saved.set_ca_text(remote.settings.ca_text);
+    CO_TRY(*saved.mutable_lineage(), co_await needs_.remotes.places().ownership().holds().lineage(ctx, remote.name));
   }
   co_return Result<void>();
 }

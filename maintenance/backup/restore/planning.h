@@ -20,6 +20,7 @@ struct Wish {
   std::string tenant, bucket, prefix;  // `bucket` and `to` as clients name them. With `tenant` alone: that tenant
   bool exact = false;                  // `prefix` is the only key
   bool undeletes = false;
+  bool rehearsal = false;
   std::string to;                // empty: in place
   std::optional<WallMicros> at;  // nullopt: the latest
   std::string at_text;

@@ -11,6 +11,8 @@
 #include "maintenance/backup/restore/closed_disks.h"
 #include "maintenance/backup/restore/run.h"
 #include "maintenance/backup/restore/source.h"
+#include "maintenance/remotes/places.h"
+#include "maintenance/remotes/remotes.h"
 
 namespace gabion::backup::restore {
 namespace {
@@ -146,9 +148,16 @@ task<Result<Job>> Restores::begin(Job job, const std::vector<Job>& known) {
 
 task<Result<Plan>> Restores::restore(Wish wish, bool confirmed) {
   CO_TRY(const std::vector<Job> known, co_await jobs_.list(services_.soon()));
+  remotes::Holds& holds = services_.remotes.places().ownership().holds();
+  CO_TRY(const bool rehearses, co_await holds.is_rehearsal(services_.soon()));
+  const bool begins_rehearsal = wish.rehearsal && !rehearses;
   CO_TRY(Plan plan, co_await plan_restore(services_, std::move(wish), known));
+  if (begins_rehearsal && (plan.job.merges() || plan.job.id() != 0)) {
+    co_return Error(Errc::denied, "a rehearsal needs an empty cluster, because the cluster stays one for good");
+  }
   if (!plan.question.empty() && !confirmed) co_return plan;
   plan.question.clear();
+  if (begins_rehearsal && !plan.job.dry_run()) CO_CHECK(co_await holds.declare_rehearsal(services_.soon()));
   CO_TRY(plan.job, co_await begin(std::move(plan.job), known));
   co_return plan;
 }

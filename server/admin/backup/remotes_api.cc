@@ -4,6 +4,7 @@
 #include <array>
 
 #include "gateway/iam/credentials.h"
+#include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remotes.h"
 #include "server/admin/backup/replication_documents.h"
 #include "server/admin/json_texts.h"
@@ -35,7 +36,7 @@ doc::Remote remote_document(const remotes::Remote& remote) {
 
 task<Result<void>> try_remote(RemoteCall& call, const remotes::Remote& remote) {
   CO_TRY(std::string bucket, text_in(call.body, "tryBucket"));
-  CO_TRY(call.notes, co_await call.remotes.check(remote, std::move(bucket)));
+  CO_TRY(call.notes, co_await call.remotes.places().admit_remote(call.ctx, remote, std::move(bucket)));
   co_return Result<void>();
 }
 
@@ -56,8 +57,11 @@ task<Result<void>> apply_remote_settings(RemoteCall& call, remotes::Remote& remo
   if (call.body.contains("tenant") && !remote.tenant.empty()) {
     CO_CHECK(co_await call.tenants.catch_up(call.ctx));
     if (!call.tenants.has_tenant(remote.tenant)) co_return Error(Errc::not_found, "there is no tenant " + remote.tenant);
-    CO_TRY(const auto uses, co_await call.remotes.uses(call.ctx, call.name));
-    if (std::ranges::any_of(uses, [](const std::string& use) { return use.starts_with(remotes::kUsedByClass); })) {
+    CO_TRY(const auto places, co_await call.remotes.places().list(call.ctx));
+    const auto is_class = [&](const remotes::Place& place) {
+      return place.remote == call.name && place.purpose == remotes::Purpose::tier;
+    };
+    if (std::ranges::any_of(places, is_class)) {
       co_return Error(Errc::denied, "the remote holds a storage class, whose blocks a tenant's replication could overwrite");
     }
   }

@@ -161,6 +161,8 @@ Result<restoring::Wish> restore_wish(const object& body) {
   wish.exact = !key.empty();
   if (wish.exact) wish.prefix = std::move(key);
   TRY(wish.dry_run, flag_in(body, "dryRun"));
+  TRY(wish.rehearsal, flag_in(body, "rehearsal"));
+  if (wish.rehearsal && !wish.backup.empty()) return Error(Errc::invalid, "a rehearsal restores a whole repository");
   TRY(const bool in_place, flag_in(body, "inPlace"));
   wish.at = parse_exact_date(at);
   if (!at.empty() && !wish.at) return Error(Errc::invalid, fmt::format("'{}' is not a time of RFC 3339", at));

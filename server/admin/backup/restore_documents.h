@@ -14,6 +14,7 @@ namespace gabion::serve::doc {
 struct BackupRestoreRequest {
   std::optional<std::string> backup, tenant, bucket, prefix, key, to;
   std::optional<bool> in_place;
+  std::optional<bool> rehearsal;  // the cluster can never take a place over
   std::optional<std::string> directory, passphrase;
   std::optional<std::string> endpoint, repository_bucket, repository_prefix, access_key, secret_key, session_token, region,
       ca_certificates;
@@ -25,7 +26,7 @@ struct BackupRestoreRequest {
 BOOST_DESCRIBE_STRUCT(BackupRestoreRequest, (),
                       (backup, tenant, bucket, prefix, to, in_place, directory, passphrase, endpoint, repository_bucket,
                        repository_prefix, access_key, secret_key, session_token, region, ca_certificates, at, at_as_given,
-                       dry_run, confirmed, key, as_of))
+                       dry_run, confirmed, key, as_of, rehearsal))
 
 struct DrillRequest {
   std::string backup;

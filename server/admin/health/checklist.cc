@@ -105,6 +105,15 @@ std::string check_backup(const ClusterSurvey& survey, doc::Check& check) {
     add_warning(check, "BACKUP_NOT_READY", fmt::format("backup {} has not completed its first pass", best->name),
                 fmt::format("wait for it: gabion admin backup now {} --wait", best->name));
   }
+  const auto is_apart = [&](const SurveyedBackup& backup) {
+    return backup.whole_cluster && backup.tier_beside != best->tier_beside;
+  };
+  if (!best->tier_beside.empty() && std::ranges::none_of(*survey.backups, is_apart)) {
+    add_warning(
+        check, "BACKUP_BESIDE_CLASS",
+        fmt::format("backup {} is on the same server as {}, whose objects would be lost with it", best->name, best->tier_beside),
+        "add a backup elsewhere: gabion admin backup add NAME TARGET --passphrase-file FILE");
+  }
   return fmt::format("backup {} covers the cluster and reports no problem", best->name);
 }
 

@@ -23,6 +23,7 @@ struct SurveyedBackup {
   std::string name;
   bool whole_cluster = false;
   bool first_pass_done = false;
+  std::string tier_beside = {};  // a remote class on the same server
 };
 
 struct ClusterSurvey {

@@ -7,6 +7,8 @@
 
 #include "common/async.h"
 #include "maintenance/backup/backups.h"
+#include "maintenance/remotes/places.h"
+#include "server/admin/backup/places_api.h"
 #include "server/admin/json_texts.h"
 
 namespace gabion::serve {
@@ -100,13 +102,16 @@ task<Result<boost::json::object>> DoctorApi::check_cluster(Context ctx) {
   CO_TRY(const auto current, co_await needs_.metadata.cluster_state(ctx));
   CO_TRY(const auto missing, co_await missing_classes(needs_.metadata, needs_.tenants, ctx, current.state));
   survey.view.reported.insert(survey.view.reported.end(), missing.begin(), missing.end());
+  CO_TRY(const auto doubtful, co_await doubtful_places(needs_.backups.places(), ctx));
+  survey.view.reported.insert(survey.view.reported.end(), doubtful.begin(), doubtful.end());
   if (const auto backups = co_await needs_.backups.list(ctx)) {
     survey.backups.emplace();
     for (const backup::Backup& each : *backups) {
       const backup::Definition& definition = each.definition;
       if (definition.removed_us() != 0 || definition.read_only()) continue;
       const bool whole_cluster = definition.tenant().empty() && definition.bucket().empty();
-      survey.backups->push_back({definition.name(), whole_cluster, each.status.protected_until_us() != 0});
+      CO_TRY(std::string tier, co_await needs_.backups.places().tier_beside(ctx, backup::place_of(definition)));
+      survey.backups->push_back({definition.name(), whole_cluster, each.status.protected_until_us() != 0, std::move(tier)});
     }
   }
   ctx.deadline = std::min(ctx.deadline, needs_.clock.now() + kNodeSetupTime);

@@ -23,10 +23,11 @@ struct Tier {
   std::uint64_t waiting_objects = 0, failing_objects = 0;
   std::vector<std::string> problems;
   TierVerification verification;
+  std::vector<std::string> notes;  // what the probe of this request found lacking
 };
 BOOST_DESCRIBE_STRUCT(Tier, (),
                       (name, remote, remote_class, state, keep_deleted_seconds, objects, bytes, remote_bytes, remote_stored_bytes,
-                       waiting_objects, failing_objects, problems, verification))
+                       waiting_objects, failing_objects, problems, verification, notes))
 
 struct TierList {
   std::vector<Tier> items;

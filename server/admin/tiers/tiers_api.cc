@@ -7,6 +7,7 @@
 #include "gateway/objects/names.h"
 #include "gateway/upkeep/lifecycle.pb.h"
 #include "gateway/usage/stock.h"
+#include "maintenance/remotes/places.h"
 #include "maintenance/tiering/recall.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/edit_state.h"
@@ -29,6 +30,7 @@ struct TierCall : TiersApi::Needs {
   Context ctx;
   std::string name;
   boost::json::object body;
+  std::vector<std::string> notes = {};
 };
 
 task<Result<std::vector<Problem>>> tier_problems(tiering::Ledger& ledger, Context ctx, const Tier& tier,
@@ -42,10 +44,15 @@ task<Result<std::vector<Problem>>> tier_problems(tiering::Ledger& ledger, Contex
   std::vector<Problem> out;
   if (const auto mismatch = std::ranges::find_if(failing, &tiering::Problem::mismatch); mismatch != failing.end()) {
     out.push_back({Health::error, "TIER_MISMATCH", mismatch->text(),
-                   fmt::format("no block is written or erased there. Stop any copy of this cluster and check the remote's "
-                               "address, then: gabion admin class accept {}{}",
+                   fmt::format("no block is written or erased there. If this cluster is the one to keep, stop any other copy "
+                               "and check the remote's address, then: gabion admin place take-over class/{}{}",
                                name, way_out)});
     co_return out;
+  }
+  if (const auto safe = co_await ledger.check_safe(ctx, tier); !safe) {
+    if (safe.error().code != Errc::conflict) co_return safe.error();
+    out.push_back({Health::warn, "TIER_FAILING", safe.error().message,
+                   "no more blocks are moved there. Remove the cause, then: gabion admin place check"});
   }
   if (!failing.empty()) out.push_back({Health::warn, "TIER_FAILING", failing.front().text(), check});
   if (total.failing() != 0) {
@@ -71,6 +78,7 @@ task<Result<doc::Tier>> describe_tier(TierCall& call, const Tier& tier) {
   doc::Tier out;
   out.name = tier.storage_class();
   out.remote = metadata::location_of(tier);
+  out.notes = call.notes;
   out.remote_class = tier.remote_class();
   out.keep_deleted_seconds = tier.keep_deleted_seconds();
   for (const auto& bucket : stock.buckets()) {
@@ -163,7 +171,8 @@ task<Result<void>> probe_tier(TierCall& call, const Tier& tier) {
             "the tenant {} may replicate to this remote, and could overwrite the blocks there: use a remote without a tenant",
             remote.tenant));
   }
-  co_return co_await call.tiers.probe(call.ctx, tier);
+  CO_TRY(call.notes, co_await call.remotes.places().admit(call.ctx, tiering::place_of(tier), tiering::trial_of(tier)));
+  co_return Result<void>();
 }
 
 TierAnswer set_tier(TierCall& call) {
@@ -242,8 +251,8 @@ TierAnswer recall_tier(TierCall& call) {
 
 TierAnswer accept_tier(TierCall& call) {
   CO_TRY(const Tier tier, co_await find_tier(call));
+  CO_CHECK(co_await call.remotes.places().ownership().holds().release(call.ctx, tiering::place_of(tier)));
   CO_CHECK(co_await call.ledger.accept(call.ctx, tier));
-  for (const char* const work : {"contact", "erase"}) co_await call.ledger.report(call.ctx, tier.id(), work, Result<void>());
   co_return co_await show_tier(call);
 }
 
@@ -323,13 +332,12 @@ task<Result<void>> TiersApi::add_to_receipt(Context ctx, const gateway::data::De
   co_return Result<void>();
 }
 
-task<Result<std::vector<std::string>>> TiersApi::uses_of(Context ctx, std::string remote) const {
+task<Result<std::vector<remotes::Place>>> TiersApi::places(Context ctx) const {
   CO_TRY(const auto current, co_await needs_.core.deps.metadata.cluster_state(ctx));
-  std::vector<std::string> out;
+  std::vector<remotes::Place> out;
   for (const Tier& tier : current.state.tiers()) {
-    if (tier.remote() != remote) continue;
-    out.push_back(std::string(remotes::kUsedByClass) + tier.storage_class() +
-                  (tier.removed() ? " (until its deleted blocks are erased, or `gabion admin class abandon`)" : ""));
+    remotes::Place& place = out.emplace_back(tiering::place_of(tier));
+    place.on_handover = [this, tier](Context of_handover) { return needs_.ledger.accept(of_handover, tier); };
   }
   co_return out;
 }

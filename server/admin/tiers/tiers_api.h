@@ -14,7 +14,6 @@ class TiersApi final : public AdminPart {
   struct Needs {
     gateway::data::Core& core;
     remotes::Remotes& remotes;
-    tiering::RemoteTiers& tiers;
     tiering::Ledger& ledger;
     gateway::iam::CredentialSource& tenants;
   };
@@ -25,8 +24,7 @@ class TiersApi final : public AdminPart {
   task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
   task<Result<void>> add_to_receipt(Context ctx, const gateway::data::Destruction&, boost::json::object& receipt) override;
-  // As Remotes::User.
-  task<Result<std::vector<std::string>>> uses_of(Context ctx, std::string remote) const;
+  task<Result<std::vector<remotes::Place>>> places(Context ctx) const;
 
  private:
   const Needs needs_;

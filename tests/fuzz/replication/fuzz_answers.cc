@@ -7,6 +7,7 @@
 
 #include "client/s3/answers.h"
 #include "common/check.h"
+#include "maintenance/remotes/token.h"
 
 using namespace gabion;
 using namespace gabion::s3client;
@@ -28,5 +29,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const bool is_result = parse_buckets(answer.body, buckets).has_value() ||
                          parse_field(answer.body, "InitiateMultipartUploadResult", "UploadId").has_value();
   GABION_CHECK(is_result || is_error_document(answer.body) || error_code(refusal.error).empty(), "only errors have a code");
+  const remotes::TokenAge age = remotes::age_of(answer.body);
+  GABION_CHECK(remotes::age_of(remotes::make_token(age, "x")) == age, "a place's token keeps its age");
   return 0;
 }

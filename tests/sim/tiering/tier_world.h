@@ -30,6 +30,7 @@ struct TierWorld : DataWorld {
       metadata::Tier& tier = layout.tiers.emplace_back();
       tier.set_id(layout.tiers.size());
       tier.set_storage_class(std::string(name));
+      tier.set_bucket("cold");
       tier.set_recalled(recalled);
     }
     placement.update(std::move(layout));
@@ -50,12 +51,12 @@ class TierNode final : rpc::Handler, s3client::Client {
     in_.world.run(store.close());
   }
 
-  void lead() {
+  void lead(Duration tick = std::chrono::seconds(1)) {
     const gateway::data::Collector::CollectorOptions hasty{
-        .interval = std::chrono::seconds(5), .grace = std::chrono::seconds(1), .collects_here = [this] { return is_alive(); }};
+        .interval = 5 * tick, .grace = std::chrono::seconds(1), .collects_here = [this] { return is_alive(); }};
     collector_.emplace(store, hasty).start(in_.world.executor());
     for (const metadata::Tier& tier : in_.placement.view()->tiers) {
-      const tiering::Worker::Needs needs{store, tiers, ledger, objects_, hasty, [] { return false; }, [] {}};
+      const tiering::Worker::Needs needs{store, tiers, ledger, objects_, hasty, [] { return false; }, [] {}, tick};
       workers_.emplace_back(needs, tier.id()).start(in_.world.executor());
     }
   }
@@ -81,19 +82,19 @@ class TierNode final : rpc::Handler, s3client::Client {
     if (!step()) co_return Error(Errc::cancelled, "the node is dead");
     co_return sent;
   }
-  task<Result<std::shared_ptr<Client>>> connect() {
-    co_return std::shared_ptr<Client>(static_cast<Client*>(this), [](Client*) {});
-  }
+  task<Result<std::shared_ptr<Client>>> connect() { co_return client; }
 
   TierWorld& in_;
   std::uint64_t steps_;
   GroupsGateway gateway_{in_.world, *this};
 
  public:
+  const std::shared_ptr<s3client::Client> client{static_cast<Client*>(this), [](Client*) {}};
   gateway::data::BlockStore store{{in_.placement, metadata(), in_.keys, in_.memory, in_.world.clock(), in_.world.rng()},
                                   in_.store.core().options};
   tiering::RemoteTiers tiers{store.core(), [this](Context, const std::string&) { return connect(); }};
-  tiering::Ledger ledger{store.core(), tiers};
+  remotes::Ownership ownership{metadata(), in_.world.rng(), 1, {}, nullptr};
+  tiering::Ledger ledger{tiers, ownership};
 
  private:
   OpaqueIds ids_;

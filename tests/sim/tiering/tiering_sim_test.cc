@@ -5,6 +5,7 @@
 
 #include "common/log.h"
 #include "gateway/upkeep/transition.h"
+#include "maintenance/remotes/probe.h"
 #include "tests/sim/tiering/tier_world.h"
 
 namespace gabion::test {
@@ -21,7 +22,7 @@ class Run : public TierWorld {
 
   void restart(std::uint64_t steps = UINT64_MAX) {
     leader = std::make_unique<TierNode>(*this, steps);
-    leader->lead();
+    leader->lead(tick);
   }
   void pass(Duration time) {
     world.run_for(time);
@@ -145,6 +146,26 @@ class Run : public TierWorld {
     pass(std::chrono::milliseconds(rng.below(3000)));
   }
 
+  // Returns their bytes, once they are at the remote.
+  std::uint64_t move_objects(int count) {
+    const std::uint64_t before = remote_bytes();
+    std::uint64_t bytes = 0;
+    for (int i = 0; i < count; ++i) {
+      const std::string key = std::to_string(contents.size());
+      upload(key);
+      transition(key, kClasses[0]);
+      bytes += contents[key].size();
+    }
+    wait_for([&] { return remote_bytes() == before + bytes; });
+    return bytes;
+  }
+  tiering::Verification verification() { return world.run(client.ledger.verification({}, 1)).value(); }
+  void verify(std::uint64_t read_percent) {
+    REQUIRE(world.run(client.ledger.order_verification({}, 1, read_percent)).has_value());
+    wait_for([this] { return verification().done() == verification().ordered(); });
+  }
+
+  Duration tick = seconds(1);
   TierNode client{*this};
   std::unique_ptr<TierNode> leader;
   std::map<std::string, std::string> contents;
@@ -182,6 +203,8 @@ TEST_CASE("objects survive a faulty remote, crashes, copies and splits") {
     INFO("seed: " << seed);
     Run run(seed, UINT64_MAX);
     run.remote.fault_percent = seed % 3 * 8;
+    run.remote.has_opaque_etags = seed % 5 < 2;
+    run.remote.checks_digests = seed % 5 == 1;
     run.groups.slowest = std::chrono::milliseconds(10);
     for (int step = 0; step < 150; ++step) {
       if (step == 50 && seed % 2 == 0) run.groups.split(run.bucket, "e");
@@ -216,6 +239,97 @@ TEST_CASE("a move whose reservation the collector has taken is refused") {
   run.transition("a", "GLACIER");
   run.wait_for([&] { return run.remote_bytes() != 0; });
   run.check("a");
+}
+
+TEST_CASE("a month of a remote class costs few requests and downloads") {
+  constexpr std::uint64_t kDays = 30, kHours = 24 * kDays, kBlocksPerDay = 20, kBlocks = kDays * kBlocksPerDay;
+  Run run(1, UINT64_MAX);
+  run.tick = seconds(60);
+  run.restart();
+  run.remote.has_opaque_etags = run.remote.checks_digests = true;
+  const remotes::Place place = tiering::place_of(*run.placement.view()->tier(1));
+  std::uint64_t bytes = 0, probes = 0;
+  for (std::uint64_t day = 0; day < kDays; ++day) {
+    const TimePoint end = run.world.clock().now() + std::chrono::hours(24);
+    bytes += run.move_objects(kBlocksPerDay);
+    for (; run.world.clock().now() < end; ++probes) {
+      REQUIRE(run.world.run(remotes::probe_place(*run.client.client, place, "own")).value().hazards().empty());
+      run.pass(remotes::kProbeInterval);
+    }
+  }
+  auto& requests = run.remote.requests;
+  CAPTURE(requests["LIST"], requests["GET block"], requests["GET other"], requests["PUT other"], probes, bytes);
+  CHECK(run.verification().blocks() > kBlocks * 3 / 4);
+  CHECK(requests["PUT block"] == kBlocks);
+  CHECK(requests["HEAD block"] <= kBlocks + kBlocksPerDay);
+  CHECK(requests["LIST"] == probes + kDays / 7);
+  CHECK(requests["GET block"] > probes);
+  CHECK(requests["GET block"] < probes + kBlocks / 20);
+  CHECK(run.remote.block_bytes_sent < bytes / 20);
+  // The tokens of two classes are read each minute and after each upload, and written each hour.
+  CHECK(requests["GET other"] < 2 * 61 * kHours + probes + 2 * kBlocks);
+  CHECK(requests["PUT other"] < 2 * kHours + 12 * kDays);
+}
+
+TEST_CASE("a move reads its blocks back only from a remote that proves nothing") {
+  for (const bool checks_digests : {false, true}) {
+    Run run(1, UINT64_MAX);
+    run.remote.has_opaque_etags = true;
+    run.remote.checks_digests = checks_digests;
+    run.move_objects(10);
+    CHECK(run.remote.requests["GET block"] == (checks_digests ? 0 : 10));
+  }
+}
+
+TEST_CASE("a verification repeats only what has failed, and a listing does not end its alarm") {
+  Run run(1, UINT64_MAX);
+  run.tick = seconds(60);
+  run.restart();
+  run.move_objects(300);
+  const auto pass_hours = [&](int hours) {
+    run.remote.requests.clear();
+    run.pass(std::chrono::minutes(60 * hours + 10));
+  };
+  run.remote.refused = {run.remote.objects.begin()->first};
+  run.verify(100);
+  pass_hours(5);
+  CHECK(run.remote.requests["HEAD block"] + run.remote.requests["GET block"] + run.remote.requests["LIST"] == 5);
+  run.verify(0);
+  CHECK(run.verification().unchecked_blocks() == 1);
+  run.remote.refused.clear();
+  pass_hours(1);
+  CHECK(run.verification().unchecked_blocks() == 0);
+
+  run.remote.refused = {""};
+  run.verify(0);
+  CHECK(run.verification().unchecked_blocks() == 300);
+  run.remote.refused.clear();
+  pass_hours(1);
+  CHECK(run.verification().unchecked_blocks() == 0);
+  CHECK(run.remote.requests["LIST"] == 1);
+}
+
+TEST_CASE("a listing that exceeds the memory is checked in slices") {
+  Run run(1, UINT64_MAX);
+  run.move_objects(40);
+  run.remote.page_size = 7;
+  run.remote.objects.erase(run.remote.objects.begin());
+  std::next(run.remote.objects.begin(), 13)->second.back() ^= 1;
+  std::next(run.remote.objects.begin(), 38)->second.pop_back();
+  run.remote.requests.clear();
+  gateway::data::TierCheck::Scope scope;
+  scope.slice_blocks = 10;
+  gateway::data::TierCheck check(run.client.store.core(), scope, []() -> task<bool> { co_return true; });
+  gateway::data::TierFindings findings;
+  int slices = 0;
+  do {
+    run.world.run(check.check({}, run.world.run(run.client.metadata().manifests({}, 0, 0, 100)).value(), findings));
+    ++slices;
+  } while (check.next_slice());
+  CHECK(slices == 3);
+  CHECK(findings.blocks == 40);
+  CHECK(findings.suspects.size() == 3);
+  CHECK(run.remote.requests["HEAD block"] == 3);
 }
 
 }  // namespace

@@ -1,0 +1,144 @@
+#include "server/admin/backup/places_api.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <set>
+
+#include "common/for_each_index.h"
+#include "maintenance/remotes/places.h"
+#include "server/admin/backup/place_documents.h"
+#include "server/admin/cluster_view.h"
+#include "server/admin/json_texts.h"
+
+namespace gabion::serve {
+namespace {
+
+struct PlaceCall {
+  remotes::Places& places;
+  Context ctx;
+  boost::json::object body;
+  std::vector<std::string> notes = {};
+};
+
+// Several rules may name one bucket.
+task<Result<std::vector<remotes::Place>>> distinct_places(remotes::Places& places, Context ctx) {
+  CO_TRY(auto all, co_await places.list(ctx));
+  std::ranges::stable_partition(all, &remotes::Place::is_active);
+  std::set<std::string> seen;
+  std::erase_if(all, [&](const remotes::Place& place) { return !seen.insert(place.name + " " + place.location()).second; });
+  co_return all;
+}
+
+task<Result<doc::Place>> describe_place(remotes::Places& places, Context ctx, const remotes::Place& place) {
+  doc::Place out;
+  out.name = place.name;
+  out.location = place.location();
+  CO_TRY(out.held_because, co_await places.ownership().refusal(ctx, place));
+  if (!place.needs_owner) out.state = doc::PlaceState::reading;
+  if (!out.held_because.empty()) out.state = doc::PlaceState::held;
+  CO_TRY(const remotes::Findings found, co_await places.findings(ctx, place));
+  out.hazards.assign(found.hazards().begin(), found.hazards().end());
+  out.notes.assign(found.notes().begin(), found.notes().end());
+  co_return out;
+}
+
+task<Result<boost::json::object>> list_places(PlaceCall& call) {
+  CO_TRY(const auto all, co_await distinct_places(call.places, call.ctx));
+  doc::PlaceList out;
+  CO_TRY(out.rehearsal, co_await call.places.ownership().holds().is_rehearsal(call.ctx));
+  for (const remotes::Place& place : all) {
+    CO_TRY(out.items.emplace_back(), co_await describe_place(call.places, call.ctx, place));
+  }
+  out.notes = std::move(call.notes);
+  co_return doc::write(out);
+}
+
+task<Result<boost::json::object>> check_places(PlaceCall& call) {
+  constexpr std::size_t kPlacesAtOnce = 32;
+  CO_TRY(const auto all, co_await distinct_places(call.places, call.ctx));
+  const auto check = [&](std::size_t i) -> task<Result<void>> {
+    const auto done = co_await call.places.probe(all[i]);
+    if (!done) call.notes.push_back(fmt::format("{} was not checked: {}", all[i].location(), done.error().message));
+    co_return Result<void>();
+  };
+  CO_CHECK(co_await for_each_index(all.size(), kPlacesAtOnce, check));
+  co_return co_await list_places(call);
+}
+
+task<Result<boost::json::object>> take_place_over(PlaceCall& call) {
+  CO_TRY(const std::string name, text_in(call.body, "name"));
+  CO_TRY(auto named, co_await distinct_places(call.places, call.ctx));
+  std::erase_if(named, [&](const remotes::Place& place) { return place.name != name || !place.needs_owner; });
+  if (named.empty()) {
+    co_return Error(Errc::not_found,
+                    fmt::format("'{}' is no place that the cluster writes to; see: gabion admin place ls", name));
+  }
+  CO_TRY(call.notes, co_await call.places.take_over(call.ctx, std::move(named)));
+  co_return co_await list_places(call);
+}
+
+struct PlaceRoute {
+  AdminOperation operation;
+  task<Result<boost::json::object>> (*run)(PlaceCall&);
+};
+
+constexpr std::array kPlaceRoutes = {
+    PlaceRoute{http_get<doc::PlaceList>("places", "ListPlaces", "The buckets and folders that the cluster uses elsewhere."),
+               list_places},
+    PlaceRoute{http_post<doc::PlaceList>("places/check", "CheckPlaces", "Probe every place."), check_places},
+    PlaceRoute{http_post<doc::PlaceList, doc::PlaceTakeOver>("places/take-over", "TakePlaceOver",
+                                                             "Make this cluster the owner of a place."),
+               take_place_over},
+};
+
+}  // namespace
+
+std::vector<AdminOperation> PlacesApi::operations() { return operations_of(kPlaceRoutes); }
+
+bool PlacesApi::serves(std::string_view path) const {
+  return path == "/admin/v1/places" || path.starts_with("/admin/v1/places/");
+}
+
+task<Result<boost::json::object>> PlacesApi::answer(Context ctx, std::string method, std::string path, boost::json::object body) {
+  CO_TRY(const auto found, find_route(kPlaceRoutes, method, path));
+  CO_CHECK(check_body(found.route->operation, body));
+  PlaceCall call{places_, ctx, std::move(body)};
+  co_return co_await found.route->run(call);
+}
+
+task<Result<void>> PlacesApi::report(Context ctx, ClusterView& view) {
+  CO_TRY(const auto all, co_await distinct_places(places_, ctx));
+  for (const remotes::Place& place : all) {
+    // A remote class reports the same as TIER_MISMATCH and TIER_FAILING.
+    if (!place.is_active || place.purpose == remotes::Purpose::tier) continue;
+    CO_TRY(const doc::Place shown, co_await describe_place(places_, ctx, place));
+    const std::string what = fmt::format("{} at {}", shown.name, shown.location);
+    for (const std::string& hazard : shown.hazards) {
+      view.reported.push_back({Health::warn, "PLACE_UNSAFE", fmt::format("{} is unsafe: {}", what, hazard),
+                               "remove the cause, then: gabion admin place check"});
+    }
+    if (shown.state != doc::PlaceState::held) continue;
+    CO_TRY(const bool rehearses, co_await places_.ownership().holds().is_rehearsal(ctx));
+    view.reported.push_back(
+        {Health::warn, "PLACE_HELD", fmt::format("nothing is written to {}: {}", what, shown.held_because),
+         rehearses ? "nothing: a rehearsal leaves production's places alone"
+                   : "if this cluster is the one to keep, stop the other, then: gabion admin place take-over " + shown.name});
+  }
+  co_return Result<void>();
+}
+
+task<Result<std::vector<Problem>>> doubtful_places(remotes::Places& places, Context ctx) {
+  CO_TRY(const auto all, co_await distinct_places(places, ctx));
+  std::vector<Problem> out;
+  for (const remotes::Place& place : all) {
+    CO_TRY(const remotes::Findings found, co_await places.findings(ctx, place));
+    for (const std::string& note : found.notes()) {
+      out.push_back({Health::warn, "PLACE_UNSAFE", fmt::format("{} at {}: {}", place.name, place.location(), note),
+                     "unless that is intended, remove the cause, then: gabion admin place check"});
+    }
+  }
+  co_return out;
+}
+
+}  // namespace gabion::serve

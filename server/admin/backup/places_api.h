@@ -1,0 +1,32 @@
+// The part of the admin API about places, with their health findings. Thread-safe; what it is made from outlives it.
+#pragma once
+
+#include <vector>
+
+#include "server/admin/admin_part.h"
+#include "server/admin/operation.h"
+#include "server/admin/problem.h"
+
+namespace gabion::remotes {
+class Places;
+}
+
+namespace gabion::serve {
+
+class PlacesApi final : public AdminPart {
+ public:
+  explicit PlacesApi(remotes::Places& places) : places_(places) {}
+
+  static std::vector<AdminOperation> operations();
+  bool serves(std::string_view path) const override;
+  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  task<Result<void>> report(Context ctx, ClusterView& view) override;
+
+ private:
+  remotes::Places& places_;
+};
+
+// For `doctor`: the findings that may be intended, and so are not part of the cluster's health.
+task<Result<std::vector<Problem>>> doubtful_places(remotes::Places& places, Context ctx);
+
+}  // namespace gabion::serve
