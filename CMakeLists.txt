@@ -82,6 +82,7 @@ if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")  # only the header: the library is 
     message(FATAL_ERROR "The header of libipsec-mb is needed on x86-64: run tools/setup.")
   endif()
 endif()
+pkg_check_modules(argon2 REQUIRED IMPORTED_TARGET libargon2)
 pkg_check_modules(seccomp REQUIRED IMPORTED_TARGET libseccomp)
 pkg_check_modules(utf8proc REQUIRED IMPORTED_TARGET libutf8proc)
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)

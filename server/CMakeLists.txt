@@ -1,7 +1,10 @@
 # server: the composition root of a node.
 gabion_protobuf(serve_records SOURCES config/serve.proto IMPORTS metadata/records.proto LINK metadata_records)
 
-gabion_component(serve FOLDERS . cluster LINK serve_setup)
+gabion_component(serve FOLDERS . cluster LINK serve_minio serve_setup)
+
+# serve_minio: MinIO's admin API and metrics paths, for `mc admin`.
+gabion_component(serve_minio COLD FOLDERS minio LINK minio_export serve_setup OpenSSL::Crypto PkgConfig::argon2)
 
 # serve_setup: the settings, the master key and certificates.
 gabion_component(serve_setup COLD FOLDERS config keys tls tls/acme

@@ -52,6 +52,8 @@
 #include "server/edges/edges_api.h"
 #include "server/guarded_key.h"
 #include "server/liveness.h"
+#include "server/minio/admin_dialect.h"
+#include "server/minio/metrics_route.h"
 #include "server/node_backup.h"
 #include "server/node_console.h"
 #include "server/node_import.h"
@@ -154,6 +156,8 @@ class Front {
   std::optional<gateway::favorites::Store> favorites_;
   std::optional<gateway::favorites::Sweeper> favorites_sweeper_;
   std::optional<gateway::disk::DiskHandler> disk_api_;
+  std::optional<mc::AdminDialect> mc_admin_;
+  std::optional<mc::MetricsRoute> mc_metrics_;
   std::optional<NodeWebDav> webdav_;
   std::optional<gateway::console::LinkAssets> link_assets_;
   std::optional<gateway::http::Router> router_;  // of the S3 port
@@ -197,7 +201,10 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   s3_options_.cors_origins = config.cors_origins;
   s3_options_.lifecycle_day = config.lifecycle_day_seconds * 1'000'000;
   // The configuration was checked.
-  for (const EventTarget& target : *event_targets(config)) s3_options_.event_targets.push_back(target.name_and_kind());
+  for (const EventTarget& target : *event_targets(config)) {
+    s3_options_.event_targets.push_back(target.name_and_kind());
+    s3_options_.event_tenants[target.name_and_kind()] = target.tenants;
+  }
   s3_options_.customer_keys_in_clear = config.takes_customer_keys_over_http();
   s3_options_.signature_v2 = config.signature_v2 == "yes";
   for (const std::string& domain : config.domains) s3_options_.domains.push_back(to_lower(domain));
@@ -379,6 +386,10 @@ Result<void> Front::add_swift() {
 
 Result<void> Front::add_apis() {
   router_.emplace(*iam_);
+  router_->add(mc_admin_.emplace(mc::Services{backend_, storage_.tenancy().passwords(), storage_.admin_api(), storage_.audit(),
+                                              storage_.secrets().access_key, config_.region, storage_.self(), clock_.now(),
+                                              [this] { return storage_.level() >= metadata::kLevelMinio; }, names_bucket()}));
+  router_->add(mc_metrics_.emplace(registry_, sessions_, clock_, config_.s3_metrics == "public", names_bucket()));
   add_disks();
   if (config_.swift_api == "on") TRY_OK(add_swift());
   content_.emplace(*router_, sessions_, config_.region, clock_);

@@ -34,6 +34,7 @@ Result<std::unique_ptr<NodeEvents>> NodeEvents::open(const Config& config, NodeI
     gateway::upkeep::Notifier::NotifierOptions options;
     options.node = static_cast<std::uint32_t>(self);
     options.target = target.name;
+    options.tenants = target.tenants;
     options.records_max = config.events_records_per_message;
     options.region = config.region;
     options.version_ids = version_ids;

@@ -38,6 +38,7 @@ class Tenancy {
   void begin_stop(const Executor& executor, Gate& gate);
 
   gateway::iam::Directory& directory() { return *directory_; }
+  gateway::iam::Passwords& passwords() { return *passwords_; }
   gateway::iam::Accounts& accounts() { return *accounts_; }
   gateway::limits::Limiter& limiter() { return *limiter_; }
   gateway::usage::Meter& meter() { return meter_; }

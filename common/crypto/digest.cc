@@ -2,6 +2,7 @@
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
+#include <openssl/hmac.h>
 
 #include "common/check.h"
 
@@ -89,6 +90,15 @@ std::string sha256(ByteView bytes) {
 
 std::string hmac_sha256(std::string_view key, std::string_view message) { return hmac(DigestKind::sha256, key, message); }
 std::string hmac_sha1(std::string_view key, std::string_view message) { return hmac(DigestKind::sha1, key, message); }
+
+std::string hmac_sha512(std::string_view key, std::string_view message) {
+  std::string digest(64, '\0');
+  const auto* const done =
+      HMAC(EVP_sha512(), key.data(), static_cast<int>(key.size()), reinterpret_cast<const unsigned char*>(message.data()),
+           message.size(), reinterpret_cast<unsigned char*>(digest.data()), nullptr);
+  GABION_CHECK(done != nullptr, "a digest must not fail");
+  return digest;
+}
 
 bool equal_in_constant_time(std::string_view a, std::string_view b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;

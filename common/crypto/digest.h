@@ -30,6 +30,7 @@ class Digest {
 std::string md5(ByteView bytes);     // 16 raw bytes
 std::string sha256(ByteView bytes);  // 32 raw bytes
 std::string hmac_sha256(std::string_view key, std::string_view message);  // 32 raw bytes
+std::string hmac_sha512(std::string_view key, std::string_view message);  // 64 raw bytes
 std::string hmac_sha1(std::string_view key, std::string_view message);    // 20 raw bytes
 
 // Compares in time that depends on the lengths alone.

@@ -5,6 +5,7 @@
 
 #include "gateway/iam/account_edits.h"
 #include "gateway/iam/accounts.h"
+#include "gateway/iam/authority.h"
 #include "gateway/iam/caller_facts.h"
 #include "gateway/iam/record_names.h"
 
@@ -13,21 +14,6 @@ namespace {
 
 constexpr int kImportAttempts = 50;
 constexpr std::size_t kGivenIdMin = 3, kGivenSecretMin = 8, kGivenTextMax = 128;
-
-Result<void> check_given(const GivenKey& key) {
-  const bool is_name = check_name(key.id, kGivenTextMax, "").has_value() && key.id.find(',') == std::string::npos;
-  if (!is_name || key.id.size() < kGivenIdMin) {
-    return Error(Errc::invalid, "an access key has 3 to 128 letters, digits and characters of +=.@_-");
-  }
-  if (key.id.starts_with(kTemporaryKeyPrefix)) {
-    return Error(Errc::invalid, fmt::format("access keys that begin with {} are those of sessions", kTemporaryKeyPrefix));
-  }
-  const bool is_printable = std::ranges::all_of(key.secret, [](char c) { return c >= ' ' && c <= '~'; });
-  if (!is_printable || key.secret.size() < kGivenSecretMin || key.secret.size() > kGivenTextMax) {
-    return Error(Errc::invalid, "a secret key has 8 to 128 printable ASCII characters");
-  }
-  return key.policy.empty() ? Result<void>() : check_document(key.policy, kManagedPolicyMax);
-}
 
 template <class Owner>
 bool holds_key(const Owner& owner, const std::string& id) {
@@ -44,10 +30,11 @@ bool is_taken(const Directory& directory, const std::string& id) {
   return directory.find(id, {}) || std::ranges::any_of(directory.tenants(), has_it);
 }
 
-Result<void> put_given(const Directory& directory, TenantData& data, const std::string& user, AccessKey key) {
+Result<void> put_given(const Directory& directory, TenantData& data, const GivenKey& given, AccessKey key) {
+  const std::string& user = given.user;
   if (!user.empty()) TRY_OK(find(data.users, "user", user));
   for (AccessKey& own : user.empty() ? *data.tenant.mutable_keys() : *data.users.edit(user)->mutable_keys()) {
-    if (own.id() != key.id() || own.device()) continue;
+    if (own.id() != key.id() || own.device() || given.must_be_new) continue;
     key.set_created_us(own.created_us());
     own = std::move(key);
     return {};
@@ -67,8 +54,27 @@ void replace_record(metadata::ChangeRecords& change, const std::string& key, std
 
 }  // namespace
 
+Result<void> check_given(const GivenKey& key) {
+  const bool is_name = check_name(key.id, kGivenTextMax, "").has_value() && key.id.find(',') == std::string::npos;
+  if (!is_name || key.id.size() < kGivenIdMin) {
+    return Error(Errc::invalid, "an access key has 3 to 128 letters, digits and characters of +=.@_-");
+  }
+  if (key.id.starts_with(kTemporaryKeyPrefix)) {
+    return Error(Errc::invalid, fmt::format("access keys that begin with {} are those of sessions", kTemporaryKeyPrefix));
+  }
+  const bool is_printable = std::ranges::all_of(key.secret, [](char c) { return c >= ' ' && c <= '~'; });
+  if (!is_printable || key.secret.size() < kGivenSecretMin || key.secret.size() > kGivenTextMax) {
+    return Error(Errc::invalid, "a secret key has 8 to 128 printable ASCII characters");
+  }
+  return key.policy.empty() ? Result<void>() : check_document(key.policy, kManagedPolicyMax);
+}
+
 task<Result<NewKey>> Accounts::import_key(Context ctx, Actor actor, GivenKey given) {
-  if (!actor.by->operates) co_return Error(Errc::denied, "only the operator of the cluster may choose an access key");
+  if (actor.by->tenant != kDefaultTenant) {
+    co_return Error(Errc::denied, "only the default tenant may choose an access key; use `aws iam create-access-key`");
+  }
+  const NewEntity new_user(given.user);
+  if (given.creates_user) CO_CHECK(check_entity(new_user, kUserNameMax));
   CO_CHECK(check_given(given));
   Directory& directory = *options_.directory;
   AccessKey key;
@@ -78,12 +84,20 @@ task<Result<NewKey>> Accounts::import_key(Context ctx, Actor actor, GivenKey giv
   key.set_policy(given.policy);
   key.set_description(given.description);
   key.set_inactive(given.inactive);
+  key.set_name(given.name);
+  key.set_minio_policy(given.minio_policy);
   for (int attempt = 0; attempt < kImportAttempts; ++attempt) {
     CO_TRY(const TenantPtr now, co_await tenant(ctx, actor.tenant));
     metadata::ChangeRecords change;
     replace_record(change, std::string(kTenantsRecord), directory.tenants_revision(), {});
     TenantData data = now->data();
-    CO_CHECK(put_given(directory, data, given.user, key));
+    if (given.creates_user) {
+      if (const User* const other = data.users.find(given.user)) co_return exists_already("user", other->name());
+      CO_CHECK(check_room(data.users));
+      data.users.put(make_entity<User>(new_user, "AIDA", options_));
+    }
+    CO_CHECK(put_given(directory, data, given, key));
+    CO_CHECK(check_authority(*actor.by, now->data(), data));
     replace_record(change, tenant_record(data.tenant.id()), data.revision, data.tenant.SerializeAsString());
     if (!given.user.empty()) {
       metadata::Record& record = *change.add_records();

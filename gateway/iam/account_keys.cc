@@ -62,6 +62,8 @@ task<Result<NewKey>> Accounts::renew_key(Context ctx, Actor actor, std::string i
     const AccessKey& old = owner.empty() ? data.tenant.keys(place.index) : data.users.find(owner)->keys(place.index);
     key.set_policy(old.policy());
     key.set_description(old.description());
+    key.set_name(old.name());
+    key.set_minio_policy(old.minio_policy());
     key.set_device(old.device());
     return add_key(data, owner, key);
   }));

@@ -99,6 +99,31 @@ task<Result<ManagedPolicy>> Accounts::create_policy(Context ctx, Actor actor, Ne
   co_return policy;
 }
 
+task<Result<void>> Accounts::put_policy(Context ctx, Actor actor, NewEntity wanted, std::string document,
+                                        std::string minio_document) {
+  CO_CHECK(check_entity(wanted, kGroupNameMax));
+  CO_CHECK(policy::parse_large(document));
+  if (length_of(document) > policy::kIdentityPolicyBytesMax) {
+    CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelMinio, "a policy of more than 10 KiB"));
+  }
+  co_return co_await change(ctx, actor, [&](TenantData& data) -> Result<void> {
+    const ManagedPolicy* const known = data.policies.find(wanted.name);
+    if (known == nullptr) TRY_OK(check_room(data.policies));
+    ManagedPolicy policy = known != nullptr ? *known : make_entity<ManagedPolicy>(wanted, "ANPA", options_);
+    if (policy.name() != wanted.name || policy.path() != wanted.path) return exists_already("policy", policy.name());
+    auto& versions = *policy.mutable_versions();
+    const auto current = find_version(policy, policy.current());
+    if (current != versions.end() && current->document() == document && current->minio_document() == minio_document) return {};
+    if (versions.size() >= static_cast<int>(kPolicyVersionsMax)) versions.erase(versions.begin());
+    policy.set_updated_us(options_.clock->wall());
+    add_version(policy, document, policy.updated_us());
+    versions.rbegin()->set_minio_document(minio_document);
+    policy.set_current(policy.last());
+    data.policies.put(std::move(policy));
+    return {};
+  });
+}
+
 task<Result<PolicyVersion>> Accounts::add_policy_version(Context ctx, Actor actor, std::string arn, std::string document,
                                                          bool use_it) {
   CO_CHECK(check_document(document, kManagedPolicyMax));

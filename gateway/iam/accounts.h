@@ -72,7 +72,13 @@ struct GivenKey {
   std::string policy;  // as for create_key()
   std::string description;
   bool inactive = false;
+  std::string name, minio_policy;  // see AccessKey
+  bool must_be_new = false;        // already_exists even if this user has the id
+  bool creates_user = false;       // in the same change; already_exists if there is one
 };
+
+// invalid unless the id, secret and policy are as import_key() wants them.
+Result<void> check_given(const GivenKey& key);
 
 // With what a user is to sign in at the console.
 struct NewPassword {
@@ -152,9 +158,9 @@ class Accounts {
   task<Result<void>> delete_user(Context ctx, Actor actor, std::string name, Belongings belongings);
   // `user` "": of the tenant's root. `policy` (document) narrows what the key may do: a service account.
   task<Result<NewKey>> create_key(Context ctx, Actor actor, std::string user, std::string policy, std::string description);
-  // For operators: a key that applications have from another server. The id has 3 to 128 letters, digits and characters of
-  // +=.@_- and the secret 8 to 128 printable ASCII characters. already_exists if any other holder in any tenant has the id. If
-  // this user has it, it gets this secret, policy, description and state.
+  // For callers of the default tenant, as all tenants share the ids: a key that applications have already.
+  // The id has 3 to 128 letters, digits and characters of +=.@_- and the secret 8 to 128 printable ASCII characters.
+  // already_exists if any other holder in any tenant has the id. If this user has it, the key is replaced.
   task<Result<NewKey>> import_key(Context ctx, Actor actor, GivenKey key);
   // One more for the same owner, with the same policy. The old one stays as it is.
   task<Result<NewKey>> renew_key(Context ctx, Actor actor, std::string id);
@@ -195,6 +201,9 @@ class Accounts {
   // --- Policies ---
   task<Result<ManagedPolicy>> create_policy(Context ctx, Actor actor, NewEntity policy, std::string document,
                                             std::string description);
+  // Creates the policy or gives it a new current version, for which the oldest one makes room. It may be larger than AWS allows.
+  // already_exists if the name belongs to a policy with another path or spelling. `minio_document`: see PolicyVersion.
+  task<Result<void>> put_policy(Context ctx, Actor actor, NewEntity policy, std::string document, std::string minio_document);
   task<Result<PolicyVersion>> add_policy_version(Context ctx, Actor actor, std::string arn, std::string document, bool use_it);
   task<Result<void>> use_policy_version(Context ctx, Actor actor, std::string arn, std::uint32_t version);
   task<Result<void>> delete_policy_version(Context ctx, Actor actor, std::string arn, std::uint32_t version);

@@ -18,6 +18,7 @@ inline constexpr std::size_t kDevicesMax = 50;          // of a user
 inline constexpr std::size_t kDeviceNameMax = 128;      // bytes
 inline constexpr std::size_t kGroupsOfUserMax = 10;
 inline constexpr std::size_t kAttachedMax = 10;
+inline constexpr std::size_t kMinioListMax = 100;  // replaces those two for `mc admin` and imports, as MinIO has no limit
 inline constexpr std::size_t kPolicyVersionsMax = 5;
 inline constexpr std::size_t kManagedPolicyMax = 6144;  // characters, as the next
 inline constexpr std::size_t kUserPoliciesMax = 2048;   // all inline policies together

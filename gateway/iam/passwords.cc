@@ -81,6 +81,10 @@ Result<void> check_password(const Tenant& tenant, std::string_view user, std::st
 }
 
 task<Result<std::string>> Passwords::derive(std::string tenant, std::string password, std::string how) {
+  return run(std::move(tenant), [password = std::move(password), how = std::move(how)] { return scrypt(password, how); });
+}
+
+task<Result<std::string>> Passwords::run(std::string tenant, std::function<std::string()> work) {
   {
     const std::lock_guard lock(mutex_);
     if (waiting_.size() >= kWaitingMax || waiting_.count(tenant) >= kWaitingMax / 2) {
@@ -88,7 +92,6 @@ task<Result<std::string>> Passwords::derive(std::string tenant, std::string pass
     }
     waiting_.insert(tenant);
   }
-  auto work = [&password, &how] { return scrypt(password, how); };
   std::string hash = co_await offload(worker_, std::move(work));
   const std::lock_guard lock(mutex_);
   waiting_.erase(waiting_.find(tenant));

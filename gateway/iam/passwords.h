@@ -4,6 +4,7 @@
 // the line. Thread-safe.
 #pragma once
 
+#include <functional>
 #include <mutex>
 #include <set>
 #include <span>
@@ -36,6 +37,8 @@ class Passwords {
   // Wrong ones are counted for each user and verifier, also for one who does not exist: then `verifier` is empty, and it takes as
   // long. exhausted: there were too many, or too much is to be done.
   task<Result<bool>> check(std::string tenant, std::string user, std::string password, std::string verifier);
+  // Runs another memory-hard function in the same queue, so that only one holds its memory at a time. exhausted as above.
+  task<Result<std::string>> run(std::string tenant, std::function<std::string()> work);
 
  private:
   struct Failures {

@@ -11,7 +11,7 @@ namespace gabion::gateway::iam {
 namespace {
 
 PolicyPtr parse_document(const std::string& document, bool& sound) {
-  auto policy = policy::parse(document, policy::Kind::identity);
+  auto policy = policy::parse_large(document);
   if (policy) return *std::move(policy);
   sound = false;
   return nullptr;
@@ -148,7 +148,7 @@ IdentityPtr TenantView::make_identity(const T& entity, Identity::Kind kind, std:
   if constexpr (std::is_same_v<T, User>) {
     for (const std::string& group_name : entity.groups()) {
       const Group* const group = data_.groups.find(group_name);
-      sound = sound && group != nullptr && collect(*group, *identity);
+      sound = sound && group != nullptr && (group->disabled() || collect(*group, *identity));
       if (group != nullptr) identity->groups.push_back(group->id());
     }
   }

@@ -196,6 +196,11 @@ ApiError not_authorized(const Identity& caller, std::string_view action, std::st
                   fmt::format("User: {} is not authorized to perform: {} on resource: {}", caller.arn, action, resource));
 }
 
+ApiResult<> check_session(const Identity& session) {
+  if (session.kind == Identity::Kind::role || (session.kind != Identity::Kind::federated && session.mfa_us)) return {};
+  return ApiError(kAccessDenied, "This session cannot call IAM: only role sessions and MFA-authenticated user sessions can.");
+}
+
 ApiResult<> authorize(const Action& action, const Call& call) {
   Subject subject = subject_of(action, call);
   TRY_OK(ask(action, call, subject));

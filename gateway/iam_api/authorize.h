@@ -20,6 +20,9 @@ inline constexpr std::string_view kViewUsageAction = "gabion:ViewUsage";
 policy::Decision decide_own(const Identity& identity, const policy::Facts& facts, std::string_view action,
                             std::string_view resource);
 
+// Whether a session may call IAM at all, whatever its policies say: a key that was lent for hours must not make one that lasts.
+ApiResult<> check_session(const Identity& session);
+
 ApiResult<> authorize(const Action& action, const Call& call);
 
 // "User: ARN is not authorized to perform: sts:AssumeRole on resource: ARN", as AWS says it; without a reason, which could tell

@@ -40,14 +40,6 @@ ApiResult<const Action*> choose(const Parameters& parameters) {
   return action;
 }
 
-// What the credentials of a session are not good for, whatever its policies say: else a key that was lent for hours could make
-// itself one that lasts.
-ApiResult<> check_session(const Action& action, const s3::Authentication& caller, bool temporary) {
-  if (!temporary || action.service != Service::iam || caller.identity->kind == Identity::Kind::role) return {};
-  if (caller.identity->kind != Identity::Kind::federated && caller.identity->mfa_us) return {};
-  return ApiError(kAccessDenied, "This session cannot call IAM: only role sessions and MFA-authenticated user sessions can.");
-}
-
 // The secret of a console session stays on the server, so it is not lent to anybody.
 bool is_console_session(const Sessions& sessions, const http::RequestHead& head, const s3::Authentication& caller) {
   const auto session = sessions.find(caller.access_key, head.get("x-amz-security-token"));
@@ -118,7 +110,9 @@ task<ApiResult<std::string>> QueryApi::run(http::Exchange& exchange, const Actio
   s3::XmlWriter xml(fmt::format("{}Response", action.name), space_of(&action));
   Call call{exchange.context(), action.about, parameters, caller.identity, nullptr, caller.access_key, temporary, facts, xml};
   if (caller.identity) {
-    CO_CHECK(check_session(action, caller, temporary && !is_console_session(backend_.sessions, exchange.head(), caller)));
+    if (temporary && action.service == Service::iam && !is_console_session(backend_.sessions, exchange.head(), caller)) {
+      CO_CHECK(check_session(*caller.identity));
+    }
     CO_TRY(call.tenant, for_api(co_await backend_.accounts.tenant(call.context, caller.identity->tenant)));
   }
   if (action.about != About::itself) CO_CHECK(authorize(action, call));

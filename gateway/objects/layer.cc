@@ -25,6 +25,11 @@ s3::Md5Lanes* Layer::md5_lanes() const { return backend_->md5_lanes(); }
 bool Layer::stores_creators() const { return has_level(*backend_, metadata::kLevelRights); }
 bool Layer::has_disk_moves() const { return has_level(*backend_, metadata::kLevelDiskMoves); }
 
+Outcome<> Layer::check_minio_level(std::string_view what) const {
+  if (!has_level(*backend_, metadata::kLevelMinio)) return needs_upgrade(what);
+  return {};
+}
+
 task<Outcome<>> Layer::catch_up(Context ctx) const {
   if (backend_->credentials.current()) co_return Outcome<>();
   const auto caught_up = co_await backend_->credentials.catch_up(ctx);

@@ -74,8 +74,9 @@ class Layer {
   Rng& rng() const;
   iam::CredentialSource& credentials() const;
   s3::Md5Lanes* md5_lanes() const;
-  bool stores_creators() const;  // the cluster's feature level allows the records of creator.h
-  bool has_disk_moves() const;   // it allows moves between disks, and locks that bind every protocol
+  bool stores_creators() const;                              // the cluster's feature level allows the records of creator.h
+  bool has_disk_moves() const;                               // it allows moves between disks, and locks that bind every protocol
+  Outcome<> check_minio_level(std::string_view what) const;  // fails, naming `what`, below metadata::kLevelMinio
   // Before authentication: ServiceUnavailable if a revocation may be unknown to this node.
   task<Outcome<>> catch_up(Context ctx) const;
 

@@ -20,6 +20,7 @@ namespace json = boost::json;
 constexpr std::size_t kDepthMax = 8;
 // White space is not counted, but has to be read.
 constexpr std::size_t kTextBytesMax = 128 * 1024;
+constexpr std::size_t kLargePolicyBytesMax = 64 * 1024;
 constexpr std::string_view kVersion = "2012-10-17";
 constexpr std::string_view kOldVersion = "2008-10-17";  // has no variables
 
@@ -352,9 +353,8 @@ Result<std::shared_ptr<const Policy>> read_policy(const json::value& document, K
   return std::make_shared<const Policy>(std::move(out), repeats_sid);
 }
 
-Result<void> check_size(std::string_view text, Kind kind) {
+Result<void> check_size(std::string_view text, std::size_t most) {
   const auto is_space = [](char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; };
-  const std::size_t most = size_max(kind);
   if (text.size() <= kTextBytesMax) {
     const auto spaces = static_cast<std::size_t>(std::count_if(text.begin(), text.end(), is_space));
     if (text.size() - spaces <= most) return {};
@@ -362,12 +362,59 @@ Result<void> check_size(std::string_view text, Kind kind) {
   return Error(Errc::too_large, fmt::format("the policy is larger than {} bytes", most));
 }
 
+// A second spelling of a name stays, and is refused as an unknown element.
+void respell(json::object& object, std::initializer_list<std::string_view> names) {
+  json::object out;
+  for (const auto& [written, value] : object) {
+    std::string_view name = view(written);
+    for (const std::string_view known : names) {
+      if (equals_ignoring_case(known, name) && !object.contains(known) && !out.contains(known)) name = known;
+    }
+    out[name] = value;
+  }
+  object = std::move(out);
+}
+
+void standardize_statement(json::value& value, Kind kind, std::set<std::string>& sids) {
+  json::object* const statement = value.if_object();
+  if (statement == nullptr) return;
+  respell(*statement, {"Sid", "Effect", "Principal", "Action", "NotAction", "Resource", "NotResource", "Condition"});
+  for (const std::string_view name : {"Action", "NotAction", "Resource", "NotResource"}) {
+    const json::value* const list = statement->if_contains(name);
+    if (list != nullptr && *list == json::array()) statement->erase(name);
+  }
+  json::value* const sid = statement->if_contains("Sid");
+  if (kind == Kind::resource || sid == nullptr || !sid->is_string()) return;
+  std::string text(view(sid->get_string()));
+  std::erase_if(text, [](char c) { return !is_letter_or_digit(c); });
+  *sid = sids.insert(text).second ? text : std::string();
+}
+
 }  // namespace
 
 Result<std::shared_ptr<const Policy>> parse(std::string_view text, Kind kind) {
-  TRY_OK(check_size(text, kind));
+  TRY_OK(check_size(text, size_max(kind)));
   TRY(const json::value document, parse_json(text));
   return read_policy(document, kind);
+}
+
+Result<std::shared_ptr<const Policy>> parse_large(std::string_view text) {
+  TRY_OK(check_size(text, kLargePolicyBytesMax));
+  TRY(const json::value document, parse_json(text));
+  return read_policy(document, Kind::identity);
+}
+
+std::string standard_form(std::string_view text, Kind kind) {
+  if (!check_size(text, size_max(kind))) return std::string(text);
+  auto document = parse_json(text);
+  if (!document || !document->is_object() || read_policy(*document, kind)) return std::string(text);
+  respell(document->get_object(), {"Version", "Id", "Statement"});
+  json::value& list = document->get_object()["Statement"];
+  std::set<std::string> sids;
+  for (json::value& statement : list.is_array() ? std::span<json::value>(list.get_array()) : std::span(&list, 1)) {
+    standardize_statement(statement, kind, sids);
+  }
+  return read_policy(*document, kind) ? json::serialize(*document) : std::string(text);
 }
 
 }  // namespace gabion::gateway::policy

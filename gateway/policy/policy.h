@@ -80,5 +80,11 @@ class Policy {
 // Errc::invalid with a text that names the place: "Statement[2].Condition.IpAddress.aws:SourceIp: '10.0.0.0/33' is not a range of
 // addresses". Errc::too_large past the size of the kind.
 Result<std::shared_ptr<const Policy>> parse(std::string_view json, Kind kind);
+// An identity's policy of up to 64 KiB, which holds the translation of the largest that MinIO stores.
+Result<std::shared_ptr<const Policy>> parse_large(std::string_view json);
+
+// The policy in AWS's grammar, if it departs from that only as MinIO allows: names of elements in another case, an empty list
+// beside its opposite, any Sid. Otherwise `json` itself, so that parse() accepts or explains it.
+std::string standard_form(std::string_view json, Kind kind);
 
 }  // namespace gabion::gateway::policy

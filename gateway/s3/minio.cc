@@ -19,13 +19,7 @@ struct Extension {
   std::string_view advice;
 };
 
-constexpr std::string_view kUseAdmin = "Administer Gabion with `gabion admin`; `mc admin` does not work.";
 constexpr std::string_view kUseMetrics = "Prometheus metrics are at /metrics on the admin port.";
-constexpr Extension kMinioPaths[] = {{"/minio/admin/*", kUseAdmin},
-                                     {"/minio/kms/*", kUseAdmin},
-                                     {"/minio/v2/metrics/*", kUseMetrics},
-                                     {"/minio/metrics/*", kUseMetrics},
-                                     {"/minio/prometheus/*", kUseMetrics}};
 
 constexpr Extension kForceDelete{"x-minio-force-delete",
                                  "Delete each version instead, as `mc rm --recursive --versions --force` does."};
@@ -96,13 +90,6 @@ void append_user_metadata(std::string& out, const metadata::Version& version) {
 
 }  // namespace
 
-S3Result<> refuse_minio_api(const http::RequestHead& head, const std::vector<std::string>& domains) {
-  if (!head.target.starts_with("/minio/") || bucket_of_host(head.get("host"), domains)) return {};
-  const Extension* const api = find_extension(kMinioPaths, head.path());
-  if (api == nullptr) return {};
-  return not_implemented(fmt::format("MinIO's API at {}", api->name), api->advice);
-}
-
 S3Result<> check_minio_extensions(const Request& request) {
   for (const http::Header& header : request.head.headers) TRY_OK(check_minio_header(request, header.name, header.value));
   for (const QueryParameter& parameter : request.uri.query) {
@@ -121,7 +108,6 @@ std::string minio_extensions_markdown() {
   std::string out = "| MinIO's extension, answered with 501 | the message adds |\n|---|---|\n";
   for (const Extension& each : kMinioHeaders) out += fmt::format("| `{}` | {} |\n", each.name, each.advice);
   for (const Extension& each : kMinioParameters) out += fmt::format("| `?{}` | {} |\n", each.name, each.advice);
-  for (const Extension& each : kMinioPaths) out += fmt::format("| `{}` | {} |\n", each.name, each.advice);
   return out;
 }
 

@@ -4,15 +4,12 @@
 
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "gateway/s3/request.h"
 #include "gateway/s3/service.h"
 
 namespace gabion::gateway::s3 {
 
-// NotImplemented for MinIO's admin, KMS and metrics paths. Before authentication: their clients sign in other ways.
-S3Result<> refuse_minio_api(const http::RequestHead& head, const std::vector<std::string>& domains);
 // NotImplemented for a header or query parameter that is not carried out. The request has its route.
 S3Result<> check_minio_extensions(const Request& request);
 // The table of those, for docs/reference/s3.md.

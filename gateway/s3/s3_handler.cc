@@ -5,7 +5,6 @@
 #include "gateway/s3/control.h"
 #include "gateway/s3/header_rules.h"
 #include "gateway/s3/health.h"
-#include "gateway/s3/minio.h"
 #include "gateway/s3/presigned_exchange.h"
 #include "gateway/s3/request_payment.h"
 #include "gateway/s3/respond.h"
@@ -96,7 +95,6 @@ task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form, PresignedE
   }
   const bool is_probe = is_health_check(request.head, options_.domains);
   if (is_probe && !may_name_object(request.head)) co_return co_await answer_health_check(request, service_);
-  CO_CHECK(refuse_minio_api(request.head, options_.domains));
   if (!service_.credentials.current()) CO_CHECK(co_await service_.layer.catch_up(request.context));
   if (form) {
     CO_CHECK(co_await form->open(options_.domains));

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,7 @@ struct Options : objects::Options {
   Duration max_skew = std::chrono::minutes(15);
   WallMicros lifecycle_day = 86'400'000'000;  // how long the days of lifecycle rules are
   std::vector<std::string> event_targets;     // NAME:KIND, as their ARNs end
+  std::map<std::string, std::vector<std::string>> event_tenants;  // by NAME:KIND, who may use it; none: all tenants
   bool customer_keys_in_clear = false;  // keys of clients (SSE-C) may come over plain HTTP
   bool signature_v2 = true;             // is accepted
   Replication* replication = nullptr;   // nullptr: rules are refused

@@ -90,9 +90,9 @@ task<Result<std::vector<brokers::Message>>> broker_messages(Context ctx, metadat
     const auto versions = co_await gather(std::move(lookups));
     for (std::size_t i = 0; i < count; ++i) {
       if (!versions[i]) co_return versions[i].error();
-      for (const Notification& notification : wanted) {
-        if (is_wanted(notification, entries[i])) out.push_back(broker_message(source, notification, entries[i], *versions[i]));
-      }
+      // Subscriptions with an arn:minio may overlap, and their target gets the event once.
+      const auto first = std::ranges::find_if(wanted, [&](const Notification& one) { return is_wanted(one, entries[i]); });
+      if (first != wanted.end()) out.push_back(broker_message(source, *first, entries[i], *versions[i]));
     }
     entries = entries.subspan(count);
   }

@@ -73,6 +73,7 @@ Subject BucketWalk::Listed::subject() const {
   out.alone = alone;
   out.is_folder = on_disk && version.key.ends_with('/');
   out.is_below_marker = is_below_marker;
+  out.current = current;
   out.newer_noncurrent = newer_noncurrent;
   return out;
 }
@@ -112,10 +113,12 @@ std::vector<BucketWalk::Listed> BucketWalk::take_due(std::vector<metadata::Liste
       if (key_) walk_.set_key(*key_);
       key_ = versions[i].key;
       noncurrent_ = 0;
+      current_.reset();
     }
+    if (versions[i].current) current_ = CurrentVersion{versions[i].modified, versions[i].delete_marker};
     const bool last_of_key = i + 1 == versions.size() || versions[i + 1].key != *key_;
     const bool alone = last_of_key && versions[i].current;
-    Listed listed{std::move(versions[i]), alone, noncurrent_, metadata::is_disk(bucket_.id()), after_marker_};
+    Listed listed{std::move(versions[i]), alone, noncurrent_, metadata::is_disk(bucket_.id()), after_marker_, current_};
     after_marker_ = listed.version.delete_marker;
     if (!listed.version.current && !listed.version.delete_marker) ++noncurrent_;
     if (is_due(listed.subject(), wanted)) due.push_back(std::move(listed));

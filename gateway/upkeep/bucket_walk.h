@@ -49,6 +49,7 @@ class BucketWalk {
     std::size_t newer_noncurrent = 0;
     bool on_disk = false;
     bool is_below_marker = false;
+    std::optional<CurrentVersion> current;
     Subject subject() const;
     Subject subject(const metadata::Version& now) const;  // a view of both
   };
@@ -80,6 +81,7 @@ class BucketWalk {
   // Of the key that the listing is at.
   std::optional<std::string> key_;
   std::size_t noncurrent_ = 0;
+  std::optional<CurrentVersion> current_;
   bool after_marker_ = false;
   bool keeping_ = false;
 };

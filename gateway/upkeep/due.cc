@@ -43,11 +43,21 @@ std::optional<WallMicros> expiry_by(const Rule& rule, WallMicros modified, WallM
   return std::nullopt;
 }
 
+bool expires_key(const Rule& rule, CurrentVersion current, WallMicros now, WallMicros day) {
+  const std::uint32_t days = current.delete_marker ? rule.marker_days() : rule.expire_all_versions() ? rule.expire_days() : 0;
+  return days != 0 && now >= midnight_after(current.modified, days, day);
+}
+
 Action action_by(const Rule& rule, const Subject& subject, WallMicros now, WallMicros day) {
   if (subject.superseded != 0) {
-    const bool due = rule.noncurrent_days() != 0 && subject.newer_noncurrent >= rule.keep_noncurrent() &&
-                     now >= midnight_after(subject.superseded, rule.noncurrent_days(), day);
-    return due ? Action::remove : Action::none;
+    if (subject.current && expires_key(rule, *subject.current, now, day)) return Action::remove;
+    const bool is_old = rule.noncurrent_days() != 0 ? now >= midnight_after(subject.superseded, rule.noncurrent_days(), day)
+                                                    : rule.keep_noncurrent() != 0;
+    return is_old && subject.newer_noncurrent >= rule.keep_noncurrent() ? Action::remove : Action::none;
+  }
+  // The current version goes last, so that no older one takes its place.
+  if (expires_key(rule, {subject.modified, subject.delete_marker}, now, day)) {
+    return subject.alone ? Action::remove : Action::none;
   }
   const auto expiry = expiry_by(rule, subject.modified, day);
   const bool expired = expiry && now >= *expiry;
@@ -139,7 +149,8 @@ std::optional<std::string> common_prefix(const Rules& rules, bool (*concerned)(c
 }
 
 bool is_about_versions(const Rule& rule) {
-  return rule.expire_days() != 0 || rule.has_expire_date_us() || rule.expire_lone_marker() || rule.noncurrent_days() != 0;
+  return rule.expire_days() != 0 || rule.has_expire_date_us() || rule.expire_lone_marker() || rule.noncurrent_days() != 0 ||
+         rule.keep_noncurrent() != 0 || rule.marker_days() != 0;
 }
 
 bool is_about_uploads(const Rule& rule) { return rule.abort_days() != 0; }

@@ -19,6 +19,11 @@ inline constexpr WallMicros kDay = 86'400'000'000;
 // The first midnight later than `days` after `from`. `day` is how long a day is: shorter ones are for trials.
 WallMicros midnight_after(WallMicros from, std::uint32_t days, WallMicros day);
 
+struct CurrentVersion {
+  WallMicros modified = 0;
+  bool delete_marker = false;
+};
+
 // A version of an object, as far as rules look at it. A view.
 struct Subject {
   std::string_view key;
@@ -34,6 +39,7 @@ struct Subject {
   std::size_t newer_noncurrent = 0;  // versions of the key that are neither current nor delete markers
   const google::protobuf::RepeatedPtrField<metadata::Pair>* tags = nullptr;  // nullptr: not known, so any filter may want them
   const metadata::ObjectLink* link = nullptr;  // of a symlink or large object, whose `size` is not that of its content
+  std::optional<CurrentVersion> current = {};  // of a noncurrent version's key, if it is known
 };
 
 enum class Action {

@@ -42,6 +42,20 @@ std::string_view name_of(const metadata::JournalEntry& entry) {
   return entry.kind() == metadata::JOURNAL_PUT ? "ObjectCreated:Put" : "";
 }
 
+std::string_view name_for(const Notification& notification, const metadata::JournalEntry& entry) {
+  constexpr std::pair<std::string_view, std::string_view> kMinioNames[] = {
+      {"LifecycleExpiration:Delete", "ObjectRemoved:Delete"},
+      {"LifecycleExpiration:DeleteMarkerCreated", "ObjectRemoved:DeleteMarkerCreated"},
+      {"LifecycleTransition", "ObjectTransition:Complete"},
+      {"ObjectTagging:Put", "ObjectCreated:PutTagging"},
+      {"ObjectTagging:Delete", "ObjectCreated:DeleteTagging"}};
+  const std::string_view name = name_of(entry);
+  for (const auto& [of_aws, of_minio] : kMinioNames) {
+    if (notification.has_minio_region() && name == of_aws) return of_minio;
+  }
+  return name;
+}
+
 // Of the form of messages: events that came later to AWS have it higher.
 std::string_view version_of(std::string_view name) {
   return name.starts_with("ObjectCreated:") || name.starts_with("ObjectRemoved:") ? "2.1" : "2.3";
@@ -117,6 +131,10 @@ std::string encoded_key(std::string_view key, Slash slash) {
   return out;
 }
 
+bool is_reported(const Notification& notification, std::string_view event) {
+  return (notification.has_minio_region() ? std::ranges::count(kMinioEvents, event) : std::ranges::count(kEvents, event)) != 0;
+}
+
 bool is_wanted(const Notification& notification, const metadata::JournalEntry& entry) {
   const std::string_view key = entry.key();
   // An entry does not name its group. With several, a subscription may thus also get what older ones were still waiting for.
@@ -124,7 +142,7 @@ bool is_wanted(const Notification& notification, const metadata::JournalEntry& e
   const bool has_begun = notification.has_start() ? std::ranges::any_of(notification.start().journals(), is_after)
                                                   : entry.time_us() >= notification.since_us();
   return has_begun && key.starts_with(notification.prefix()) && key.ends_with(notification.suffix()) &&
-         wants_event(notification, name_of(entry));
+         wants_event(notification, name_for(notification, entry));
 }
 
 // Heads only grow, and so does their sum.
@@ -154,9 +172,10 @@ std::vector<metadata::JournalEntry> with_folder_moves(std::vector<metadata::Jour
 bool overlap(const Notification& one, const Notification& other) {
   if (!one.prefix().starts_with(other.prefix()) && !other.prefix().starts_with(one.prefix())) return false;
   if (!one.suffix().ends_with(other.suffix()) && !other.suffix().ends_with(one.suffix())) return false;
-  return std::ranges::any_of(kEvents, [&](std::string_view event) {
+  const auto both_want = [&](std::string_view event) {
     return wants_event(one, event.substr(kEventPrefix.size())) && wants_event(other, event.substr(kEventPrefix.size()));
-  });
+  };
+  return std::ranges::any_of(kEvents, both_want) || std::ranges::any_of(kMinioEvents, both_want);
 }
 
 std::string event_message(const EventSource& source, const std::vector<Notification>& notifications,
@@ -176,7 +195,7 @@ std::string event_message(const EventSource& source, const std::vector<Notificat
 boost::json::object listener_record(const EventSource& source, const Notification& notification,
                                     const metadata::JournalEntry& entry) {
   boost::json::object event = record(source, notification, entry);
-  event["eventName"] = std::string(kEventPrefix).append(name_of(entry));
+  event["eventName"] = std::string(kEventPrefix).append(name_for(notification, entry));
   event["s3"].as_object()["object"].as_object()["key"] = entry.key();
   // The writer is recorded only in a bucket that has notifications.
   event["userIdentity"].as_object()["principalId"] = entry.origin().principal();

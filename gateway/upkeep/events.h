@@ -23,6 +23,15 @@ inline constexpr std::string_view kEvents[] = {
     "s3:LifecycleExpiration:*", "s3:LifecycleExpiration:Delete", "s3:LifecycleExpiration:DeleteMarkerCreated",
     "s3:LifecycleTransition", "s3:ObjectTagging:*", "s3:ObjectTagging:Put", "s3:ObjectTagging:Delete", "s3:ObjectAcl:Put"};
 
+// Those of a subscription with an arn:minio.
+inline constexpr std::string_view kMinioEvents[] = {
+    "s3:ObjectCreated:*", "s3:ObjectCreated:Put", "s3:ObjectCreated:Post", "s3:ObjectCreated:Copy",
+    "s3:ObjectCreated:CompleteMultipartUpload", "s3:ObjectCreated:PutTagging", "s3:ObjectCreated:DeleteTagging",
+    "s3:ObjectRemoved:*", "s3:ObjectRemoved:Delete", "s3:ObjectRemoved:DeleteMarkerCreated",
+    "s3:ObjectTransition:*", "s3:ObjectTransition:Complete"};
+
+// Whether a subscription of this kind ever gets the event.
+bool is_reported(const Notification& notification, std::string_view event);
 bool is_wanted(const Notification& notification, const metadata::JournalEntry& entry);
 // Orders subscriptions by their start; 0 without one.
 std::uint64_t start_position(const Notification& notification);

@@ -303,7 +303,8 @@ class Notifier::Delivery final : public Follower::Sink {
       progress.taken = 0;
       progress.singly = false;
     }
-    if (notifier_.options_.publish) CO_CHECK(co_await notifier_.publish(ctx_, bucket_, subscription_, std::move(entries)));
+    const bool one_each = notifier_.options_.publish || std::ranges::any_of(subscription_.wanted, &Notification::has_minio_region);
+    if (one_each) CO_CHECK(co_await notifier_.publish(ctx_, bucket_, subscription_, std::move(entries)));
     else CO_CHECK(co_await notifier_.send(subscription_, std::move(entries)));
     co_return true;
   }
@@ -326,6 +327,14 @@ class Notifier::Delivery final : public Follower::Sink {
 };
 
 task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, Subscription& subscription) {
+  if (!options_.tenants.empty() && std::ranges::count(options_.tenants, subscription.source.owner) == 0) {
+    if (!subscription.deleted) {
+      co_return back_off(subscription, Error(Errc::invalid, "add its tenant to events.tenants, or remove its subscription"));
+    }
+    subscription.wanted.clear();
+    subscription.progress = Progress();
+    co_return Result<void>();
+  }
   CO_TRY(const auto groups, co_await follower_.read_groups(ctx, bucket));
   WallMicros since = UINT64_MAX;
   for (const Notification& notification : subscription.wanted) since = std::min<WallMicros>(since, notification.since_us());
@@ -400,10 +409,12 @@ task<Result<void>> Notifier::publish(Context ctx, metadata::BucketId bucket, Sub
     CO_TRY(const bool mine, co_await post_.is_mine(ctx));  // renews the lease: a page can take a round trip for each entry
     if (!mine) co_return Error(Errc::conflict, "another node has taken over the lease");
     const auto rest = std::span(entries).subspan(progress.taken);
-    const std::size_t count = progress.singly ? 1 : distinct_keys(rest);
+    const std::size_t count = progress.singly || !options_.publish ? 1 : distinct_keys(rest);
     auto messages = co_await broker_messages(ctx, metadata_, bucket, subscription.source, subscription.wanted, rest.first(count));
     if (!messages) co_return back_off(subscription, messages.error());
-    if (const auto sent = co_await options_.publish(*std::move(messages)); !sent) {
+    auto sending = options_.publish ? options_.publish(*std::move(messages))
+                                    : send_one(subscription, rest.front(), std::move(messages->front().body));
+    if (const auto sent = co_await std::move(sending); !sent) {
       progress.singly = true;  // or each retry would repeat the neighbours of a rejected message
       if (sent.error().code == Errc::too_large && count > 1) continue;
       co_return back_off(subscription, sent.error());
@@ -413,6 +424,14 @@ task<Result<void>> Notifier::publish(Context ctx, metadata::BucketId bucket, Sub
     progress.backoff.reset();
   }
   co_return Result<void>();
+}
+
+// To a webhook, in the format of the subscription that wants the entry.
+task<Result<void>> Notifier::send_one(const Subscription& subscription, const metadata::JournalEntry& entry,
+                                      std::string minio_message) {
+  const auto first = std::ranges::find_if(subscription.wanted, [&](const Notification& one) { return is_wanted(one, entry); });
+  return options_.send(first->has_minio_region() ? std::move(minio_message)
+                                                 : event_message(subscription.source, {*first}, {entry}));
 }
 
 Error Notifier::back_off(Subscription& subscription, Error error) {

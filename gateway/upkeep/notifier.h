@@ -26,6 +26,7 @@ class Notifier {
   struct NotifierOptions {
     std::uint32_t node = 0;
     std::string target;  // its name
+    std::vector<std::string> tenants;  // that may use it; none: all
     std::string region;
     OpaqueIds version_ids = {};
     // Gives the target a message. Without an error it has it. too_large: it may take a smaller one. invalid: it refuses this
@@ -81,6 +82,7 @@ class Notifier {
   task<Result<void>> send(Subscription& subscription, std::vector<metadata::JournalEntry> entries);
   task<Result<void>> publish(Context ctx, metadata::BucketId bucket, Subscription& subscription,
                              std::vector<metadata::JournalEntry> entries);
+  task<Result<void>> send_one(const Subscription& subscription, const metadata::JournalEntry& entry, std::string minio_message);
   Error back_off(Subscription& subscription, Error error);
   task<Result<void>> store_status(Context ctx);
 

@@ -32,8 +32,8 @@ Result<void> require_imported(const iam::Named<T>& entities, std::string_view ki
 
 template <class T>
 Result<void> set_policies(const iam::TenantData& data, const ImportedAccount& account, T& entity) {
-  if (account.policies.size() > iam::kAttachedMax) {
-    return Error(Errc::too_large, fmt::format("it has more than {} policies", iam::kAttachedMax));
+  if (account.policies.size() > iam::kMinioListMax) {
+    return Error(Errc::too_large, fmt::format("it has more than {} policies", iam::kMinioListMax));
   }
   entity.clear_attached();
   for (const std::string& name : account.policies) {
@@ -50,24 +50,7 @@ iam::NewEntity imported_entity(const ImportedAccount& account) {
 }  // namespace
 
 task<Result<void>> import_policy(iam::Accounts& accounts, Context ctx, iam::Actor actor, ImportedAccount policy) {
-  CO_TRY(const iam::TenantPtr tenant, co_await accounts.tenant(ctx, actor.tenant));
-  CO_TRY(const iam::ManagedPolicy* const known, find_imported(tenant->data().policies, "policy", policy.name));
-  if (known == nullptr) {
-    CO_CHECK(co_await accounts.create_policy(ctx, actor, imported_entity(policy), policy.document, {}));
-    co_return Result<void>();
-  }
-  const std::string arn = iam::make_arn(actor.tenant, "policy", kImportedPath, policy.name);
-  std::uint32_t oldest_unused = 0;
-  for (const iam::PolicyVersion& version : known->versions()) {
-    const bool is_current = version.number() == known->current();
-    if (is_current && version.document() == policy.document) co_return Result<void>();
-    if (!is_current && oldest_unused == 0) oldest_unused = version.number();
-  }
-  if (std::cmp_greater_equal(known->versions_size(), iam::kPolicyVersionsMax)) {
-    CO_CHECK(co_await accounts.delete_policy_version(ctx, actor, arn, oldest_unused));
-  }
-  CO_CHECK(co_await accounts.add_policy_version(ctx, actor, arn, policy.document, true));
-  co_return Result<void>();
+  return accounts.put_policy(ctx, std::move(actor), imported_entity(policy), policy.document, {});
 }
 
 task<Result<void>> import_group(iam::Accounts& accounts, Context ctx, iam::Actor actor, ImportedAccount group) {
@@ -80,8 +63,8 @@ task<Result<void>> import_group(iam::Accounts& accounts, Context ctx, iam::Actor
 }
 
 task<Result<void>> import_user(iam::Accounts& accounts, Context ctx, iam::Actor actor, ImportedAccount user) {
-  if (user.groups.size() > iam::kGroupsOfUserMax) {
-    co_return Error(Errc::too_large, fmt::format("it is in more than {} groups", iam::kGroupsOfUserMax));
+  if (user.groups.size() > iam::kMinioListMax) {
+    co_return Error(Errc::too_large, fmt::format("it is in more than {} groups", iam::kMinioListMax));
   }
   const auto created = co_await accounts.create_user(ctx, actor, imported_entity(user));
   if (!created && created.error().code != Errc::already_exists) co_return created.error();

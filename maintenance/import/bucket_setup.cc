@@ -64,8 +64,7 @@ std::string target_advice(std::string answer) {
     if (seen.size() > kTargetsMax) return out + "; and more targets";
     const std::string_view name = parts[4], kind = parts[5];
     if (kind == "kafka" || kind == "nats" || kind == "amqp" || kind == "webhook") {
-      out += fmt::format("; add {0} to events.{1} and use arn:gabion:sqs::{0}:{2}", name,
-                         kind == "webhook" ? "webhooks" : "targets", kind);
+      out += fmt::format("; add {} to events.{} and use {}", name, kind == "webhook" ? "webhooks" : "targets", arn);
     } else {
       out += fmt::format("; {} is a {} target, which Gabion lacks: use a webhook, Kafka, NATS or AMQP", name, kind);
     }
@@ -92,6 +91,7 @@ class BucketSetup {
   }
 
   task<Result<Text>> read(std::string_view query, std::string* server = nullptr) const;
+  task<Result<Text>> read_carried(Setting setting) const;
   task<Result<Text>> read_versioning();
   task<Result<std::string>> ask_here(std::string method, std::string_view query, std::string body) const;
   task<Result<std::string>> read_here(std::string_view query) const;  // empty: there is none
@@ -124,6 +124,20 @@ task<Result<BucketSetup::Text>> BucketSetup::read(std::string_view query, std::s
   if (code == Errc::invalid || (code == Errc::not_found && s3client::error_code(answer.error()) != "NoSuchBucket"))
     co_return Text();
   co_return answer.error();
+}
+
+// The part of the setting that can be copied. The rest gets notes.
+task<Result<BucketSetup::Text>> BucketSetup::read_carried(Setting setting) const {
+  CO_TRY(Text text, co_await read(setting.query));
+  const bool is_minio_policy = setting.kind == metadata::DOCUMENT_POLICY && job_.progress.from_minio();
+  if (!text || (!is_minio_policy && setting.kind != metadata::DOCUMENT_LIFECYCLE)) co_return text;
+  const Result<Carried> carried = is_minio_policy ? carry_minio_policy(*text) : job_.services.local.carry_lifecycle(*text);
+  if (!carried) {
+    note(setting.query, carried.error().message);
+    co_return text;
+  }
+  for (const std::string& each : carried->notes) job_.note(pair_.name, {}, each);
+  co_return carried->text.empty() ? Text() : Text(carried->text);
 }
 
 task<Result<BucketSetup::Text>> BucketSetup::read_versioning() {
@@ -213,7 +227,7 @@ task<Result<bool>> BucketSetup::protects_more(Setting setting, std::string their
 }
 
 task<Result<void>> BucketSetup::copy(Setting setting) const {
-  auto text = co_await read(setting.query);
+  auto text = co_await read_carried(setting);
   CO_TRY(const bool stays, co_await protects_more(setting, text ? text->value_or("") : ""));
   Result<void> copied;
   if (!text) {
@@ -234,13 +248,10 @@ task<Result<void>> BucketSetup::copy(Setting setting) const {
   co_return Result<void>();
 }
 
-// Tells early what enable_lifecycle() would refuse.
+// Notes early what enable_lifecycle() will leave out.
 task<Result<void>> BucketSetup::check_lifecycle() const {
-  auto text = co_await read(kLifecycleSetting.query);
-  if (!text) co_return text.error().code == Errc::denied ? Result<void>() : text.error();
-  const auto checked = *text ? job_.services.local.check_lifecycle(**std::move(text)) : Result<void>();
-  if (!checked) note(kLifecycleSetting.query, checked.error().message);
-  co_return Result<void>();
+  const auto text = co_await read_carried(kLifecycleSetting);
+  co_return text || text.error().code == Errc::denied ? Result<void>() : text.error();
 }
 
 task<Result<void>> BucketSetup::name_uncopied() const {
@@ -281,7 +292,7 @@ task<Result<void>> BucketSetup::learn_about_acls() {
 
 // What could not be read has a note.
 task<Result<void>> BucketSetup::compare(Setting setting) const {
-  const auto theirs = co_await read(setting.query);
+  const auto theirs = co_await read_carried(setting);
   if (!theirs) co_return theirs.error().code == Errc::denied ? Result<void>() : theirs.error();
   // Every bucket here has a default encryption, and one that was here before may have any setting.
   if (!*theirs && (setting.kind == metadata::DOCUMENT_ENCRYPTION || !was_created())) co_return Result<void>();

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <boost/json.hpp>
 #include <set>
 #include <utility>
 #include <vector>
@@ -9,6 +11,7 @@
 #include "common/text.h"
 #include "gateway/aws/xml.h"
 #include "gateway/objects/acl.h"
+#include "gateway/policy/policy.h"
 #include "gateway/s3/access.h"
 #include "gateway/s3/bucket/lifecycle_body.h"
 #include "gateway/s3/object_headers.h"
@@ -109,10 +112,49 @@ task<Result<std::string>> LocalS3::send(Context ctx, gateway::iam::IdentityPtr r
   co_return std::move(exchange.response);
 }
 
-Result<void> LocalS3::check_lifecycle(std::string body) const {
-  const auto rules = s3::parse_lifecycle(std::move(body), layer_.rng());
-  if (!rules) return error_of(rules.error());
-  return {};
+Result<Carried> LocalS3::carry_lifecycle(std::string body) const {
+  const auto usable = s3::usable_lifecycle(layer_, std::move(body));
+  if (!usable) return error_of(usable.error());
+  Carried out;
+  if (!usable->rules.rules().empty()) out.text = s3::lifecycle_xml(usable->rules);
+  for (const auto& [reason, only_transitions] : usable->omissions) {
+    const std::string_view what = only_transitions ? "is copied without its transitions" : "is not copied";
+    out.notes.push_back(fmt::format("a lifecycle rule {}: {}", what, error_of(reason).message));
+  }
+  return out;
+}
+
+// MinIO applies a bucket policy to anonymous requests alone. Here a statement that names accounts would begin to count.
+Carried carry_minio_policy(const std::string& text) {
+  boost::system::error_code error;
+  boost::json::value document = boost::json::parse(text, error);
+  boost::json::value* const list = document.find_pointer("/Statement", error);
+  if (list == nullptr || !list->is_array()) return {text, {}};
+  Carried out;
+  boost::json::array kept;
+  for (boost::json::value& statement : list->get_array()) {
+    if (boost::json::value* const names = statement.find_pointer("/Principal/AWS", error); names && names->is_array()) {
+      if (std::ranges::count(names->get_array(), boost::json::value("*")) == 0) {
+        out.notes.emplace_back("the statements of its policy that name accounts are not copied: they have no effect in MinIO");
+        continue;
+      }
+      names->emplace_array().emplace_back("*");
+    }
+    if (const boost::json::value* const effect = statement.find_pointer("/Effect", error); effect && *effect == "Deny") {
+      out.notes.emplace_back("a Deny in its policy binds only anonymous requests in MinIO, and signed ones too here");
+    }
+    // MinIO returns the members of these sets in any order.
+    for (const std::string_view name : {"/Action", "/NotAction", "/Resource", "/NotResource"}) {
+      boost::json::value* const set = statement.find_pointer(name, error);
+      if (set == nullptr || !set->is_array()) continue;
+      std::ranges::sort(set->get_array(), {}, [](const boost::json::value& item) { return boost::json::serialize(item); });
+    }
+    kept.push_back(statement);
+  }
+  if (kept.empty()) return out;
+  *list = std::move(kept);
+  out.text = gateway::policy::standard_form(boost::json::serialize(document), gateway::policy::Kind::resource);
+  return out;
 }
 
 Result<void> read_stored_headers(const s3client::Fields& headers, metadata::Version& version) {

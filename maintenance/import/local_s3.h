@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "client/s3/client.h"
 #include "common/context.h"
@@ -18,6 +19,12 @@ struct Options;
 
 namespace gabion::importer {
 
+// What this cluster can take of a bucket's setting.
+struct Carried {
+  std::string text;                // empty: nothing
+  std::vector<std::string> notes;  // what is left out, or has another effect here
+};
+
 class LocalS3 {
  public:
   LocalS3(const gateway::s3::Options& options, const gateway::objects::Layer& layer) : options_(options), layer_(layer) {}
@@ -26,13 +33,16 @@ class LocalS3 {
   // Gives the body of a short response.
   task<Result<std::string>> send(Context ctx, gateway::iam::IdentityPtr root, std::string method, std::string target,
                                  std::string body) const;
-  // Whether lifecycle rules can be read, without putting them into effect.
-  Result<void> check_lifecycle(std::string body) const;
+  // Does not put the rules into effect.
+  Result<Carried> carry_lifecycle(std::string body) const;
 
  private:
   const gateway::s3::Options& options_;
   const gateway::objects::Layer& layer_;
 };
+
+// A bucket policy as MinIO returns it.
+Carried carry_minio_policy(const std::string& text);
 
 // The content type, stored headers and user metadata among the headers of an answer.
 Result<void> read_stored_headers(const s3client::Fields& headers, metadata::Version& version);

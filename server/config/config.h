@@ -100,8 +100,10 @@ struct Config {
   std::vector<std::string> events_webhooks;             // NAME=URL
   std::vector<std::string> events_targets;              // NAME=URL of brokers
   std::vector<std::string> events_authorization_files;  // NAME=FILE
+  std::vector<std::string> events_tenants;              // NAME=TENANT
   std::string events_ca_file;
   std::uint64_t events_records_per_message = 200;
+  std::string s3_metrics = "token";          // or public
   std::string master_key = "auto";           // or vault, sealed
   std::string vault_address;
   std::string vault_key = "gabion";

@@ -58,6 +58,12 @@ Result<std::vector<EventTarget>> event_targets(const Config& config) {
     broker->ca_file = config.events_ca_file;
     out.push_back({entry->name, {}, {}, *std::move(broker)});
   }
+  for (const std::string& text : config.events_tenants) {
+    TRY(const Named tenant, named("events.tenants", text));
+    const auto target = find(tenant.name);
+    if (target == out.end()) return Error(Errc::invalid, fmt::format("events.tenants: there is no target '{}'", tenant.name));
+    target->tenants.push_back(tenant.value);
+  }
   return out;
 }
 

@@ -17,6 +17,7 @@ struct EventTarget {
   gateway::http::Address address;
   std::string authorization_file;  // with the value of that header; empty: none is sent
   std::optional<gateway::brokers::Target> broker;  // instead of those two
+  std::vector<std::string> tenants = {};           // that may use it; none: all
 
   std::string name_and_kind() const { return name + ":" + (broker ? broker->kind : "webhook"); }  // the end of its ARN
 };

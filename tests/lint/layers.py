@@ -31,7 +31,7 @@ SWIFT_CORE = ["gateway/swift", "gateway/swift/account", "gateway/swift/container
 ADMIN_FOLDERS = [f"server/admin/{part}"
                  for part in ("accounts", "backup", "cluster", "disks", "health", "keys", "tiers", "traffic")]
 SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme",
-                  "server/edges", *ADMIN_FOLDERS]
+                  "server/edges", "server/minio", *ADMIN_FOLDERS]
 
 # folder -> the folders (without their subfolders) and single headers that it may include, besides its own files
 LAYERS = {
@@ -155,6 +155,7 @@ LIBRARIES = {
     "ldap.h": ["gateway/ldap/library.h"],
     "gtk/": ["client/sync/tray"],
     "xxhash.h": ["gateway/aws/checksum.cc"],
+    "argon2.h": ["server/minio/envelope.cc"],
     "seccomp.h": ["gateway/previews/call_filter.cc"],
     "zstd.h": ["common/zstd"],
     "isa-l": ["common", "erasure"],

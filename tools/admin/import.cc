@@ -17,6 +17,14 @@
 namespace gabion::admin {
 namespace {
 
+std::string amount_of(std::uint64_t count, std::string_view one, std::string_view many) {
+  return fmt::format("{} {}", count, count == 1 ? one : many);
+}
+
+std::string versions_in(const boost::json::object& from, std::string_view member) {
+  return amount_of(number_of(from, member), "version", "versions");
+}
+
 struct ImportWish {
   std::string remote, tenant, iam;
   std::vector<std::string> buckets;
@@ -45,7 +53,7 @@ std::string pass_text(const Session& session, const boost::json::object& import,
   const boost::json::object& pass = object_of(import, member);
   const std::string when =
       pass.contains("ended") ? ago(text_of(pass, "ended"), session.clock.wall()) : "at " + text_of(import, "bucket");
-  return fmt::format("{:<11}{}: {} versions, {}; {} {}\n{}", label, when, number_of(pass, "versions"),
+  return fmt::format("{:<11}{}: {}, {}; {} {}\n{}", label, when, versions_in(pass, "versions"),
                      session.size(number_of(pass, "bytes")), number_of(pass, "findingCount"), findings_are,
                      findings_text(list_of(pass, "findings"), number_of(pass, "findingCount")));
 }
@@ -57,7 +65,7 @@ std::string import_text(const Session& session, const boost::json::object& impor
   if (import.contains("error")) {
     out += fmt::format("Waiting    since {}: {}\n", text_of(import, "failingSince"), text_of(import, "error"));
   }
-  out += fmt::format("Copied     {} versions, {}; {} updated, {} removed\n", number_of(import, "copiedVersions"),
+  out += fmt::format("Copied     {}, {}; {} updated, {} removed\n", versions_in(import, "copiedVersions"),
                      session.size(number_of(import, "copiedBytes")), number_of(import, "updatedVersions"),
                      number_of(import, "removedVersions"));
   if (flag_of(import, "busy")) out += pass_text(session, import, "pass", "This pass", "findings");
@@ -83,8 +91,8 @@ int show_or_await(Session& session, const ImportWish& wish, const Answer& answer
   followed.what = "the import from " + remote;
   followed.command = fmt::format("gabion admin import status {} --wait", remote);
   followed.line = [&](const boost::json::object& import) {
-    return fmt::format("{} {}  {} versions seen  {} copied{}", text_of(import, "state"), text_of(import, "bucket"),
-                       number_of(object_of(import, "pass"), "versions"), session.size(number_of(import, "copiedBytes")),
+    return fmt::format("{} {}  {} seen  {} copied{}", text_of(import, "state"), text_of(import, "bucket"),
+                       versions_in(object_of(import, "pass"), "versions"), session.size(number_of(import, "copiedBytes")),
                        import.contains("error") ? "  waiting: " + text_of(import, "error").substr(0, 60) : "");
   };
   followed.end = [&](const boost::json::object& import) -> std::optional<int> {
@@ -126,8 +134,9 @@ Answer import_accounts(Session& session, const ImportWish& wish, const minio::Ia
   });
   if (!report) return last;
   auto counts = report->imported;
-  session.note(fmt::format("Imported {} users, {} access keys, {} groups and {} policies.\n", counts["user"], counts["key"],
-                           counts["group"], counts["policy"]));
+  session.note(fmt::format("Imported {}, {}, {} and {}.\n", amount_of(counts["user"], "user", "users"),
+                           amount_of(counts["key"], "access key", "access keys"), amount_of(counts["group"], "group", "groups"),
+                           amount_of(counts["policy"], "policy", "policies")));
   for (const minio::AccountNote& note : report->notes) {
     const std::string_view label = note.is_missing ? "not carried over" : "note";
     session.terminal.err(printable(fmt::format("{}: {} {}: {}", label, note.type, note.name, note.text)) + "\n");

@@ -1,6 +1,5 @@
 // Get, Put and DeleteBucketLifecycleConfiguration, and their older forms GetBucketLifecycle and PutBucketLifecycle:
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketLifecycleConfiguration.html
-#include "common/storage_classes.h"
 #include "gateway/s3/bucket/lifecycle_body.h"
 #include "gateway/s3/configuration.h"
 #include "gateway/s3/operations.h"
@@ -28,20 +27,6 @@ S3Result<bool> wants_small_transitions(const Request& request) {
   return S3Error(kInvalidRequest, "Invalid TransitionDefaultMinimumObjectSize found: " + *given);
 }
 
-// Rules that cannot be carried out are refused.
-S3Result<> check_classes(const Service& service, const upkeep::Rules& rules) {
-  for (const upkeep::Rule& rule : rules.rules()) {
-    for (const auto* transitions : {&rule.transitions(), &rule.noncurrent_transitions()}) {
-      for (const upkeep::Transition& transition : *transitions) {
-        const std::string& name = transition.storage_class();
-        if (name != kStandardClass && service.buckets.takes_transitions(name)) continue;
-        return S3Error(kInvalidStorageClass).with("StorageClassRequested", transition.storage_class());
-      }
-    }
-  }
-  return {};
-}
-
 }  // namespace
 
 task<S3Result<>> get_bucket_lifecycle(const Service& service, Request& request) {
@@ -60,7 +45,7 @@ task<S3Result<>> put_bucket_lifecycle(const Service& service, Request& request) 
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
   CO_TRY(auto body, co_await payload->read_all(kLifecycleBytesMax));
   CO_TRY(upkeep::Rules rules, parse_lifecycle(std::move(body), service.rng));
-  CO_CHECK(check_classes(service, rules));
+  for (const upkeep::Rule& rule : rules.rules()) CO_CHECK(check_lifecycle_rule(service.layer, rule));
   rules.set_small_transitions(small_transitions);
   CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_LIFECYCLE, rules.SerializeAsString()));
   request.exchange.set_header(kTransitionSize, transition_size(rules));

@@ -1,5 +1,7 @@
 // Get and PutBucketNotificationConfiguration, and their older forms GetBucketNotification and PutBucketNotification:
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketNotificationConfiguration.html
+#include <set>
+
 #include "common/text.h"
 #include "gateway/objects/listener.h"
 #include "gateway/s3/bucket/notification_body.h"
@@ -51,7 +53,7 @@ void set_beginnings(const Request& request, upkeep::Notifications& next, const u
       journal.set_group(group);
       journal.set_sequence(sequence);
     }
-    if (!equals_ignoring_case(request.header("x-amz-skip-destination-validation"), "true")) {
+    if (!notification.has_minio_region() && !equals_ignoring_case(request.header("x-amz-skip-destination-validation"), "true")) {
       notification.mutable_test()->set_request_id(request.exchange.request_id());
       notification.mutable_test()->set_host_id(request.exchange.host_id());
     }
@@ -60,6 +62,28 @@ void set_beginnings(const Request& request, upkeep::Notifications& next, const u
       else if (old.target() == notification.target() && upkeep::overlap(old, notification)) inherit_start(old, notification);
     }
   }
+}
+
+// A target that is reserved for other tenants looks like one that does not exist.
+std::vector<std::string> targets_of_tenant(const Options& options, const std::string& tenant) {
+  std::vector<std::string> targets = options.event_targets;
+  for (const auto& [target, tenants] : options.event_tenants) {
+    if (!tenants.empty() && std::ranges::count(tenants, tenant) == 0) std::erase(targets, target);
+  }
+  return targets;
+}
+
+void name_unreported_events(const Request& request, const upkeep::Notifications& notifications) {
+  constexpr std::size_t kNamedMax = 32;
+  std::set<std::string> seen;
+  std::string names;
+  for (const upkeep::Notification& notification : notifications.notifications()) {
+    for (const std::string& event : notification.events()) {
+      if (upkeep::is_reported(notification, event) || seen.size() == kNamedMax || !seen.insert(event).second) continue;
+      names.append(names.empty() ? "" : ", ").append(event);
+    }
+  }
+  if (!names.empty()) request.exchange.set_header("x-gabion-unreported-events", http::sanitize_header_value(names));
 }
 
 }  // namespace
@@ -72,13 +96,18 @@ task<S3Result<>> get_bucket_notification(const Service& service, Request& reques
 task<S3Result<>> put_bucket_notification(const Service& service, Request& request) {
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
   CO_TRY(auto body, co_await payload->read_all(kNotificationBytesMax));
-  CO_TRY(auto notifications, parse_notifications(std::move(body), service.options.event_targets, service.rng));
+  const auto targets = targets_of_tenant(service.options, request.bucket.record.owner());
+  CO_TRY(auto notifications, parse_notifications(std::move(body), targets, service.rng));
+  if (std::ranges::any_of(notifications.notifications(), &upkeep::Notification::has_minio_region)) {
+    CO_CHECK(service.layer.check_minio_level("An arn:minio"));
+  }
   CO_TRY(const auto before, co_await read_notifications(service, request));
   objects::Listener journals(service.layer, request);
   CO_TRY(const auto heads, co_await journals.subscription_start());
   set_beginnings(request, notifications, before, service.clock.wall(), heads);
   // An empty text: there is to be none.
   CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_NOTIFICATION, notifications.SerializeAsString()));
+  name_unreported_events(request, notifications);
   co_await request.exchange.respond(200, {});
   co_return S3Result<>();
 }

@@ -36,7 +36,10 @@ constexpr std::string_view kActionsWithoutRoute[] = {
     "s3:PutObjectVersionAcl", "s3:PutObjectVersionTagging", "s3:ReplicateDelete",
     "s3:ReplicateObject", "s3:ReplicateTags", "s3:RestoreObject", "s3:TagResource", "s3:UntagResource",
     "s3:UpdateBucketMetadataInventoryTableConfiguration", "s3:UpdateBucketMetadataJournalTableConfiguration",
-    "s3:UpdateObjectEncryption"};
+    "s3:UpdateObjectEncryption",
+    // MinIO's own
+    "s3:DeleteBucketCors", "s3:ForceDeleteBucket", "s3:HeadBucket", "s3:ListenNotification", "s3:PutObjectFanOut",
+    "s3:ResetBucketReplicationState"};
 
 S3Error no_policy(const Request& request) { return S3Error(kNoPolicy).with("BucketName", request.target.bucket); }
 
@@ -106,6 +109,8 @@ task<S3Result<>> get_bucket_policy(const Service& service, Request& request) {
 
 task<S3Result<>> put_bucket_policy(const Service& service, Request& request) {
   CO_TRY(auto body, co_await read_configuration(request, kPolicyBytesMax));
+  body.erase(0, body.find_first_not_of(" \t\r\n"));
+  body = policy::standard_form(body, policy::Kind::resource);
   const metadata::Bucket& bucket = request.bucket.record;
   CO_TRY(const auto policy, parse_policy(body, parse_bucket_name(bucket.name(), {}).bucket));
   if (!check_principals(*policy, service.credentials, bucket.owner())) {

@@ -8,6 +8,7 @@
 #include "common/storage_classes.h"
 #include "common/text.h"
 #include "gateway/aws/xml_fields.h"
+#include "gateway/objects/layer.h"
 #include "gateway/upkeep/due.h"
 
 namespace gabion::gateway::s3 {
@@ -19,7 +20,6 @@ constexpr std::size_t kStoredMax = 128 * 1024;  // of the document of a bucket
 constexpr std::size_t kPrefixMax = 1024;
 constexpr std::size_t kTagKeyMax = 128, kTagValueMax = 256;  // characters
 constexpr std::uint64_t kLifecycleDaysMax = INT32_MAX;
-constexpr std::uint32_t kKeptVersionsMax = 100;
 constexpr std::uint64_t kSizeMax = 1'099'511'627'776'000;  // as AWS has it
 
 std::size_t characters(std::string_view text) {
@@ -129,7 +129,12 @@ S3Result<WallMicros> midnight(const XmlElement& element) {
 }
 
 S3Result<> add_expiration(const XmlElement& element, upkeep::Rule& rule) {
-  TRY(const XmlFields fields, fields_of(element, {"Days", "Date", "ExpiredObjectDeleteMarker"}));
+  TRY(XmlFields fields, fields_of(element, {"Days", "Date", "ExpiredObjectDeleteMarker", "ExpiredObjectAllVersions"}));
+  if (const auto all = fields.extract("ExpiredObjectAllVersions")) {
+    TRY(const bool wanted, boolean(all.mapped()));
+    if (wanted && !fields.contains("Days")) return malformed_xml("ExpiredObjectAllVersions needs Days");
+    rule.set_expire_all_versions(wanted);
+  }
   if (fields.size() != 1) return malformed_xml("Expiration needs exactly one of Days, Date and ExpiredObjectDeleteMarker");
   const auto& [name, value] = *fields.begin();
   if (name == "Days") {
@@ -145,27 +150,26 @@ S3Result<> add_expiration(const XmlElement& element, upkeep::Rule& rule) {
   return {};
 }
 
-// How many noncurrent versions of each key an action leaves alone.
-S3Result<std::uint32_t> kept_versions(const XmlElement& element, std::string_view action, const upkeep::Filter& filter) {
-  if (filter.form() == upkeep::Filter::PREFIX_ALONE) {
-    return S3Error(kInvalidRequest, "NewerNoncurrentVersions can only be used in a rule that has a Filter.");
-  }
-  TRY(const std::uint32_t kept, positive_days(element, action));
-  if (kept <= kKeptVersionsMax) return kept;
-  return invalid_argument(fmt::format("'NewerNoncurrentVersions' for {} action must be at most 100", action),
-                          "NewerNoncurrentVersions", std::to_string(kept));
-}
-
+// MinIO needs only one of the two.
 S3Result<> add_noncurrent_expiration(const XmlElement& element, upkeep::Rule& rule) {
   TRY(const XmlFields fields, fields_of(element, {"NoncurrentDays", "NewerNoncurrentVersions"}));
-  const XmlElement* const days = find_field(fields, "NoncurrentDays");
-  if (!days) return malformed_xml("NoncurrentVersionExpiration needs NoncurrentDays");
-  TRY(const std::uint32_t after, positive_days(*days, "NoncurrentVersionExpiration"));
-  rule.set_noncurrent_days(after);
-  const XmlElement* const newer = find_field(fields, "NewerNoncurrentVersions");
-  if (!newer) return {};
-  TRY(const std::uint32_t kept, kept_versions(*newer, "NoncurrentVersionExpiration", rule.filter()));
-  rule.set_keep_noncurrent(kept);
+  if (fields.empty()) return malformed_xml("NoncurrentVersionExpiration needs NoncurrentDays or NewerNoncurrentVersions");
+  if (const XmlElement* const days = find_field(fields, "NoncurrentDays")) {
+    TRY(const std::uint32_t after, positive_days(*days, "NoncurrentVersionExpiration"));
+    rule.set_noncurrent_days(after);
+  }
+  if (const XmlElement* const newer = find_field(fields, "NewerNoncurrentVersions")) {
+    TRY(const std::uint32_t kept, days_in(*newer, "NoncurrentVersionExpiration", rule.noncurrent_days() == 0 ? 1 : 0));
+    rule.set_keep_noncurrent(kept);
+  }
+  return {};
+}
+
+S3Result<> add_marker_expiration(const XmlElement& element, upkeep::Rule& rule) {
+  TRY(const XmlFields fields, fields_of(element, {"Days"}));
+  if (fields.empty()) return malformed_xml("DelMarkerExpiration needs Days");
+  TRY(const std::uint32_t days, positive_days(fields.begin()->second, "DelMarkerExpiration"));
+  rule.set_marker_days(days);
   return {};
 }
 
@@ -215,7 +219,7 @@ S3Result<> add_noncurrent_transition(const XmlElement& element, upkeep::Rule& ru
   TRY(const std::uint32_t after, days_in(*days, "NoncurrentVersionTransition", 0));
   added.set_days(after);
   if (const XmlElement* const newer = find_field(fields, "NewerNoncurrentVersions")) {
-    TRY(const std::uint32_t kept, kept_versions(*newer, "NoncurrentVersionTransition", rule.filter()));
+    TRY(const std::uint32_t kept, positive_days(*newer, "NoncurrentVersionTransition"));
     added.set_keep_noncurrent(kept);
   }
   *rule.add_noncurrent_transitions() = std::move(added);
@@ -267,9 +271,10 @@ S3Result<> check_conflicts(const upkeep::Rule& rule) {
                                       : filter.has_larger_than() || filter.has_smaller_than() ? "Object Size"
                                                                                                : "";
   if (of_content.empty()) return {};
-  const std::string_view action = rule.abort_days() != 0              ? "AbortIncompleteMultipartUpload"
-                                  : rule.has_expire_lone_marker() ? "ExpiredObjectDeleteMarker"
-                                                                       : "";
+  const std::string_view action = rule.abort_days() != 0       ? "AbortIncompleteMultipartUpload"
+                                  : rule.expire_all_versions() ? "ExpiredObjectAllVersions"
+                                  : rule.marker_days() != 0    ? "DelMarkerExpiration"
+                                                               : "";
   if (action.empty()) return {};
   return S3Error(kInvalidRequest, fmt::format("{} cannot be specified with {}.", action, of_content));
 }
@@ -282,19 +287,24 @@ S3Result<> add_actions(const XmlFields& fields, upkeep::Rule& rule) {
   const XmlElement* const expiration = find_field(fields, "Expiration");
   const XmlElement* const noncurrent = find_field(fields, "NoncurrentVersionExpiration");
   const XmlElement* const abortion = find_field(fields, "AbortIncompleteMultipartUpload");
+  const XmlElement* const marker = find_field(fields, "DelMarkerExpiration");
+  if (marker) TRY_OK(add_marker_expiration(*marker, rule));
   if (expiration) TRY_OK(add_expiration(*expiration, rule));
   if (noncurrent) TRY_OK(add_noncurrent_expiration(*noncurrent, rule));
   if (abortion) TRY_OK(add_abortion(*abortion, rule));
   TRY_OK(check_transitions(rule));
-  if (expiration || noncurrent || abortion || is_about_classes(rule)) return check_conflicts(rule);
+  if (expiration || noncurrent || abortion || marker || is_about_classes(rule)) return check_conflicts(rule);
   return S3Error(kInvalidRequest, "At least one action needs to be specified in a rule");
 }
 
-S3Result<upkeep::Rule> parse_rule(const XmlElement& element) {
-  TRY(const XmlFields fields,
+enum class Moves { keep, skip };
+
+S3Result<upkeep::Rule> parse_rule(const XmlElement& element, Moves moves = Moves::keep) {
+  TRY(XmlFields fields,
       fields_of(element, {"ID", "Prefix", "Filter", "Status", "Expiration", "NoncurrentVersionExpiration",
-                          "AbortIncompleteMultipartUpload"},
+                          "AbortIncompleteMultipartUpload", "DelMarkerExpiration"},
                 {"Transition", "NoncurrentVersionTransition"}));
+  if (moves == Moves::skip) std::erase_if(fields, [](const auto& field) { return field.first.ends_with("Transition"); });
   upkeep::Rule rule;
   if (const XmlElement* const id = find_field(fields, "ID")) rule.set_id(id->text());
   if (rule.id().size() > kRuleIdMax) {
@@ -306,10 +316,12 @@ S3Result<upkeep::Rule> parse_rule(const XmlElement& element) {
   rule.set_enabled(wanted == "Enabled");
   const XmlElement* const filter = find_field(fields, "Filter");
   const XmlElement* const prefix = find_field(fields, "Prefix");
-  if ((filter == nullptr) == (prefix == nullptr)) return malformed_xml("a Rule needs either a Filter or a Prefix");
+  if (prefix && filter && !filter->children().empty()) return malformed_xml("a Rule needs either a Filter or a Prefix");
+  // As in MinIO, a rule with neither covers the whole bucket.
   if (filter) {
     TRY(*rule.mutable_filter(), parse_filter(*filter));
-  } else {
+  }
+  if (prefix) {
     rule.mutable_filter()->set_form(upkeep::Filter::PREFIX_ALONE);
     TRY_OK(add_prefix(*prefix, *rule.mutable_filter()));
   }
@@ -370,11 +382,17 @@ void write_actions(XmlWriter& xml, const upkeep::Rule& rule) {
     if (rule.expire_days() != 0) xml.number("Days", rule.expire_days());
     if (rule.has_expire_date_us()) xml.date("Date", rule.expire_date_us());
     if (rule.has_expire_lone_marker()) xml.boolean("ExpiredObjectDeleteMarker", rule.expire_lone_marker());
+    if (rule.expire_all_versions()) xml.boolean("ExpiredObjectAllVersions", true);
     xml.close("Expiration");
   }
-  if (rule.noncurrent_days() != 0) {
+  if (rule.marker_days() != 0) {
+    xml.open("DelMarkerExpiration");
+    xml.number("Days", rule.marker_days());
+    xml.close("DelMarkerExpiration");
+  }
+  if (rule.noncurrent_days() != 0 || rule.keep_noncurrent() != 0) {
     xml.open("NoncurrentVersionExpiration");
-    xml.number("NoncurrentDays", rule.noncurrent_days());
+    if (rule.noncurrent_days() != 0) xml.number("NoncurrentDays", rule.noncurrent_days());
     if (rule.keep_noncurrent() != 0) xml.number("NewerNoncurrentVersions", rule.keep_noncurrent());
     xml.close("NoncurrentVersionExpiration");
   }
@@ -391,14 +409,13 @@ S3Result<upkeep::Rules> parse_lifecycle(std::string body, Rng& rng) {
   TRY(const XmlDocument document, XmlDocument::parse(std::move(body), "LifecycleConfiguration"));
   upkeep::Rules rules;
   std::set<std::string> ids;
-  bool with_filter = false, with_prefix = false;
   for (const XmlElement& child : document.root().children()) {
+    if (child.name() == "ExpiryUpdatedAt") continue;  // MinIO adds it to what it stores
     if (child.name() != "Rule") return unexpected_element(child, document.root());
     if (rules.rules_size() == kRulesMax) return malformed_xml("there can be at most 1000 rules");
     auto parsed = parse_rule(child);
     if (!parsed) return in_rule(parsed.error(), child, rules.rules_size() + 1);
     upkeep::Rule& rule = *parsed;
-    (rule.filter().form() == upkeep::Filter::PREFIX_ALONE ? with_prefix : with_filter) = true;
     if (rule.id().empty()) rule.set_id(new_id(rng));
     if (!ids.insert(rule.id()).second) {
       return invalid_argument("Rule ID must be unique. Found same ID for more than one rule", "ID", rule.id());
@@ -406,12 +423,44 @@ S3Result<upkeep::Rules> parse_lifecycle(std::string body, Rng& rng) {
     *rules.add_rules() = std::move(rule);
   }
   if (rules.rules().empty()) return malformed_xml("there must be at least one Rule");
-  if (with_filter && with_prefix) {
-    return S3Error(kInvalidRequest,
-                   "Base level prefix cannot be used in Lifecycle V2, prefixes are only supported in the Filter.");
-  }
   if (rules.ByteSizeLong() > kStoredMax) return S3Error(kInvalidRequest, "The rules are larger than 128 KiB together");
   return rules;
+}
+
+S3Result<> check_lifecycle_rule(const objects::Layer& layer, const upkeep::Rule& rule) {
+  for (const auto* transitions : {&rule.transitions(), &rule.noncurrent_transitions()}) {
+    for (const upkeep::Transition& transition : *transitions) {
+      const std::string& name = transition.storage_class();
+      if (name != kStandardClass && layer.buckets.takes_transitions(name)) continue;
+      return S3Error(kInvalidStorageClass).with("StorageClassRequested", name);
+    }
+  }
+  const bool only_counts = rule.keep_noncurrent() != 0 && rule.noncurrent_days() == 0;
+  if (!only_counts && !rule.expire_all_versions() && rule.marker_days() == 0) return {};
+  return layer.check_minio_level("A lifecycle action of MinIO");
+}
+
+S3Result<UsableRules> usable_lifecycle(const objects::Layer& layer, std::string body) {
+  TRY(const XmlDocument document, XmlDocument::parse(std::move(body), "LifecycleConfiguration"));
+  const auto usable = [&](const XmlElement& element, Moves moves) -> S3Result<upkeep::Rule> {
+    TRY(upkeep::Rule rule, parse_rule(element, moves));
+    TRY_OK(check_lifecycle_rule(layer, rule));
+    return rule;
+  };
+  UsableRules out;
+  int number = 0;
+  for (const XmlElement& child : document.root().children()) {
+    if (child.name() != "Rule") continue;
+    if (++number > kRulesMax) return malformed_xml("there can be at most 1000 rules");
+    auto rule = usable(child, Moves::keep);
+    if (!rule) {
+      S3Error reason = in_rule(rule.error(), child, number);
+      rule = usable(child, Moves::skip);
+      out.omissions.push_back({std::move(reason), rule.has_value()});
+    }
+    if (rule) *out.rules.add_rules() = *std::move(rule);
+  }
+  return out;
 }
 
 std::string lifecycle_xml(const upkeep::Rules& rules) {

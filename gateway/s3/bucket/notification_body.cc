@@ -6,6 +6,7 @@
 #include <set>
 
 #include "common/encoding.h"
+#include "common/text.h"
 #include "gateway/aws/xml_fields.h"
 #include "gateway/upkeep/events.h"
 
@@ -24,13 +25,25 @@ constexpr TargetKind kQueueTarget{"QueueConfiguration", "Queue", "sqs"}, kTopicT
 
 const TargetKind& target_kind(const upkeep::Notification& of) { return of.topic() ? kTopicTarget : kQueueTarget; }
 
-std::string arn_of(const TargetKind& kind, std::string_view target) {
-  return fmt::format("arn:gabion:{}::{}", kind.service, target);
+// MinIO's clients ask for these among others, and `mc event add` does so by default. No journal has them.
+constexpr std::string_view kUnreportedEvents[] = {
+    "s3:ObjectAccessed:", "s3:ObjectCreated:PutLegalHold", "s3:ObjectCreated:PutRetention", "s3:ObjectRemoved:NoOP",
+    "s3:ObjectRemoved:DeleteAllVersions", "s3:ObjectRestore:", "s3:ObjectTransition:Failed", "s3:Replication:", "s3:Scanner:",
+    "s3:LifecycleDelMarkerExpiration:", "s3:BucketCreated:", "s3:BucketRemoved:"};
+constexpr std::size_t kEventWordMax = 64;  // bytes of an event's name or a region
+constexpr int kEventsMax = 64;
+
+std::string arn_of(const upkeep::Notification& of, std::string_view target) {
+  return fmt::format("arn:{}:{}:{}:{}", of.has_minio_region() ? "minio" : "gabion", target_kind(of).service, of.minio_region(),
+                     target);
 }
 
 S3Result<> add_target(const XmlElement& element, const std::vector<std::string>& targets, upkeep::Notification& out) {
   const std::string arn = trimmed_text(element);
-  const auto named = std::ranges::find_if(targets, [&](const auto& name) { return arn == arn_of(target_kind(out), name); });
+  if (const auto parts = split(arn, ':'); parts.size() == 6 && parts[1] == "minio" && parts[3].size() <= kEventWordMax) {
+    out.set_minio_region(std::string(parts[3]));
+  }
+  const auto named = std::ranges::find_if(targets, [&](const auto& name) { return arn == arn_of(out, name); });
   if (named == targets.end()) {
     if (!arn.starts_with("arn:")) return invalid_argument("The ARN could not be parsed", element.name(), arn);
     return S3Error(kInvalidArgument, "Unable to validate the following destination configurations")
@@ -41,13 +54,31 @@ S3Result<> add_target(const XmlElement& element, const std::vector<std::string>&
   return {};
 }
 
+S3Error unsupported_event(const std::string& name) {
+  return invalid_argument("The event is not supported for notifications", "Event", name);
+}
+
 S3Result<> add_event(const XmlElement& event, upkeep::Notification& out) {
   const std::string name = trimmed_text(event);
-  if (std::find(std::begin(upkeep::kEvents), std::end(upkeep::kEvents), name) == std::end(upkeep::kEvents)) {
-    return invalid_argument("The event is not supported for notifications", "Event", name);
-  }
+  const bool is_tolerated = name.size() <= kEventWordMax && out.events_size() < kEventsMax &&
+                            std::ranges::any_of(kUnreportedEvents, [&](std::string_view kind) {
+                              return name.starts_with(kind) && (out.has_minio_region() || kind == kUnreportedEvents[0]);
+                            });
+  if (!is_tolerated && !upkeep::is_reported(out, name)) return unsupported_event(name);
   if (std::find(out.events().begin(), out.events().end(), name) == out.events().end()) out.add_events(name);
   return {};
+}
+
+// MinIO does not decode the value, and takes '*' for a wildcard.
+S3Result<std::string> filter_value(std::string text, bool is_prefix, const upkeep::Notification& of) {
+  if (!of.has_minio_region()) {
+    if (auto decoded = percent_decode(text, Plus::space)) return *std::move(decoded);
+    return invalid_argument("The value of a filter rule must be URL-encoded", "FilterRule.Value", text);
+  }
+  if (is_prefix && text.ends_with('*')) text.pop_back();
+  if (!is_prefix && text.starts_with('*')) text.erase(0, 1);
+  if (text.find('*') == std::string::npos) return text;
+  return invalid_argument("A wildcard can only end a prefix or begin a suffix", "FilterRule.Value", text);
 }
 
 S3Result<> add_filter_rule(const XmlElement& element, upkeep::Notification& out) {
@@ -67,10 +98,9 @@ S3Result<> add_filter_rule(const XmlElement& element, upkeep::Notification& out)
   if (text.size() > kKeyPartMax) {
     return invalid_argument("Size of filter rule value cannot exceed 1024 bytes in UTF-8 representation", "FilterRule.Value", "");
   }
-  const auto decoded = percent_decode(text, Plus::space);
-  if (!decoded) return invalid_argument("The value of a filter rule must be URL-encoded", "FilterRule.Value", text);
-  *(is_prefix ? out.mutable_prefix() : out.mutable_suffix()) = *decoded;
-  if (text != *decoded) *(is_prefix ? out.mutable_encoded_prefix() : out.mutable_encoded_suffix()) = std::move(text);
+  TRY(const std::string decoded, filter_value(text, is_prefix, out));
+  *(is_prefix ? out.mutable_prefix() : out.mutable_suffix()) = decoded;
+  if (text != decoded) *(is_prefix ? out.mutable_encoded_prefix() : out.mutable_encoded_suffix()) = std::move(text);
   return {};
 }
 
@@ -97,6 +127,8 @@ S3Result<upkeep::Notification> parse_notification(const XmlElement& element, con
   if (const XmlElement* const filter = find_field(fields, "Filter")) TRY_OK(add_filter(*filter, out));
   const auto [first, last] = fields.equal_range("Event");
   for (auto event = first; event != last; ++event) TRY_OK(add_event(event->second, out));
+  const auto is_reported = [&](const std::string& event) { return upkeep::is_reported(out, event); };
+  if (std::ranges::none_of(out.events(), is_reported)) return unsupported_event(out.events(0));
   return out;
 }
 
@@ -125,7 +157,7 @@ S3Result<upkeep::Notifications> parse_notifications(std::string body, const std:
       return invalid_argument("Same ID used for multiple configurations. IDs must be unique", "Id", notification.id());
     }
     for (const upkeep::Notification& earlier : out.notifications()) {
-      if (!upkeep::overlap(earlier, notification)) continue;
+      if ((earlier.has_minio_region() && notification.has_minio_region()) || !upkeep::overlap(earlier, notification)) continue;
       return invalid_argument("Configurations overlap: those with an event type in common need filters that exclude each other.",
                               "Id", notification.id());
     }
@@ -142,13 +174,15 @@ std::string notifications_xml(const upkeep::Notifications& notifications, const 
     xml.text("Id", notification.id());
     const std::string name = notification.target() + ":";
     const auto target = std::ranges::find_if(targets, [&](const std::string& one) { return one.starts_with(name); });
-    xml.text(kind.element, arn_of(kind, target == targets.end() ? name + "webhook" : *target));
+    xml.text(kind.element, arn_of(notification, target == targets.end() ? name + "webhook" : *target));
     for (const std::string& event : notification.events()) xml.text("Event", event);
     if (notification.has_prefix() || notification.has_suffix()) {
       xml.open("Filter");
       xml.open("S3Key");
-      if (notification.has_prefix()) write_rule(xml, "Prefix", notification.prefix(), notification.encoded_prefix());
-      if (notification.has_suffix()) write_rule(xml, "Suffix", notification.suffix(), notification.encoded_suffix());
+      const bool minio = notification.has_minio_region();
+      const std::string_view prefix = minio ? "prefix" : "Prefix", suffix = minio ? "suffix" : "Suffix";
+      if (notification.has_prefix()) write_rule(xml, prefix, notification.prefix(), notification.encoded_prefix());
+      if (notification.has_suffix()) write_rule(xml, suffix, notification.suffix(), notification.encoded_suffix());
       xml.close("S3Key");
       xml.close("Filter");
     }

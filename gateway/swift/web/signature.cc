@@ -1,12 +1,9 @@
 #include "gateway/swift/web/signature.h"
 
 #include <fmt/format.h>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
 
 #include <algorithm>
 
-#include "common/check.h"
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/text.h"
@@ -19,15 +16,6 @@ constexpr std::uint64_t kLatestExpiry = 253'402'300'799;  // the end of the year
 
 std::string_view algorithm_of(std::size_t digest_bytes) {
   return digest_bytes == 20 ? "sha1" : digest_bytes == 32 ? "sha256" : digest_bytes == 64 ? "sha512" : "";
-}
-
-std::string hmac_sha512(std::string_view key, std::string_view message) {
-  std::string digest(64, '\0');
-  const auto* const done =
-      HMAC(EVP_sha512(), key.data(), static_cast<int>(key.size()), reinterpret_cast<const unsigned char*>(message.data()),
-           message.size(), reinterpret_cast<unsigned char*>(digest.data()), nullptr);
-  GABION_CHECK(done != nullptr, "a digest must not fail");
-  return digest;
 }
 
 std::string with_filename(std::string_view kind, std::string_view name) {

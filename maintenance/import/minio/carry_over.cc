@@ -56,15 +56,6 @@ boost::json::array list_of_names(const Names& names) {
   return list;
 }
 
-boost::json::object denial_after(WallMicros expires) {
-  boost::json::object statement;
-  statement["Effect"] = "Deny";
-  statement["Action"] = "*";
-  statement["Resource"] = "*";
-  statement["Condition"].emplace_object()["DateGreaterThan"].emplace_object()["aws:CurrentTime"] = iso_date(expires);
-  return statement;
-}
-
 class Carrier {
  public:
   Carrier(const IamExport& files, WallMicros now, const PutAccount& put) : files_(files), now_(now), put_(put) {}

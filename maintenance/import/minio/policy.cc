@@ -2,10 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <set>
 #include <string_view>
 #include <utility>
+
+#include "common/text.h"
 
 namespace gabion::minio {
 namespace {
@@ -23,13 +26,9 @@ constexpr std::pair<std::string_view, std::string_view> kImpliedActions[] = {
     {"s3:DeleteObjectTagging", "s3:DeleteObjectVersionTagging"},
 };
 
-boost::json::array as_list(const boost::json::value* value) {
-  if (value == nullptr || value->is_null()) return {};
-  if (value->is_array()) return value->get_array();
-  boost::json::array one;
-  one.push_back(*value);
-  return one;
-}
+// Any other one may be a misspelled Condition. MinIO ignores a Principal in a user's policy.
+constexpr std::string_view kElements[] = {"Sid",       "Effect",   "Principal",   "Action",
+                                          "NotAction", "Resource", "NotResource", "Condition"};
 
 Result<Texts> texts_in(const boost::json::object& statement, std::string_view name) {
   Texts texts;
@@ -79,12 +78,21 @@ void set_texts(boost::json::object& statement, std::string_view name, const Text
 }
 
 Result<void> add_statement(const boost::json::object& given, Policy& policy, Texts& dropped) {
+  for (const auto& element : given) {
+    const std::string_view name = element.key();
+    if (std::ranges::count(kElements, name) == 0) return Error(Errc::invalid, fmt::format("there is no element '{}'", name));
+  }
   const boost::json::value* const effect = given.if_contains("Effect");
   if (effect == nullptr || (*effect != "Allow" && *effect != "Deny")) return Error(Errc::invalid, "a statement has no effect");
   TRY(const Texts actions, texts_in(given, "Action"));
   TRY(const Texts other_actions, texts_in(given, "NotAction"));
   TRY(const Texts resources, texts_in(given, "Resource"));
   TRY(const Texts other_resources, texts_in(given, "NotResource"));
+  const auto is_of_s3 = [](const std::string& action) { return action.starts_with("s3:"); };
+  if (actions.empty() && other_actions.empty()) return Error(Errc::invalid, "a statement has no action");
+  if (resources.empty() && other_resources.empty() && std::ranges::any_of(actions, is_of_s3)) {
+    return Error(Errc::invalid, "a statement has no resource");
+  }
   Texts kept = s3_actions(actions, dropped);
   Texts unused;
   const Texts excepted = s3_actions(other_actions, unused);
@@ -108,6 +116,14 @@ Result<void> add_statement(const boost::json::object& given, Policy& policy, Tex
 
 }  // namespace
 
+boost::json::array as_list(const boost::json::value* value) {
+  if (value == nullptr || value->is_null()) return {};
+  if (value->is_array()) return value->get_array();
+  boost::json::array one;
+  one.push_back(*value);
+  return one;
+}
+
 Result<Policy> translate_policy(const boost::json::value& document) {
   if (!document.is_object()) return Error(Errc::invalid, "it is not a JSON object");
   Policy policy;
@@ -125,6 +141,15 @@ std::string policy_text(const boost::json::array& statements) {
   document["Version"] = "2012-10-17";
   document["Statement"] = statements;
   return boost::json::serialize(document);
+}
+
+boost::json::object denial_after(WallMicros expires) {
+  boost::json::object statement;
+  statement["Effect"] = "Deny";
+  statement["Action"] = "*";
+  statement["Resource"] = "*";
+  statement["Condition"].emplace_object()["DateGreaterThan"].emplace_object()["aws:CurrentTime"] = iso_date(expires);
+  return statement;
 }
 
 }  // namespace gabion::minio

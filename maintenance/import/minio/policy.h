@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/clock.h"
 #include "common/result.h"
 
 namespace gabion::minio {
@@ -21,5 +22,9 @@ struct Policy {
 // invalid if it is not a policy.
 Result<Policy> translate_policy(const boost::json::value& document);
 std::string policy_text(const boost::json::array& statements);
+// The last statement in the policy of an access key that expires.
+boost::json::object denial_after(WallMicros expires);
+// An element that is a list, one value, or absent.
+boost::json::array as_list(const boost::json::value* value);
 
 }  // namespace gabion::minio

@@ -43,6 +43,10 @@ Result<std::string> needed_text_in(const object& body, std::string_view name) {
   return text;
 }
 
+std::string standard_policy(const std::string& text) {
+  return gateway::policy::standard_form(text, gateway::policy::Kind::identity);
+}
+
 template <class List, class Items, class Write>
 List list_of(const Items& items, Write write) {
   List out;
@@ -237,7 +241,8 @@ task<Result<object>> create_access_key(AccountsCall& call) {
   CO_TRY(const std::string user, text_in(call.body, "user"));
   CO_TRY(const bool of_root, flag_in(call.body, "root"));
   if (user.empty() != of_root) co_return Error(Errc::invalid, "specify the key's owner: \"user\" with a name, or \"root\": true");
-  CO_TRY(const std::string policy, text_in(call.body, "policy"));
+  CO_TRY(const std::string written, text_in(call.body, "policy"));
+  const std::string policy = standard_policy(written);
   CO_TRY(const std::string description, text_in(call.body, "description"));
   if (call.body.contains("accessKey") || call.body.contains("secretKey")) {
     iam::GivenKey given;
@@ -307,7 +312,7 @@ task<Result<object>> create_policy(AccountsCall& call) {
   CO_TRY(const std::string name, needed_text_in(call.body, "name"));
   CO_TRY(const std::string text, needed_text_in(call.body, "document"));
   CO_TRY(const std::string description, text_in(call.body, "description"));
-  CO_CHECK(co_await call.accounts.create_policy(call.ctx, call.actor(), iam::NewEntity(name), text, description));
+  CO_CHECK(co_await call.accounts.create_policy(call.ctx, call.actor(), iam::NewEntity(name), standard_policy(text), description));
   call.names.push_back(name);
   co_return co_await show_policy(call);
 }
@@ -343,7 +348,7 @@ task<Result<object>> detach_policy(AccountsCall& call) {
 task<Result<object>> put_inline_policy(AccountsCall& call) {
   CO_TRY(const iam::Holder holder, holder_in(call.body));
   CO_TRY(const std::string text, needed_text_in(call.body, "document"));
-  CO_CHECK(co_await call.accounts.put_inline_policy(call.ctx, call.actor(), holder, call.names[1], text));
+  CO_CHECK(co_await call.accounts.put_inline_policy(call.ctx, call.actor(), holder, call.names[1], standard_policy(text)));
   co_return created(call.names[1]);
 }
 task<Result<object>> delete_inline_policy(AccountsCall& call) {
