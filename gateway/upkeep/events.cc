@@ -27,7 +27,7 @@ std::string_view name_of_removal(const metadata::JournalEntry& entry) {
 
 // Empty: there is no event of this.
 std::string_view name_of(const metadata::JournalEntry& entry) {
-  if (entry.internal() || entry.origin().cause() == metadata::CAUSE_RESTORE) return "";
+  if (entry.internal()) return "";
   if (entry.kind() == metadata::JOURNAL_DELETE || is_marker(entry)) return name_of_removal(entry);
   switch (entry.origin().cause()) {
     case metadata::CAUSE_POST: return "ObjectCreated:Post";
@@ -141,6 +141,10 @@ bool is_wanted(const Notification& notification, const metadata::JournalEntry& e
   const auto is_after = [&](const Told::Journal& head) { return entry.sequence() > head.sequence(); };
   const bool has_begun = notification.has_start() ? std::ranges::any_of(notification.start().journals(), is_after)
                                                   : entry.time_us() >= notification.since_us();
+  // A subscription that came from a backup has a time but no start. Its target knows the objects that were restored with it.
+  if (entry.origin().cause() == metadata::CAUSE_RESTORE && !notification.has_start() && notification.since_us() != 0) {
+    return false;
+  }
   return has_begun && key.starts_with(notification.prefix()) && key.ends_with(notification.suffix()) &&
          wants_event(notification, name_for(notification, entry));
 }

@@ -303,7 +303,8 @@ class Notifier::Delivery final : public Follower::Sink {
       progress.taken = 0;
       progress.singly = false;
     }
-    const bool one_each = notifier_.options_.publish || std::ranges::any_of(subscription_.wanted, &Notification::has_minio_region);
+    const bool one_each =
+        notifier_.options_.publish || std::ranges::any_of(subscription_.wanted, &Notification::has_minio_region);
     if (one_each) CO_CHECK(co_await notifier_.publish(ctx_, bucket_, subscription_, std::move(entries)));
     else CO_CHECK(co_await notifier_.send(subscription_, std::move(entries)));
     co_return true;

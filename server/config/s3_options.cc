@@ -35,6 +35,9 @@ Result<void> check_s3(const Config& config) {
     return Error(Errc::invalid, "s3.create_again must be yes or no");
   }
   if (config.any_region != "yes" && config.any_region != "no") return Error(Errc::invalid, "s3.any_region must be yes or no");
+  if (config.s3_metrics != "token" && config.s3_metrics != "public") {
+    return Error(Errc::invalid, "s3.metrics must be token or public");
+  }
   if (config.leading_slash != "keep" && config.leading_slash != "drop") {
     return Error(Errc::invalid, "s3.leading_slash must be keep or drop");
   }

@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 from client import Client, check_same_tree, client_test, write_tree
-from minio_server import installed
+from minio_server import installed, mc_settings
 from outcome import at_end, check, check_equal, wait_until
 from score import passed
 from server import ROOT
@@ -52,8 +52,7 @@ def versions(mc):
 def settings(mc):
     mc("ilm", "rule", "add", "--prefix", "tmp/", "--expire-days", "3", "--noncurrent-expire-days", "1", "g/box")
     check('"Days":3' in mc("ilm", "rule", "ls", "g/box"), "the lifecycle rule is listed")
-    mc.refused("ExpiredObjectAllVersions", "ilm", "rule", "add", "--expire-days", "3", "--expire-all-object-versions", "g/box")
-    mc.refused("gabion admin", "admin", "user", "ls", "g")
+    mc.refused("gabion admin class", "ilm", "tier", "ls", "g")
     passed("settings", "lifecycle rules, and refusals by name")
     mc("anonymous", "set", "download", "g/box/tree")
     check_equal(mc.server.s3().send("GET", "/box/tree/one", {"host": "localhost"}).status, 200, "an anonymous download")
@@ -75,7 +74,7 @@ def watch(mc, work):
 
 
 def body(server, work):
-    mc = Mc(server, work, {"MC_UPDATE": "off"})
+    mc = Mc(server, work, mc_settings(work))
     mc("alias", "set", "g", server.endpoint, ROOT.access_key, ROOT.secret_key)
     mc("mb", "g/box")
     files(mc, work)

@@ -1,6 +1,6 @@
 """Rights follow the data. A user takes random steps through every protocol and indirect feature, while the owner works on the
 same files and changes the user's rights. After each step, access_invariants.py compares what happened with what the model in
-access_rights.py lets the user do directly.
+access_rights.py lets the user do directly. access_minio.py does the same for MinIO's admin API, once for each server.
 
 Each seed is one round with a new tenant, and every fourth has another with shared folders. GABION_ACCESS_SEEDS chooses them, as
 in "7" or "3,100-199", and GABION_ACCESS_STEPS the length of a round.
@@ -12,6 +12,7 @@ import random
 import shutil
 from collections import Counter
 
+import access_minio
 import access_steps_disk
 import access_steps_owner
 import access_steps_s3
@@ -157,6 +158,7 @@ def main(directory):
     for first in range(0, len(seeds), ROUNDS_PER_SERVER):
         near = Server(directory / "near", drives=1, arguments=["--backup-interval", "3600"])
         with near, Server(directory / "far", drives=1) as far:
+            access_minio.play(near, random.Random(seeds[first]))
             Repository(near.directory).add(near)
             for seed in seeds[first : first + ROUNDS_PER_SERVER]:
                 say(f"seed {seed}")

@@ -152,7 +152,7 @@ def body(directory):
         s3.put_object(Bucket=BUCKET, Key="last.jpg", Body=b"1")
         wait_until(lambda: ("ObjectCreated:Put", "last.jpg") in hook.events(), PATIENCE, "the event after a restore")
         of_key = [event for event, key in hook.events() if key == "c.jpg"]
-        check_equal(of_key, ["ObjectCreated:Put", "ObjectRemoved:Delete"], "the events of a restored object")
+        check_equal(of_key, ["ObjectCreated:Put", "ObjectRemoved:Delete", "ObjectCreated:Put"], "the events of a restored object")
 
         s3.put_bucket_versioning(Bucket=BUCKET, VersioningConfiguration={"Status": "Enabled"})
         s3.delete_object(Bucket=BUCKET, Key="a.jpg")

@@ -25,14 +25,12 @@ def check_refusals(s3):
     check_equal(s3.request("DELETE", "/empty", headers=force).status, 204, "the forced deletion of an empty bucket")
     for name in ("replication-metrics", "replication-reset-status", "minio-inventory", "qos", "lambdaArn", "metadata"):
         refused(s3.request("GET", "/box", [(name, "true")]), 501, name)
-    refused(s3.send("GET", "/minio/admin/v3/info", {"host": "localhost"}), 501, "gabion admin")
-    refused(s3.send("GET", "/minio/v2/metrics/cluster", {"host": "localhost"}), 501, "/metrics")
 
     for more, status in (("<ExcludedPrefixes><Prefix>tmp/</Prefix></ExcludedPrefixes>", 501),
                          ("<ExcludeFolders>true</ExcludeFolders>", 501), ("<PurgeOnDelete>on</PurgeOnDelete>", 400)):
         document = f"<VersioningConfiguration><Status>Enabled</Status>{more}</VersioningConfiguration>"
         refused(s3.request("PUT", "/box", [("versioning", "")], body=document.encode()), status, ET.fromstring(more).tag)
-    for action, word in (("<DelMarkerExpiration><Days>1</Days></DelMarkerExpiration>", "DelMarkerExpiration"),
+    for action, word in (("<DelMarkerExpiration/>", "DelMarkerExpiration"),
                          ("<Expiration><Days>1</Days><ExpiredObjectAllVersions/></Expiration>", "ExpiredObjectAllVersions"),
                          ("<NoncurrentVersionExpiration/>", "NoncurrentDays"),
                          ("<Transition><Days>1</Days><StorageClass>WARM</StorageClass></Transition>", "WARM")):

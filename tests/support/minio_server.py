@@ -24,6 +24,14 @@ def installed(prefix):
     return conda_prefix(prefix, *PACKAGES) / "bin"
 
 
+def mc_settings(directory):
+    """Variables that keep mc off the internet: a configuration without its aliases for public hosts, and no update check."""
+    folder = Path(directory) / "mc-config"
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / "config.json").write_text('{"version": "10", "aliases": {}}')
+    return {"MC_CONFIG_DIR": str(folder), "MC_UPDATE": "off"}
+
+
 class Minio:
     """One server on one drive. `mc()` knows it as "minio"."""
 
@@ -35,6 +43,7 @@ class Minio:
             "MINIO_ROOT_USER": MINIO_ROOT.access_key,
             "MINIO_ROOT_PASSWORD": MINIO_ROOT.secret_key,
             **OFFLINE_SETTINGS,
+            **mc_settings(self.directory),
             "MC_HOST_minio": f"http://{MINIO_ROOT.access_key}:{MINIO_ROOT.secret_key}@127.0.0.1:{self.port}",
             **(environment or {}),
         }
@@ -52,8 +61,10 @@ class Minio:
         except OSError:
             return False
 
-    def start(self):
-        command = [self.programs / "minio", "server", "--quiet", "--address", f"127.0.0.1:{self.port}", self.directory / "drive"]
+    def start(self, program=None, arguments=()):
+        """`program` takes MinIO's place, with the same command line and variables."""
+        command = [program or self.programs / "minio", "server", "--quiet", "--address", f"127.0.0.1:{self.port}", *arguments,
+                   self.directory / "drive"]
         with open(self.directory / "minio.log", "ab") as log:
             self.process = subprocess.Popen(command, env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         wait_until(self.ready, 120, "MinIO is ready", step=0.1)

@@ -136,8 +136,9 @@ int user_rename(Session& session, const std::string& tenant, const std::string& 
 int group_list(Session& session, const std::string& tenant) {
   return session.show_table(session.client.get(account_path(tenant, "groups")), [](const auto& body) {
     return table_of(body, {"GROUP", "MEMBERS", "POLICIES", "INLINE"}, [](const auto& group) {
-      const auto all = [&](std::string_view name) { return or_dash(joined(list_of(group, name), ",")); };
-      return std::vector{text_of(group, "name"), all("members"), all("policies"), all("inlinePolicies")};
+      const auto all = [&](std::string_view list) { return or_dash(joined(list_of(group, list), ",")); };
+      const std::string name = text_of(group, "name") + (flag_of(group, "disabled") ? " (disabled)" : "");
+      return std::vector{name, all("members"), all("policies"), all("inlinePolicies")};
     });
   });
 }

@@ -90,8 +90,9 @@ BOOST_DESCRIBE_STRUCT(NewPassword, (), (user, password))
 struct Group {
   std::string name, arn;
   std::vector<std::string> members, policies, inline_policies;
+  std::optional<bool> disabled;  // by `mc admin group disable`: its policies do not apply
 };
-BOOST_DESCRIBE_STRUCT(Group, (), (name, arn, members, policies, inline_policies))
+BOOST_DESCRIBE_STRUCT(Group, (), (name, arn, members, policies, inline_policies, disabled))
 
 struct GroupList {
   std::vector<Group> items;

@@ -312,7 +312,8 @@ task<Result<object>> create_policy(AccountsCall& call) {
   CO_TRY(const std::string name, needed_text_in(call.body, "name"));
   CO_TRY(const std::string text, needed_text_in(call.body, "document"));
   CO_TRY(const std::string description, text_in(call.body, "description"));
-  CO_CHECK(co_await call.accounts.create_policy(call.ctx, call.actor(), iam::NewEntity(name), standard_policy(text), description));
+  CO_CHECK(co_await call.accounts.create_policy(call.ctx, call.actor(), iam::NewEntity(name), standard_policy(text),
+                                                description));
   call.names.push_back(name);
   co_return co_await show_policy(call);
 }

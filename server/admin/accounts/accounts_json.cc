@@ -90,6 +90,7 @@ doc::Group user_group_json(const iam::TenantView& tenant, const iam::Group& grou
     if (std::find(groups.begin(), groups.end(), known_as) != groups.end()) members.push_back(user->name());
   }
   out.members = std::move(members);
+  if (group.disabled()) out.disabled = true;
   out.policies = Names(group.attached().begin(), group.attached().end());
   out.inline_policies = inline_policies_of(group);
   return out;

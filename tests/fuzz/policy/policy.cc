@@ -21,6 +21,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                              {"aws:PrincipalArn", names[0]}};
   for (const Kind kind : {Kind::identity, Kind::resource, Kind::trust}) {
     const auto policy = parse(text, kind);
+    // Only a policy that does not parse is rewritten, and only into one that does.
+    const std::string standard = standard_form(text, kind);
+    if (standard != text && (policy || !parse(standard, kind))) std::abort();
     if (!policy) continue;
     for (const Caller& caller : {alice, Caller()}) {
       const Answer answer = (*policy)->evaluate({"s3:GetObject", "arn:aws:s3:::photos/home/alice/a.jpg", caller, facts});

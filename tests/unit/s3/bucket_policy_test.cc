@@ -88,7 +88,7 @@ TEST_CASE("a policy that is not one, or not of the bucket, is refused with what 
   };
   constexpr Case kCases[] = {
       {"", "Policies must be valid JSON and the first byte must be '{'"},
-      {" {}", "Policies must be valid JSON and the first byte must be '{'"},
+      {" []", "Policies must be valid JSON and the first byte must be '{'"},
       {"{", "line 1: this is not valid JSON"},
       {"{}", "Statement is missing"},
       {R"({"Statement":{"Effect":"Allow","Action":"s3:*","Resource":"arn:aws:s3:::box"}})", "Statement: Principal is missing"},

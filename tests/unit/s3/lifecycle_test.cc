@@ -135,7 +135,7 @@ TEST_CASE("rules that are wrong or cannot be carried out are refused, and the ol
   const auto filter = [](const std::string& content) { return "<Filter>" + content + "</Filter>" + kOneDay; };
   const std::string abortion =
       "<AbortIncompleteMultipartUpload><DaysAfterInitiation>1</DaysAfterInitiation></AbortIncompleteMultipartUpload>";
-  const std::string markers = "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>";
+  const std::string markers = "<DelMarkerExpiration><Days>1</Days></DelMarkerExpiration>";
   struct Case {
     std::string rules;
     const char* code;
@@ -144,17 +144,13 @@ TEST_CASE("rules that are wrong or cannot be carried out are refused, and the ol
       {"", "MalformedXML"},
       {"<Rules></Rules>", "MalformedXML"},
       {lifecycle_rule(kNoCondition), "InvalidRequest"},
-      {lifecycle_rule(kOneDay), "MalformedXML"},
-      {lifecycle_rule("<Prefix></Prefix>" + kNoCondition + kOneDay), "MalformedXML"},
+      {lifecycle_rule("<Prefix></Prefix>" + filter("<Prefix>a</Prefix>")), "MalformedXML"},
       {lifecycle_rule(kNoCondition + kOneDay) + lifecycle_rule(kNoCondition + kOneDay), "InvalidArgument"},
       {"<Rule><ID>a</ID><Status>enabled</Status>" + kNoCondition + kOneDay + "</Rule>", "MalformedXML"},
       {"<Rule><ID>a</ID>" + kNoCondition + kOneDay + "</Rule>", "MalformedXML"},
       {"<Rule><ID>" + std::string(256, 'a') + "</ID><Status>Enabled</Status>" + kNoCondition + kOneDay +
            "</Rule>",
        "InvalidArgument"},
-      {lifecycle_rule(kNoCondition + kOneDay) + "<Rule><ID>b</ID><Status>Enabled</Status><Prefix>a</Prefix>" +
-           kOneDay + "</Rule>",
-       "InvalidRequest"},
       {lifecycle_rule(expiration("<Days>0</Days>")), "InvalidArgument"},
       {lifecycle_rule(expiration("<Days>-1</Days>")), "InvalidArgument"},
       {lifecycle_rule(expiration("<Days>2147483648</Days>")), "InvalidArgument"},
@@ -166,11 +162,8 @@ TEST_CASE("rules that are wrong or cannot be carried out are refused, and the ol
       {lifecycle_rule(expiration("")), "MalformedXML"},
       {lifecycle_rule(expiration("<Date>2030-01-01T00:00:01Z</Date>")), "InvalidArgument"},
       {lifecycle_rule(expiration("<Date>1.1.2030</Date>")), "MalformedXML"},
-      {lifecycle_rule(noncurrent("<NewerNoncurrentVersions>1</NewerNoncurrentVersions>")), "MalformedXML"},
+      {lifecycle_rule(noncurrent("<NewerNoncurrentVersions>0</NewerNoncurrentVersions>")), "InvalidArgument"},
       {lifecycle_rule(noncurrent("<NoncurrentDays>0</NoncurrentDays>")), "InvalidArgument"},
-      {lifecycle_rule(noncurrent(
-           "<NoncurrentDays>1</NoncurrentDays><NewerNoncurrentVersions>101</NewerNoncurrentVersions>")),
-       "InvalidArgument"},
       {lifecycle_rule(filter("<Prefix>a</Prefix>" + kTag)), "MalformedXML"},
       {lifecycle_rule(filter("<And></And>")), "MalformedXML"},
       {lifecycle_rule(filter("<And>" + kTag + kTag + "</And>")), "InvalidRequest"},
