@@ -377,6 +377,7 @@ def replication(api, server):
     check(put_rules(server.s3(), "original", rule("itself:replica")).ok, "the replication rule is refused")
     api("RetryReplication", "default", "original", destination="itself:replica", replicas=False)
     api("ResyncReplication", "default", "original", destination="itself:replica", replicas=True)
+    api("CompareReplicas", "default", "original", destination="itself:replica", after="a")
     check_equal([len(api("ListReplication")["items"]), len(api("GetReplication", "default", "original")["items"])], [1, 1], "the rules")
     server.s3().request("DELETE", "/original", [("replication", "")])
     api("RemoveRemote", "itself")

@@ -80,6 +80,13 @@ def histories(client, bucket):
         markers = [("key-marker", key), ("version-id-marker", page.findtext("{*}NextVersionIdMarker"))]
 
 
+def remove_versions(client, bucket, key, *places):
+    """Deletes versions for good, by their places in the history."""
+    versions = histories(client, bucket)[key]
+    for place in places:
+        must(client.request("DELETE", object_path(bucket, key), [("versionId", versions[place][2])]))
+
+
 def check_same_histories(source, target, bucket, times=True):
     """Every version is there once, in order, with its ETag."""
     here, there = histories(source, bucket), histories(target, bucket)

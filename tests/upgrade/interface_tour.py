@@ -233,6 +233,8 @@ def copies(tour, credentials):
         backup prune: main {wait}
         backup restore: main {ACME} --bucket original --at latest --to restored {wait}
         backup restore: --resume R-1
+        backup restore enable-rules: R-1
+        backup restore status: R-1
         backup drill: main {wait}
         backup restore: --status
         backup set: main --keep 7d --read-days 9
@@ -354,6 +356,7 @@ def reports(tour):
         receipt key
         """)
     tour.admin("user show", f"{ACME} absent", code=4)
+    tour.admin("backup restore cancel", "R-99", code=4)
 
 
 def removals(tour):

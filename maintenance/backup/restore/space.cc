@@ -1,8 +1,10 @@
 #include "maintenance/backup/restore/space.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "common/text.h"
 #include "gateway/iam/accounts.pb.h"
@@ -97,6 +99,13 @@ void note_remote_classes(Tracker& tracker, const metadata::ClusterState& state, 
   }
 }
 
+// A prefix may have any characters.
+std::string shell_word(const std::string& text) {
+  const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '-' || c == '_'; };
+  if (std::ranges::all_of(text, is_plain)) return text;
+  return fmt::format("'{}'", fmt::join(split(text, '\''), R"('\'')"));
+}
+
 }  // namespace
 
 ClassSize& BucketSizes::size_of(const std::string& storage_class) {
@@ -154,7 +163,7 @@ task<Result<void>> estimate_space(const Services& services, Tracker& tracker, co
 std::string class_command(const Snapshot& snapshot, const std::string& storage_class) {
   const metadata::Tier* const tier = metadata::tier_of_class(snapshot.tiers(), storage_class);
   std::string command = fmt::format("gabion admin class set {} --remote {}", storage_class,
-                                    tier == nullptr ? "REMOTE/BUCKET" : metadata::location_of(*tier));
+                                    tier == nullptr ? "REMOTE/BUCKET" : shell_word(metadata::location_of(*tier)));
   if (tier != nullptr && !tier->remote_class().empty()) command += " --remote-class " + tier->remote_class();
   return command;
 }
