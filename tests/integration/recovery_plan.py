@@ -4,7 +4,7 @@ import json
 import subprocess
 
 from disaster import Repository, flush, moment
-from faulty_proxy import Proxy
+from meddler import Meddler
 from operator_cli import admin, admin_json
 from outcome import check, check_equal, run_test, say
 from replication import add_remote, must, put_document
@@ -92,9 +92,9 @@ def incomplete_answer(new, name):
         status, _, text = exchange.fetch()
         exchange.respond(status, {}, text.replace(b'"heldBuckets"', b'"other"'))
 
-    proxy = Proxy(new.admin_port)
-    proxy.rule = drop_member
-    done = command_with(new, new.credentials_environment, proxy.url, "backup", "restore", "--resume", name)
+    with Meddler(new.admin_port) as proxy:
+        proxy.rule = drop_member
+        done = command_with(new, new.credentials_environment, proxy.url, "backup", "restore", "--resume", name)
     check(done.returncode == UNAVAILABLE and "heldBuckets" in done.stderr, f"{done}")
 
 
