@@ -6,13 +6,15 @@ Usage: import_minio.py DIRECTORY, where MinIO is installed.
 import base64
 import json
 import os
+import re
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
 from import_rig import EXPIRY_RULE, MIB, Target, boto, check_same, error_of, fill, findings, in_days, put_parts
 from minio_server import MINIO_ROOT, Minio, installed
 from outcome import check, check_equal, run_test, say
-from s3 import Credentials
+from replication import must, put_document
+from s3 import S3, Credentials
 from server import Server
 
 KEYS = 1100  # more than a page
@@ -24,6 +26,17 @@ POLICIES = {
     ],
     "no-writes": [{"Effect": "Deny", "Action": ["s3:PutObject"], "Resource": ["arn:aws:s3:::plain/*"]}],
     "home": [{"Effect": "Allow", "Action": ["s3:PutObject"], "Resource": ["arn:aws:s3:::plain/${aws:username}/*"]}],
+}
+POLICIES["basic"][0]["Resource"] += [f"arn:aws:s3:::one-of-many-{number}/*" for number in range(500)]  # more than IAM takes
+EXPIRES = "<Expiration><Days>90</Days></Expiration>"
+MOVES = "<Transition><Days>30</Days><StorageClass>WARM</StorageClass></Transition>"
+ODD_RULES = {
+    "whole": EXPIRES,
+    "both": f"<Prefix>a</Prefix><Filter/>{MOVES}{EXPIRES}",
+    "moves": MOVES,
+    "count": "<NoncurrentVersionExpiration><NewerNoncurrentVersions>500</NewerNoncurrentVersions></NoncurrentVersionExpiration>",
+    "all": "<Expiration><Days>99</Days><ExpiredObjectAllVersions>true</ExpiredObjectAllVersions></Expiration>",
+    "markers": "<DelMarkerExpiration><Days>3</Days></DelMarkerExpiration>",
 }
 USERS = {"app": "readwrite", "bob": "plain-only", "carol": "readwrite", "dave": "basic", "eve": "home", "ops": "consoleAdmin"}
 USERS.update({"off": "readwrite", "frank": None, "grace": None})
@@ -63,6 +76,47 @@ def make_accounts(minio):
         minio.mc("admin", "user", "svcacct", "add", "minio", *arguments, *keys)
     minio.mc("admin", "user", "svcacct", "disable", "minio", "svc-off")
     return [credentials_of(name) for name in (*USERS, *services)]
+
+
+def fill_odd_settings(minio, s3):
+    """What MinIO stores, and AWS would not."""
+    s3.create_bucket(Bucket="odd")
+    s3.put_object(Bucket="odd", Key="open", Body=b"")
+    everybody = {"Effect": "Allow", "Principal": "*"}
+    statements = [
+        {**everybody, "Sid": "a b", "Action": "s3:GetObject", "NotResource": "arn:aws:s3:::odd/closed"},
+        {**everybody, "Action": ["s3:HeadBucket", "s3:ListBucket", "s3:ListenNotification"], "Resource": "arn:aws:s3:::odd"},
+        {"Effect": "Allow", "Principal": {"AWS": ["default", "b*"]}, "Action": "s3:*", "Resource": "arn:aws:s3:::odd/*"},
+        {**everybody, "Effect": "Deny", "Action": "s3:DeleteObject", "Resource": "arn:aws:s3:::odd/*"},
+    ]
+    s3.put_bucket_policy(Bucket="odd", Policy=json.dumps({"Id": "x", "Version": "2012-10-17", "Statement": statements}))
+    cold = Minio(minio.programs, minio.directory / "cold").start()
+    cold.mc("mb", "minio/cold")
+    keys = ("--access-key", MINIO_ROOT.access_key, "--secret-key", MINIO_ROOT.secret_key)
+    minio.mc("ilm", "tier", "add", "minio", "minio", "WARM", "--endpoint", cold.endpoint, "--bucket", "cold", *keys)
+    must(put_document(S3("127.0.0.1", minio.port, MINIO_ROOT), "/odd", "lifecycle", lifecycle_of(ODD_RULES)))
+
+
+def lifecycle_of(rules):
+    text = "".join(f"<Rule><ID>{name}</ID><Status>Enabled</Status>{rule}</Rule>" for name, rule in rules.items())
+    return f"<LifecycleConfiguration>{text}</LifecycleConfiguration>"
+
+
+def check_odd_settings(minio, server):
+    fill_odd_settings(minio, boto(minio.endpoint, MINIO_ROOT))
+    target = Target(server, "odds")
+    target.add_remote("odd", minio.endpoint, MINIO_ROOT)
+    target.start("odd", "--bucket", "odd", "--wait")
+    notes = [note["reason"] for note in target.document("finish", "odd", "--yes", "--wait")["notes"]]
+    expected = ("name accounts", "a Deny", "without its transitions.*'both'", "is not copied.*'moves'")
+    check(len(notes) == len(expected) and all(map(re.search, expected, notes)), f"the notes: {notes}")
+    check(" 1 version," in target.run("verify", "odd", "--wait").stdout, "one version is counted in the singular")
+    target.s3.put_object(Bucket="odd", Key="closed", Body=b"")
+    rules = target.s3.get_bucket_lifecycle_configuration(Bucket="odd")["Rules"]
+    check_equal([rule["ID"] for rule in rules], [name for name in ODD_RULES if name != "moves"], "the rules")
+    statuses = [server.s3().send("GET", f"/odds:odd/{key}", {"host": "localhost"}).status for key in ("open", "closed")]
+    check_equal(statuses, [200, 403], "what a visitor gets")
+    check_equal(server.s3().get("odds%3Aodd", "closed").status, 403, "what the tenant gets that the policy happens to name")
 
 
 def rights(endpoint, credentials):
@@ -118,6 +172,7 @@ def body(directory):
         say(done.stderr + done.stdout)
         check("policy consoleAdmin: actions that are not S3's are left out: admin:*" in done.stderr, "admin actions are named")
         check("MinIO does not list a key such as p/q" in done.stdout, "the warning about hidden keys is missing")
+        check("s3.leading_slash" in done.stdout and "s3.object_acls" in done.stdout, "the advice about settings is missing")
         check_equal(target.document("verify", "--read", "--wait")["notes"], [], "the notes")
 
         say("cut over")
@@ -143,6 +198,9 @@ def body(directory):
         check_equal(
             len(boto(server.endpoint, credentials_of("app")).list_buckets()["Buckets"]), 6, "the buckets of an application"
         )
+
+        say("odd settings")
+        check_odd_settings(minio, server)
 
 
 if __name__ == "__main__":
