@@ -95,13 +95,15 @@ task<Result<ComparedPage>> compare_page(Context ctx, metadata::Metadata& metadat
     ++out.listed;
     const auto there = listed.find(here.key);
     if (!here.current || listings_agree(here, there == listed.end() ? nullptr : there->second)) continue;
-    auto found = co_await metadata.version(ctx, request.bucket, here.key, here.version_id, metadata::Metadata::With::version);
+    const auto found =
+        co_await metadata.version(ctx, request.bucket, here.key, here.version_id, metadata::Metadata::With::version);
     if (!found && found.error().code != Errc::not_found) co_return found.error();
     if (!found) continue;
-    CO_TRY(const bool belongs, co_await belongs_there(*client, target, standing, here.key, std::move(found->version)));
+    CO_TRY(const bool belongs, co_await belongs_there(*client, target, standing, here.key, found->version));
     if (!belongs) continue;
     CO_TRY(const bool lacks, co_await target_lacks(*client, route.target, here));
     if (lacks) out.missing.push_back(here.key);
+    if (lacks && found->version.source().replica()) out.lacks_own = true;
     if (++asked == kKeysAskedInPage) out.next = here.key;
   }
   if (asked < kKeysAskedInPage) out.listed = std::max<std::uint64_t>(out.listed, listed.size());

@@ -17,6 +17,7 @@ struct ComparedPage {
   ComparedPage() = default;
   std::uint64_t listed = 0;          // entries of the longer listing
   std::vector<std::string> missing;  // keys whose current version the target had, and has lost
+  bool lacks_own = false;            // one of those versions was written there
   std::string next;                  // `after` of the next page; empty: there is none
   std::string refusal;               // why the target cannot be listed
 };

@@ -31,7 +31,7 @@ def grant_and_revoke(old, repository):
     must(put_document(s3, "/data", "policy", json.dumps({"Version": "2012-10-17", "Statement": [PUBLIC]})))
     run_all(old, f"""user create ann; user create bob; user create stays; key create stays; user passwd ann; user invite guest;
                      tenant create acme; disk create team; disk share team --user ann --role editor;
-                     edge add branch --address 127.0.1.0/24 --origin {old.endpoint}""")
+                     edge add branch --tenant default --address 127.0.1.0/24 --origin {old.endpoint}""")
     must(s3.put("team", "plan", b"x"))
     key, link = admin_json(old, "key", "create", "ann")["accessKey"], admin_json(old, "disk", "link", "create", "team", "plan")["id"]
     repository.add(old)

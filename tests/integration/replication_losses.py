@@ -38,6 +38,7 @@ def target_loses_versions(a, b):
     remove_versions(a.s3(), "photos", "history", 0, 3, 4, 5)
     admin(b, "replication", "status", "photos", "--wait", "--compare", "0")
     repair_as_advised(b, "photos", ["deleted", "gone", "stale"])
+    admin(b, "replication", "resync", "photos", "--replicas", "--wait")
     check_same_histories(b.s3(), a.s3(), "photos")
 
 

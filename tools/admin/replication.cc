@@ -199,8 +199,8 @@ int compare_replicas(Session& session, const ReplicationWish& wish, const doc::R
           Exit::job_failed,
           fmt::format("{0} has lost the current versions of these keys, and perhaps more. If that was on purpose, delete "
                       "them here too; otherwise run: gabion admin replication resync {1} --tenant {2} --destination {0} "
-                      "--replicas --wait",
-                      one.destination, one.bucket, one.tenant));
+                      "{3}--wait",
+                      one.destination, one.bucket, one.tenant, page->needs_replicas ? "--replicas " : ""));
     }
     if (!page->next) return 0;
     body["after"] = *page->next;

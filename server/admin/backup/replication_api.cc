@@ -153,8 +153,8 @@ task<Result<boost::json::object>> ReplicationApi::answer(Context ctx, std::strin
     CO_TRY(std::string after, text_in(body, "after"));
     const auto page = co_await replication::compare_page(ctx, metadata_, remotes_, standings.front(), std::move(after));
     if (!page) co_return Error(Errc::conflict, fmt::format("cannot compare with {}: {}", destination, page.error().message));
-    co_return doc::write(
-        doc::ReplicaComparison{page->listed, page->missing, doc::text_if_set(page->next), doc::text_if_set(page->refusal)});
+    co_return doc::write(doc::ReplicaComparison{page->listed, page->missing, page->lacks_own, doc::text_if_set(page->next),
+                                                doc::text_if_set(page->refusal)});
   }
   doc::ReplicationList out;
   for (replication::Standing& standing : standings) {

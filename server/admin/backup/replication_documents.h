@@ -105,9 +105,10 @@ BOOST_DESCRIBE_STRUCT(ReplicaComparisonRequest, (), (destination, after))
 struct ReplicaComparison {
   std::uint64_t listed = 0;
   std::vector<std::string> missing;  // keys whose current version the target has lost
+  bool needs_replicas = false;       // some were written there, so only a resync with `replicas` sends them
   std::optional<std::string> next;
   std::optional<std::string> refusal;  // the remote's key may not list the target, so nothing was compared
 };
-BOOST_DESCRIBE_STRUCT(ReplicaComparison, (), (listed, missing, next, refusal))
+BOOST_DESCRIBE_STRUCT(ReplicaComparison, (), (listed, missing, needs_replicas, next, refusal))
 
 }  // namespace gabion::serve::doc
