@@ -67,7 +67,7 @@ def main(directory):
     done = recover(second, "n1")
     check(done.returncode == 0 and "replication" in done.stdout, f"the recovery: {done.stdout}{done.stderr}")
     check_equal(second.start().s3().get("data", "old").body, b"text", "the object after the recovery")
-    admin(second, "backup", "points", "main")
+    flush(second)
     wait_until(lambda: far.s3().list("mirror"), 120, "the survivor has marked the replication target", 0.3)
     second.stop()
 

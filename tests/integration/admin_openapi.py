@@ -203,7 +203,7 @@ def keys(api, tenant):
     wait_until(lambda: not api("GetMasterKey")["changing"], 120, "the master key is rotated", step=0.1)
 
 
-def restores(api, tenant):
+def restores(api, tenant, far):
     """Of the bucket "saved", which the backups "local" and "remote" have."""
 
     def ended(job):
@@ -220,10 +220,10 @@ def restores(api, tenant):
     planned = ended(api("StartRestore", **saved, inPlace=True, at=at, atAsGiven="a moment ago", dryRun=True))
     check_equal([each["key"] for each in api("ListRestoreFindings", planned, 0)["items"]], ["plan-b"], "what would be deleted")
     make_certificate(tenant.server.directory, "repository")
-    remote = {"endpoint": tenant.server.endpoint, "repositoryBucket": "repositories", "repositoryPrefix": "", "sessionToken": "",
+    remote = {"endpoint": far.endpoint, "repositoryBucket": "repositories", "repositoryPrefix": "", "sessionToken": "",
               "region": "us-east-1", "accessKey": ROOT.access_key, "secretKey": ROOT.secret_key,
               "caCertificates": (tenant.server.directory / "chain.pem").read_text()}  # fmt: skip
-    local = {"directory": str(tenant.server.directory / "local"), "passphrase": PASSWORD, "dryRun": True}
+    local = {"directory": str(tenant.server.directory / "local"), "passphrase": PASSWORD, "dryRun": True, "rehearsal": False}
     one_key = {"backup": "local", "bucket": "saved", "key": "plan", "to": "one-key", "dryRun": True}
     wishes = [{**saved, "inPlace": True, "at": at, "atAsGiven": "then", "dryRun": True, "confirmed": True}, local]
     for start, more in (("StartRestore", []), ("StartUndeletion", wishes)):
@@ -233,16 +233,18 @@ def restores(api, tenant):
     wait_until(lambda: all(job["state"] != "running" for job in api("ListRestores")["items"]), 90, "the drill is over", step=0.1)
 
 
-def backups(api, tenant):
+def backups(api, tenant, far):
     succeeds(tenant.api.s3.create_bucket("saved"))
     succeeds(tenant.api.s3.put("saved", "plan", b"x"))
     wish = {"passphrase": PASSWORD, "tenant": "acme", "bucket": "saved", "keep": "7d", "node": "n1"}
     api("AddBackup", name="local", directory=str(tenant.server.directory / "local"), **wish)
-    succeeds(tenant.server.s3().create_bucket("repositories"))
-    api("AddRemote", name="itself", url=tenant.server.endpoint, accessKey=ROOT.access_key, secretKey=ROOT.secret_key)
-    api("AddBackup", name="remote", remote="itself/repositories", lockSeconds=0, readDays=7, **wish)
-    restores(api, tenant)
-    api("AddBackup", name="attached", remote="itself/repositories", passphrase=PASSWORD, readOnly=True, asOf=in_days(1))
+    succeeds(far.s3().create_bucket("repositories"))
+    api("AddRemote", name="far", url=far.endpoint, accessKey=ROOT.access_key, secretKey=ROOT.secret_key)
+    api("AddBackup", name="remote", remote="far/repositories", lockSeconds=0, readDays=7, **wish)
+    check_equal(api("CheckPlaces"), api("ListPlaces"), "the places")
+    api("TakePlaceOver", name="backup/remote")
+    restores(api, tenant, far)
+    api("AddBackup", name="attached", remote="far/repositories", passphrase=PASSWORD, readOnly=True, asOf=in_days(1))
     check_equal(api("ReachBackup", "attached")["state"], "attached", "the state")
     check_equal(api("ChangeBackup", "remote", keep="8d", lockSeconds=0, readDays=9)["readDays"], 9, "the setting")
     api("SetBackupPassphrase", "remote", passphrase="another passphrase", keepOthers=True)
@@ -258,12 +260,13 @@ def backups(api, tenant):
     api("PruneBackup", "local")
     wait_until(lambda: all(map(api("ListBackups")["items"][0].get, ("purges", "verify", "prune"))), 90, "all is done", step=0.1)
     api("RemoveBackup", "local")
-    api("RemoveRemote", "itself")
+    api("RemoveRemote", "far")
 
 
-def tiers(api, server):
-    api("AddRemote", name="cold", url=server.endpoint, accessKey=ROOT.access_key, secretKey=ROOT.secret_key)
-    api("SetTier", "GLACIER", remote="cold/replica", remoteClass="STANDARD", keepDeletedSeconds=60)
+def tiers(api, server, far):
+    succeeds(far.s3().create_bucket("blocks"))
+    api("AddRemote", name="cold", url=far.endpoint, accessKey=ROOT.access_key, secretKey=ROOT.secret_key)
+    api("SetTier", "GLACIER", remote="cold/blocks", remoteClass="STANDARD", keepDeletedSeconds=60)
     api("VerifyTier", "GLACIER", readPercent=5)
     wait_until(lambda: "finished" in api("GetTier", "GLACIER")["verification"], 60, "the verification ends", step=0.2)
     api("AcceptTier", "GLACIER")
@@ -414,13 +417,17 @@ def grow(api, directory):
 def body(directory):
     prices = directory / "prices.toml"
     prices.write_text(PRICES)
-    with Server(directory / "first", drives=3, arguments=["--usage-prices", str(prices)]) as server:
+    with Server(directory / "first", drives=3, arguments=["--usage-prices", str(prices)]) as server, Server(directory / "far", 1) as far:
         api, tenant = DescribedAdmin(server), Tenant(server, "acme")
-        for case in (description, tenants, buckets, accounts, limits, disks, keys, backups, jobs, layout, records, imports):
+        for case in (description, tenants, buckets, accounts, limits, disks, keys):
+            say(case.__name__)
+            case(api, tenant)
+        backups(api, tenant, far)
+        for case in (jobs, layout, records, imports):
             say(case.__name__)
             case(api, tenant)
         replication(api, server)
-        tiers(api, server)
+        tiers(api, server, far)
         edges(api, server)
         directories(api, tenant)
         grow(api, directory)

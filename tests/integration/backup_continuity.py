@@ -16,7 +16,7 @@ from replication import add_remote, must
 from server import Server, pause
 from shifted import DAY, SharedShift
 from swift_api import Account
-from trio import Snapshot
+from trio import Snapshot, make_twin
 
 INVALID, FAILED = 2, 10
 
@@ -98,18 +98,15 @@ def server_put_back(server, repository, objects, directory):
 
 
 def cloned_server(server, repository, objects, directory):
-    server.stop()
-    drive = shutil.copytree(server.drives[0], directory / "drive")
+    twin = make_twin(server, directory / "clone")
     put(server.start(), objects, "docs", "of-the-original")
     flush(server)
-    with Server(directory / "clone", drives=[drive], arguments=server.arguments) as clone:
+    with twin as clone:
         must(clone.s3().put("docs", "of-the-clone", b"text"))
         objects["docs", "of-the-clone"] = None
-        flush(clone)
-        for each in (server, clone):
-            wait_problem(each, "BACKUP_FAILING", "such as a clone")
+        wait_problem(clone, "BACKUP_FAILING", "has taken it over")
         wait_code_gone(server, "BACKUP_FAILING")
-        check("such as a clone" in admin(clone, "backup", "prune", "main", code=FAILED).stderr, "the clone prunes")
+        check("is held" in admin(clone, "backup", "prune", "main", code=FAILED).stderr, "the clone prunes")
         put(server, objects, "docs", "beside-the-clone")
         flush(server)
         check_recovery(repository, directory / "recovered", objects)

@@ -17,7 +17,7 @@ INVALID = 2
 
 def days_locked(s3):
     """Of the files that a recovery of the latest point needs, which are all but older heads and the two hints."""
-    keys = [key for key in s3.list("vault") if "probe" not in key and not key.startswith(("heads/", "latest", "writer-"))]
+    keys = [key for key in s3.list("vault") if "probe" not in key and not key.startswith(("heads/", "latest", "owner"))]
     dates = [s3.head("vault", key).headers.get("x-amz-object-lock-retain-until-date") for key in keys]
     check(any(key.startswith("packs/") for key in keys) and all(dates), "a file has no lock")
     return min((datetime.fromisoformat(date.replace("Z", "+00:00")) - datetime.now(timezone.utc)).days for date in dates)

@@ -149,7 +149,6 @@ def clone_and_put_back(server, far, _):
     wait_blocks(far, 2)
     with Server(server.directory / "clone", list(Snapshot(snapshot.copies.values(), server.directory / "copy").copies.values()), QUICK) as clone:
         wait_code(clone, "TIER_MISMATCH")
-        wait_code(server, "TIER_MISMATCH")
         must(clone.s3().delete("data", "a"))
         wait_until(lambda: any(line.get("work") == "erase" for line in clone.log_records()), PATIENCE, "the clone tries to erase")
     check_reads(server.s3(), "data", {"a": contents["a"]})

@@ -35,3 +35,11 @@ class Snapshot:
         for drive, copy in self.copies.items():
             shutil.rmtree(drive)
             shutil.copytree(copy, drive)
+
+
+def make_twin(server, directory):
+    """Stops the server, and gives a clone that cannot be told from it: the drives are renamed, and copies take their paths."""
+    server.stop()
+    paths = server.drives
+    server.drives = [path.rename(path.with_name(path.name + "-original")) for path in paths]
+    return Server(directory, [shutil.copytree(drive, path) for drive, path in zip(server.drives, paths)], server.arguments)

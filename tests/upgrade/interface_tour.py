@@ -243,6 +243,9 @@ def copies(tour, credentials):
         backup points: main
         backup status: main
         backup ls
+        place ls
+        place check
+        place take-over: backup/main --yes
         """)
     for command in ("ls", "ls --bucket original --versions", "verify"):
         done = tour.gabion(f"backup {command} --from repository --passphrase-file secret --json")

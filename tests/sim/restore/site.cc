@@ -6,6 +6,7 @@
 #include "common/encoding.h"
 #include "maintenance/backup/restore/capture.h"
 #include "maintenance/backup/restore/narrowing.h"
+#include "maintenance/remotes/place.pb.h"
 #include "metadata/level.h"
 #include "ring/ring.h"
 #include "tests/support/sim/data_tasks.h"
@@ -88,7 +89,7 @@ Process::Process(Site& site)
       blocks({site.placement, metadata, keys, memory, site.world.clock(), site.world.rng()}, data_options(site)),
       directory(directory_options(site, metadata)),
       accounts(account_options(site, *this)),
-      remotes(metadata, site.master, site.world.clock(), site.world.rng()),
+      remotes(metadata, site.master, site.world.clock(), site.world.rng(), 1, remotes::Home()),
       backups({metadata, remotes, site.master, site.world.clock(), site.world.rng(), site.world.executor()}),
       supervisor(backup_work(site, *this)),
       restores({metadata, blocks, keys, directory, accounts, remotes, backups, site.master, site.world.clock(), site.world.rng(),

@@ -126,7 +126,7 @@ const REMEDIES = {
   EVENTS_LOST: ["Have the consumer list the bucket, then acknowledge the loss.", "请让接收方重新列出存储桶，然后确认该告警。"],
   BACKUP_FAILING: ["Remove the cause. The backup then continues by itself.", "请排除原因，之后备份会自动继续。"],
   TIER_FAILING: ["Check the remote's address, credentials and space.", "请检查远程存储的地址、凭据和空间。"],
-  TIER_MISMATCH: ["Stop any copy of this cluster, then accept the remote.", "请停止本集群的所有克隆，再接受该远程存储。"],
+  TIER_MISMATCH: ["Stop any copy of this cluster, then take the remote over.", "请停止本集群的所有克隆，再接管该远程存储。"],
   BACKUP_LAGGING: ["Check the target's speed and the node that runs the backup.", "请检查备份目标的速度和执行备份的节点。"],
   BACKUP_INCOMPLETE: ["Bring their drives back, or restore or delete these objects.", "请恢复相关硬盘，或恢复、删除这些对象。"],
   BACKUP_GAP: ["Times before and after the gap can be restored.", "缺口之前和之后的时间点仍可恢复。"],
