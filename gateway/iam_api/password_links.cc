@@ -47,7 +47,7 @@ std::string rights_text(const TenantData& data, const std::string& id) {
     if (user->id() != id) continue;
     add_principal(*user);
     for (const std::string& of : user->groups()) {
-      if (const Group* const group = data.groups.find(of)) add_policies(*group);
+      if (const Group* const group = data.groups.find(of); group != nullptr && !group->disabled()) add_policies(*group);
     }
   }
   return text;

@@ -122,7 +122,9 @@ void AccessTable::add_entity(const std::string& label, const gateway::iam::User&
   for (const std::string& group : user.groups()) add_part("the membership in the group " + group, label);
 }
 
-void AccessTable::add_entity(const std::string& label, const gateway::iam::Group& group) { add_policies(label, group, ""); }
+void AccessTable::add_entity(const std::string& label, const gateway::iam::Group& group) {
+  add_policies(label, group, group.disabled() ? "disabled" : "");
+}
 
 void AccessTable::add_entity(const std::string& label, const gateway::iam::Role& role) {
   add_policies(label, role, role.boundary());
