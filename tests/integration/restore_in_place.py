@@ -91,7 +91,6 @@ def denied_tags_and_revoked_grants(site):
     for key in ("public", "withdrawn"):
         succeeds(s3.put("site", key, b"page", {"x-amz-acl": "public-read"}))
     succeeds(s3.put("site", "tagged", b"page"))
-    site.point()
     then = site.point()
     succeeds(s3.request("PUT", "/site/withdrawn", [("acl", "")], {"x-amz-acl": "private"}))
     tag = "<Tagging><TagSet><Tag><Key>Secret</Key><Value>yes</Value></Tag></TagSet></Tagging>"
@@ -130,7 +129,7 @@ def lost_remote_block(site):
         def moved():
             shown = tiers.shown(site.server)
             return shown["objects"] == 2 and shown["remoteBytes"] >= 2 << 20 and not shown["waitingObjects"]
-        wait_until(moved, tiers.PATIENCE, "the files have moved", 0.3)
+        wait_until(moved, 60, "the files have moved", 0.3)
         then = site.point()
         succeeds(far.s3().delete("cold", tiers.blocks(far.s3())[-1]))
         check_equal(site.restore(then)["versions"], 1, "the versions that were repaired")
@@ -140,7 +139,6 @@ def lost_remote_block(site):
 def keys_of_a_tenant(site):
     site.disk.put("file", b"file")
     users = [site.tenant.user(name, allow("s3:*", "*")) for name in ("kept", "leaked")]
-    site.point()
     then = site.point()
     site.tenant.admin("key", "delete", users[1].s3.credentials.access_key, "--yes")
     site.point()
@@ -155,4 +153,4 @@ def keys_of_a_tenant(site):
 CASES = (random_changes, links_and_modes, denied_paths, denied_tags_and_revoked_grants, destroyed_after_a_move, lost_remote_block,
          keys_of_a_tenant)
 
-run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:], ["--lifecycle-interval", "1"]))
+run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:], ["--lifecycle-day", "3", "--lifecycle-interval", "1"]))

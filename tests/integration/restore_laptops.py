@@ -74,7 +74,7 @@ def behind_through_two_recoveries(site):
     laptop.write({"moved/file": b"unsent"})
     site.recover(site.last_backup())
     site.add_backup()
-    site.recover(site.repository, "--at", site.point())
+    site.recover(site.repository)
     site.check_settled({**AFTER, "renamed/file": b"unsent"}, laptop)
     check_equal(left_out(laptop), {}, "what was set aside")
 

@@ -52,6 +52,7 @@ class Site:
 
     def point(self):
         """The present, once it can be restored."""
+        flush(self.server)  # the accounts of that time are those of the last snapshot
         now = moment()
         flush(self.server)
         return now

@@ -14,7 +14,7 @@ class Office(Site):
     """`idle` runs all the time. `editing` has unsent edits at each event, and `behind` has missed the work before it."""
 
     def __init__(self, directory, rng):
-        super().__init__(directory, ["--lifecycle-interval", "1"])
+        super().__init__(directory, ["--lifecycle-day", "3", "--lifecycle-interval", "1"])
         self.rng, self.far = rng, self.new_server().start()
         self.files, self.objects, self.replicated = {"own": b"own"}, {}, {}  # the ledger
         must(self.far.s3().create_bucket("cold"))
@@ -52,7 +52,7 @@ class Office(Site):
         self.objects[key] = self.replicated[key] = self.rng.randbytes(300_000)
         must(self.server.s3().put("records", key, self.objects[key]))
         drain(self.server, "records")
-        wait_until(lambda: set(tiers.blocks(self.far.s3())) - before, tiers.PATIENCE, "a block has moved", 0.2)
+        wait_until(lambda: set(tiers.blocks(self.far.s3())) - before, 60, "a block has moved", 0.2)
         self.idle.sync()
         self.editing.sync()
 
@@ -65,7 +65,7 @@ class Office(Site):
     def resume_service(self):
         self.check_computers()
         admin(self.server, "class", "set", tiers.COLD, "--remote", f"far/cold/{self.fresh('site').name}")
-        admin(self.server, "backup", "restore", "--resume")
+        admin(self.server, "backup", "restore", "enable-rules")
         admin(self.server, "place", "take-over", "--yes")
         self.add_backup()
 
@@ -129,7 +129,7 @@ def rehearsal(office):
     office.point()
     with office.new_server() as other:
         office.repository.restore(other, "--rehearsal", "--yes", "--wait")
-        admin(other, "backup", "restore", "--resume")
+        admin(other, "backup", "restore", "enable-rules")
         s3 = other.s3()
         check_same_tree(contents(s3, "records"), office.objects, "the rehearsal's bucket")
         must(s3.put("records", "test write", b"test"))
