@@ -9,6 +9,7 @@ from disk_api import failure
 from operator_cli import admin
 from outcome import check, check_equal, run_test, wait_until
 from protocols import DiskApiProtocol, S3OnDiskProtocol, SwiftProtocol, WebDavProtocol
+from server import free_port
 from sync_mount import Mounted, need_mounts
 
 GOOD = {"docs/edited": b"good", "docs/deleted": b"wanted", "docs/replaced": b"first", "moved/file": b"moved", "same": b"same"}
@@ -163,6 +164,29 @@ def first_recovery_was_too_late(site):
     check_equal(left_out(laptop), LATER, "what was set aside")
 
 
+def namesake_came_between(site):
+    site.disk.fill(GOOD)
+    laptop, then = site.computer(), site.point()
+    change(site, laptop)
+    site.destroy_disk()
+    site.tenant.api.create("team")
+    laptop.says("another one of the same name", "run", "--once", code=9)
+    site.destroy_disk()
+    site.restore(then, "--undelete")
+    site.check_settled(GOOD, laptop)
+    check_equal(left_out(laptop), LATER, "what was set aside")
+
+
+def new_address(site):
+    site.disk.fill(GOOD)
+    laptop, then = site.computer(), site.point()
+    change(site, laptop)
+    site.server.port = free_port()
+    site.recover(site.repository, "--at", then)
+    laptop.add(f"{site.server.endpoint}/team", site.tenant.root)
+    site.check_settled(GOOD, laptop)
+
+
 def incomplete_restore_deletes_nothing(site):
     site.disk.fill(GOOD)
     site.point()
@@ -179,7 +203,7 @@ def incomplete_restore_deletes_nothing(site):
 
 CASES = (closed_until_complete, cancelling_opens, behind_through_two_recoveries, lost_changes_are_sent_again,
          left_out_changes_are_set_aside, folders_that_only_send, shared_folder, first_recovery_was_too_late,
-         incomplete_restore_deletes_nothing)
+         namesake_came_between, new_address, incomplete_restore_deletes_nothing)
 
 need_mounts()
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:]))

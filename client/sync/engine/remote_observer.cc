@@ -70,6 +70,7 @@ Result<> RemoteObserver::read_listing() {
 
 Result<> RemoteObserver::read_feed() {
   TRY(const FeedPage page, feed_.changes(cursor_));
+  if (is_listing_ && page.restore && page.restore->later == RestorePoint::Later::left_out) abandon_listing();
   if ((page.refusal == FeedPage::Refusal::list_again || page.restore) && !is_listing_) {
     comparison_.emplace().restore = page.restore;
     return {};
@@ -98,6 +99,19 @@ Result<> RemoteObserver::read_feed() {
     is_listing_ = false;
   }
   return {};
+}
+
+// The merge after a listing would upload what was left out. That listing may be of a disk that had the name meanwhile, so the
+// merge base stands in for what the server had.
+void RemoteObserver::abandon_listing() {
+  tree_.edit_all([](Item& item) {
+    if (!item.synced) return;
+    const Synced& base = *item.synced;
+    item.remote = Remote{base.place, {}, base.content, base.digest, 0, base.remote_attributes};
+  });
+  is_listing_ = is_foreign_ = false;
+  tree_.store().set("listed", "1");
+  tree_.store().set("foreign", "");
 }
 
 void RemoteObserver::list_again(FeedPage::Refusal refusal) {

@@ -44,6 +44,7 @@ class RemoteObserver {
   std::vector<RemoteNode> absent_from(const Comparison& comparison);
   void rebase(const RemoteNode& node, RestorePoint::Later later);
   void list_again(FeedPage::Refusal refusal);
+  void abandon_listing();
   void note_return();
   void forget_server();
   bool is_another_disk();

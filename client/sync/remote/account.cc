@@ -3,6 +3,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "client/sync/remote/caller.h"
+#include "client/sync/remote/change_feed.h"
 #include "client/sync/remote/responses.h"
 #include "common/encoding.h"
 #include "common/text.h"
@@ -145,8 +146,7 @@ Result<FeedPage> Account::changes(const std::string& disk, const std::string& cu
   request.stall_timeout = std::chrono::seconds(10);
   const auto document = parts_->caller.attempt_for_json(request);
   if (document) return for_command(read_changes(*document));
-  if (auto refused = refused_page(document.error())) return *std::move(refused);
-  return command_error(document.error());
+  return for_command(explain_refused_cursor(parts_->caller, disk, cursor, document.error()));
 }
 
 Result<std::vector<OpenFile>> Account::open_files(const std::string& disk) {

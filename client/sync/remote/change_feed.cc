@@ -27,6 +27,22 @@ Error feed_error(const Failure& failure) {
 
 }  // namespace
 
+Outcome<FeedPage> explain_refused_cursor(Caller& caller, std::string_view disk, const std::string& cursor,
+                                         const Failure& failure) {
+  std::optional<FeedPage> page = refused_page(failure);
+  if (!page) return failure;
+  if (page->refusal != FeedPage::Refusal::foreign) return *std::move(page);
+  Request request("GET", api_path(disk, "restore-point"), Access::read);
+  request.query["cursor"] = cursor;
+  const auto document = caller.send_for_json(request);
+  if (document) {
+    TRY(page->restore, read_restore_point(*document));
+  } else if (document.error().reason != failure.reason && document.error().reason != "NoSuchRoute") {
+    return document.error();
+  }
+  return *std::move(page);
+}
+
 ChangeFeed::ChangeFeed(Upstream& upstream, std::string disk, Rng& rng, std::function<void()> wake, bool wants_locators)
     : clock_(upstream.clock),
       facts_(upstream.facts),
@@ -84,17 +100,8 @@ Result<FeedPage> ChangeFeed::changes(const std::string& cursor) {
 }
 
 Result<FeedPage> ChangeFeed::read_refusal(const std::string& cursor, const Failure& failure) {
-  std::optional<FeedPage> page = refused_page(failure);
-  if (!page) return feed_error(failure);
-  if (page->refusal != FeedPage::Refusal::foreign) return *std::move(page);
-  Request request("GET", api_path(disk_, "restore-point"), Access::read);
-  request.query["cursor"] = cursor;
-  const auto document = reader_.send_for_json(request);
-  if (document) {
-    TRY(page->restore, read_restore_point(*document));
-  } else if (document.error().reason != failure.reason && document.error().reason != "NoSuchRoute") {
-    return feed_error(document.error());
-  }
+  auto page = explain_refused_cursor(reader_, disk_, cursor, failure);
+  if (!page) return feed_error(page.error());
   return *std::move(page);
 }
 

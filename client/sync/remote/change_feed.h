@@ -13,6 +13,10 @@
 
 namespace gabion::sync::remote {
 
+// For a failed read of the feed: its refusal, with the restore point if there is one. Any other failure is returned as it is.
+Outcome<FeedPage> explain_refused_cursor(Caller& caller, std::string_view disk, const std::string& cursor,
+                                         const Failure& failure);
+
 class ChangeFeed final : public Feed {
  public:
   // The upstream must outlive it.

@@ -42,7 +42,7 @@ Result<> check_same_disk(const Profile& profile, const FolderSettings& folder, c
   const std::string cursor = text_of(response, "cursor");
   if (cursor.empty()) return {};  // the engine lists the disk and merges, which deletes nothing
   TRY(const FeedPage page, account_at(server).changes(folder.disk, cursor));
-  if (page.refusal != FeedPage::Refusal::foreign) return {};
+  if (page.refusal != FeedPage::Refusal::foreign || page.restore) return {};
   return Error(Errc::invalid,
                fmt::format("{} is synced with {}, and {} has another disk of that name, or an older copy. Remove it first "
                            "to merge it with that one.",
