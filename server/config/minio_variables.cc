@@ -159,7 +159,9 @@ Result<MinioSettings> translate_minio_variables(MinioVariables variables) {
     if (!value.empty()) out.presets.push_back({key, value, name});
   }
   const std::string metrics = "MINIO_PROMETHEUS_AUTH_TYPE";
-  if (to_lower(take_variable(variables, metrics)) == "public") out.presets.push_back({"admin.metrics", "public", metrics});
+  if (to_lower(take_variable(variables, metrics)) == "public") {
+    for (const char* const key : {"admin.metrics", "s3.metrics"}) out.presets.push_back({key, "public", metrics});
+  }
   constexpr std::string_view kEnable = "MINIO_NOTIFY_WEBHOOK_ENABLE";
   for (const auto& [name, value] : MinioVariables(variables)) {
     const bool enables = name == kEnable || (name.starts_with(kEnable) && name[kEnable.size()] == '_');

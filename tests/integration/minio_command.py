@@ -84,6 +84,7 @@ def check_variables(directory):
         "MINIO_NOTIFY_WEBHOOK_ENABLE_APP": "on",
         "MINIO_NOTIFY_WEBHOOK_ENDPOINT_APP": f"http://127.0.0.1:{hook.server_port}/",
         "MINIO_NOTIFY_WEBHOOK_AUTH_TOKEN_APP": "hook-secret",
+        "MINIO_PROMETHEUS_AUTH_TYPE": "public",
         "MINIO_SUBNET_API_KEY": "other-secret",
         "MINIO_API_ROOT_ACCESS": "on",
     }
@@ -92,6 +93,7 @@ def check_variables(directory):
         access = {name: [anonymous(s3, "GET", f"/{name}").ok, anonymous(s3, "PUT", f"/{name}/a").ok] for name in buckets(s3)}
         check_equal(access, {"closed": [0, 0], "down": [1, 0], "drop": [0, 1], "open": [1, 1]}, "the default buckets")
         check(anonymous(s3, "GET", "/a", host="open.s3.test").ok, "the domain")
+        check(anonymous(s3, "GET", "/minio/v2/metrics/cluster").ok, "public metrics")
         check_equal(xml_text(s3.request("GET", "/open", [("location", "")]).body, "LocationConstraint"), "eu-west-3", "the region")
         origins = ("http://one.test", "https://a.two.test", "http://three.test")
         check_equal([allows_origin(s3, "/open/a", origin) for origin in origins], [True, True, False], "the origins")
