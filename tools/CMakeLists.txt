@@ -3,7 +3,7 @@ add_subdirectory(admin)
 add_subdirectory(backup)
 add_subdirectory(bench)
 
-add_executable(gabion command_words.cc main.cc)
+add_executable(gabion command_words.cc help.cc main.cc)
 target_link_libraries(gabion PRIVATE admin backup_tool serve bench web_bundle CLI11::CLI11)
 if(GABION_JEMALLOC)
   target_sources(gabion PRIVATE jemalloc.cc)

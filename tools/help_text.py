@@ -88,8 +88,15 @@ def parse_help(text: str, program: str) -> Help:
     parsed = Help(summary.strip(), re.sub(r"^\S+", program, usage))
     for paragraph in paragraphs:
         title, *lines = paragraph.strip("\n").splitlines()
+        title = re.sub(r"^Commands .*:$", "Subcommands:", re.sub(r"^Options .*:$", "Options:", title))  # groups by task
         if title in HELP_SECTIONS:
             parsed.sections.setdefault(title, []).extend(parse_entries(lines))
         else:
             parsed.footer = f"{parsed.footer}\n\n{paragraph.strip()}".strip()
     return parsed
+
+
+def read_help(binary: Path, words: list[str]) -> Help:
+    """`words` begin with the program's name."""
+    text = output_of(binary, *words[1:], "--help")
+    return parse_help(output_of(binary, *words[1:], "--help-all") if "\n  --help-all " in text else text, words[0])

@@ -22,6 +22,7 @@
 #include "tools/backup/backup.h"
 #include "tools/bench/bench.h"
 #include "tools/command_words.h"
+#include "tools/help.h"
 
 namespace {
 
@@ -48,6 +49,7 @@ struct ConfigFlags {
           ->group(in_help ? command.option_defaults()->get_group() : "");
     }
     command.add_option("DRIVE", drives, "data directories, one per drive; /disk{1...6} expands");
+    if (in_help) gabion::tools::group_setting_flags(command);
   }
 
   const gabion::serve::Flags& given() {
@@ -219,6 +221,7 @@ int main(int argc, char** argv) {
 
   gabion::admin::add_admin_command(
       app, run, {gabion::serve::local_admin_endpoint, gabion::serve::local_credentials, admin_variable_warnings});
+  gabion::tools::group_admin_commands(*app.get_subcommand("admin"));
   gabion::offline::add_backup_command(app, run);
   gabion::bench::add_bench_command(app, run);
 

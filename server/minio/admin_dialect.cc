@@ -63,8 +63,8 @@ constexpr Verb kVerbs[] = {
 // By a word in the path; the first match counts.
 constexpr std::pair<std::string_view, std::string_view> kEquivalents[] = {
     {"ldap", "use `gabion admin ldap`"},
-    {"idp", "OpenID Connect is among the settings: see `gabion serve --help`"},
-    {"config", "settings are read at the start, those of event targets too: see `gabion serve --help`"},
+    {"idp", "OpenID Connect is among the settings: see `gabion serve --help-all`"},
+    {"config", "settings are read at the start, those of event targets too: see `gabion serve --help-all`"},
     {"service", "restart or stop the process with its service manager, after `gabion admin node ok-to-stop`"},
     {"update", "install the new release, and then use `gabion admin upgrade`"},
     {"kms", "use `gabion admin kms`"},

@@ -32,7 +32,7 @@ class Admin:
                               stdin=subprocess.DEVNULL, text=True, timeout=120, check=False)
 
     def subcommands(self, *words):
-        listed = self.run(*words, "--help").stdout.partition("Subcommands:")[2].partition("\n\n")[0]
+        listed = "".join(re.findall(r"^(?:Subcommands|Commands .*):\n((?:.+\n)+)", self.run(*words, "--help").stdout, re.M))
         return re.findall(r"^  (\S+) ", listed, re.M)
 
 

@@ -36,6 +36,9 @@ def commands(program, prefix=(), path=()):
     """Commands, their flags and the flags' variables, from --help. Their names begin with the prefix."""
     text, name = output_of(program, *path, "--help"), " ".join((*prefix, *path)) or "gabion"
     yield f"command {name}"
+    if "\n  --help-all " in text:
+        text = output_of(program, *path, "--help-all")
+    text = re.sub(r"\nCommands .*:\n", "", re.sub(r"^Commands .*:$", "Subcommands:", text, count=1, flags=re.M))  # groups by task
     options, _, rest = text.replace("SUBCOMMANDS:\n", "Subcommands:\n").partition("Subcommands:\n")
     for option in re.split(r"^ {2,10}(?=-)", options, flags=re.M)[1:]:
         flags = re.findall(r"-[-\w]+", re.split(r"(?<!,)(?<!\s)\s", option)[0])
