@@ -131,8 +131,10 @@ LAYERS = {
     "tools": BASE + ["gateway/console/bundle.h", "server/node.h", "server/minio_command.h",
                      "server/cluster/metadata_recovery.h", "server/config", "tools/admin", "tools/backup", "tools/bench"],
     "tools/admin": CURL + ["maintenance/backup/repository/target.h", "maintenance/import/minio", "client/s3", "gateway/audit", "gateway/aws/xml.h", "gateway/billing",
-                           "server/admin/described.h", "server/admin/backup/replication_documents.h",
-                           "server/admin/backup/restore_documents.h"],
+                           "server/admin/described.h",
+                           *(f"server/admin/{name}_documents.h" for name in (
+                               "backup/backup", "backup/import", "backup/replication", "backup/restore", "cluster/cluster",
+                               "keys/key", "tiers/tier"))],
     "tools/references": ["gateway/iam_api/actions.h", "gateway/s3/routes.h"],
     "tools/bench": NET + ["client/s3"],
 }

@@ -6,6 +6,7 @@ from outcome import check, check_equal, run_test
 PROJECT = """
 add_executable(gabion main.cc)
 add_executable(quick_tests unit.cc)
+add_custom_target(gabion-sync)
 add_custom_target(operation_tables)
 add_custom_target(script_tests)
 enable_testing()

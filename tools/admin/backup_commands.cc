@@ -11,9 +11,11 @@
 #include "common/text.h"
 #include "common/text_file.h"
 #include "common/typed.h"
+#include "server/admin/backup/backup_documents.h"
 #include "tools/admin/backups.h"
 #include "tools/admin/change.h"
 #include "tools/admin/key_commands.h"
+#include "tools/admin/typed_answer.h"
 #include "tools/admin/when.h"
 
 namespace gabion::admin {
@@ -147,9 +149,12 @@ int follow_backup(Session& session, const std::string& name, std::string what, B
 // Waits for the member `kind` of the backup to answer the ticket, and prints it.
 int follow_outcome(Session& session, const Answer& ticket, const std::string& kind) {
   if (ticket.exit != Exit::ok) return session.fail(ticket);
+  MemberReader reader;
+  const std::uint64_t number = reader.read(ticket.body, &doc::BackupTicket::number);
+  if (reader.failure()) return session.fail(*reader.failure());
   return follow_backup(session, text_of(ticket.body, "name"), kind, [&](const boost::json::object& backup) -> std::optional<int> {
     const auto& outcome = object_of(backup, kind);
-    if (number_of(outcome, "number") < number_of(ticket.body, "number")) return std::nullopt;
+    if (number_of(outcome, "number") < number) return std::nullopt;
     session.show({Exit::ok, "", backup}, [&outcome](const auto&) {
       std::string text;
       for (const auto& finding : list_of(outcome, "findings")) {
@@ -166,11 +171,14 @@ int purge_repository(Session& session, const std::string& name, const std::strin
   body["order"] = order;
   const Answer ticket = session.client.post(backup_path(name, "purge"), body);
   if (ticket.exit != Exit::ok) return session.fail(ticket);
+  MemberReader reader;
+  const std::uint64_t number = reader.read(ticket.body, &doc::BackupTicket::number);
+  if (reader.failure()) return session.fail(*reader.failure());
   return follow_backup(session, name, "the purge", [&](const boost::json::object& backup) -> std::optional<int> {
     for (const auto& item : list_of(backup, "purges")) {
       if (!item.is_object()) continue;
       const auto& purge = item.get_object();
-      if (text_of(purge, "order") != order || number_of(purge, "number") < number_of(ticket.body, "number")) continue;
+      if (text_of(purge, "order") != order || number_of(purge, "number") < number) continue;
       if (!purge.contains("error")) return kBackupOk;
       return session.fail(Exit::job_failed, fmt::format("backup {} was not purged: {}", name, text_of(purge, "error")));
     }
@@ -303,14 +311,17 @@ int backup_status(Session& session, const BackupWish& wish) {
 int backup_now(Session& session, const BackupWish& wish) {
   const Answer ticket = request_of_backup(session, wish.name, "now", {});
   if (ticket.exit != Exit::ok || !session.options.wait) return session.show(ticket, [](const auto&) { return std::string(); });
-  const std::uint64_t number = number_of(ticket.body, "number");
+  MemberReader reader;
+  const std::uint64_t number = reader.read(ticket.body, &doc::BackupTicket::number);
+  if (reader.failure()) return session.fail(*reader.failure());
   const BackupEnd end = [&](const boost::json::object& backup) -> std::optional<int> {
     if (number_of(backup, "flushesDone") < number) {
       if (number_of(backup, "flushesFailed") < number || !backup.contains("error")) return std::nullopt;
       return session.fail(Exit::job_failed, "the backup waits and keeps trying: " + text_of(backup, "error"));
     }
     session.show({Exit::ok, "", backup}, [&session](const auto& body) { return backup_facts(session, body); });
-    const std::uint64_t unreadable = number_of(backup, "unreadableCount");
+    const std::uint64_t unreadable = reader.read(backup, &doc::Backup::unreadable_count);
+    if (reader.failure()) return session.fail(*reader.failure());
     if (unreadable == 0) return kBackupOk;
     return session.fail(Exit::job_failed, fmt::format("all is backed up except unreadable versions: {}", unreadable));
   };

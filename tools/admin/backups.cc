@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "common/span_text.h"
+#include "server/admin/keys/key_documents.h"
 #include "tools/admin/change.h"
 #include "tools/admin/commands.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
@@ -87,7 +89,10 @@ int check_backups(Session& session, BackupsWish wish) {
   if (!wish.revoke) return static_cast<int>(Exit::ok);
   const Answer key = session.client.get(kMasterKeyPath);
   if (key.exit != Exit::ok) return session.fail(key);
-  if (!flag_of(key.body, "onDrives")) {
+  MemberReader reader;
+  const bool is_on_drives = reader.read(key.body, &doc::MasterKey::on_drives);
+  if (reader.failure()) return session.fail(*reader.failure());
+  if (!is_on_drives) {
     session.terminal.err(fmt::format("with --backups, backup repositories are purged and {}\n", kBackupsWarning));
     return static_cast<int>(Exit::ok);
   }

@@ -11,8 +11,10 @@
 #include "common/encoding.h"
 #include "common/typed.h"
 #include "maintenance/import/minio/iam_export.h"
+#include "server/admin/backup/import_documents.h"
 #include "tools/admin/change.h"
 #include "tools/admin/command_line.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
@@ -96,10 +98,14 @@ int show_or_await(Session& session, const ImportWish& wish, const Answer& answer
                        import.contains("error") ? "  waiting: " + text_of(import, "error").substr(0, 60) : "");
   };
   followed.end = [&](const boost::json::object& import) -> std::optional<int> {
-    if (flag_of(import, "busy")) return std::nullopt;
+    MemberReader reader;
+    if (reader.read(import, &doc::Import::busy)) return std::nullopt;
+    const std::uint64_t count =
+        import.contains(judged) ? reader.read(object_of(import, judged), &doc::ImportPass::finding_count) : 0;
+    const std::uint64_t notes = reader.read(import, &doc::Import::note_count);
+    if (reader.failure()) return session.fail(*reader.failure());
     const int shown = show_import(session, {Exit::ok, {}, import});
-    const std::uint64_t count = number_of(object_of(import, judged), "findingCount");
-    if (count == 0 && (wish.accept_notes || number_of(import, "noteCount") == 0)) return shown;
+    if (count == 0 && (wish.accept_notes || notes == 0)) return shown;
     if (count == 0) {
       return session.fail(Exit::job_failed,
                           "the pass is complete, but what the notes name was not carried over; once that is "

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "common/span_text.h"
+#include "server/admin/cluster/cluster_documents.h"
 #include "tools/admin/change.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
@@ -28,7 +30,10 @@ int end_of(Session& session, const boost::json::object& job) {
   if (text_of(job, "state") == "cancelled") {
     return session.fail(Exit::job_failed, fmt::format("{} was cancelled", name));
   }
-  if (number_of(job, "failedBlocks") != 0) {
+  MemberReader reader;
+  const std::uint64_t failed = reader.read(job, &doc::Job::failed_blocks);
+  if (reader.failure()) return session.fail(*reader.failure());
+  if (failed != 0) {
     return session.fail(Exit::job_failed, fmt::format("{0} is done, but {1}; see: gabion admin job show {0}", name,
                                                       what_failed(job)));
   }

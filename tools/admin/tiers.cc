@@ -3,10 +3,12 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
+#include "server/admin/tiers/tier_documents.h"
 #include "tools/admin/change.h"
 #include "tools/admin/command_line.h"
 #include "tools/admin/commands.h"
 #include "tools/admin/confirm.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
@@ -66,16 +68,18 @@ int define_class(Session& session, const TierOptions& given) {
 int follow_verification(Session& session, const TierOptions& given, const Answer& started) {
   if (started.exit != Exit::ok) return session.fail(started);
   const auto end = [&](const boost::json::object& tier) -> std::optional<int> {
-    const auto& last = object_of(tier, "verification");
-    if (flag_of(last, "running")) return std::nullopt;
+    MemberReader reader;
+    const doc::TierVerification last = reader.read(tier, &doc::Tier::verification);
+    if (reader.failure()) return session.fail(*reader.failure());
+    if (last.running) return std::nullopt;
     const int shown = print_tier(session, tier);
-    if (number_of(last, "lostObjects") != 0) {
+    if (last.lost_objects != 0) {
       if (!session.options.json) repair_lost(session);
       return session.fail(Exit::job_failed,
                           "objects are unreadable. Check that the remote is the right server, then restore in place what `gabion "
                           "admin repair lost` lists");
     }
-    return number_of(last, "uncheckedBlocks") == 0 ? shown : session.fail(Exit::partial, "not all blocks could be checked");
+    return last.unchecked_blocks == 0 ? shown : session.fail(Exit::partial, "not all blocks could be checked");
   };
   const auto line = [&](const boost::json::object&) { return "verifying " + given.name; };
   return follow(session, {given.path(), "the verification", "gabion admin class show " + given.name, line, end});
@@ -99,9 +103,11 @@ int recall_class(Session& session, const TierOptions& given) {
   std::uint64_t left = 0;
   TimePoint progressed = session.clock.now();
   const auto end = [&](const boost::json::object& tier) -> std::optional<int> {
-    const std::string state = text_of(tier, "state");
-    if (state == "active" && !given.bucket) return session.fail(Exit::conflict, "`class set` has ended the recall");
-    if (state != "recalling") return print_tier(session, tier);
+    MemberReader reader;
+    const doc::TierState state = reader.read(tier, &doc::Tier::state);
+    if (reader.failure()) return session.fail(*reader.failure());
+    if (state == doc::TierState::active && !given.bucket) return session.fail(Exit::conflict, "`class set` has ended the recall");
+    if (state != doc::TierState::recalling) return print_tier(session, tier);
     const std::uint64_t before = std::exchange(left, number_of(tier, "remoteBytes"));
     if (before != left || number_of(tier, "failingObjects") == 0) progressed = session.clock.now();
     if (session.clock.now() < progressed + kRecallStall) return std::nullopt;

@@ -44,6 +44,33 @@ bool read_value(const boost::json::value& value, T& out, std::string& member) {
   }
 }
 
+inline Answer invalid_answer(std::string_view member) {
+  return {
+      Exit::unavailable, fmt::format("the server's answer has no valid '{}'; use the same release as the server", member), {}};
+}
+
+// Reads single members, for a document whose other members differ between releases. Check failure() before using the values.
+class MemberReader {
+ public:
+  template <class Document, class T>
+  T read(const boost::json::object& body, T Document::* wanted) {
+    T out{};
+    boost::mp11::mp_for_each<doc::Members<Document>>([&](auto described) {
+      if constexpr (std::is_same_v<std::remove_const_t<decltype(described.pointer)>, T Document::*>) {
+        if (described.pointer != wanted) return;
+        std::string member = doc::member_name(described.name);
+        const boost::json::value* const found = body.if_contains(member);
+        if (!read_value(found != nullptr ? *found : boost::json::value(), out, member)) failure_ = invalid_answer(member);
+      }
+    });
+    return out;
+  }
+  const Answer* failure() const { return failure_.exit == Exit::ok ? nullptr : &failure_; }
+
+ private:
+  Answer failure_{Exit::ok, "", {}};
+};
+
 // Absent if the request has failed or the body does not fit. `answer` then says why.
 template <class T>
 std::optional<T> read_answer(Answer& answer) {
@@ -51,8 +78,7 @@ std::optional<T> read_answer(Answer& answer) {
   T out;
   std::string member;
   if (read_value(answer.body, out, member)) return out;
-  answer = {
-      Exit::unavailable, fmt::format("the server's answer has no valid '{}'; use the same release as the server", member), {}};
+  answer = invalid_answer(member);
   return std::nullopt;
 }
 
