@@ -153,7 +153,7 @@ task<Result<UploadProof>> upload_proof(Client& client, ObjectName object) {
   const Source once = [&left]() -> task<Result<Bytes>> { co_return std::exchange(left, Bytes()); };
   const auto refused = co_await client.put(object, Body(once, body.size), std::move(wrong));
   if (refused) co_return UploadProof::download;
-  const std::string_view code = error_code(refused.error());
+  const std::string code(error_code(refused.error()));
   if (code == "BadDigest" || code == "InvalidDigest") co_return UploadProof::digest;
   if (!is_refusal(refused.error()) || retry_helps(refused.error())) co_return refused.error();
   co_return UploadProof::download;

@@ -27,10 +27,11 @@ def writes(proxy):
 
 
 def check_not_replicated(server, far):
-    must(server.s3().put("photos", "stray", b"stray"))
-    wait_until(lambda: "is held" in standing(server, "photos").get("problem", "") or far.s3().head("photos", "stray").ok,
+    key = f"stray-{server.port}"
+    must(server.s3().put("photos", key, b"stray"))
+    wait_until(lambda: "is held" in standing(server, "photos").get("problem", "") or far.s3().head("photos", key).ok,
                PATIENCE, "replication waits", step=0.2)  # fmt: skip
-    check_equal(far.s3().head("photos", "stray").status, 404, "the object at the replica")
+    check_equal(far.s3().head("photos", key).status, 404, "the object at the replica")
 
 
 def check_replicated(server, far, key):
@@ -62,7 +63,7 @@ def rehearsal(server, far, proxy, repository):
         must(put_rules(spare.s3(), "photos", rule("other:photos")))
         check_not_replicated(spare, far)
     check_replicated(server, far, "later")
-    check_equal(far.s3().list("photos"), ["later", "real"], "the replica")
+    check_equal(sorted(far.s3().list("photos")), ["later", "real"], "the replica")
     check_equal(held(server), set(), "what production holds")
 
 
@@ -77,7 +78,6 @@ def recoveries(server, far, _, repository):
         admin(second, "place", "take-over", "replication/mirror", "--yes")
         wait_code_gone(second, "PLACE_HELD")
         check_replicated(second, far, "of-the-second")
-        must(far.s3().delete("photos", "stray"))
         server.restart()
         check_not_replicated(server, far)
         check_equal(held(server), {"replication/mirror"}, "what the former owner holds")
@@ -106,7 +106,7 @@ def clone_of_stopped_cluster(server, far, proxy, repository):
         check_equal(held(clone), ALL, "what the clone holds")
         admin(clone, "backup", "prune", "main", code=FAILED)
         admin(clone, "backup", "passphrase", "main", "--passphrase-file", str(repository.passphrase), code=REFUSED)
-        admin(clone, "backup", "rm", "main")
+        admin(clone, "backup", "rm", "main", "--yes")
         must(clone.s3().delete("data", "cold"))
         wait_until(lambda: any(line.get("work") == "erase" for line in clone.log_records()), PATIENCE, "the clone tries to erase")
         admin(clone, "backup", "add", "main", str(repository.path), "--passphrase-file", str(repository.passphrase))
@@ -130,7 +130,7 @@ def clone_of_stopped_cluster(server, far, proxy, repository):
 
 def clone_like_its_original(server, far, *_):
     admin(server, "class", "set", COLD, "--remote", "far/cold/site one", "--keep-deleted", "7d")
-    admin(server, "backup", "rm", "main")
+    admin(server, "backup", "rm", "main", "--yes")
     with make_twin(server, server.directory / "twin") as twin:
         must(twin.s3().delete("data", "cold"))
         must(twin.s3().put("data", "more", CONTENT * 2))

@@ -49,7 +49,7 @@ def expiry_rules(server, far, proxy):
     for proxy.rule in (Exchange.forward, hides_rules):
         check_refused(add_backup(server, "far/vault/dumps", code=None), "lifecycle rule")
         check_refused(set_class(server, "far/vault/dumps", code=None), "lifecycle rule")
-    check_equal(far.s3().list("vault"), [], "what the probes have left")
+    check_equal(far.s3().list("vault"), {}, "what the probes have left")
     add_backup(server, "far/vault/gabion")
     flush(server)
     for meddle in (Exchange.forward, hides_rules):

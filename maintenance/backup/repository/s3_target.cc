@@ -186,7 +186,7 @@ class S3Target final : public Target {
     for (;;) {
       const auto page = co_await attempt(call);
       if (!page) {
-        const std::string_view code = s3client::error_code(page.error());
+        const std::string code(s3client::error_code(page.error()));
         if (code == "NotImplemented" || (code == "AccessDenied" && !strict)) co_return std::nullopt;
         co_return Error(page.error().code, "cannot list old versions at the target: " + page.error().message);
       }
