@@ -57,6 +57,7 @@ def check_no_newer_s3(root):
     blocked += b"</BlockedEncryptionTypes></Rule></ServerSideEncryptionConfiguration>"
     for answer in (root.put("early", "key", b"x", {"x-amz-checksum-algorithm": "SHA512"}),
                    root.request("POST", "/early/key", [("uploads", "")], {"x-amz-checksum-algorithm": "XXHASH3"}),
+                   root.request("POST", "/early/key", [("uploads", "")], {"if-none-match": "*"}),
                    root.request("PUT", "/early", [("encryption", "")], body=blocked),
                    root.request("GET", "/early", [("events", "s3:ObjectCreated:*")])):
         check(answer.status == 501 and b"gabion admin upgrade finish" in answer.body, f"before the upgrade is finished: {answer}")

@@ -35,6 +35,10 @@ async function objects() {
   passed("objects", "ranges");
   await client.copyObject(Bucket, "copy ü+%", `/${Bucket}/size/1000`);
   assert.ok((await read("copy ü+%")).equals(bytes(1000, 1000)));
+  for (const key of ["a+b", "a b"]) await client.putObject(Bucket, key, key);
+  await client.copyObject(new Minio.CopySourceOptions({ Bucket, Object: "a+b" }),
+    new Minio.CopyDestinationOptions({ Bucket, Object: "a copy" }));
+  assert.equal(String(await read("a copy")), "a+b");
   passed("objects", "copies");
   await assert.rejects(client.getObject(Bucket, "absent"), { code: "NoSuchKey" });
   await assert.rejects(client.statObject(Bucket, "absent"), { code: "NotFound" });
@@ -48,6 +52,12 @@ async function multipart() {
   assert.ok((await read("parts")).equals(data));
   assert.match((await client.statObject(Bucket, "parts")).etag, /-2$/);
   passed("multipart", "a file");
+  const create = (text) =>
+    client.putObject(Bucket, "once", Readable.from([Buffer.from(text)]), undefined, { "If-None-Match": "*" });
+  await create("first");
+  await assert.rejects(create("second"), { code: "PreconditionFailed" });
+  assert.equal(String(await read("once")), "first");
+  passed("multipart", "a conditional stream");
 }
 
 async function access() {
