@@ -21,10 +21,11 @@ using MadeVersion = std::optional<metadata::Version>;
 // Nothing for SSE-C, whose metadata is shown only to those who have the key.
 task<Result<MadeVersion>> made_version(Context ctx, metadata::Metadata& metadata, metadata::BucketId bucket,
                                        const metadata::JournalEntry& entry) {
-  if (entry.kind() != metadata::JOURNAL_PUT || entry.etag().empty()) co_return MadeVersion();
+  if (entry.kind() == metadata::JOURNAL_DELETE || entry.etag().empty()) co_return MadeVersion();
   auto found = co_await metadata.version(ctx, bucket, entry.key(), entry.version_id(), metadata::Metadata::With::version);
   if (!found && found.error().code != Errc::not_found) co_return found.error();
-  if (!found || found->version.sequence() != entry.sequence()) co_return MadeVersion();
+  // A later sequence means that the version was replaced since.
+  if (!found || found->version.sequence() > entry.sequence()) co_return MadeVersion();
   objects::ObjectEncryption encryption;
   if (!encryption.ParseFromString(found->version.encryption()) || !encryption.nonce().empty()) co_return MadeVersion();
   co_return MadeVersion(std::move(found->version));

@@ -69,9 +69,9 @@ struct Association {
   std::vector<std::string> policies;
 };
 
-// One commit makes the whole change, so that a Deny is never missing in between. Returns the names that were added or removed.
+// One commit makes the whole change, so that a Deny is never missing in between.
 template <class T>
-task<ApiResult<json::array>> associate(const Command& command, iam::Named<T> iam::TenantData::* holders, Association wish) {
+task<ApiResult<>> associate(const Command& command, iam::Named<T> iam::TenantData::* holders, Association wish) {
   const std::string kind = wish.of_group ? "Group" : "User";
   const auto authorize = [&](std::string_view verb, const std::string& arn) {
     return command.authorize(fmt::format("{}{}Policy", verb, kind), {{kind + "Name", wish.holder}, {"PolicyArn", arn}});
@@ -89,19 +89,16 @@ task<ApiResult<json::array>> associate(const Command& command, iam::Named<T> iam
   const T* const holder = find_exact(command.data().*holders, wish.holder);
   if (holder == nullptr) co_return ApiError(wish.of_group ? kNoSuchGroup : kNoSuchUser);
   std::vector<std::string> removed;
-  json::array changed;
   for (const std::string& arn : holder->attached()) {
     const std::string name = arn.substr(arn.rfind('/') + 1);
     const bool is_named = std::ranges::count(wish.policies, name) != 0;
     if (wish.change == Association::Change::attach || is_named == attaches) continue;
     CO_CHECK(authorize("Detach", arn));
     removed.push_back(arn);
-    changed.emplace_back(name);
   }
   if (!attaches) named.clear();
   for (const NamedPolicy& policy : named) {
     if (policy.is_canned) CO_CHECK(co_await store_policy(command, policy));
-    if (std::ranges::count(holder->attached(), policy.arn) == 0) changed.emplace_back(policy.name);
   }
   const auto edit = [&](iam::TenantData& data) -> Result<void> {
     T* const now = (data.*holders).edit(wish.holder);
@@ -116,11 +113,10 @@ task<ApiResult<json::array>> associate(const Command& command, iam::Named<T> iam
     }
     return std::cmp_greater(attached.size(), iam::kMinioListMax) ? Result<void>(too_many) : Result<void>();
   };
-  CO_CHECK(for_minio(co_await command.accounts().change(command.ctx, command.actor(), edit)));
-  co_return changed;
+  co_return for_minio(co_await command.accounts().change(command.ctx, command.actor(), edit));
 }
 
-task<ApiResult<json::array>> associate(const Command& command, const Association& wish) {
+task<ApiResult<>> associate(const Command& command, const Association& wish) {
   return wish.of_group ? associate(command, &iam::TenantData::groups, wish) : associate(command, &iam::TenantData::users, wish);
 }
 
@@ -132,8 +128,8 @@ Reply change_association(const Command& command, Association::Change change, std
     co_return ApiError(kInvalidArgument, "name at least one policy, and either a user or a group");
   }
   const Association wish{change, user.empty(), user + group, policies};
-  CO_TRY(const json::array changed, co_await associate(command, wish));
-  co_return json::value{{result, changed}, {"updatedAt", iso_date(command.services.iam.clock.wall())}};
+  CO_CHECK(co_await associate(command, wish));
+  co_return json::value{{result, json::value_from(policies)}, {"updatedAt", iso_date(command.services.iam.clock.wall())}};
 }
 
 template <class T>

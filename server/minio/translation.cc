@@ -67,7 +67,7 @@ void add_admin_statement(const boost::json::object& given, boost::json::array& s
   boost::json::object statement{{"Effect", given.at("Effect")}, {"Action", boost::json::value_from(actions)}, {"Resource", "*"}};
   const boost::json::value* const condition = given.if_contains("Condition");
   if (condition != nullptr && !condition->is_null()) statement["Condition"] = *condition;
-  statements.push_back(std::move(statement));
+  minio::use_names_for_ids(statements.emplace_back(std::move(statement)));
 }
 
 }  // namespace

@@ -213,7 +213,7 @@ Reply get_group(Command& command) {
   co_return json::value{{"name", name},
                         {"status", group->disabled() ? "disabled" : "enabled"},
                         {"members", members_of(command.data(), name)},
-                        {"policy", policy_list(*group)}};
+                        {"policy", group->disabled() ? std::string() : policy_list(*group)}};
 }
 
 Reply list_groups(Command& command) {

@@ -45,9 +45,9 @@ def install_sdks(folder):
 
 
 def comparable(value):
-    """MinIO returns many lists in random order."""
+    """MinIO returns many lists in random order, and leaves out empty texts."""
     if isinstance(value, dict):
-        return {name: comparable(each) for name, each in sorted(value.items()) if name not in VOLATILE}
+        return {name: comparable(each) for name, each in sorted(value.items()) if name not in VOLATILE and each != ""}
     return sorted(map(comparable, value), key=json.dumps) if isinstance(value, list) else value
 
 
@@ -75,7 +75,9 @@ def mc_results(server):
             yield f"mc {command}", shown if command == line else "done"
 
 
-def webhook_results(hook):
+def webhook_results(server, hook):
+    wait_until(lambda: len(hook.messages) >= 2, 60, "the events of the object that is still there have arrived")
+    server.mc("rm", "minio/news/c++ 1/a.txt")
     wait_until(lambda: len(hook.messages) >= 3, 60, "the events have arrived")
     for message in sorted(hook.messages, key=lambda each: each["EventName"]):
         (record,) = message["Records"]
@@ -109,7 +111,7 @@ def results_of(directory, sdks, *start):
     server = Minio(installed(sys.argv[1]), directory, variables).start(*start)
     for name, text in FILES.items():
         (directory / name).write_text(text)
-    for part in (mc_results(server), webhook_results(hook), prometheus_results(server), sdk_results(server, sdks)):
+    for part in (mc_results(server), webhook_results(server, hook), prometheus_results(server), sdk_results(server, sdks)):
         for name, result in part:
             results[name].append(comparable(result))
     server.stop()

@@ -146,7 +146,8 @@ def keys_follow_their_owner(office, rng):
 
 def boundaries_hold(office):
     bound = Credentials("bound", SECRET)
-    admin(office.server, "user", "create", "bound", "--tenant", "default", "--boundary", "arn:aws:iam::default:policy/bound")
+    user = json.dumps({"name": "bound", "boundary": "arn:aws:iam::default:policy/bound"}).encode()
+    check_equal(office.operator.request("POST", "/admin/v1/tenants/default/users", body=user).status, 200, "the new user")
     office.root.add_user(bound, "consoleAdmin")
     for command in (COMMANDS[0], COMMANDS[0]._replace(query={"accessKey": USER}),
                     Command("PUT", "add-service-account", {"targetUser": USER}, {}, ""),

@@ -25,7 +25,12 @@ POLICIES = {
         {"Effect": "Allow", "Action": ["s3:GetObject", "s3:ListBucket", "s3:DeleteObject"], "Resource": ["arn:aws:s3:::hist*"]}
     ],
     "no-writes": [{"Effect": "Deny", "Action": ["s3:PutObject"], "Resource": ["arn:aws:s3:::plain/*"]}],
-    "home": [{"Effect": "Allow", "Action": ["s3:PutObject"], "Resource": ["arn:aws:s3:::plain/${aws:username}/*"]}],
+    "home": [
+        {"Effect": "Allow", "Action": ["s3:PutObject"], "Resource": ["arn:aws:s3:::plain/${aws:username}/*"]},
+        {"Effect": "Allow", "Action": ["s3:PutObject"], "Resource": ["arn:aws:s3:::history/${aws:userid}/*"]},
+        {"Effect": "Allow", "Action": ["s3:GetObject"], "Resource": ["arn:aws:s3:::*"],
+         "Condition": {"StringEquals": {"aws:userid": "eve", "aws:username": "eve"}}},
+    ],
 }
 POLICIES["basic"][0]["Resource"] += [f"arn:aws:s3:::one-of-many-{number}/*" for number in range(500)]  # more than IAM takes
 EXPIRES = "<Expiration><Days>90</Days></Expiration>"

@@ -42,9 +42,9 @@ def messages(server, hook):
     for wrong in (queue(MINIO, events=MC_DEFAULT[2:]), queue(MINIO, events=["s3:ObjectCreated:Putt", *MC_DEFAULT]),
                   queue(MINIO, "a*b"), queue("arn:minio:sqs::other:webhook"), queue(MINIO) + queue(AWS)):
         check_equal(subscribe(s3, wrong).error_code(), "InvalidArgument", wrong)
-    answer = must(subscribe(s3, queue(MINIO, "c++/"), queue(MINIO, "c++/1*"), queue(AWS, "aws/")))
+    answer = must(subscribe(s3, queue(MINIO, "c++/") * 2, queue(MINIO, "c++/1*"), queue(AWS, "aws/")))
     check_equal(answer.headers["x-gabion-unreported-events"], MC_DEFAULT[2], "what is never sent")
-    check(MINIO.encode() in s3.request("GET", "/box", [("notification", "")]).body, "the ARN is read back")
+    check_equal(s3.request("GET", "/box", [("notification", "")]).body.count(MINIO.encode()), 2, "the distinct subscriptions")
     keys = [f"c++/{number}" for number in range(20)]
     for key in ("aws/0", "other", *keys):
         s3.put("box", key, b"x", {"x-amz-meta-by": "me"})
@@ -98,6 +98,7 @@ def lifecycle(server, _):
               f"{all_versions(9999)}<DelMarkerExpiration><Days>9999</Days></DelMarkerExpiration>",
               "<Prefix>count</Prefix><NoncurrentVersionExpiration><NewerNoncurrentVersions>1</NewerNoncurrentVersions>"
               "</NoncurrentVersionExpiration>")
+    check_equal(s3.request("GET", "/old", [("lifecycle", "")]).body.count(b"<Filter"), 1, "the filters that are read back")
     wait_until(lambda: not {"all/live", "marker/deleted"} & set(left()), 90, "the keys have expired", step=0.2)
     kept = {"all/deleted": 4, "count": 2, "late/deleted": 4, "late/live": 3, "marker/live": 3}
     check_equal({key: left().count(key) for key in left()}, kept, "the versions that stay")

@@ -317,13 +317,12 @@ S3Result<upkeep::Rule> parse_rule(const XmlElement& element, Moves moves = Moves
   const XmlElement* const filter = find_field(fields, "Filter");
   const XmlElement* const prefix = find_field(fields, "Prefix");
   if (prefix && filter && !filter->children().empty()) return malformed_xml("a Rule needs either a Filter or a Prefix");
-  // As in MinIO, a rule with neither covers the whole bucket.
-  if (filter) {
+  // As in MinIO, a rule with neither covers the whole bucket. It is read back without a Filter, as minio-py needs.
+  if (filter && !prefix) {
     TRY(*rule.mutable_filter(), parse_filter(*filter));
-  }
-  if (prefix) {
+  } else {
     rule.mutable_filter()->set_form(upkeep::Filter::PREFIX_ALONE);
-    TRY_OK(add_prefix(*prefix, *rule.mutable_filter()));
+    if (prefix) TRY_OK(add_prefix(*prefix, *rule.mutable_filter()));
   }
   TRY_OK(add_actions(fields, rule));
   return rule;

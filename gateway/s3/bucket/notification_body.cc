@@ -132,6 +132,14 @@ S3Result<upkeep::Notification> parse_notification(const XmlElement& element, con
   return out;
 }
 
+// A second `mc event add` sends the subscription twice, the second time without an id.
+bool is_repeated(const upkeep::Notifications& earlier, const upkeep::Notification& added) {
+  return added.has_minio_region() && std::ranges::any_of(earlier.notifications(), [&](upkeep::Notification one) {
+    one.clear_id();
+    return one.SerializeAsString() == added.SerializeAsString();
+  });
+}
+
 void write_rule(XmlWriter& xml, std::string_view name, std::string_view value, std::string_view encoded) {
   xml.open("FilterRule");
   xml.text("Name", name);
@@ -152,6 +160,7 @@ S3Result<upkeep::Notifications> parse_notifications(std::string body, const std:
     }
     if (out.notifications_size() == kNotificationsMax) return S3Error(kMalformedXML);
     TRY(upkeep::Notification notification, parse_notification(child, targets));
+    if (is_repeated(out, notification)) continue;
     if (notification.id().empty()) notification.set_id(new_id(rng));
     if (!ids.insert(notification.id()).second) {
       return invalid_argument("Same ID used for multiple configurations. IDs must be unique", "Id", notification.id());

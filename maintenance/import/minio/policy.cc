@@ -109,7 +109,7 @@ Result<void> add_statement(const boost::json::object& given, Policy& policy, Tex
   set_texts(statement, "NotResource", s3_resources(other_resources));
   const boost::json::value* const condition = given.if_contains("Condition");
   if (condition != nullptr && !condition->is_null()) statement["Condition"] = *condition;
-  policy.statements.push_back(std::move(statement));
+  use_names_for_ids(policy.statements.emplace_back(std::move(statement)));
   policy.denies = policy.denies || *effect == "Deny";
   return {};
 }
@@ -122,6 +122,24 @@ boost::json::array as_list(const boost::json::value* value) {
   boost::json::array one;
   one.push_back(*value);
   return one;
+}
+
+void use_names_for_ids(boost::json::value& value) {
+  constexpr std::string_view kVariable = "${aws:userid}";
+  if (boost::json::string* const text = value.if_string()) {
+    for (std::size_t at = text->find(kVariable); at != text->npos; at = text->find(kVariable, at)) {
+      text->replace(at, kVariable.size(), "${aws:username}");
+    }
+  } else if (boost::json::array* const list = value.if_array()) {
+    std::ranges::for_each(*list, use_names_for_ids);
+  } else if (boost::json::object* const object = value.if_object()) {
+    for (auto& member : *object) use_names_for_ids(member.value());
+    if (!object->contains("aws:userid")) return;
+    boost::json::value names = object->at("aws:userid");
+    object->erase("aws:userid");
+    // Condition keys ignore case, so this spelling can stand beside an aws:username.
+    (*object)["aws:UserName"] = std::move(names);
+  }
 }
 
 Result<Policy> translate_policy(const boost::json::value& document) {
