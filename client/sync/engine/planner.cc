@@ -65,13 +65,13 @@ class Planner : PlanChecks {
   // The new file that a program has put in the place of this one, after renaming that aside.
   ItemPtr saved_over(const Item& item) const {
     if (item.kind != Kind::file || !item.synced || !item.local || !item.remote) return nullptr;
-    if (is_displaced(Side::remote, item) || planted(Bug::sync_node_follows_backup)) return nullptr;
+    if (planted(Bug::sync_node_follows_backup)) return nullptr;
     const Place &was = item.synced->place, &is = item.local->place;
     if (is.parent != was.parent || is == item.remote->place || !is_aside_name(was.name, is.name)) return nullptr;
     if (std::ranges::count(item.sent, Sent::Change::move, &Sent::change) != 0) return nullptr;
     ItemPtr next = tree_.at(Side::local, was);
     const bool is_new = next && next->kind == Kind::file && !next->synced && !next->remote && next->sent.empty();
-    return is_new ? next : nullptr;
+    return is_new && !is_filed_away(tree_, item) ? next : nullptr;
   }
 
   // One side has renamed the file to a backup's name while the other has edited it. Merged, the edit would be out of sight.

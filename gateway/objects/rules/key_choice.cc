@@ -3,8 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/crypto/digest.h"
-#include "gateway/objects/disks/rules.h"
-#include "gateway/objects/rules/access.h"
+#include "gateway/objects/disks/last_version.h"
 #include "gateway/objects/rules/catalog.h"
 
 namespace gabion::gateway::objects {
@@ -56,29 +55,13 @@ Outcome<Encryption> with_customer_key(const Backend& backend, std::string_view o
   return out;
 }
 
-// Of the newest version at a path of the disk, if the caller may read it.
-task<Outcome<Encryption>> last_encryption_at(const Backend& backend, const Call& call, const std::string& path) {
-  if (!check_path(path)) co_return Encryption();
-  metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_HISTORY);
-  request.set_path(path);
-  request.set_limit(2);  // the first may be a delete marker
-  const auto page = co_await backend.metadata.tree(call.context, std::move(request));
-  if (!page && page.error().code != Errc::not_found) co_return failure(call, page.error());
-  if (!page) co_return Encryption();
-  for (const metadata::TreeEntry& entry : page->entries()) {
-    if (entry.version().delete_marker()) continue;
-    if (!authorize_tagged(backend, call, call.bucket, "s3:GetObject", entry.path(), entry.version().tags())) break;
-    co_return describe_encryption(backend, call.bucket.record.owner(), entry.version());
-  }
-  co_return Encryption();
-}
-
 task<Outcome<Encryption>> inherited_encryption(const Backend& backend, const Call& call, const std::string& key,
                                                const WriteOptions& options) {
   CO_TRY(const auto replaced, co_await current_version(backend, call, key));
   Encryption kept = replaced ? describe_encryption(backend, call.bucket.record.owner(), *replaced) : Encryption();
   if (kept.stored.key().empty() && !options.key_from.empty()) {
-    CO_TRY(kept, co_await last_encryption_at(backend, call, options.key_from));
+    CO_TRY(const auto origin, co_await last_version_at(backend, call, options.key_from));
+    if (origin) kept = describe_encryption(backend, call.bucket.record.owner(), *origin);
   }
   if (!kept.stored.key().empty()) co_return kept;
   co_return co_await choose_encryption(backend, call, options.encryption);
