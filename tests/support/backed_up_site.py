@@ -5,6 +5,7 @@ import itertools
 from disaster import Repository, flush, moment, restore
 from disk_api import DiskApi
 from disk_tenant import Tenant
+from operator_cli import admin
 from outcome import check, say, wait_until
 from server import Server
 from sync_client import Computer, check_same_tree, read_tree
@@ -54,6 +55,7 @@ class Site:
         """The present, once it can be restored."""
         flush(self.server)  # the accounts of that time are those of the last snapshot
         now = moment()
+        admin(self.server, "user", "create", self.fresh("user").name)  # a repository ends at its last change
         flush(self.server)
         return now
 
