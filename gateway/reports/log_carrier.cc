@@ -10,6 +10,8 @@
 #include "gateway/reports/log_keeper.h"
 #include "gateway/objects/acl.h"
 #include "gateway/objects/names.h"
+#include "gateway/upkeep/notifications.pb.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::reports {
 namespace {
@@ -64,6 +66,7 @@ std::string log_key(const LogObject& object) {
 
 LogCarrier::LogCarrier(usage::Books& books, metadata::Metadata& metadata, Clock& clock, Deliver deliver, CarrierOptions options)
     : books_(books),
+      metadata_(metadata),
       clock_(clock),
       deliver_(std::move(deliver)),
       options_(std::move(options)),
@@ -121,17 +124,32 @@ task<Result<void>> LogCarrier::carry_all(Context ctx, const std::string& end) {
       const Error error = taken.error();
       if (error.code != Errc::denied && error.code != Errc::exhausted && error.code != Errc::corrupt) co_return error;
       if (error.code == Errc::corrupt) names.resize(1);
-      if (period_of(names.front()) + kRefusalPatience > clock_.wall()) {
+      if (period_of(names.front()) + kRefusalPatience > clock_.believed()) {
         LOG(debug, "reports", "access log delivery is postponed", field("pages", folder), field("error", error.message));
         after = names.back();  // it holds up no other
         continue;
       }
+      CO_CHECK(co_await record_loss(ctx, names.front()));
       LOG(warn, "reports", "dropped an access log that could not be delivered for a day", field("error", error.message));
       dropped_.add(names.size());
     }
     CO_CHECK(co_await books_.erase(ctx, std::move(names)));
   }
   co_return Result<void>();
+}
+
+// For health, which shows it until an operator acknowledges it.
+task<Result<void>> LogCarrier::record_loss(Context ctx, std::string page_name) {
+  const auto cluster = co_await metadata_.cluster_state(ctx);
+  if (!cluster && cluster.error().code != Errc::not_found) co_return cluster.error();
+  if (!cluster || cluster->state.level() < metadata::kLevelNodeReturn) co_return Result<void>();
+  const auto page = co_await read_log_page(books_, ctx, std::move(page_name));
+  upkeep::DeliveryStatus status;
+  status.set_node(options_.node);
+  status.set_lost_bucket(page ? page->bucket() : "(unreadable)");
+  const upkeep::Claims::Claim stored = claims_.find("status");
+  if (stored.value == status.SerializeAsString()) co_return Result<void>();
+  co_return co_await claims_.write(ctx, "status", stored.revision, status.SerializeAsString());
 }
 
 // Gives how many of the pages, which are of one bucket and period, were delivered. corrupt: the first one cannot be read.

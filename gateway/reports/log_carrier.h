@@ -45,8 +45,10 @@ class LogCarrier {
   task<void> cycle();
   task<Result<void>> carry_all(Context ctx, const std::string& end);
   task<Result<std::size_t>> carry_some(Context ctx, std::vector<std::string> names);
+  task<Result<void>> record_loss(Context ctx, std::string page_name);
 
   usage::Books& books_;
+  metadata::Metadata& metadata_;
   Clock& clock_;
   const Deliver deliver_;
   const CarrierOptions options_;

@@ -90,7 +90,7 @@ LAYERS = {
     **{folder: OBJECTS for folder in OBJECTS_FOLDERS},
     **{folder: S3 for folder in S3_FOLDERS},
     "gateway/reports": BASE + METADATA + S3_FOLDERS + ["gateway/aws", "gateway/objects", "gateway/upkeep/claims.h",
-                                                       "gateway/usage/books.h"],
+                                                       "gateway/upkeep/notifications.pb.h", "gateway/usage/books.h"],
     "maintenance": DATA_PATH + ["ring/tolerance.h", "metadata/cluster", "gateway/aws/checksum.h", "chunkserver/drive_check.h",
                                 "gateway/objects/encryption.pb.h", "gateway/upkeep/version_feed.h"],
     **{folder: BASE + SWIFT_FRONT + ["gateway/http", "gateway/iam", "gateway/audit/trail.h", "common/net/dns.h",

@@ -64,6 +64,16 @@ def check_no_newer_s3(root):
     check(root.request("DELETE", "/early").ok, "the bucket is still empty")
 
 
+def check_no_minio_forms(drives, manifest):
+    """An older node would ignore a disabled group, or expire less than such a rule says."""
+    client = drives.client(manifest["keys"]["acme"])
+    rule = b"<Rule><Status>Disabled</Status><DelMarkerExpiration><Days>1</Days></DelMarkerExpiration></Rule>"
+    rules = b"<LifecycleConfiguration>%s</LifecycleConfiguration>" % rule
+    for answer in (client.request("PUT", "/minio/admin/v3/set-group-status", [("group", "any"), ("status", "disabled")]),
+                   client.request("PUT", "/plain", [("lifecycle", "")], body=rules)):
+        check(b"gabion admin upgrade finish" in answer.body, f"before the upgrade is finished: {answer}")
+
+
 def check_level_0(drives, swift):
     """What level 1 adds is refused."""
     server, root = drives.servers[-1], drives.client((ROOT.access_key, ROOT.secret_key))
@@ -146,6 +156,8 @@ def open_and_upgrade(archive, directory):
         continue_level_2.fetch_device_key(drives, manifest)
     check_recorded(drives, manifest, f"{name}, opened")
     check_equal(drives.admin("upgrade", "status")["level"], level, "the feature level of drives that were only opened")
+    if level < 3:
+        check_no_minio_forms(drives, manifest)
     written = upgrade_from_level_1(drives, manifest) if level else upgrade_from_level_0(drives, manifest)
     if level >= 2:
         written |= continue_level_2.after_finish(drives, manifest, outside)

@@ -6,6 +6,20 @@
 #include "server/admin/cluster_view.h"
 
 namespace gabion::serve {
+namespace {
+
+constexpr const char* kAccessLogStatus = "access_logs/status";
+
+task<Result<bool>> forget_loss(Context ctx, gateway::data::HealthRecords& records, std::string name) {
+  CO_TRY(auto stored, co_await records.read<gateway::upkeep::DeliveryStatus>(ctx, std::move(name)));
+  if (stored.empty() || stored.front().value.lost_bucket().empty()) co_return false;
+  auto& [key, revision, status] = stored.front();
+  status.clear_lost_bucket();
+  CO_CHECK(co_await records.replace(ctx, key, revision, status.SerializeAsString()));
+  co_return true;
+}
+
+}  // namespace
 
 task<Result<boost::json::object>> EventHealth::answer(Context, std::string, std::string path, boost::json::object) {
   co_return Error(Errc::not_found, "there is no route " + path);
@@ -43,6 +57,13 @@ task<Result<void>> EventHealth::report(Context ctx, ClusterView& view) {
                              fmt::format("the bucket {} subscribes to {}, which this node's settings lack", bucket, target),
                              "configure that target on every node, or remove the subscription; events wait for up to a week"});
   }
+  CO_TRY(const auto logs, co_await log_records_.read<gateway::upkeep::DeliveryStatus>(ctx, kAccessLogStatus));
+  if (!logs.empty() && !logs.front().value.lost_bucket().empty()) {
+    view.reported.push_back(
+        {Health::warn, "EVENTS_LOST",
+         "access logs were dropped after a day without delivery, most recently of the bucket " + logs.front().value.lost_bucket(),
+         "let the target bucket accept them, or turn the logging off; then: gabion admin health acknowledge EVENTS_LOST"});
+  }
   for (const std::string& target : targets_) {
     CO_TRY(const auto records,
            co_await records_.read<gateway::upkeep::DeliveryStatus>(ctx, fmt::format("events/{}/status", target)));
@@ -68,15 +89,11 @@ task<Result<void>> EventHealth::report(Context ctx, ClusterView& view) {
 }
 
 task<Result<bool>> EventHealth::acknowledge(Context ctx, std::string code) {
-  bool any = false;
-  if (code != "EVENTS_LOST") co_return any;
+  if (code != "EVENTS_LOST") co_return false;
+  CO_TRY(bool any, co_await forget_loss(ctx, log_records_, kAccessLogStatus));
   for (const std::string& target : targets_) {
-    CO_TRY(auto records, co_await records_.read<gateway::upkeep::DeliveryStatus>(ctx, fmt::format("events/{}/status", target)));
-    if (records.empty() || records.front().value.lost_bucket().empty()) continue;
-    auto& [key, revision, status] = records.front();
-    status.clear_lost_bucket();
-    CO_CHECK(co_await records_.replace(ctx, key, revision, status.SerializeAsString()));
-    any = true;
+    CO_TRY(const bool had_one, co_await forget_loss(ctx, records_, fmt::format("events/{}/status", target)));
+    any = any || had_one;
   }
   co_return any;
 }

@@ -1,5 +1,5 @@
-// Reports the targets of event notifications that fail or have lost events, as the delivering nodes have recorded it. It has no
-// routes. Thread-safe; `metadata` outlives it.
+// Reports the targets of event notifications that fail or have lost events, and dropped access logs, as the delivering nodes have
+// recorded it. It has no routes. Thread-safe; `metadata` outlives it.
 #pragma once
 
 #include "maintenance/health_records.h"
@@ -10,7 +10,10 @@ namespace gabion::serve {
 class EventHealth final : public AdminPart {
  public:
   EventHealth(metadata::Metadata& metadata, std::vector<std::string> targets)
-      : metadata_(metadata), records_(metadata, "events/"), targets_(std::move(targets)) {}
+      : metadata_(metadata),
+        records_(metadata, "events/"),
+        log_records_(metadata, "access_logs/"),
+        targets_(std::move(targets)) {}
 
   bool serves(std::string_view) const override { return false; }
   task<Result<boost::json::object>> answer(Context, std::string, std::string path, boost::json::object) override;
@@ -26,7 +29,7 @@ class EventHealth final : public AdminPart {
   task<Result<Unconfigured>> find_unconfigured(Context ctx);
 
   metadata::Metadata& metadata_;
-  gateway::data::HealthRecords records_;
+  gateway::data::HealthRecords records_, log_records_;
   const std::vector<std::string> targets_;
   std::mutex mutex_;
   Unconfigured unconfigured_;  // guarded by mutex_
