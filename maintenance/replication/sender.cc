@@ -75,11 +75,16 @@ task<Result<Delivered>> Sender::send(bool careful) {
 task<Result<Delivered>> Sender::deliver(bool careful) {
   const bool is_marker = item_.version.delete_marker();
   if (remotes::is_import_of(item_.version.source().origin(), name_.bucket)) {
-    CO_TRY(const bool is_there, co_await has_original());
+    CO_TRY(const bool is_there, co_await has_original(item_.version));
     if (is_there) co_return co_await update_original();
   }
   if (careful) {
     CO_TRY(const Position position, co_await find_position());
+    // The target's later write has no stamp, or that of the replica of which it is a copy.
+    if (position.newest && needs_.newest_import.sequence() > item_.version.sequence()) {
+      CO_TRY(const bool is_below, co_await has_original(needs_.newest_import));
+      if (is_below) co_return co_await deliver_noncurrent(*position.newest);
+    }
     const std::optional<Stamp> there = position.newest ? position.newest->stamp : std::nullopt;
     if (there && there->names_same_version(stamp_)) {
       if (item_.kind == Item::Kind::added) co_return Delivered();
@@ -168,15 +173,15 @@ task<Result<Sender::Position>> Sender::find_position() {
 }
 
 // Sending an imported version back would put it above later writes there, or undo its deletion.
-task<Result<bool>> Sender::has_original() {
-  CO_TRY(const bool is_origin, co_await needs_.target.is_origin_of(needs_.client, item_.version));
+task<Result<bool>> Sender::has_original(const metadata::Version& imported) {
+  CO_TRY(const bool is_origin, co_await needs_.target.is_origin_of(needs_.client, imported));
   if (is_origin && !needs_.sends_back) co_return true;
   // The same server may have two addresses.
   const auto versions = co_await list_versions(kVersionsSearched);
   if (!versions && s3client::retry_helps(versions.error())) co_return versions.error();
-  const std::string& id = item_.version.source().version();
+  const std::string& id = imported.source().version();
   const auto is_original = [&](const s3client::Listed& listed) {
-    return listed.version == (id.empty() ? "null" : id) && listed.modified == item_.version.modified_us();
+    return listed.version == (id.empty() ? "null" : id) && listed.modified == imported.modified_us();
   };
   co_return versions.has_value() && std::ranges::any_of(*versions, is_original);
 }
@@ -201,8 +206,8 @@ task<Result<std::optional<Sender::Replica>>> Sender::find_replica(std::vector<s3
 task<Result<Delivered>> Sender::deliver_noncurrent(const Replica& newest) {
   const bool fills = needs_.fills_history && !newest.name.version.empty() && newest.name.version != "null";
   // Only Gabion stores a replica by its time. Any other server would make it the current version.
-  const bool can_insert =
-      !newest.head.header(std::string(gateway::objects::kStampHeader)).empty() && newest.stamp->time > stamp_.time;
+  const bool can_insert = !newest.head.header(std::string(gateway::objects::kStampHeader)).empty() && newest.stamp &&
+                          newest.stamp->time > stamp_.time;
   if (item_.version.delete_marker()) {
     if (fills && can_insert) co_return co_await put_marker();
     co_return Delivered();

@@ -31,8 +31,9 @@ class Sender {
     const OpaqueIds& ids;
     metadata::BucketId bucket;
     TargetIdentity& target;
-    bool sends_back;     // also what was imported from the target, if that lacks it
-    bool fills_history;  // also if the target has a later version
+    bool sends_back;                         // also what was imported from the target, if that lacks it
+    bool fills_history;                      // also if the target has a later version
+    const metadata::Version& newest_import;  // of the key, from a bucket with the target's name; empty: none is known
   };
   Sender(const Needs& needs, const Item& item, const Rule& rule);
 
@@ -62,7 +63,7 @@ class Sender {
   task<Result<std::vector<s3client::Listed>>> list_versions(std::uint32_t limit);
   task<Result<void>> check_name();
   task<Result<Position>> find_position();
-  task<Result<bool>> has_original();
+  task<Result<bool>> has_original(const metadata::Version& imported);
   task<Result<Delivered>> update_original();
   task<Result<std::optional<Replica>>> find_replica(std::vector<s3client::Listed> versions);
   task<Result<Delivered>> deliver_noncurrent(const Replica& newest);

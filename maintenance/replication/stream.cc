@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/log.h"
+#include "maintenance/remotes/import_origin.h"
 
 namespace gabion::replication {
 namespace {
@@ -319,6 +320,7 @@ task<void> Stream::work() {
     if (item.kind == Item::Kind::added || item.kind == Item::Kind::scanned) queued_.bytes -= item.version.size();
     lane->second.pop_front();
     if (lane->second.empty()) {
+      newest_imports_.erase(lane->first);
       lanes_.erase(lane);
     } else {
       ready_.push_back(lane->first);
@@ -381,13 +383,36 @@ task<bool> Stream::send_version(const Item& item, bool careful) {
   co_return false;
 }
 
+task<Result<metadata::Version>> Stream::newest_import(std::string key) {
+  if (const auto known = newest_imports_.find(key); known != newest_imports_.end()) co_return known->second;
+  metadata::Version newest;
+  for (std::optional<std::string> after;;) {
+    const auto versions = co_await needs_.source.history(key, after);
+    if (!versions) co_return Error(Errc::unavailable, versions.error().message);
+    if (versions->empty()) break;
+    after = versions->back().version.version_id();
+    for (const Item& item : *versions) {
+      if (remotes::is_import_of(item.version.source().origin(), route_.target)) newest = item.version;
+    }
+  }
+  newest_imports_[key] = newest;
+  co_return newest;
+}
+
 task<Result<Delivered>> Stream::attempt(const Item& item, const Rule& rule, bool careful) {
   const auto client = co_await needs_.connect();
   if (!client) co_return Error(Errc::unavailable, client.error().message);
   if (!target_) target_.emplace(route_, needs_.url());
   const bool is_scanned = item.time == 0;
+  // An import keeps the bucket's name, and adds to a key only once the source has the replica of its newest version.
+  const bool may_be_below_import = (careful || item.kind == Item::Kind::changed) && !(is_scanned && item.current) &&
+                                   progress_.bucket_name().ends_with(route_.target);
+  metadata::Version imported;
+  if (may_be_below_import) {
+    CO_TRY(imported, co_await newest_import(item.key));
+  }
   Sender sender({needs_.source, **client, needs_.clock, needs_.ids, progress_.bucket(), *target_,
-                 is_scanned && progress_.replicas(), is_scanned && progress_.fills_history()},
+                 is_scanned && progress_.replicas(), is_scanned && progress_.fills_history(), imported},
                 item, rule);
   co_await needs_.slots.take();
   Result<Delivered> delivered = Error(Errc::cancelled, "replication is stopping");

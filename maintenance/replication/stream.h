@@ -91,6 +91,7 @@ class Stream {
   task<void> work();
   task<void> send_key(std::string key);
   task<bool> send_version(const Item& item, bool careful);
+  task<Result<metadata::Version>> newest_import(std::string key);
   task<Result<Delivered>> attempt(const Item& item, const Rule& rule, bool careful);
   task<void> back_off(const std::string& key, const Error& error, Backoff& backoff);
   void note_witness(const std::string& key, const std::string& version);
@@ -113,7 +114,8 @@ class Stream {
   std::size_t whole_keys_ = 0;
   std::string last_whole_key_;
   std::list<Mark> marks_;
-  std::map<std::string, std::deque<Work>> lanes_;  // by key. The first of each is being sent, or the key is in ready_
+  std::map<std::string, std::deque<Work>> lanes_;            // by key. The first of each is being sent, or the key is in ready_
+  std::map<std::string, metadata::Version> newest_imports_;  // of those keys, as far as they were looked up
   std::deque<std::string> ready_;
   Amount queued_;
 

@@ -29,7 +29,7 @@ def fill(server):
     s3, noise = server.s3(), os.urandom(8 * MIB)
     hot = {"archive": {"recent": b"hot" * 9000}, "work": {"doc": b"current" * 9000}, "team": {"new/file": b"n"}, "desk": {"file": b"d"}}
     cold = {"archive": {f"old/{n:02}": b"%02d" % n + noise for n in range(44)}, "team": {"old/file": noise[:MIB]}}
-    cold["archive"]["old/0-in-pieces"] = noise * 8 + b"tail"
+    cold["archive"]["old/0-in-pieces"] = noise * 8 + noise[:MIB]
     must(s3.create_bucket("archive"))
     versioned_bucket(s3, "work")
     must(s3.put("work", "doc", noise[:MIB]))
@@ -101,6 +101,7 @@ def body(directory):
             new.start()
             admin(new, "backup", "restore", "status", "--wait")
             wait_remote(new, tiered)
+            check("out of space" not in new.log_path.read_text(), "the restore has filled the drive")
             for bucket, contents in cold.items():
                 check_reads(new.s3(), bucket, contents)
             check_equal({bucket: histories(new.s3(), bucket) for bucket in saved}, saved, "the versions")

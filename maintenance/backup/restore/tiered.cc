@@ -13,8 +13,8 @@ namespace {
 
 constexpr std::uint64_t kBatchesInFreeSpace = 4, kBatchBytesMax = 16 * GiB;
 constexpr Duration kStagingPoll = std::chrono::milliseconds(500);
-// In this time, the garbage collector frees what earlier batches have left on the drives.
-constexpr Duration kCollectionTime = std::chrono::seconds(30);
+// Until the garbage collector has freed what a batch leaves on the drives, and they have reported that.
+constexpr Duration kCollectionTime = std::chrono::seconds(15);
 
 }  // namespace
 
@@ -75,18 +75,18 @@ task<Result<void>> Staging::begin_batch(std::uint64_t tier, const metadata::Vers
     CO_CHECK(co_await pause(
         queue.problem().empty() ? "" : fmt::format("uploads to {} fail: {}", first.storage_class(), queue.problem())));
   }
-  for (const TimePoint collected = services_.clock.now() + kCollectionTime;;) {
+  while (services_.clock.now() < next_batch_) CO_CHECK(co_await pause(""));
+  for (;;) {
     CO_TRY(const std::uint64_t available, co_await services_.free_space(services_.soon()));
-    const bool is_collected = services_.clock.now() >= collected;
-    const std::uint64_t share = available / kBatchesInFreeSpace;
-    if (first.size() <= (is_collected ? available : share)) {
+    if (first.size() <= available) {
+      const std::uint64_t share = available / kBatchesInFreeSpace;
       batch_left_ = std::max(first.size(), std::min(share, kBatchBytesMax));
+      if (batch_left_ >= share) next_batch_ = services_.clock.now() + kCollectionTime;
       co_return Result<void>();
     }
-    CO_CHECK(co_await pause(
-        is_collected ? fmt::format("an object of {} must pass through the drives, which are too full; add drives or delete data",
-                                   format_size(first.size()))
-                     : ""));
+    CO_CHECK(
+        co_await pause(fmt::format("an object of {} must pass through the drives, which are too full; add drives or delete data",
+                                   format_size(first.size()))));
   }
 }
 

@@ -37,6 +37,7 @@ class Staging {
   const Source& source_;
   Window& window_;
   std::uint64_t batch_left_ = 0;  // bytes
+  TimePoint next_batch_ = TimePoint::min();
 };
 
 }  // namespace gabion::backup::restore
