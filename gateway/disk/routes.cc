@@ -54,7 +54,8 @@ constexpr Route kRoutes[] = {
     {disk, "POST", "approvals", "AddApproval", "", add_approval},
     {disk, "POST", "instant", "UploadInstantly", "", upload_instantly},
     {disk, "PUT", "delta", "UploadDelta",
-     "base base_revision size digest path if_revision mtime_ns mode node parent upload part staged staged_path staged_parts",
+     "base base_revision size digest path if_revision mtime_ns mode node parent key_from "
+     "upload part staged staged_path staged_parts",
      upload_delta},
     {disk, "GET", "thumbnail", "GetThumbnail", "node path revision size page v", get_preview},
     {disk, "GET", "pdf", "GetPdf", "node path revision", get_preview},

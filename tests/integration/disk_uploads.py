@@ -249,6 +249,17 @@ def staged_delta(tenant, disk):
     check_equal(disk.contents(), {"file": b"0123456789"}, "the disk")
 
 
+def key_of_another_file(tenant, disk):
+    header = "x-amz-server-side-encryption-aws-kms-key-id"
+    tenant.admin("kms", "create", "pay")
+    succeeds(disk.s3.put(disk.name, "a/secret", b"s", {"x-amz-server-side-encryption": "aws:kms", header: "pay"}))
+    blind = tenant.user("blind", allow("s3:GetObject", f"{disk.name}/a/secret", Effect="Deny")).disk(disk.name)
+    disk.share("editor", user="blind")
+    for number, (caller, origin) in enumerate([(disk, "a/secret"), (blind, "a/secret"), (disk, "a/b/none"), (disk, "a//..")]):
+        caller.must("PUT", "delta", literal_record(b"x"), path=str(number), key_from=origin, **known(b"x"))
+        check_equal(header in disk.s3.head(disk.name, str(number)).headers, number == 0, f"whether file {number} has the key")
+
+
 def attached_bytes(_tenant, disk):
     puts = [{"op": "put", "path": "a", "length": 2}, put_operation(b"b", path="b"), {"op": "put", "path": "c", "length": 1}]
     for attached, status in ((b"\0a", 400), (b"\0acc", 400), (b"\0ac", 200)):
@@ -260,7 +271,7 @@ def attached_bytes(_tenant, disk):
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         run_cases(Tenant(server, "acme"), [s3_headers, instant, delta, resumed_upload, large_file, content_types, quota,
-                                           staged_delta, attached_bytes])
+                                           staged_delta, key_of_another_file, attached_bytes])
 
 
 if __name__ == "__main__":
