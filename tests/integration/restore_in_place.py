@@ -7,7 +7,7 @@ import random
 import sys
 
 import tiers
-from backed_up_site import run_sites
+from backed_up_site import run_sites, shuffle
 from disk_tenant import allow, succeeds
 from link_visitor import new_link
 from operator_cli import admin
@@ -19,23 +19,6 @@ from sync_client import check_same_tree
 
 def layout(disk):
     return {path: (entry["id"], None if path.endswith("/") else disk.read(path)) for path, entry in disk.walk().items()}
-
-
-def shuffle(disk, rng):
-    """With so few names, nodes swap places, nest in the other order and change their kind. Many operations are refused."""
-    for _ in range(30):
-        entries, choice = list(disk.walk().values()), rng.random()
-        path = "/".join(rng.choices("abc", k=rng.randint(1, 3)))
-        if choice < 0.4 or not entries:
-            disk.s3.put(disk.name, path, rng.randbytes(8))
-        elif choice < 0.5:
-            disk.attempt("mkdir", path=path)
-        elif choice < 0.88:
-            disk.attempt("move", node=rng.choice(entries)["id"], if_revision="*", path=path)
-        elif choice < 0.95:
-            disk.s3.delete(disk.name, rng.choice(entries)["path"])
-        else:
-            disk.delete(rng.choice(entries)["path"])
 
 
 def random_changes(site):

@@ -1,9 +1,12 @@
-"""Sync clients meet a disk that is being restored, or was restored. Arguments: the cases to run; by default all."""
+"""Sync clients meet a disk that is being restored, or was restored. Arguments: the cases to run; by default all.
+GABION_BACKUP_SEED chooses the random changes."""
 
+import os
+import random
 import shutil
 import sys
 
-from backed_up_site import files_of, left_out, run_sites
+from backed_up_site import files_of, left_out, run_sites, shuffle
 from disaster import stalled
 from disk_api import failure
 from operator_cli import admin
@@ -141,7 +144,8 @@ def shared_folder(site):
     site.disk.fill(GOOD)
     bob = site.tenant.user("bob")
     site.disk.share("editor", user="bob", path="docs")
-    behind, ahead = (site.computer(disk=bob.disks()[0]["name"], key=bob.s3.credentials) for _ in range(2))
+    (share,) = (disk["name"] for disk in bob.disks() if disk["name"].startswith("team--"))
+    behind, ahead = (site.computer(disk=share, key=bob.s3.credentials) for _ in range(2))
     site.disk.put("docs/edited", b"better")
     then = site.point()
     change(site, ahead)
@@ -201,9 +205,32 @@ def incomplete_restore_deletes_nothing(site):
     check_equal(site.disk.entry("damaged")["id"], node, "the node id")
 
 
+def random_changes(site):
+    rng = random.Random(int(os.environ.get("GABION_BACKUP_SEED", "4")))
+    shuffle(site.disk, rng)
+    behind = site.computer()
+    shuffle(site.disk, rng)
+    good, then, backup = files_of(site.disk.contents()), site.point(), site.last_backup()
+    shuffle(site.disk, rng)
+    first, second, third = site.computer(), site.computer(), site.computer()
+    later = files_of(first.tree())
+    site.recover(backup, "--at", then)
+    site.check_settled(good, first, behind)
+    check(set(later.values()) - set(good.values()) <= set(left_out(first).values()), "a later version was not set aside")
+    site.recover(backup)
+    second.sync()
+    merged = files_of(site.disk.contents())
+    check(set(later.values()) <= set(merged.values()), "lost work is missing")
+    # A deleted folder comes back, and may need its name.
+    copies = [path for path in site.disk.walk() if path.rstrip("/").endswith(")")]
+    check(not any(path.rpartition(" (conflict")[0] in merged for path in copies), f"a deleted file has its name back: {copies}")
+    check(copies or later.items() <= merged.items(), "lost work is not back in its place")
+    site.check_settled(merged, third, second)
+
+
 CASES = (closed_until_complete, cancelling_opens, behind_through_two_recoveries, lost_changes_are_sent_again,
          left_out_changes_are_set_aside, folders_that_only_send, shared_folder, first_recovery_was_too_late,
-         namesake_came_between, new_address, incomplete_restore_deletes_nothing)
+         namesake_came_between, new_address, incomplete_restore_deletes_nothing, random_changes)
 
 need_mounts()
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:]))

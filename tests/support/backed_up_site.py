@@ -20,6 +20,23 @@ def left_out(computer):
     return files_of(read_tree(folder)) if folder.exists() else {}
 
 
+def shuffle(disk, rng):
+    """With so few names, nodes swap places, nest in the other order and change their kind. Many operations are refused."""
+    for _ in range(30):
+        entries, choice = list(disk.walk().values()), rng.random()
+        path = "/".join(rng.choices("abc", k=rng.randint(1, 3)))
+        if choice < 0.4 or not entries:
+            disk.s3.put(disk.name, path, rng.randbytes(8))
+        elif choice < 0.5:
+            disk.attempt("mkdir", path=path)
+        elif choice < 0.88:
+            disk.attempt("move", node=rng.choice(entries)["id"], if_revision="*", path=path)
+        elif choice < 0.95:
+            disk.s3.delete(disk.name, rng.choice(entries)["path"])
+        else:
+            disk.delete(rng.choice(entries)["path"])
+
+
 class Site:
     def __init__(self, directory, arguments=()):
         self.directory, self.arguments, self.numbers, self.computers = directory, arguments, itertools.count(), []

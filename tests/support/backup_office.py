@@ -1,4 +1,4 @@
-"""The office of backup_random.py: a disk with three computers, a bucket in a remote class and a replicated bucket. Each event is
+"""The office of backup_random.py: a disk with three computers and a replicated bucket, both in a remote class. Each event is
 a recovery or a restore of production itself, or a rehearsal beside it."""
 
 import tiers
@@ -25,6 +25,7 @@ class Office(Site):
         versioned_bucket(s3, "records")
         must(put_rules(s3, "records", rule("second:replica")))
         tiers.set_rule(s3, "records")
+        tiers.set_rule(self.disk.s3, "team")
         self.disk.fill(self.files)
         self.idle, self.editing, self.behind = self.computer().start(), self.computer().start(), self.computer().start()
 
@@ -34,7 +35,7 @@ class Office(Site):
         old = self.rng.choice(sorted(self.files.keys() - {"own"}) or [new])
         if choice < 0.65 or old == new:
             path = new if choice < 0.3 else old
-            self.files[path] = self.rng.randbytes(self.rng.choice((10, 50_000)))
+            self.files[path] = self.rng.randbytes(self.rng.choice((10, 200_000)))
             must(disk.s3.put("team", path, self.files[path]))
         elif choice < 0.85 or not deletes:
             disk.move(old, new)

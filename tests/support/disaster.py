@@ -120,7 +120,7 @@ def check_restored(server, everything, before):
     removal = s3.request("DELETE", "/locked/contract", [("versionId", everything.locked_version)])
     check_equal(removal.error_code(), "AccessDenied", "deleting the locked version")
     disk = DiskApi.of(server, everything.tenant.root).disk("team")
-    check_equal(failure(disk.call("GET", "changes", cursor=everything.cursor)), (410, "ForeignCursor"), "an old cursor")
+    check_equal(failure(disk.call("GET", "changes", cursor=everything.cursor)), (410, "ListAgain"), "an old cursor")
     disk.do("restore", **{name: value for name, value in disk.trash()[0].items() if name in ("path", "deletion")})
     check_equal(disk.read("old/a"), b"a", "a file from the restored trash")
     everything.use_second_factor(server)

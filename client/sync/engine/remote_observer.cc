@@ -229,10 +229,9 @@ void RemoteObserver::rebase(const RemoteNode& node, RestorePoint::Later later) {
   if (before && before->remote && item.synced) {
     rebase_on_restore(item, *before->remote, later, clock_.wall());
   } else if (!before && item.kind == Kind::file && later == RestorePoint::Later::lost) {
-    // A lost file that had replaced this one is sent as its next version.
+    // The only lost deletion that is repeated: otherwise what has taken the name would become a conflict copy.
     const ItemPtr successor = tree_.at(Side::local, item.remote->place);
-    if (successor && successor->kind == Kind::file && !successor->remote && !successor->sent.empty())
-      item.synced = base_of(*item.remote);
+    if (successor && (successor->synced || !successor->sent.empty())) item.synced = base_of(*item.remote);
   }
   if (item != *after) tree_.save(std::move(item));
 }
