@@ -140,7 +140,8 @@ def keys_follow_their_owner(office, rng):
         office.grant(rights)
         for each in made:
             s3 = client(server, Credentials(each["accessKey"], each["secretKey"]))
-            check_equal([s3.get("papers", key).ok for key in keys], [allows(rights, [(GET, f"{ARN}papers/{key}")]) for key in keys],
+            check_equal([s3.get("papers", key).ok for key in keys],
+                        [allows(rights, [(GET, f"{ARN}papers/{key}")]) for key in keys],
                         f"what a service account reads with {rights}")
 
 

@@ -180,8 +180,8 @@ def body(directory):
     with Server(directory, drives=1) as server:
         server.s3().create_bucket("box")
         server.s3().put("box", "key", b"x")
-        for case in (memory_is_bounded, set_up_twice, policies, service_accounts, bad_input, other_callers, quota_and_info, metrics,
-                     advice, audit):
+        for case in (memory_is_bounded, set_up_twice, policies, service_accounts, bad_input, other_callers, quota_and_info,
+                     metrics, advice, audit):
             say(case.__name__)
             case(server, MinioAdmin(server, ROOT))
 

@@ -16,7 +16,8 @@ MC_DEFAULT = ("s3:ObjectCreated:*", "s3:ObjectRemoved:*", "s3:ObjectAccessed:*")
 
 def queue(arn, prefix="", events=MC_DEFAULT):
     rule = f"<Filter><S3Key><FilterRule><Name>prefix</Name><Value>{prefix}</Value></FilterRule></S3Key></Filter>"
-    return f"<QueueConfiguration><Queue>{arn}</Queue>{''.join(f'<Event>{it}</Event>' for it in events)}{rule}</QueueConfiguration>"
+    wanted = "".join(f"<Event>{event}</Event>" for event in events)
+    return f"<QueueConfiguration><Queue>{arn}</Queue>{wanted}{rule}</QueueConfiguration>"
 
 
 def subscribe(s3, *queues):

@@ -24,7 +24,8 @@ SALT = os.urandom(32)  # the same for all requests, so that each secret is hashe
 @functools.cache
 def derived_key(secret, salt):
     key, size = ctypes.create_string_buffer(32), ctypes.c_size_t
-    failure = ctypes.CDLL("libargon2.so.1").argon2id_hash_raw(1, 65536, 4, secret, size(len(secret)), salt, size(32), key, size(32))
+    library = ctypes.CDLL("libargon2.so.1")
+    failure = library.argon2id_hash_raw(1, 65536, 4, secret, size(len(secret)), salt, size(32), key, size(32))
     check(not failure, f"Argon2 failed with {failure}")
     return key.raw
 

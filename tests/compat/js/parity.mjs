@@ -6,7 +6,9 @@ import * as Minio from "minio";
 const [endPoint, port] = process.env.HOST.split(":");
 const { ACCESS_KEY: accessKey, SECRET_KEY: secretKey } = process.env;
 const transportAgent = new Agent({ keepAlive: false }); // MinIO closes the connection after some refusals
-const s3 = new Minio.Client({ endPoint, port: Number(port), useSSL: false, accessKey, secretKey, partSize: 5 << 20, transportAgent });
+const s3 = new Minio.Client({
+  endPoint, port: Number(port), useSSL: false, accessKey, secretKey, partSize: 5 << 20, transportAgent,
+});
 const bucket = "script";
 
 async function report(name, call) {

@@ -50,7 +50,8 @@ rules = [Rule(status=ENABLED, rule_id="all", expiration=Expiration(days=9)),
          Rule(status=ENABLED, rule_id="tmp", rule_filter=Filter(prefix="tmp/"), expiration=Expiration(days=1))]
 report("set_bucket_lifecycle", lambda: s3.set_bucket_lifecycle("python", LifecycleConfig(rules)))
 report("get_bucket_lifecycle", lambda: [(it.rule_id, it.expiration.days) for it in s3.get_bucket_lifecycle("python").rules])
-queue = QueueConfig(queue="arn:minio:sqs::HOOK:webhook", events=["s3:ObjectCreated:*"], prefix_filter_rule=PrefixFilterRule("in/"))
+queue = QueueConfig(queue="arn:minio:sqs::HOOK:webhook", events=["s3:ObjectCreated:*"],
+                    prefix_filter_rule=PrefixFilterRule("in/"))
 report("set_bucket_notification", lambda: s3.set_bucket_notification("python", NotificationConfig(queue_config_list=[queue])))
 report("get_bucket_notification",
        lambda: [(it.queue, it.prefix_filter_rule.value) for it in s3.get_bucket_notification("python").queue_config_list])

@@ -74,5 +74,6 @@ func main() {
 	report("EnableVersioning", nil, s3.EnableVersioning(ctx, bucket))
 	objects(s3)
 	settings(s3)
-	report("RemoveBucket with ForceDelete", nil, s3.RemoveBucketWithOptions(ctx, bucket, minio.RemoveBucketOptions{ForceDelete: true}))
+	force := minio.RemoveBucketOptions{ForceDelete: true}
+	report("RemoveBucket with ForceDelete", nil, s3.RemoveBucketWithOptions(ctx, bucket, force))
 }
