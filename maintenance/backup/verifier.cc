@@ -9,6 +9,7 @@
 #include "maintenance/backup/condition.h"
 #include "maintenance/backup/repository/reader.h"
 #include "maintenance/backup/repository/repair.h"
+#include "maintenance/remotes/places.h"
 
 namespace gabion::backup {
 namespace {
@@ -39,6 +40,7 @@ struct Verifier::Check {
   repository::VerifyOptions options;
   repository::Loss loss = repository::Loss::keep;
   bool follows_repair = false;
+  bool is_awaited = true;  // by an operator, or by a bucket that seems to lack files
   repository::Verified verified;
   std::uint64_t differences = 0;  // from the cluster
   std::uint64_t scanning = 0;     // buckets that cannot be compared yet
@@ -92,6 +94,9 @@ task<void> Verifier::verify_if_due() {
   if (!is_asked && !is_scheduled && !check.follows_repair && !(state_.repository && any(&FollowedBucket::suspect))) co_return;
 
   check.options.repairs = true;
+  check.options.unread_packs = &unread_packs_;
+  check.is_awaited = is_asked || any(&FollowedBucket::suspect);
+  if (is_asked) co_await work_.backups.places().probe(place_of(state_.definition));  // its findings go to health
   if (is_asked) check.options.read_share = state_.definition.read_share();
   if (state_.definition.loss_accepted() > earlier.number()) check.loss = repository::Loss::accept;
   if (check.follows_repair) check.options.read_buckets.insert(earlier.reread().begin(), earlier.reread().end());
@@ -128,13 +133,25 @@ task<void> Verifier::verify_if_due() {
     state_.status.set_read_turn(options.turn + 1 < options.turns ? options.turn + 1 : 0);
   }
   if (done && (options.read_share >= 1 || options.turn + 1 == options.turns)) state_.status.set_all_read_us(work_.clock.wall());
-  reverify_at_ = work_.clock.now() + kReverifyPause;
+  if (done || check.is_awaited) after_failure_.reset();
+  reverify_at_ = work_.clock.now() + (done ? kReverifyPause : after_failure_.next(work_.clock.now()));
   state_.finish(*state_.status.mutable_verify(), std::move(outcome), is_asked ? number : earlier.number());
   if (!done && !is_asked) co_await state_.stop_flag->sleep(work_.clock, std::chrono::seconds(1));
 }
 
+// Providers bill downloads, so a verification is not repeated until what has stopped the last one can be read.
+task<Result<void>> Verifier::retry_unread_packs(repository::Repository repository) {
+  for (; !unread_packs_.empty(); unread_packs_.erase(unread_packs_.begin())) {
+    const auto first_byte = co_await repository.target().get(*unread_packs_.begin(), 0, 1);
+    if (!first_byte && first_byte.error().code != Errc::not_found) co_return first_byte.error();
+  }
+  co_return Result<void>();
+}
+
 task<Result<void>> Verifier::verify(Check& check) {
   CO_TRY(const repository::Repository repository, co_await claim_.open_as_owner());
+  const auto retried = co_await retry_unread_packs(repository);
+  if (!check.is_awaited) CO_CHECK(retried);
   CO_TRY(const auto lacking, co_await surveyor_.compare_buckets(repository, true));
   for (const std::string& name : lacking) check.differ(name + ": the repository lacked its latest changes");
   check.outcome.set_repairing(!lacking.empty());

@@ -15,6 +15,7 @@ class Verifier {
  private:
   struct Check;
   task<Result<void>> verify(Check& check);
+  task<Result<void>> retry_unread_packs(repository::Repository repository);
   task<Result<void>> finish_repairs(repository::Repository repository);
   task<Result<void>> compare_counts(repository::Repository repository, Check& check);
   task<Result<void>> compare_configuration(repository::Repository repository, Check& check);
@@ -25,6 +26,8 @@ class Verifier {
   WriterClaim& claim_;
   Surveyor& surveyor_;
   TimePoint reverify_at_ = TimePoint::min(), schedule_at_ = TimePoint::min();
+  Backoff after_failure_{std::chrono::seconds(20), std::chrono::hours(1)};
+  std::set<std::string> unread_packs_;
 };
 
 }  // namespace gabion::backup

@@ -15,7 +15,6 @@
 namespace gabion::remotes {
 namespace {
 
-constexpr Duration kProbeTime = std::chrono::seconds(15);
 constexpr Duration kUnsafeProbeInterval = std::chrono::seconds(45);
 constexpr Duration kProberTick = std::chrono::seconds(15), kVoucherTick = std::chrono::seconds(5);
 constexpr std::size_t kProbesAtOnce = 8;
@@ -73,16 +72,16 @@ Context Places::patient_context() const {
   return ctx;
 }
 
-std::shared_ptr<s3client::Client> Places::with_time_limit(std::shared_ptr<s3client::Client> client) {
-  return s3client::with_stopping(std::move(client), [&clock = clock_, stopping = stopping_, end = clock_.now() + kProbeTime] {
+std::shared_ptr<s3client::Client> Places::with_time_limit(std::shared_ptr<s3client::Client> client, Duration limit) {
+  return s3client::with_stopping(std::move(client), [&clock = clock_, stopping = stopping_, end = clock_.now() + limit] {
     return stopping->is_set() || clock.now() > end;
   });
 }
 
-task<Result<Connection>> Places::connect(Context ctx, std::string remote) {
+task<Result<Connection>> Places::connect(Context ctx, std::string remote, Duration limit) {
   CO_TRY(Remote found, co_await remotes_.find(ctx, remote));
   CO_TRY(auto client, co_await remotes_.client(ctx, remote));
-  co_return Connection{std::move(found.settings), with_time_limit(std::move(client))};
+  co_return Connection{std::move(found.settings), with_time_limit(std::move(client), limit)};
 }
 
 task<Result<std::vector<Place>>> Places::list_for(Context ctx, std::vector<Purpose> purposes) {
@@ -187,10 +186,10 @@ task<Result<Places::Notes>> Places::admit_remote(Context ctx, Remote remote, std
   co_return notes;
 }
 
-task<Result<void>> Places::probe(Place place) {
+task<Result<void>> Places::probe(Place place, Duration limit) {
   if (!place.is_active || place.remote.empty()) co_return Result<void>();
   const Context ctx = patient_context();
-  CO_TRY(const Connection connection, co_await connect(ctx, place.remote));
+  CO_TRY(const Connection connection, co_await connect(ctx, place.remote, limit));
   CO_TRY(const Findings found, co_await inspect(ctx, place, connection, false));
   co_return co_await ownership_.records().edit<Findings>(ctx, findings_record(place), [&](Findings& stored) { stored = found; });
 }
@@ -208,7 +207,10 @@ task<void> Places::probe_due() {
   const auto before = std::exchange(probed_at_, {});
   const auto probe_one = [&](std::size_t i) -> task<Result<void>> {
     const Place& place = (*places)[i];
-    const auto [entry, is_first] = probed_at_.emplace(findings_record(place), clock_.now());
+    if (!place.is_active || place.remote.empty()) co_return Result<void>();
+    const auto remote = co_await remotes_.find(lagging(patient_context()), place.remote);
+    const auto [entry, is_first] =
+        probed_at_.emplace(std::pair(findings_record(place), remote ? remote->changed : 0), clock_.now());
     if (!is_first || stopping_->is_set()) co_return Result<void>();
     const auto known = co_await findings(lagging(patient_context()), place);
     const Duration interval = known && !known->hazards().empty() ? kUnsafeProbeInterval : kProbeInterval;

@@ -12,6 +12,8 @@ namespace gabion::remotes {
 class Remotes;
 struct Remote;
 
+inline constexpr Duration kProbeTime = std::chrono::seconds(15);
+
 class Places {
  public:
   using Notes = std::vector<std::string>;
@@ -33,7 +35,7 @@ class Places {
   // The same for a remote that need not be stored yet. With a bucket, it tries there what replication needs.
   task<Result<Notes>> admit_remote(Context ctx, Remote remote, std::string bucket);
   // Probes an active place at a remote, and records the findings. The earlier ones stay if it does not answer.
-  task<Result<void>> probe(Place place);
+  task<Result<void>> probe(Place place, Duration limit = kProbeTime);
   task<Result<Findings>> findings(Context ctx, Place place);
   // The name of a remote class on the server of this backup; empty: there is none.
   task<Result<std::string>> tier_beside(Context ctx, Place backup);
@@ -47,8 +49,8 @@ class Places {
   static constexpr std::size_t kPurposes = 4;
 
   Context patient_context() const;
-  std::shared_ptr<s3client::Client> with_time_limit(std::shared_ptr<s3client::Client> client);
-  task<Result<Connection>> connect(Context ctx, std::string remote);
+  std::shared_ptr<s3client::Client> with_time_limit(std::shared_ptr<s3client::Client> client, Duration limit = kProbeTime);
+  task<Result<Connection>> connect(Context ctx, std::string remote, Duration limit = kProbeTime);
   task<Result<std::vector<Place>>> list_for(Context ctx, std::vector<Purpose> purposes);
   task<Result<Notes>> find_overlaps(Context ctx, const Place& place, const Connection& connection, bool is_new);
   task<Result<Findings>> inspect(Context ctx, const Place& place, const Connection& connection, bool is_new);
@@ -67,7 +69,7 @@ class Places {
   const SharedStopFlag stopping_ = std::make_shared<StopFlag>();
   // On the executor of start().
   std::function<bool()> probes_here_;
-  std::map<std::string, TimePoint> probed_at_;  // by the record of the findings
+  std::map<std::pair<std::string, WallMicros>, TimePoint> probed_at_;  // by the record of the findings, and Remote::changed
   gateway::data::Background prober_, voucher_;
 };
 

@@ -108,7 +108,6 @@ def overlaps(server, far, _):
     check_refused(set_class(server, "alias/vault/main", code=None), "backup/main")
     check_refused(admin(server, "import", "start", "alias", "--tenant", "default", code=None), "backup/main")
     set_class(server, "alias/cold")
-    admin(server, "place", "check")
     check("BACKUP_BESIDE_CLASS" in doctor(server), "the doctor accepts a backup on the server of a class")
     add_backup(server, str(server.directory / "local"), "local")
     check("BACKUP_BESIDE_CLASS" not in doctor(server), "the doctor overlooks the other backup")
@@ -149,7 +148,27 @@ def opaque_etags(server, _, proxy):
     check(asked.count("GET") < 5 and asked.count("HEAD") < 30, f"requests for 20 blocks: {sorted(asked)}")
 
 
-SCENARIOS = (expiry_rules, archive_class, the_cluster_itself, overlaps, opaque_etags)
+def refused_pack(server, _, proxy):
+    """The next verification asks only for that pack, and does not end the alarm."""
+
+    def verification():
+        return admin_json(server, "backup", "status", "main")["verify"]
+
+    add_backup(server, "far/vault")
+    flush(server)
+    proxy.rule = refuse("AccessDenied", lambda exchange: exchange.command == "GET" and "/packs/" in exchange.target)
+    admin(server, "backup", "verify", "main", "--read", "100%", code=FAILED)
+    failed = verification()
+    proxy.requests.clear()
+    wait_until(lambda: verification() != failed, PATIENCE, "the verification is tried again", step=1)
+    check("BACKUP_CHECK_FAILED" in problems(admin_json(server, "status")), "a weaker check has ended the alarm")
+    check_equal([request for request in proxy.requests if "/tables/" in request], [], "the downloads of the catalogue")
+    proxy.rule = Exchange.forward
+    admin(server, "backup", "verify", "main")
+    wait_code_gone(server, "BACKUP_CHECK_FAILED")
+
+
+SCENARIOS = (expiry_rules, archive_class, the_cluster_itself, overlaps, opaque_etags, refused_pack)
 
 
 def body(directory):

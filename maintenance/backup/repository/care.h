@@ -52,7 +52,8 @@ struct VerifyOptions {
   std::uint32_t turn = 0, turns = 0;
   // For the backup that writes the repository: it replaces damaged small files, and does not report accepted losses.
   bool repairs = false;
-  std::function<void(const Damage&)> report;  // gets all damage as it is found. May be empty
+  std::function<void(const Damage&)> report;      // gets all damage as it is found. May be empty
+  std::set<std::string>* unread_packs = nullptr;  // gets the paths of those that were being read when the target failed
 };
 
 // Reads both copies of every catalogue, and checks that every pack is there and long enough. Damage is a finding, not an error.

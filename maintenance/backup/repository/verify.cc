@@ -253,7 +253,18 @@ class Verifier {
     co_return Result<void>();
   }
 
-  task<Result<void>> read_rows(std::vector<Row> rows) {
+  task<Result<void>> read_sample(std::vector<Row> rows) {
+    const auto done = co_await read_rows(rows);
+    if (done || options_.unread_packs == nullptr) co_return done;
+    for (const Row& row : rows) {
+      for (const Extent& extent : row.extents()) {
+        for (const Piece& piece : extent.stored().pieces()) options_.unread_packs->insert(shelf_->path(kPacks, piece.pack()));
+      }
+    }
+    co_return done;
+  }
+
+  task<Result<void>> read_rows(const std::vector<Row>& rows) {
     std::vector<const Piece*> pieces;
     for (const Row& row : rows) add_small_pieces(*shelf_, row, pieces);
     CO_TRY(const auto prefetched, co_await Prefetched::fetch(*shelf_, std::move(pieces)));
@@ -304,7 +315,7 @@ class Verifier {
       CO_TRY(const bool more, co_await history.next());
       for (const Cursor::Hole& hole : history.take_holes()) report(damage_of(*shelf_, hole));
       if (!more || sample.size() >= kSampledRows || sample_bytes >= Prefetched::kBytes) {
-        CO_CHECK(co_await read_rows(std::exchange(sample, {})));
+        CO_CHECK(co_await read_sample(std::exchange(sample, {})));
         sample_bytes = 0;
       }
       if (!more) co_return Result<void>();

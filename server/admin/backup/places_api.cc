@@ -55,14 +55,7 @@ task<Result<boost::json::object>> list_places(PlaceCall& call) {
 }
 
 task<Result<boost::json::object>> check_places(PlaceCall& call) {
-  constexpr std::size_t kPlacesAtOnce = 32;
-  CO_TRY(const auto all, co_await distinct_places(call.places, call.ctx));
-  const auto check = [&](std::size_t i) -> task<Result<void>> {
-    const auto done = co_await call.places.probe(all[i]);
-    if (!done) call.notes.push_back(fmt::format("{} was not checked: {}", all[i].location(), done.error().message));
-    co_return Result<void>();
-  };
-  CO_CHECK(co_await for_each_index(all.size(), kPlacesAtOnce, check));
+  CO_TRY(call.notes, co_await probe_places(call.places, call.ctx, remotes::kProbeTime));
   co_return co_await list_places(call);
 }
 
@@ -126,6 +119,19 @@ task<Result<void>> PlacesApi::report(Context ctx, ClusterView& view) {
                    : "if this cluster is the one to keep, stop the other, then: gabion admin place take-over " + shown.name});
   }
   co_return Result<void>();
+}
+
+task<Result<std::vector<std::string>>> probe_places(remotes::Places& places, Context ctx, Duration limit) {
+  constexpr std::size_t kPlacesAtOnce = 32;
+  CO_TRY(const auto all, co_await distinct_places(places, ctx));
+  std::vector<std::string> unanswered;
+  const auto check = [&](std::size_t i) -> task<Result<void>> {
+    const auto done = co_await places.probe(all[i], limit);
+    if (!done) unanswered.push_back(fmt::format("{} was not checked: {}", all[i].location(), done.error().message));
+    co_return Result<void>();
+  };
+  CO_CHECK(co_await for_each_index(all.size(), kPlacesAtOnce, check));
+  co_return unanswered;
 }
 
 task<Result<std::vector<Problem>>> doubtful_places(remotes::Places& places, Context ctx) {

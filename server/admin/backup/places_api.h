@@ -26,6 +26,8 @@ class PlacesApi final : public AdminPart {
   remotes::Places& places_;
 };
 
+// Probes every place, and says which did not answer.
+task<Result<std::vector<std::string>>> probe_places(remotes::Places& places, Context ctx, Duration limit);
 // For `doctor`: the findings that may be intended, and so are not part of the cluster's health.
 task<Result<std::vector<Problem>>> doubtful_places(remotes::Places& places, Context ctx);
 

@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::string_view kDoctorPath = "/admin/v1/doctor";
 constexpr std::string_view kNodeSetupPath = "/admin/v1/doctor/node";
+constexpr Duration kPlaceProbeTime = std::chrono::seconds(5);
 constexpr Duration kNodeSetupTime = std::chrono::seconds(5);
 
 struct DoctorRoute {
@@ -98,6 +99,8 @@ task<Result<boost::json::object>> DoctorApi::ask_leader(Context ctx, NodeId lead
 
 task<Result<boost::json::object>> DoctorApi::check_cluster(Context ctx) {
   ClusterSurvey survey;
+  // A place that does not answer is reported by its service.
+  CO_CHECK(co_await probe_places(needs_.backups.places(), ctx, kPlaceProbeTime));
   CO_TRY(survey.view, co_await needs_.control.confirmed_view(ctx));
   CO_TRY(const auto current, co_await needs_.metadata.cluster_state(ctx));
   CO_TRY(const auto missing, co_await missing_classes(needs_.metadata, needs_.tenants, ctx, current.state));
