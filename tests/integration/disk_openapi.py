@@ -35,7 +35,8 @@ def route_of(path, disk):
 
 def description(tenant, disk):
     check_equal(parsed(tenant.api.request("GET", "openapi.json", signed=False)), DESCRIPTION, "the served description")
-    table = re.findall(r'\{(open|caller|disk|whole_disk),\s+"(\w+)",\s+"([\w.-]+)",\s+"(\w+)",\s+"([\w ]*)"', ROUTES.read_text())
+    source = re.sub(r'"\n +"', "", ROUTES.read_text())  # joins adjacent literals
+    table = re.findall(r'\{(open|caller|disk|whole_disk),\s+"(\w+)",\s+"([\w.-]+)",\s+"(\w+)",\s+"([\w ]*)"', source)
     routes = {
         (method, f"{PREFIX}/{'{disk}/' if 'disk' in scope else ''}{name}", operation, scope == "open", *sorted(names.split()))
         for scope, method, name, operation, names in table

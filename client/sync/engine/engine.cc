@@ -106,6 +106,7 @@ struct Engine::Parts {
       scanner.mark_everything();
       return std::move(scanned).error();
     }
+    if (scanner.awaits_feed()) observer.expect_news();
     if (git.version() != git_version) scheduler.request_pass();
     return !scanner.is_in_round();
   }

@@ -176,7 +176,10 @@ Result<> Scanner::scan() {
   }
   for (std::size_t entries = 0; entries < kEntriesPerStep;) {
     if (round_.empty() && !resume_postponed()) {
-      if (sweep_.empty() || swept_ >= swept_per_round_) return end_round();
+      if (sweep_.empty() || swept_ >= swept_per_round_) {
+        awaits_feed_ = std::exchange(missing_at_feed_, went_missing_) != went_missing_;
+        return awaits_feed_ ? Result<>() : end_round();
+      }
       entries += sweep_next();
       continue;
     }

@@ -42,6 +42,8 @@ class Scanner {
   // Continues the round, or begins one if it is due. Fails if the root has gone away.
   Result<> scan();
   bool is_in_round() const { return is_in_round_; }
+  // The round pauses before it decides on missing entries, as a long poll may not have reported their move on the server yet.
+  bool awaits_feed() const { return awaits_feed_; }
   // Whether the tree has everything that has been reported.
   bool is_quiet() const { return !is_in_round_ && dirty_.empty() && !is_looking(); }
   bool has_read_everything() const { return !reads_everything_; }
@@ -99,6 +101,7 @@ class Scanner {
 
   std::uint64_t rounds_ = 0;
   bool is_in_round_ = false;
+  bool awaits_feed_ = false;
   bool is_complete_ = true;
   bool has_new_rules_ = false;  // by which the folders below them have not been read
   bool reads_everything_ = true;
@@ -108,6 +111,7 @@ class Scanner {
   std::vector<Key> sweep_;
   std::size_t swept_ = 0;                                // in this round
   std::uint64_t went_missing_ = 0;                       // ever
+  std::uint64_t missing_at_feed_ = 0;                    // that count at the last pause
   std::map<Key, std::optional<std::string>> postponed_;  // with the path that did not lead to the folder
   TimePoint round_began_;
   TimePoint round_ended_;

@@ -18,6 +18,7 @@ inline std::string name_of(const std::string& path) { return path.substr(path.rf
 inline std::string folder_of(const std::string& path) {
   return path.substr(0, std::max<std::size_t>(path.rfind('/') + 1, 1) - 1);
 }
+inline std::string without_label(const std::string& path) { return path.substr(0, path.find(" (conflict")); }
 inline std::string first_name(std::string_view name) { return std::string(name.substr(0, name.find_first_of("r "))); }
 
 class Expectations {
@@ -47,7 +48,7 @@ class Expectations {
       if (!is_at_or_below(path, from)) continue;
       moved_.insert(first_name(name_of(path)));
       if (leaf.kind != Kind::file) continue;
-      versions_[leaf.token].filed_at = to + path.substr(from.size());
+      versions_[leaf.token].filed_at = without_label(to + path.substr(from.size()));
     }
   }
 
@@ -55,7 +56,7 @@ class Expectations {
     for (const auto& [path, leaf] : view) {
       if (!is_at_or_below(path, top)) continue;
       deleted_.insert(path);
-      if (leaf.kind == Kind::file) versions_[leaf.token].deleted_at.insert(path.substr(0, path.find(" (conflict")));
+      if (leaf.kind == Kind::file) versions_[leaf.token].deleted_at.insert(without_label(path));
     }
   }
 
