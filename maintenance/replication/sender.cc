@@ -204,7 +204,7 @@ task<Result<std::optional<Sender::Replica>>> Sender::find_replica(std::vector<s3
 // --- History ---
 
 task<Result<Delivered>> Sender::deliver_noncurrent(const Replica& newest) {
-  const bool fills = needs_.fills_history && !newest.name.version.empty() && newest.name.version != "null";
+  const bool fills = needs_.fills_history && !item_.current && !newest.name.version.empty() && newest.name.version != "null";
   // Only Gabion stores a replica by its time. Any other server would make it the current version.
   const bool can_insert = !newest.head.header(std::string(gateway::objects::kStampHeader)).empty() && newest.stamp &&
                           newest.stamp->time > stamp_.time;
@@ -222,8 +222,9 @@ task<Result<Delivered>> Sender::deliver_noncurrent(const Replica& newest) {
   if (replica || !fills || !has_all) co_return Delivered();
   if (!can_insert) co_return Delivered{Delivered::How::gap};
   auto stored = co_await put_content(stamp_);
-  if (!stored && s3client::error_code(stored.error()) == "ReplicaSuperseded") co_return Delivered{Delivered::How::gap};
-  co_return stored;
+  if (stored || s3client::error_code(stored.error()) != "ReplicaSuperseded") co_return stored;
+  const bool lost_conflict = newest.stamp->origin != stamp_.origin && !item_.version.source().replica();
+  co_return Delivered{lost_conflict ? Delivered::How::needless : Delivered::How::gap};
 }
 
 // --- Attributes ---
