@@ -65,13 +65,26 @@ constexpr Untranslated kUntranslated[] = {
     {"WORM", Protects::when_on, "use Object Lock"},
 };
 
-// As in MinIO's image, the file wins if it exists, and a bare name is also looked for among Docker's secrets.
+// A relative name is also looked for among Docker's secrets.
+std::filesystem::path locate_secret(const std::filesystem::path& file) {
+  std::error_code ignored;
+  return std::filesystem::exists(file, ignored) ? file : "/run/secrets" / file;
+}
+
+// MinIO's image names these files whether or not they exist, and tools that recreate a container keep its variables.
+bool is_unused_image_default(const MinioVariables::value_type& variable) {
+  constexpr std::string_view kFiles[] = {"access_key", "secret_key", "kms_master_key", "config.env"};
+  if (!variable.first.ends_with("_FILE") || std::ranges::count(kFiles, variable.second) == 0) return false;
+  std::error_code failed;
+  return !std::filesystem::exists(locate_secret(variable.second), failed) && !failed;
+}
+
+// As in MinIO, the file wins if it exists.
 Result<std::string> take_credential(MinioVariables& variables, const std::string& name) {
   std::string value = take_variable(variables, name);
-  std::filesystem::path file = take_variable(variables, name + "_FILE");
+  const std::string file = take_variable(variables, name + "_FILE");
   if (file.empty()) return value;
-  if (std::error_code ignored; !std::filesystem::exists(file, ignored)) file = "/run/secrets" / file;
-  auto secret = read_secret_file(file);
+  auto secret = read_secret_file(locate_secret(file));
   if (secret) return secret;
   if (secret.error().code == Errc::not_found && !value.empty()) return value;
   return Error(Errc::invalid, fmt::format("{}_FILE: {}", name, secret.error().message));
@@ -124,6 +137,7 @@ MinioVariables minio_variables_in(const char* const* environment) {
 
 Result<MinioVariables> read_minio_variables(const char* const* environment) {
   MinioVariables variables = minio_variables_in(environment);
+  std::erase_if(variables, is_unused_image_default);
   const std::string file = take_variable(variables, "MINIO_CONFIG_ENV_FILE");
   if (file.empty()) return variables;
   const auto text = read_text_file(file, MiB);

@@ -186,7 +186,9 @@ def check_advice(directory, source):
 
 
 def body(directory):
-    with AsMinio(directory / "server") as server:
+    of_image = {"MINIO_CONFIG_ENV_FILE": "config.env", "MINIO_KMS_SECRET_KEY_FILE": "kms_master_key",
+                "MINIO_ROOT_USER_FILE": "access_key"}
+    with AsMinio(directory / "server", environment=of_image) as server:
         check_defaults(server, like_minio=True)
     with Server(directory / "serve", drives=1, environment={"MINIO_ROOT_USER": "admin"}) as server:
         check_defaults(server, like_minio=False)
