@@ -211,9 +211,13 @@ Result<> RemoteObserver::finish_restore(Comparison& comparison) {
   if (!restore.is_complete && !absent.empty() && std::ranges::none_of(comparison.nodes, is_known)) return another_disk();
   tree_.edit_all([](Item& item) { item.sent.clear(); });
   for (const RemoteNode& node : absent) rebase(node, restore.later);
+  std::vector<std::string> undeleted;
   for (const auto& [id, node] : comparison.nodes) {
-    if (node) rebase(*node, restore.later);
+    if (!node) continue;
+    if (restore.later == RestorePoint::Later::lost && !tree_.store().with_id(id)) undeleted.push_back(id);
+    rebase(*node, restore.later);
   }
+  for (const std::string& id : undeleted) delete_again_if_replaced(tree_, id);
   note_return();
   cursor_ = comparison.cursor;
   tree_.store().set("cursor", cursor_);
@@ -224,15 +228,9 @@ void RemoteObserver::rebase(const RemoteNode& node, RestorePoint::Later later) {
   const ItemPtr before = tree_.store().with_id(node.id);
   apply(node);
   const ItemPtr after = tree_.store().with_id(node.id);
-  if (!after) return;
+  if (!before || !before->remote || !after || !after->synced) return;
   Item item = *after;
-  if (before && before->remote && item.synced) {
-    rebase_on_restore(item, *before->remote, later, clock_.wall());
-  } else if (!before && item.kind == Kind::file && later == RestorePoint::Later::lost) {
-    // The only lost deletion that is repeated: otherwise what has taken the name would become a conflict copy.
-    const ItemPtr successor = tree_.at(Side::local, item.remote->place);
-    if (successor && (successor->synced || !successor->sent.empty())) item.synced = base_of(*item.remote);
-  }
+  rebase_on_restore(item, *before->remote, later, clock_.wall());
   if (item != *after) tree_.save(std::move(item));
 }
 

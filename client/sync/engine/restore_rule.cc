@@ -21,6 +21,10 @@ void expect_resend(Item& item, Sent::Change change, WallMicros now) {
   if (item.local) item.sent.push_back({change, base.place, base.digest, base.remote_attributes, now});
 }
 
+Synced base_of(const Remote& remote) {
+  return {remote.place, remote.content, remote.digest, remote.attributes, remote.attributes};
+}
+
 void take_remote_content_as_base(Item& item) {
   const Place place = item.synced->place;
   item.synced = base_of(*item.remote);
@@ -28,10 +32,6 @@ void take_remote_content_as_base(Item& item) {
 }
 
 }  // namespace
-
-Synced base_of(const Remote& remote) {
-  return {remote.place, remote.content, remote.digest, remote.attributes, remote.attributes};
-}
 
 void rebase_on_restore(Item& item, const Remote& known, RestorePoint::Later later, WallMicros now) {
   using enum RestorePoint::Later;
@@ -54,6 +54,16 @@ void rebase_on_restore(Item& item, const Remote& known, RestorePoint::Later late
     expect_resend(item, Sent::Change::update, now);
     take_remote_content_as_base(item);
   }
+}
+
+void delete_again_if_replaced(Tree& tree, const std::string& id) {
+  const ItemPtr file = tree.store().with_id(id);
+  const auto path = file && file->kind == Kind::file ? tree.path(Side::remote, *file) : std::nullopt;
+  const ItemPtr successor = path ? tree.find(Side::local, *path) : nullptr;
+  if (!successor || (!successor->synced && successor->sent.empty())) return;
+  Item deleted = *file;
+  deleted.synced = base_of(*file->remote);
+  tree.save(std::move(deleted));
 }
 
 bool is_left_out(const Item& item) { return item.synced && item.synced->content == kLeftOutContent; }

@@ -11,6 +11,9 @@ namespace gabion::sync {
 
 // `item.remote` is the restored state, and `known` what the server had before. The item has a merge base.
 void rebase_on_restore(Item& item, const Remote& known, RestorePoint::Later later, WallMicros now);
+// For a node whose deletion was lost. That is repeated only for a file whose path other lost work has taken, which would
+// otherwise become a conflict copy.
+void delete_again_if_replaced(Tree& tree, const std::string& id);
 
 // Whether the merge base is a version that the restored disk is not to get back.
 bool is_left_out(const Item& item);
@@ -18,8 +21,5 @@ bool is_left_out(const Item& item);
 std::optional<Op> plan_left_out(const Tree& tree, const ItemPtr& item, Flow flow);
 // Turns the left-out files at or below `top` into changes of the user.
 void release_left_out(Tree& tree, const Item& top);
-
-// Makes the local file count as an edit of the server's.
-Synced base_of(const Remote& remote);
 
 }  // namespace gabion::sync
