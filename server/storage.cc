@@ -92,7 +92,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   known_state_.set({membership_.state(), membership_.version()});
   witnesses_ = std::make_unique<MarkWitnesses>(*port_, clock_, marks_->of_metadata(), config_.accept_older_metadata);
   if (!fresh && membership_.metadata()) witnesses_->start(background_.executor(), other_nodes());
-  if (!fresh) TRY_OK(marks_->check_left_behind());
+  if (!fresh) TRY_OK(check_absent_drives(unwritable));
   if (!fresh) TRY_OK(membership_.state().nodes_size() < 2 ? marks_->check_drives() : check_against_peers());
   if (!fresh && membership_.metadata()) TRY_OK(choose_metadata_drives(getenv));
   drives_.adopt(std::move(unwritable));  // the checks above must not rely on them
@@ -394,6 +394,7 @@ void Storage::start() {
   spawn(background_.executor(), gate_, "monitor the drives", monitor_drives());
   spawn(background_.executor(), gate_, "retry absent drives", retry_absent_drives());
   spawn(background_.executor(), gate_, "keep the copies of the metadata", keep_metadata_copies());
+  spawn(background_.executor(), gate_, "keep the node marker", keep_node_marker());
   spawn(background_.executor(), marking_, "keep the run marks", keep_marks());
   spawn(background_.executor(), gate_, "keep the drives complete", keep_drives_complete());
   const ClusterDuties::Workers workers = maintenance_->start(starts_paused_);

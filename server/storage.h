@@ -110,6 +110,8 @@ class Storage {
   Result<void> check_class(const metadata::ClusterState& state) const;
   Result<void> open_drives(const metadata::ClusterState& state, bool fresh);
   Result<void> format_replacements(std::vector<OpenDrive> replacements, const GetEnv& getenv);
+  // denied: drives that are absent or unwritable have, or may have, newer metadata.
+  Result<void> check_absent_drives(const std::vector<OpenDrive>& unwritable);
   Result<void> choose_metadata_drives(const GetEnv& getenv);
   task<void> place_replacements();
   task<Result<void>> place_replacement(DriveId id, std::string path);
@@ -176,6 +178,8 @@ class Storage {
   task<LocalDrive*> review_metadata_copies();
   task<Result<void>> add_metadata_drive(LocalDrive& drive);
   task<void> keep_metadata_copies();
+  bool has_drive_quorum() const;
+  task<void> keep_node_marker();
 
   const Config& config_;
   SteeredClock& clock_;

@@ -122,6 +122,11 @@ task<void> Storage::adopt_if_back(std::string path, std::map<std::string, std::u
   };
   auto found = co_await offload(readers_.get_executor(), std::move(look));
   if (!found && found.error().code == Errc::conflict) {
+    if (!has_drive_quorum()) {
+      constexpr int kExitStale = 78;  // EX_CONFIG
+      LOG(error, "serve", "stopping: this node serves an old state", field("drive", path), field("why", found.error().message));
+      std::_Exit(kExitStale);
+    }
     LOG(error, "serve", "cannot take a drive back", field("drive", path), field("error", found.error().message));
   }
   if (!found || stopping_) co_return;

@@ -7,6 +7,8 @@
 #include "chunkserver/identity.h"
 #include "common/log.h"
 #include "metadata/cluster/layout.h"
+#include "server/cluster/drive_quorum.h"
+#include "server/cluster/node_marker.h"
 #include "server/keys/audit_key.h"
 #include "server/keys/kept_text.h"
 #include "server/storage.h"
@@ -26,15 +28,6 @@ void sort_by_free_space(std::vector<LocalDrive*>& drives) {
   std::ranges::sort(drives, std::greater(), [&](const LocalDrive* drive) { return available[drive]; });
 }
 
-Result<void> refuse_absent_drives(const LocalDrive& present, std::size_t absent, std::size_t all, const Config& config) {
-  const std::string code = present.id().to_hex().substr(0, 8);
-  if (config.accept_older_metadata == code) return {};
-  return Error(Errc::denied,
-               fmt::format("{} of {} drives are absent, and may have newer metadata than {}. Bring them back. If they "
-                           "are lost, start with --accept-older-metadata {}",
-                           absent, all, present.open.path, code));
-}
-
 std::vector<DriveId> staying_drives_of(const metadata::ClusterState& state, NodeId node) {
   std::vector<DriveId> ids;
   for (const metadata::DriveInfo& info : state.drives()) {
@@ -45,6 +38,50 @@ std::vector<DriveId> staying_drives_of(const metadata::ClusterState& state, Node
 }
 
 }  // namespace
+
+Result<void> Storage::check_absent_drives(const std::vector<OpenDrive>& unwritable) {
+  const metadata::ClusterState& state = membership_.state();
+  const DriveQuorum quorum{staying_drives_of(state, self()), state.parity_shards()};
+  const auto is_writable = [this](const DriveId& id) { return drives_.find(id) != nullptr; };
+  if (!quorum.drives.empty() && std::ranges::all_of(quorum.drives, is_writable)) return {};
+  const auto is_present = [&](const DriveId& id) {
+    return is_writable(id) || std::ranges::any_of(unwritable, [&](const OpenDrive& drive) { return drive.identity.drive == id; });
+  };
+  const std::size_t all = quorum.drives.size(), wanted = metadata::cluster::metadata_copies_for(state, all);
+  const auto absent = std::ranges::count_if(quorum.drives, std::not_fn(is_present));
+  // One code for all that follows, so that an operator who has decided is asked once.
+  const std::string code = marks_->override_code();
+  if (config_.accept_older_metadata == code) return {};
+  const std::string remedy = fmt::format(
+      "{} of {} drives are absent{}. Bring them back. If they are lost, read docs/operate/snapshots.md and start with "
+      "--accept-older-metadata {}",
+      absent, all, unwritable.empty() ? "" : fmt::format(", and {} must be made writable", unwritable.size()), code);
+  const std::uint64_t count = marks_->of_metadata().count();
+  if (marks_->was_left_behind(unwritable) || (state.nodes_size() == 1 && count != 0 && count < count_in_node_marker(config_))) {
+    return Error(Errc::denied, "the metadata is older than this node's last run: " + remedy);
+  }
+  if (wanted == 1 || !membership_.metadata()) return {};
+  if (state.nodes_size() == 1 && !quorum.may_start(is_present)) {
+    return Error(Errc::denied, "the metadata may be older than this node's last run: " + remedy);
+  }
+  // In a cluster, a node goes on with a single copy and no witness.
+  const auto has_copy = [&](const DriveId& id) { return is_writable(id) && drives_.find(id)->open.identity.metadata; };
+  const bool lacks_a_copy = static_cast<std::size_t>(std::ranges::count_if(quorum.drives, has_copy)) < wanted;
+  if (state.nodes_size() > 2 && lacks_a_copy) witnesses_->doubt(remedy);
+  return {};
+}
+
+bool Storage::has_drive_quorum() const {
+  const metadata::ClusterState& state = membership_.state();
+  DriveQuorum quorum{staying_drives_of(state, self()), state.parity_shards()};
+  const bool has_copies = metadata::cluster::metadata_copies_for(state, quorum.drives.size()) > 1;
+  if (state.nodes_size() != 1 || !has_copies || !marks_->has_left_behind()) return true;
+  for (const auto& drive : drives_.all()) {
+    const bool is_new = metadata::cluster::find_drive(state, drive->id()) == nullptr;
+    if (is_new && std::ranges::count(config_.replace, drive->open.path) != 0) quorum.drives.push_back(drive->id());
+  }
+  return quorum.may_store([this](const DriveId& id) { return marks_->has_told(id); });
+}
 
 // After the checks for a drive that was put back, which a data drive's newer mark would hide. Before the metadata is opened,
 // which copies it to every drive that is to hold it.
@@ -58,14 +95,6 @@ Result<void> Storage::choose_metadata_drives(const GetEnv& getenv) {
   const std::size_t absent = ids.size() - staying.size();
   const auto has_copy = [](const LocalDrive* drive) { return drive->open.identity.metadata; };
   std::size_t wanted = metadata::cluster::metadata_copies_for(state, ids.size());
-  // Most drives know where the newest objects are (see plan_metadata_copies), so any half includes one that does. A half that
-  // cannot read the data should not begin a history of its own either, unless it has all copies.
-  const bool is_poor_half =
-      2 * absent == ids.size() && absent > state.parity_shards() && drives_.metadata_disks().size() < wanted;
-  const auto first = std::ranges::find_if(staying, has_copy);
-  if (state.nodes_size() == 1 && wanted > 1 && first != staying.end() && (2 * absent > ids.size() || is_poor_half)) {
-    TRY_OK(refuse_absent_drives(**first, absent, ids.size(), config_));
-  }
   if (absent != 0) {
     // An absent drive may come back with a copy, so it is not replaced. But a last copy gets a second one: what is acknowledged
     // meanwhile must survive the loss of one more drive.
@@ -123,13 +152,7 @@ LocalDrive* Storage::plan_metadata_copies() {
   policy.kept = voters > 1 ? 1 : 2;  // with several voters, another node has every acknowledged change too
   // A node that has just grown from one drive keeps accepting objects.
   policy.needed = state.nodes_size() == 1 && wanted > 1 && (is_any_sick || status.log.size() > 1) ? 2 : 1;
-  if (state.nodes_size() == 1 && wanted > 1 && marks_->has_left_behind()) {
-    // Otherwise the drives that know nothing of the new objects could start by themselves.
-    const auto is_witness = [this](const DriveId& id) { return lacks_log(id) && marks_->has_told(id); };
-    const auto witnesses = static_cast<std::size_t>(std::ranges::count_if(staying_drives_of(state, self()), is_witness));
-    const std::size_t majority = staying / 2 + 1;
-    policy.needed = std::max(policy.needed, majority - std::min(majority, witnesses));
-  }
+  if (!has_drive_quorum()) policy.needed = SIZE_MAX;
   metadata_->member()->set_copy_policy(policy);
   // As at the start: a sick drive may come back with its copy.
   if (is_any_sick) wanted = std::min(wanted, policy.kept);
@@ -145,7 +168,9 @@ task<LocalDrive*> Storage::review_metadata_copies() {
   for (const auto& drive : drives_.all()) {
     if (drive->open.identity.metadata && lacks_log(drive->id())) stale.insert(drive->id());
   }
-  co_await marks_->note_left_behind(std::move(stale), gate_, clock_);
+  // If the log has stopped, nobody is left behind.
+  const bool goes_on = std::ranges::any_of(metadata_->member()->status().log, &metadata::LogReplicaStatus::healthy);
+  if (goes_on) co_await marks_->note_left_behind(std::move(stale), gate_, clock_);
   co_return plan_metadata_copies();
 }
 
@@ -169,6 +194,16 @@ task<Result<void>> Storage::add_metadata_drive(LocalDrive& drive) {
   drive.missed_mark = true;
   if (!drive.log) drive.start_metadata_threads();
   co_return co_await metadata_->member()->add_drive(NodeMetadata::describe(drive, self()));
+}
+
+task<void> Storage::keep_node_marker() {
+  for (std::uint64_t stored = 0; !stopping_ && !config_.cluster_marker.empty();
+       co_await stopping_.sleep(clock_, kCopiesInterval)) {
+    if (std::exchange(stored, marks_->written()) == marks_->written()) continue;
+    auto write = [this, stored] { return update_node_marker(config_, cluster_, stored); };
+    const auto written = co_await offload(readers_.get_executor(), std::move(write));
+    if (!written) LOG(debug, "serve", "cannot update cluster.marker", field("error", written.error().message));
+  }
 }
 
 task<void> Storage::keep_metadata_copies() {

@@ -149,8 +149,8 @@ Error LogOpening::apart(const std::vector<Known>& all) const {
   const Known& one = all.front();
   const auto other = std::find_if(all.begin(), all.end(), [&](const Known& k) { return has_its_own(k, *one.members, all); });
   const auto side = [this](const Known& known) {
-    return fmt::format("drive {} has acknowledged entries up to {} or later", log_.replicas_[known.replica].id.to_hex(),
-                       known.members->committed);
+    return fmt::format("drive {} has acknowledged entries up to {} or later (copies: {})",
+                       log_.replicas_[known.replica].id.to_hex(), known.members->committed, names_of(known.members->drives));
   };
   return {Errc::invalid,
           fmt::format("the drives of the metadata log have diverged (split brain) and hold different histories: {}, {}. One side "

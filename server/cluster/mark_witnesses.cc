@@ -54,14 +54,21 @@ void MarkWitnesses::hear(NodeId node, std::uint64_t written) {
   LOG(warn, "serve", advice_);
 }
 
+void MarkWitnesses::doubt(const std::string& remedy) {
+  const std::lock_guard lock(mutex_);
+  doubt_ =
+      "This node lacks a copy of its metadata, so it helps to elect a leader only while all metadata members are up: " + remedy;
+}
+
 bool MarkWitnesses::is_confirmed_by(NodeId node) const {
   const std::lock_guard lock(mutex_);
-  return is_accepted_ || (advice_.empty() && !unanswered_.contains(node));
+  return is_accepted_ || (advice_.empty() && doubt_.empty() && !unanswered_.contains(node));
 }
 
 std::string MarkWitnesses::advice() const {
   const std::lock_guard lock(mutex_);
-  return is_accepted_ ? std::string() : advice_;
+  if (is_accepted_) return {};
+  return advice_.empty() ? doubt_ : advice_;
 }
 
 std::string MarkWitnesses::override_code() const {

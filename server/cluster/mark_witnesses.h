@@ -25,6 +25,9 @@ class MarkWitnesses {
   // Before this node makes new marks. The nodes that have not answered by then count as having confirmed it.
   task<void> stop();
 
+  // An absent drive may have entries that no witness has seen, so this node counts as put back.
+  void doubt(const std::string& remedy);
+
   // Thread-safe, as the next.
   bool is_confirmed_by(NodeId node) const;
   // For the operator, if this node was put back and that is not accepted; otherwise empty. Likewise the next.
@@ -43,7 +46,7 @@ class MarkWitnesses {
   StopFlag stopping_;
   mutable std::mutex mutex_;  // guards the rest
   std::set<NodeId> unanswered_;
-  std::string advice_, code_;
+  std::string advice_, code_, doubt_;
   bool is_accepted_ = false;
 };
 

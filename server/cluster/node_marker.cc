@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "common/disk/disk.h"
+#include "common/text.h"
 #include "server/cluster/devices.h"
 
 namespace gabion::serve {
@@ -35,7 +36,7 @@ Result<void> check_node_marker(const Config& config, const std::optional<Cluster
     if (of_drives || text.error().code == Errc::not_found) return {};
     return Error(Errc::invalid, "cluster.marker cannot be read: " + text.error().message);
   }
-  if (of_drives && *text == marker_text(*of_drives)) return {};
+  if (of_drives && text->starts_with(marker_text(*of_drives))) return {};
   return Error(Errc::invalid, fmt::format("{}: check that the right disks are mounted. To start with these, delete {}",
                                           of_drives ? "the drives belong to another cluster than this machine's node"
                                                     : "all drives are empty, but this machine already has a node",
@@ -49,6 +50,20 @@ Result<void> write_node_marker(const Config& config, const ClusterId& cluster) {
   if (text.error().code != Errc::not_found) return text.error();
   TRY(const auto folder, open_marker_folder(config));
   return replace_file(*folder, marker_name(config), marker_text(cluster));
+}
+
+Result<void> update_node_marker(const Config& config, const ClusterId& cluster, std::uint64_t count) {
+  TRY_OK(read_marker(config));  // an operator may have deleted it
+  TRY(const auto folder, open_marker_folder(config));
+  return replace_file(*folder, marker_name(config), fmt::format("{}{}\n", marker_text(cluster), count));
+}
+
+std::uint64_t count_in_node_marker(const Config& config) {
+  if (config.cluster_marker.empty()) return 0;
+  const auto text = read_marker(config);
+  if (!text) return 0;
+  const auto lines = split(*text, '\n');
+  return lines.size() < 2 ? 0 : parse_u64(lines[1]).value_or(0);
 }
 
 bool could_create_cluster(const Config& config) {

@@ -17,6 +17,8 @@ constexpr Duration kLeftBehindPatience = std::chrono::seconds(2);  // for a furt
 
 std::string run_key(NodeId node) { return fmt::format("{}{}/", gateway::data::kRunRecords, to_string(node)); }
 
+std::string code_of(const RunMark& mark) { return fmt::format("{:016x}", mark.token()).substr(0, 8); }
+
 std::uint32_t checksum_of(RunMark mark) {
   mark.clear_crc32c();
   return crc32c(0, as_bytes(mark.SerializeAsString()));
@@ -114,7 +116,7 @@ task<void> RunMarks::note_left_behind(std::set<DriveId> stale, Gate& gate, Clock
   if (stale_.empty()) co_return;
   for (const auto& drive : drives_.all()) {
     const DriveId& id = drive->id();
-    if (!drive->takes_writes() || !lacks_log_(id) || has_told(id) || !being_told_.insert(id).second) continue;
+    if (!drive->takes_writes() || has_told(id) || !being_told_.insert(id).second) continue;
     if (!spawn(executor, gate, "note a stale drive", write_left_behind(*drive))) being_told_.erase(id);
   }
   const auto is_awaited = [this](const auto& drive) {
@@ -125,21 +127,24 @@ task<void> RunMarks::note_left_behind(std::set<DriveId> stale, Gate& gate, Clock
     co_await clock.sleep(std::chrono::milliseconds(2));
 }
 
-Result<void> RunMarks::check_left_behind() const {
+bool RunMarks::was_left_behind(const std::vector<OpenDrive>& unwritable) const {
   std::map<std::string, std::uint64_t, std::less<>> stale_at;
-  const Mark* witness = nullptr;
-  for (const auto& drive : drives_.all()) {
-    const Mark note = read_run_mark(*drive->open.disk, kLeftBehindFile);
+  const auto read_note = [&stale_at](const OpenDrive& drive) {
+    const Mark note = read_run_mark(*drive.disk, kLeftBehindFile);
     for (const auto& stale : note.others()) stale_at[stale.key()] = std::max(stale_at[stale.key()], stale.written());
-    const Mark& mark = found_.at(drive->id());
-    if (!note.others().empty() && (witness == nullptr || mark.count() > witness->count())) witness = &mark;
-  }
+  };
+  for (const auto& drive : drives_.all()) read_note(drive->open);
+  for (const OpenDrive& drive : unwritable) read_note(drive);
   const auto may_be_current = [&](const auto& drive) {
     const auto stale = stale_at.find(drive->id().raw());
     return drive->open.identity.metadata && found_.at(drive->id()).count() > (stale == stale_at.end() ? 0 : stale->second);
   };
-  if (of_metadata_.count() == 0 || std::ranges::any_of(drives_.all(), may_be_current)) return {};
-  return refuse_if_any([witness](const Mark& mark) { return &mark == witness; });
+  return of_metadata_.count() != 0 && std::ranges::none_of(drives_.all(), may_be_current);
+}
+
+std::string RunMarks::override_code() const {
+  const auto newest = std::ranges::max_element(found_, {}, [](const auto& entry) { return entry.second.count(); });
+  return code_of(newest == found_.end() ? Mark() : newest->second);
 }
 
 Result<void> RunMarks::refuse_if_any(const std::function<bool(const Mark&)>& is_newer) const {
@@ -152,7 +157,7 @@ Result<void> RunMarks::refuse_if_any(const std::function<bool(const Mark&)>& is_
     of_newest = found->second;
   }
   if (newest == nullptr) return {};
-  const std::string code = fmt::format("{:016x}", of_newest.token()).substr(0, 8);
+  const std::string code = code_of(of_newest);
   if (config_.accept_older_metadata == code) return {};
   return Error(Errc::denied,
                fmt::format("the metadata is older than the drive {}, so acknowledged objects would be missing: a metadata drive "

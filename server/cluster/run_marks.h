@@ -40,15 +40,18 @@ class RunMarks final : public rpc::Handler {
   // denied: other drives prove that the metadata drives are older, and the operator has not accepted that. For a single node,
   // before its log is opened, which would begin a history of its own on those drives.
   Result<void> check_drives() const;
-  // The next mark may be seconds away when the log goes on without a drive. So this tells the drives without the log which ones
+  // The next mark may be seconds away when the log goes on without a drive. So this tells all writable drives which ones
   // are `stale`, and at which count, unless they know. A newer mark on such a drive shows that it has returned. `gate` holds late
   // writes.
   task<void> note_left_behind(std::set<DriveId> stale, Gate& gate, Clock& clock);
   void forget_witnesses() { ++note_; }  // a drive may have returned and left again
   bool has_left_behind() const { return !stale_.empty(); }
   bool has_told(const DriveId& drive) const { return told_.contains(drive) && told_.at(drive) == note_; }
-  // denied: every metadata drive that is here was left behind, and the operator has not accepted that. Blocks.
-  Result<void> check_left_behind() const;
+  // Whether every writable metadata drive was. Blocks.
+  bool was_left_behind(const std::vector<OpenDrive>& unwritable) const;
+  // The value of --accept-older-metadata for a start with these drives.
+  std::string override_code() const;
+  std::uint64_t written() const { return written_; }
   // denied: the drives have seen more than this metadata, and the operator has not accepted that. Changes nothing.
   task<Result<void>> check_metadata(Context ctx, metadata::Metadata& metadata);
   // Doubts the drives that are not known to be whole, and sets the first mark. `fresh`: the node has never stored anything.

@@ -8,6 +8,7 @@ from contextlib import contextmanager
 
 from drive_full import SmallDisks
 from load import check_sweep, put_all
+from operator_cli import admin
 from outcome import check, check_equal, run_test, wait_until
 from read_only_drive import remount
 from scenario import BUCKET, SIZES, filled
@@ -66,8 +67,32 @@ def full_witnesses(directory, drives):
         refusal(server, "metadata is older")
 
 
+def stale_half(directory, drives):
+    server, _ = filled(directory, drives=drives, count=1, sizes=SIZES[:1])
+    server.stop()
+    marker = directory / "marker"
+    server.environment["GABION_CLUSTER_MARKER"] = str(marker)
+    with unmounted(drives[1:]), server:
+        wait_until(lambda: len(marker.read_text().split()) == 2, 30, "the marker has a count")
+    with unmounted(drives[:1]):
+        refusal(server, "metadata is older")
+        marker.unlink()
+        server.start()
+    check(server.wait_exit() == 78 and "old state" in server.log_tail(1), "the stale half serves on beside the newer one")
+
+
+def removed_drives(directory, drives):
+    server, _ = filled(directory, drives=drives[:3], count=1, sizes=SIZES[:1])
+    for old, new in zip(drives[:3], drives[3:]):
+        admin(server, "drive", "add", "n1", str(new), "--yes", "--wait")
+        admin(server, "drive", "drain", f"n1/{old.name}", "--yes", "--wait")
+    server.restart().stop()
+    with unmounted(drives[3:]):
+        refusal(server, "3 of 3 drives are absent")
+
+
 def body(directory):
-    for case, count in ((halves, 4), (full_witnesses, 6)):
+    for case, count in ((halves, 4), (full_witnesses, 6), (stale_half, 2), (removed_drives, 6)):
         (directory / case.__name__).mkdir()
         with SmallDisks(directory / case.__name__, count) as disks:
             case(directory / case.__name__ / "server", disks.points)

@@ -241,8 +241,40 @@ def slow_leader(directory, sickness):
         node.kill()
 
 
+def all_hung(directory, sickness):
+    """No drive is left behind when the log stops on all of them."""
+    drives = [directory / ("sick" if number < 4 else "well") / f"drive{number}" for number in range(1, 7)]
+    server, ledger = store(directory / "n1", sickness, drives=drives, arguments=["--drive-timeout", "3"])
+    with sickness.of(directory / "sick", "frozen"):
+        check(not server.s3().put(BUCKET, "hung", b"small").ok, "a write without any metadata drive")
+    server.kill()
+    with server:
+        server.s3().delete(BUCKET, "hung")
+        check_sweep(ledger, server.s3(), "after all metadata drives hung")
+
+
+def forgetful_voter(directory, sickness):
+    """n2 acknowledges with one drive and starts with the other. Together with n3, which was down, it must not elect a leader."""
+    n1, n2, n3 = start_trio(directory, 2, sickness.environment)
+    check(n1.s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
+    n3.kill()
+    with sickness.of(n2.drives[1], "read-only"):
+        wait_until(lambda: n1.s3().put(BUCKET, "key", b"small").ok, 60, "two nodes take a write")
+        n1.kill()
+        n2.kill()
+    wipe(n2.drives[0])
+    n3.start(wait=False)
+    n2.start(wait=False).wait_log("lacks a copy of its metadata", 60)
+    n1.start()
+    n2.wait_ready(60)
+    check_equal(n2.s3().get(BUCKET, "key").body, b"small", "the write that only n1 still has")
+    for node in (n1, n2, n3):
+        node.kill()
+
+
 def body(directory):
-    known = (slow, needed, left_behind, last_shards, marked_out, hung, two_hung, unreadable, replaced, second_copy, grown, only_drive, slow_leader)
+    known = (slow, needed, left_behind, last_shards, marked_out, hung, two_hung, unreadable, replaced, second_copy, grown,
+             only_drive, slow_leader, all_hung, forgetful_voter)
     cases = {case.__name__: case for case in known}
     sickness = Sickness(directory / "sickness")
     for name in sys.argv[1:] or cases:
