@@ -35,6 +35,7 @@ std::vector<Preset> minio_defaults() {
           {"s3.cors_origins", "*"},
           {"s3.leading_slash", "drop"},
           {"s3.object_acls", "ignore"},
+          {"s3.policy_rules", "minio"},
           {"web.plain_http", "yes"}};
 }
 

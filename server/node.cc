@@ -197,6 +197,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   s3_options_.create_again = config.create_again == "yes";
   s3_options_.any_region = config.any_region == "yes";
   s3_options_.drops_leading_slash = config.leading_slash == "drop";
+  s3_options_.minio_policies = config.policy_rules == "minio";
   s3_options_.ignores_acls = config.object_acls == "ignore";
   s3_options_.cors_origins = config.cors_origins;
   s3_options_.lifecycle_day = config.lifecycle_day_seconds * 1'000'000;

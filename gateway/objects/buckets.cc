@@ -222,6 +222,30 @@ task<Outcome<std::vector<metadata::Bucket>>> Buckets::list(const Call& call, con
   co_return answered(call, co_await backend_.metadata.owned_buckets(call.context, std::move(request)));
 }
 
+bool Buckets::lists_only_usable(const Call& call) const { return lists_only_usable_buckets(backend_, call); }
+
+task<Outcome<std::vector<metadata::Bucket>>> Buckets::list_usable(const Call& call, const BucketQuery& query) const {
+  metadata::OwnedBucketsRequest request;
+  request.owner = call.identity->tenant;
+  request.prefix = bucket_record(backend_.credentials, BucketName{request.owner, query.prefix});
+  request.after = query.after;
+  request.limit = BucketQuery().limit;
+  std::vector<metadata::Bucket> usable;
+  for (bool more = true; more && usable.size() < query.limit;) {
+    CO_TRY(const auto page, answered(call, co_await backend_.metadata.owned_buckets(call.context, request)));
+    more = page.size() == request.limit;
+    for (const metadata::Bucket& bucket : page) {
+      request.after = bucket.name();
+      const auto may = [&](std::string_view action) {
+        return authorize_in_tenant(backend_, call, request.owner, action, name_in_tenant(bucket.name())).has_value();
+      };
+      if (usable.size() < query.limit && (may("s3:ListBucket") || may("s3:GetBucketLocation"))) usable.push_back(bucket);
+    }
+  }
+  if (usable.empty() && query.prefix.empty() && query.after.empty()) co_return co_await list(call, query);  // which refuses
+  co_return usable;
+}
+
 task<Outcome<std::vector<BucketSize>>> Buckets::sizes(const Call& call, const std::vector<metadata::Bucket>& buckets) const {
   std::vector<metadata::BucketId> ids(buckets.size());
   std::ranges::transform(buckets, ids.begin(), &metadata::Bucket::id);

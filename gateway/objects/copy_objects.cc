@@ -19,7 +19,9 @@ namespace {
 // The call was authorized with the tags that it sent, before it was known that the copy gets the source's instead.
 task<Outcome<>> authorize_inherited_tags(const Backend& backend, const Call& call, const KnownBucket& from, const Source& source,
                                          const std::string& key, const TagSet& tags) {
-  if (!tags.empty()) CO_CHECK(authorize_tagged(backend, call, from, "s3:GetObjectTagging", source.object.key, tags));
+  if (!tags.empty()) {
+    CO_CHECK(authorize_tagged(backend, call, from, "s3:GetObjectTagging", source.object.key, tags, &authorize_carried_tags));
+  }
   if (tags.empty() && call.find_fact("s3:requestobjecttagkeys").empty()) co_return Outcome<>();
   call.state.sent_tags = tags;
   const VersionId current;

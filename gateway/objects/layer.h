@@ -39,6 +39,7 @@ struct Options {
   OpaqueIds version_ids;
   bool home_disks = true;                // users get one at their first sign-in
   std::uint32_t disk_history_days = 30;  // of new disks
+  bool minio_policies = false;           // requests need the actions that they need in MinIO: see docs/reference/minio.md
 };
 
 // Whether `code` is the unused current code of the MFA device `serial`, which belongs to the caller or, for a root, to its

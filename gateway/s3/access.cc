@@ -9,6 +9,10 @@ namespace gabion::gateway::s3 {
 task<S3Result<>> admit(const Service& service, Request& request) {
   const Route& route = *request.route;
   objects::BucketRef bucket = objects::BucketRef::parse(request.target.bucket);
+  if (route.run == &list_buckets && service.buckets.lists_only_usable(request)) {
+    request.bucket.record.set_owner(request.identity->tenant);  // whose limits apply
+    co_return co_await service.buckets.admit(request);
+  }
   if (route.level == Level::service || route.run == &create_bucket) {
     co_return co_await service.buckets.open_tenant(request, bucket, route.action);
   }

@@ -4,7 +4,6 @@
 
 #include <functional>
 #include <map>
-#include <map>
 #include <string>
 #include <vector>
 

@@ -48,11 +48,12 @@ bool expires_key(const Rule& rule, CurrentVersion current, WallMicros now, WallM
   return days != 0 && now >= midnight_after(current.modified, days, day);
 }
 
-Action action_by(const Rule& rule, const Subject& subject, WallMicros now, WallMicros day) {
+// `is_counted`: an earlier rule has a count for this version. As in MinIO, a count without days then does not apply.
+Action action_by(const Rule& rule, const Subject& subject, bool is_counted, WallMicros now, WallMicros day) {
   if (subject.superseded != 0) {
     if (subject.current && expires_key(rule, *subject.current, now, day)) return Action::remove;
     const bool is_old = rule.noncurrent_days() != 0 ? now >= midnight_after(subject.superseded, rule.noncurrent_days(), day)
-                                                    : rule.keep_noncurrent() != 0;
+                                                    : rule.keep_noncurrent() != 0 && !is_counted;
     return is_old && subject.newer_noncurrent >= rule.keep_noncurrent() ? Action::remove : Action::none;
   }
   // The current version goes last, so that no older one takes its place.
@@ -93,9 +94,11 @@ WallMicros midnight_after(WallMicros from, std::uint32_t days, WallMicros day) {
 }
 
 Action action_due(const Rules& rules, const Subject& subject, WallMicros now, WallMicros day) {
+  bool is_counted = false;
   for (const Rule& rule : rules.rules()) {
     if (!rule.enabled() || !wants(rule.filter(), subject)) continue;
-    if (const Action action = action_by(rule, subject, now, day); action != Action::none) return action;
+    if (const Action action = action_by(rule, subject, is_counted, now, day); action != Action::none) return action;
+    is_counted = is_counted || (rule.keep_noncurrent() != 0 && (subject.tags != nullptr || rule.filter().tags().empty()));
   }
   return is_thinned(rules, subject, now, day) ? Action::remove : Action::none;
 }

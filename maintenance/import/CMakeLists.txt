@@ -6,4 +6,4 @@ gabion_component(importer COLD
     maintenance metadata_records remotes)
 
 # What `gabion admin` reads of MinIO's IAM export.
-gabion_component(minio_export COLD FOLDERS minio LINK common metadata_records Boost::json ZLIB::ZLIB)
+gabion_component(minio_export COLD FOLDERS minio LINK common gateway_policy metadata_records Boost::json ZLIB::ZLIB)

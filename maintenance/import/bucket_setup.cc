@@ -131,7 +131,8 @@ task<Result<BucketSetup::Text>> BucketSetup::read_carried(Setting setting) const
   CO_TRY(Text text, co_await read(setting.query));
   const bool is_minio_policy = setting.kind == metadata::DOCUMENT_POLICY && job_.progress.from_minio();
   if (!text || (!is_minio_policy && setting.kind != metadata::DOCUMENT_LIFECYCLE)) co_return text;
-  const Result<Carried> carried = is_minio_policy ? carry_minio_policy(*text) : job_.services.local.carry_lifecycle(*text);
+  const Result<Carried> carried =
+      is_minio_policy ? carry_minio_policy(*text) : job_.services.local.carry_lifecycle(*text, job_.progress.from_minio());
   if (!carried) {
     note(setting.query, carried.error().message);
     co_return text;

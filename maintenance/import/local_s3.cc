@@ -11,12 +11,14 @@
 #include "common/text.h"
 #include "gateway/aws/xml.h"
 #include "gateway/objects/acl.h"
+#include "gateway/policy/minio_meaning.h"
 #include "gateway/policy/policy.h"
 #include "gateway/s3/access.h"
 #include "gateway/s3/bucket/lifecycle_body.h"
 #include "gateway/s3/object_headers.h"
 #include "gateway/s3/routes.h"
 #include "gateway/s3/tags.h"
+#include "gateway/upkeep/due.h"
 
 namespace gabion::importer {
 namespace {
@@ -88,6 +90,47 @@ void add_leaves(const s3::XmlElement& element, const std::string& path, std::mul
   }
 }
 
+// The Deny must hold whatever s3.policy_rules says.
+void deny_versions_too(boost::json::value& statement) {
+  boost::json::value* const actions = statement.get_object().if_contains("Action");
+  if (actions == nullptr || !actions->is_array()) return;
+  const boost::json::array written = actions->get_array();
+  for (const boost::json::value& action : written) {
+    const std::string_view implied = action.is_string() ? gateway::policy::version_action(action.get_string()) : "";
+    if (!implied.empty() && std::ranges::count(written, boost::json::value(implied)) == 0)
+      actions->get_array().emplace_back(implied);
+  }
+}
+
+// MinIO ignores a count of versions in a rule with tags or sizes, and behind another count for the same keys. Here only a count
+// without days gives way to an earlier one, so the others would delete versions that MinIO keeps.
+void hold_back_idle_counts(gateway::upkeep::Rules& rules, std::vector<std::string>& notes) {
+  namespace upkeep = gateway::upkeep;
+  std::vector<std::string> counted;  // prefixes
+  upkeep::Rules kept;
+  for (upkeep::Rule& rule : *rules.mutable_rules()) {
+    const upkeep::Filter& filter = rule.filter();
+    const auto overlaps = [&](const std::string& other) {
+      return other.starts_with(filter.prefix()) || filter.prefix().starts_with(other);
+    };
+    const bool counts = rule.enabled() && rule.keep_noncurrent() != 0;
+    const bool by_content = !filter.tags().empty() || filter.has_larger_than() || filter.has_smaller_than();
+    if (counts && (by_content || (rule.noncurrent_days() != 0 && std::ranges::any_of(counted, overlaps)))) {
+      notes.push_back(
+          fmt::format("the expiry of noncurrent versions in the lifecycle rule '{}' is not copied: it would delete "
+                      "versions that MinIO keeps",
+                      rule.id()));
+      rule.clear_keep_noncurrent();
+      rule.clear_noncurrent_days();
+      if (!upkeep::is_about_versions(rule) && !upkeep::is_about_classes(rule) && !upkeep::is_about_uploads(rule)) continue;
+    } else if (counts) {
+      counted.push_back(filter.prefix());
+    }
+    *kept.add_rules() = rule;
+  }
+  rules = std::move(kept);
+}
+
 }  // namespace
 
 task<Result<std::string>> LocalS3::send(Context ctx, gateway::iam::IdentityPtr root, std::string method, std::string target,
@@ -112,10 +155,11 @@ task<Result<std::string>> LocalS3::send(Context ctx, gateway::iam::IdentityPtr r
   co_return std::move(exchange.response);
 }
 
-Result<Carried> LocalS3::carry_lifecycle(std::string body) const {
-  const auto usable = s3::usable_lifecycle(layer_, std::move(body));
+Result<Carried> LocalS3::carry_lifecycle(std::string body, bool from_minio) const {
+  auto usable = s3::usable_lifecycle(layer_, std::move(body));
   if (!usable) return error_of(usable.error());
   Carried out;
+  if (from_minio) hold_back_idle_counts(usable->rules, out.notes);
   if (!usable->rules.rules().empty()) out.text = s3::lifecycle_xml(usable->rules);
   for (const auto& [reason, only_transitions] : usable->omissions) {
     const std::string_view what = only_transitions ? "is copied without its transitions" : "is not copied";
@@ -142,7 +186,9 @@ Carried carry_minio_policy(const std::string& text) {
     }
     if (const boost::json::value* const effect = statement.find_pointer("/Effect", error); effect && *effect == "Deny") {
       out.notes.emplace_back("a Deny in its policy binds only anonymous requests in MinIO, and signed ones too here");
+      deny_versions_too(statement);
     }
+    gateway::policy::adapt_minio_statement(statement);
     // MinIO returns the members of these sets in any order.
     for (const std::string_view name : {"/Action", "/NotAction", "/Resource", "/NotResource"}) {
       boost::json::value* const set = statement.find_pointer(name, error);

@@ -34,7 +34,7 @@ class LocalS3 {
   task<Result<std::string>> send(Context ctx, gateway::iam::IdentityPtr root, std::string method, std::string target,
                                  std::string body) const;
   // Does not put the rules into effect.
-  Result<Carried> carry_lifecycle(std::string body) const;
+  Result<Carried> carry_lifecycle(std::string body, bool from_minio) const;
 
  private:
   const gateway::s3::Options& options_;

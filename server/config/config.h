@@ -31,6 +31,7 @@ struct Config {
   std::string create_again = "no";
   std::string any_region = "no";
   std::string leading_slash = "keep";
+  std::string policy_rules = "aws";
   std::string object_acls = "apply";
   std::vector<std::string> cors_origins;
   std::vector<std::string> default_buckets;  // NAME or NAME:ACCESS

@@ -38,6 +38,9 @@ Result<void> check_s3(const Config& config) {
   if (config.s3_metrics != "token" && config.s3_metrics != "public") {
     return Error(Errc::invalid, "s3.metrics must be token or public");
   }
+  if (config.policy_rules != "aws" && config.policy_rules != "minio") {
+    return Error(Errc::invalid, "s3.policy_rules must be aws or minio");
+  }
   if (config.leading_slash != "keep" && config.leading_slash != "drop") {
     return Error(Errc::invalid, "s3.leading_slash must be keep or drop");
   }

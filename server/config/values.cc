@@ -14,10 +14,11 @@
 namespace gabion::serve {
 namespace {
 
-constexpr std::array<std::string_view, 11> kLowerCaseSettings = {
-    "log.level",     "log.format",       "audit.on_failure",        "master_key",
-    "proxy_headers", "proxy_protocol",   "customer_keys_over_http", "cluster.roles",
-    "admin.metrics", "s3.leading_slash", "s3.object_acls"};
+constexpr std::array<std::string_view, 13> kLowerCaseSettings = {
+    "log.level",      "log.format",       "audit.on_failure",        "master_key",
+    "proxy_headers",  "proxy_protocol",   "customer_keys_over_http", "cluster.roles",
+    "admin.metrics",  "s3.leading_slash", "s3.object_acls",          "s3.metrics",
+    "s3.policy_rules"};
 
 bool is_lower_case_setting(const Option& option) { return std::ranges::count(kLowerCaseSettings, option.key) != 0; }
 

@@ -25,35 +25,49 @@ struct Verb {
   std::string_view method, path;
   api::Action action;  // its name in the audit log; only Get... and List... change nothing
   Reply (*run)(Command&);
+  std::string_view minio_actions = "";  // see Command; `run` sets those that depend on the request
   Sealed sealed = Sealed::nothing;
   int status = 200;
 };
 
+constexpr std::string_view kAssociating = "UpdatePolicyAssociation AttachUserOrGroupPolicy";
 constexpr Verb kVerbs[] = {
-    {"PUT", "add-user", {"AddUser"}, add_user, Sealed::request},
-    {"DELETE", "remove-user", {"RemoveUser"}, remove_user},
+    {"PUT", "add-user", {"AddUser"}, add_user, "CreateUser", Sealed::request},
+    {"DELETE", "remove-user", {"RemoveUser"}, remove_user, "DeleteUser"},
     {"PUT", "set-user-status", {"SetUserStatus"}, set_user_status},
-    {"GET", "user-info", {"GetUser"}, get_user},
-    {"GET", "list-users", {"ListUsers"}, list_users, Sealed::response},
+    {"GET", "user-info", {"GetUser"}, get_user, "GetUser"},
+    {"GET", "list-users", {"ListUsers"}, list_users, "ListUsers", Sealed::response},
     {"PUT", "update-group-members", {"UpdateGroupMembers"}, update_group_members},
     {"PUT", "set-group-status", {"SetGroupStatus"}, set_group_status},
-    {"GET", "group", {"GetGroup"}, get_group},
-    {"GET", "groups", {"ListGroups"}, list_groups},
-    {"PUT", "add-canned-policy", {"AddPolicy"}, add_policy},
-    {"DELETE", "remove-canned-policy", {"RemovePolicy"}, remove_policy},
-    {"GET", "info-canned-policy", {"GetPolicy"}, get_policy},
-    {"GET", "list-canned-policies", {"ListPolicies"}, list_policies},
-    {"POST", "idp/builtin/policy/attach", {"AttachPolicies"}, attach_policies, Sealed::both},
-    {"POST", "idp/builtin/policy/detach", {"DetachPolicies"}, detach_policies, Sealed::both},
-    {"PUT", "set-user-or-group-policy", {"SetPolicies"}, set_policies},
-    {"GET", "idp/builtin/policy-entities", {"ListPolicyEntities"}, list_policy_entities, Sealed::response},
-    {"PUT", "add-service-account", {"AddServiceAccount"}, add_service_account, Sealed::both},
-    {"POST", "update-service-account", {"UpdateServiceAccount"}, update_service_account, Sealed::request, 204},
-    {"DELETE", "delete-service-account", {"DeleteServiceAccount"}, delete_service_account, Sealed::nothing, 204},
-    {"GET", "info-service-account", {"GetServiceAccount"}, get_service_account, Sealed::response},
-    {"GET", "info-access-key", {"GetServiceAccount"}, get_service_account, Sealed::response},
-    {"GET", "list-service-accounts", {"ListServiceAccounts"}, list_service_accounts, Sealed::response},
-    {"GET", "list-access-keys-bulk", {"ListAccessKeys"}, list_access_keys, Sealed::response},
+    {"GET", "group", {"GetGroup"}, get_group, "GetGroup"},
+    {"GET", "groups", {"ListGroups"}, list_groups, "ListGroups"},
+    {"PUT", "add-canned-policy", {"AddPolicy"}, add_policy, "CreatePolicy"},
+    {"DELETE", "remove-canned-policy", {"RemovePolicy"}, remove_policy, "DeletePolicy"},
+    {"GET", "info-canned-policy", {"GetPolicy"}, get_policy, "GetPolicy"},
+    {"GET", "list-canned-policies", {"ListPolicies"}, list_policies, "ListUserPolicies"},
+    {"POST", "idp/builtin/policy/attach", {"AttachPolicies"}, attach_policies, kAssociating, Sealed::both},
+    {"POST", "idp/builtin/policy/detach", {"DetachPolicies"}, detach_policies, kAssociating, Sealed::both},
+    {"PUT", "set-user-or-group-policy", {"SetPolicies"}, set_policies, "AttachUserOrGroupPolicy"},
+    {"GET", "idp/builtin/policy-entities", {"ListPolicyEntities"}, list_policy_entities, "ListUserPolicies", Sealed::response},
+    {"PUT", "add-service-account", {"AddServiceAccount"}, add_service_account, "CreateServiceAccount", Sealed::both},
+    {"POST",
+     "update-service-account",
+     {"UpdateServiceAccount"},
+     update_service_account,
+     "UpdateServiceAccount",
+     Sealed::request,
+     204},
+    {"DELETE",
+     "delete-service-account",
+     {"DeleteServiceAccount"},
+     delete_service_account,
+     "RemoveServiceAccount",
+     Sealed::nothing,
+     204},
+    {"GET", "info-service-account", {"GetServiceAccount"}, get_service_account, "ListServiceAccounts", Sealed::response},
+    {"GET", "info-access-key", {"GetServiceAccount"}, get_service_account, "ListServiceAccounts", Sealed::response},
+    {"GET", "list-service-accounts", {"ListServiceAccounts"}, list_service_accounts, "ListServiceAccounts", Sealed::response},
+    {"GET", "list-access-keys-bulk", {"ListAccessKeys"}, list_access_keys, "ListServiceAccounts", Sealed::response},
     {"GET", "info", {"GetServerInfo"}, get_server_info},
     {"GET", "datausageinfo", {"GetDataUsage"}, get_data_usage},
     {"GET", "get-bucket-quota", {"GetBucketQuota"}, get_bucket_quota},
@@ -162,7 +176,7 @@ task<ApiResult<std::string>> run_verb(const Services& services, const Verb& verb
   CO_TRY(const auto uri, gateway::s3::RequestTarget::parse(exchange.head().target));
   const api::RequestFacts facts(exchange.head(), audited.caller.identity.get(), audited.caller.access_key,
                                 services.iam.clock.wall());
-  Command command{services, exchange.context(), uri, audited, facts, nullptr, {}};
+  Command command{services, exchange.context(), uri, audited, facts, nullptr, {}, verb.minio_actions};
   // The response uses the request's key again, so that nothing can fail once the change is made.
   std::optional<EnvelopeKey> key;
   if (verb.sealed == Sealed::request || verb.sealed == Sealed::both) {

@@ -5,7 +5,9 @@
 #include "common/check.h"
 #include "common/encoding.h"
 #include "gateway/iam_api/authorize.h"
+#include "gateway/iam_api/facts.h"
 #include "maintenance/import/minio/policy.h"
+#include "server/minio/translation.h"
 
 namespace gabion::serve::mc {
 namespace {
@@ -61,10 +63,12 @@ ApiResult<> Command::authorize(std::string_view name, Arguments arguments) const
   for (const auto& [key, value] : arguments) form += fmt::format("&{}={}", key, percent_encode(value, Slash::encode));
   TRY(const api::Parameters parsed, for_minio(api::Parameters::parse(form)));
   const gateway::s3::Authentication& sender = audited.caller;
+  api::MoreFacts known(facts);
+  for (const std::string_view each : split(minio_actions, ' ')) known.add(kMinioActionKey, fmt::format("admin:{}", each));
   gateway::s3::XmlWriter unused(name);
   const bool temporary = !sender.session_token.empty();
   return api::authorize(*action,
-                        {ctx, action->about, parsed, sender.identity, tenant, sender.access_key, temporary, facts, unused});
+                        {ctx, action->about, parsed, sender.identity, tenant, sender.access_key, temporary, known, unused});
 }
 
 ApiError to_minio(const Error& error) {

@@ -33,6 +33,7 @@ struct Command {
   const gateway::policy::Facts& facts;
   iam::TenantPtr tenant;  // the caller's, as it was when the request came
   json::object body;
+  std::string_view minio_actions;  // for kMinioActionKey, without "admin:"; spaces separate alternatives
 
   const iam::Identity& caller() const { return *audited.caller.identity; }
   iam::Actor actor() const { return iam::Actor(audited.caller.identity); }

@@ -289,8 +289,10 @@ Reply list_service_accounts(Command& command) {
 Reply list_access_keys(Command& command) {
   std::vector<std::string> names = command.parameters("users");
   if (command.parameter("all") == "true") {
+    Command listing = command;
+    listing.minio_actions = "ListUsers";
     // On exactly this message, mc asks again for the caller's own keys.
-    if (!command.authorize("ListUsers")) co_return ApiError(api::kAccessDenied, "Access Denied.");
+    if (!listing.authorize("ListUsers")) co_return ApiError(api::kAccessDenied, "Access Denied.");
     for (const Owner& owner : all_owners(command)) names.push_back(owner.user);
   }
   if (names.empty()) names.emplace_back();

@@ -136,7 +136,8 @@ Reply remove_user(Command& command) {
 Reply set_user_status(Command& command) {
   const std::string name = command.parameter("accessKey");
   CO_TRY(const bool enabled, is_enabled(command.parameter("status")));
-  CO_CHECK(command.authorize(enabled ? "EnableUser" : "DisableUser", {{"UserName", name}}));
+  command.minio_actions = enabled ? "EnableUser" : "DisableUser";
+  CO_CHECK(command.authorize(command.minio_actions, {{"UserName", name}}));
   if (find_exact(command.data().users, name) == nullptr) co_return ApiError(kNoSuchUser);
   CO_CHECK(for_minio(co_await command.accounts().enable_user(command.ctx, command.actor(), name, enabled)));
   co_return json::value();
@@ -171,8 +172,9 @@ Reply update_group_members(Command& command) {
   const json::value& direction = command.member("isRemove");
   if (!direction.is_null() && !direction.is_bool()) co_return ApiError(kInvalidArgument, "\"isRemove\" must be true or false");
   const bool removes = direction.is_bool() && direction.get_bool();
+  command.minio_actions = removes ? "RemoveUserFromGroup" : "AddUserToGroup";
   if (removes && members.empty()) co_return co_await remove_group(command, name);
-  CO_CHECK(command.authorize(removes ? "RemoveUserFromGroup" : "AddUserToGroup", {{"GroupName", name}}));
+  CO_CHECK(command.authorize(command.minio_actions, {{"GroupName", name}}));
   for (const std::string& member : members) {
     if (find_exact(command.data().users, member) == nullptr) co_return ApiError(kNoSuchUser);
   }
@@ -194,7 +196,8 @@ Reply update_group_members(Command& command) {
 Reply set_group_status(Command& command) {
   const std::string name = command.parameter("group");
   CO_TRY(const bool enabled, is_enabled(command.parameter("status")));
-  CO_CHECK(command.authorize(enabled ? "EnableGroup" : "DisableGroup", {{"GroupName", name}}));
+  command.minio_actions = enabled ? "EnableGroup" : "DisableGroup";
+  CO_CHECK(command.authorize(command.minio_actions, {{"GroupName", name}}));
   const auto done = co_await command.accounts().change(command.ctx, command.actor(), [&](iam::TenantData& data) -> Result<void> {
     if (find_exact(data.groups, name) == nullptr) return Error(Errc::not_found, "there is no such group");
     data.groups.edit(name)->set_disabled(!enabled);

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from client import install_packages
 from minio_admin import Webhook, policy_of
+from minio_rights import check_rights
 from minio_server import MINIO_ROOT, Minio, installed
 from outcome import check, check_equal, run_test, say, wait_until
 from server import binary, free_port
@@ -26,6 +27,7 @@ FILES = {
     "large": "x" * 5000,
     "reads.json": json.dumps(policy_of({"Sid": "Read the box", "Effect": "Allow", "Action": ["s3:GetObject", "s3:ListBucket"],
                                         "Resource": ["arn:aws:s3:::box/*"]})),
+    "typo.json": json.dumps(policy_of({"Effect": "Deny", "Action": "s3:DeleteObjects", "Resource": "arn:aws:s3:::*"})),
     "deny.json": json.dumps(policy_of({"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject",
                                        "Resource": "arn:aws:s3:::vault/denied"})),
 }
@@ -114,6 +116,7 @@ def results_of(directory, sdks, *start):
     for part in (mc_results(server), webhook_results(server, hook), prometheus_results(server), sdk_results(server, sdks)):
         for name, result in part:
             results[name].append(comparable(result))
+    check_rights(server, MINIO_ROOT)
     server.stop()
     return results
 

@@ -35,11 +35,14 @@ POLICIES = {
 POLICIES["basic"][0]["Resource"] += [f"arn:aws:s3:::one-of-many-{number}/*" for number in range(500)]  # more than IAM takes
 EXPIRES = "<Expiration><Days>90</Days></Expiration>"
 MOVES = "<Transition><Days>30</Days><StorageClass>WARM</StorageClass></Transition>"
+KEEPS = "<NoncurrentVersionExpiration>{}<NewerNoncurrentVersions>1</NewerNoncurrentVersions></NoncurrentVersionExpiration>"
 ODD_RULES = {
     "whole": EXPIRES,
     "both": f"<Prefix>a</Prefix><Filter/>{MOVES}{EXPIRES}",
     "moves": MOVES,
     "count": "<NoncurrentVersionExpiration><NewerNoncurrentVersions>500</NewerNoncurrentVersions></NoncurrentVersionExpiration>",
+    "tagged": f"<Filter><Tag><Key>a</Key><Value>b</Value></Tag></Filter>{EXPIRES}{KEEPS.format('')}",
+    "second": KEEPS.format("<NoncurrentDays>1</NoncurrentDays>"),
     "all": "<Expiration><Days>99</Days><ExpiredObjectAllVersions>true</ExpiredObjectAllVersions></Expiration>",
     "markers": "<DelMarkerExpiration><Days>3</Days></DelMarkerExpiration>",
 }
@@ -113,12 +116,14 @@ def check_odd_settings(minio, server):
     target.add_remote("odd", minio.endpoint, MINIO_ROOT)
     target.start("odd", "--bucket", "odd", "--wait")
     notes = [note["reason"] for note in target.document("finish", "odd", "--yes", "--wait")["notes"]]
-    expected = ("name accounts", "a Deny", "without its transitions.*'both'", "is not copied.*'moves'")
+    expected = ("name accounts", "a Deny", "'tagged'", "'second'", "without its transitions.*'both'", "is not copied.*'moves'")
     check(len(notes) == len(expected) and all(map(re.search, expected, notes)), f"the notes: {notes}")
     check(" 1 version," in target.run("verify", "odd", "--wait").stdout, "one version is counted in the singular")
     target.s3.put_object(Bucket="odd", Key="closed", Body=b"")
     rules = target.s3.get_bucket_lifecycle_configuration(Bucket="odd")["Rules"]
-    check_equal([rule["ID"] for rule in rules], [name for name in ODD_RULES if name != "moves"], "the rules")
+    check_equal([rule["ID"] for rule in rules], [name for name in ODD_RULES if name not in ("moves", "second")], "the rules")
+    check_equal([rule["ID"] for rule in rules if "NoncurrentVersionExpiration" in rule], ["count"], "the counts")
+    check("s3:DeleteObjectVersion" in target.s3.get_bucket_policy(Bucket="odd")["Policy"], "the Deny covers versions")
     statuses = [server.s3().send("GET", f"/odds:odd/{key}", {"host": "localhost"}).status for key in ("open", "closed")]
     check_equal(statuses, [200, 403], "what a visitor gets")
     check_equal(server.s3().get("odds%3Aodd", "closed").status, 403, "what the tenant gets that the policy happens to name")

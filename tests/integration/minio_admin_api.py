@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from disk_tenant import Tenant, allow
 from minio_admin import ATTACH, CHUNK, HEAD, PREFIX, TAG, MinioAdmin, policy_of, seal
+from minio_rights import USER, check_rights
 from operator_cli import admin
 from outcome import check, check_equal, run_test, say, wait_until
 from s3 import UNSIGNED, Credentials, xml_text
@@ -70,7 +71,8 @@ def policies(server, mc):
         mc.must("PUT", "add-canned-policy", policy_of(*statements, *READS["Statement"]), name="reads")
     check_equal(rights(server, APP), "rw", "the rights with a large policy")
     for statement, word in (({**allow(["s3:*"], "*"), "Conditions": {}}, "Conditions"), ({"Effect": "Deny"}, "action"),
-                            ({"Effect": "Deny", "Action": "s3:*"}, "resource"), (allow(["iam:*"], "*"), "iam:*")):
+                            ({"Effect": "Deny", "Action": "s3:*"}, "resource"), (allow(["iam:*"], "*"), "iam:*"),
+                            (allow(["s3:DeleteObjects"], "*"), "DeleteObjects"), (allow(["admin:DeleteUsers"]), "DeleteUsers")):
         refused(mc.call("PUT", "add-canned-policy", policy_of(statement), name="reads"), 400, word)
     refused(mc.call("DELETE", "remove-canned-policy", name="reads"), 400, "InUse")
     refused(mc.call("POST", ATTACH, {"user": "app", "policies": ["consoleAdmin", "missing"]}), 404, "NoSuchPolicy")
@@ -81,8 +83,15 @@ def policies(server, mc):
     as_app.add_user(Credentials("helper", "hush-of-helper"), "readonly")
     refused(as_app.call("DELETE", "remove-user", accessKey="helper"), 403, "iam:DeleteUser")
     refused(as_app.call("PUT", "add-service-account", {"targetUser": ROOT.access_key}), 404, "NoSuchUser")
+    commands = {"CreateUser": ("PUT", "add-user", {"secretKey": "hush-of-none"}),
+                "*ServiceAccount*": ("PUT", "add-service-account", {"targetUser": "helper"}),
+                "DeleteUser": ("DELETE", "remove-user")}
+    for action in commands:
+        mc.must("PUT", "add-canned-policy", policy_of({"Effect": "Allow", "Action": f"admin:{action}"}), name="one")
+        mc.set_policies("app", "one")
+        done = [name for name, command in commands.items() if as_app.call(*command, accessKey="helper").ok]
+        check_equal(done, [action], f"the commands that admin:{action} allows")
     mc.set_policies("app", "consoleAdmin")
-    as_app.must("DELETE", "remove-user", accessKey="helper")
     admin(server, "policy", "create", "spaced", json.dumps(READS), "--tenant", "default")
 
 
@@ -159,6 +168,17 @@ def metrics(server, mc):
     check(mc.send("GET", "/minio/metrics/v3", {"host": "localhost"}).ok, "public metrics need no token")
 
 
+def policy_rules(server, mc):
+    server.arguments += ["--policy-rules", "minio"]
+    check_rights(server.restart(), ROOT)
+    user = client(server, USER)
+    check_equal(user.request("GET", "/").status, 403, "the buckets of a user that can use none")
+    denial = {**allow(["s3:ListAllMyBuckets", "s3:PutObjectTagging"], "*"), "Effect": "Deny"}
+    mc.must("PUT", "add-canned-policy", policy_of(allow(["s3:*"], "box/*"), denial), name="probe")
+    for answer in (user.request("GET", "/"), user.put("box", "tagged", b"", {"x-amz-tagging": "a=b"})):
+        check_equal(answer.status, 403, "what a Deny names")
+
+
 def advice(server, mc):
     for command in ("heal/", "trace", "tier", "idp/ldap/x", "service", "update", "kms/status", "healthinfo", "log", "pools/list",
                     "set-remote-target", "site-replication/add", "rebalance/start", "import-iam", "export-iam", "accountinfo"):
@@ -181,7 +201,7 @@ def body(directory):
         server.s3().create_bucket("box")
         server.s3().put("box", "key", b"x")
         for case in (memory_is_bounded, set_up_twice, policies, service_accounts, bad_input, other_callers, quota_and_info,
-                     metrics, advice, audit):
+                     metrics, policy_rules, advice, audit):
             say(case.__name__)
             case(server, MinioAdmin(server, ROOT))
 

@@ -89,7 +89,7 @@ def lifecycle(server, _):
 
     s3 = server.s3()
     versioned_bucket(s3, "old")
-    for key in ("all/deleted", "all/live", "count", "late/deleted", "late/live", "marker/deleted", "marker/live"):
+    for key in ("all/deleted", "all/live", "count", "counted", "late/deleted", "late/live", "marker/deleted", "marker/live"):
         for number in range(3):
             s3.put("old", key, b"%d" % number)
         if key.endswith("deleted"):
@@ -97,11 +97,11 @@ def lifecycle(server, _):
     put_rules(s3, "old", f"<Prefix>all/</Prefix><Filter/>{all_versions(1)}",
               "<Filter><Prefix>marker/</Prefix></Filter><DelMarkerExpiration><Days>1</Days></DelMarkerExpiration>",
               f"{all_versions(9999)}<DelMarkerExpiration><Days>9999</Days></DelMarkerExpiration>",
-              "<Prefix>count</Prefix><NoncurrentVersionExpiration><NewerNoncurrentVersions>1</NewerNoncurrentVersions>"
-              "</NoncurrentVersionExpiration>")
+              *(f"<Prefix>{prefix}</Prefix><NoncurrentVersionExpiration><NewerNoncurrentVersions>{count}"
+                "</NewerNoncurrentVersions></NoncurrentVersionExpiration>" for prefix, count in (("counted", 2), ("count", 1))))
     check_equal(s3.request("GET", "/old", [("lifecycle", "")]).body.count(b"<Filter"), 1, "the filters that are read back")
     wait_until(lambda: not {"all/live", "marker/deleted"} & set(left()), 90, "the keys have expired", step=0.2)
-    kept = {"all/deleted": 4, "count": 2, "late/deleted": 4, "late/live": 3, "marker/live": 3}
+    kept = {"all/deleted": 4, "count": 2, "counted": 3, "late/deleted": 4, "late/live": 3, "marker/live": 3}
     check_equal({key: left().count(key) for key in left()}, kept, "the versions that stay")
     check_equal(s3.get("old", "count").body, b"2", "the current version")
 

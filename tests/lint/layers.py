@@ -118,7 +118,7 @@ LAYERS = {
                                              "gateway/objects/rules", "maintenance/object_digests.h"],
     "maintenance/import": S3 + METADATA + ["client/s3/client.h", "gateway/objects/rules/key_choice.h", "maintenance/jobs",
                                            "maintenance/health_records.h", "maintenance/loader/loader.h", "maintenance/remotes"],
-    "maintenance/import/minio": BASE,
+    "maintenance/import/minio": BASE + ["gateway/policy/minio_meaning.h"],
     "gateway/edge": DIALECT,
     "gateway/files": DIALECT,
     "gateway/moves": DIALECT + ["gateway/files", "gateway/usage/books.h"],

@@ -69,7 +69,7 @@ class MinioAdmin(S3):
         return json.loads(text or "null")
 
     def add_user(self, credentials, *policies):
-        self.must("PUT", "add-user", {"secretKey": credentials.secret_key}, accessKey=credentials.access_key)
+        self.must("PUT", "add-user", {"secretKey": credentials.secret_key, "status": "enabled"}, accessKey=credentials.access_key)
         if policies:
             self.set_policies(credentials.access_key, *policies)
 

@@ -221,8 +221,23 @@ policy::Decision decide_in_share(const Backend& backend, const Call& call, Asked
   return decide_in_whole_disk(backend, call, asked);
 }
 
+// In MinIO the plain action covers versions, and a version is deleted only with it. A Deny of either action holds.
+policy::Decision decide_as_minio(const Backend& backend, const Call& call, Asked asked) {
+  const policy::Decision own = decide_as_asked(backend, call, asked);
+  const auto* const versioned = std::ranges::find(kVersioned, asked.action, &Versioned::versioned);
+  const bool lists = asked.action == "s3:ListBucketVersions";
+  if (own == policy::Decision::denied || (!lists && versioned == std::end(kVersioned))) return own;
+  asked.action = lists ? "s3:ListBucket" : versioned->plain;
+  const policy::Decision plain = decide_as_asked(backend, call, asked);
+  const bool suffices = own == policy::Decision::allowed && asked.action != "s3:DeleteObject";
+  return suffices && plain != policy::Decision::denied ? own : plain;
+}
+
 policy::Decision decide(const Backend& backend, const Call& call, const Asked& asked) {
-  if (!asked.bucket || !metadata::is_disk(asked.bucket->record.id())) return decide_as_asked(backend, call, asked);
+  if (!asked.bucket) return decide_as_asked(backend, call, asked);
+  if (!metadata::is_disk(asked.bucket->record.id())) {
+    return backend.options.minio_policies ? decide_as_minio(backend, call, asked) : decide_as_asked(backend, call, asked);
+  }
   return asked.bucket->share ? decide_in_share(backend, call, asked) : decide_in_whole_disk(backend, call, asked);
 }
 
@@ -299,11 +314,23 @@ bool is_unrestricted(const Call& call, const KnownBucket& bucket) {
 }
 
 Outcome<> authorize_tagged(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
-                           std::string_view key, const TagSet& tags) {
+                           std::string_view key, const TagSet& tags, Authorize check) {
   call.state.existing_tags = tags;
-  auto allowed = authorize(backend, call, bucket, action, key);
+  auto allowed = check(backend, call, bucket, action, key);
   forget_tags(call);
   return allowed;
+}
+
+Outcome<> authorize_carried_tags(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
+                                 std::string_view key) {
+  if (backend.options.minio_policies && !is_explicitly_denied(backend, call, bucket, action, key)) return {};
+  return authorize(backend, call, bucket, action, key);
+}
+
+bool lists_only_usable_buckets(const Backend& backend, const Call& call) {
+  if (!backend.options.minio_policies || !call.identity) return false;
+  const auto decision = decide(backend, call, Asked{"s3:ListAllMyBuckets", arn("*", {}), call.identity->tenant});
+  return decision != policy::Decision::allowed && decision != policy::Decision::denied;
 }
 
 Outcome<> authorize_below(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,

@@ -33,9 +33,10 @@ bool is_unrestricted(const Call& call, const KnownBucket& bucket);
 // Whether the caller may do `action` ("s3:GetObject") to a key of the bucket, or to the bucket where `key` is empty.
 Outcome<> authorize(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
                     std::string_view key);
+using Authorize = Outcome<> (*)(const Backend&, const Call&, const KnownBucket&, std::string_view action, std::string_view key);
 // The same for an object that has these tags.
 Outcome<> authorize_tagged(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
-                           std::string_view key, const TagSet& tags);
+                           std::string_view key, const TagSet& tags, Authorize check = &authorize);
 // The same for every key that begins with `prefix`.
 Outcome<> authorize_below(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
                           std::string_view prefix);
@@ -90,5 +91,11 @@ bool could_change_policy(const Backend& backend, const Call& call, iam::PolicyPt
 
 // Whether a role or a policy may allow the signed-in caller the action on some key of the disk Call::bucket.
 bool may_be_granted(const Call& call, std::string_view action);
+
+// For the tags that an upload or a copy brings along. Under MinIO's rules they need no Allow of their own.
+Outcome<> authorize_carried_tags(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
+                                 std::string_view key);
+// See Buckets::lists_only_usable().
+bool lists_only_usable_buckets(const Backend& backend, const Call& call);
 
 }  // namespace gabion::gateway::objects

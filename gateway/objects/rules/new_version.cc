@@ -169,7 +169,7 @@ void set_link_creator(const Backend& backend, const Call& call, bool has_link, T
 }
 
 Outcome<> authorize_tags(const Backend& backend, const Call& call, std::string_view key, const TagSet& tags) {
-  return tags.empty() ? Outcome<>() : authorize(backend, call, call.bucket, "s3:PutObjectTagging", key);
+  return tags.empty() ? Outcome<>() : authorize_carried_tags(backend, call, call.bucket, "s3:PutObjectTagging", key);
 }
 
 task<Outcome<>> retain_by_default(const Backend& backend, const Call& call, metadata::Version& version) {

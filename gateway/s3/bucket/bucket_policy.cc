@@ -5,10 +5,12 @@
 #include "common/text.h"
 #include "gateway/aws/xml.h"
 #include "gateway/policy/account_number.h"
+#include "gateway/policy/minio_meaning.h"
 #include "gateway/policy/pattern.h"
 #include "gateway/policy/policy.h"
 #include "gateway/policy/statement.h"
 #include "gateway/s3/access.h"
+#include "gateway/s3/bucket/policy_actions.h"
 #include "gateway/s3/configuration.h"
 #include "gateway/s3/operations.h"
 #include "gateway/s3/respond.h"
@@ -51,14 +53,6 @@ bool concerns(std::string_view pattern, std::string_view bucket) {
   return policy::matches_wildcards(pattern.substr(0, pattern.find('/')), bucket);
 }
 
-bool names_an_action(std::string_view written) {
-  const auto pattern = policy::Pattern::compile(written, {.variables = false, .ignores_case = true});
-  if (!pattern) return false;
-  const policy::ListedFacts none;
-  const auto is_named = [&](std::string_view action) { return pattern->match(to_lower(action), none) == policy::Match::yes; };
-  return std::ranges::any_of(routes(), is_named, &Route::action) || std::ranges::any_of(kActionsWithoutRoute, is_named);
-}
-
 // As far as `owner` may know: which tenants there are, as grants of ACLs tell him too, but not whom another one has.
 bool may_exist(const policy::Principal& principal, const CredentialSource& known, std::string_view owner) {
   using Type = policy::Principal::Type;
@@ -99,6 +93,14 @@ S3Result<iam::PolicyPtr> parse_policy(std::string_view text, std::string_view bu
 
 }  // namespace
 
+bool names_an_action(std::string_view written) {
+  const auto pattern = policy::Pattern::compile(written, {.variables = false, .ignores_case = true});
+  if (!pattern) return false;
+  const policy::ListedFacts none;
+  const auto is_named = [&](std::string_view action) { return pattern->match(to_lower(action), none) == policy::Match::yes; };
+  return std::ranges::any_of(routes(), is_named, &Route::action) || std::ranges::any_of(kActionsWithoutRoute, is_named);
+}
+
 task<S3Result<>> get_bucket_policy(const Service& service, Request& request) {
   CO_TRY(auto document, co_await service.buckets.document(request, metadata::DOCUMENT_POLICY));
   if (!document) co_return no_policy(request);
@@ -111,6 +113,7 @@ task<S3Result<>> put_bucket_policy(const Service& service, Request& request) {
   CO_TRY(auto body, co_await read_configuration(request, kPolicyBytesMax));
   body.erase(0, body.find_first_not_of(" \t\r\n"));
   body = policy::standard_form(body, policy::Kind::resource);
+  if (service.options.minio_policies && policy::parse(body, policy::Kind::resource)) body = policy::adapt_minio_policy(body);
   const metadata::Bucket& bucket = request.bucket.record;
   CO_TRY(const auto policy, parse_policy(body, parse_bucket_name(bucket.name(), {}).bucket));
   if (!check_principals(*policy, service.credentials, bucket.owner())) {

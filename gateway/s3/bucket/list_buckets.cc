@@ -80,7 +80,9 @@ task<S3Result<>> list_buckets(const Service& service, Request& request) {
     asked.prefix = query.prefix;
     asked.after = query.after;
     asked.limit = query.limit + 1;  // one more, to know whether there are more
-    CO_TRY(page, co_await service.buckets.list(request, asked));
+    const objects::Buckets& buckets = service.buckets;
+    auto listing = buckets.lists_only_usable(request) ? buckets.list_usable(request, asked) : buckets.list(request, asked);
+    CO_TRY(page, co_await std::move(listing));
   }
   const bool truncated = page.size() > query.limit;
   if (truncated) page.resize(query.limit);

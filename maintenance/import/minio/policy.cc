@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "common/text.h"
+#include "gateway/policy/minio_meaning.h"
 
 namespace gabion::minio {
 namespace {
@@ -16,16 +17,6 @@ namespace {
 using Texts = std::set<std::string>;
 
 constexpr std::string_view kBucketArn = "arn:aws:s3:::";
-// MinIO checks the first action where AWS checks the second.
-constexpr std::pair<std::string_view, std::string_view> kImpliedActions[] = {
-    {"s3:GetObject", "s3:GetObjectVersion"},
-    {"s3:DeleteObject", "s3:DeleteObjectVersion"},
-    {"s3:ListBucket", "s3:ListBucketVersions"},
-    {"s3:GetObjectTagging", "s3:GetObjectVersionTagging"},
-    {"s3:PutObjectTagging", "s3:PutObjectVersionTagging"},
-    {"s3:DeleteObjectTagging", "s3:DeleteObjectVersionTagging"},
-};
-
 // Any other one may be a misspelled Condition. MinIO ignores a Principal in a user's policy.
 constexpr std::string_view kElements[] = {"Sid",       "Effect",   "Principal",   "Action",
                                           "NotAction", "Resource", "NotResource", "Condition"};
@@ -48,16 +39,14 @@ Texts s3_actions(const Texts& actions, Texts& dropped) {
       continue;
     }
     kept.insert(action == "*" ? "s3:*" : action);
-    for (const auto& [checked, implied] : kImpliedActions) {
-      if (action == checked) kept.emplace(implied);
-    }
+    if (const std::string_view implied = gateway::policy::version_action(action); !implied.empty()) kept.emplace(implied);
   }
   return kept;
 }
 
 // MinIO matches a bucket as "BUCKET/", so "BUCKET/*" covers the bucket itself. A wildcard in its name may stand for a slash, and
-// the shorter pattern would then cover more objects.
-Texts s3_resources(const Texts& resources) {
+// the shorter pattern would then cover more objects, which is safe only where it restricts.
+Texts s3_resources(const Texts& resources, bool restricts) {
   Texts out;
   for (const std::string& resource : resources) {
     out.insert(resource == "*" ? std::string(kBucketArn) + "*" : resource);
@@ -66,7 +55,7 @@ Texts s3_resources(const Texts& resources) {
     const std::string_view bucket = std::string_view(resource).substr(0, slash);
     const std::size_t wildcard = bucket.find_first_of("*?");
     const bool covers_no_more = wildcard == std::string_view::npos || (wildcard == slash - 1 && bucket.back() == '*');
-    if (covers_no_more && resource.substr(slash) == "/*") out.emplace(bucket);
+    if ((covers_no_more || restricts) && resource.find_first_not_of('*', slash + 1) == std::string::npos) out.emplace(bucket);
   }
   return out;
 }
@@ -105,11 +94,11 @@ Result<void> add_statement(const boost::json::object& given, Policy& policy, Tex
   statement["Effect"] = *effect;
   set_texts(statement, "Action", kept);
   set_texts(statement, "NotAction", excepted);
-  set_texts(statement, "Resource", s3_resources(resources));
-  set_texts(statement, "NotResource", s3_resources(other_resources));
+  set_texts(statement, "Resource", s3_resources(resources, *effect == "Deny"));
+  set_texts(statement, "NotResource", s3_resources(other_resources, *effect == "Allow"));
   const boost::json::value* const condition = given.if_contains("Condition");
   if (condition != nullptr && !condition->is_null()) statement["Condition"] = *condition;
-  use_names_for_ids(policy.statements.emplace_back(std::move(statement)));
+  gateway::policy::adapt_minio_statement(policy.statements.emplace_back(std::move(statement)));
   policy.denies = policy.denies || *effect == "Deny";
   return {};
 }
@@ -122,24 +111,6 @@ boost::json::array as_list(const boost::json::value* value) {
   boost::json::array one;
   one.push_back(*value);
   return one;
-}
-
-void use_names_for_ids(boost::json::value& value) {
-  constexpr std::string_view kVariable = "${aws:userid}";
-  if (boost::json::string* const text = value.if_string()) {
-    for (std::size_t at = text->find(kVariable); at != text->npos; at = text->find(kVariable, at)) {
-      text->replace(at, kVariable.size(), "${aws:username}");
-    }
-  } else if (boost::json::array* const list = value.if_array()) {
-    std::ranges::for_each(*list, use_names_for_ids);
-  } else if (boost::json::object* const object = value.if_object()) {
-    for (auto& member : *object) use_names_for_ids(member.value());
-    if (!object->contains("aws:userid")) return;
-    boost::json::value names = object->at("aws:userid");
-    object->erase("aws:userid");
-    // Condition keys ignore case, so this spelling can stand beside an aws:username.
-    (*object)["aws:UserName"] = std::move(names);
-  }
 }
 
 Result<Policy> translate_policy(const boost::json::value& document) {

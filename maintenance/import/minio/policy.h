@@ -24,8 +24,6 @@ Result<Policy> translate_policy(const boost::json::value& document);
 std::string policy_text(const boost::json::array& statements);
 // The last statement in the policy of an access key that expires.
 boost::json::object denial_after(WallMicros expires);
-// Rewrites aws:userid in a statement, since in MinIO a user's id is its name.
-void use_names_for_ids(boost::json::value& value);
 // An element that is a list, one value, or absent.
 boost::json::array as_list(const boost::json::value* value);
 

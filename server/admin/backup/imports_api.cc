@@ -90,10 +90,10 @@ doc::Import shown_import(const importer::Import& import) {
   if (progress.from_minio()) {
     out.warning =
         "MinIO does not list a key such as p/q while it has the key p. If your applications write such keys, they were neither "
-        "copied nor verified: copy them by name before you retire the source. Applications may also rely on four defaults of "
+        "copied nor verified: copy them by name before you retire the source. Applications may also rely on five defaults of "
         "MinIO, which `gabion server` has and `gabion serve` has not: a key's leading slash is dropped (s3.leading_slash), "
-        "x-amz-acl publishes nothing (s3.object_acls), every origin passes CORS (s3.cors_origins), and any region is accepted "
-        "(s3.any_region).";
+        "x-amz-acl publishes nothing (s3.object_acls), every origin passes CORS (s3.cors_origins), any region is accepted "
+        "(s3.any_region), and the actions of policies also cover versions and the tags of uploads (s3.policy_rules).";
   }
   out.note_count = progress.notes().count();
   out.notes = shown_findings(progress.notes());
