@@ -373,7 +373,9 @@ def replication(api, server):
                 "caText": (server.directory / "chain.pem").read_text()}  # fmt: skip
     api("AddRemote", name="itself", **settings)
     api("ChangeRemote", "itself", **settings)
-    check_equal(api("CheckRemote", "itself", tryBucket="origin"), api("GetRemote", "itself"), "the remote")
+    checked = api("CheckRemote", "itself", tryBucket="origin")
+    check("cluster itself" in checked.pop("notes")[0], "the cluster does not recognize itself")
+    check_equal(checked, api("GetRemote", "itself"), "the remote")
     check("itself" in [remote["name"] for remote in api("ListRemotes")["items"]], "the remote is not listed")
     for bucket in ("original", "replica"):
         versioned_bucket(server.s3(), bucket)

@@ -154,6 +154,8 @@ def refused_pack(server, _, proxy):
     def verification():
         return admin_json(server, "backup", "status", "main")["verify"]
 
+    server.arguments = []  # short days would start a drill
+    server.restart()
     add_backup(server, "far/vault")
     flush(server)
     proxy.rule = refuse("AccessDenied", lambda exchange: exchange.command == "GET" and "/packs/" in exchange.target)
