@@ -34,16 +34,23 @@ task<Result<bool>> target_lacks(s3client::Client& client, std::string bucket, co
   const auto head = co_await client.call(std::move(request));
   if (head) {
     const auto stamp = gateway::objects::stamp_in(*head);
-    co_return stamp ? stamp->time < here.modified : is_earlier_second(s3client::object_info(*head).modified, here.modified);
+    if (stamp && stamp->time >= here.modified) co_return false;
+    if (is_earlier_second(s3client::object_info(*head).modified, here.modified)) co_return true;
+    if (!stamp) co_return false;
+  } else {
+    if (s3client::retry_helps(head.error())) co_return head.error();
+    if (here.delete_marker || head.error().code != Errc::not_found) co_return false;
+    if (s3client::error_code(head.error()) != "DeleteMarker") co_return true;
   }
-  if (s3client::retry_helps(head.error())) co_return head.error();
-  if (here.delete_marker || head.error().code != Errc::not_found) co_return false;
-  if (s3client::error_code(head.error()) != "DeleteMarker") co_return true;
+  // On top is a delete marker or an older stamp, which a client's copy of an older replica has too.
   s3client::ListOptions options;
   options.prefix = here.key;
-  options.limit = 1;
-  CO_TRY(const auto newest, co_await client.list_versions(std::move(bucket), std::move(options)));
-  co_return newest.entries.empty() || is_earlier_second(newest.entries.front().modified, here.modified);
+  const auto versions = co_await client.list_versions(std::move(bucket), std::move(options));
+  if (!versions) co_return s3client::retry_helps(versions.error()) ? Result<bool>(versions.error()) : Result<bool>(true);
+  co_return std::ranges::none_of(versions->entries, [&](const s3client::Listed& there) {
+    return there.key == here.key && !there.latest && !is_earlier_second(there.modified, here.modified) &&
+           listings_agree(here, there.delete_marker ? nullptr : &there);
+  });
 }
 
 // Whether the version has been sent to the target, or is a replica from there. What was imported from there is the import's
