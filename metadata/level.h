@@ -56,7 +56,7 @@ inline constexpr Level kLevelNodeReturn = 3;
 inline constexpr Level kLevelIndexedScrub = 3;
 // Also level 3: deletions that cover only what their author saw, and folders and trash entries that keep their identity.
 inline constexpr Level kLevelSeenDeletions = 3;
-// Also level 3: moves between disks, and locks that every protocol sees.
+// Also level 3: moves between disks, locks that every protocol sees, and a file's named key in the change feed.
 inline constexpr Level kLevelDiskMoves = 3;
 // Also level 3: disks that are closed while they are restored, and that tell their clients the restore point.
 inline constexpr Level kLevelRestorePoints = 3;

@@ -32,7 +32,8 @@ struct Local {
   std::string digest;  // empty until the file is hashed
   // It is new, and the server has forbidden it. It stays here until the user changes or includes it.
   bool is_refused = false;
-  std::string origin = {};  // of a new file: see engine/key_origin.h
+  // The named encryption key that it has had on the server, or has inherited. It is uploaded with that key as a new file too.
+  std::string kms_key = {};
   bool operator==(const Local&) const = default;
 };
 
@@ -44,6 +45,7 @@ struct Remote {
   std::uint64_t size = 0;
   Attributes attributes;
   std::string locator = {};
+  std::string kms_key = {};
   bool operator==(const Remote&) const = default;
 };
 

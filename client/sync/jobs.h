@@ -39,8 +39,8 @@ struct Job {
   std::uint64_t size = 0;
   std::string parent;
   std::string name;
-  std::string path;      // in the disk
-  std::string key_from;  // of a new file: the path of the one whose encryption key it gets
+  std::string path;     // in the disk
+  std::string kms_key;  // of a new file
   std::string deletion;
   std::string seen;  // of a removal: the feed's cursor. The server refuses it if a folder above the node was moved after that
   // What a placeholder needs of a download, with its `name`.

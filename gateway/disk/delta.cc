@@ -168,7 +168,7 @@ Outcome<> read_destination(const Request& request, const Base& base, files::NewF
     if (node.empty()) return invalid("'node' cannot be the root.");
     file.options.attributes.mutable_entry()->set_node(std::move(node));
   }
-  if (const std::string* const from = request.parameter("key_from")) file.options.key_from = typed_path(*from);
+  if (const std::string* const key = request.parameter("kms_key")) set_named_key(*key, file.options);
   return read_times(request, *file.options.attributes.mutable_entry());
 }
 
@@ -178,7 +178,7 @@ task<Outcome<json::object>> store_part(const objects::Layer& layer, Request& req
   CO_TRY(ref.id, request.required("upload"));
   CO_CHECK(request.required("path"));
   CO_CHECK(request.required("part"));
-  for (const std::string_view name : {"if_revision", "mtime_ns", "mode", "node", "parent", "key_from"}) {
+  for (const std::string_view name : {"if_revision", "mtime_ns", "mode", "node", "parent", "kms_key"}) {
     if (request.parameter(name)) co_return invalid(fmt::format("A part has no '{}'; the upload has.", name));
   }
   ref.key = file.path;

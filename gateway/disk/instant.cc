@@ -17,7 +17,7 @@ task<Outcome<>> upload_instantly(const Service& service, Request& request) {
   CO_TRY(const json::object body, co_await request.read_json());
   const Fields fields(body);
   const Outcome<> known = fields.allow_only(
-      {"parent", "name", "path", "size", "digest", "node", "if_revision", "mtime_ns", "mode", "content_type", "key_from"});
+      {"parent", "name", "path", "size", "digest", "node", "if_revision", "mtime_ns", "mode", "content_type", "kms_key"});
   CO_CHECK(known);
   CO_TRY(const Place place, read_place(fields));
   CO_TRY(objects::WriteOptions options, read_write(request.version_ids, fields, place));

@@ -25,7 +25,7 @@ Outcome<> parse_mkdir(const OpaqueIds& /*ids*/, const Fields& fields, Operation&
 
 Outcome<> parse_put(const OpaqueIds& ids, const Fields& fields, Operation& out) {
   TRY_OK(fields.allow_only({"op", "token", "parent", "name", "path", "data", "length", "node", "if_revision", "mtime_ns", "mode",
-                            "content_type", "key_from"}));
+                            "content_type", "kms_key"}));
   TRY(out.place, read_place(fields));
   TRY(out.write, read_write(ids, fields, out.place));
   TRY(const auto text, fields.text("data"));

@@ -52,6 +52,11 @@ Outcome<> set_write_condition(const OpaqueIds& ids, const std::optional<std::str
   return {};
 }
 
+void set_named_key(const std::string& key, objects::WriteOptions& options) {
+  options.encryption.method = objects::EncryptionChoice::Method::named_key;
+  options.encryption.key_id = key;
+}
+
 Outcome<std::string> read_own_node(const Fields& fields, bool required) {
   TRY(const auto text, fields.text("node"));
   if (!text) return required ? Outcome<std::string>(invalid("'node' is missing.")) : std::string();
@@ -78,8 +83,8 @@ Outcome<objects::WriteOptions> read_write(const OpaqueIds& ids, const Fields& fi
     return invalid("'content_type' must be at most 255 printable ASCII characters.");
   }
   options.attributes.set_content_type(type.value_or(""));
-  TRY(const auto key_from, fields.text("key_from"));
-  options.key_from = typed_path(key_from.value_or(""));
+  TRY(const auto key, fields.text("kms_key"));
+  if (key) set_named_key(*key, options);
   return options;
 }
 

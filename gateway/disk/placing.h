@@ -27,7 +27,8 @@ Outcome<std::optional<std::uint64_t>> read_revision(const OpaqueIds& ids, std::s
 // Sets the condition of a write from its "if_revision": without one, the name must be free.
 Outcome<> set_write_condition(const OpaqueIds& ids, const std::optional<std::string>& if_revision,
                               objects::WriteOptions& options);
-// From "node", "if_revision", "mtime_ns", "mode", "content_type" and "key_from".
+void set_named_key(const std::string& key, objects::WriteOptions& options);
+// From "node", "if_revision", "mtime_ns", "mode", "content_type" and "kms_key".
 Outcome<objects::WriteOptions> read_write(const OpaqueIds& ids, const Fields& fields, const Place& place);
 // From "node", which the root cannot be. Empty if it is absent and not `required`.
 Outcome<std::string> read_own_node(const Fields& fields, bool required);

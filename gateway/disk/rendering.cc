@@ -2,6 +2,7 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/objects/encryption.h"
 #include "gateway/objects/versions.h"
 
 namespace gabion::gateway::disk {
@@ -23,6 +24,9 @@ json::object node_json(const OpaqueIds& ids, const metadata::NodeState& state) {
   out["content"] = state.content() == state.revision() ? revision : objects::revision_text(ids, state.content());
   out["size"] = state.size();
   if (!state.digest().empty()) out["digest"] = objects::etag_text(state.digest(), state.digest_parts());
+  if (objects::ObjectEncryption encryption; encryption.ParseFromString(state.encryption()) && !encryption.key().empty()) {
+    out["kms_key"] = encryption.key();
+  }
   return out;
 }
 

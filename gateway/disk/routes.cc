@@ -54,7 +54,7 @@ constexpr Route kRoutes[] = {
     {disk, "POST", "approvals", "AddApproval", "", add_approval},
     {disk, "POST", "instant", "UploadInstantly", "", upload_instantly},
     {disk, "PUT", "delta", "UploadDelta",
-     "base base_revision size digest path if_revision mtime_ns mode node parent key_from "
+     "base base_revision size digest path if_revision mtime_ns mode node parent kms_key "
      "upload part staged staged_path staged_parts",
      upload_delta},
     {disk, "GET", "thumbnail", "GetThumbnail", "node path revision size page v", get_preview},

@@ -90,7 +90,7 @@ struct FileMove {
     for (Entry& version : std::views::reverse(versions)) {
       objects::WriteOptions write;
       write.keeps_time = true;
-      if (item.replaces() != 0) write.key_from = path;
+      if (copy && item.replaces() != 0) write.encryption = files::same_named_key(job.layer, job.target, copy->version());
       write.keeps_writer = job.record.erases();  // or the author's quota would be charged twice
       write.attributes.mutable_entry()->set_node(item.new_node());
       write.conditions.emplace().set_if_parent(copy ? copy->state().parent() : folder);

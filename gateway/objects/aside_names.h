@@ -9,8 +9,6 @@
 
 namespace gabion::gateway::objects {
 
-inline constexpr std::string_view kDeletedMark = " (deleted ";  // see Tree::name_aside() of the metadata
-
 std::string rewound_name(std::string_view name, std::string_view node);
 
 struct FormerPath {

@@ -24,7 +24,6 @@ struct WriteOptions {
   std::optional<bool> legal_hold;
   std::optional<std::string> storage_class;
   EncryptionChoice encryption;
-  std::string key_from;          // on a disk: the path of a file, which may be deleted, whose named key is the default
   std::optional<Stamp> replica;  // of a PUT or a new upload: see rules/replicas.h
   bool binds_upload = false;     // of a new upload: it may replace only what meets the conditions now
   bool appendable = false;       // the first piece of an object that will be appended to; the key must be free

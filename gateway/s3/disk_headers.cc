@@ -32,28 +32,23 @@ std::optional<Number> whole_number(std::string_view text, int base) {
 
 }  // namespace
 
-S3Result<> read_disk_entry(const Request& request, objects::WriteOptions& options) {
+S3Result<> read_disk_entry(const Request& request, metadata::Version& attributes) {
   TRY(const bool applies, has_disk_headers(request));
   if (!applies) return {};
   if (const std::string* text = request.find_header("x-gabion-node")) {
     const auto node = objects::parse_node(*text);
     if (!node || node->empty()) return invalid_argument("A node id has 32 hexadecimal digits.", "x-gabion-node", *text);
-    options.attributes.mutable_entry()->set_node(*node);
+    attributes.mutable_entry()->set_node(*node);
   }
   if (const std::string* text = request.find_header("x-gabion-mtime")) {
     const auto mtime = whole_number<std::int64_t>(*text, 10);
     if (!mtime) return invalid_argument("A modification time is a number of nanoseconds since 1970.", "x-gabion-mtime", *text);
-    options.attributes.mutable_entry()->set_mtime_ns(*mtime);
+    attributes.mutable_entry()->set_mtime_ns(*mtime);
   }
   if (const std::string* text = request.find_header("x-gabion-mode")) {
     const auto mode = whole_number<std::uint32_t>(*text, 8);
     if (!mode) return invalid_argument("A mode is an octal number.", "x-gabion-mode", *text);
-    options.attributes.mutable_entry()->set_mode(*mode);
-  }
-  if (const std::string* text = request.find_header("x-gabion-key-from")) {
-    auto path = percent_decode(*text, Plus::literal);
-    if (!path) return invalid_argument("This must be a percent-encoded path.", "x-gabion-key-from", *text);
-    options.key_from = *std::move(path);
+    attributes.mutable_entry()->set_mode(*mode);
   }
   return {};
 }

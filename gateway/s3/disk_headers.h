@@ -9,8 +9,8 @@
 
 namespace gabion::gateway::s3 {
 
-// From x-gabion-node, x-gabion-mtime, x-gabion-mode and x-gabion-key-from.
-S3Result<> read_disk_entry(const Request& request, objects::WriteOptions& options);
+// From x-gabion-node, x-gabion-mtime and x-gabion-mode.
+S3Result<> read_disk_entry(const Request& request, metadata::Version& attributes);
 // Adds x-gabion-if-revision and x-gabion-if-parent.
 S3Result<> read_disk_conditions(const Request& request, std::optional<metadata::Preconditions>& conditions);
 // These, and x-gabion-target.

@@ -40,7 +40,7 @@ S3Result<> read_acl_choice(const Service& service, const Request& request, objec
 S3Result<> read_write_options(const Service& service, const Request& request, objects::WriteOptions& out) {
   out.conditions = write_conditions(request);
   TRY_OK(read_disk_conditions(request, out.conditions));
-  TRY_OK(read_disk_entry(request, out));
+  TRY_OK(read_disk_entry(request, out.attributes));
   if (const std::string* name = request.find_header("x-amz-storage-class")) out.storage_class = *name;
   TRY_OK(read_lock(service, request, out));
   TRY_OK(read_acl_choice(service, request, out));

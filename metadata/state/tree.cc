@@ -135,6 +135,10 @@ void Tree::unindex(const std::string& key, const Version& row) {
 void Tree::write_entry(const JournalEntry& entry) { tx_.write(Table::journal, keys::journal(bucket_, entry.sequence()), entry); }
 
 void Tree::write_change(JournalEntry entry, const tree::Walk& walk, std::size_t depth) {
+  if (tx_.totals().level < kLevelDiskMoves) {
+    if (entry.has_node()) entry.mutable_node()->clear_encryption();
+    if (entry.has_before()) entry.mutable_before()->clear_encryption();
+  }
   if (entry.has_node() && tx_.totals().level >= kLevelRights) {
     for (std::size_t i = 0; i < depth; ++i) entry.add_folders(walk.folders[i].row.entry().folder());
   }

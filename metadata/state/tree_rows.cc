@@ -46,6 +46,7 @@ NodeState state_of(std::string_view stored_key, const std::string& parent, const
   if (state.is_folder()) return state;
   state.set_content(entry.content());
   state.set_size(row.size());
+  if (!row.encryption().empty()) state.set_encryption(row.encryption());
   state.set_digest(std::string(digest_of(row)));
   if (!state.digest().empty() && row.checksum().composite()) state.set_digest_parts(row.etag_parts());
   return state;

@@ -209,12 +209,13 @@ def batches(tenant, disk):
     check_equal(disk.contents(), {"a/": None, "c/": None, "c/d": b"one"}, "the disk after every kind of operation")
 
 
-def uploads(_tenant, disk):
+def uploads(tenant, disk):
+    tenant.admin("kms", "create", "pay")
     base = disk.put("base", b"0123456789")
     known = {"size": 10, "digest": digest(b"0123456789")}
     attributes = {"node": new_id(1), "mtime_ns": -5, "mode": 0o755, "content_type": "text/x-test"}
     disk.must("POST", "instant", {"parent": "root", "name": "same", **known, **attributes})
-    disk.must("POST", "instant", {"path": "same", "if_revision": "*", "key_from": "base", **known})
+    disk.must("POST", "instant", {"path": "same", "if_revision": "*", "kms_key": "pay", **known})
     delta = copy_record(2, 3) + literal_record(b"!")
     query = {"base": base["node"], "base_revision": base["revision"], "size": 4, "digest": digest(b"234!")}
     disk.must("PUT", "delta", delta, path="same", if_revision="*", mtime_ns=7, mode=0o600, **query)
@@ -225,9 +226,9 @@ def uploads(_tenant, disk):
     check_equal(part["digest"], query["digest"], "the digest of a part")
     succeeds(disk.s3.request("PUT", f"/{disk.name}/parts", [("uploadId", upload), ("partNumber", "1")], body=delta[:9]))
     staged = {"staged": upload, "staged_path": "parts", "staged_parts": 1}
-    disk.must("PUT", "delta", delta[9:], path="staged", node=new_id(2), parent="root", key_from="base", **staged, **query)
+    disk.must("PUT", "delta", delta[9:], path="staged", node=new_id(2), parent="root", kms_key="pay", **staged, **query)
     check_equal((disk.entry("staged")["id"], disk.read("staged")), (new_id(2), b"234!"), "a staged delta")
-    disk.do("put", path="empty", length=0, key_from="base")
+    disk.do("put", path="empty", length=0, kms_key="pay")
 
 
 def recovery(_tenant, disk):

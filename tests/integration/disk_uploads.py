@@ -249,15 +249,13 @@ def staged_delta(tenant, disk):
     check_equal(disk.contents(), {"file": b"0123456789"}, "the disk")
 
 
-def key_of_another_file(tenant, disk):
-    header = "x-amz-server-side-encryption-aws-kms-key-id"
+def named_key(tenant, disk):
     tenant.admin("kms", "create", "pay")
-    succeeds(disk.s3.put(disk.name, "a/secret", b"s", {"x-amz-server-side-encryption": "aws:kms", header: "pay"}))
-    blind = tenant.user("blind", allow("s3:GetObject", f"{disk.name}/a/secret", Effect="Deny")).disk(disk.name)
-    disk.share("editor", user="blind")
-    for number, (caller, origin) in enumerate([(disk, "a/secret"), (blind, "a/secret"), (disk, "a/b/none"), (disk, "a//..")]):
-        caller.must("PUT", "delta", literal_record(b"x"), path=str(number), key_from=origin, **known(b"x"))
-        check_equal(header in disk.s3.head(disk.name, str(number)).headers, number == 0, f"whether file {number} has the key")
+    disk.must("PUT", "delta", literal_record(b"x"), path="a", kms_key="pay", **known(b"x"))
+    check_equal(disk.entry("a")["kms_key"], "pay", "the key")
+    for key in "none", "a b":
+        refused = disk.call("PUT", "delta", literal_record(b"x"), path="b", kms_key=key, **known(b"x"))
+        check_equal(refused.status, 400, f"a write with the key '{key}'")
 
 
 def attached_bytes(_tenant, disk):
@@ -271,7 +269,7 @@ def attached_bytes(_tenant, disk):
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         run_cases(Tenant(server, "acme"), [s3_headers, instant, delta, resumed_upload, large_file, content_types, quota,
-                                           staged_delta, key_of_another_file, attached_bytes])
+                                           staged_delta, named_key, attached_bytes])
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 from outcome import check_equal, need
 from sync_choices import added
 from sync_client import check_same_tree, run_cases
-from sync_people import shell
+from sync_people import files, shell
 
 # `fill FOLDER TEXT` writes more files than may be deleted unasked. They are alike, so that a pack stores them as deltas.
 PRELUDE = """export GIT_AUTHOR_NAME=a GIT_COMMITTER_NAME=a EMAIL=a@example.com; exec >/dev/null
@@ -80,6 +80,16 @@ def pack_is_deleted_too(scene):
     desktop.sync(code=5)
 
 
+def commit_in_moved_repository(scene):
+    laptop, _ = repository(scene)
+    scene.disk.move("repo", "archive/repo")
+    shell(laptop, PRELUDE + "sed -i 1d src/deep/1; git commit -am 3")
+    wanted = {"archive/" + path: data for path, data in laptop.tree().items()}
+    laptop.sync()
+    check_same_tree(files(laptop.tree()), files(wanted), "the repository")
+
+
 if __name__ == "__main__":
     need("git")
-    run_cases([switches, packs_and_linked_tree, accidents, content_that_git_lacks, pack_is_deleted_too])
+    run_cases([switches, packs_and_linked_tree, accidents, content_that_git_lacks, pack_is_deleted_too,
+               commit_in_moved_repository])

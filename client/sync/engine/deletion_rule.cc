@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "client/sync/engine/key_origin.h"
 #include "common/planted_bugs.h"
 #include "common/text.h"
 
@@ -46,8 +45,13 @@ bool is_filed_away(const Tree& tree, const Item& item) {
     const auto next_key = parse_u64(tree.store().setting(filing_setting(folder->key)));
     return !next_key || item.key < static_cast<Key>(*next_key);
   };
-  const auto folders = tree.ancestors(Side::remote, item);
-  return is_displaced(Side::remote, item) || (folders && std::ranges::any_of(*folders, took_it_along));
+  // Git replaces every file that it changes, and its files must match each other. So a repository moves as a whole.
+  const auto is_repository = [&](const ItemPtr& folder) {
+    return folder->remote->place.name.ends_with(".git") || tree.at(Side::remote, {folder->key, ".git"});
+  };
+  const auto folders = tree.ancestors(Side::remote, item).value_or(std::vector<ItemPtr>());
+  const auto moved = std::ranges::find_if(folders, took_it_along);
+  return is_displaced(Side::remote, item) || (moved != folders.end() && std::none_of(folders.begin(), moved + 1, is_repository));
 }
 
 void note_filing(Tree& tree, Key folder) { tree.store().set(filing_setting(folder), std::to_string(tree.store().new_key())); }
@@ -56,9 +60,7 @@ bool spare_below(Tree& tree, Side keeping, Key folder) {
   if (tree.store().queued(keeping == Side::local ? Queue::gone_remotely : Queue::gone_locally, 0, 1).empty()) return false;
   const std::uint64_t before = tree.version();
   tree.edit_below(keeping, folder, [&](Item& item) {
-    if (has_side(opposite(keeping), item) || !item.synced) return;
-    if (item.local) item.local->origin = last_disk_path(tree, item);
-    item.synced.reset();
+    if (!has_side(opposite(keeping), item)) item.synced.reset();
   });
   return tree.version() != before;
 }

@@ -5,7 +5,6 @@
 
 #include <utility>
 
-#include "client/sync/engine/key_origin.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
 
@@ -45,7 +44,6 @@ void Executor::change_state(const Op& op) {
   if (op.type == Op::Type::keep_name) {
     Item aside;
     aside.local = op.item->local;
-    aside.local->origin = last_disk_path(tree_, *op.item);
     tree_.transfer_local(*op.other, *op.item);
     tree_.add(std::move(aside));
     return;
@@ -70,7 +68,6 @@ void Executor::change_state(const Op& op) {
 }
 
 void Executor::unsync(Item item) {
-  if (item.local && item.local->origin.empty()) item.local->origin = last_disk_path(tree_, item);
   if (!item.local || !item.remote) {
     item.synced.reset();
     return tree_.save(std::move(item));

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "client/sync/engine/executor.h"
-#include "client/sync/engine/key_origin.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
 
@@ -77,7 +76,7 @@ void Executor::prepare_local_change(const Op& op) {
   } else if (op.type == Op::Type::rename_conflict) {
     change.target.name = free_name(Side::local, item, change.target.parent, conflict_label(ports_.clock.wall(), device_));
     const ItemPtr rival = tree_.at(Side::remote, item.local->place);
-    if (rival && !item.synced && item.local->origin.empty()) item.local->origin = last_disk_path(tree_, *rival);
+    if (rival && item.local->kms_key.empty()) item.local->kms_key = rival->remote->kms_key;
   }
   if (item.local && item.kind == Kind::folder && op.type != Op::Type::delete_locally) scanner_.withhold_below(item.key);
   if (takes_rules_away(op)) scanner_.withhold_below(item.local->place.parent);

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "client/sync/engine/executor.h"
-#include "client/sync/engine/key_origin.h"
 #include "client/sync/names.h"
 #include "client/sync/source.h"
 #include "common/planted_bugs.h"
@@ -33,6 +32,18 @@ void record_sent(Item& item, Sent sent) {
   });
   if (item.sent.size() == kSentMax) item.sent.erase(item.sent.begin());
   item.sent.push_back(std::move(sent));
+}
+
+// A program may have copied a file to its backup name, or have renamed it so long ago that the move is synced.
+std::string key_of_new_file(const Tree& tree, const Item& item) {
+  if (item.kind != Kind::file || !item.local->kms_key.empty()) return item.local->kms_key;
+  const auto& [folder, name] = item.local->place;
+  for (const std::string suffix : {".bak", ".old", ".orig", ".tmp", "~"}) {
+    const std::string related = name.ends_with(suffix) ? name.substr(0, name.size() - suffix.size()) : name + suffix;
+    const ItemPtr file = tree.at(Side::local, {folder, related});
+    if (file && !file->local->kms_key.empty()) return file->local->kms_key;
+  }
+  return {};
 }
 
 }  // namespace
@@ -109,7 +120,7 @@ void Executor::describe_change(const Op& op, Item& item, Job& job) {
     job.digest = sent.digest = item.local->digest;
     sent.attributes = tree_.attributes_to_send(item);
     sent.change = type == Op::Type::create ? Sent::Change::create : Sent::Change::update;
-    if (type == Op::Type::create) job.key_from = key_origin(tree_, item);
+    if (type == Op::Type::create) job.kms_key = key_of_new_file(tree_, item);
     if (type == Op::Type::upload) {
       job.replaced_digest = item.remote->digest.empty() ? item.synced->digest : item.remote->digest;
       if (planted(Bug::sync_upload_unconditionally)) job.revision = "*";
@@ -129,16 +140,12 @@ void Executor::describe_change(const Op& op, Item& item, Job& job) {
     if (type == Op::Type::step_aside) target.name = free_name(Side::remote, item, target.parent, "moving");
     if (type == Op::Type::rename_remote_conflict) {
       target.name = free_name(Side::remote, item, target.parent, conflict_label(sent.at, "server"));
+      tree_.pass_on_key(item.remote->kms_key, item.remote->place);
     }
   }
   if (const ItemPtr parent = tree_.get(target.parent)) {
     job.parent = parent->key == kRoot ? tree_.top_id() : parent->id;
     job.path = join_path(tree_.disk_path(*parent), target.name);
-  }
-  if (const ItemPtr heir = type == Op::Type::rename_remote_conflict ? tree_.at(Side::local, item.remote->place) : nullptr) {
-    Item successor = *heir;
-    successor.local->origin = job.path;
-    tree_.save(std::move(successor));
   }
   job.name = target.name;
   sent.place = std::move(target);

@@ -332,6 +332,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
         node.digest.empty() && item.remote && item.remote->content == node.content ? item.remote->digest : node.digest;
     remote.size = node.size;
     remote.locator = node.locator;
+    remote.kms_key = node.kms_key;
     remote.attributes = node.attributes;
   }
   if (item.remote == remote) return;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "client/sync/engine/deletion_rule.h"
-#include "client/sync/engine/key_origin.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
 
@@ -310,6 +309,7 @@ void Scanner::classify(const ItemPtr& item, const std::string& folder, std::vect
 // Both the entries and the known children are in the order of their names.
 void Scanner::reconcile(Key folder, const std::vector<Entry>& entries) {
   std::vector<Key> left;
+  std::vector<Local> keyed;  // of those
   std::vector<std::pair<Key, const Entry*>> written;
   std::vector<const Entry*> arrived;
   auto entry = entries.begin();
@@ -318,6 +318,7 @@ void Scanner::reconcile(Key folder, const std::vector<Entry>& entries) {
     for (; entry != entries.end() && entry->name < name; ++entry) arrived.push_back(&*entry);
     if (entry == entries.end() || entry->name != name || !is_same_entry(*child, *entry)) {
       left.push_back(child->key);
+      if (!child->local->kms_key.empty()) keyed.push_back(*child->local);
       return true;
     }
     if (child->local->stamp != entry->stamp) written.emplace_back(child->key, &*entry);
@@ -340,6 +341,7 @@ void Scanner::reconcile(Key folder, const std::vector<Entry>& entries) {
     tree_.save(std::move(item));
   }
   for (const Entry* arrival : arrived) attach(folder, *arrival);
+  for (const Local& former : keyed) tree_.pass_on_key(former.kms_key, former.place);
 }
 
 void Scanner::set_missing(Key key) {
@@ -526,9 +528,7 @@ bool Scanner::rebind(const Item& item, std::vector<Key>& missing) {
   const Stamp &was = item.local->stamp, &is = successor->local->stamp;
   const bool is_copy = item.kind == Kind::file && was.size == is.size && was.attributes.mtime_ns == is.attributes.mtime_ns;
   if (!is_copy && successor->local->place == item.synced->place && is_filed_away(tree_, item)) {
-    Item separate = *successor;
-    separate.local->origin = last_disk_path(tree_, item);
-    if (separate != *successor) tree_.save(std::move(separate));
+    tree_.pass_on_key(item.local->kms_key, successor->local->place);
     return false;
   }
   if (item.kind == Kind::folder) {

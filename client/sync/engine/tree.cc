@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/sync/engine/key_origin.h"
 #include "client/sync/names.h"
 #include "common/text.h"
 
@@ -216,12 +215,19 @@ void Tree::save(Item item) {
   }
   if (!item.remote && !item.synced && !item.placing && item.sent.empty()) item.id.clear();
   if (item.synced && !has_executable_bit_) item.synced->local_attributes.executable = false;
-  if (item.synced && item.local) {
-    item.local->is_refused = false;
-    item.local->origin.clear();
-  }
+  if (item.synced && item.local) item.local->is_refused = false;
+  if (item.local && item.remote && (!item.remote->kms_key.empty() || is_settled(item)))
+    item.local->kms_key = item.remote->kms_key;
   item.queue = queue_for(item);
   store_.put(std::make_shared<const Item>(std::move(item)));
+}
+
+void Tree::pass_on_key(const std::string& kms_key, const Place& place) {
+  const ItemPtr file = kms_key.empty() ? nullptr : at(Side::local, place);
+  if (!file || file->kind != Kind::file || file->remote || !file->local->kms_key.empty()) return;
+  Item heir = *file;
+  heir.local->kms_key = kms_key;
+  save(std::move(heir));
 }
 
 Key Tree::add(Item item) {
@@ -264,6 +270,7 @@ void Tree::transfer_local(const Item& from, Item to) {
   folder_rules_.erase(to.key);
   if (auto rules = folder_rules_.extract(from.key)) folder_rules_[to.key] = std::move(rules.mapped());
   Item rest = from;
+  if (to.local && rest.local->kms_key.empty()) rest.local->kms_key = to.local->kms_key;
   to.local = std::exchange(rest.local, std::nullopt);
   rest.synced.reset();
   save(std::move(rest));
@@ -314,7 +321,6 @@ void Tree::undo_deletions(Queue queue) {
   for (auto page = store_.queued(queue, 0, kEditPage); !page.empty(); page = store_.queued(queue, page.back()->key, kEditPage)) {
     for (const ItemPtr& found : page) {
       Item item = *found;
-      if (item.local) item.local->origin = last_disk_path(*this, item);
       item.synced.reset();
       save(std::move(item));
     }

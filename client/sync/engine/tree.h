@@ -105,6 +105,8 @@ class Tree {
 
   // Puts the item on the queue that its state calls for, or erases it if nothing is left of it.
   void save(Item item);
+  // Gives an encryption key to the new local file at that place, unless it has one.
+  void pass_on_key(const std::string& kms_key, const Place& place);
   // Returns its key.
   Key add(Item item);
   void set_queue(const Item& item, Queue queue);

@@ -46,10 +46,7 @@ Body batch_body(const std::vector<Unanswered>& operations, bool attaches) {
   std::string attached;
   for (const Unanswered& operation : operations) {
     json::object& members = list.emplace_back(operation.members).get_object();
-    if (!attaches) {  // the same releases lack these
-      members.erase("seen");
-      members.erase("key_from");
-    }
+    if (!attaches) members.erase("seen");  // the same releases lack both
     if (operation.data && attaches) {
       members["length"] = operation.data->size();
       attached += *operation.data;
@@ -120,7 +117,7 @@ json::object describe_write(const Job& job) {
   members["parent"] = id_text(job.parent);
   members["name"] = job.name;
   if (!job.revision.empty()) members["if_revision"] = job.revision;
-  if (!job.key_from.empty()) members["key_from"] = job.key_from;
+  if (!job.kms_key.empty()) members["kms_key"] = job.kms_key;
   members["mtime_ns"] = job.file.stamp.attributes.mtime_ns;
   members["mode"] = mode_of(job);
   return members;

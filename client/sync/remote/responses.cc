@@ -95,6 +95,9 @@ Outcome<RemoteNode> read_node(const json::object& object) {
   if (!size || *size < 0 || *size > kFileBytesMax) return malformed_response();
   node.size = static_cast<std::uint64_t>(*size);
   node.digest = comparable_digest(text_in(object, "digest"), node.size);
+  if (object.contains("kms_key")) {
+    TRY(node.kms_key, checked_token(text_in(object, "kms_key")));
+  }
   if (object.contains("locator")) {
     TRY(node.locator, checked_token(text_in(object, "locator")));
     node.locator.insert(0, 1, node.digest.empty() ? kWithoutDigest : kWithDigest);

@@ -22,7 +22,9 @@ void add_attributes(const Job& job, Request& request) {
   request.headers["x-gabion-node"] = id_text(job.node);
   request.headers["x-gabion-mtime"] = std::to_string(job.file.stamp.attributes.mtime_ns);
   request.headers["x-gabion-mode"] = fmt::format("{:o}", mode_of(job));
-  if (!job.key_from.empty()) request.headers["x-gabion-key-from"] = percent_encode(job.key_from, Slash::keep);
+  if (job.kms_key.empty()) return;
+  request.headers["x-amz-server-side-encryption"] = "aws:kms";
+  request.headers["x-amz-server-side-encryption-aws-kms-key-id"] = job.kms_key;
 }
 
 void add_conditions(const Job& job, Request& request) {
@@ -34,7 +36,6 @@ void add_conditions(const Job& job, Request& request) {
 // False if the server does not have the content.
 Outcome<bool> upload_by_reference(const Work& work) {
   json::object body = describe_write(work.job);
-  if (!work.context.upstream.facts.get().has_lean_uploads) body.erase("key_from");
   body["size"] = work.job.file.stamp.size;
   body["digest"] = digest_text(work.job.digest);
   Request request("POST", api_path(work.context.disk, "instant"), Access::write);
@@ -143,7 +144,7 @@ class FileUpload {
     add_conditions(job_, request);
     query.insert({{"path", job_.path}, {"node", id_text(job_.node)}, {"parent", id_text(job_.parent)}});
     if (!job_.revision.empty()) query["if_revision"] = job_.revision;
-    if (!job_.key_from.empty()) query["key_from"] = job_.key_from;
+    if (!job_.kms_key.empty()) query["kms_key"] = job_.kms_key;
     TRY_OK(send_bytes(std::move(request), 0, std::move(query)));
     return {};
   }

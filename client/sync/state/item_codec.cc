@@ -5,7 +5,7 @@ namespace {
 
 constexpr std::size_t kStoredSentMax = 64;
 constexpr unsigned kHasRemote = 1, kHasLocal = 2, kHasSynced = 4, kHasPlacing = 8, kHasLocator = 16, kIsRefused = 32,
-                   kHasOrigin = 64;
+                   kHasKeys = 64;
 
 class ItemWriter {
  public:
@@ -118,20 +118,25 @@ void code_item(auto& coder, auto& item) {
   }
 }
 
+void code_keys(auto& coder, auto& item) {
+  if (item.remote) coder.text(item.remote->kms_key, {});
+  if (item.local) coder.text(item.local->kms_key, {});
+}
+
 }  // namespace
 
 std::string encode_item(const Item& item) {
   ItemWriter writer;
   const bool has_locator = item.remote && !item.remote->locator.empty();
-  const bool has_origin = item.local && !item.local->origin.empty();
+  const bool has_keys = (item.remote && !item.remote->kms_key.empty()) || (item.local && !item.local->kms_key.empty());
   writer.number(item.kind);
   writer.number((item.remote ? kHasRemote : 0) | (item.local ? kHasLocal : 0) | (item.synced ? kHasSynced : 0) |
                 (item.placing ? kHasPlacing : 0) | (has_locator ? kHasLocator : 0) |
-                (item.local && item.local->is_refused ? kIsRefused : 0) | (has_origin ? kHasOrigin : 0));
+                (item.local && item.local->is_refused ? kIsRefused : 0) | (has_keys ? kHasKeys : 0));
   writer.number(item.sent.size());
   code_item(writer, item);
   if (has_locator) writer.text(item.remote->locator, {});
-  if (has_origin) writer.text(item.local->origin, {});
+  if (has_keys) code_keys(writer, item);
   return std::move(writer.bytes);
 }
 
@@ -159,7 +164,7 @@ std::optional<Item> decode_item(const ItemColumns& columns, std::string_view byt
   item->sent.resize(sent);
   code_item(reader, *item);
   if ((parts & kHasLocator) != 0 && item->remote) reader.text(item->remote->locator, {});
-  if ((parts & kHasOrigin) != 0 && item->local) reader.text(item->local->origin, {});
+  if ((parts & kHasKeys) != 0) code_keys(reader, *item);
   if (!reader.has_read_all()) item.reset();
   return item;
 }

@@ -13,6 +13,7 @@
 namespace gabion::gateway::objects {
 namespace {
 
+constexpr std::string_view kDeletedMark = " (deleted ";  // see Tree::name_aside() of the metadata
 constexpr std::string_view kRewoundMark = " (rewound ";
 constexpr std::size_t kMarkDigits = 8;
 constexpr std::size_t kAsideSuffixBytes = kDeletedMark.size() + kMarkDigits + 1;

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "common/crypto/digest.h"
-#include "gateway/objects/disks/last_version.h"
 #include "gateway/objects/rules/catalog.h"
 
 namespace gabion::gateway::objects {
@@ -55,16 +54,12 @@ Outcome<Encryption> with_customer_key(const Backend& backend, std::string_view o
   return out;
 }
 
-task<Outcome<Encryption>> inherited_encryption(const Backend& backend, const Call& call, const std::string& key,
-                                               const WriteOptions& options) {
+task<Outcome<Encryption>> encryption_of_edit(const Backend& backend, const Call& call, const std::string& key,
+                                             const EncryptionChoice& choice) {
   CO_TRY(const auto replaced, co_await current_version(backend, call, key));
   Encryption kept = replaced ? describe_encryption(backend, call.bucket.record.owner(), *replaced) : Encryption();
-  if (kept.stored.key().empty() && !options.key_from.empty()) {
-    CO_TRY(const auto origin, co_await last_version_at(backend, call, options.key_from));
-    if (origin) kept = describe_encryption(backend, call.bucket.record.owner(), *origin);
-  }
   if (!kept.stored.key().empty()) co_return kept;
-  co_return co_await choose_encryption(backend, call, options.encryption);
+  co_return co_await choose_encryption(backend, call, choice);
 }
 
 }  // namespace
@@ -117,9 +112,8 @@ task<Outcome<Encryption>> choose_encryption(const Backend& backend, const Call& 
   const EncryptionChoice& choice = options.encryption;
   const bool asks = choice.method != EncryptionChoice::Method::bucket_default || choice.customer || !choice.context.empty();
   const bool is_new = options.conditions && options.conditions->if_none_match_any();
-  const bool is_edit = !is_new && !options.replica && !options.keeps_time;
-  const bool inherits = is_disk(call.bucket.record) && !asks && (is_edit || !options.key_from.empty());
-  return inherits ? inherited_encryption(backend, call, key, options) : choose_encryption(backend, call, choice);
+  const bool is_edit = is_disk(call.bucket.record) && !is_new && !options.replica && !options.keeps_time;
+  return is_edit && !asks ? encryption_of_edit(backend, call, key, choice) : choose_encryption(backend, call, choice);
 }
 
 Outcome<Encryption> encryption_of_part(const Backend& backend, const Call& call, const metadata::Upload& upload,
