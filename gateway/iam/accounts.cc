@@ -3,6 +3,7 @@
 #include <set>
 
 #include "common/log.h"
+#include "gateway/iam/account_edits.h"
 #include "gateway/iam/authority.h"
 #include "gateway/iam/changed_entities.h"
 #include "gateway/iam/group_history.h"
@@ -103,6 +104,9 @@ task<Result<void>> Accounts::change(Context ctx, Actor actor, Edit edit) {
     TenantData data = now->data();
     CO_CHECK(edit(data));
     CO_CHECK(check_authority(*actor.by, now->data(), data));
+    if (std::ranges::any_of(data.groups.all(), [](const auto& group) { return group.second->disabled(); })) {
+      CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelMinio, "a disabled group"));
+    }
     if (TenantData recorded = data; record_group_changes(now->data(), recorded)) {
       const auto cluster = co_await options_.metadata->cluster_state(ctx);
       if (!cluster && cluster.error().code != Errc::not_found) co_return cluster.error();

@@ -148,7 +148,7 @@ IdentityPtr TenantView::make_identity(const T& entity, Identity::Kind kind, std:
   if constexpr (std::is_same_v<T, User>) {
     for (const std::string& group_name : entity.groups()) {
       const Group* const group = data_.groups.find(group_name);
-      sound = sound && group != nullptr && (group->disabled() || collect(*group, *identity));
+      sound = sound && group != nullptr && collect(*group, *identity);
       if (group != nullptr) identity->groups.push_back(group->id());
     }
   }
@@ -166,7 +166,12 @@ void TenantView::make_identities(const Named<T>& entities, Identity::Kind kind, 
                                  const TenantView* before) {
   for (const auto& [name, entity] : entities.all()) {
     if constexpr (std::is_same_v<T, User>) {
-      if (entity->disabled()) continue;
+      // As in MinIO, a disabled group locks its members out. Leaving out its policies could lift a Deny.
+      const auto is_disabled = [this](const std::string& of) {
+        const Group* const group = data_.groups.find(of);
+        return group != nullptr && group->disabled();
+      };
+      if (entity->disabled() || std::ranges::any_of(entity->groups(), is_disabled)) continue;
     }
     IdentityPtr identity;
     if (before != nullptr && before->parsed_.contains(entity.get())) identity = before->identity(entity->id());

@@ -58,7 +58,9 @@ task<Result<void>> import_group(iam::Accounts& accounts, Context ctx, iam::Actor
   if (!created && created.error().code != Errc::already_exists) co_return created.error();
   co_return co_await accounts.change(ctx, actor, [&group](iam::TenantData& data) -> Result<void> {
     TRY_OK(require_imported(data.groups, "group", group.name));
-    return set_policies(data, group, *data.groups.edit(group.name));
+    iam::Group& entity = *data.groups.edit(group.name);
+    entity.set_disabled(group.disabled);
+    return set_policies(data, group, entity);
   });
 }
 

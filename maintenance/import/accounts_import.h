@@ -15,7 +15,7 @@ struct ImportedAccount {
   std::string document;               // of a policy
   std::vector<std::string> policies;  // of a group or user: names of imported policies
   std::vector<std::string> groups;    // of a user: names of imported groups
-  bool disabled = false;              // of a user
+  bool disabled = false;              // of a user or group
 };
 
 // `accounts` must outlive the tasks.

@@ -329,6 +329,9 @@ task<Result<BucketPair>> BucketSetup::run() {
     const auto document = gateway::s3::XmlDocument::parse(*std::move(versioning), "VersioningConfiguration");
     if (!document) co_return Error(Errc::unavailable, "the source's answer to GetBucketVersioning cannot be read");
     status = document->root().child("Status").text();
+    if (document->root().child("ExcludedPrefixes").exists() || document->root().child("ExcludeFolders").text() == "true") {
+      job_.note(pair_.name, {}, "what its versioning excludes is versioned here: let a lifecycle rule expire those versions");
+    }
     if (document->root().child("MfaDelete").text() == "Enabled") note("MFA delete", "set it up again here");
   }
   pair_.lists_versions = status == "Enabled" || status == "Suspended";

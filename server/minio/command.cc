@@ -7,7 +7,6 @@
 #include "gateway/iam_api/authorize.h"
 #include "gateway/iam_api/facts.h"
 #include "maintenance/import/minio/policy.h"
-#include "server/minio/translation.h"
 
 namespace gabion::serve::mc {
 namespace {
@@ -64,7 +63,7 @@ ApiResult<> Command::authorize(std::string_view name, Arguments arguments) const
   TRY(const api::Parameters parsed, for_minio(api::Parameters::parse(form)));
   const gateway::s3::Authentication& sender = audited.caller;
   api::MoreFacts known(facts);
-  for (const std::string_view each : split(minio_actions, ' ')) known.add(kMinioActionKey, fmt::format("admin:{}", each));
+  for (const std::string_view each : split(minio_actions, ' ')) known.add(minio::kMinioActionKey, fmt::format("admin:{}", each));
   gateway::s3::XmlWriter unused(name);
   const bool temporary = !sender.session_token.empty();
   return api::authorize(*action,

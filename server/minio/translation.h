@@ -1,5 +1,4 @@
-// A policy that `mc admin` sends, in AWS's grammar: its S3 statements as an import translates them, and its admin:... actions as
-// IAM's actions within the commands of that name. Pure.
+// Checks a policy that `mc admin` sends as MinIO would, and translates it as an import does. Pure.
 #pragma once
 
 #include <boost/json/array.hpp>
@@ -7,9 +6,6 @@
 #include "common/result.h"
 
 namespace gabion::serve::mc {
-
-// The condition key that has a command's action in MinIO, such as "admin:CreateUser". Other requests lack it.
-inline constexpr std::string_view kMinioActionKey = "gabion:MinioAction";
 
 // At least one statement. invalid if it is no policy of MinIO.
 Result<boost::json::array> translate(const boost::json::value& document);

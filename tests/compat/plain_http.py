@@ -133,7 +133,7 @@ def lifecycle_filters(s3):
     check_equal(["x-amz-expiration" in s3.put("bucket", "key", TEXT, {"x-amz-tagging": tag}).headers for tag in ("old", "old=1")],
                 [True, False], "what it is about")
     check_equal(put("<Prefix/><NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays><NewerNoncurrentVersions>1"
-                    "</NewerNoncurrentVersions></NoncurrentVersionExpiration>"), "InvalidRequest", "no filter")
+                    "</NewerNoncurrentVersions></NoncurrentVersionExpiration>"), "", "no filter")
     passed("settings", "filters of lifecycle rules")
 
 

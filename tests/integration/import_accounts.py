@@ -5,6 +5,7 @@ import zipfile
 from concurrent.futures import ThreadPoolExecutor
 
 from import_rig import Target, boto, error_of, in_days
+from minio_admin import MinioAdmin
 from operator_cli import admin
 from outcome import check, check_equal, run_test, say, wait_until
 from s3 import S3, Credentials
@@ -96,10 +97,21 @@ def second_import(target):
     files["users.json"]["ops"]["status"] = "disabled"
     files["groups.json"]["team"]["members"] = None
     files["policies.json"]["read"] = policy("Allow", "s3:ListBucket")
+    files["groups.json"]["idle"] = {"status": "disabled", "members": ["idler"]}
+    files["users.json"]["idler"] = {"secretKey": secret("idler"), "status": "enabled"}
+    files["user_mappings.json"]["idler"] = {"policy": "read,admin"}
+    del files["svcaccts.json"]["narrow"]
     folder.mkdir()
     for name, content in files.items():
         (folder / name).write_text(json.dumps(content, indent=1), encoding="utf-16", newline="\r\n")
-    target.run("start", "self", "--tenant", "acme", "--iam", folder, code=10)
+    told = target.run("start", "self", "--tenant", "acme", "--iam", folder, code=10).stderr
+    (advice,) = [line.partition("run: gabion admin ")[2] for line in told.splitlines() if "the export lacks it" in line]
+    admin(target.server, *advice.split())
+    check_equal(rights(target.server, "narrow"), [], "the key that was revoked at the source")
+    check_equal(rights(target.server, "idler"), [], "a member of a disabled group")
+    admin(target.server, "group", "remove", "idle", "idler", "--tenant", "acme")
+    groups = MinioAdmin(target.server, Credentials("idler", secret("idler"))).must("GET", "groups")
+    check_equal(groups, ["idle", "team"], "what an imported administrator sees")
     got = [rights(target.server, name) for name in ("app", "ops", "member", "reader")]
     check_equal(got, [[], [], [], ["list"]], "the rights after the changes")
     check_equal(len(rights(target.server, "app", "another secret")), 3, "the rights with the changed secret")

@@ -47,7 +47,7 @@ ODD_RULES = {
     "markers": "<DelMarkerExpiration><Days>3</Days></DelMarkerExpiration>",
 }
 USERS = {"app": "readwrite", "bob": "plain-only", "carol": "readwrite", "dave": "basic", "eve": "home", "ops": "consoleAdmin"}
-USERS.update({"off": "readwrite", "frank": None, "grace": None})
+USERS.update({"off": "readwrite", "frank": None, "grace": "basic"})
 
 
 def credentials_of(name):
@@ -90,6 +90,7 @@ def fill_odd_settings(minio, s3):
     """What MinIO stores, and AWS would not."""
     s3.create_bucket(Bucket="odd")
     s3.put_object(Bucket="odd", Key="open", Body=b"")
+    minio.mc("version", "enable", "minio/odd", "--excluded-prefixes", "tmp/")
     everybody = {"Effect": "Allow", "Principal": "*"}
     statements = [
         {**everybody, "Sid": "a b", "Action": "s3:GetObject", "NotResource": "arn:aws:s3:::odd/closed"},
@@ -116,7 +117,8 @@ def check_odd_settings(minio, server):
     target.add_remote("odd", minio.endpoint, MINIO_ROOT)
     target.start("odd", "--bucket", "odd", "--wait")
     notes = [note["reason"] for note in target.document("finish", "odd", "--yes", "--wait")["notes"]]
-    expected = ("name accounts", "a Deny", "'tagged'", "'second'", "without its transitions.*'both'", "is not copied.*'moves'")
+    expected = ("versioning excludes", "name accounts", "a Deny",
+                "'tagged'", "'second'", "without its transitions.*'both'", "is not copied.*'moves'")
     check(len(notes) == len(expected) and all(map(re.search, expected, notes)), f"the notes: {notes}")
     check(" 1 version," in target.run("verify", "odd", "--wait").stdout, "one version is counted in the singular")
     target.s3.put_object(Bucket="odd", Key="closed", Body=b"")
@@ -180,7 +182,7 @@ def body(directory):
         options = ("--follow", "--interval", "1", "--iam", export, "--wait")
         done = target.run("start", "minio", "--tenant", "acme", *options)
         say(done.stderr + done.stdout)
-        check("policy consoleAdmin: actions that are not S3's are left out: admin:*" in done.stderr, "admin actions are named")
+        check("policy consoleAdmin: of admin:*" in done.stderr, "admin actions are named")
         check("MinIO does not list a key such as p/q" in done.stdout, "the warning about hidden keys is missing")
         check("s3.leading_slash" in done.stdout and "s3.object_acls" in done.stdout, "the advice about settings is missing")
         check_equal(target.document("verify", "--read", "--wait")["notes"], [], "the notes")

@@ -55,7 +55,7 @@ def set_up_twice(server, mc):
         mc.must("PUT", "add-service-account", NEW_JOB)
         check_equal((rights(server, APP), rights(server, JOB)), ("rw", "r"), "the rights")
     check_equal(mc.must("GET", "info-canned-policy", name="reads"), READS, "the policy as it was written")
-    for status, expected in (("disabled", "r"), ("enabled", "rw")):
+    for status, expected in (("disabled", ""), ("enabled", "rw")):
         mc.must("PUT", "set-group-status", group="writers", status=status)
         server.restart()
         mc.close()

@@ -27,6 +27,15 @@ class FixedFile:
 # A later release changed this on purpose, and no working program is harmed.
 DELIBERATE = (
     Patch(
+        ("0.1.0", "0.2.0", "0.3.0"),
+        "plain_http.py",
+        "since 0.4.0, a count of versions needs no Filter, as in MinIO",
+        '"InvalidRequest", "no filter"',
+        '"", "no filter"',
+    ),
+    Patch(("0.2.0", "0.3.0"), "mc.py", "since 0.4.0, this rule works", 'mc.refused("ExpiredObjectAllVersions", ', "mc("),
+    Patch(("0.2.0", "0.3.0"), "mc.py", "since 0.4.0, mc admin works", 'mc.refused("gabion admin", ', "mc("),
+    Patch(
         ("0.1.0",),
         "boto3_reports.py",
         "since 0.2.0, the permission to deliver access logs may be granted after PutBucketLogging",

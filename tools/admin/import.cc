@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -128,6 +129,37 @@ Answer meant_import(Session& session, const ImportWish& wish) {
   return session.client.get(import_path(text_of(items.front().get_object(), "remote")));
 }
 
+// Names the working keys of imported users that the export lacks. They may have been revoked at the source, or be made here.
+Answer name_leftover_keys(Session& session, const ImportWish& wish, const minio::IamExport& files) {
+  const std::string tenant = "tenants/" + percent_encode(wish.tenant, Slash::encode);
+  const Answer users = session.client.get(tenant + "/users"), keys = session.client.get(tenant + "/keys");
+  if (users.exit != Exit::ok || keys.exit != Exit::ok) return users.exit != Exit::ok ? users : keys;
+  const auto enabled = [](const Answer& list) {
+    std::vector<boost::json::object> out;
+    for (const boost::json::value& item : list_of(list.body, "items")) {
+      if (item.is_object() && text_of(item.get_object(), "state") == "enabled") out.push_back(item.get_object());
+    }
+    return out;
+  };
+  std::set<std::string> imported;
+  for (const boost::json::object& user : enabled(users)) {
+    if (text_of(user, "arn").find(":user/imported/") != std::string::npos) imported.insert(text_of(user, "name"));
+  }
+  bool any = false;
+  for (const boost::json::object& key : enabled(keys)) {
+    const std::string id = text_of(key, "accessKey");
+    if (flag_of(key, "root") || !imported.contains(text_of(key, "user"))) continue;
+    if (files.at("users.json").contains(id) || files.at("svcaccts.json").contains(id)) continue;
+    session.terminal.err(
+        fmt::format("note: key {0}: it works here, but the export lacks it. If it was revoked, run: gabion admin "
+                    "key disable {0} --tenant {1}\n",
+                    id, wish.tenant));
+    any = true;
+  }
+  if (!any || wish.accept_notes) return {};
+  return {Exit::job_failed, "imported users have keys that the export lacks; disable them, or pass --accept-notes", {}};
+}
+
 // Exit::job_failed if some were not carried over. The report goes to standard error, as the import's document follows it.
 Answer import_accounts(Session& session, const ImportWish& wish, const minio::IamExport& files) {
   Answer last;
@@ -147,7 +179,8 @@ Answer import_accounts(Session& session, const ImportWish& wish, const minio::Ia
     const std::string_view label = note.is_missing ? "not carried over" : "note";
     session.terminal.err(printable(fmt::format("{}: {} {}: {}", label, note.type, note.name, note.text)) + "\n");
   }
-  if (std::ranges::none_of(report->notes, &minio::AccountNote::is_missing)) return {};
+  Answer leftovers = name_leftover_keys(session, wish, files);
+  if (std::ranges::none_of(report->notes, &minio::AccountNote::is_missing)) return leftovers;
   return {Exit::job_failed, "some accounts were not carried over", {}};
 }
 
@@ -226,7 +259,7 @@ void add_import_commands(CLI::App& app, Options& options, const AddVerb& verb) {
     added->add_option("REMOTE", wish->remote, "the source, as named by `remote add`")->required(run == import_start);
     if (run == import_cancel) return added;
     added->add_flag("--wait{0}", options.wait_text, "wait until the pass ends; --wait=SECONDS sets a limit");
-    added->add_flag("--accept-notes", wish->accept_notes, "with --wait, do not fail for what the notes name");
+    added->add_flag("--accept-notes", wish->accept_notes, "with --wait or --iam, do not fail for what the notes name");
     return added;
   };
   constexpr const char* kSkipHelp = "compare only the listings, not the metadata, tags, ACLs and locks of each version";

@@ -133,8 +133,11 @@ Result<void> Carrier::put_policy(const std::string& name, const boost::json::val
     note("policy", name, policy.error().message, true);
     return {};
   }
-  if (is_used && !policy->dropped.empty()) {
-    note("policy", name, fmt::format("actions that are not S3's are left out: {}", fmt::join(policy->dropped, ", ")), false);
+  if (is_used && !policy->non_s3.empty()) {
+    note("policy", name,
+         fmt::format("of {}, only the actions on accounts apply, through `mc admin` and to the whole tenant",
+                     fmt::join(policy->non_s3, ", ")),
+         false);
   }
   if (policy->statements.empty()) return {};
   boost::json::object account = account_of("policy", name);
@@ -146,15 +149,12 @@ Result<void> Carrier::put_policy(const std::string& name, const boost::json::val
 
 Result<void> Carrier::put_group(const std::string& name, const boost::json::value& group) {
   Rights rights = rights_of("group_mappings.json", name);
-  if (is_off(group)) {
-    note("group", name, "it is disabled in MinIO, so it has no policies here", false);
-    rights = Rights();
-  }
   boost::json::object account = account_of("group", name);
   account["policies"] = list_of_names(rights.policies);
+  account["disabled"] = is_off(group);
   TRY(const bool is_there, put(std::move(account)));
   const bool denies = std::ranges::any_of(rights.policies, [this](const auto& it) { return denying_policies_.contains(it); });
-  if (!is_there && denies) rights.lost_denial = fmt::format("group '{}'", name);
+  if (!is_there && (denies || is_off(group))) rights.lost_denial = fmt::format("group '{}'", name);
   const boost::json::value& members = member(group, "members");
   if (!members.is_array()) return {};
   for (const boost::json::value& user : members.get_array()) {
@@ -209,8 +209,9 @@ Result<std::string> Carrier::policy_of_key(const std::string& id, const boost::j
   if (inherits && expires == 0) return std::string();
   TRY(Policy policy, translate_policy(inherits ? boost::json::parse(kAllOfS3) : given));
   if (policy.statements.empty()) return Error(Errc::invalid, "its policy allows no S3 action");
-  if (!policy.dropped.empty()) {
-    note("key", id, fmt::format("actions that are not S3's are left out: {}", fmt::join(policy.dropped, ", ")), false);
+  if (!policy.non_s3.empty()) {
+    note("key", id,
+         fmt::format("a key with a policy can only read accounts, whatever it has of {}", fmt::join(policy.non_s3, ", ")), false);
   }
   if (expires != 0) policy.statements.push_back(denial_after(expires));
   return policy_text(policy.statements);

@@ -31,11 +31,11 @@ Result<Texts> texts_in(const boost::json::object& statement, std::string_view na
 }
 
 // "*" must not reach this server's IAM API.
-Texts s3_actions(const Texts& actions, Texts& dropped) {
+Texts s3_actions(const Texts& actions, Texts& non_s3) {
   Texts kept;
   for (const std::string& action : actions) {
     if (action != "*" && !action.starts_with("s3:")) {
-      dropped.insert(action);
+      non_s3.insert(action);
       continue;
     }
     kept.insert(action == "*" ? "s3:*" : action);
@@ -66,7 +66,7 @@ void set_texts(boost::json::object& statement, std::string_view name, const Text
   for (const std::string& text : texts) list.emplace_back(text);
 }
 
-Result<void> add_statement(const boost::json::object& given, Policy& policy, Texts& dropped) {
+Result<void> add_statement(const boost::json::object& given, Policy& policy, Texts& non_s3) {
   for (const auto& element : given) {
     const std::string_view name = element.key();
     if (std::ranges::count(kElements, name) == 0) return Error(Errc::invalid, fmt::format("there is no element '{}'", name));
@@ -82,7 +82,7 @@ Result<void> add_statement(const boost::json::object& given, Policy& policy, Tex
   if (resources.empty() && other_resources.empty() && std::ranges::any_of(actions, is_of_s3)) {
     return Error(Errc::invalid, "a statement has no resource");
   }
-  Texts kept = s3_actions(actions, dropped);
+  Texts kept = s3_actions(actions, non_s3);
   Texts unused;
   const Texts excepted = s3_actions(other_actions, unused);
   if (!other_actions.empty() && excepted.empty()) kept.emplace("s3:*");
@@ -103,6 +103,30 @@ Result<void> add_statement(const boost::json::object& given, Policy& policy, Tex
   return {};
 }
 
+// An Allow must name admin actions to grant them, while a Deny covers them with "*" and NotAction as well.
+// add_statement() has checked the statement's shape.
+Result<void> add_admin_statement(const boost::json::object& given, Policy& policy) {
+  const bool denies = given.at("Effect") == "Deny";
+  const bool excepts = !as_list(given.if_contains("NotAction")).empty();
+  boost::json::array patterns;
+  for (const boost::json::value& action : as_list(given.if_contains(excepts ? "NotAction" : "Action"))) {
+    const std::string_view name = action.get_string();
+    if (excepts ? denies : name.starts_with("admin:") || (denies && name == "*")) patterns.push_back(action);
+  }
+  if (patterns.empty()) return {};
+  const boost::json::value* const written = given.if_contains("Condition");
+  boost::json::value condition = written != nullptr && !written->is_null() ? *written : boost::json::value(boost::json::object());
+  if (!condition.is_object()) return Error(Errc::invalid, "Condition must be an object");
+  const std::string_view name = excepts ? "ForAnyValue:StringNotLike" : "ForAnyValue:StringLike";
+  boost::json::value& tests = condition.get_object().emplace(name, boost::json::object()).first->value();
+  if (!tests.is_object()) return Error(Errc::invalid, "a condition must be an object of keys");
+  tests.get_object()[kMinioActionKey] = std::move(patterns);
+  policy.denies = policy.denies || denies;
+  policy.statements.push_back({{"Effect", given.at("Effect")}, {"Action", "iam:*"}, {"Resource", "*"}, {"Condition", condition}});
+  gateway::policy::adapt_minio_statement(policy.statements.back());
+  return {};
+}
+
 }  // namespace
 
 boost::json::array as_list(const boost::json::value* value) {
@@ -116,12 +140,13 @@ boost::json::array as_list(const boost::json::value* value) {
 Result<Policy> translate_policy(const boost::json::value& document) {
   if (!document.is_object()) return Error(Errc::invalid, "it is not a JSON object");
   Policy policy;
-  Texts dropped;
+  Texts non_s3;
   for (const boost::json::value& statement : as_list(document.get_object().if_contains("Statement"))) {
     if (!statement.is_object()) return Error(Errc::invalid, "a statement is not a JSON object");
-    TRY_OK(add_statement(statement.get_object(), policy, dropped));
+    TRY_OK(add_statement(statement.get_object(), policy, non_s3));
+    TRY_OK(add_admin_statement(statement.get_object(), policy));
   }
-  policy.dropped.assign(dropped.begin(), dropped.end());
+  policy.non_s3.assign(non_s3.begin(), non_s3.end());
   return policy;
 }
 

@@ -12,10 +12,14 @@
 
 namespace gabion::minio {
 
+// The condition key that has a command's action in MinIO, such as "admin:CreateUser". Other requests lack it.
+// An admin action becomes all of IAM's actions under that condition.
+inline constexpr std::string_view kMinioActionKey = "gabion:MinioAction";
+
 struct Policy {
   Policy() = default;
-  boost::json::array statements;     // none if it has no S3 action
-  std::vector<std::string> dropped;  // actions of MinIO's own APIs, such as admin:*
+  boost::json::array statements;    // none if it has no S3 or admin action
+  std::vector<std::string> non_s3;  // actions of MinIO's own APIs, such as admin:*
   bool denies = false;
 };
 

@@ -90,7 +90,7 @@ BOOST_DESCRIBE_STRUCT(NewPassword, (), (user, password))
 struct Group {
   std::string name, arn;
   std::vector<std::string> members, policies, inline_policies;
-  std::optional<bool> disabled;  // by `mc admin group disable`: its policies do not apply
+  std::optional<bool> disabled;  // by `mc admin group disable`: its members are locked out
 };
 BOOST_DESCRIBE_STRUCT(Group, (), (name, arn, members, policies, inline_policies, disabled))
 

@@ -1,5 +1,5 @@
 // Any bytes as MinIO's IAM export: a ZIP archive, or its files one to a line. No key belongs to a user that was not imported, and
-// no policy allows more than S3's actions.
+// no policy allows more than S3's actions outside of MinIO's admin API.
 #include <boost/json.hpp>
 #include <cstddef>
 #include <cstdint>
@@ -10,6 +10,7 @@
 #include "common/check.h"
 #include "common/text.h"
 #include "maintenance/import/minio/iam_export.h"
+#include "maintenance/import/minio/policy.h"
 #include "maintenance/import/minio/zip.h"
 
 namespace {
@@ -20,6 +21,7 @@ void check_actions(std::string_view document) {
   const boost::json::value policy = boost::json::parse(document);
   for (const boost::json::value& statement : policy.at("Statement").as_array()) {
     if (statement.at("Effect") == "Deny" || !statement.as_object().contains("Action")) continue;
+    if (boost::json::serialize(statement).find(minio::kMinioActionKey) != std::string::npos) continue;
     for (const boost::json::value& action : statement.at("Action").as_array()) {
       GABION_CHECK(action.as_string().starts_with("s3:"), "only actions of S3 are allowed");
     }
