@@ -48,6 +48,7 @@ task<Result<bool>> target_lacks(s3client::Client& client, std::string bucket, co
   const auto versions = co_await client.list_versions(std::move(bucket), std::move(options));
   if (!versions) co_return s3client::retry_helps(versions.error()) ? Result<bool>(versions.error()) : Result<bool>(true);
   co_return std::ranges::none_of(versions->entries, [&](const s3client::Listed& there) {
+    if (there.key == here.key && there.latest && there.delete_marker) return there.modified > here.modified;
     return there.key == here.key && !there.latest && !is_earlier_second(there.modified, here.modified) &&
            listings_agree(here, there.delete_marker ? nullptr : &there);
   });
