@@ -1,11 +1,13 @@
 """What a recovery's dry run names, the restore's subcommands and credentials, and the receipts of a recovered cluster."""
 
 import json
+import os
 import subprocess
 
+from backups import JOB_FAILED
 from disaster import Repository, flush, moment
 from meddler import Meddler
-from operator_cli import admin, admin_json
+from operator_cli import admin, admin_json, wait_code, wait_code_gone
 from outcome import check, check_equal, run_test, say
 from replication import add_remote, must, put_document
 from server import ROOT, Server, binary, clean_environment
@@ -24,7 +26,7 @@ def grant_and_revoke(old, repository):
     """Returns a time between the two, and words of each revocation."""
     s3 = old.s3()
     must(s3.create_bucket("data"))
-    must(s3.put("data", "file", bytes(1 << 20)))
+    must(s3.put("data", "file", os.urandom(1 << 20)))
     must(s3.copy("data", "copy", "data", "file"))
     must(put_document(s3, "/data", "lifecycle", EXPIRY))
     must(s3.request("DELETE", "/data", [("publicAccessBlock", "")]))
@@ -118,10 +120,35 @@ def second_recovery(new, far, repository, directory):
                 {str(repository.path): "unmanaged", f"{far.endpoint}/offsite": "unmanaged"}, "the repositories")  # fmt: skip
 
 
+def damaged_repository(repository, directory):
+    pack = max((repository.path / "packs").rglob("*"), key=lambda path: path.stat().st_size)
+    content = pack.read_bytes()
+
+    def check_failures(server, *how):
+        job = json.loads(repository.restore(server, *how, "--json", code=JOB_FAILED).stdout)
+        check_equal([each["key"] for each in job["findings"] if each["what"] == "failed"], ["copy", "file"], "what cannot be restored")
+
+    with Server(directory, drives=1) as server:
+        pack.write_bytes(content[:100])
+        check_failures(server, "--dry-run")
+        pack.unlink()
+        check_failures(server, "--dry-run")
+        check_failures(server, "--yes", "--wait")
+        wait_code(server, "RESTORE_INCOMPLETE")
+        admin(server, "health", "acknowledge", "RESTORE_INCOMPLETE")
+        wait_code_gone(server, "RESTORE_INCOMPLETE")
+        check_failures(server, "--yes", "--wait")
+        wait_code(server, "RESTORE_INCOMPLETE")
+        pack.write_bytes(content)
+        repository.restore(server, "--yes", "--wait")
+        wait_code_gone(server, "RESTORE_INCOMPLETE")
+
+
 def body(directory):
     repository = Repository(directory)
     with Server(directory / "old", drives=1) as old:
         before, revoked = grant_and_revoke(old, repository)
+    damaged_repository(repository, directory / "damaged")
     with Server(directory / "new", drives=1) as new, Server(directory / "far", drives=1) as far:
         name = plans(new, repository, before, revoked)
         subcommands(new, name)

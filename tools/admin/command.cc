@@ -148,7 +148,7 @@ void Builder::cluster() {
                           return given->name.empty() ? cluster_health(session) : health_acknowledge(session, given->name);
                         });
     health->add_subcommand("acknowledge", "End a problem that reports a past loss, once you have dealt with it")
-        ->add_option("CODE", given_->name, "AUDIT_LOST, EVENTS_LOST or METADATA_MISMATCH")
+        ->add_option("CODE", given_->name, "AUDIT_LOST, EVENTS_LOST, METADATA_MISMATCH or RESTORE_INCOMPLETE")
         ->required();
   }
   auto* init = verb(parent, "init", "Turn a standalone node into a cluster that other nodes can join",

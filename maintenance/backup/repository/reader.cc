@@ -7,6 +7,7 @@
 #include "common/exact_date.h"
 #include "common/text.h"
 #include "maintenance/backup/repository/catalogue.h"
+#include "maintenance/backup/repository/pack_listing.h"
 #include "maintenance/backup/repository/packs.h"
 
 namespace gabion::repository {
@@ -37,6 +38,11 @@ class ShelfReader final : public Reader {
     if (!bucket_.problem.empty()) {
       damage_.push_back(shelf_->damage("the newest commit is unreadable, so an older one is used: " + bucket_.problem));
     }
+  }
+
+  task<Result<void>> list_packs(Target& target) {
+    if (query_.checks_packs) CO_CHECK(co_await packs_.load(target, *shelf_));
+    co_return Result<void>();
   }
 
   const SavedBucket& bucket() const override { return bucket_; }
@@ -120,6 +126,15 @@ class ShelfReader final : public Reader {
     co_return Result<void>();
   }
 
+  std::string damage_in_packs(const Row& row) const {
+    for (const Extent& extent : row.extents()) {
+      for (const Piece& piece : extent.stored().pieces()) {
+        if (const auto there = packs_.check(piece); !there) return there.error().message;
+      }
+    }
+    return {};
+  }
+
   // One step of a depth-first walk, which is in key order because the names of folders end with a slash.
   task<Result<std::optional<Entry>>> step() {
     Folder& folder = folders_.back();
@@ -139,6 +154,7 @@ class ShelfReader final : public Reader {
     entry.key = folder.path + stored_key.substr(std::min(folder.stem.size(), stored_key.size()));
     entry.latest = !ahead_ || ahead_->stored_key() != stored_key;
     entry.purged = is_purged(*shelf_, entry.row);
+    if (query_.checks_packs) entry.damage = damage_in_packs(entry.row);
     if (is_disk() && entry.latest && entry.key.ends_with('/')) {
       folder.from = stored_key + '\1';
       enter(entry.key, entry.row.version().entry().folder());
@@ -154,6 +170,7 @@ class ShelfReader final : public Reader {
   const std::uint32_t scan_;
   const std::string least_;  // no key below it is wanted
   Cursor cursor_;
+  PackListing packs_;
   std::vector<Folder> folders_;
   bool positioned_ = false;  // the cursor is within the last folder
   std::optional<Row> ahead_;
@@ -181,11 +198,13 @@ Result<Interval> interval_at(const SavedBucket& bucket, WallMicros& at) {
 }
 
 task<Result<std::unique_ptr<Reader>>> Reader::open(Repository repository, std::string bucket_id, Query query) {
-  CO_TRY(auto shelf, co_await Shelf::load_readable(std::move(repository), std::move(bucket_id)));
+  CO_TRY(auto shelf, co_await Shelf::load_readable(repository, std::move(bucket_id)));
   WallMicros at = query.at.value_or(std::numeric_limits<WallMicros>::max());
   const auto interval = interval_at(shelf->summary(), at);
   if (!interval) co_return shelf->problem().empty() ? interval.error() : Error(Errc::corrupt, shelf->problem());
-  co_return std::unique_ptr<Reader>(std::make_unique<ShelfReader>(std::move(shelf), std::move(query), at, interval->scan()));
+  auto reader = std::make_unique<ShelfReader>(std::move(shelf), std::move(query), at, interval->scan());
+  CO_CHECK(co_await reader->list_packs(repository.target()));
+  co_return std::unique_ptr<Reader>(std::move(reader));
 }
 
 }  // namespace gabion::repository

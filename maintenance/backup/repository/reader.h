@@ -19,8 +19,9 @@ struct Query {
   Query() = default;
   std::optional<WallMicros> at;  // nullopt, or a time after the last point: the last point
   std::string prefix;
-  std::string after;      // only keys after this one
-  bool contents = false;  // small contents are fetched with their batch, in a few large reads
+  std::string after;          // only keys after this one
+  bool contents = false;      // small contents are fetched with their batch, in a few large reads
+  bool checks_packs = false;  // by one listing, for Entry.damage
 };
 
 // The interval that `at` is read from. A time after the last point becomes that point.
@@ -33,6 +34,7 @@ struct Entry {
   Row row;
   bool latest = false;  // the last version of its key
   bool purged = false;  // its content was purged with a KMS key
+  std::string damage;   // a pack of its content is missing or cut short
   std::shared_ptr<const Prefetched> prefetched;
 };
 

@@ -7,6 +7,7 @@
 #include "common/crypto/crc.h"
 #include "common/encoding.h"
 #include "maintenance/backup/repository/catalogue.h"
+#include "maintenance/backup/repository/pack_listing.h"
 #include "maintenance/backup/repository/packs.h"
 #include "maintenance/backup/repository/sweep.h"
 #include "maintenance/backup/repository/unlock.h"
@@ -199,7 +200,7 @@ class Verifier {
       for (const Piece& piece : extent.stored().pieces()) {
         all.push_back(&piece);
         const std::string path = shelf_->path(kPacks, piece.pack());
-        if (problem.find(path) != std::string::npos || !is_there(piece)) named.push_back(&piece);
+        if (problem.find(path) != std::string::npos || !packs_.check(piece)) named.push_back(&piece);
       }
     }
     bool accepted = !all.empty();
@@ -208,14 +209,9 @@ class Verifier {
       if (known != nullptr && known->accepted()) continue;
       accepted = false;
       harm().packs.insert(piece->pack());
-      if (known == nullptr && is_there(*piece)) harm().in_contents = true;
+      if (known == nullptr && packs_.check(*piece)) harm().in_contents = true;
     }
     return accepted;
-  }
-
-  bool is_there(const Piece& piece) const {
-    const auto size = packs_.find(shelf_->path(kPacks, piece.pack()));
-    return size != packs_.end() && size->second >= std::uint64_t{piece.offset()} + piece.length();
   }
 
   task<Result<void>> report_row(const Row& row, std::string problem) {
@@ -244,11 +240,7 @@ class Verifier {
     if (!row.missing().empty()) co_return Error(Errc::corrupt, "its content was not backed up: " + row.missing());
     for (const Extent& extent : row.extents()) {
       CO_CHECK(co_await shelf_->key(extent.stored().key()));
-      for (const Piece& piece : extent.stored().pieces()) {
-        if (is_there(piece)) continue;
-        const std::string path = shelf_->path(kPacks, piece.pack());
-        co_return Error(Errc::corrupt, path + (packs_.contains(path) ? " is cut short" : " is missing"));
-      }
+      for (const Piece& piece : extent.stored().pieces()) CO_CHECK(packs_.check(piece));
     }
     co_return Result<void>();
   }
@@ -304,9 +296,7 @@ class Verifier {
 
   task<Result<void>> check_rows() {
     folders_.reset();
-    packs_.clear();
-    CO_TRY(const auto files, co_await repository_.target().list(shelf_->folder(kPacks), Target::kAll));
-    for (const FileInfo& file : files) packs_.emplace(shelf_->folder(kPacks) + "/" + file.name, file.size);
+    CO_CHECK(co_await packs_.load(repository_.target(), *shelf_));
     History history(*shelf_, Cursor::OnDamage::skip, History::Unwanted());
     std::vector<Row> sample;
     std::uint64_t sample_bytes = 0;
@@ -342,8 +332,8 @@ class Verifier {
   Verified verified_;
   std::set<std::string> reported_;  // problems of files, which each of their frames would repeat
   std::shared_ptr<Shelf> shelf_;
-  std::string id_;                              // of the shelf
-  std::map<std::string, std::uint64_t> packs_;  // their sizes, by path
+  std::string id_;  // of the shelf
+  PackListing packs_;
   std::optional<std::map<std::string, std::pair<std::uint64_t, std::string>>> folders_;
 };
 

@@ -34,6 +34,11 @@ Result<std::uint64_t> parse_job_name(std::string_view name) {
 
 bool leaves_rules_off(const Job& job) { return job.progress().held() != 0 && job.target() == job.bucket(); }
 
+bool leaves_data_missing(const Job& job) {
+  const bool is_partial = job.state() == STATE_INCOMPLETE || job.state() == STATE_FAILED;
+  return is_partial && job.kind() == KIND_CLUSTER && !job.dry_run() && !job.acknowledged();
+}
+
 Jobs::Jobs(const Services& services)
     : services_(services),
       records_(services.metadata, std::string(kJobRecords)),
@@ -77,7 +82,9 @@ task<Result<Job>> Jobs::change(Context ctx, std::uint64_t id, Edit edit) {
 
 task<Result<void>> Jobs::forget_old(Context ctx) {
   CO_TRY(auto stored, co_await records_.read<Job>(ctx, std::string(kJobRecords)));
-  std::erase_if(stored, [](const auto& each) { return each.value.state() == STATE_RUNNING || leaves_rules_off(each.value); });
+  std::erase_if(stored, [](const auto& each) {
+    return each.value.state() == STATE_RUNNING || leaves_rules_off(each.value) || leaves_data_missing(each.value);
+  });
   for (std::size_t i = 0; i + kEndedJobsKept < stored.size(); ++i) {
     for (;;) {
       CO_TRY(auto names, co_await some_pages(ctx, fmt::format("{}/", stored[i].value.id())));

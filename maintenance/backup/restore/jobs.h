@@ -26,6 +26,8 @@ Result<std::uint64_t> parse_job_name(std::string_view name);  // also "r-12" and
 
 // Whether it has turned off rules of buckets that clients use under their old names.
 bool leaves_rules_off(const Job& job);
+// Whether it has left a cluster or tenant without some of its data, and no operator has acknowledged that.
+bool leaves_data_missing(const Job& job);
 
 class Jobs {
  public:
@@ -38,7 +40,7 @@ class Jobs {
   // `edit` may be called several times. Its error changes nothing.
   using Edit = std::function<Result<void>(Job&)>;
   task<Result<Job>> change(Context ctx, std::uint64_t id, Edit edit);
-  // Erases the oldest jobs that have ended and leave no rules off, beyond a fixed number.
+  // Erases the oldest jobs that have ended and raise no alarm, beyond a fixed number.
   task<Result<void>> forget_old(Context ctx);
 
   task<Result<void>> write_findings(Context ctx, std::uint64_t id, std::uint32_t page, Findings findings);

@@ -79,6 +79,7 @@ task<Result<void>> Pass::open(std::string prefix, std::string after, bool with_c
   query.prefix = std::move(prefix);
   query.after = std::move(after);
   query.contents = with_contents;
+  query.checks_packs = tracker_.job().dry_run() && query.prefix == tracker_.job().prefix();
   auto opened = co_await repository::Reader::open(source_.repository, bucket_.id, std::move(query));
   if (!opened) co_return of_target(opened.error());
   reader_ = *std::move(opened);
@@ -138,6 +139,10 @@ bool Pass::is_destroyed(const repository::Entry& entry) const {
 bool Pass::admits(const repository::Entry& entry, Yield& yield) const {
   if (is_destroyed(entry)) {
     yield.tally.set_destroyed(yield.tally.destroyed() + 1);
+    return false;
+  }
+  if (!entry.damage.empty()) {
+    fail(entry, entry.damage, yield);
     return false;
   }
   if (!entry.row.missing().empty()) fail(entry, "its content was not backed up: " + entry.row.missing(), yield);

@@ -131,6 +131,7 @@ task<Result<Job>> Restores::begin(Job job, const std::vector<Job>& known) {
       again.set_held(stored.progress().held());
       *stored.mutable_progress() = std::move(again);
     }
+    stored.clear_acknowledged();
     stored.set_node(job.node());
     if (job.has_location()) *stored.mutable_location() = job.location();
     run_again(stored, services_.self);

@@ -297,6 +297,13 @@ task<Result<void>> RestoreApi::report(Context ctx, ClusterView& view) {
   for (const restoring::Job& job : jobs) {
     const std::string name = restoring::job_name(job.id());
     view.service_jobs.push_back(restore_job_view(job));
+    if (restoring::leaves_data_missing(job)) {
+      view.reported.push_back(
+          {Health::warn, "RESTORE_INCOMPLETE", fmt::format("the restore {} has not brought everything back", name),
+           fmt::format("see: gabion admin backup restore status {}; fix the cause and repeat the restore, or accept the loss: "
+                       "gabion admin health acknowledge RESTORE_INCOMPLETE",
+                       name)});
+    }
     if (job.state() == restoring::STATE_RUNNING && !job.problem().empty() && job.kind() != restoring::KIND_DRILL) {
       view.reported.push_back({Health::warn, "RESTORE_WAITING", fmt::format("the restore {} waits: {}", name, job.problem()),
                                "gabion admin backup restore status " + name});
@@ -307,6 +314,18 @@ task<Result<void>> RestoreApi::report(Context ctx, ClusterView& view) {
     }
   }
   co_return Result<void>();
+}
+
+task<Result<bool>> RestoreApi::acknowledge(Context ctx, std::string code) {
+  if (code != "RESTORE_INCOMPLETE") co_return false;
+  CO_TRY(auto jobs, co_await restores_.jobs().list(ctx));
+  std::erase_if(jobs, [](const restoring::Job& job) { return !restoring::leaves_data_missing(job); });
+  const restoring::Jobs::Edit edit = [](restoring::Job& job) -> Result<void> {
+    if (restoring::leaves_data_missing(job)) job.set_acknowledged(true);
+    return {};
+  };
+  for (const restoring::Job& job : jobs) CO_CHECK(co_await restores_.jobs().change(ctx, job.id(), edit));
+  co_return !jobs.empty();
 }
 
 task<Result<void>> RestoreApi::reseal(Context ctx) { return restores_.reseal(ctx); }

@@ -23,6 +23,7 @@ class RestoreApi final : public AdminPart {
   bool serves(std::string_view path) const override;
   task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
+  task<Result<bool>> acknowledge(Context ctx, std::string code) override;
   task<Result<void>> reseal(Context ctx) override;
 
  private:

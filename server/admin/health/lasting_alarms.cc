@@ -31,7 +31,8 @@ using gateway::data::NodeAlarms;
 constexpr const char* kAlarmRecords = "health/alarms/";
 constexpr Duration kAlarmPoll = std::chrono::seconds(1);
 constexpr Duration kAlarmRecordTime = std::chrono::seconds(3);
-constexpr std::array<std::string_view, 3> kLastingCodes = {"AUDIT_LOST", "EVENTS_LOST", "METADATA_MISMATCH"};
+constexpr std::array<std::string_view, 4> kLastingCodes = {"AUDIT_LOST", "EVENTS_LOST", "METADATA_MISMATCH",
+                                                           "RESTORE_INCOMPLETE"};
 
 struct AlarmRoute {
   AdminOperation operation;
