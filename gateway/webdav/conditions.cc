@@ -130,7 +130,8 @@ std::optional<std::uint64_t> checked_revision(const Request& request, const Reso
   const bool has_etag = std::ranges::any_of(
       request.if_lists, [](const IfList& list) { return std::ranges::any_of(list.conditions, &IfCondition::is_etag); });
   const bool is_conditional = has_etag || head.find("if-match") || head.find("if-none-match") || head.find("if-unmodified-since");
-  const bool is_locked = !resource.locks.covering(resource.at.path).empty();
+  const bool is_locked = !resource.locks.covering(resource.at.path).empty() ||
+                         !resource.locks.held_by(request.identity->id, resource.at.path).empty();
   if (!(is_conditional || is_locked) || !resource.entry || resource.is_folder()) return std::nullopt;
   return resource.entry->state().revision();
 }

@@ -15,16 +15,25 @@ constexpr std::string_view kHiddenLockToken = "urn:uuid:00000000-0000-0000-0000-
 
 std::string_view root_of(const Lock& lock) { return lock.root(); }
 
+bool is_held_by(const Lock& lock, std::string_view creator, std::string_view path) {
+  return lock.root() == path && lock.creator() == creator && lock.has_content();
+}
+
 }  // namespace
 
 std::optional<LockTable> LockTable::decode(std::string_view page, WallMicros now) {
   LockPage stored;
   if (!stored.ParseFromArray(page.data(), static_cast<int>(page.size()))) return std::nullopt;
   LockTable table;
+  // A lock that was granted while the clock was ahead must not last until that time.
+  const auto is_live = [now](const Lock& lock) {
+    return lock.expires_us() > now && lock.expires_us() - now <= 2 * kLockSecondsMax * 1'000'000;
+  };
   for (Lock& lock : *stored.mutable_locks()) {
-    // A lock that was granted while the clock was ahead must not last until that time.
-    const bool is_live = lock.expires_us() > now && lock.expires_us() - now <= 2 * kLockSecondsMax * 1'000'000;
-    if (is_live) table.locks_.push_back(std::move(lock));
+    if (is_live(lock)) table.locks_.push_back(std::move(lock));
+  }
+  for (Lock& lock : *stored.mutable_ended()) {
+    if (is_live(lock)) table.ended_.push_back(std::move(lock));
   }
   return table;
 }
@@ -39,11 +48,21 @@ std::string LockTable::encode() const {
   }
   std::ranges::stable_sort(all, {}, root_of);
   page.mutable_locks()->Add(all.begin(), all.end());
+  page.mutable_ended()->Add(hidden_ended_.begin(), hidden_ended_.end());
+  for (Lock lock : ended_) {
+    lock.mutable_root()->insert(0, folder_);
+    *page.add_ended() = std::move(lock);
+  }
   return page.SerializeAsString();
 }
 
 void LockTable::confine(std::string folder, std::string_view file) {
   folder_ = std::move(folder);
+  for (Lock& lock : std::exchange(ended_, {})) {
+    const bool is_shown = file.empty() ? lock.root().starts_with(folder_) : lock.root() == folder_ + std::string(file);
+    if (is_shown) lock.mutable_root()->erase(0, folder_.size());
+    (is_shown ? ended_ : hidden_ended_).push_back(std::move(lock));
+  }
   for (Lock& lock : std::exchange(locks_, {})) {
     const std::string as_folder = lock.root().empty() ? std::string() : lock.root() + "/";
     if (file.empty() ? as_folder.starts_with(folder_) : lock.root() == folder_ + std::string(file)) {
@@ -97,6 +116,7 @@ const Lock* LockTable::conflict_with(const Lock& wanted) const {
 
 void LockTable::add(Lock lock) {
   remove(lock.token());
+  std::erase_if(ended_, [&](const Lock& ended) { return is_held_by(ended, lock.creator(), lock.root()); });
   const auto place = std::ranges::upper_bound(locks_, root_of(lock), {}, root_of);
   locks_.insert(place, std::move(lock));
 }
@@ -107,6 +127,36 @@ void LockTable::remove(std::string_view token) {
 
 void LockTable::remove_tree(std::string_view path, bool itself) {
   std::erase_if(locks_, [&](const Lock& lock) { return is_below(lock.root(), path) || (itself && lock.root() == path); });
+}
+
+void LockTable::retain(std::string_view path, WallMicros reserved_until) {
+  for (const Lock& lock : std::ranges::equal_range(locks_, path, {}, root_of)) {
+    if (!lock.has_content()) continue;
+    std::vector<Lock>& oldest = ended_.empty() ? hidden_ended_ : ended_;
+    if (ended_.size() + hidden_ended_.size() >= kLocksPerDiskMax) oldest.erase(oldest.begin());
+    ended_.emplace_back(lock).set_reserved_until_us(reserved_until);
+    ended_.back().clear_owner();
+  }
+}
+
+LockTable::Found LockTable::held_by(std::string_view creator, std::string_view path) const {
+  Found found;
+  for (const std::vector<Lock>* list : {&locks_, &ended_}) {
+    for (const Lock& lock : *list) {
+      if (is_held_by(lock, creator, path)) found.push_back(&lock);
+    }
+  }
+  return found;
+}
+
+void LockTable::set_known_content(std::string_view creator, std::string_view path, std::uint64_t content) {
+  for (std::vector<Lock>* list : {&locks_, &ended_}) {
+    for (Lock& lock : *list) {
+      if (!is_held_by(lock, creator, path)) continue;
+      lock.set_content(content);
+      lock.clear_reserved_until_us();
+    }
+  }
 }
 
 std::string active_lock(const Lock& lock, std::string_view disk, WallMicros now) {

@@ -44,9 +44,18 @@ class LockTable {
   // Removes the locks below a path, and with `itself` those of the path too.
   void remove_tree(std::string_view path, bool itself);
 
+  // A save by rename ends the file's lock, but the program still has the document open. These are such locks.
+  const std::vector<Lock>& ended() const { return ended_; }
+  // Keeps the file's locks as ended ones. Call it before remove_tree().
+  void retain(std::string_view path, WallMicros reserved_until);
+  // The user's locks of the file, including ended ones.
+  Found held_by(std::string_view creator, std::string_view path) const;
+  void set_known_content(std::string_view creator, std::string_view path, std::uint64_t content);
+
  private:
   std::vector<Lock> locks_;  // by root
   std::vector<Lock> hidden_;
+  std::vector<Lock> ended_, hidden_ended_;
   std::string folder_;
 };
 

@@ -87,7 +87,12 @@ task<Outcome<>> Locks::change(const objects::Call& call, Edit edit) {
 task<Outcome<std::vector<objects::FileLock>>> Locks::list(const objects::Call& call) {
   CO_TRY(const LockTable table, co_await read(call));
   std::vector<objects::FileLock> out;
-  for (const Lock& lock : table.all()) {
+  std::vector<Lock> binding = table.all();
+  for (const Lock& lock : table.ended()) {
+    const bool is_own = call.identity && call.identity->id == lock.creator();
+    if (!is_own && clock_.wall() < lock.reserved_until_us()) binding.emplace_back(lock).set_expires_us(lock.reserved_until_us());
+  }
+  for (const Lock& lock : binding) {
     objects::FileLock& each = out.emplace_back();
     each.path = lock.is_folder() && !lock.root().empty() ? lock.root() + '/' : lock.root();
     each.deep = lock.deep();

@@ -62,11 +62,13 @@ task<Outcome<>> save_properties(const Service& service, const objects::Call& cal
   co_return co_await service.layer.objects.update(call, object, change);
 }
 
-task<void> drop_locks(const Service& service, const Resource& resource, bool itself) {
+task<void> drop_locks(const Service& service, const Resource& resource, bool itself, bool is_set_aside) {
+  constexpr WallMicros kSaveMicros = 30'000'000;
   LockTable remaining = resource.locks;
   remaining.remove_tree(resource.at.path, itself);
   if (remaining.size() == resource.locks.size()) co_return;
   const Locks::Edit edit = [&](LockTable& table) {
+    if (itself) table.retain(resource.at.path, is_set_aside ? service.layer.clock().wall() + kSaveMicros : 0);
     table.remove_tree(resource.at.path, itself);
     return Outcome<>();
   };

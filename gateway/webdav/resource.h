@@ -40,6 +40,7 @@ task<Outcome<>> authorize(const Service& service, const objects::Call& call, std
 task<Outcome<>> save_properties(const Service& service, const objects::Call& call, std::string key, metadata::Version version,
                                 const StoredProperties& properties, std::optional<std::int64_t> mtime_ns = {});
 // After a deletion or move: ends the locks below the resource, and with `itself` its own. They expire if this fails.
-task<void> drop_locks(const Service& service, const Resource& resource, bool itself);
+// If the file `is_set_aside` by a save, its name stays reserved for a moment.
+task<void> drop_locks(const Service& service, const Resource& resource, bool itself, bool is_set_aside = false);
 
 }  // namespace gabion::gateway::webdav

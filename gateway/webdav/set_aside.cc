@@ -32,10 +32,14 @@ task<Outcome<std::uint64_t>> leave_copy(const Service& service, Resource file, s
 
 }  // namespace
 
-void SetAside::note_move(const Resource& from, const std::string& to, TimePoint now) {
+bool sets_aside(const Resource& from, std::string_view to) {
   const std::string_view folder = objects::folder_of(to), path = from.at.path;
-  if (!from.is_file() || objects::folder_of(path) != folder) return;
-  if (is_aside_name(path.substr(folder.size()), std::string_view(to).substr(folder.size()))) note(from, to, now);
+  return from.is_file() && objects::folder_of(path) == folder &&
+         is_aside_name(path.substr(folder.size()), to.substr(folder.size()));
+}
+
+void SetAside::note_move(const Resource& from, const std::string& to, TimePoint now) {
+  if (sets_aside(from, to)) note(from, to, now);
 }
 
 void SetAside::note_deletion(const Resource& file, TimePoint now) {

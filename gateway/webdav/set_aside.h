@@ -37,6 +37,9 @@ class SetAside {
   std::map<std::pair<std::uint64_t, std::string>, File> files_;  // by disk and former path; guarded by mutex_
 };
 
+// Whether a move within a disk gives a file a backup name.
+bool sets_aside(const Resource& from, std::string_view to);
+
 // The named key of the file that a write replaces, or that has just left its path. Call it before bring_back().
 objects::EncryptionChoice inherited_key(const Service& service, const Resource& target);
 

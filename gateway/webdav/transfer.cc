@@ -31,8 +31,9 @@ class Transfer {
     CO_CHECK(check_shape(to));
     if (moves_) CO_CHECK(co_await authorize(service_, request_, "s3:DeleteObject", source_.key()));
     const bool is_within = to.disk == source_.at.disk;
+    const bool is_aside = is_within && sets_aside(source_, to.path);
     CO_TRY(const bool replaced, co_await (is_within ? place(request_, std::move(to)) : place_in_other_disk(std::move(to))));
-    if (moves_) co_await drop_locks(service_, source_, true);
+    if (moves_) co_await drop_locks(service_, source_, true, is_aside);
     co_return replaced;
   }
 

@@ -1,19 +1,17 @@
 #include "gateway/webdav/unseen_edits.h"
 
+#include <algorithm>
+
 #include "gateway/files/conflict_name.h"
 #include "gateway/files/files.h"
 
 namespace gabion::gateway::webdav {
 namespace {
 
-// The caller's locks of the file that know another content.
-std::vector<Lock> outdated_locks(const Request& request, const LockTable& table, std::string_view path, std::uint64_t content) {
-  std::vector<Lock> found;
-  for (const Lock* lock : table.covering(path)) {
-    const bool is_own = lock->root() == path && lock->creator() == request.identity->id;
-    if (is_own && lock->has_content() && lock->content() != content) found.push_back(*lock);
-  }
-  return found;
+// Whether one of the caller's locks of the file knows another content.
+bool is_unseen(const Request& request, const Resource& file, std::uint64_t content) {
+  return std::ranges::any_of(file.locks.held_by(request.identity->id, file.at.path),
+                             [&](const Lock* lock) { return lock->content() != content; });
 }
 
 }  // namespace
@@ -21,7 +19,7 @@ std::vector<Lock> outdated_locks(const Request& request, const LockTable& table,
 task<Outcome<>> keep_unseen_edit(const Service& service, const Request& request, const Resource& file) {
   if (!file.is_file() || file.entry->state().size() == 0) co_return Outcome<>();
   const std::uint64_t content = file.entry->state().content();
-  if (outdated_locks(request, file.locks, file.at.path, content).empty()) co_return Outcome<>();
+  if (!is_unseen(request, file, content)) co_return Outcome<>();
   objects::WriteOptions write;
   write.conditions.emplace().set_if_parent(file.entry->state().parent());
   const objects::BucketRef disk = files::disk_of(file.call);
@@ -32,12 +30,9 @@ task<Outcome<>> keep_unseen_edit(const Service& service, const Request& request,
 }
 
 task<void> note_seen(const Service& service, const Request& request, const Resource& file, std::uint64_t content) {
-  if (outdated_locks(request, file.locks, file.at.path, content).empty()) co_return;
+  if (!is_unseen(request, file, content)) co_return;
   const Locks::Edit edit = [&](LockTable& table) {
-    for (Lock& lock : outdated_locks(request, table, file.at.path, content)) {
-      lock.set_content(content);
-      table.add(std::move(lock));
-    }
+    table.set_known_content(request.identity->id, file.at.path, content);
     return Outcome<>();
   };
   co_await service.locks.change(file.call, edit);

@@ -84,6 +84,23 @@ def unseen_edits(scene):
         check_equal(found, [(f"{way}/text (conflict).odt", b"Ann's"), (path, b"Bob's again")], f"the files after a save by {way}")
 
 
+def saves_that_end_the_lock(scene):
+    disk, (_, bob) = scene.disk, editor(scene, "bob")
+    for way in "MOVE", "DELETE":
+        path = f"{way}/doc"
+        disk.put(path, b"base")
+        aside = {"destination": f"{bob.root}{path}.tmp"}
+        succeeds(bob.request(way, path, aside | {"if": bob.lock(path)}))
+        check_equal(disk.s3.put(disk.name, path, b"between").status, 423 if way == "MOVE" else 200, "a write during the save")
+        succeeds(bob.request("PUT", path, body=b"first"))
+        disk.put(path, b"afterwards")
+        for text in b"second", b"third":
+            succeeds(bob.request(way, path, aside))
+            succeeds(bob.request("PUT", path, body=text))
+        copies = sorted(data for name, data in disk.contents(way).items() if "conflict" in name)
+        check_equal(copies, [b"afterwards"] if way == "MOVE" else [b"afterwards", b"between"], f"the copies after saves by {way}")
+
+
 def synced_folder(scene):
     disk, (_, bob) = scene.disk, editor(scene, "bob")
     disk.fill({PATH: b"base", "only read": b"base"})
@@ -104,7 +121,8 @@ def synced_folder(scene):
 
 def body(directory):
     with Server(directory / "server", drives=1) as server:
-        run_scenes(directory, Tenant(server, "acme"), [every_protocol, folders_and_shares, unseen_edits, synced_folder], sys.argv[1:])
+        run_scenes(directory, Tenant(server, "acme"), [every_protocol, folders_and_shares, unseen_edits, synced_folder,
+                                                       saves_that_end_the_lock], sys.argv[1:])
 
 
 if __name__ == "__main__":

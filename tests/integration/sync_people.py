@@ -5,9 +5,9 @@ import shutil
 import subprocess
 
 from disk_tenant import succeeds
-from outcome import check, check_equal, need
+from outcome import check, check_equal, need, wait_until
 from sync_choices import added
-from sync_client import check_same_tree, run_cases
+from sync_client import SECONDS, check_same_tree, run_cases
 
 
 def files(tree):
@@ -161,6 +161,21 @@ def approved_before_rename(scene):
     check_equal(sorted(files(scene.disk.contents()).values()), [b"edited", b"file"], "the files")
 
 
+def approval_of_what_was_shown(scene):
+    scene.disk.fill({f"{top}/{i}": b"" for top in ("junk", "work") for i in range(110)})
+    laptop = added(scene)
+    laptop.start()
+    scene.disk.delete("junk")
+    laptop.sync(code=5)
+    shell(laptop, "rm -r work")
+    wait_until(lambda: laptop.status()["folders"][0]["held_on_server"]["count"] == 111, SECONDS, "the accident is held")
+    laptop.run("approve-deletes", code=5)
+    check_equal(len(files(scene.disk.contents())), 110, "the files whose deletion was not shown")
+    laptop.run("approve-deletes")
+    laptop.sync()
+    check_equal((laptop.tree(), scene.disk.contents()), ({}, {}), "both sides after the second approval")
+
+
 def named_keys(scene):
     disk, header = scene.disk, "x-amz-server-side-encryption-aws-kms-key-id"
     scene.tenant.admin("kms", "create", "pay")
@@ -244,7 +259,8 @@ def withheld_for_good(scene):
 
 
 CASES = [filed_and_deleted, hidden_files, equal_bytes, subfolder_emptied, reader_becomes_editor, add_only, named_keys,
-         approved_before_rename, name_of_filed_file, file_replaces_folder, moved_out_of_sight, withheld_for_good]
+         approved_before_rename, name_of_filed_file, file_replaces_folder, moved_out_of_sight, withheld_for_good,
+         approval_of_what_was_shown]
 
 
 if __name__ == "__main__":

@@ -55,7 +55,7 @@ std::string progress_text(const json::value& progress) {
 std::vector<std::string> detail_lines(const json::value& folder, std::size_t limit) {
   constexpr std::pair<std::string_view, std::string_view> kLists[] = {
       {"held_on_server", "Deleted or reverted here, but not yet on the server"},
-      {"held_locally", "Deleted on the server, but not yet here"},
+      {"held_locally", "Deleted on the server or moved to another disk, but still here"},
       {"failures", "Failed"},
       {"unsyncable", "Cannot be synced"},
       {"conflicts", "Conflict copies"}};

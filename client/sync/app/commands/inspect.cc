@@ -1,8 +1,11 @@
 // The commands that ask the engine: status, conflicts, why, approve-deletes and reject-deletes.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "client/sync/app/commands/commands.h"
 #include "client/sync/app/commands/lookup.h"
+#include "client/sync/app/commands/shown_deletions.h"
 #include "client/sync/app/display.h"
 #include "client/sync/app/folders.h"
 #include "client/sync/app/terminal.h"
@@ -15,9 +18,32 @@ namespace json = boost::json;
 
 constexpr std::size_t kPathsInStatus = 10;
 
+// If one of the chosen folders holds more deletions than the user has seen, prints all and returns true.
+Result<bool> show_unseen_deletions(const Profile& profile, const Settings& settings, const std::vector<std::size_t>& chosen) {
+  TRY(const json::object status, ask(profile, {Request::Command::status}));
+  const json::array& folders = status.at("folders").as_array();
+  const auto has_unseen = [&](const json::value& folder) {
+    const auto is_it = [&](std::size_t index) { return settings.folders[index].path == text_of(folder, "path"); };
+    return std::ranges::any_of(chosen, is_it) && has_unseen_deletions(profile, folder);
+  };
+  if (std::ranges::none_of(folders, has_unseen)) return false;
+  print_error("Nothing is approved, as more deletions are waiting than you were shown. Check them, and approve again.");
+  for (const json::value& folder : folders) {
+    print_line(fmt::format("{}: {}", text_of(folder, "path"), text_of(folder, "message")));
+    for (const std::string& line : detail_lines(folder, kPathsInStatus)) print_line(line);
+  }
+  note_shown_deletions(profile, status);
+  return true;
+}
+
 Result<Exit> decide(const Profile& profile, const Arguments& arguments, Request::Command decision) {
   TRY(const Settings settings, profile.load());
   TRY(const auto chosen, find_folders(settings, arguments.path));
+  if (decision == Request::Command::approve) {
+    TRY(const bool has_unseen, show_unseen_deletions(profile, settings, chosen));
+    if (has_unseen) return Exit::held;
+  }
+  if (chosen.size() == settings.folders.size()) forget_shown_deletions(profile);
   std::uint64_t total = 0;
   Exit exit = Exit::done;
   for (const std::size_t index : chosen) {
@@ -79,6 +105,7 @@ Result<Exit> show_status(const Profile& profile, const Arguments& arguments) {
     print_json(status);
     return Exit::done;
   }
+  note_shown_deletions(profile, status);
   const auto settings = profile.load();
   bool asks_server = settings.has_value();  // until it has failed once
   if (status.at("folders").as_array().empty()) print_line(no_folders().message);

@@ -8,6 +8,7 @@
 
 #include "client/sync/app/commands/commands.h"
 #include "client/sync/app/commands/lookup.h"
+#include "client/sync/app/commands/shown_deletions.h"
 #include "client/sync/app/display.h"
 #include "client/sync/app/folders.h"
 #include "client/sync/app/terminal.h"
@@ -41,9 +42,10 @@ Exit exit_of_folder(const json::value& folder) {
 }
 
 // Prints how a single sync has ended. Held deletions take precedence, and then the higher status.
-Result<Exit> conclude(const json::object& status) {
+Result<Exit> conclude(const Profile& profile, const json::object& status) {
   constexpr std::size_t kPathsShown = 100;
   if (status.at("folders").as_array().empty()) return no_folders();
+  note_shown_deletions(profile, status);
   Exit worst = Exit::done;
   for (const json::value& folder : status.at("folders").as_array()) {
     const Exit exit = exit_of_folder(folder);
@@ -65,7 +67,7 @@ Result<Exit> sync_through_daemon(const Profile& profile) {
     TRY(const json::object status, *response);
     if (std::exchange(request.command, Request::Command::status) == Request::Command::refresh) continue;
     display.show_progress(status);
-    if (!is_busy(status)) return conclude(status);
+    if (!is_busy(status)) return conclude(profile, status);
   }
 }
 
@@ -80,7 +82,7 @@ Result<Exit> serve(const Profile& profile, bool once, const Waker& waker, Native
     const json::object status = folders.status();
     display.show_progress(status);
     if (once && !is_busy(status)) {
-      const Result<Exit> exit = conclude(status);
+      const Result<Exit> exit = conclude(profile, status);
       if (exit) {
         print_line(fmt::format("Sent {}, received {}.", format_size(number_of(status, "sent_bytes")),
                                format_size(number_of(status, "received_bytes"))));
