@@ -46,6 +46,7 @@
 #include "server/config/variables.h"
 #include "server/console_url.h"
 #include "server/default_buckets.h"
+#include "server/leading_slash.h"
 #include "server/disk_quotas.h"
 #include "server/early_ports.h"
 #include "server/edge_front.h"
@@ -295,7 +296,9 @@ gateway::http::ServerOptions Front::options_of(HttpPort port, const net::ListenA
 
 Result<void> Front::start(const Certificates& certificates) {
   block_on(threads_.executors().front(), create_default_buckets(config_, storage_.tenancy().directory(), s3_options_, *layer_));
-  if (auto started = start_ports(certificates); !started) {
+  auto started = block_on(threads_.executors().front(), check_leading_slash(config_, storage_.metadata(), layer_->clock()));
+  if (started) started = start_ports(certificates);
+  if (!started) {
     stop(Duration::zero());
     return started;
   }

@@ -121,7 +121,22 @@ def check_bucket_named_health(s3):
     check_equal(s3.send("GET", "/health/live", {"host": "localhost"}).body, b"ok\n", "the probe beside the bucket")
 
 
+def stored_slashes(directory):
+    with Server(directory, drives=1, arguments=["--leading-slash", "drop"]) as server:
+        server.s3().create_bucket("box")
+        server.arguments = []
+        server.restart().s3().put("box", "/a", b"with a slash")
+        server.stop()
+        server.arguments = ["--leading-slash", "drop"]
+        check(server.start(wait=False).wait_exit() != 0 and "would hide the key '/a'" in server.log_tail(), "a stored key is hidden")
+        server.arguments = ["--leading-slash", "keep"]
+        server.start().s3().delete("box", "/a")
+        server.arguments = ["--leading-slash", "drop"]
+        server.restart()
+
+
 def body(directory):
+    stored_slashes(directory / "slashes")
     with Server(directory, drives=1) as server:
         s3 = server.s3()
         s3.create_bucket("box")
