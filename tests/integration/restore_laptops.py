@@ -14,6 +14,7 @@ from outcome import check, check_equal, run_test, wait_until
 from protocols import DiskApiProtocol, S3OnDiskProtocol, SwiftProtocol, WebDavProtocol
 from server import free_port
 from sync_mount import Mounted, need_mounts
+from trio import Snapshot
 
 GOOD = {"docs/edited": b"good", "docs/deleted": b"wanted", "docs/replaced": b"first", "moved/file": b"moved", "same": b"same"}
 LATER = {"docs/edited": b"later", "docs/replaced": b"second", "new/deep/file": b"new"}
@@ -46,6 +47,8 @@ def closed_until_complete(site):
     nodes = {path: entry["id"] for path, entry in site.disk.walk().items()}
     laptop.write({"same": b"unsent"})
     site.destroy_disk()
+    refused = admin(site.server, *IN_PLACE, then, "--undelete", "--key", "same", code=2)
+    check("--to" in refused.stderr, f"a part of a deleted disk: {refused.stderr}")
     with stalled(next(site.repository.path.glob("packs/*/*"))):
         admin(site.server, *IN_PLACE, then, "--undelete")
         check_closed(site, laptop)
@@ -191,18 +194,63 @@ def new_address(site):
     site.check_settled(GOOD, laptop)
 
 
-def incomplete_restore_deletes_nothing(site):
+def incomplete_restore(site):
     site.disk.fill(GOOD)
-    site.point()
-    intact = {pack.name for pack in site.repository.path.glob("packs/*/*")}
-    node = site.disk.put("damaged", b"only on the laptop")["node"]
-    laptop, then, backup = site.computer(), site.point(), site.last_backup()
+    node, stale = site.disk.entry("same")["id"], site.computer()
+    intact = {pack.name for pack in site.last_backup().path.glob("packs/*/*")}
+    site.disk.put("same", b"newest")
+    laptop, backup = site.computer(), site.last_backup()
     for pack in backup.path.glob("packs/*/*"):
         if pack.name not in intact:
             pack.unlink()
-    site.recover(backup, "--at", then, code=10)
-    site.check_settled({**GOOD, "damaged": b"only on the laptop"}, laptop)
-    check_equal(site.disk.entry("damaged")["id"], node, "the node id")
+    site.recover(backup, code=10)
+    admin(site.server, "backup", "restore", "enable-rules")
+    check_closed(site, laptop)
+    admin(site.server, "health", "acknowledge", "RESTORE_INCOMPLETE")
+    site.check_settled({**GOOD, "same": b"newest"}, laptop)
+    check_equal(site.disk.entry("same")["id"], node, "the node id")
+    site.recover(backup, code=10)
+    stale.sync(code=9)
+    shutil.copytree(site.repository.path / "packs", backup.path / "packs", dirs_exist_ok=True)
+    backup.restore(site.server, "--yes", "--wait")
+    site.check_settled({**GOOD, "same": b"newest"}, stale)
+
+
+def in_place_after_a_recovery(site):
+    site.disk.fill(GOOD)
+    early, late, then, backup = site.computer(), site.computer(), site.point(), site.last_backup()
+    change(site, early, late)
+    site.recover(backup)
+    early.sync()
+    admin(site.server, "backup", "attach", "main", str(backup.path), "--passphrase-file", str(backup.passphrase))
+    site.restore(then)
+    site.check_settled(GOOD, late, early)
+    check_equal(left_out(late), LATER, "what was set aside")
+
+
+def in_place_after_a_snapshot(site):
+    site.disk.fill(GOOD)
+    laptop, then = site.computer(), site.point()
+    site.server.stop()
+    snapshot = Snapshot(site.server.drives, site.fresh("snapshot"))
+    site.server.start()
+    change(site, laptop)
+    site.server.kill()
+    snapshot.put_back()
+    site.server.start()
+    site.restore(then)
+    site.check_settled(GOOD, laptop)
+
+
+def older_lost_version_comes_first(site):
+    site.disk.put("file", b"1")
+    backup = site.last_backup()
+    site.disk.put("file", b"2")
+    behind = site.computer()
+    site.disk.put("file", b"3")
+    others = site.computer(), site.computer()
+    site.recover(backup)
+    site.check_settled({"file": b"3"}, behind, *others)
 
 
 def random_changes(site):
@@ -230,7 +278,8 @@ def random_changes(site):
 
 CASES = (closed_until_complete, cancelling_opens, behind_through_two_recoveries, lost_changes_are_sent_again,
          left_out_changes_are_set_aside, folders_that_only_send, shared_folder, first_recovery_was_too_late,
-         namesake_came_between, new_address, incomplete_restore_deletes_nothing, random_changes)
+         namesake_came_between, new_address, incomplete_restore, in_place_after_a_recovery, in_place_after_a_snapshot,
+         older_lost_version_comes_first, random_changes)
 
 need_mounts()
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:]))

@@ -383,6 +383,7 @@ void RemoteObserver::confirm_sent(Item& item, const Remote& remote) {
     event.path = tree_.shown_path(item);
     return tree_.store().record(event);
   }
+  for (const Sent& sent : requests) follow_earlier_resend(item, sent, remote);
 }
 
 }  // namespace gabion::sync

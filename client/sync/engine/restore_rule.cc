@@ -15,19 +15,22 @@ bool has_bytes_of(const std::optional<Remote>& restored, const std::string& cont
   return is_real(digest) && is_real(restored->digest) ? digest == restored->digest : content == restored->content;
 }
 
-// The intent keeps the node's id, and recognizes the change if another computer sends it first.
+// The intent keeps the node's id, and recognizes the change if another computer sends it first. An update has no
+// place, which tells it from an ordinary one.
 void expect_resend(Item& item, Sent::Change change, WallMicros now) {
   const Synced& base = *item.synced;
-  if (item.local) item.sent.push_back({change, base.place, base.digest, base.remote_attributes, now});
+  if (item.local)
+    item.sent.push_back(
+        {change, change == Sent::Change::create ? base.place : Place(), base.digest, base.remote_attributes, now});
 }
 
 Synced base_of(const Remote& remote) {
   return {remote.place, remote.content, remote.digest, remote.attributes, remote.attributes};
 }
 
-void take_remote_content_as_base(Item& item) {
+void take_content_as_base(Item& item, const Remote& remote) {
   const Place place = item.synced->place;
-  item.synced = base_of(*item.remote);
+  item.synced = base_of(remote);
   item.synced->place = place;
 }
 
@@ -52,8 +55,17 @@ void rebase_on_restore(Item& item, const Remote& known, RestorePoint::Later late
       return;
     }
     expect_resend(item, Sent::Change::update, now);
-    take_remote_content_as_base(item);
+    take_content_as_base(item, *item.remote);
   }
+}
+
+void follow_earlier_resend(Item& item, const Sent& sent, const Remote& remote) {
+  if (sent.change != Sent::Change::update || sent.place != Place() || !item.synced) return;
+  const std::int64_t written = remote.attributes.mtime_ns;
+  const bool is_between = item.synced->remote_attributes.mtime_ns < written && written < sent.attributes.mtime_ns;
+  if (!is_between && remote.content != item.synced->content) return;
+  take_content_as_base(item, remote);
+  item.sent.push_back(sent);
 }
 
 void delete_again_if_replaced(Tree& tree, const std::string& id) {
@@ -82,7 +94,7 @@ std::optional<Op> plan_left_out(const Tree& tree, const ItemPtr& item, Flow flow
 void release_left_out(Tree& tree, const Item& top) {
   const auto release = [](Item& item) {
     if (!is_left_out(item)) return;
-    if (item.remote) return take_remote_content_as_base(item);
+    if (item.remote) return take_content_as_base(item, *item.remote);
     item.synced.reset();
   };
   tree.edit_below(Side::local, top.key, release);

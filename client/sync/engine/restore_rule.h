@@ -14,6 +14,9 @@ void rebase_on_restore(Item& item, const Remote& known, RestorePoint::Later late
 // For a node whose deletion was lost. That is repeated only for a file whose path other lost work has taken, which would
 // otherwise become a conflict copy.
 void delete_again_if_replaced(Tree& tree, const std::string& id);
+// `sent` has lost against `remote`. If both are lost versions that were sent again, and the server's was written first, the local
+// one is to follow it without a conflict.
+void follow_earlier_resend(Item& item, const Sent& sent, const Remote& remote);
 
 // Whether the merge base is a version that the restored disk is not to get back.
 bool is_left_out(const Item& item);

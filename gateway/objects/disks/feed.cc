@@ -96,22 +96,31 @@ std::optional<RestorePoint> find_restore_point(const Call& call, const std::stri
   RestorePoint point;
   point.complete = true;
   point.cursor = std::move(opened);
+  const auto is_undone = [&](const std::string& key) {
+    const WallMicros seen = time_of_cursor(plain_cursor(call, key, shown)).value_or(0);
+    const auto span = std::ranges::find_if(restore.undone(),
+                                           [&](const UndoneSpan& each) { return each.from_us() < seen && seen < each.to_us(); });
+    if (span != restore.undone().end()) point.time = span->from_us();
+    return span != restore.undone().end();
+  };
   for (const FormerDisk& former : restore.former()) {
     point.time = former.point_us();
     point.complete = point.complete && former.complete();
     if (const auto is_past = is_past_point(call, former, shown)) {
-      if (*is_past) point.later = former.leaves_out() ? left_out : lost;
+      if (*is_past) point.later = former.leaves_out() || is_undone(former.cursor_key()) ? left_out : lost;
       return point;
     }
     point.cursor.clear();
   }
+  point.later = left_out;
+  point.complete = false;
+  point.cursor.clear();
+  if (is_undone(own_cursor_key(call))) return point;  // as after a start from a snapshot
   // It may be from another restore of the same backup, which an operator has given up for this one.
   const auto time = time_of_cursor(plain_cursor(call, own_cursor_key(call), shown));
   const bool is_earlier = call.bucket.share ? !time : time && *time < restore.started_us();
   if (restore.former().empty() || !restore.former(0).leaves_out() || !is_earlier) return std::nullopt;
-  point.later = left_out;
   point.time = restore.former(0).point_us();
-  point.complete = false;
   return point;
 }
 
@@ -205,6 +214,9 @@ task<Outcome<RestorePoint>> Trees::restore_point(const Call& call, const std::st
   CO_TRY(auto page, answered(call, co_await backend_.metadata.tree(call.context, std::move(request))));
   page.mutable_next()->set_number(restore_of(call).opened_sequence());
   page.mutable_next()->set_text(restore_of(call).opened_mark());
+  const auto read = co_await read_changes(backend_, call, cursor, 1);
+  if (read) co_return Failure(kForeignCursor, "The cursor is valid, so no restore point applies to it.");
+  if (read.error().code != &kForeignCursor) co_return read.error();
   auto point = find_restore_point(call, cursor, shown_cursor(backend_, call, page));
   if (!point) co_return Failure(kForeignCursor);
   co_return *std::move(point);

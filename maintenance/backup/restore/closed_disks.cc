@@ -1,5 +1,7 @@
 #include "maintenance/backup/restore/closed_disks.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -16,6 +18,7 @@ using gateway::objects::DiskRestore;
 using gateway::objects::FormerDisk;
 
 constexpr int kFormerDisksMax = 8;
+constexpr int kUndoneSpansMax = 100;
 
 struct DiskState {
   DiskState() = default;
@@ -55,6 +58,10 @@ task<Result<void>> write_disk_state(const Services& services, DiskState disk) {
 
 bool was_never_open(const DiskRestore& restore) { return restore.started_us() != 0 && !restore.has_opened_sequence(); }
 
+bool awaits_decision(const DiskRestore& restore, const Job& job) {
+  return was_never_open(restore) && !restore.former().empty() && leaves_data_missing(job);
+}
+
 task<Result<void>> open_disk(const Services& services, DiskState disk) {
   if (was_never_open(disk.restore)) {
     metadata::TreeRequest request;
@@ -70,8 +77,7 @@ task<Result<void>> open_disk(const Services& services, DiskState disk) {
 }
 
 // No client has written to the disk, so its number of objects tells whether all have arrived.
-task<Result<void>> describe_point(const Services& services, const Job& job, Pass& pass, metadata::BucketId target,
-                                  FormerDisk& out) {
+task<Result<void>> describe_point(const Services& services, Pass& pass, metadata::BucketId target, FormerDisk& out) {
   CO_CHECK(co_await pass.open("", "", false));
   std::uint64_t saved = 0;
   for (;;) {
@@ -85,7 +91,7 @@ task<Result<void>> describe_point(const Services& services, const Job& job, Pass
   metadata::CountRequest request;
   request.buckets.push_back(target);
   CO_TRY(const metadata::CountPage counts, co_await services.metadata.counts(services.soon(), std::move(request)));
-  out.set_complete(job.prefix().empty() && !pass.has_met_damage() && counts.counts.front().objects >= saved);
+  out.set_complete(!pass.has_met_damage() && counts.counts.front().objects >= saved);
   out.set_point_us(pass.at());
   co_return Result<void>();
 }
@@ -120,7 +126,8 @@ task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& jo
   co_return saved;
 }
 
-task<Result<void>> close_disk(const Services& services, const Job& job, metadata::BucketId target) {
+task<Result<void>> close_disk(const Services& services, Jobs& jobs, Tracker& tracker, metadata::BucketId target) {
+  const Job& job = tracker.job();
   if (job.dry_run() || job.exact()) co_return Result<void>();
   CO_TRY(const bool closes, co_await can_be_closed(services, target));
   if (!closes) co_return Result<void>();
@@ -128,7 +135,22 @@ task<Result<void>> close_disk(const Services& services, const Job& job, metadata
   const bool is_loaded = job.kind() != KIND_IN_PLACE && !disk.restore.former().empty() && disk.restore.former(0).complete();
   if (is_loaded || disk.restore.closed_by() == job.id()) co_return Result<void>();
   if (disk.restore.closed_by() != 0) {
-    co_return Error(Errc::unavailable, job_name(disk.restore.closed_by()) + " is restoring the same disk");
+    const auto other = co_await jobs.find(services.soon(), disk.restore.closed_by());
+    if (!other && other.error().code != Errc::not_found) co_return other.error();
+    if (other && other->state() == STATE_RUNNING)
+      co_return Error(Errc::unavailable, job_name(other->id()) + " is restoring the same disk");
+  }
+  if (job.kind() != KIND_IN_PLACE) {
+    tracker.note(
+        fmt::format("the disk {} was open meanwhile. Files that were written or synced since stay current, and have the restored "
+                    "versions in their history",
+                    job.current()));
+  } else if (job.leaves_out()) {
+    auto& spans = *disk.restore.mutable_undone();
+    if (spans.size() == kUndoneSpansMax) spans.erase(spans.begin());
+    gateway::objects::UndoneSpan& span = *spans.Add();
+    span.set_from_us(job.at_us());
+    span.set_to_us(services.clock.wall());
   }
   disk.restore.set_closed_by(job.id());
   co_return co_await write_disk_state(services, std::move(disk));
@@ -142,12 +164,19 @@ task<Result<void>> open_loaded_disk(const Services& services, Tracker& tracker, 
   if (disk.restore.closed_by() != tracker.job().id()) co_return Result<void>();
   if (was_never_open(disk.restore) && !disk.restore.former().empty()) {
     Pass pass(services, tracker, source, bucket);
-    CO_CHECK(co_await describe_point(services, tracker.job(), pass, target, *disk.restore.mutable_former(0)));
+    CO_CHECK(co_await describe_point(services, pass, target, *disk.restore.mutable_former(0)));
+    if (!disk.restore.former(0).complete() && tracker.job().progress().tally().failed() != 0) {
+      tracker.note(
+          fmt::format("the disk {} lacks files and stays closed. Repeat the restore, or accept the loss: gabion admin health "
+                      "acknowledge RESTORE_INCOMPLETE",
+                      bucket.saved.name()));
+      co_return co_await write_disk_state(services, std::move(disk));
+    }
   }
   co_return co_await open_disk(services, std::move(disk));
 }
 
-task<Result<void>> open_remaining_disks(const Services& services, Jobs& jobs, std::uint64_t ending) {
+task<Result<void>> open_remaining_disks(const Services& services, Jobs& jobs, const Job* ending) {
   CO_TRY(const auto buckets, co_await services.metadata.buckets(services.soon()));
   for (const metadata::Bucket& bucket : buckets) {
     if (gateway::objects::document_revision(bucket, metadata::DOCUMENT_RESTORE) == 0) continue;
@@ -155,7 +184,10 @@ task<Result<void>> open_remaining_disks(const Services& services, Jobs& jobs, st
     if (disk.restore.closed_by() == 0) continue;
     const auto job = co_await jobs.find(services.soon(), disk.restore.closed_by());
     if (!job && job.error().code != Errc::not_found) co_return job.error();
-    if (!job || job->id() == ending || job->state() != STATE_RUNNING) CO_CHECK(co_await open_disk(services, std::move(disk)));
+    const bool is_ending = job && ending != nullptr && job->id() == ending->id();
+    if (job && !is_ending && job->state() == STATE_RUNNING) continue;
+    if (job && awaits_decision(disk.restore, is_ending ? *ending : *job)) continue;
+    CO_CHECK(co_await open_disk(services, std::move(disk)));
   }
   co_return Result<void>();
 }

@@ -10,11 +10,13 @@ namespace gabion::backup::restore {
 // `saved` with the document that makes the job's target begin closed.
 task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& job, const Snapshot& then, metadata::Bucket saved);
 // For a restore in place, or one that continues after it had ended.
-task<Result<void>> close_disk(const Services& services, const Job& job, metadata::BucketId target);
-// Opens a disk that the job has created, after its last version is loaded.
+task<Result<void>> close_disk(const Services& services, Jobs& jobs, Tracker& tracker, metadata::BucketId target);
+// Opens a disk that the job has created, after its last version is loaded. One that lacks files stays closed, since computers
+// would fill the gaps with whatever versions they have.
 task<Result<void>> open_loaded_disk(const Services& services, Tracker& tracker, const Source& source, const SourceBucket& bucket,
                                     metadata::BucketId target);
-// Opens the disks that are closed by the job `ending`, or by one that does not run. 0: no job is ending.
-task<Result<void>> open_remaining_disks(const Services& services, Jobs& jobs, std::uint64_t ending);
+// Opens the disks that are closed by the job `ending`, or by one that does not run. Those that lack files wait until the job is
+// repeated or its loss is acknowledged.
+task<Result<void>> open_remaining_disks(const Services& services, Jobs& jobs, const Job* ending = nullptr);
 
 }  // namespace gabion::backup::restore

@@ -36,7 +36,8 @@ bool leaves_rules_off(const Job& job) { return job.progress().held() != 0 && job
 
 bool leaves_data_missing(const Job& job) {
   const bool is_partial = job.state() == STATE_INCOMPLETE || job.state() == STATE_FAILED;
-  return is_partial && job.kind() == KIND_CLUSTER && !job.dry_run() && !job.acknowledged();
+  const bool is_partial_bucket = job.state() == STATE_INCOMPLETE && job.kind() == KIND_COPY && job.target() == job.bucket();
+  return (is_partial_bucket || (is_partial && job.kind() == KIND_CLUSTER)) && !job.dry_run() && !job.acknowledged();
 }
 
 Jobs::Jobs(const Services& services)

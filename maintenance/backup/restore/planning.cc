@@ -265,6 +265,11 @@ task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, con
     co_return plan;
   }
   if (!live) {
+    if (metadata::is_disk(saved.id()) && job.target() == job.bucket() && !job.prefix().empty()) {
+      co_return Error(Errc::invalid, fmt::format("the disk '{}' was deleted, and its computers would take a part of it for the "
+                                                 "whole. Restore all of it, or this part under another name with --to",
+                                                 job.bucket()));
+    }
     if (!services.directory.has_tenant(saved.owner())) {
       co_return Error(
           Errc::not_found,

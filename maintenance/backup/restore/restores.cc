@@ -82,7 +82,7 @@ class RestoreJob final : public gabion::jobs::LeasedJob {
     ctx.deadline = services_.clock.now() + std::chrono::seconds(1);  // the node may be stopping
     const auto stored = co_await jobs_.find(ctx, taken_.id());
     if (!stored || stored->state() == STATE_RUNNING) co_return;
-    const auto opened = co_await open_remaining_disks(services_, jobs_, 0);
+    const auto opened = co_await open_remaining_disks(services_, jobs_);
     if (!opened) LOG(warn, "restore", "cannot open the disks, will retry", field("error", opened.error().message));
   }
 
@@ -182,7 +182,7 @@ task<Result<Job>> Restores::cancel(std::uint64_t id) {
   };
   auto cancelled = co_await jobs_.change(services_.soon(), id, edit);
   runner_.wake();
-  if (cancelled) CO_CHECK(co_await open_remaining_disks(services_, jobs_, 0));
+  if (cancelled) CO_CHECK(co_await open_remaining_disks(services_, jobs_));
   co_return cancelled;
 }
 
@@ -229,7 +229,7 @@ task<Result<gabion::jobs::JobRunner::Names>> Restores::list_running(Context ctx)
   // A worker may close a disk before it notices that its job has ended, and a node may die while it cancels one.
   const auto is_restore = [](const Job& job) { return job.kind() != KIND_DRILL && !job.dry_run(); };
   if (services_.clock.now() >= check_disks_at_ && std::ranges::any_of(known, is_restore)) {
-    const auto opened = co_await open_remaining_disks(services_, jobs_, 0);
+    const auto opened = co_await open_remaining_disks(services_, jobs_);
     if (opened) check_disks_at_ = services_.clock.now() + kDiskCheckInterval;
   }
   services_.set_staging(std::ranges::any_of(

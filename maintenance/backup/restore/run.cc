@@ -37,7 +37,7 @@ constexpr int kDrillAttempts = 3;
 std::vector<Phase> phases_of(const Job& job) {
   if (job.kind() == KIND_IN_PLACE) return {PHASE_SURVEY, PHASE_DELETIONS, PHASE_VERSIONS, PHASE_END};
   if (job.dry_run()) return {PHASE_SURVEY, PHASE_END};
-  if (job.progress().repeats()) return {PHASE_SURVEY, PHASE_BUCKETS, PHASE_VERSIONS, PHASE_TIERED, PHASE_END};
+  if (job.progress().repeats()) return {PHASE_SURVEY, PHASE_BUCKETS, PHASE_VERSIONS, PHASE_LINKS, PHASE_TIERED, PHASE_END};
   if (job.kind() == KIND_COPY) return {PHASE_SURVEY, PHASE_BUCKETS, PHASE_VERSIONS, PHASE_LINKS, PHASE_END};
   return {PHASE_SURVEY, PHASE_ACCOUNTS, PHASE_BUCKETS, PHASE_VERSIONS, PHASE_LINKS, PHASE_TIERED, PHASE_KEY_STATES, PHASE_END};
 }
@@ -56,6 +56,12 @@ bool has_found_nothing(const Job& job) {
   if (job.prefix().empty() || progress.phase() != (job.kind() == KIND_IN_PLACE ? PHASE_DELETIONS : PHASE_SURVEY)) return false;
   return progress.total_versions() == 0 && progress.tally().deleted() == 0 && progress.tally().failed() == 0 &&
          !progress.keeps_unknown();
+}
+
+State final_state(const Job& job, bool is_done) {
+  if (!is_done) return STATE_FAILED;
+  if (job.has_ended_as()) return job.ended_as();
+  return job.progress().tally().failed() == 0 ? STATE_DONE : STATE_INCOMPLETE;
 }
 
 class Run {
@@ -125,7 +131,9 @@ task<bool> Run::work() {
   for (int attempts = 1;; ++attempts) {
     done = co_await attempt();
     if (!is_drill && tracker_.check() && (done || !is_passing(done.error()))) {
-      const auto opened = co_await open_remaining_disks(services_, jobs_, job_.id());
+      Job ending = job_;
+      ending.set_state(final_state(job_, done.has_value()));
+      const auto opened = co_await open_remaining_disks(services_, jobs_, &ending);
       if (!opened) done = opened;
     }
     if (done || !tracker_.check() || !is_passing(done.error()) || (is_drill && attempts == kDrillAttempts)) break;
@@ -140,9 +148,8 @@ task<bool> Run::work() {
     if (done) done = ended;
   }
   if (!tracker_.check()) co_return false;
-  const State success = job_.progress().tally().failed() == 0 ? STATE_DONE : STATE_INCOMPLETE;
   tracker_.set_problem(done ? "" : done.error().message);
-  tracker_.finish(!done ? STATE_FAILED : job_.has_ended_as() ? job_.ended_as() : success);
+  tracker_.finish(final_state(job_, done.has_value()));
   LOG(info, "restore", "a restore has ended", field("job", job_name(job_.id())), field("state", State_Name(job_.state())),
       field("versions", job_.progress().tally().versions()), field("failed", job_.progress().tally().failed()));
   ended_ = true;
@@ -193,7 +200,7 @@ task<Result<void>> Run::run_phase(const Source& source) {
     case PHASE_LINKS: co_return co_await link_disks(source);
     case PHASE_TIERED:
       CO_CHECK(co_await for_each_bucket(source, &Run::load_bucket));
-      if (!job_.progress().repeats()) CO_CHECK(co_await link_disks(source));
+      CO_CHECK(co_await link_disks(source));
       break;
     case PHASE_KEY_STATES: CO_CHECK(co_await restore_key_states(services_, source.then, source.newest, notes)); break;
     default:
@@ -303,7 +310,7 @@ task<Result<void>> Run::load_bucket(const Source& source, const SourceBucket& bu
   if (bucket.id.empty() || (is_second_pass && !has_tiered(job_, bucket))) co_return Result<void>();
   CO_TRY(auto target, co_await target_of(bucket));
   Result<void> done = bucket_gone(bucket.saved.name());
-  if (target) CO_CHECK(co_await close_disk(services_, job_, target->id()));
+  if (target) CO_CHECK(co_await close_disk(services_, jobs_, tracker_, target->id()));
   if (target) done = co_await copy_versions(services_, tracker_, source, bucket, *target);
   // Clients may be deleting objects during the second pass.
   if (target && done && !is_second_pass) done = co_await check_bucket(source, bucket, target->id());
@@ -343,7 +350,7 @@ task<Result<void>> Run::change_in_place(const Source& source) {
   const SourceBucket& bucket = source.buckets.front();
   if (bucket.id.empty()) co_return Result<void>();
   CO_TRY(const auto target, co_await target_of(bucket));
-  CO_CHECK(co_await close_disk(services_, job_, target->id()));
+  CO_CHECK(co_await close_disk(services_, jobs_, tracker_, target->id()));
   if (job_.progress().phase() == PHASE_VERSIONS) co_return co_await write_earlier_objects(services_, tracker_, source, *target);
   if (!job_.progress().keeps_unknown()) CO_CHECK(co_await delete_later_objects(services_, tracker_, source, *target));
   if (job_.progress().keeps_unknown()) tracker_.note("later objects were not deleted, as the repository's catalogue is damaged");
@@ -359,13 +366,15 @@ task<Result<void>> Run::link_disks(const Source& source) {
     CO_TRY(auto target, co_await target_of(bucket));
     if (target) disks.emplace(bucket.saved.id(), *std::move(target));
   }
-  CO_CHECK(co_await restore_favorites(services_, source.then, disks));
-  CO_CHECK(co_await restore_links(services_, source.then, disks));
+  if (!job_.progress().repeats()) {
+    CO_CHECK(co_await restore_favorites(services_, source.then, disks));
+    CO_CHECK(co_await restore_links(services_, source.then, disks));
+  }
   for (const SourceBucket& bucket : source.buckets) {
     const auto disk = disks.find(bucket.saved.id());
     if (disk == disks.end() || bucket.id.empty()) continue;
     const auto opened = co_await open_loaded_disk(services_, tracker_, source, bucket, disk->second.id());
-    // A disk whose catalogue is unreadable was reported, and opens when the job ends.
+    // A disk whose catalogue is unreadable was reported.
     if (!opened && is_passing(opened.error())) co_return opened;
   }
   co_return Result<void>();

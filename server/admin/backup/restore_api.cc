@@ -9,6 +9,7 @@
 #include "common/exact_date.h"
 #include "common/text.h"
 #include "maintenance/backup/backups.h"
+#include "maintenance/backup/restore/closed_disks.h"
 #include "maintenance/backup/restore/restores.h"
 #include "maintenance/backup/restore/source.h"
 #include "server/admin/backup/restore_documents.h"
@@ -325,6 +326,7 @@ task<Result<bool>> RestoreApi::acknowledge(Context ctx, std::string code) {
     return {};
   };
   for (const restoring::Job& job : jobs) CO_CHECK(co_await restores_.jobs().change(ctx, job.id(), edit));
+  CO_CHECK(co_await restoring::open_remaining_disks(restores_.services(), restores_.jobs()));
   co_return !jobs.empty();
 }
 
