@@ -26,7 +26,7 @@ Result<std::uint64_t> parse_job_name(std::string_view name);  // also "r-12" and
 
 // Whether it has turned off rules of buckets that clients use under their old names.
 bool leaves_rules_off(const Job& job);
-// Whether it has left a cluster or tenant without some of its data, and no operator has acknowledged that.
+// Whether it has left a cluster, tenant or bucket without some of its data, and no operator has acknowledged that.
 bool leaves_data_missing(const Job& job);
 
 class Jobs {
