@@ -79,6 +79,7 @@ task<Result<std::string>> Holds::reason(Context ctx, Place place) {
     if (rehearses) co_return std::string("this cluster is a rehearsal");
     CO_TRY(const auto grant, co_await records_.read<Grant>(ctx, grant_record(place)));
     if (grant.value.inherited()) co_return std::string("it belongs to the cluster whose backup was restored here");
+    if (grant.value.may_be_alias()) co_return std::string("it may be another name for a replica that this cluster does not own");
   }
   CO_TRY(const auto own, co_await records_.read<Home>(ctx, own_record_));
   if (!holds_folder(own.value, place.folder)) co_return std::string();
@@ -104,6 +105,7 @@ task<Result<void>> Holds::release(Context ctx, Place place) {
   const auto hand_over = [](Grant& grant) {
     grant.set_handovers(grant.handovers() + 1);
     grant.set_inherited(false);
+    grant.set_may_be_alias(false);
   };
   CO_CHECK(co_await records_.edit<Grant>(ctx, grant_record(place), hand_over));
   CO_TRY(auto homes, co_await records_.list<Home>(ctx, kHomeRecords));
@@ -121,13 +123,44 @@ task<Result<void>> Holds::vouch_for_moved_nodes(Context ctx) {
   co_return co_await drop_holds(ctx, std::move(homes), is_free_here);
 }
 
-task<Result<void>> Holds::inherit(Context ctx, std::string remote, std::string lineage) {
+task<Result<void>> Holds::inherit(Context ctx, std::string remote, std::string lineage, bool has_tenant) {
   const auto hold = [&](Grant& grant) {
-    if (grant.lineage() == lineage) return;  // a restore that is repeated does not undo a handover
-    grant.set_inherited(true);
+    if (grant.lineage() == lineage && grant.handovers() != 0) return;  // a repeated restore does not undo a handover
+    grant.set_inherited(has_tenant);
     grant.set_lineage(lineage);
   };
   co_return co_await records_.edit<Grant>(ctx, grant_record(replica_place(remote, {})), hold);
+}
+
+task<Result<std::vector<Grant>>> Holds::replication_grants(Context ctx) {
+  CO_TRY(auto records, co_await records_.list<Grant>(ctx, kReplicaFolders));
+  std::vector<Grant> out;
+  for (auto& record : records) {
+    const std::string_view name = std::string_view(record.key).substr(std::string_view(kReplicaFolders).size());
+    if (name.substr(name.find('/') + 1) == "grant") out.push_back(std::move(record.value));
+  }
+  co_return out;
+}
+
+task<Result<bool>> Holds::holds_replication(Context ctx) {
+  CO_CHECK(co_await register_home(ctx));
+  CO_TRY(const auto grants, co_await replication_grants(ctx));
+  CO_TRY(const auto own, co_await records_.read<Home>(ctx, own_record_));
+  const auto is_replica = [](const std::string& folder) { return folder.starts_with(kReplicaFolders); };
+  co_return std::ranges::any_of(grants, &Grant::inherited) || std::ranges::any_of(own.value.held(), is_replica);
+}
+
+task<Result<void>> Holds::extend_to(Context ctx, std::string remote) {
+  CO_TRY(const bool is_held, co_await holds_replication(ctx));
+  CO_TRY(const auto others, co_await replication_grants(ctx));
+  const auto extend = [&](Grant& grant) {
+    if (is_held) grant.set_may_be_alias(true);
+    // With the same lineage, it reads the same token.
+    for (const Grant& other : others) {
+      if (grant.lineage().empty() && grant.handovers() == 0) grant.set_lineage(other.lineage());
+    }
+  };
+  co_return co_await records_.edit<Grant>(ctx, grant_record(replica_place(remote, {})), extend);
 }
 
 task<Result<std::string>> Holds::lineage(Context ctx, std::string remote) {

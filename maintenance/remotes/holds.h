@@ -25,7 +25,12 @@ class Holds {
   task<Result<void>> vouch_for_moved_nodes(Context ctx);
 
   // Before a recovery restores the remote.
-  task<Result<void>> inherit(Context ctx, std::string remote, std::string lineage);
+  task<Result<void>> inherit(Context ctx, std::string remote, std::string lineage, bool has_tenant);
+  // Whether the cluster has inherited or copied any replication that was not handed over, even if its remote is gone.
+  task<Result<bool>> holds_replication(Context ctx);
+  // Before a remote gets a tenant, or a tenant's remote another address. It may be a held one under another name, which no
+  // token would show, so it is held too.
+  task<Result<void>> extend_to(Context ctx, std::string remote);
   // The id of the first cluster that used the remote; empty: this one.
   task<Result<std::string>> lineage(Context ctx, std::string remote);
 
@@ -35,6 +40,7 @@ class Holds {
 
  private:
   task<Result<void>> register_home(Context ctx);
+  task<Result<std::vector<Grant>>> replication_grants(Context ctx);
   task<Result<void>> drop_holds(Context ctx, std::vector<Stored<Home>> homes, std::function<bool(const std::string&)> is_dropped);
 
   metadata::Metadata& metadata_;

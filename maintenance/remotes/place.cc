@@ -12,7 +12,7 @@ Place replica_place(const std::string& remote, std::string bucket) {
   Place out;
   out.purpose = Purpose::replica;
   out.name = "replication/" + remote;
-  out.folder = "places/" + out.name + "/";
+  out.folder = kReplicaFolders + remote + "/";
   out.remote = remote;
   out.is_active = !bucket.empty();
   out.bucket = std::move(bucket);

@@ -15,6 +15,8 @@ enum class Purpose { backup, tier, replica, import };
 // In a replica, followed by the id of a cluster.
 inline constexpr std::string_view kReplicaTokenPrefix = ".gabion/owner-";
 
+inline constexpr const char* kReplicaFolders = "places/replication/";
+
 struct Place {
   Place() = default;
   // Whether another writer would destroy what is kept there.

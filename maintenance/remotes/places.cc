@@ -146,6 +146,11 @@ task<Result<Places::Notes>> Places::admit_at(Context ctx, Place place, Connectio
       co_return Error(Errc::denied, fmt::format("a rehearsal writes nothing to the restored remote {}; add one with another name",
                                                 place.remote));
     }
+    CO_TRY(const bool may_be_alias, co_await ownership_.holds().holds_replication(ctx));
+    CO_TRY(const auto grant, co_await ownership_.records().read<Grant>(ctx, grant_record(place)));
+    if (place.purpose == Purpose::replica && may_be_alias && grant.value.handovers() == 0) {
+      co_return Error(Errc::denied, "no test object is written while replication is held; leave out --bucket");
+    }
   }
   const auto found = co_await inspect(ctx, place, connection, true);
   if (found && !found->hazards().empty()) {

@@ -110,6 +110,9 @@ task<Result<void>> Remotes::add(Context ctx, Remote remote) {
   }
   CO_TRY(const std::size_t count, co_await records_->count(ctx, record_key("")));
   if (count >= kRemotesMax) co_return Error(Errc::too_large, "a cluster has at most 1000 remotes");
+  CO_TRY(const auto present, co_await tenants(ctx));
+  if (!remote.tenant.empty() && !present.contains(remote.name))
+    CO_CHECK(co_await places_->ownership().holds().extend_to(ctx, remote.name));
   const auto written = co_await write(ctx, remote, 0);
   if (written || written.error().code != Errc::conflict) co_return written;
   co_return Error(Errc::already_exists, fmt::format("the remote {} already exists", remote.name));
@@ -117,6 +120,9 @@ task<Result<void>> Remotes::add(Context ctx, Remote remote) {
 
 task<Result<void>> Remotes::update(Context ctx, Remote remote) {
   CO_TRY(const Record record, co_await find_record(*records_, ctx, remote.name));
+  if (!remote.tenant.empty() && (record.value.tenant().empty() || record.value.url() != remote.settings.url)) {
+    CO_CHECK(co_await places_->ownership().holds().extend_to(ctx, remote.name));
+  }
   co_return co_await write(ctx, std::move(remote), record.revision);
 }
 

@@ -27,11 +27,19 @@ def writes(proxy):
 
 
 def check_not_replicated(server, far):
-    key = f"stray-{server.port}"
+    key = f"stray-{os.urandom(8).hex()}"
     must(server.s3().put("photos", key, b"stray"))
     wait_until(lambda: "is held" in standing(server, "photos").get("problem", "") or far.s3().head("photos", key).ok,
                PATIENCE, "replication waits", step=0.2)  # fmt: skip
     check_equal(far.s3().head("photos", key).status, 404, "the object at the replica")
+
+
+def check_other_name_is_held(server, far):
+    add_remote(server, "alias", far.endpoint, "--tenant", "default")
+    must(put_rules(server.s3(), "photos", rule("alias:photos")))
+    check_not_replicated(server, far)
+    must(put_rules(server.s3(), "photos", rule("mirror:photos")))
+    admin(server, "remote", "rm", "alias")
 
 
 def check_replicated(server, far, key):
@@ -72,6 +80,7 @@ def recoveries(server, far, _, repository):
     with Server(server.directory / "second", 1) as second, Server(server.directory / "third", 1) as third:
         recover(second, repository)
         check_not_replicated(second, far)
+        check_other_name_is_held(second, far)
         wait_code(second, "PLACE_HELD")
         admin(second, "place", "take-over", code=NO_CHANGE)
         admin(second, "place", "take-over", "replication/typo", "--yes", code=NOT_FOUND)
@@ -92,6 +101,7 @@ def recoveries(server, far, _, repository):
         for former in (second, third):
             former.restart()
             wait_code(former, "PLACE_HELD")
+        check_other_name_is_held(third, far)
 
 
 def clone_of_stopped_cluster(server, far, proxy, repository):
@@ -103,6 +113,7 @@ def clone_of_stopped_cluster(server, far, proxy, repository):
         check_reads(clone.s3(), "data", {"cold": CONTENT})
         must(clone.s3().put("data", "more", CONTENT))
         check_not_replicated(clone, far)
+        check_other_name_is_held(clone, far)
         check_equal(held(clone), ALL, "what the clone holds")
         admin(clone, "backup", "prune", "main", code=FAILED)
         admin(clone, "backup", "passphrase", "main", "--passphrase-file", str(repository.passphrase), code=REFUSED)

@@ -185,8 +185,8 @@ task<Result<void>> restore_remotes(const Services& services, const Snapshot& sna
         !present.contains(saved.name()) || (!saved.tenant().empty() && present.at(saved.name()) == saved.tenant());
     if (is_inherited && snapshot.cluster() != cluster.state.cluster_id()) {
       remotes::Holds& holds = services.remotes.places().ownership().holds();
-      CO_CHECK(
-          co_await holds.inherit(services.soon(), saved.name(), saved.lineage().empty() ? snapshot.cluster() : saved.lineage()));
+      CO_CHECK(co_await holds.inherit(services.soon(), saved.name(),
+                                      saved.lineage().empty() ? snapshot.cluster() : saved.lineage(), !saved.tenant().empty()));
       CO_TRY(const bool rehearses, co_await holds.is_rehearsal(services.soon()));
       if (!saved.tenant().empty() && !rehearses) {
         notes.push_back(
