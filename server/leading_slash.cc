@@ -11,7 +11,7 @@ namespace {
 constexpr const char* kDropsSlashRecord = "settings/leading-slash";
 
 struct AnyRecord {
-  static bool ParseFromString(const std::string&) { return true; }
+  static bool ParseFromString(const std::string&) { return true; }  // NOLINT(readability-identifier-naming): as in protobuf
 };
 
 task<Result<void>> check_keys_of(Context ctx, metadata::Metadata& metadata, metadata::Bucket bucket) {
