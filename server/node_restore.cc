@@ -15,6 +15,23 @@ namespace {
 
 task<Result<std::uint64_t>> space_for_restore(Storage& storage, Context ctx) {
   CO_TRY(ClusterView view, co_await storage.cluster_control().view(ctx));
+  // Only the leader has the nodes' reports, so any other node asks the drives.
+  const auto placement = storage.blocks().core().deps.placement.view();
+  const auto ask = [&](DriveView& drive) -> task<bool> {
+    const auto index = placement->find(drive.id);
+    if (drive.known() || !index || !placement->up(*index)) co_return false;
+    const auto status = co_await placement->drives[*index].store->status(ctx);
+    if (!status) co_return false;
+    drive.up = true;
+    drive.capacity = status->total_bytes;
+    drive.available = status->available_bytes;
+    drive.reclaimable = status->segment_bytes - std::min(status->segment_bytes, status->shard_bytes);
+    co_return true;
+  };
+  std::vector<task<bool>> asked;
+  asked.reserve(view.drives.size());
+  for (DriveView& drive : view.drives) asked.push_back(ask(drive));
+  co_await gather(std::move(asked));
   if (std::ranges::none_of(view.drives, &DriveView::known))
     co_return Error(Errc::unavailable, "no drive has reported its space yet");
   for (DriveView& drive : view.drives) drive.available += drive.reclaimable;
