@@ -394,7 +394,6 @@ void Storage::start() {
   spawn(background_.executor(), gate_, "monitor the drives", monitor_drives());
   spawn(background_.executor(), gate_, "retry absent drives", retry_absent_drives());
   spawn(background_.executor(), gate_, "keep the copies of the metadata", keep_metadata_copies());
-  spawn(background_.executor(), gate_, "keep the node marker", keep_node_marker());
   spawn(background_.executor(), marking_, "keep the run marks", keep_marks());
   spawn(background_.executor(), gate_, "keep the drives complete", keep_drives_complete());
   const ClusterDuties::Workers workers = maintenance_->start(starts_paused_);

@@ -179,7 +179,6 @@ class Storage {
   task<Result<void>> add_metadata_drive(LocalDrive& drive);
   task<void> keep_metadata_copies();
   bool has_drive_quorum() const;
-  task<void> keep_node_marker();
 
   const Config& config_;
   SteeredClock& clock_;

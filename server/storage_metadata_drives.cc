@@ -8,7 +8,6 @@
 #include "common/log.h"
 #include "metadata/cluster/layout.h"
 #include "server/cluster/drive_quorum.h"
-#include "server/cluster/node_marker.h"
 #include "server/keys/audit_key.h"
 #include "server/keys/kept_text.h"
 #include "server/storage.h"
@@ -56,8 +55,7 @@ Result<void> Storage::check_absent_drives(const std::vector<OpenDrive>& unwritab
       "{} of {} drives are absent{}. Bring them back. If they are lost, read docs/operate/snapshots.md and start with "
       "--accept-older-metadata {}",
       absent, all, unwritable.empty() ? "" : fmt::format(", and {} must be made writable", unwritable.size()), code);
-  const std::uint64_t count = marks_->of_metadata().count();
-  if (marks_->was_left_behind(unwritable) || (state.nodes_size() == 1 && count != 0 && count < count_in_node_marker(config_))) {
+  if (marks_->was_left_behind(unwritable)) {
     return Error(Errc::denied, "the metadata is older than this node's last run: " + remedy);
   }
   if (wanted == 1 || !membership_.metadata()) return {};
@@ -194,16 +192,6 @@ task<Result<void>> Storage::add_metadata_drive(LocalDrive& drive) {
   drive.missed_mark = true;
   if (!drive.log) drive.start_metadata_threads();
   co_return co_await metadata_->member()->add_drive(NodeMetadata::describe(drive, self()));
-}
-
-task<void> Storage::keep_node_marker() {
-  for (std::uint64_t stored = 0; !stopping_ && !config_.cluster_marker.empty();
-       co_await stopping_.sleep(clock_, kCopiesInterval)) {
-    if (std::exchange(stored, marks_->written()) == marks_->written()) continue;
-    auto write = [this, stored] { return update_node_marker(config_, cluster_, stored); };
-    const auto written = co_await offload(readers_.get_executor(), std::move(write));
-    if (!written) LOG(debug, "serve", "cannot update cluster.marker", field("error", written.error().message));
-  }
 }
 
 task<void> Storage::keep_metadata_copies() {

@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "common/disk/disk.h"
-#include "common/text.h"
 #include "server/cluster/devices.h"
 
 namespace gabion::serve {
@@ -16,18 +14,22 @@ std::string marker_text(const ClusterId& cluster) { return cluster.to_hex() + "\
 
 std::string marker_name(const Config& config) { return std::filesystem::path(config.cluster_marker).filename(); }
 
-Result<std::unique_ptr<PosixDisk>> open_marker_folder(const Config& config) {
-  auto folder = PosixDisk::open_root(std::filesystem::path(config.cluster_marker).replace_filename("."));
-  if (!folder) return Error(Errc::invalid, folder.error().message);  // the folder itself may be on a disk that is not mounted
-  return folder;
-}
-
 Result<std::string> read_marker(const Config& config) {
   TRY(const auto folder, open_marker_folder(config));
   return read_file(*folder, marker_name(config), KiB);
 }
 
 }  // namespace
+
+Result<std::unique_ptr<PosixDisk>> open_marker_folder(const Config& config) {
+  auto folder = PosixDisk::open_root(std::filesystem::path(config.cluster_marker).replace_filename("."));
+  if (!folder) return Error(Errc::invalid, folder.error().message);  // the folder itself may be on a disk that is not mounted
+  return folder;
+}
+
+std::string name_beside_marker(const Config& config, std::string_view suffix) {
+  return fmt::format("{}.{}", marker_name(config), suffix);
+}
 
 Result<void> check_node_marker(const Config& config, const std::optional<ClusterId>& of_drives) {
   if (config.cluster_marker.empty()) return {};
@@ -36,11 +38,14 @@ Result<void> check_node_marker(const Config& config, const std::optional<Cluster
     if (of_drives || text.error().code == Errc::not_found) return {};
     return Error(Errc::invalid, "cluster.marker cannot be read: " + text.error().message);
   }
-  if (of_drives && text->starts_with(marker_text(*of_drives))) return {};
-  return Error(Errc::invalid, fmt::format("{}: check that the right disks are mounted. To start with these, delete {}",
-                                          of_drives ? "the drives belong to another cluster than this machine's node"
-                                                    : "all drives are empty, but this machine already has a node",
-                                          config.cluster_marker));
+  if (of_drives && *text == marker_text(*of_drives)) return {};
+  return Error(
+      Errc::invalid,
+      fmt::format(
+          "{}: check that the right disks are mounted and listed, also those of `drive add`. To start with these, delete {}",
+          of_drives ? "the drives belong to another cluster than this machine's node"
+                    : "all drives are empty, but this machine already has a node",
+          config.cluster_marker));
 }
 
 Result<void> write_node_marker(const Config& config, const ClusterId& cluster) {
@@ -50,20 +55,6 @@ Result<void> write_node_marker(const Config& config, const ClusterId& cluster) {
   if (text.error().code != Errc::not_found) return text.error();
   TRY(const auto folder, open_marker_folder(config));
   return replace_file(*folder, marker_name(config), marker_text(cluster));
-}
-
-Result<void> update_node_marker(const Config& config, const ClusterId& cluster, std::uint64_t count) {
-  TRY_OK(read_marker(config));  // an operator may have deleted it
-  TRY(const auto folder, open_marker_folder(config));
-  return replace_file(*folder, marker_name(config), fmt::format("{}{}\n", marker_text(cluster), count));
-}
-
-std::uint64_t count_in_node_marker(const Config& config) {
-  if (config.cluster_marker.empty()) return 0;
-  const auto text = read_marker(config);
-  if (!text) return 0;
-  const auto lines = split(*text, '\n');
-  return lines.size() < 2 ? 0 : parse_u64(lines[1]).value_or(0);
 }
 
 bool could_create_cluster(const Config& config) {

@@ -6,6 +6,7 @@
 
 #include "common/crypto/crc.h"
 #include "common/log.h"
+#include "server/cluster/node_marker.h"
 
 namespace gabion::serve {
 namespace {
@@ -25,7 +26,7 @@ std::uint32_t checksum_of(RunMark mark) {
 }
 
 // A drive without a readable mark counts as the oldest.
-RunMark read_run_mark(Disk& disk, const char* file = kRunMarkFile) {
+RunMark read_run_mark(Disk& disk, const std::string& file = kRunMarkFile) {
   RunMark mark;
   const auto content = read_file(disk, file, kRunMarkBytesMax);
   return content && mark.ParseFromString(*content) && mark.crc32c() == checksum_of(mark) ? mark : RunMark();
@@ -88,16 +89,35 @@ Result<void> RunMarks::check_drives() const {
   return refuse_if_any([this](const Mark& mark) { return of_metadata_.count() != 0 && mark.written() > of_metadata_.count(); });
 }
 
+RunMark RunMarks::left_behind_note() {
+  Mark note;
+  for (const DriveId& id : stale_) {
+    auto& stale = *note.add_others();
+    stale.set_key(std::string(id.raw()));
+    stale.set_written(count_);
+    if (LocalDrive* const here = drives_.find(id)) here->missed_mark = true;
+  }
+  return note;
+}
+
+// It keeps the drives of earlier notes, as one that was replaced long ago may turn up alone.
+Result<void> RunMarks::write_beside_marker() {
+  TRY(const auto folder, open_marker_folder(config_));
+  const std::string name = name_beside_marker(config_, kLeftBehindFile);
+  const Mark earlier = read_run_mark(*folder, name);
+  Mark note = left_behind_note();
+  for (const auto& stale : earlier.others()) {
+    const auto id = DriveId::from_raw(stale.key());
+    if (id && !stale_.contains(*id) && lacks_log_(*id)) *note.add_others() = stale;
+  }
+  note.set_crc32c(checksum_of(note));
+  return replace_file(*folder, name, note.SerializeAsString());
+}
+
 task<void> RunMarks::write_left_behind(LocalDrive& drive) {
   while (!has_told(drive.id())) {
     const std::uint64_t number = note_;
-    Mark note;
-    for (const DriveId& id : stale_) {
-      auto& stale = *note.add_others();
-      stale.set_key(std::string(id.raw()));
-      stale.set_written(count_);
-      if (LocalDrive* const here = drives_.find(id)) here->missed_mark = true;
-    }
+    Mark note = left_behind_note();
     note.set_crc32c(checksum_of(note));
     auto write = [&disk = drive.files, content = note.SerializeAsString()] {
       return replace_file(disk, kLeftBehindFile, content);
@@ -119,6 +139,7 @@ task<void> RunMarks::note_left_behind(std::set<DriveId> stale, Gate& gate, Clock
     if (!drive->takes_writes() || has_told(id) || !being_told_.insert(id).second) continue;
     if (!spawn(executor, gate, "note a stale drive", write_left_behind(*drive))) being_told_.erase(id);
   }
+  if (!config_.cluster_marker.empty() && marker_told_ != note_ && write_beside_marker()) marker_told_ = note_;
   const auto is_awaited = [this](const auto& drive) {
     return being_told_.contains(drive->id()) && drive->is_well() && !stale_.contains(drive->id());
   };
@@ -129,12 +150,15 @@ task<void> RunMarks::note_left_behind(std::set<DriveId> stale, Gate& gate, Clock
 
 bool RunMarks::was_left_behind(const std::vector<OpenDrive>& unwritable) const {
   std::map<std::string, std::uint64_t, std::less<>> stale_at;
-  const auto read_note = [&stale_at](const OpenDrive& drive) {
-    const Mark note = read_run_mark(*drive.disk, kLeftBehindFile);
+  const auto read_note = [&stale_at](Disk& disk, const std::string& name) {
+    const Mark note = read_run_mark(disk, name);
     for (const auto& stale : note.others()) stale_at[stale.key()] = std::max(stale_at[stale.key()], stale.written());
   };
-  for (const auto& drive : drives_.all()) read_note(drive->open);
-  for (const OpenDrive& drive : unwritable) read_note(drive);
+  for (const auto& drive : drives_.all()) read_note(*drive->open.disk, kLeftBehindFile);
+  for (const OpenDrive& drive : unwritable) read_note(*drive.disk, kLeftBehindFile);
+  if (!config_.cluster_marker.empty()) {
+    if (const auto folder = open_marker_folder(config_)) read_note(**folder, name_beside_marker(config_, kLeftBehindFile));
+  }
   const auto may_be_current = [&](const auto& drive) {
     const auto stale = stale_at.find(drive->id().raw());
     return drive->open.identity.metadata && found_.at(drive->id()).count() > (stale == stale_at.end() ? 0 : stale->second);

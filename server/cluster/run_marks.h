@@ -51,7 +51,6 @@ class RunMarks final : public rpc::Handler {
   bool was_left_behind(const std::vector<OpenDrive>& unwritable) const;
   // The value of --accept-older-metadata for a start with these drives.
   std::string override_code() const;
-  std::uint64_t written() const { return written_; }
   // denied: the drives have seen more than this metadata, and the operator has not accepted that. Changes nothing.
   task<Result<void>> check_metadata(Context ctx, metadata::Metadata& metadata);
   // Doubts the drives that are not known to be whole, and sets the first mark. `fresh`: the node has never stored anything.
@@ -80,7 +79,9 @@ class RunMarks final : public rpc::Handler {
   task<Result<void>> set_mark(Context ctx, Stored record, WallMicros recovered_us);
   void witness(const std::string& key, const Mark& mark);
   task<void> write_marks(bool closed);
+  Mark left_behind_note();
   task<void> write_left_behind(LocalDrive& drive);
+  Result<void> write_beside_marker();
 
   const std::string key_;
   LocalDrives& drives_;
@@ -93,6 +94,7 @@ class RunMarks final : public rpc::Handler {
   std::set<DriveId> stale_, being_told_;
   std::uint64_t note_ = 0;                 // counts the changes of stale_
   std::map<DriveId, std::uint64_t> told_;  // the latest note that a drive has stored
+  std::uint64_t marker_told_ = 0;
   bool leads_alone_ = false;
   std::uint64_t written_ = 0;  // as in RunMark
   std::unique_ptr<gateway::data::HealthRecords> records_;

@@ -72,11 +72,11 @@ def stale_half(directory, drives):
     server.stop()
     marker = directory / "marker"
     server.environment["GABION_CLUSTER_MARKER"] = str(marker)
-    with unmounted(drives[1:]), server:
-        wait_until(lambda: len(marker.read_text().split()) == 2, 30, "the marker has a count")
+    with unmounted(drives[1:]):
+        server.start().kill()
     with unmounted(drives[:1]):
         refusal(server, "metadata is older")
-        marker.unlink()
+        del server.environment["GABION_CLUSTER_MARKER"]
         server.start()
     check(server.wait_exit() == 78 and "old state" in server.log_tail(1), "the stale half serves on beside the newer one")
 

@@ -241,6 +241,17 @@ def slow_leader(directory, sickness):
         node.kill()
 
 
+def stale_mirror(directory, sickness):
+    """The deletion that meets the fault is the last change before the crash."""
+    server, _ = store(directory, sickness, drives=2, arguments=["--cluster-marker", str(directory / "marker")])
+    check(server.s3().put(BUCKET, "key", b"small").ok, "a write to both drives")
+    with sickness.of(server.drives[0], "read-only"):
+        wait_until(lambda: server.s3().delete(BUCKET, "key").ok, 60, "a deletion on one drive")
+        server.kill()
+    wipe(server.drives[1])
+    check(server.start(wait=False).wait_exit() != 0 and "metadata is older" in server.log_tail(), "the stale drive starts")
+
+
 def all_hung(directory, sickness):
     """No drive is left behind when the log stops on all of them."""
     drives = [directory / ("sick" if number < 4 else "well") / f"drive{number}" for number in range(1, 7)]
@@ -274,7 +285,7 @@ def forgetful_voter(directory, sickness):
 
 def body(directory):
     known = (slow, needed, left_behind, last_shards, marked_out, hung, two_hung, unreadable, replaced, second_copy, grown,
-             only_drive, slow_leader, all_hung, forgetful_voter)
+             only_drive, slow_leader, stale_mirror, all_hung, forgetful_voter)
     cases = {case.__name__: case for case in known}
     sickness = Sickness(directory / "sickness")
     for name in sys.argv[1:] or cases:
