@@ -45,17 +45,31 @@ task<void> Surveyor::run() {
 task<bool> Surveyor::is_survey_due() {
   const TimePoint now = work_.clock.now();
   if (!state_.repository) co_return now >= state_.survey_retry.at;
-  if (now >= state_.survey_at || state_.definition.flushes_wanted() > state_.mark.flushes) co_return true;
-  if (now < look_at_) co_return false;
+  const bool is_due = now >= state_.survey_at || state_.definition.flushes_wanted() > state_.mark.flushes;
+  if (!is_due && now < look_at_) co_return false;
   look_at_ = now + kLookInterval;
-  // The points of a bucket begin when it is first followed, so a new one does not wait for the interval.
+  // These changes do not wait for the interval. The points of a bucket begin when it is first followed, and a restore gets the
+  // access rights of the last snapshot before its time.
+  const bool accounts_changed = co_await have_accounts_changed();
   const auto changes = co_await work_.metadata.directory_changes(lagging(work_.soon()), directory_position_);
-  if (!changes) co_return false;
+  if (!changes) co_return is_due || accounts_changed;
   directory_position_ = changes->position;
-  const auto is_new = [this](const metadata::Bucket& one) {
-    return covers(state_.definition, one) && !state_.buckets.contains(one.id());
-  };
-  co_return !changes->known || std::any_of(changes->changed.begin(), changes->changed.end(), is_new);
+  const auto is_covered = [this](const metadata::Bucket& one) { return covers(state_.definition, one); };
+  co_return is_due || accounts_changed || !changes->known || std::ranges::any_of(changes->changed, is_covered);
+}
+
+task<bool> Surveyor::have_accounts_changed() {
+  constexpr std::size_t kRecordsAtOnce = 1000;
+  const auto is_account = [](const metadata::Record& record) { return record.key().starts_with("iam/"); };
+  bool changed = false;
+  for (bool more = state_.definition.bucket().empty(); more;) {
+    const auto page = co_await work_.metadata.records(lagging(work_.soon()), records_position_, kRecordsAtOnce);
+    if (!page) break;
+    changed = changed || std::ranges::any_of(page->records, is_account);
+    records_position_ = page->next;
+    more = page->more;
+  }
+  co_return changed;
 }
 
 task<Result<void>> Surveyor::survey() {

@@ -11,7 +11,7 @@
 
 namespace gabion::backup {
 
-inline constexpr Duration kLookInterval = std::chrono::seconds(1);  // for buckets that were created or deleted
+inline constexpr Duration kLookInterval = std::chrono::seconds(1);  // for changes of buckets and accounts
 
 std::string configuration_digest(std::string_view snapshot);
 
@@ -35,6 +35,7 @@ class Surveyor {
 
  private:
   task<bool> is_survey_due();
+  task<bool> have_accounts_changed();
   task<Result<void>> survey();
   task<Result<std::optional<std::vector<metadata::BucketId>>>> changed_buckets();  // nullopt: any may have
   task<Result<void>> save_configuration(repository::Repository repository);
@@ -50,6 +51,7 @@ class Surveyor {
   bool configuration_is_damaged_ = false;  // the next survey stores a snapshot in any case
   std::map<metadata::GroupId, metadata::ChangePosition> positions_;
   metadata::ChangePosition directory_position_;
+  metadata::RecordPosition records_position_;
   metadata::BucketId last_committed_ = 0;
   TimePoint look_at_ = TimePoint::min(), compare_all_at_ = TimePoint::min();
   std::uint64_t surveys_begun_ = 0, thorough_surveys_ = 0;

@@ -8,7 +8,7 @@ from backups import JOB_FAILED
 from disaster import Repository, flush, moment
 from meddler import Meddler
 from operator_cli import admin, admin_json, wait_code, wait_code_gone
-from outcome import check, check_equal, run_test, say
+from outcome import check, check_equal, run_test, say, wait_until
 from replication import add_remote, must, put_document
 from server import ROOT, Server, binary, clean_environment
 
@@ -144,7 +144,21 @@ def damaged_repository(repository, directory):
         wait_code_gone(server, "RESTORE_INCOMPLETE")
 
 
+def settings_do_not_wait(directory):
+    """Otherwise a recovery gives objects the access rights of up to an interval before."""
+    repository = Repository(directory)
+    with Server(directory / "server", drives=1, arguments=["--backup-interval", "3600"]) as server:
+        must(server.s3().create_bucket("data"))
+        repository.add(server)
+        for change in (lambda: admin(server, "user", "create", "ann"), lambda: put_document(server.s3(), "/data", "lifecycle", EXPIRY)):
+            before = set(repository.path.glob("heads/config/*"))
+            change()
+            wait_until(lambda: set(repository.path.glob("heads/config/*")) - before, 30, "the change reaches the repository")
+            flush(server)
+
+
 def body(directory):
+    settings_do_not_wait(directory / "settings")
     repository = Repository(directory)
     with Server(directory / "old", drives=1) as old:
         before, revoked = grant_and_revoke(old, repository)
