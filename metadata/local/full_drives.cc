@@ -1,6 +1,7 @@
 // What LocalMetadata does about metadata drives that are full, read-only or slow. The log is written to every drive, so one such
 // drive would hold up all writes. Its copy is suspended instead, as long as enough others remain, and resumed when it is well.
 #include <algorithm>
+#include <bit>
 
 #include "common/disk/drive_full.h"
 #include "common/log.h"
@@ -48,9 +49,36 @@ void LocalMetadata::set_copy_policy(CopyPolicy policy) {
   copies_needed_ = policy.needed;
 }
 
+bool LocalMetadata::lacks_copies() const {
+  const std::size_t needed = copies_needed_;
+  if (needed <= 1) return log_->healthy_count() < needed;
+  std::size_t copies = 0;
+  for (std::uint64_t rest = whole_copies_; rest != 0 && copies < needed; rest &= rest - 1) {
+    copies += log_->healthy(static_cast<std::size_t>(std::countr_zero(rest))) ? 1 : 0;
+  }
+  return copies < needed;
+}
+
+task<void> LocalMetadata::find_whole_copies() {
+  for (std::size_t i = 0; i < drives_.size(); ++i) {
+    const std::uint64_t bit = std::uint64_t{1} << i;
+    if ((whole_copies_ & bit) != 0 || !log_->healthy(i)) continue;
+    const auto has_state = [i](const LocalGroup* group) {
+      const StateCopyStatus copy = group->state().status()[i];
+      return copy.primary || group->state().can_continue_on(i);
+    };
+    if (std::ranges::all_of(groups(), has_state)) whole_copies_ |= bit;
+  }
+  co_return;
+}
+
 task<Result<void>> LocalMetadata::wait_for_copies(Context ctx) {
-  while (lacks_copies()) {
-    if (options_.clock->now() >= std::min(ctx.deadline, had_copies_at_.load() + kCopyWait)) {
+  const TimePoint began = options_.clock->now();
+  for (;;) {
+    co_await run_on(options_.commit, find_whole_copies());
+    if (!lacks_copies()) break;
+    const TimePoint since = log_->healthy_count() < copies_needed_ ? had_copies_at_.load() : began;
+    if (options_.clock->now() >= std::min(ctx.deadline, since + kCopyWait)) {
       co_return Error(Errc::unavailable, "too few drives are up and writable to store the metadata safely");
     }
     co_await options_.clock->sleep(kSuspensionPoll);
@@ -119,6 +147,7 @@ task<void> LocalMetadata::check_space() { return run_on(options_.commit, check_s
 
 task<void> LocalMetadata::check_space_now() {
   if (!gate_.enter()) co_return;
+  co_await find_whole_copies();
   if (!lacks_copies()) had_copies_at_ = options_.clock->now();
   co_await suspend_full_drives();
   bool stops_writes = false;
@@ -187,6 +216,7 @@ task<void> LocalMetadata::resume_drive(std::size_t drive, std::uint64_t free) {
   if (resumed && free < roomy_from() + log_->bytes()) {
     resumed = Error(Errc::exhausted, "the drive has no room for the log");
   }
+  whole_copies_ &= ~(std::uint64_t{1} << drive);
   if (resumed) resumed = co_await node_->resume_log_drive(drive);
   const std::string& path = drives_[drive].path;
   if (!resumed) {

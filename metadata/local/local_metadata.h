@@ -187,7 +187,8 @@ class LocalMetadata final : private SplitHost {
   std::uint64_t roomy_from() const;
   // The error names a full drive that cannot be suspended.
   task<Result<void>> avoid_full_drives();
-  bool lacks_copies() const { return log_->healthy_count() < copies_needed_; }
+  bool lacks_copies() const;
+  task<void> find_whole_copies();
   // Gives a further copy a moment to be made. On any executor.
   task<Result<void>> wait_for_copies(Context ctx);
   std::string drive_name(std::size_t drive) const;
@@ -213,6 +214,9 @@ class LocalMetadata final : private SplitHost {
   bool stopped_ = false;
   std::map<std::size_t, TimePoint> next_resume_;  // by drive
   std::set<std::size_t> suspending_;
+  // A bit for each drive that has had the state since it joined the log. The log alone is no copy, as its start is cut off.
+  std::atomic<std::uint64_t> whole_copies_{0};
+  static_assert(kMetadataDrivesMax <= 64);
   TimePoint next_renewal_ = TimePoint::min();
   struct Scrub {
     std::optional<TimePoint> due;

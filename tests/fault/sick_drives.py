@@ -252,6 +252,18 @@ def stale_mirror(directory, sickness):
     check(server.start(wait=False).wait_exit() != 0 and "metadata is older" in server.log_tail(), "the stale drive starts")
 
 
+def unfinished_copy(directory, sickness):
+    """The node crashes right after the first write that needs the further copy, and loses the older one."""
+    for attempt in range(4):
+        server, _ = store(directory.with_name(f"copy{attempt}"), sickness, drives=3)
+        with sickness.of(server.drives[0], "read-only"):
+            wait_until(lambda: server.s3().put(BUCKET, "key", b"small").ok, 60, "a write to the other drives")
+            server.kill()
+        wipe(server.drives[1])
+        with server:
+            check_equal(server.s3().get(BUCKET, "key").body, b"small", "the write, from the further copy")
+
+
 def all_hung(directory, sickness):
     """No drive is left behind when the log stops on all of them."""
     drives = [directory / ("sick" if number < 4 else "well") / f"drive{number}" for number in range(1, 7)]
@@ -285,7 +297,7 @@ def forgetful_voter(directory, sickness):
 
 def body(directory):
     known = (slow, needed, left_behind, last_shards, marked_out, hung, two_hung, unreadable, replaced, second_copy, grown,
-             only_drive, slow_leader, stale_mirror, all_hung, forgetful_voter)
+             only_drive, slow_leader, stale_mirror, unfinished_copy, all_hung, forgetful_voter)
     cases = {case.__name__: case for case in known}
     sickness = Sickness(directory / "sickness")
     for name in sys.argv[1:] or cases:
