@@ -50,6 +50,8 @@ struct Job {
   std::shared_ptr<s3client::Client> source;
   std::string source_url;
   std::map<std::string, WallMicros> source_buckets;  // their creation times, if the source lets them be listed
+  // For each recovery to an earlier time: that time, and when the recovery began.
+  std::multimap<WallMicros, WallMicros> undone_periods;
   const SharedStopFlag stopping = std::make_shared<StopFlag>();
 };
 

@@ -145,6 +145,7 @@ task<Result<std::optional<metadata::Object>>> KeyImport::read_local(const metada
 
 task<Result<void>> KeyImport::copy(SourceVersion& source, const s3client::Listed& listed) {
   const Services& services = job_.services;
+  CO_CHECK(co_await check_not_undone(listed));
   CO_TRY(loader::Item item, co_await source.item());
   item.after = newest_sequence_;
   metadata::Version& version = item.version;
@@ -181,6 +182,7 @@ task<Result<void>> KeyImport::copy(SourceVersion& source, const s3client::Listed
 // The first reason is usually that it still cannot be read.
 task<Result<void>> KeyImport::explain_gap(SourceVersion& source, const s3client::Listed& listed) {
   if (!listed.delete_marker) CO_CHECK(co_await source.attributes());
+  CO_CHECK(co_await check_not_undone(listed));
   if (has_replicas_) {
     co_return Error(Errc::conflict,
                     "the key was written here before this version was imported, so only the source's history has it; "
@@ -199,6 +201,22 @@ task<Result<std::optional<WallMicros>>> KeyImport::stamped_time(const s3client::
   if (!head) co_return time;  // copying it reports the cause
   if (const auto stamp = gateway::objects::stamp_in(*head)) time = stamp->time;
   co_return time;
+}
+
+// A delete marker has no stamp, so every one of that period counts.
+task<Result<void>> KeyImport::check_not_undone(const s3client::Listed& listed) {
+  for (const auto& [from, to] : job_.undone_periods) {
+    if (bucket_.record.created_us() > from || listed.modified / 1'000'000 < from / 1'000'000 || listed.modified > to) continue;
+    if (!listed.delete_marker) {
+      CO_TRY(const auto written, co_await stamped_time(listed));
+      if (written.value_or(0) <= from) continue;
+    }
+    has_undone_ = true;
+    co_return Error(Errc::conflict,
+                    "it may be a replica of a change that the recovery of this cluster has undone, and is left out. "
+                    "Delete this version at the source; if you want the change, first repeat it there");
+  }
+  co_return Result<void>();
 }
 
 // The listings decide most cases, so that a pass makes no request for each replica. A client that copies an object at the source
@@ -389,7 +407,7 @@ task<Result<void>> KeyImport::run() {
   }
   CO_CHECK(co_await match_replicas());
   CO_CHECK(co_await copy_missing());
-  const bool keeps_all = job_.step() == STEP_COPY || (job_.step() == STEP_FINISH && source_has_gone_back());
+  const bool keeps_all = has_undone_ || job_.step() == STEP_COPY || (job_.step() == STEP_FINISH && source_has_gone_back());
   if (!keeps_all) CO_CHECK(co_await remove_surplus());
   co_return Result<void>();
 }

@@ -42,6 +42,8 @@ class KeyImport {
   task<Result<void>> match_replicas();
   // The time of its original, if the source has stored a stamp with it.
   task<Result<std::optional<WallMicros>>> stamped_time(const s3client::Listed& listed) const;
+  // conflict if the version may be the replica of a write that a recovery has left out on purpose.
+  task<Result<void>> check_not_undone(const s3client::Listed& listed);
 
   // The source has replaced the newest version here by an earlier one.
   bool source_has_gone_back() const;
@@ -63,7 +65,7 @@ class KeyImport {
   std::vector<std::optional<std::size_t>> imports_;  // for each version of the source, its place in local_
   std::vector<bool> is_matched_;                     // for each of local_
   std::uint64_t newest_sequence_ = 0;                // of the key here
-  bool has_replicas_ = false;
+  bool has_replicas_ = false, has_undone_ = false;
   Tally tally_;
 };
 

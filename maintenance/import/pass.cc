@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "common/async.h"
+#include "maintenance/backup/restore/job.pb.h"
+#include "maintenance/health_records.h"
 #include "maintenance/import/bucket_setup.h"
 #include "maintenance/import/key_import.h"
 
@@ -162,10 +164,25 @@ task<Result<std::vector<std::string>>> bucket_names(Job& job) {
   co_return names;
 }
 
+task<Result<void>> read_undone_periods(Job& job) {
+  const std::string folder = "restore/job/";
+  gateway::data::HealthRecords records(job.services.metadata, folder);
+  CO_TRY(const auto restores, co_await records.read<backup::restore::Job>(job.soon(), folder));
+  job.undone_periods.clear();
+  for (const auto& record : restores) {
+    const backup::restore::Job& restore = record.value;
+    if (restore.kind() != backup::restore::KIND_CLUSTER || restore.dry_run() || restore.at_text().empty()) continue;
+    if (!restore.tenant().empty() && restore.tenant() != job.order.tenant()) continue;
+    job.undone_periods.emplace(restore.at_us(), restore.started_us());
+  }
+  co_return Result<void>();
+}
+
 }  // namespace
 
 task<Result<void>> run_pass(Job& job) {
   Progress& progress = job.progress;
+  CO_CHECK(co_await read_undone_periods(job));
   CO_TRY(const std::vector<std::string> names, co_await bucket_names(job));
   for (const std::string& name : names) {
     if (name < progress.bucket()) continue;

@@ -3,4 +3,4 @@ gabion_protobuf(backup_restore_records SOURCES job.proto snapshot.proto IMPORTS 
 
 gabion_component(backup_restore
   LINK common backup backup_restore_records gateway_data gateway_favorites gateway_iam gateway_links gateway_objects
-    gateway_upkeep gateway_usage loader maintenance metadata_cluster remotes gateway_policy Boost::json)
+    gateway_upkeep gateway_usage import_records loader maintenance metadata_cluster remotes gateway_policy Boost::json)

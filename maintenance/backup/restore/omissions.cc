@@ -22,7 +22,11 @@ std::string describe_omission(const Omission& omission, const SavedAccounts& acc
   switch (omission.kind()) {
     case Omission::EDGE:
       return fmt::format("the edge cache {}: add it again, and install its new configuration", omission.name());
-    case Omission::IMPORT: return fmt::format("the import from {}: start it again unless it was finished", omission.name());
+    case Omission::IMPORT:
+      return fmt::format(
+          "the import from {}: start it again unless it was finished. It copies what clients wrote there "
+          "after that time, so check the source first",
+          omission.name());
     case Omission::PASSWORD_LINK: return fmt::format("the invitation or reset link of {}: create a new one", user);
     case Omission::RECOVERY_CODES: return fmt::format("the recovery codes of {}, who can create new ones", user);
     default: return omission.name();

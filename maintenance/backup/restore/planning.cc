@@ -16,6 +16,7 @@
 #include "maintenance/backup/restore/run.h"
 #include "maintenance/backup/restore/snapshot.h"
 #include "maintenance/backup/restore/source.h"
+#include "maintenance/import/import.pb.h"
 #include "metadata/level.h"
 
 namespace gabion::backup::restore {
@@ -242,6 +243,25 @@ Result<std::string> prepare_in_place(const metadata::Bucket& saved, const metada
                      job.prefix().empty() ? "" : fmt::format(" under '{}'", job.prefix()), exact_date(job.at_us()));
 }
 
+// Without delete markers, an import takes what the restore deletes for missing, and copies it again.
+task<Result<void>> check_no_import(const Services& services, const metadata::Bucket& live) {
+  if (live.versioning() == metadata::VERSIONING_ENABLED) co_return Result<void>();
+  const std::string folder = "import/order/";
+  gateway::data::HealthRecords records(services.metadata, folder);
+  CO_TRY(const auto orders, co_await records.read<importer::Order>(services.soon(), folder));
+  const std::string_view name = gateway::objects::name_in_tenant(live.name());
+  for (const auto& record : orders) {
+    const importer::Order& order = record.value;
+    if (order.step() == importer::STEP_FINISH || order.was_finished() || order.tenant() != live.owner()) continue;
+    if (!order.buckets().empty() && std::ranges::count(order.buckets(), name) == 0) continue;
+    co_return Error(Errc::conflict,
+                    fmt::format("the import from {0} could undo a restore of '{1}'; restore with --to, or first run: "
+                                "gabion admin import cancel {0}",
+                                order.remote(), name));
+  }
+  co_return Result<void>();
+}
+
 task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, const std::vector<Job>& known) {
   if (wish.prefix.size() > kPrefixMax) co_return Error(Errc::invalid, "the prefix is longer than 1024 bytes");
   CO_TRY(const Backup backup, co_await services.backups.find(services.soon(), wish.backup));
@@ -280,6 +300,7 @@ task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, con
   } else if (job.kind() == KIND_COPY) {
     co_return Error(Errc::already_exists, fmt::format("the bucket '{}' exists; --to takes a new name", job.target()));
   } else {
+    if (wish.at) CO_CHECK(co_await check_no_import(services, *live));
     CO_TRY(plan.question, prepare_in_place(saved, *live, job));
   }
   job.mutable_progress()->add_notes(access_note(job, saved));
