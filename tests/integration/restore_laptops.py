@@ -218,7 +218,9 @@ def incomplete_restore(site):
 
 def in_place_after_a_recovery(site):
     site.disk.fill(GOOD)
-    early, late, then, backup = site.computer(), site.computer(), site.point(), site.last_backup()
+    early, late, then = site.computer(), site.computer(), site.point()
+    site.disk.put("same", b"the backup has this change")
+    backup = site.last_backup()
     change(site, early, late)
     site.recover(backup)
     early.sync()
