@@ -2,6 +2,7 @@
 
 #include <argon2.h>
 #include <openssl/evp.h>
+#include <sys/mman.h>
 #include <cstdint>
 #include <memory>
 #include "common/check.h"
@@ -16,6 +17,15 @@ constexpr std::uint32_t kArgonKiB = 64 * 1024, kArgonLanes = 4;
 constexpr char kAesGcm = 0, kChaChaPoly = 1;  // clients take the second on processors without AES
 
 std::uint8_t* octets(std::string& text) { return reinterpret_cast<std::uint8_t*>(text.data()); }
+
+// The allocator would keep a freed block for a while, and may take another one meanwhile.
+int map_memory(std::uint8_t** memory, std::size_t bytes) {
+  void* const mapped = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  *memory = mapped == MAP_FAILED ? nullptr : static_cast<std::uint8_t*>(mapped);
+  return *memory == nullptr ? ARGON2_MEMORY_ALLOCATION_ERROR : ARGON2_OK;
+}
+
+void unmap_memory(std::uint8_t* memory, std::size_t bytes) { ::munmap(memory, bytes); }
 
 // The chunks of one envelope, in order. Each authenticates the tag of an empty chunk 0, and whether it is the last.
 class Chunks {
@@ -89,6 +99,8 @@ std::string derive_key(std::string secret, std::string salt) {
   context.m_cost = kArgonKiB;
   context.lanes = kArgonLanes;
   context.threads = 1;
+  context.allocate_cbk = map_memory;
+  context.free_cbk = unmap_memory;
   context.version = ARGON2_VERSION_13;
   return argon2id_ctx(&context) == ARGON2_OK ? key : std::string();
 }

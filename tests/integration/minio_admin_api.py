@@ -43,6 +43,7 @@ def memory_is_bounded(server, mc):
         list(pool.map(lambda _: MinioAdmin(server, ROOT).must("PUT", "add-user", body, accessKey="app"), range(8)))
     grown = server.memory()[1] - before
     check(grown < 2 * ARGON_BYTES, f"eight requests at once took {grown} bytes")
+    check(server.memory()[0] - before < ARGON_BYTES / 2, "the memory was not given back")
 
 
 def set_up_twice(server, mc):
