@@ -89,7 +89,26 @@ def commit_in_moved_repository(scene):
     check_same_tree(files(laptop.tree()), files(wanted), "the repository")
 
 
+def references_of_moved_repository(scene):
+    laptop, desktop = repository(scene)
+    desktop.sync()
+    for old, new, order in ("repo", "moved", (desktop, laptop)), ("moved", "repo", (laptop, desktop)):
+        shell(laptop, f"git -C {old} branch topic-{old}")
+        laptop.sync()
+        desktop.sync()
+        shell(laptop, f"git -C {old} branch -qD topic-{old}; git -C {old} pack-refs --all")
+        shell(desktop, f"mv {old} {new}")
+        for computer in order * 2:
+            computer.sync()
+        check_equal(files(scene.disk.contents(f"{new}/.git/refs")), {}, "the loose references")
+    whole = files(scene.disk.contents())
+    scene.disk.move("repo", "filed/repo")
+    shell(laptop, "rm -rf repo")
+    laptop.sync()
+    check_same_tree(files(laptop.tree()), {"filed/" + path: data for path, data in whole.items()}, "a filed repository")
+
+
 if __name__ == "__main__":
     need("git")
     run_cases([switches, packs_and_linked_tree, accidents, content_that_git_lacks, pack_is_deleted_too,
-               commit_in_moved_repository])
+               commit_in_moved_repository, references_of_moved_repository])

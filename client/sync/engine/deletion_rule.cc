@@ -12,6 +12,20 @@ Side opposite(Side side) { return side == Side::local ? Side::remote : Side::loc
 
 std::string filing_setting(Key folder) { return "filed " + std::to_string(folder); }
 
+// Whether it is a reference or other state of a git repository that both sides still have. Git deletes those as part of a change,
+// and one that came back would undo that change. An object that comes back does no harm.
+bool is_repository_state(const Tree& tree, Side keeping, const Item& item) {
+  for (const ItemPtr& folder : tree.ancestors(keeping, item).value_or(std::vector<ItemPtr>())) {
+    const std::string& name = place_on(keeping, *folder).name;
+    if (name.ends_with(".git")) {
+      const ItemPtr head = tree.at(opposite(keeping), {folder->key, "HEAD"});
+      return head && tree.path(opposite(keeping), *head);
+    }
+    if (name == "objects" || is_displaced(keeping, *folder)) break;
+  }
+  return false;
+}
+
 }  // namespace
 
 bool is_edited(Side side, const Item& item) {
@@ -34,8 +48,9 @@ bool is_displaced(Side keeping, const Item& item) {
 bool deletion_covers(const Tree& tree, Side keeping, const Item& item) {
   if (item.kind == Kind::file && is_edited(keeping, item) && !planted(Bug::sync_delete_beats_edit)) return false;
   const auto folders = tree.ancestors(keeping, item);
+  const auto is_moved = [&](const ItemPtr& folder) { return is_displaced(keeping, *folder); };
   return folders && !is_displaced(keeping, item) &&
-         std::ranges::none_of(*folders, [&](const ItemPtr& folder) { return is_displaced(keeping, *folder); });
+         (std::ranges::none_of(*folders, is_moved) || is_repository_state(tree, keeping, item));
 }
 
 bool is_filed_away(const Tree& tree, const Item& item) {
@@ -60,7 +75,7 @@ bool spare_below(Tree& tree, Side keeping, Key folder) {
   if (tree.store().queued(keeping == Side::local ? Queue::gone_remotely : Queue::gone_locally, 0, 1).empty()) return false;
   const std::uint64_t before = tree.version();
   tree.edit_below(keeping, folder, [&](Item& item) {
-    if (!has_side(opposite(keeping), item)) item.synced.reset();
+    if (!has_side(opposite(keeping), item) && !is_repository_state(tree, keeping, item)) item.synced.reset();
   });
   return tree.version() != before;
 }
