@@ -81,13 +81,12 @@ void delete_again_if_replaced(Tree& tree, const std::string& id) {
 bool is_left_out(const Item& item) { return item.synced && item.synced->content == kLeftOutContent; }
 
 std::optional<Op> plan_left_out(const Tree& tree, const ItemPtr& item, Flow flow) {
-  using Type = Op::Type;
   if (!is_left_out(*item) || !tree.path(Side::local, *item)) return std::nullopt;
-  if (item->local->digest.empty()) return Op{Type::hash, item};
-  if (item->remote && item->remote->digest == item->local->digest) return Op{Type::agree_on_content, item};
-  if (item->local->digest != item->synced->digest) return Op{Type::unsync, item};
-  if (flow == Flow::both || flow == Flow::download) return Op{Type::set_aside, item};
-  return Op{Type::unsyncable, item, nullptr,
+  if (item->local->digest.empty()) return Op{Op::Type::hash, item};
+  if (item->remote && item->remote->digest == item->local->digest) return Op{Op::Type::agree_on_content, item};
+  if (item->local->digest != item->synced->digest) return Op{Op::Type::unsync, item};
+  if (flow == Flow::both || flow == Flow::download) return Op{Op::Type::set_aside, item};
+  return Op{Op::Type::unsyncable, item, nullptr,
             "A restore of the disk left this version out. To upload it again, run: gabion-sync include PATH"};
 }
 
