@@ -236,6 +236,7 @@ task<Outcome<std::vector<metadata::Bucket>>> Buckets::list_usable(const Call& ca
     more = page.size() == request.limit;
     for (const metadata::Bucket& bucket : page) {
       request.after = bucket.name();
+      const StatedFact top(call, "s3:prefix", ""), folders(call, "s3:delimiter", "/");
       const auto may = [&](std::string_view action) {
         return authorize_in_tenant(backend_, call, request.owner, action, name_in_tenant(bucket.name())).has_value();
       };

@@ -57,12 +57,15 @@ std::string policy_of(Restriction restriction) {
   return json::serialize(restriction.policy);
 }
 
-// A policy without statements stands for the owner's rights.
+// As in MinIO, only a policy with neither statements nor a version lifts the restriction.
 ApiResult<> read_policy(const json::value& written, Restriction& restriction, iam::GivenKey& key) {
   if (written.is_null()) return {};
-  restriction.policy = nullptr;
-  key.minio_policy.clear();
-  if (written == json::object()) return {};
+  const auto is_blank = [](const auto& member) { return member.value() == "" || minio::as_list(&member.value()).empty(); };
+  if (written.is_object() && std::ranges::all_of(written.get_object(), is_blank)) {
+    restriction.policy = nullptr;
+    key.minio_policy.clear();
+    return {};
+  }
   TRY(const json::array statements, for_minio(translate(written)));
   if (minio::as_list(&written.at("Statement")).empty()) return {};
   restriction.policy = json::parse(minio::policy_text(statements));

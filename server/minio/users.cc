@@ -127,6 +127,7 @@ Reply remove_user(Command& command) {
   CO_CHECK(command.authorize("DeleteUser", {{"UserName", name}}));
   const iam::User* const user = find_exact(command.data().users, name);
   if (user == nullptr) co_return ApiError(kNoSuchUser);
+  if (user->id() == command.caller().id) co_return ApiError(kInvalidArgument, "a user cannot remove itself");
   CO_CHECK(authorize_removal(command, *user));
   CO_CHECK(
       for_minio(co_await command.accounts().delete_user(command.ctx, command.actor(), name, iam::Accounts::Belongings::remove)));

@@ -101,12 +101,16 @@ def second_import(target):
     files["users.json"]["idler"] = {"secretKey": secret("idler"), "status": "enabled"}
     files["user_mappings.json"]["idler"] = {"policy": "read,admin"}
     del files["svcaccts.json"]["narrow"]
+    files["svcaccts.json"]["lasting"] = service("lasting", "reader")
     folder.mkdir()
     for name, content in files.items():
         (folder / name).write_text(json.dumps(content, indent=1), encoding="utf-16", newline="\r\n")
     told = target.run("start", "self", "--tenant", "acme", "--iam", folder, code=10).stderr
-    (advice,) = [line.partition("run: gabion admin ")[2] for line in told.splitlines() if "the export lacks it" in line]
-    admin(target.server, *advice.split())
+    advice = [line.partition("run: gabion admin ")[2] for line in told.splitlines() if "the export lacks it" in line]
+    check_equal(len(advice), 2, "the keys that are named")
+    for command in advice:
+        admin(target.server, *command.split())
+    check_equal(rights(target.server, "lasting"), [], "the key that has another owner at the source")
     check_equal(rights(target.server, "narrow"), [], "the key that was revoked at the source")
     check_equal(rights(target.server, "idler"), [], "a member of a disabled group")
     admin(target.server, "group", "remove", "idle", "idler", "--tenant", "acme")

@@ -93,6 +93,7 @@ def policies(server, mc):
         done = [name for name, command in commands.items() if as_app.call(*command, accessKey="helper").ok]
         check_equal(done, [action], f"the commands that admin:{action} allows")
     mc.set_policies("app", "consoleAdmin")
+    refused(as_app.call("DELETE", "remove-user", accessKey="app"), 400, "itself")
     admin(server, "policy", "create", "spaced", json.dumps(READS), "--tenant", "default")
 
 
@@ -111,6 +112,9 @@ def service_accounts(server, mc):
     check_equal((rights(server, JOB), rights(server, renewed)), ("", "w"), "the old and the new secret")
     edit(newPolicy=policy_of({"Effect": "Allow", "Action": "kms:*"}))
     check_equal(rights(server, renewed), "", "a policy that has no action of Gabion")
+    for empty, expected in ((policy_of(), ""), ({}, "rw")):
+        edit(newPolicy=empty)
+        check_equal(rights(server, renewed), expected, f"the rights after the policy {empty}")
     check_equal(mc.must("GET", "info-access-key", accessKey="job")["name"], "nightly", "the name")
     refused(mc.call("DELETE", "delete-service-account", accessKey="app"), 404, "not found")
 

@@ -66,10 +66,13 @@ def allowed(root, caller):
 def check_rights(server, credentials):
     admin, root = MinioAdmin(server, credentials), S3("127.0.0.1", server.port, credentials)
     versioned_bucket(root, "rights")
-    admin.must("PUT", "add-canned-policy", policy_of(ALL), name="probe")
+    top = rule("Allow", "ListBucket", "rights", StringEquals={"s3:prefix": "", "s3:delimiter": "/"})
+    admin.must("PUT", "add-canned-policy", policy_of(top, rule("Allow", "GetObject", "rights/own/*")), name="probe")
     admin.add_user(USER, "probe")
     buckets = must(S3(root.host, root.port, USER).request("GET", "/")).body
     check_equal((buckets.count(b"<Name>"), b">rights<" in buckets), (1, True), "the buckets that the user sees")
+    missing = [S3(root.host, root.port, USER).get("rights", key).status for key in ("own/none", "other/none")]
+    check_equal(missing, [404, 403], "missing keys that the user may and may not read")
     for statements, expected in CASES + USER_CASES:
         admin.must("PUT", "add-canned-policy", policy_of(*statements), name="probe")
         check_equal(set(allowed(root, USER)), expected, f"what a user may do with {statements}")

@@ -149,11 +149,13 @@ Answer name_leftover_keys(Session& session, const ImportWish& wish, const minio:
   for (const boost::json::object& key : enabled(keys)) {
     const std::string id = text_of(key, "accessKey");
     if (flag_of(key, "root") || !imported.contains(text_of(key, "user"))) continue;
-    if (files.at("users.json").contains(id) || files.at("svcaccts.json").contains(id)) continue;
+    const std::string owner =
+        files.at("users.json").contains(id) ? id : text_of(object_of(files.at("svcaccts.json"), id), "parent");
+    if (owner == text_of(key, "user")) continue;
     session.terminal.err(
-        fmt::format("note: key {0}: it works here, but the export lacks it. If it was revoked, run: gabion admin "
+        fmt::format("note: key {0}: it works here, but the export lacks it for {2}. If it was revoked, run: gabion admin "
                     "key disable {0} --tenant {1}\n",
-                    id, wish.tenant));
+                    id, wish.tenant, text_of(key, "user")));
     any = true;
   }
   if (!any || wish.accept_notes) return {};

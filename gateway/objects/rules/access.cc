@@ -435,6 +435,7 @@ Outcome<> authorize_object(const Backend& backend, const Call& call, const Known
 }
 
 Outcome<> authorize_absence(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view key) {
+  if (backend.options.minio_policies && authorize_tagged(backend, call, bucket, "s3:GetObject", key, {})) return {};
   const StatedFact prefix(call, "s3:prefix", std::string(key));
   auto allowed = authorize(backend, call, bucket, "s3:ListBucket", {});
   if (allowed || !bucket.container) return allowed;
