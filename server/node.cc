@@ -392,7 +392,8 @@ Result<void> Front::add_apis() {
   router_.emplace(*iam_);
   router_->add(mc_admin_.emplace(mc::Services{backend_, storage_.tenancy().passwords(), storage_.admin_api(), storage_.audit(),
                                               storage_.secrets().access_key, config_.region, storage_.self(), clock_.now(),
-                                              [this] { return storage_.level() >= metadata::kLevelMinio; }, names_bucket()}));
+                                              [this] { return storage_.level() >= metadata::kLevelMinio; }, names_bucket(),
+                                              s3_options_.event_targets}));
   router_->add(mc_metrics_.emplace(registry_, sessions_, clock_, config_.s3_metrics == "public", names_bucket()));
   add_disks();
   if (config_.swift_api == "on") TRY_OK(add_swift());

@@ -102,20 +102,11 @@ void deny_versions_too(boost::json::value& statement) {
   }
 }
 
-// MinIO ignores a count of versions in a rule with tags or sizes, and behind another count for the same keys. Here only a count
-// without days gives way to an earlier one, so the others would delete versions that MinIO keeps.
 void hold_back_idle_counts(gateway::upkeep::Rules& rules, std::vector<std::string>& notes) {
   namespace upkeep = gateway::upkeep;
-  std::vector<std::string> counted;  // prefixes
   upkeep::Rules kept;
   for (upkeep::Rule& rule : *rules.mutable_rules()) {
-    const upkeep::Filter& filter = rule.filter();
-    const auto overlaps = [&](const std::string& other) {
-      return other.starts_with(filter.prefix()) || filter.prefix().starts_with(other);
-    };
-    const bool counts = rule.enabled() && rule.keep_noncurrent() != 0;
-    const bool by_content = !filter.tags().empty() || filter.has_larger_than() || filter.has_smaller_than();
-    if (counts && (by_content || (rule.noncurrent_days() != 0 && std::ranges::any_of(counted, overlaps)))) {
+    if (s3::is_count_ignored_by_minio(rules, rule)) {
       notes.push_back(
           fmt::format("the expiry of noncurrent versions in the lifecycle rule '{}' is not copied: it would delete "
                       "versions that MinIO keeps",
@@ -123,8 +114,6 @@ void hold_back_idle_counts(gateway::upkeep::Rules& rules, std::vector<std::strin
       rule.clear_keep_noncurrent();
       rule.clear_noncurrent_days();
       if (!upkeep::is_about_versions(rule) && !upkeep::is_about_classes(rule) && !upkeep::is_about_uploads(rule)) continue;
-    } else if (counts) {
-      counted.push_back(filter.prefix());
     }
     *kept.add_rules() = rule;
   }
@@ -159,7 +148,7 @@ Result<Carried> LocalS3::carry_lifecycle(std::string body, bool from_minio) cons
   auto usable = s3::usable_lifecycle(layer_, std::move(body));
   if (!usable) return error_of(usable.error());
   Carried out;
-  if (from_minio) hold_back_idle_counts(usable->rules, out.notes);
+  if (from_minio || options_.minio_policies) hold_back_idle_counts(usable->rules, out.notes);
   if (!usable->rules.rules().empty()) out.text = s3::lifecycle_xml(usable->rules);
   for (const auto& [reason, only_transitions] : usable->omissions) {
     const std::string_view what = only_transitions ? "is copied without its transitions" : "is not copied";

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 #include "common/ids.h"
 #include "gateway/audit/trail.h"
 #include "gateway/http/router.h"
@@ -24,6 +25,7 @@ struct Services {
   TimePoint started;
   std::function<bool()> level_reached;
   std::function<bool(std::string_view host)> names_bucket;
+  std::vector<std::string> event_targets;  // NAME:KIND
 };
 
 class AdminDialect final : public gateway::http::Route {

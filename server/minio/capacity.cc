@@ -141,6 +141,8 @@ Reply get_server_info(Command& command) {
   } else {
     for (const char* const name : {"buckets", "objects", "usage"}) out[name].emplace_object()["error"] = usage.error().message;
   }
+  json::array& arns = out["sqsARN"].emplace_array();
+  for (const std::string& target : command.services.event_targets) arns.emplace_back("arn:minio:sqs::" + target);
   json::object network;
   for (const json::object& node : nodes) network[text_or_none(node, "name")] = is_online(node) ? "online" : "offline";
   json::array& servers = out["servers"].emplace_array();

@@ -78,6 +78,7 @@ def mc_results(server):
 
 
 def webhook_results(server, hook):
+    yield "webhook: ARN", json.loads(server.mc("--json", "admin", "info", "minio"))["info"].get("sqsARN")
     wait_until(lambda: len(hook.messages) >= 2, 60, "the events of the object that is still there have arrived")
     server.mc("rm", "minio/news/c++ 1/a.txt")
     wait_until(lambda: len(hook.messages) >= 3, 60, "the events have arrived")

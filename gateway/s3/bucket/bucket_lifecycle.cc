@@ -45,7 +45,12 @@ task<S3Result<>> put_bucket_lifecycle(const Service& service, Request& request) 
   CO_TRY(auto payload, Payload::open(request.exchange, request.authentication, PayloadOptions()));
   CO_TRY(auto body, co_await payload->read_all(kLifecycleBytesMax));
   CO_TRY(upkeep::Rules rules, parse_lifecycle(std::move(body), service.rng));
-  for (const upkeep::Rule& rule : rules.rules()) CO_CHECK(check_lifecycle_rule(service.layer, rule));
+  for (const upkeep::Rule& rule : rules.rules()) {
+    CO_CHECK(check_lifecycle_rule(service.layer, rule));
+    if (!service.options.minio_policies || !is_count_ignored_by_minio(rules, rule)) continue;
+    co_return S3Error(kInvalidRequest, "The rule '" + rule.id() + "' would delete versions that MinIO keeps (s3.policy_rules). "
+                                       "Filter counts of versions only by prefixes that do not overlap.");
+  }
   rules.set_small_transitions(small_transitions);
   CO_CHECK(co_await service.buckets.set_document(request, metadata::DOCUMENT_LIFECYCLE, rules.SerializeAsString()));
   request.exchange.set_header(kTransitionSize, transition_size(rules));

@@ -439,6 +439,22 @@ S3Result<> check_lifecycle_rule(const objects::Layer& layer, const upkeep::Rule&
   return layer.check_minio_level("A lifecycle action of MinIO");
 }
 
+bool is_count_ignored_by_minio(const upkeep::Rules& rules, const upkeep::Rule& rule) {
+  if (!rule.enabled() || rule.keep_noncurrent() == 0) return false;
+  const upkeep::Filter& filter = rule.filter();
+  if (!filter.tags().empty() || filter.has_larger_than() || filter.has_smaller_than()) return true;
+  for (const upkeep::Rule& earlier : rules.rules()) {
+    if (&earlier == &rule || rule.noncurrent_days() == 0) break;
+    if (!earlier.enabled() || earlier.keep_noncurrent() == 0) continue;
+    const std::string& prefix = earlier.filter().prefix();
+    const bool covers = filter.prefix().starts_with(prefix);
+    const bool keeps_more =
+        earlier.keep_noncurrent() > rule.keep_noncurrent() || earlier.noncurrent_days() > rule.noncurrent_days();
+    if (covers || (keeps_more && prefix.starts_with(filter.prefix()))) return keeps_more;
+  }
+  return false;
+}
+
 S3Result<UsableRules> usable_lifecycle(const objects::Layer& layer, std::string body) {
   TRY(const XmlDocument document, XmlDocument::parse(std::move(body), "LifecycleConfiguration"));
   const auto usable = [&](const XmlElement& element, Moves moves) -> S3Result<upkeep::Rule> {

@@ -22,6 +22,10 @@ S3Result<upkeep::Rules> parse_lifecycle(std::string body, Rng& rng);
 // Whether the cluster has the storage classes and the feature level that the rule needs.
 S3Result<> check_lifecycle_rule(const objects::Layer& layer, const upkeep::Rule& rule);
 
+// Whether `rule`, one of `rules`, would delete versions that MinIO keeps. MinIO ignores a count of versions in a rule with tags
+// or sizes, and behind another count for the same keys. Here only a count without days gives way to an earlier one.
+bool is_count_ignored_by_minio(const upkeep::Rules& rules, const upkeep::Rule& rule);
+
 // For imports: as much of another server's rules as this cluster can carry out.
 struct UsableRules {
   struct Omission {
