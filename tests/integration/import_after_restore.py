@@ -20,6 +20,7 @@ def in_place(server, old, before):
     admin(server, *admin(server, *restore, code=CONFLICT).stderr.rpartition("gabion admin ")[2].split())
     admin(server, *restore)
     check_equal(contents(server.s3(), "plain"), {}, "the restored bucket")
+    must(old.s3().delete("plain", "note"))
 
 
 def after_recovery(new, old):
