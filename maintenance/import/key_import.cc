@@ -199,6 +199,9 @@ task<Result<std::optional<WallMicros>>> KeyImport::stamped_time(const s3client::
   std::optional<WallMicros> time;
   if (!head && s3client::retry_helps(head.error())) co_return head.error();
   if (!head) co_return time;  // copying it reports the cause
+  // Gabion also tells the stamps of its own versions.
+  const bool is_gabion = !head->header(std::string(gateway::objects::kStampHeader)).empty();
+  if (is_gabion && head->header("x-amz-replication-status") != "REPLICA") co_return time;
   if (const auto stamp = gateway::objects::stamp_in(*head)) time = stamp->time;
   co_return time;
 }

@@ -24,7 +24,6 @@ def in_place(server, old, before):
 
 
 def after_recovery(new, old):
-    must(old.s3().put("live", "by a client there", b"good"))
     said = admin(new, *START, code=JOB_FAILED).stdout
     check(said.count("has undone") == 3, said)
     check_equal(contents(new.s3(), "live"), GOOD | {"by a client there": b"good"}, "the objects after the import")
@@ -52,6 +51,7 @@ def body(directory):
                 must(server.s3().put("live", key, b"evil"))
             drain(server, "live")
             in_place(server, old, before)
+        must(old.s3().put("live", "by a client there", b"good"))
         with Server(directory / "new", drives=1) as new:
             repository.restore(new, "--at", before, "--yes", "--wait")
             after_recovery(new, old)
