@@ -184,7 +184,8 @@ def named_keys(scene):
     habits = {"conflict": edit, "large": large, "known": ("cp ../../plain s", ":"), "deleted": edit, "emptied": edit,
               "filed": ("sed -i s/s/SS/ s", ":"), "renamed": ("mv s t", ":"), "backup": ("sed -i.1 s/s/S/ s", ":"),
               "copied": ("cp s s.bak", ":"), "slow": ("echo t > t", "mv t s"), "aside": ("mv s s.bak", "echo n > s"),
-              "both": ("sed -i.1 s/s/S/ s", ":"), "rescued": ("mv s ../out", ":")}
+              "both": ("sed -i.1 s/s/S/ s", ":"), "rescued": ("mv s ../out", ":"),
+              "tilde": ("mv s s~", "echo n > s"), "open": (":", "echo n > s")}
     for flow in "--two-way", "--upload-only":
         for name in habits:
             succeeds(disk.s3.put(disk.name, f"{flow}/keyed/{name}/s", b"secret",
@@ -196,7 +197,7 @@ def named_keys(scene):
         top = flow + "/keyed"
         for name in "conflict", "large", "known":
             disk.put(f"{top}/{name}/s", b"theirs")
-        for path in "deleted/s", "renamed/s", "emptied", "both/s", "rescued":
+        for path in "deleted/s", "renamed/s", "emptied", "both/s", "open/s", "rescued":
             disk.delete(f"{top}/{path}")
         disk.must("DELETE", "trash", all="true")
         disk.move(f"{top}/filed/s", f"{top}/s")
@@ -206,7 +207,7 @@ def named_keys(scene):
         paths = files(disk.contents(flow))
         check_equal([path for path in paths if header not in disk.s3.head(disk.name, path).headers], [flow + "/plain"],
                     "the files without the key")
-        check_equal(len(paths), 22, "the number of files")
+        check_equal(len(paths), 24, "the number of files")
 
 
 def file_replaces_folder(scene):

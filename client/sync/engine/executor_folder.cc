@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/sync/engine/executor.h"
+#include "client/sync/engine/vacated_keys.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
 
@@ -97,6 +98,9 @@ void Executor::apply(const LocalChange& change) {
   item.placing.reset();
   if (const Result<> changed = change_folder(change, item); changed) {
     failures_.remove(item.key);
+    if (before->local && (!item.local || item.local->place != before->local->place)) {
+      note_vacated_key(ports_.store, *before->local, ports_.clock.wall());
+    }
     // A write in this instant might not change the stamp, so such a file is hashed again.
     const WallMicros now = ports_.clock.wall();
     if (item.local && settles_at(item.local->stamp, now) > now) item.local->digest.clear();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "client/sync/engine/executor.h"
+#include "client/sync/engine/vacated_keys.h"
 #include "client/sync/names.h"
 #include "client/sync/source.h"
 #include "common/planted_bugs.h"
@@ -35,7 +36,7 @@ void record_sent(Item& item, Sent sent) {
 }
 
 // A program may have copied a file to its backup name, or have renamed it so long ago that the move is synced.
-std::string key_of_new_file(const Tree& tree, const Item& item) {
+std::string key_of_new_file(const Tree& tree, const Item& item, WallMicros now) {
   if (item.kind != Kind::file || !item.local->kms_key.empty()) return item.local->kms_key;
   const auto& [folder, name] = item.local->place;
   for (const std::string suffix : {".bak", ".old", ".orig", ".tmp", "~"}) {
@@ -43,7 +44,7 @@ std::string key_of_new_file(const Tree& tree, const Item& item) {
     const ItemPtr file = tree.at(Side::local, {folder, related});
     if (file && !file->local->kms_key.empty()) return file->local->kms_key;
   }
-  return {};
+  return vacated_key(tree.store(), item.local->place, now);
 }
 
 }  // namespace
@@ -120,7 +121,7 @@ void Executor::describe_change(const Op& op, Item& item, Job& job) {
     job.digest = sent.digest = item.local->digest;
     sent.attributes = tree_.attributes_to_send(item);
     sent.change = type == Op::Type::create ? Sent::Change::create : Sent::Change::update;
-    if (type == Op::Type::create) job.kms_key = key_of_new_file(tree_, item);
+    if (type == Op::Type::create) job.kms_key = key_of_new_file(tree_, item, sent.at);
     if (type == Op::Type::upload) {
       job.replaced_digest = item.remote->digest.empty() ? item.synced->digest : item.remote->digest;
       if (planted(Bug::sync_upload_unconditionally)) job.revision = "*";

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/vacated_keys.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
 
@@ -349,6 +350,7 @@ void Scanner::set_missing(Key key) {
   if (!before) return;
   if (before->kind == Kind::other) return tree_.drop_local(key, Tree::Base::keep);
   ++went_missing_;
+  note_vacated_key(tree_.store(), *before->local, clock_.wall());
   Item item = *before;
   item.local->former_parent = std::exchange(item.local->place.parent, kMissing);
   missing_.erase(key);
