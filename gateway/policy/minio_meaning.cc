@@ -47,9 +47,12 @@ bool matches_empty_text(const boost::json::value& values, bool has_wildcards) {
 }
 
 // The operator that answers for an absent key as `name` does for an empty one.
-std::string operator_for_absence(const std::string& name, std::string_view key, const boost::json::value& values) {
-  const bool differs = name.starts_with("String") && !name.ends_with("IfExists") &&
-                       std::ranges::count(kNeverAbsentKeys, to_lower(key)) != 0 &&
+std::string operator_for_absence(const std::string& name, std::string_view key, const boost::json::value& values, bool denies) {
+  // An anonymous caller's name is empty too. That is carried over only where it keeps such a caller out.
+  const bool is_name = equals_ignoring_case(key, "aws:username") || equals_ignoring_case(key, "aws:userid");
+  const bool is_never_absent =
+      is_name ? denies != name.starts_with("StringNot") : std::ranges::count(kNeverAbsentKeys, to_lower(key)) > 0;
+  const bool differs = name.starts_with("String") && !name.ends_with("IfExists") && is_never_absent &&
                        matches_empty_text(values, name.ends_with("Like"));
   return !differs ? name : name.starts_with("StringNot") ? "ForAnyValue:" + name : name + "IfExists";
 }
@@ -69,11 +72,13 @@ void adapt_minio_statement(boost::json::value& statement) {
     use_names_for_ids(statement);
   boost::json::value* const condition = statement.find_pointer("/Condition", absent);
   if (condition == nullptr || !condition->is_object()) return;
+  const boost::json::value* const effect = statement.find_pointer("/Effect", absent);
+  const bool denies = effect != nullptr && *effect == "Deny";
   boost::json::object adapted;
   for (const auto& [name, tests] : condition->get_object()) {
     if (!tests.is_object()) return;
     for (const auto& [key, values] : tests.get_object()) {
-      const auto place = adapted.emplace(operator_for_absence(name, key, values), boost::json::object()).first;
+      const auto place = adapted.emplace(operator_for_absence(name, key, values, denies), boost::json::object()).first;
       if (!place->value().get_object().emplace(key, values).second) return;  // no test may be lost
     }
   }

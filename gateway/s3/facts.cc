@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/text.h"
+#include "gateway/http/claimed_client.h"
 #include "gateway/s3/copy_source.h"
 #include "gateway/s3/routes.h"
 #include "gateway/s3/tags.h"
@@ -112,6 +113,10 @@ constexpr Key kKeys[] = {
 }  // namespace
 
 policy::Values find_request_fact(const Request& request, std::string_view key) {
+  if (key == http::kClaimedClientFact) {
+    const auto client = http::claimed_client(request.head);
+    return client ? fact_value(*client) : Values();
+  }
   if (key.starts_with(kHeaderKeys)) return header_value(request, key.substr(3));
   if (key.starts_with(kSentTags)) return objects::sent_tag_fact(sent_tags(request), key);
   for (const Key& known : kKeys) {

@@ -61,14 +61,19 @@ S3Result<> check_content_range(const Request& request) {
 
 }  // namespace
 
-S3Result<> check_headers(const Request& request) {
+S3Result<> check_headers(const Request& request, bool minio_policies) {
   for (const auto& header : request.head.headers) {
     if (header.name.starts_with("x-amz-")) TRY_OK(check_header(request, header.name, header.value));
   }
   if (request.route->name == "PutObject") TRY_OK(check_content_range(request));
   TRY_OK(check_minio_extensions(request));
   // A link that says what a browser takes a public object for has to be signed.
-  const auto is_override = [](const QueryParameter& parameter) { return parameter.name.starts_with("response-"); };
+  // Under MinIO's rules it may ask for a download.
+  const auto is_override = [&](const QueryParameter& parameter) {
+    const bool downloads = parameter.name == "response-content-disposition" &&
+                           (parameter.value == "attachment" || parameter.value.starts_with("attachment;"));
+    return parameter.name.starts_with("response-") && !(minio_policies && downloads);
+  };
   if (request.authentication.anonymous && std::any_of(request.uri.query.begin(), request.uri.query.end(), is_override)) {
     return S3Error(kInvalidRequest, "Request specific response headers cannot be used for anonymous GET requests.");
   }

@@ -9,7 +9,7 @@
 namespace gabion::gateway::s3 {
 
 // NotImplemented (with the header's name) or InvalidArgument for the first header that cannot be honoured.
-S3Result<> check_headers(const Request& request);
+S3Result<> check_headers(const Request& request, bool minio_policies);
 
 // The table of the rules, for docs/reference/s3.md.
 std::string header_rules_markdown();

@@ -70,7 +70,7 @@ S3Result<> S3Handler::identify(Request& request, FormUpload* form, PresignedExch
     request.route = &route_of(&post_object);
     TRY(request.authentication, form->authenticate(service_.credentials, auth_, service_.clock.wall()));
     set_caller(request);
-    return check_headers(request);
+    return check_headers(request, options_.minio_policies);
   }
   if (!is_known_method(request.head.method)) {
     return S3Error(kMethodNotAllowed)
@@ -86,7 +86,7 @@ S3Result<> S3Handler::identify(Request& request, FormUpload* form, PresignedExch
   if (request.authentication.anonymous && (!route || !(*route)->run)) return S3Error(kAccessDenied);
   TRY(request.route, route);
   if (!request.route->run) return refuse_operation(request);
-  return check_headers(request);
+  return check_headers(request, options_.minio_policies);
 }
 
 task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form, PresignedExchange* presigned) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "gateway/http/claimed_client.h"
 #include "gateway/swift/auth/authenticator.h"
 #include "gateway/swift/formats.h"
 #include "gateway/swift/limits.h"
@@ -64,6 +65,10 @@ objects::AccessDetails Request::access_details() const {
 }
 
 policy::Values Request::find_fact(std::string_view key) const {
+  if (key == http::kClaimedClientFact) {
+    const auto client = http::claimed_client(head);
+    return client ? objects::fact_value(*client) : policy::Values();
+  }
   if (key == "s3:authtype" && identity) return objects::fact_value(has_token ? "REST-HEADER" : "REST-QUERY-STRING");
   for (const auto& [fact, parameter] : kParameterFacts) {
     const std::string* value = fact == key ? target.find(parameter) : nullptr;

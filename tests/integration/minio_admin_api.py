@@ -177,6 +177,9 @@ def policy_rules(server, mc):
     server.arguments += ["--policy-rules", "minio"]
     check_rights(server.restart(), ROOT)
     user = client(server, USER)
+    for headers, is_served in (({}, True), ({"x-forwarded-for": "203.0.113.5"}, False)):
+        answer = user.send("GET", "/v1/AUTH_default/rights/key", {"host": "localhost", **headers})
+        check_equal(answer.ok, is_served, f"a visitor through Swift with {headers}")
     check_equal(user.request("GET", "/").status, 403, "the buckets of a user that can use none")
     denial = {**allow(["s3:ListAllMyBuckets", "s3:PutObjectTagging"], "*"), "Effect": "Deny"}
     mc.must("PUT", "add-canned-policy", policy_of(allow(["s3:*"], "box/*"), denial), name="probe")

@@ -17,7 +17,7 @@ S3_FOLDERS = ["gateway/s3", "gateway/s3/bucket", "gateway/s3/multipart", "gatewa
 OBJECTS_FOLDERS = ["gateway/objects", "gateway/objects/disks", "gateway/objects/rules", "gateway/objects/serving"]
 OBJECTS = BASE + METADATA + OBJECTS_FOLDERS + ["gateway/aws", "gateway/usage/meter.h", "gateway/http/exchange.h", "gateway/iam",
                                                "gateway/http/relayed_exchange.h", "gateway/limits", "gateway/policy",
-                                               "gateway/http/ranges.h",
+                                               "gateway/http/ranges.h", "gateway/http/claimed_client.h",
                                                "gateway/data/data_store.h", "gateway/audit/trail.h",
                                               "gateway/upkeep/lifecycle.pb.h"]
 # A dialect parses, calls the object layer and renders. It never reaches the data store, the metadata or the layer's rules.

@@ -79,3 +79,23 @@ def check_rights(server, credentials):
     for statements, expected in CASES:
         must(put_document(root, "/rights", "policy", json.dumps(policy_of(*({**each, "Principal": "*"} for each in statements)))))
         check_equal(set(allowed(root, None)), expected, f"what a visitor may do with {statements}")
+    check_visitors(root)
+
+
+def check_visitors(root):
+    def status(query="", **headers):
+        sent = {name.replace("_", "-"): value for name, value in headers.items()}
+        return root.clone().send("GET", f"/rights/key{query}", {"host": "localhost", **sent}).status
+
+    def allow_if(**condition):
+        statement = {**rule("Allow", "GetObject", **condition), "Principal": "*"}
+        must(put_document(root, "/rights", "policy", json.dumps(policy_of(statement))))
+
+    root.put("rights", "key", b"x")
+    allow_if(StringNotEquals={"aws:username": ""})
+    check_equal(status(), 403, "a visitor where a name is required")
+    allow_if(IpAddress={"aws:SourceIp": "127.0.0.0/8"})
+    check_equal([status(), status("?response-content-disposition=attachment")], [200, 200], "downloads from the internal network")
+    for client, expected in (("127.0.0.9", 200), ("203.0.113.5", 403)):
+        relayed = [status(x_forwarded_for=client), status(x_real_ip=client), status(forwarded=f"for={client}")]
+        check_equal(relayed, [expected] * 3, f"a visitor at {client} behind a proxy")

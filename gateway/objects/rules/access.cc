@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "gateway/http/claimed_client.h"
 #include "gateway/objects/container_acl.h"
 #include "gateway/objects/aside_names.h"
 #include "gateway/objects/disks/roles.h"
@@ -233,12 +234,22 @@ policy::Decision decide_as_minio(const Backend& backend, const Call& call, Asked
   return suffices && plain != policy::Decision::denied ? own : plain;
 }
 
-policy::Decision decide(const Backend& backend, const Call& call, const Asked& asked) {
+policy::Decision decide_for_peer(const Backend& backend, const Call& call, const Asked& asked) {
   if (!asked.bucket) return decide_as_asked(backend, call, asked);
   if (!metadata::is_disk(asked.bucket->record.id())) {
     return backend.options.minio_policies ? decide_as_minio(backend, call, asked) : decide_as_asked(backend, call, asked);
   }
   return asked.bucket->share ? decide_in_share(backend, call, asked) : decide_in_whole_disk(backend, call, asked);
+}
+
+// MinIO believes every proxy. Behind one that is not trusted here, a grant to the internal network must not become public.
+policy::Decision decide(const Backend& backend, const Call& call, const Asked& asked) {
+  const policy::Decision decision = decide_for_peer(backend, call, asked);
+  if (decision != policy::Decision::allowed || !backend.options.minio_policies) return decision;
+  const policy::Values claimed = call.find_fact(http::kClaimedClientFact);
+  if (claimed.empty()) return decision;
+  const StatedFact client(call, "aws:sourceip", std::string(address_of(claimed.front())));
+  return decide_for_peer(backend, call, asked);
 }
 
 // A caller of the same tenant is told what is missing; others learn nothing.
