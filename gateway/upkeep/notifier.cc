@@ -105,7 +105,7 @@ task<Result<void>> Notifier::work(Context ctx) {
     if (auto kept = co_await keep_subscription(ctx, bucket, subscription); !kept) outcome = std::move(kept);
     // A target that is away is asked once a cycle, and each time for a bucket whose own pause is over.
     if (away_ || subscription.progress.caught_up || clock_.now() < subscription.progress.next_try) continue;
-    if (const auto told = co_await tell(ctx, bucket, subscription); !told) {
+    if (const auto told = co_await tell(ctx, bucket, subscription); !told && looked_) {
       const EventSource& source = subscription.source;
       outcome = Error(told.error().code, fmt::format("bucket {}:{}: {}", source.owner, source.bucket, told.error().message));
     }
@@ -291,6 +291,11 @@ class Notifier::Delivery final : public Follower::Sink {
     // These entries may be for a configuration that is newer than the last look at the directory.
     const auto document = co_await notifier_.metadata_.document(ctx_, bucket_, metadata::DOCUMENT_NOTIFICATION);
     if (!document && document.error().code != Errc::not_found) co_return document.error();
+    if (!document && !subscription_.deleted) {
+      // The directory tells whether the subscription was removed, which ends its events, or its bucket, which does not.
+      notifier_.looked_.reset();
+      co_return document.error();
+    }
     if (document && document->revision() != subscription_.revision) notifier_.take_document(*document, subscription_);
     entries = with_folder_moves(std::move(entries));
     std::erase_if(entries, [this](const metadata::JournalEntry& entry) {

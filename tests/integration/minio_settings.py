@@ -20,8 +20,9 @@ def queue(arn, prefix="", events=MC_DEFAULT):
     return f"<QueueConfiguration><Queue>{arn}</Queue>{wanted}{rule}</QueueConfiguration>"
 
 
-def subscribe(s3, *queues):
-    return put_document(s3, "/box", "notification", f"<NotificationConfiguration>{''.join(queues)}</NotificationConfiguration>")
+def subscribe(s3, *queues, bucket="box"):
+    text = f"<NotificationConfiguration>{''.join(queues)}</NotificationConfiguration>"
+    return put_document(s3, f"/{bucket}", "notification", text)
 
 
 def put_rules(s3, bucket, *rules):
@@ -58,6 +59,19 @@ def messages(server, hook):
     check_equal((test["Event"], of_aws["Records"][0]["eventName"]), ("s3:TestEvent", "ObjectCreated:Put"), "AWS's messages")
     check_equal([len(message["Records"]) for message in of_minio], [1] * len(expected), "the records in each message")
     check_equal(of_minio[0]["Records"][0]["s3"]["object"]["userMetadata"]["X-Amz-Meta-By"], "me", "the metadata")
+
+
+def removal(server, hook):
+    s3 = server.s3()
+    s3.create_bucket("other")
+    must(subscribe(s3, queue(MINIO), bucket="other"))
+    s3.put("other", "first", b"x")
+    events_until(hook, "s3:ObjectCreated:Put other/first")
+    must(subscribe(s3, bucket="other"))
+    s3.put("other", "unwanted", b"x")
+    for key in ("c++/next", "c++/last"):  # two rounds of delivery
+        s3.put("box", key, b"x")
+        check("unwanted" not in str(events_until(hook, f"s3:ObjectCreated:Put box/{key}")), "an event follows the removal")
 
 
 def tenants(server, hook):
@@ -110,7 +124,7 @@ def body(directory):
     hook = Webhook()
     arguments = ["--events-webhook", f"hook={hook.url}", "--lifecycle-day", "1", "--lifecycle-interval", "1"]
     with Server(directory, drives=1, arguments=arguments) as server:
-        for case in (messages, tenants, lifecycle):
+        for case in (messages, removal, tenants, lifecycle):
             say(case.__name__)
             case(server, hook)
 
