@@ -225,6 +225,7 @@ def in_place_after_a_recovery(site):
     site.recover(backup)
     early.sync()
     admin(site.server, "backup", "attach", "main", str(backup.path), "--passphrase-file", str(backup.passphrase))
+    check("outside this prefix" in str(site.restore(then, "--prefix", "docs/")["notes"]), "the note on lost changes is missing")
     site.restore(then)
     site.check_settled(GOOD, late, early)
     check_equal(left_out(late), LATER, "what was set aside")

@@ -146,6 +146,12 @@ task<Result<void>> close_disk(const Services& services, Jobs& jobs, Tracker& tra
                     "versions in their history",
                     job.current()));
   } else if (job.leaves_out()) {
+    const bool has_lost_changes = !disk.restore.former().empty() && !disk.restore.former(0).leaves_out();
+    if (has_lost_changes && !job.prefix().empty() && job.at_us() < disk.restore.started_us()) {
+      tracker.note(
+          "computers that have not synced since the disk's recovery will move its lost changes to .gabion/left-out, also outside "
+          "this prefix. Their users can copy them back");
+    }
     auto& spans = *disk.restore.mutable_undone();
     if (spans.size() == kUndoneSpansMax) spans.erase(spans.begin());
     gateway::objects::UndoneSpan& span = *spans.Add();
