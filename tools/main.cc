@@ -137,7 +137,7 @@ CLI::App* add_server_command(CLI::App& app, gabion::serve::MinioFlags& minio, Co
   command->add_option("-S,--certs-dir", minio.certs_dir, "folder with public.crt and private.key; default: ~/.minio/certs");
   command->add_flag("--quiet", minio.quiet, "log only warnings and errors");
   command->add_flag("--json", minio.json, "log as JSON");
-  command->add_flag("--compat", "no effect: ETags are always compatible with S3");
+  command->add_flag("--compat")->description("no effect: ETags are always compatible with S3");
   flags.add_to(*command, false);
   command->footer(
       "Example:\n"
