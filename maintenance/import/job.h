@@ -10,6 +10,7 @@
 
 #include "client/s3/client.h"
 #include "common/stop_flag.h"
+#include "maintenance/backup/restore/snapshot.pb.h"
 #include "maintenance/import/import.pb.h"
 #include "maintenance/loader/loader.h"
 
@@ -50,8 +51,7 @@ struct Job {
   std::shared_ptr<s3client::Client> source;
   std::string source_url;
   std::map<std::string, WallMicros> source_buckets;  // their creation times, if the source lets them be listed
-  // For each recovery to an earlier time: that time, and when the recovery began.
-  std::multimap<WallMicros, WallMicros> undone_periods;
+  std::vector<backup::restore::UndonePeriod> undone_periods;
   const SharedStopFlag stopping = std::make_shared<StopFlag>();
 };
 

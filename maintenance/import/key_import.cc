@@ -208,8 +208,11 @@ task<Result<std::optional<WallMicros>>> KeyImport::stamped_time(const s3client::
 
 // A delete marker has no stamp, so every one of that period counts.
 task<Result<void>> KeyImport::check_not_undone(const s3client::Listed& listed) {
-  for (const auto& [from, to] : job_.undone_periods) {
-    if (bucket_.record.created_us() > from || listed.modified / 1'000'000 < from / 1'000'000 || listed.modified > to) continue;
+  for (const auto& period : job_.undone_periods) {
+    const WallMicros from = period.from_us(), to = period.to_us();
+    const bool was_restored =
+        period.bucket().empty() ? bucket_.record.created_us() <= from : period.bucket() == bucket_.record.name();
+    if (!was_restored || listed.modified / 1'000'000 < from / 1'000'000 || listed.modified > to) continue;
     if (!listed.delete_marker) {
       CO_TRY(const auto written, co_await stamped_time(listed));
       if (written.value_or(0) <= from) continue;

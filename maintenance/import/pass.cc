@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "common/async.h"
-#include "maintenance/backup/restore/job.pb.h"
+#include "maintenance/backup/restore/undone.h"
 #include "maintenance/health_records.h"
 #include "maintenance/import/bucket_setup.h"
 #include "maintenance/import/key_import.h"
@@ -165,15 +165,12 @@ task<Result<std::vector<std::string>>> bucket_names(Job& job) {
 }
 
 task<Result<void>> read_undone_periods(Job& job) {
-  const std::string folder = "restore/job/";
+  const std::string folder(backup::restore::kUndoneRecords);
   gateway::data::HealthRecords records(job.services.metadata, folder);
-  CO_TRY(const auto restores, co_await records.read<backup::restore::Job>(job.soon(), folder));
+  CO_TRY(const auto periods, co_await records.read<backup::restore::UndonePeriod>(job.soon(), folder));
   job.undone_periods.clear();
-  for (const auto& record : restores) {
-    const backup::restore::Job& restore = record.value;
-    if (restore.kind() != backup::restore::KIND_CLUSTER || restore.dry_run() || restore.at_text().empty()) continue;
-    if (!restore.tenant().empty() && restore.tenant() != job.order.tenant()) continue;
-    job.undone_periods.emplace(restore.at_us(), restore.started_us());
+  for (const auto& period : periods) {
+    if (period.value.tenant().empty() || period.value.tenant() == job.order.tenant()) job.undone_periods.push_back(period.value);
   }
   co_return Result<void>();
 }

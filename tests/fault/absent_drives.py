@@ -45,6 +45,7 @@ def halves(directory, drives):
         with unmounted(absent), server:
             check_sweep(ledger, server.s3(), "from half of the drives")
             check_equal(server.s3().put(BUCKET, "on-one-half", b"small").status, 503, "a write to half of the drives")
+            wait_until(lambda: "no objects can be written" in admin(server, "health", code=None).stdout, 30, "health says so")
         with server:
             put_all(ledger, server.s3(), BUCKET, SIZES[:1], prefix=absent[0].name)
 

@@ -23,10 +23,13 @@ def in_place(server, old, before):
     must(old.s3().delete("plain", "note"))
 
 
-def after_recovery(new, old):
+def check_left_out(new):
     said = admin(new, *START, code=JOB_FAILED).stdout
     check(said.count("has undone") == 3, said)
     check_equal(contents(new.s3(), "live"), GOOD | {"by a client there": b"good"}, "the objects after the import")
+
+
+def follow_remedy(new, old):
     for key in (*GOOD, "note"):
         remove_versions(old.s3(), "live", key, -1)
     admin(new, "import", "finish", "--yes", "--wait", "--accept-notes")
@@ -54,7 +57,18 @@ def body(directory):
         must(old.s3().put("live", "by a client there", b"good"))
         with Server(directory / "new", drives=1) as new:
             repository.restore(new, "--at", before, "--yes", "--wait")
-            after_recovery(new, old)
+            check_left_out(new)
+            second = Repository(directory / "second")
+            second.add(new)
+        with Server(directory / "other", drives=1) as other:
+            admin(other, "backup", "attach", "main", str(repository.path), "--passphrase-file", str(repository.passphrase))
+            admin(other, "backup", "restore", "main", "--bucket", "live", "--in-place", "--at", before, "--yes", "--wait")
+            add_remote(other, "old", old.endpoint, "--tenant", "default")
+            check_left_out(other)
+        with Server(directory / "newer", drives=1) as newer:
+            second.restore(newer, "--yes", "--wait")
+            check_left_out(newer)
+            follow_remedy(newer, old)
 
 
 if __name__ == "__main__":

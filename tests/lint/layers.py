@@ -117,7 +117,7 @@ LAYERS = {
                                                   "gateway/aws/checksum.h", "gateway/iam/identity.h", "maintenance/jobs"],
     "maintenance/loader": BASE + METADATA + ["gateway/data/data_store.h", "gateway/iam/credentials.h", "gateway/aws/checksum.h",
                                              "gateway/objects/rules", "maintenance/object_digests.h"],
-    "maintenance/import": S3 + METADATA + ["maintenance/backup/restore/job.pb.h",
+    "maintenance/import": S3 + METADATA + ["maintenance/backup/restore/snapshot.pb.h", "maintenance/backup/restore/undone.h",
                                            "client/s3/client.h", "gateway/objects/rules/key_choice.h", "maintenance/jobs",
                                            "maintenance/health_records.h", "maintenance/loader/loader.h", "maintenance/remotes"],
     "maintenance/import/minio": BASE + ["gateway/policy/minio_meaning.h"],

@@ -25,9 +25,29 @@
 #include "maintenance/backup/restore/recovery_report.h"
 #include "maintenance/backup/restore/space.h"
 #include "maintenance/backup/restore/tiered.h"
+#include "maintenance/backup/restore/undone.h"
+#include "maintenance/health_records.h"
 
 namespace gabion::backup::restore {
 namespace {
+
+// The job's own period, and those that the backup knows within the job's scope.
+task<Result<void>> record_undone_periods(const Services& services, const Job& job, const Snapshot& newest) {
+  if (job.kind() != KIND_CLUSTER && (job.kind() != KIND_COPY || job.target() != job.bucket())) co_return Result<void>();
+  std::vector<UndonePeriod> periods(newest.undone().begin(), newest.undone().end());
+  if (!job.at_text().empty()) {
+    periods.emplace_back().set_from_us(job.at_us());
+    periods.back().set_to_us(job.started_us());
+  }
+  gateway::data::HealthRecords records(services.metadata, std::string(kUndoneRecords));
+  for (UndonePeriod& period : periods) {
+    if (period.tenant().empty()) period.set_tenant(job.tenant());
+    if (period.bucket().empty()) period.set_bucket(job.bucket());
+    std::string key = fmt::format("{}{}/{}/{}", kUndoneRecords, period.to_us(), period.tenant(), period.bucket());
+    CO_CHECK(co_await records.write(services.soon(), std::move(key), period.SerializeAsString()));
+  }
+  co_return Result<void>();
+}
 
 constexpr Duration kTick = std::chrono::milliseconds(50);
 constexpr Duration kSaveInterval = std::chrono::seconds(1);
@@ -188,6 +208,7 @@ task<Result<void>> Run::run_phase(const Source& source) {
       if (job_.kind() != KIND_IN_PLACE && !job_.progress().repeats())
         CO_CHECK(co_await estimate_space(services_, tracker_, source.then));
       if (!job_.dry_run()) CO_CHECK(co_await correct_receipts(source));
+      if (!job_.dry_run()) CO_CHECK(co_await record_undone_periods(services_, job_, source.newest));
       Yield damage;
       for (const std::string& problem : source.damage) damage.fail("", "", problem);
       tracker_.count(std::move(damage));

@@ -9,6 +9,7 @@
 #include "common/text.h"
 #include "server/admin/health/data_health.h"
 #include "server/admin/health/node_health.h"
+#include "server/cluster/drive_quorum.h"
 
 namespace gabion::serve {
 namespace {
@@ -112,7 +113,14 @@ std::string_view effect_on_writes(const ClusterView& view) {
   // A block is written if it survives the loss of one more drive, so each drive may take as many shards as there is parity.
   const bool rejects = up == 0 || (view.parity_shards != 0 && (up - 1) * view.parity_shards < view.data_shards);
   const bool has_one_copy = view.nodes.size() == 1 && view.nodes.front().metadata_copies == 1;
-  if (rejects && has_one_copy) return ": too few drives are up, so no objects can be written";
+  DriveQuorum quorum{{}, view.parity_shards};
+  for (const DriveView& drive : view.drives) {
+    if (!drive.out && !drive.draining) quorum.drives.push_back(drive.id);
+  }
+  const auto is_up = [&view](const DriveId& id) { return std::ranges::find(view.drives, id, &DriveView::id)->up; };
+  const bool lacks_quorum =
+      view.nodes.size() == 1 && view.parity_shards != 0 && quorum.drives.size() > 1 && !quorum.may_store(is_up);
+  if ((rejects && has_one_copy) || lacks_quorum) return ": too few drives are up, so no objects can be written";
   return rejects ? ": too few drives are up, so only inline objects can be written" : "";
 }
 
