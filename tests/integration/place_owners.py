@@ -49,8 +49,9 @@ def check_replicated(server, far, key):
 
 
 def recover(server, repository, *options):
-    repository.restore(server, *options, "--yes", "--wait")
+    done = repository.restore(server, *options, "--yes", "--wait")
     admin(server, "backup", "restore", "--resume")
+    return done.stdout + done.stderr
 
 
 def rehearsal(server, far, proxy, repository):
@@ -58,7 +59,7 @@ def rehearsal(server, far, proxy, repository):
     with Server(server.directory / "spare", 1) as spare:
         repository.restore(spare, "--rehearsal", "--dry-run")
         check(not admin_json(spare, "place", "ls")["rehearsal"], "a dry run makes a rehearsal")
-        recover(spare, repository, "--rehearsal")
+        check("delete nothing there" in recover(spare, repository, "--rehearsal"), "the advice is that of a real recovery")
         check_reads(spare.s3(), "data", {"cold": CONTENT})
         spare.restart()
         admin(spare, "place", "take-over", "--yes", code=REFUSED)

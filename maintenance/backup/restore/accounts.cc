@@ -188,6 +188,12 @@ task<Result<void>> restore_remotes(const Services& services, const Snapshot& sna
       CO_CHECK(co_await holds.inherit(services.soon(), saved.name(),
                                       saved.lineage().empty() ? snapshot.cluster() : saved.lineage(), !saved.tenant().empty()));
       CO_TRY(const bool rehearses, co_await holds.is_rehearsal(services.soon()));
+      if (rehearses && std::ranges::count(snapshot.tiers(), saved.name(), &metadata::Tier::remote) != 0) {
+        notes.push_back(
+            fmt::format("this is a rehearsal: production still uses {0}, so delete nothing there. For `class set`, add "
+                        "a remote with another name and a scratch bucket, and use it in place of {0}",
+                        saved.name()));
+      }
       if (!saved.tenant().empty() && !rehearses) {
         notes.push_back(
             fmt::format("nothing is replicated to {0} until: gabion admin place take-over replication/{0}", saved.name()));
