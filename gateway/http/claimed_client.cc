@@ -4,16 +4,21 @@
 
 namespace gabion::gateway::http {
 
-std::optional<std::string> claimed_client(const RequestHead& head) {
+std::vector<std::string> claimed_client(const RequestHead& head) {
+  constexpr std::size_t kHopsMax = 8;
+  constexpr AddressRange kEverybody[] = {{.bits = 0}};
   if (head.find("x-forwarded-for") == nullptr && head.find("forwarded") == nullptr) {
     const std::string* const real = head.find("x-real-ip");
-    if (real == nullptr) return std::nullopt;
-    return Endpoint::parse(*real).value_or(Endpoint()).to_string();
+    if (real == nullptr) return {};
+    return {Endpoint::parse(*real).value_or(Endpoint()).to_string()};
   }
-  if (head.forwarding_ignored_by == nullptr) return std::nullopt;
-  const Sender proxy{Endpoint::parse(head.peer).value_or(Endpoint())};
-  const auto client = find_client(head.headers, proxy, {}, ProxyHeaders::automatic);
-  return (client ? client->endpoint : Endpoint()).to_string();
+  if (head.forwarding_ignored_by == nullptr) return {};
+  const Sender peer{Endpoint::parse(head.peer).value_or(Endpoint())};
+  const auto client = find_client(head.headers, peer, kEverybody, ProxyHeaders::automatic);
+  if (!client || client->proxies.size() > kHopsMax) return {Endpoint().to_string()};
+  std::vector<std::string> hops{client->endpoint.to_string()};
+  for (std::size_t i = 1; i < client->proxies.size(); ++i) hops.push_back(client->proxies[i].to_string());
+  return hops;
 }
 
 }  // namespace gabion::gateway::http

@@ -2,9 +2,9 @@
 // Pure.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "gateway/http/exchange.h"
 
@@ -13,7 +13,8 @@ namespace gabion::gateway::http {
 // The key under which a dialect passes it to the object layer.
 inline constexpr std::string_view kClaimedClientFact = "gabion:claimedclient";
 
-// In the form of RequestHead::peer; the unspecified address if the claim cannot be read. nullopt: there is none.
-std::optional<std::string> claimed_client(const RequestHead& head);
+// The client and the proxies on its way, in the form of RequestHead::peer. The unspecified address stands for a claim that cannot
+// be read. Empty: there is no claim.
+std::vector<std::string> claimed_client(const RequestHead& head);
 
 }  // namespace gabion::gateway::http

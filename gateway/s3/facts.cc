@@ -114,8 +114,8 @@ constexpr Key kKeys[] = {
 
 policy::Values find_request_fact(const Request& request, std::string_view key) {
   if (key == http::kClaimedClientFact) {
-    const auto client = http::claimed_client(request.head);
-    return client ? fact_value(*client) : Values();
+    const auto hops = http::claimed_client(request.head);
+    return Values(hops.begin(), hops.end());
   }
   if (key.starts_with(kHeaderKeys)) return header_value(request, key.substr(3));
   if (key.starts_with(kSentTags)) return objects::sent_tag_fact(sent_tags(request), key);

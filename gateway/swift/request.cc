@@ -66,8 +66,8 @@ objects::AccessDetails Request::access_details() const {
 
 policy::Values Request::find_fact(std::string_view key) const {
   if (key == http::kClaimedClientFact) {
-    const auto client = http::claimed_client(head);
-    return client ? objects::fact_value(*client) : policy::Values();
+    const auto hops = http::claimed_client(head);
+    return policy::Values(hops.begin(), hops.end());
   }
   if (key == "s3:authtype" && identity) return objects::fact_value(has_token ? "REST-HEADER" : "REST-QUERY-STRING");
   for (const auto& [fact, parameter] : kParameterFacts) {

@@ -97,5 +97,6 @@ def check_visitors(root):
     allow_if(IpAddress={"aws:SourceIp": "127.0.0.0/8"})
     check_equal([status(), status("?response-content-disposition=attachment")], [200, 200], "downloads from the internal network")
     for client, expected in (("127.0.0.9", 200), ("203.0.113.5", 403)):
-        relayed = [status(x_forwarded_for=client), status(x_real_ip=client), status(forwarded=f"for={client}")]
-        check_equal(relayed, [expected] * 3, f"a visitor at {client} behind a proxy")
+        relayed = [status(x_forwarded_for=client), status(x_real_ip=client), status(forwarded=f"for={client}"),
+                   status(x_forwarded_for=f"{client}, 127.0.0.7")]
+        check_equal(relayed, [expected] * 4, f"a visitor at {client} behind a proxy")

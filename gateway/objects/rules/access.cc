@@ -246,10 +246,11 @@ policy::Decision decide_for_peer(const Backend& backend, const Call& call, const
 policy::Decision decide(const Backend& backend, const Call& call, const Asked& asked) {
   const policy::Decision decision = decide_for_peer(backend, call, asked);
   if (decision != policy::Decision::allowed || !backend.options.minio_policies) return decision;
-  const policy::Values claimed = call.find_fact(http::kClaimedClientFact);
-  if (claimed.empty()) return decision;
-  const StatedFact client(call, "aws:sourceip", std::string(address_of(claimed.front())));
-  return decide_for_peer(backend, call, asked);
+  for (const std::string& hop : call.find_fact(http::kClaimedClientFact)) {
+    const StatedFact client(call, "aws:sourceip", std::string(address_of(hop)));
+    if (const auto of_hop = decide_for_peer(backend, call, asked); of_hop != policy::Decision::allowed) return of_hop;
+  }
+  return decision;
 }
 
 // A caller of the same tenant is told what is missing; others learn nothing.
