@@ -105,13 +105,29 @@ Result<void> RunMarks::write_beside_marker() {
   TRY(const auto folder, open_marker_folder(config_));
   const std::string name = name_beside_marker(config_, kLeftBehindFile);
   const Mark earlier = read_run_mark(*folder, name);
-  Mark note = left_behind_note();
-  for (const auto& stale : earlier.others()) {
-    const auto id = DriveId::from_raw(stale.key());
-    if (id && !stale_.contains(*id) && lacks_log_(*id)) *note.add_others() = stale;
+  for (const auto& stale : earlier.others()) marker_lacks_.try_emplace(stale.key(), stale.written());
+  Mark note;
+  for (const auto& [key, count] : marker_lacks_) {
+    if (const auto id = DriveId::from_raw(key); !id || !lacks_log_(*id)) continue;
+    auto& stale = *note.add_others();
+    stale.set_key(key);
+    stale.set_written(count);
   }
   note.set_crc32c(checksum_of(note));
   return replace_file(*folder, name, note.SerializeAsString());
+}
+
+// A write that fails is repeated, also after the drive has been replaced.
+void RunMarks::tell_marker() {
+  const bool is_new = std::exchange(marker_told_, note_) != note_;
+  if (is_new) {
+    for (const DriveId& id : stale_) marker_lacks_[std::string(id.raw())] = count_;
+  }
+  if (marker_lacks_.empty()) return;
+  const auto written = write_beside_marker();
+  if (written) marker_lacks_.clear();
+  if (written || !is_new) return;
+  LOG(error, "serve", "cannot record a stale drive beside cluster.marker, will retry", field("error", written.error().message));
 }
 
 task<void> RunMarks::write_left_behind(LocalDrive& drive) {
@@ -133,13 +149,13 @@ task<void> RunMarks::note_left_behind(std::set<DriveId> stale, Gate& gate, Clock
   const Executor executor = co_await asio::this_coro::executor;
   if (stale != stale_) forget_witnesses();
   stale_ = std::move(stale);
+  if (!config_.cluster_marker.empty()) tell_marker();
   if (stale_.empty()) co_return;
   for (const auto& drive : drives_.all()) {
     const DriveId& id = drive->id();
     if (!drive->takes_writes() || has_told(id) || !being_told_.insert(id).second) continue;
     if (!spawn(executor, gate, "note a stale drive", write_left_behind(*drive))) being_told_.erase(id);
   }
-  if (!config_.cluster_marker.empty() && marker_told_ != note_ && write_beside_marker()) marker_told_ = note_;
   const auto is_awaited = [this](const auto& drive) {
     return being_told_.contains(drive->id()) && drive->is_well() && !stale_.contains(drive->id());
   };

@@ -82,6 +82,7 @@ class RunMarks final : public rpc::Handler {
   Mark left_behind_note();
   task<void> write_left_behind(LocalDrive& drive);
   Result<void> write_beside_marker();
+  void tell_marker();
 
   const std::string key_;
   LocalDrives& drives_;
@@ -95,6 +96,7 @@ class RunMarks final : public rpc::Handler {
   std::uint64_t note_ = 0;                 // counts the changes of stale_
   std::map<DriveId, std::uint64_t> told_;  // the latest note that a drive has stored
   std::uint64_t marker_told_ = 0;
+  std::map<std::string, std::uint64_t> marker_lacks_;  // by drive id: the count at which it was left behind
   bool leads_alone_ = false;
   std::uint64_t written_ = 0;  // as in RunMark
   std::unique_ptr<gateway::data::HealthRecords> records_;

@@ -112,7 +112,7 @@ def only_a_stale_metadata_drive(server, ledger, _):
     server.stop()
     run_without(server.drives[:1], write)
     run_without(metadata_drives(server)[1:], lambda: check(server.start(wait=False).wait_exit() != 0, "the node started"))
-    check("the metadata is older than the drive" in server.log_tail(3), server.log_tail())
+    check("the metadata is older than" in server.log_tail(3), server.log_tail())
     check_claim(server.start(), ledger, server.drives[1:3], "the newest metadata drives are back")
 
 

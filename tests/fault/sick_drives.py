@@ -252,6 +252,24 @@ def stale_mirror(directory, sickness):
     check(server.start(wait=False).wait_exit() != 0 and "metadata is older" in server.log_tail(), "the stale drive starts")
 
 
+def late_marker(directory, sickness):
+    """The system disk is full from the loss of a drive until after its replacement."""
+    system, new = directory / "system", directory / "new"
+    for folder in (system, new):
+        folder.mkdir(parents=True)
+    server, _ = store(directory, sickness, drives=2, arguments=["--cluster-marker", str(system / "marker")])
+    server.stop()
+    old = server.drives[0].rename(directory / "old")
+    with sickness.of(system, "full"):
+        server.start().wait_log("cannot record a stale drive")
+        admin(server, "drive", "replace", "n1/drive1", "--with", str(new), "--yes", "--wait")
+        wait_settled(server)
+    wait_until((system / "marker.left-behind").exists, 30, "the marker catches up")
+    server.kill()
+    server.drives = [old]
+    check(server.start(wait=False).wait_exit() != 0 and "metadata is older" in server.log_tail(), "the replaced drive starts")
+
+
 def unfinished_copy(directory, sickness):
     """The node crashes right after the first write that needs the further copy, and loses the older one."""
     for attempt in range(4):
@@ -297,7 +315,7 @@ def forgetful_voter(directory, sickness):
 
 def body(directory):
     known = (slow, needed, left_behind, last_shards, marked_out, hung, two_hung, unreadable, replaced, second_copy, grown,
-             only_drive, slow_leader, stale_mirror, unfinished_copy, all_hung, forgetful_voter)
+             only_drive, slow_leader, stale_mirror, late_marker, unfinished_copy, all_hung, forgetful_voter)
     cases = {case.__name__: case for case in known}
     sickness = Sickness(directory / "sickness")
     for name in sys.argv[1:] or cases:
