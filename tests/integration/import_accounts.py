@@ -102,11 +102,13 @@ def second_import(target):
     files["user_mappings.json"]["idler"] = {"policy": "read,admin"}
     del files["svcaccts.json"]["narrow"]
     files["svcaccts.json"]["lasting"] = service("lasting", "reader")
+    files["svcaccts.json"]["brief"] = service("brief", "app", policy("Allow", "kms:Status"))
     folder.mkdir()
     for name, content in files.items():
         (folder / name).write_text(json.dumps(content, indent=1), encoding="utf-16", newline="\r\n")
     told = target.run("start", "self", "--tenant", "acme", "--iam", folder, code=10).stderr
     advice = [line.partition("run: gabion admin ")[2] for line in told.splitlines() if "the export lacks it" in line]
+    check("key brief: it still works here" in told, "a key whose new policy is rejected is not named")
     check_equal(len(advice), 2, "the keys that are named")
     for command in advice:
         admin(target.server, *command.split())

@@ -130,7 +130,8 @@ Answer meant_import(Session& session, const ImportWish& wish) {
 }
 
 // Names the working keys of imported users that the export lacks. They may have been revoked at the source, or be made here.
-Answer name_leftover_keys(Session& session, const ImportWish& wish, const minio::IamExport& files) {
+Answer name_leftover_keys(Session& session, const ImportWish& wish, const minio::IamExport& files,
+                          const std::vector<minio::AccountNote>& notes) {
   const std::string tenant = "tenants/" + percent_encode(wish.tenant, Slash::encode);
   const Answer users = session.client.get(tenant + "/users"), keys = session.client.get(tenant + "/keys");
   if (users.exit != Exit::ok || keys.exit != Exit::ok) return users.exit != Exit::ok ? users : keys;
@@ -151,7 +152,17 @@ Answer name_leftover_keys(Session& session, const ImportWish& wish, const minio:
     if (flag_of(key, "root") || !imported.contains(text_of(key, "user"))) continue;
     const std::string owner =
         files.at("users.json").contains(id) ? id : text_of(object_of(files.at("svcaccts.json"), id), "parent");
-    if (owner == text_of(key, "user")) continue;
+    if (owner == text_of(key, "user")) {
+      const auto is_rejected = [&id](const minio::AccountNote& note) {
+        return note.is_missing && note.type == "key" && note.name == id;
+      };
+      if (std::ranges::none_of(notes, is_rejected)) continue;
+      session.terminal.err(
+          fmt::format("note: key {0}: it still works here with its earlier rights. To end that, run: gabion admin "
+                      "key disable {0} --tenant {1}\n",
+                      id, wish.tenant));
+      continue;
+    }
     session.terminal.err(
         fmt::format("note: key {0}: it works here, but the export lacks it for {2}. If it was revoked, run: gabion admin "
                     "key disable {0} --tenant {1}\n",
@@ -181,7 +192,7 @@ Answer import_accounts(Session& session, const ImportWish& wish, const minio::Ia
     const std::string_view label = note.is_missing ? "not carried over" : "note";
     session.terminal.err(printable(fmt::format("{}: {} {}: {}", label, note.type, note.name, note.text)) + "\n");
   }
-  Answer leftovers = name_leftover_keys(session, wish, files);
+  Answer leftovers = name_leftover_keys(session, wish, files, report->notes);
   if (std::ranges::none_of(report->notes, &minio::AccountNote::is_missing)) return leftovers;
   return {Exit::job_failed, "some accounts were not carried over", {}};
 }
