@@ -34,6 +34,11 @@ constexpr Setting kCopiedSettings[] = {{"policy", metadata::DOCUMENT_POLICY, ""}
                                        {"tagging", metadata::DOCUMENT_TAGGING, "Tagging"},
                                        {"website", metadata::DOCUMENT_WEBSITE, "WebsiteConfiguration"}};
 
+bool publishes_or_deletes(const Setting& setting) {
+  return setting.kind == metadata::DOCUMENT_POLICY || setting.kind == metadata::DOCUMENT_LIFECYCLE ||
+         setting.kind == metadata::DOCUMENT_CORS || setting.kind == metadata::DOCUMENT_WEBSITE;
+}
+
 // They name targets or accounts of the source. `sign` is in the answer if the setting is in use.
 struct UncopiedSetting {
   std::string_view query, root, sign;
@@ -101,8 +106,10 @@ class BucketSetup {
   task<Result<void>> copy_lock();
   task<Result<void>> check_key_exists(std::string configuration) const;
   task<Result<bool>> protects_more(Setting setting, std::string theirs) const;
+  task<Result<void>> name_kept(Setting setting, std::string theirs) const;
   task<Result<void>> copy(Setting setting) const;
   task<Result<void>> check_lifecycle() const;
+  task<void> name_quota() const;
   task<Result<void>> name_uncopied() const;
   task<Result<void>> choose_encryption();
   task<Result<void>> learn_about_acls();
@@ -227,6 +234,16 @@ task<Result<bool>> BucketSetup::protects_more(Setting setting, std::string their
   co_return ours.find(is_policy ? "\"Deny\"" : ">true<") != std::string::npos && !is_same_setting(theirs, ours, setting.root);
 }
 
+// What a bucket keeps may come from an earlier pass or import, and publish or delete what the source has since protected.
+task<Result<void>> BucketSetup::name_kept(Setting setting, std::string theirs) const {
+  if (was_created() || !has(setting.kind) || (theirs.empty() && !publishes_or_deletes(setting))) co_return Result<void>();
+  CO_TRY(const std::string ours, co_await read_here(setting.query));
+  if (is_same_setting(theirs, ours, setting.root)) co_return Result<void>();
+  note(setting.query, fmt::format("the bucket was here before, and keeps {}; remove it here to follow the source",
+                                  theirs.empty() ? "one although the source has none" : "a different one"));
+  co_return Result<void>();
+}
+
 task<Result<void>> BucketSetup::copy(Setting setting) const {
   auto text = co_await read_carried(setting);
   CO_TRY(const bool stays, co_await protects_more(setting, text ? text->value_or("") : ""));
@@ -235,7 +252,7 @@ task<Result<void>> BucketSetup::copy(Setting setting) const {
     if (text.error().code != Errc::denied) co_return text.error();
     copied = Error(Errc::invalid, "the source refuses to show it: " + text.error().message);
   } else if (has(setting.kind) && !was_created()) {
-    if (*text) copied = Error(Errc::invalid, "the bucket was here before, and has its own");
+    co_return co_await name_kept(setting, text->value_or(""));
   } else if (stays) {
     copied = Error(Errc::invalid, "the one here denies access, and is kept; remove it to take the source's");
   } else if (!*text) {
@@ -252,7 +269,16 @@ task<Result<void>> BucketSetup::copy(Setting setting) const {
 // Notes early what enable_lifecycle() will leave out.
 task<Result<void>> BucketSetup::check_lifecycle() const {
   const auto text = co_await read_carried(kLifecycleSetting);
-  co_return text || text.error().code == Errc::denied ? Result<void>() : text.error();
+  if (!text) co_return text.error().code == Errc::denied ? Result<void>() : text.error();
+  co_return co_await name_kept(kLifecycleSetting, text->value_or(""));
+}
+
+// Only a key with MinIO's admin rights can see a quota.
+task<void> BucketSetup::name_quota() const {
+  s3client::Request request("GET", s3client::ObjectName("minio", "admin/v3/get-bucket-quota"));
+  request.query.emplace("bucket", pair_.name);
+  const auto answer = co_await job_.source->call(std::move(request));
+  if (answer && has_minio_quota(answer->body)) note("quota", "set it again here, with `mc quota set`");
 }
 
 task<Result<void>> BucketSetup::name_uncopied() const {
@@ -295,8 +321,8 @@ task<Result<void>> BucketSetup::learn_about_acls() {
 task<Result<void>> BucketSetup::compare(Setting setting) const {
   const auto theirs = co_await read_carried(setting);
   if (!theirs) co_return theirs.error().code == Errc::denied ? Result<void>() : theirs.error();
-  // Every bucket here has a default encryption, and one that was here before may have any setting.
-  if (!*theirs && (setting.kind == metadata::DOCUMENT_ENCRYPTION || !was_created())) co_return Result<void>();
+  if (!*theirs && setting.kind == metadata::DOCUMENT_ENCRYPTION) co_return Result<void>();  // every bucket here has one
+  if (!*theirs && !was_created()) co_return co_await name_kept(setting, {});
   CO_TRY(const std::string ours, co_await read_here(setting.query));
   if (is_same_setting(theirs->value_or(""), ours, setting.root)) co_return Result<void>();
   const bool is_noted = std::ranges::any_of(job_.progress.notes().named(), [&](const Finding& one) {
@@ -316,8 +342,8 @@ task<Result<void>> BucketSetup::compare_settings(std::string versioning) const {
   for (const Setting& setting : kCopiedSettings) CO_CHECK(co_await compare(setting));
   CO_CHECK(co_await compare(kEncryptionSetting));
   if (pair_.lists_versions) CO_CHECK(co_await compare(kLockSetting));
-  if (job_.order.was_finished()) CO_CHECK(co_await compare(kLifecycleSetting));  // `finish` copies it
-  co_return Result<void>();
+  if (job_.order.was_finished()) co_return co_await compare(kLifecycleSetting);  // `finish` copies it
+  co_return co_await check_lifecycle();
 }
 
 task<Result<BucketPair>> BucketSetup::run() {
@@ -356,6 +382,7 @@ task<Result<BucketPair>> BucketSetup::run() {
     CO_CHECK(co_await copy(kEncryptionSetting));
     CO_CHECK(co_await check_lifecycle());
     CO_CHECK(co_await name_uncopied());
+    if (job_.progress.from_minio()) co_await name_quota();
   }
   CO_CHECK(co_await choose_encryption());
   co_return pair_;

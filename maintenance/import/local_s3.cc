@@ -158,6 +158,16 @@ Result<Carried> LocalS3::carry_lifecycle(std::string body, bool from_minio) cons
 }
 
 // MinIO applies a bucket policy to anonymous requests alone. Here a statement that names accounts would begin to count.
+bool has_minio_quota(std::string_view answer) {
+  boost::system::error_code ignored;
+  const boost::json::value document = boost::json::parse(answer, ignored);
+  const auto is_set = [&](std::string_view pointer) {
+    const boost::json::value* const bytes = document.find_pointer(pointer, ignored);
+    return bytes != nullptr && bytes->is_number() && *bytes != 0;
+  };
+  return is_set("/quota") || is_set("/size");
+}
+
 Carried carry_minio_policy(const std::string& text) {
   boost::system::error_code error;
   boost::json::value document = boost::json::parse(text, error);

@@ -43,6 +43,8 @@ class LocalS3 {
 
 // A bucket policy as MinIO returns it.
 Carried carry_minio_policy(const std::string& text);
+// From the answer to MinIO's get-bucket-quota.
+bool has_minio_quota(std::string_view answer);
 
 // The content type, stored headers and user metadata among the headers of an answer.
 Result<void> read_stored_headers(const s3client::Fields& headers, metadata::Version& version);

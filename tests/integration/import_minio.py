@@ -113,12 +113,13 @@ def lifecycle_of(rules):
 
 def check_odd_settings(minio, server):
     fill_odd_settings(minio, boto(minio.endpoint, MINIO_ROOT))
+    minio.mc("quota", "set", "minio/odd", "--size", "1GiB")
     target = Target(server, "odds")
     target.add_remote("odd", minio.endpoint, MINIO_ROOT)
     target.start("odd", "--bucket", "odd", "--wait")
     notes = [note["reason"] for note in target.document("finish", "odd", "--yes", "--wait")["notes"]]
     expected = ("versioning excludes", "name accounts", "a Deny",
-                "'tagged'", "'second'", "without its transitions.*'both'", "is not copied.*'moves'")
+                "'tagged'", "'second'", "without its transitions.*'both'", "is not copied.*'moves'", "quota")
     check(len(notes) == len(expected) and all(map(re.search, expected, notes)), f"the notes: {notes}")
     check(" 1 version," in target.run("verify", "odd", "--wait").stdout, "one version is counted in the singular")
     target.s3.put_object(Bucket="odd", Key="closed", Body=b"")
