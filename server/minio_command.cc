@@ -69,9 +69,11 @@ std::vector<std::string> visible_entries(const std::string& folder) {
 }
 
 // Half a pair is passed on too, so that the start fails and does not fall back to plain HTTP.
-Result<void> add_certificates(const std::string& given, MinioSettings& settings) {
+Result<void> add_certificates(const MinioFlags& minio, MinioSettings& settings) {
   const char* const home = std::getenv("HOME");
-  const std::string top = given.empty() ? fmt::format("{}/.minio/certs", home != nullptr ? home : "") : given;
+  const std::string& given = minio.certs_dir;
+  const std::string parent = minio.config_dir.empty() ? fmt::format("{}/.minio", home != nullptr ? home : "") : minio.config_dir;
+  const std::string top = given.empty() ? parent + "/certs" : given;
   const auto exists = [](const std::string& path) { return ::access(path.c_str(), F_OK) == 0; };
   if (::access(top.c_str(), R_OK | X_OK) != 0 && (!given.empty() || exists(top))) {
     return Error(Errc::invalid, fmt::format("--certs-dir: user {} cannot read the folder {}", ::geteuid(), top));
@@ -142,7 +144,7 @@ Result<MinioStart> prepare_minio_start(const MinioFlags& minio, const std::strin
   TRY(const auto root, take_minio_root(variables));
   TRY(MinioSettings settings, translate_minio_variables(std::move(variables)));
   TRY_OK(add_root(root, settings));
-  TRY_OK(add_certificates(minio.certs_dir, settings));
+  TRY_OK(add_certificates(minio, settings));
   start.presets.insert(start.presets.end(), settings.presets.begin(), settings.presets.end());
   for (const auto& [name, value] : settings.secrets) ::setenv(name.c_str(), value.c_str(), 1);
 

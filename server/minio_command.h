@@ -6,7 +6,7 @@
 namespace gabion::serve {
 
 struct MinioFlags {
-  std::string address, console_address, certs_dir;
+  std::string address, console_address, certs_dir, config_dir;
   bool quiet = false, json = false;
 };
 

@@ -135,6 +135,7 @@ CLI::App* add_server_command(CLI::App& app, gabion::serve::MinioFlags& minio, Co
   command->add_option("--address", minio.address, "[HOST]:PORT of the S3 API; default: :9000, on all addresses");
   command->add_option("--console-address", minio.console_address, "[HOST]:PORT of the console and the admin API");
   command->add_option("-S,--certs-dir", minio.certs_dir, "folder with public.crt and private.key; default: ~/.minio/certs");
+  command->add_option("-C,--config-dir", minio.config_dir, "folder that takes the place of ~/.minio");
   command->add_flag("--quiet", minio.quiet, "log only warnings and errors");
   command->add_flag("--json", minio.json, "log as JSON");
   command->add_flag("--compat")->description("no effect: ETags are always compatible with S3");

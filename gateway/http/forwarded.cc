@@ -114,6 +114,21 @@ bool has_forwarding_headers(const std::vector<Header>& headers) {
   });
 }
 
+bool is_forwarded(const RequestHead& head) {
+  constexpr std::string_view kOthers[] = {"via", "x-forwarded-host", "x-real-ip"};
+  return has_forwarding_headers(head.headers) ||
+         std::ranges::any_of(kOthers, [&](std::string_view name) { return head.find(name) != nullptr; });
+}
+
+bool is_local(const RequestHead& head) {
+  constexpr std::string_view kRanges[] = {"127.0.0.0/8", "::1"};
+  const auto endpoint = Endpoint::parse(head.peer);
+  return endpoint && !is_forwarded(head) && std::ranges::any_of(kRanges, [&](std::string_view text) {
+           const auto range = parse_address_range(text);
+           return range && range->contains(endpoint->ip);
+         });
+}
+
 Result<Sender> find_client(const std::vector<Header>& headers, const Sender& proxy, std::span<const AddressRange> trusted,
                            ProxyHeaders accepted) {
   const std::string addresses = joined_lines(headers, kForwardedFor);

@@ -29,6 +29,10 @@ struct Sender {
 
 bool is_trusted(std::span<const AddressRange> trusted, const Endpoint& endpoint);
 bool has_forwarding_headers(const std::vector<Header>& headers);
+// Whether any header shows that a proxy has passed the request on, trusted or not.
+bool is_forwarded(const RequestHead& head);
+// Whether the client is on this machine. The clients of a proxy on this machine are not.
+bool is_local(const RequestHead& head);
 
 // `proxy` is the trusted sender of the request; it supplies whatever the headers do not state. invalid: a trusted proxy reported
 // something that is not an IP address. conflict: the two kinds of headers disagree.

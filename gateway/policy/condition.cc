@@ -130,6 +130,8 @@ Result<void> Condition::add(std::string_view value, bool variables) {
       Pattern::Syntax syntax = operator_->syntax;
       syntax.variables = syntax.variables && variables;
       if (operator_->name == "BinaryEquals" && !base64_decode(value)) return not_a(value, "base64");
+      // A request's value is BUCKET/KEY, with or without a leading slash in its header.
+      if (key_ == "s3:x-amz-copy-source") take_prefix(value, "/");
       TRY(auto pattern, Pattern::compile(value, syntax));
       patterns_.push_back(std::move(pattern));
       return {};

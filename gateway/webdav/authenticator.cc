@@ -5,30 +5,19 @@
 #include <string>
 #include <utility>
 
-#include "common/address_range.h"
 #include "common/crypto/digest.h"
-#include "gateway/http/endpoint.h"
+#include "gateway/http/forwarded.h"
 #include "gateway/webdav/origins.h"
 
 namespace gabion::gateway::webdav {
 namespace {
-
-bool is_loopback(std::string_view peer) {
-  constexpr std::string_view kRanges[] = {"127.0.0.0/8", "::1"};
-  const auto endpoint = http::Endpoint::parse(peer);
-  return endpoint && std::ranges::any_of(kRanges, [&](std::string_view text) {
-           const auto range = parse_address_range(text);
-           return range && range->contains(endpoint->ip);
-         });
-}
 
 // Ends a user name that browsers never remember, because it is refused in their windows. So no page can borrow it.
 constexpr std::string_view kExtensionSuffix = "+extension";
 
 }  // namespace
 
-// A proxy on this machine makes every client look local.
-bool protects_secrets(const http::RequestHead& head) { return head.encrypted || (is_loopback(head.peer) && !is_forwarded(head)); }
+bool protects_secrets(const http::RequestHead& head) { return head.encrypted || http::is_local(head); }
 
 task<Outcome<>> Authenticator::identify(Request& request) {
   const http::RequestHead& head = request.head;

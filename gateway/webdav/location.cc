@@ -105,7 +105,8 @@ Outcome<Location> parse_destination(const http::RequestHead& head) {
   if (url.find('?') != std::string_view::npos) return bad_request("The Destination has a query. Write ? in a name as %3F.");
   const std::string_view authority = take_authority(url);
   // A proxy may change the scheme, the port and the Host header, but leaves this header as the client wrote it.
-  if (!authority.empty() && !is_forwarded(head) && !equals_ignoring_case(host_name(authority), host_name(head.get("host")))) {
+  if (!authority.empty() && !http::is_forwarded(head) &&
+      !equals_ignoring_case(host_name(authority), host_name(head.get("host")))) {
     return Failure(kForeignDestination);
   }
   return parse_location(url);
@@ -139,12 +140,6 @@ std::string_view parent_of(std::string_view path) {
 
 bool is_below(std::string_view path, std::string_view folder) {
   return path.size() > folder.size() && path.starts_with(folder) && (folder.empty() || path[folder.size()] == '/');
-}
-
-bool is_forwarded(const http::RequestHead& head) {
-  constexpr std::string_view kOthers[] = {"via", "x-forwarded-host", "x-real-ip"};
-  return http::has_forwarding_headers(head.headers) ||
-         std::ranges::any_of(kOthers, [&](std::string_view name) { return head.find(name) != nullptr; });
 }
 
 }  // namespace gabion::gateway::webdav

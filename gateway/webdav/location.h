@@ -40,7 +40,4 @@ std::string href_below(std::string_view base, std::string_view name, bool is_fol
 std::string_view parent_of(std::string_view path);
 bool is_below(std::string_view path, std::string_view folder);
 
-// Whether a proxy, trusted or not, has passed the request on.
-bool is_forwarded(const http::RequestHead& head);
-
 }  // namespace gabion::gateway::webdav

@@ -2,16 +2,10 @@
 
 #include <string_view>
 
+#include "gateway/http/forwarded.h"
 #include "server/admin/admin_front.h"
 
 namespace gabion::serve {
-namespace {
-
-bool is_local_peer(std::string_view peer) {
-  return peer.starts_with("127.") || peer.starts_with("[::1]:") || peer.starts_with("[::ffff:127.");
-}
-
-}  // namespace
 
 task<void> AdminHandler::handle(gateway::http::Exchange& exchange) {
   const auto& head = exchange.head();
@@ -25,7 +19,7 @@ task<void> AdminHandler::handle(gateway::http::Exchange& exchange) {
   if (head.method != "GET" && head.method != "HEAD") {
     status = 405;
     exchange.set_header("Allow", "GET, HEAD");
-  } else if (path == "/metrics" && local_metrics_ && !is_local_peer(head.peer)) {
+  } else if (path == "/metrics" && local_metrics_ && !gateway::http::is_local(head)) {
     status = 403;
     body = "only this machine may read the metrics; see the setting admin.metrics\n";
   } else if (path == "/metrics") {

@@ -36,7 +36,7 @@ def refusal(server):
 
 
 def check_defaults(server, like_minio):
-    s3 = server.s3()
+    s3, console = server.s3(), S3("127.0.0.1", server.admin_port, ROOT)
     s3.request("PUT", "/box", headers=PUBLIC)
     s3.put("box", "/a", b"a", PUBLIC)
     seen = {
@@ -44,6 +44,8 @@ def check_defaults(server, like_minio):
         "object ACL": anonymous(s3, "GET", "/box//a").status == 403,
         "bucket ACL": anonymous(s3, "GET", "/box").status == 403,
         "later ACL": s3.request("PUT", "/box//a", [("acl", "")], PUBLIC).status == 501,
+        "metrics": [anonymous(console, "GET", "/metrics", **{name: "192.0.2.1"}).status
+                    for name in ("x-other", "x-real-ip", "x-forwarded-for")] == [200, 403, 403],
         "CORS": allows_origin(s3, "/box/a", "http://app.test"),
         "CORS of an error": "access-control-allow-origin" in s3.get("none", "a", {"origin": "http://app.test"}).headers,
         "region": S3(s3.host, s3.port, Credentials(ROOT.access_key, ROOT.secret_key, "auto")).get("box", "/a").ok,
@@ -151,11 +153,12 @@ def check_certificates(directory):
     chain.rename(certs / "public.crt")
     check(server.start(wait=False).wait_exit() != 0 and "private.key" in server.log_tail(), "half a pair in the default folder")
     key.rename(certs / "private.key")
-    server.arguments = ["--certs-dir", certs.rename(directory / "certs")]
-    server.start(wait=False)
-    wait_until(lambda: port_answers(server.admin_port), 60, "the ports are open")
-    check(S3("127.0.0.1", server.port, ROOT, tls=unverified_tls()).create_bucket("box").ok, "S3 with TLS")
-    server.stop()
+    moved = certs.rename(directory / "certs")
+    for server.arguments in (["--certs-dir", moved], ["--compat", "--config-dir", directory]):
+        server.start(wait=False)
+        wait_until(lambda: port_answers(server.admin_port), 60, "the ports are open")
+        check(S3("127.0.0.1", server.port, ROOT, tls=unverified_tls()).request("GET", "/").ok, "S3 with TLS")
+        server.stop()
 
 
 def follow(server, advice, words):

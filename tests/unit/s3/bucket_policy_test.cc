@@ -210,6 +210,19 @@ TEST_CASE("a policy demands that writes replace nothing") {
   CHECK(world.send("POST", "/box/key?uploads").status == 200);
 }
 
+TEST_CASE("a condition on the source of a copy holds with and without a leading slash") {
+  for (const std::string named : {"/box/secret", "box/secret"}) {
+    S3World world;
+    world.put("/box");
+    for (const char* path : {"/box/secret", "/box/open"}) world.put(path, "text");
+    deny_in_box(world, "s3:PutObject", R"("StringLike":{"s3:x-amz-copy-source":")" + named + R"(*"})");
+    for (const char* source : {"/box/secret", "box/secret"}) {
+      CHECK(world.put("/box/copy", "", {{"x-amz-copy-source", source}}).status == 403);
+    }
+    CHECK(world.put("/box/copy", "", {{"x-amz-copy-source", "/box/open"}}).status == 200);
+  }
+}
+
 TEST_CASE("a policy about a version holds wherever a request names it") {
   for (const char* ownership : {"ObjectWriter", "BucketOwnerEnforced"}) {
     S3World world;
