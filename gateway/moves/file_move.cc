@@ -6,6 +6,7 @@
 #include <ranges>
 #include <set>
 
+#include "gateway/files/conflict_name.h"
 #include "gateway/files/steps.h"
 #include "gateway/objects/versions.h"
 
@@ -169,6 +170,24 @@ task<Outcome<>> erase_original(const Job& job, const Entry& deleted, std::string
   CO_TRY(std::vector<Entry> history, co_await job.history(job.source, deleted));
   std::erase_if(history, [&](const Entry& each) { return !each.state().deleted() && !arrived->all.contains(stamp_of(each)); });
   co_return co_await erase_deleted(job, std::move(history));
+}
+
+task<Outcome<bool>> rename_earlier_arrival(const Job& job, const Item& item, const std::string& folder) {
+  CO_TRY(const auto parent, co_await job.find(job.target, NodeRef::by_id(folder)));
+  if (!parent) co_return false;
+  CO_TRY(const auto earlier, co_await job.find(job.target, NodeRef::by_path(parent->path() + item.name())));
+  if (!earlier || earlier->state().is_folder() || earlier->state().node() == item.new_node()) co_return false;
+  CO_TRY(const Arrived arrived, co_await read_arrived(job, earlier));
+  if (!arrived.is_current) co_return false;
+  objects::Move aside;
+  aside.from = earlier->path();
+  aside.to = parent->path() + files::conflict_name(*earlier);
+  aside.source.set_if_sequence(earlier->state().revision());
+  aside.target.set_if_none_match_any(true);
+  const auto work = [&](const objects::Call& step) { return files::move(job.layer, step, aside); };
+  const objects::Step step("MoveNode", "PUT", {}, aside.from);
+  CO_CHECK(co_await files::run_step(job.layer, job.target, files::disk_of(job.target), step, work));
+  co_return true;
 }
 
 task<Outcome<>> move_file(const Job& job, Entry listed, const Item& item, const std::string& folder) {

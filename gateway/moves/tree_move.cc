@@ -57,10 +57,12 @@ class TreeMove {
     if (left_.contains(item.node())) co_return false;
     auto moving = entry.state().is_folder() ? move_folder(entry, item, folder) : move_file(job_, entry, item, folder);
     Outcome<> moved = co_await std::move(moving);
-    // Somebody has saved it under its old path after it had left, or has edited the copy.
+    // Somebody has saved it under its old path after it had left, or has edited the copy. Both are kept.
     if (!moved && moved.error().code == &objects::kNameTaken && !entry.state().is_folder() && folder != job_.record.folder()) {
-      const Item beside = child_item(entry, folder, files::conflict_name(entry));
-      moved = co_await move_file(job_, entry, beside, folder);
+      const Outcome<bool> is_freed = co_await rename_earlier_arrival(job_, item, folder);
+      if (!is_freed && job_.is_transient(is_freed.error())) co_return is_freed.error();
+      const Item late = is_freed && *is_freed ? item : child_item(entry, folder, files::conflict_name(entry));
+      moved = co_await move_file(job_, entry, late, folder);
     }
     if (moved) co_return true;
     const s3::ErrorCode* const code = moved.error().code;

@@ -202,7 +202,7 @@ def colleagues(office):
     check_equal(office.ann.must("POST", "moves", office.order("top")), {}, "the repeated move")
     check_equal((new.read("top/z/locked"), list(files_of(old)), office.finish()), (b"locked", ["archive/deep/a"], []), "the rest")
     late = [data for path, data in sorted(files_of(new).items()) if path.startswith("top/1/10")]
-    check_equal(late, [b"file 10", b"saved under the old path"], "a file and its conflict copy")
+    check_equal(late, [b"saved under the old path", b"file 10"], "a file and its conflict copy")
 
 
 def crash(office):
