@@ -17,6 +17,7 @@
 #include "client/sync/platform/system.h"
 #include "client/sync/remote/session.h"
 #include "client/sync/state/database.h"
+#include "client/sync/state/key_database.h"
 
 namespace gabion::sync::app {
 namespace {
@@ -54,6 +55,7 @@ bool is_same_server(const Result<remote::Server>& a, const Result<remote::Server
 struct Worker::OpenFolder {
   std::unique_ptr<Store> store;
   std::unique_ptr<Store> tracking_store;
+  std::unique_ptr<FileKeys> keys;
   std::unique_ptr<LocalFiles> files;
   RuleFilter filter;
   bool has_rules = false;
@@ -193,7 +195,10 @@ Result<> Worker::open() {
   if (on_demand_) opened->placeholder_jobs = mounted.make_jobs(session.jobs(), [this] { waker_.wake(); });
   Store& store = on_demand_ ? *opened->tracking_store : *opened->store;
   Jobs& jobs = on_demand_ ? *opened->placeholder_jobs : session.jobs();
-  opened->engine.emplace(Ports{store, *opened->files, session.feed(), jobs, opened->filter, surroundings_.clock}, engine);
+  if (is_active_ && server_)
+    opened->keys = open_key_database(surroundings_.profile.state_directory() + "/file-keys.db", server_->origin);
+  opened->engine.emplace(
+      Ports{store, *opened->files, session.feed(), jobs, opened->filter, surroundings_.clock, opened->keys.get()}, engine);
   awaits_first_rest_ = true;
   const std::lock_guard lock(mutex_);
   report_.cursor = opened->store->setting("cursor");

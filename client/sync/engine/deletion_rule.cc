@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/sync/engine/restore_rule.h"
 #include "common/planted_bugs.h"
 #include "common/text.h"
 
@@ -12,18 +13,38 @@ Side opposite(Side side) { return side == Side::local ? Side::remote : Side::loc
 
 std::string filing_setting(Key folder) { return "filed " + std::to_string(folder); }
 
-// Whether it is a reference or other state of a git repository that both sides still have. Git deletes those as part of a change,
-// and one that came back would undo that change. An object that comes back does no harm.
+// The folder itself, or its ".git"; null if it is no repository.
+ItemPtr repository_in(const Tree& tree, Side side, const ItemPtr& folder) {
+  return place_on(side, *folder).name.ends_with(".git") ? folder : tree.at(side, {folder->key, ".git"});
+}
+
+// Whether it is part of a git repository that both sides still have. Git deletes references and files as part of a change, and
+// one that came back would undo that change. An object that comes back does no harm.
 bool is_repository_state(const Tree& tree, Side keeping, const Item& item) {
-  for (const ItemPtr& folder : tree.ancestors(keeping, item).value_or(std::vector<ItemPtr>())) {
-    const std::string& name = place_on(keeping, *folder).name;
-    if (name.ends_with(".git")) {
-      const ItemPtr head = tree.at(opposite(keeping), {folder->key, "HEAD"});
-      return head && tree.path(opposite(keeping), *head);
+  std::string_view below;
+  const auto folders = tree.ancestors(keeping, item).value_or(std::vector<ItemPtr>());
+  for (const ItemPtr& folder : folders) {
+    if (const ItemPtr git = repository_in(tree, keeping, folder)) {
+      const ItemPtr head = tree.at(opposite(keeping), {git->key, "HEAD"});
+      return head && tree.path(opposite(keeping), *head) && (git != folder || below != "objects");
     }
-    if (name == "objects" || is_displaced(keeping, *folder)) break;
+    if (is_displaced(keeping, *folder)) break;
+    below = place_on(keeping, *folder).name;
   }
   return false;
+}
+
+bool was_moved_away(const Item& item) { return item.local && item.local->is_moved_away; }
+
+// Whether moving this local folder has rescued what the server had already deleted from it.
+bool is_rescue(const Tree& tree, const Item& folder) {
+  if (!folder.remote || !folder.synced) return !was_moved_away(folder);
+  bool is_emptied = folder.local->place.parent != folder.synced->place.parent;
+  tree.for_below(Side::local, folder.key, [&](const Item& item) {
+    if (!is_emptied || item.kind != Kind::file || !item.synced || !item.remote) return;
+    is_emptied = item.remote->content != item.synced->content || !tree.is_within(Side::remote, item.key, folder.key);
+  });
+  return is_emptied;
 }
 
 }  // namespace
@@ -47,8 +68,11 @@ bool is_displaced(Side keeping, const Item& item) {
 
 bool deletion_covers(const Tree& tree, Side keeping, const Item& item) {
   if (item.kind == Kind::file && is_edited(keeping, item) && !planted(Bug::sync_delete_beats_edit)) return false;
+  if (was_moved_away(item)) return true;
   const auto folders = tree.ancestors(keeping, item);
-  const auto is_moved = [&](const ItemPtr& folder) { return is_displaced(keeping, *folder); };
+  const auto is_moved = [&](const ItemPtr& folder) {
+    return is_displaced(keeping, *folder) && (keeping == Side::remote || (!folder->remote && is_rescue(tree, *folder)));
+  };
   return folders && !is_displaced(keeping, item) &&
          (std::ranges::none_of(*folders, is_moved) || is_repository_state(tree, keeping, item));
 }
@@ -61,23 +85,52 @@ bool is_filed_away(const Tree& tree, const Item& item) {
     return !next_key || item.key < static_cast<Key>(*next_key);
   };
   // Git replaces every file that it changes, and its files must match each other. So a repository moves as a whole.
-  const auto is_repository = [&](const ItemPtr& folder) {
-    return folder->remote->place.name.ends_with(".git") || tree.at(Side::remote, {folder->key, ".git"});
-  };
+  const auto is_repository = [&](const ItemPtr& folder) { return repository_in(tree, Side::remote, folder) != nullptr; };
   const auto folders = tree.ancestors(Side::remote, item).value_or(std::vector<ItemPtr>());
   const auto moved = std::ranges::find_if(folders, took_it_along);
   return is_displaced(Side::remote, item) || (moved != folders.end() && std::none_of(folders.begin(), moved + 1, is_repository));
 }
 
-void note_filing(Tree& tree, Key folder) { tree.store().set(filing_setting(folder), std::to_string(tree.store().new_key())); }
+void note_filing(Tree& tree, Key key) {
+  const auto part_from_successor = [&](const Item& file) {
+    const bool is_replaced = file.local && file.local->is_successor && file.local->place == file.synced->place;
+    if (is_replaced && is_filed_away(tree, file)) tree.split_off_local(file);
+  };
+  const ItemPtr item = tree.get(key);
+  if (!item) return;
+  if (item->kind == Kind::file) return part_from_successor(*item);
+  tree.store().set(filing_setting(key), std::to_string(tree.store().new_key()));
+  tree.for_below(Side::remote, key, part_from_successor);
+}
 
 bool spare_below(Tree& tree, Side keeping, Key folder) {
   if (tree.store().queued(keeping == Side::local ? Queue::gone_remotely : Queue::gone_locally, 0, 1).empty()) return false;
+  const ItemPtr moved = tree.get(folder);
+  if (!moved || (keeping == Side::local && !is_rescue(tree, *moved))) return false;
   const std::uint64_t before = tree.version();
   tree.edit_below(keeping, folder, [&](Item& item) {
-    if (!has_side(opposite(keeping), item) && !is_repository_state(tree, keeping, item)) item.synced.reset();
+    if (!has_side(opposite(keeping), item) && !was_moved_away(item) && !is_repository_state(tree, keeping, item))
+      item.synced.reset();
   });
   return tree.version() != before;
+}
+
+bool spare_repository(Tree& tree, Side keeping, const ItemPtr& folder) {
+  const ItemPtr git = repository_in(tree, keeping, folder);
+  const ItemPtr head = git ? tree.at(keeping, {git->key, "HEAD"}) : nullptr;
+  const ItemPtr objects = head ? tree.at(keeping, {git->key, "objects"}) : nullptr;
+  if (!objects || has_side(opposite(keeping), *head) || is_left_out(*head)) return false;
+  bool has_new = false, has_deleted = false;
+  tree.for_below(keeping, objects->key, [&](const Item& item) {
+    if (item.kind != Kind::file || has_side(opposite(keeping), item)) return;
+    has_deleted |= item.synced.has_value();
+    has_new |= !item.synced && tree.locate(keeping, item).state == Location::State::included;
+  });
+  if (!has_new || (!has_deleted && !head->synced)) return false;
+  tree.edit_below(keeping, folder->key, [&](Item& item) {
+    if (!has_side(opposite(keeping), item)) item.synced.reset();
+  });
+  return true;
 }
 
 }  // namespace gabion::sync

@@ -17,11 +17,15 @@ bool deletion_covers(const Tree& tree, Side keeping, const Item& item);
 // Whether the server has moved or renamed the item, or a folder above it, and this computer has not followed. Replacing a file
 // deletes it, so another file at its local path must then leave it alone.
 bool is_filed_away(const Tree& tree, const Item& item);
-// When the server has moved a synced folder. What this computer adds to it afterwards was not filed away with it.
-void note_filing(Tree& tree, Key folder);
+// When the server has moved a synced item. What this computer adds to a folder afterwards was not filed away with it.
+void note_filing(Tree& tree, Key key);
 
 // Cancels the other side's deletions below a displaced folder, and returns whether there were any. It must be called before the
 // folder's merge base changes, as nothing shows the move afterwards.
+// What the server has deleted already stays deleted, unless that is the folder itself, or all that the user has filed elsewhere.
 bool spare_below(Tree& tree, Side keeping, Key folder);
+
+// The same for a deleted git repository in which the keeping side has new objects, as those are useless without the rest.
+bool spare_repository(Tree& tree, Side keeping, const ItemPtr& folder);
 
 }  // namespace gabion::sync

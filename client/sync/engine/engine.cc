@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "client/sync/engine/approvals.h"
+#include "client/sync/engine/carried_work.h"
 #include "client/sync/engine/explain.h"
 #include "client/sync/engine/remote_observer.h"
 #include "client/sync/engine/restore_rule.h"
@@ -29,7 +30,7 @@ struct Engine::Parts {
   Parts(Ports given, const EngineOptions& options)
       : ports(given),
         flow(options.flow),
-        tree(ports.store, ports.filter, options.top_id, ports.files.has_executable_bit()),
+        tree(ports.store, ports.filter, options.top_id, ports.files.has_executable_bit(), ports.keys),
         scope(tree, ports.feed),
         git(tree, ports.files),
         remote_guard(ports.store, git, ports.clock, Queue::gone_locally, options.deletes_max),
@@ -146,6 +147,7 @@ struct Engine::Parts {
     if (!is_observing) scheduler.plan_page(std::exchange(finished, {}));
     if (scheduler.passes() != passes) {
       scanner.withheld().note_refused(scheduler.findings().refused, scanner.is_quiet() && scanner.unreadable().empty());
+      if (phase() == Phase::idle) prune_carried_work(tree);
     }
     // A reader has nothing to approve.
     if (!is_observing && remote_guard.holds() && ports.feed.is_read_only()) tree.undo_deletions(Queue::gone_locally);
@@ -173,7 +175,8 @@ struct Engine::Parts {
   Problems list(Queue queue) const {
     Problems problems;
     for (const ItemPtr& item : ports.store.queued(queue, 0, kListedMax)) {
-      const std::string_view otherwise = is_reverted(*item) ? "It was replaced by an older file." : "";
+      std::string_view otherwise = is_reverted(*item) ? "It was replaced by an older file." : "";
+      if (item->local && item->local->is_moved_away) otherwise = "It was moved to another disk.";
       add_problem(problems, tree, *item, queue == Queue::unsyncable ? describe(item->local->skip) : otherwise);
     }
     if (problems.count == kListedMax) problems.count = ports.store.size_of(queue).items;
@@ -287,7 +290,14 @@ Status Engine::status() {
   }
   // Items that wait are only worth listing if nothing else explains why they do.
   if (status.agrees()) status.failures = findings.waiting;
-  if (status.phase == Phase::idle) return status;
+  if (status.phase == Phase::idle) {
+    for (const ItemPtr& item : ignored_work(parts.tree)) {
+      add_problem(status.unsyncable, parts.tree, *item,
+                  "Your changes are not uploaded, as its folder was moved to where an ignore rule matches it. Move it, or change "
+                  "the rule.");
+    }
+    return status;
+  }
   status.remaining = parts.ports.store.size_of(Queue::changed);
   for (const DeleteGuard* guard : {&parts.remote_guard, &parts.local_guard}) {
     if (!guard->holds()) status.remaining.items += parts.ports.store.size_of(guard->queue()).items;

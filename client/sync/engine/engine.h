@@ -10,6 +10,7 @@
 
 #include "client/sync/engine/status.h"
 #include "client/sync/feed.h"
+#include "client/sync/file_keys.h"
 #include "client/sync/files.h"
 #include "client/sync/filter.h"
 #include "client/sync/jobs.h"
@@ -24,6 +25,7 @@ struct Ports {
   Jobs& jobs;
   const Filter& filter;
   const Clock& clock;
+  FileKeys* keys = nullptr;
 };
 
 struct EngineOptions {

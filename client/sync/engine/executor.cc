@@ -27,7 +27,7 @@ void Executor::prepare(const Op& op) {
 Result<> Executor::run() {
   // A download must be durable before it has a name, or a power cut could leave an empty file that counts as an edit.
   if (!changes_.empty() && !planted(Bug::sync_place_unflushed)) TRY_OK(ports_.files.flush());
-  TRY_OK(ports_.store.commit());
+  TRY_OK(commit());
   if (!jobs_.empty()) ports_.jobs.start(std::exchange(jobs_, {}));
   if (changes_.empty()) return {};
   for (const LocalChange& change : std::exchange(changes_, {})) apply(change);
@@ -35,6 +35,11 @@ Result<> Executor::run() {
   // The state must not claim a change that a power cut can undo: a missing file would count as deleted.
   if (!planted(Bug::sync_commit_unflushed)) TRY_OK(ports_.files.flush());
   guard_.save();
+  return commit();
+}
+
+Result<> Executor::commit() const {
+  if (ports_.keys != nullptr) TRY_OK(ports_.keys->commit());
   return ports_.store.commit();
 }
 
@@ -58,6 +63,8 @@ void Executor::change_state(const Op& op) {
     item.sent.clear();
   } else if (op.type == Op::Type::refuse) {
     item.local->is_refused = true;
+  } else if (op.type == Op::Type::leave_behind) {
+    item.local->is_moved_away = true;
   } else if (op.type == Op::Type::agree_on_content) {
     item.synced = agreed_base(item);
     item.synced->place = op.item->synced->place;
@@ -72,11 +79,8 @@ void Executor::unsync(Item item) {
     item.synced.reset();
     return tree_.save(std::move(item));
   }
-  Item local;
-  local.key = ports_.store.new_key();
-  local.kind = item.kind;
-  if (item.kind == Kind::folder) scanner_.mark(local.key);
-  tree_.transfer_local(item, std::move(local));
+  const Key local = tree_.split_off_local(item);
+  if (item.kind == Kind::folder) scanner_.mark(local);
 }
 
 void Executor::bind(const Item& item, const Item& local) {

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "client/sync/engine/carried_work.h"
 #include "client/sync/engine/executor.h"
 #include "client/sync/engine/vacated_keys.h"
 #include "client/sync/names.h"
@@ -80,6 +81,7 @@ void Executor::prepare_local_change(const Op& op) {
     if (rival && item.local->kms_key.empty()) item.local->kms_key = rival->remote->kms_key;
   }
   if (item.local && item.kind == Kind::folder && op.type != Op::Type::delete_locally) scanner_.withhold_below(item.key);
+  if (item.kind == Kind::folder && op.type == Op::Type::move_locally) note_carried_work(tree_, item.key);
   if (takes_rules_away(op)) scanner_.withhold_below(item.local->place.parent);
   // After a crash, these changes must not look like the user's.
   if (item.synced && (op.type == Op::Type::move_locally || op.type == Op::Type::park || op.type == Op::Type::delete_locally)) {

@@ -122,6 +122,9 @@ void Executor::describe_change(const Op& op, Item& item, Job& job) {
     sent.attributes = tree_.attributes_to_send(item);
     sent.change = type == Op::Type::create ? Sent::Change::create : Sent::Change::update;
     if (type == Op::Type::create) job.kms_key = key_of_new_file(tree_, item, sent.at);
+    const bool may_be_moved_in =
+        type == Op::Type::create ? job.kms_key.empty() : item.local->is_successor && item.local->kms_key.empty();
+    if (may_be_moved_in && item.kind == Kind::file && ports_.keys != nullptr) job.kms_key = ports_.keys->find(*item.local);
     if (type == Op::Type::upload) {
       job.replaced_digest = item.remote->digest.empty() ? item.synced->digest : item.remote->digest;
       if (planted(Bug::sync_upload_unconditionally)) job.revision = "*";

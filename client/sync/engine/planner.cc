@@ -54,6 +54,7 @@ class Planner : PlanChecks {
     if (!is_there) return gone_remotely(item);
     if (const ItemPtr saved = saved_over(*item)) return {Type::keep_name, item, saved};
     if (Op rescue = keep_edit_out_of_backup(item); is_active(rescue)) return rescue;
+    if (Op parting = keep_edit_out_of_move(item); is_active(parting)) return parting;
 
     Op for_place = merge_place(item, here);
     if (is_active(for_place) || item->kind == Kind::folder) return for_place;
@@ -83,6 +84,29 @@ class Planner : PlanChecks {
     return {item->local->digest.empty() ? Type::hash : Type::unsync, item};
   }
 
+  // A move covers the version that its author saw. What the server has at the old path by now may be another document.
+  Op keep_edit_out_of_move(const ItemPtr& item) const {
+    if (item->kind != Kind::file || flow_ == Flow::download || !pushes_move(*item) || !remote_edited(*item))
+      return {Type::rest, item};
+    if (item->local->digest.empty()) return {Type::hash, item};
+    return {item->local->digest == item->remote->digest ? Type::rest : resolve_two_edits(*item), item};
+  }
+
+  bool is_in_moved_away_folder(const Item& item) const {
+    const ItemPtr folder = tree_.get(item.local->place.parent);
+    return folder && folder->local && folder->local->is_moved_away;
+  }
+
+  // The other disk may have fewer readers than this one.
+  Op check_moved_away(const ItemPtr& item) const {
+    if (flow_ == Flow::download) return {Type::rest, item};
+    if (!item->local->is_moved_away) return {is_in_moved_away_folder(*item) ? Type::leave_behind : Type::rest, item};
+    if (item->kind == Kind::folder && contents_of(*item) == Contents::ignored) return {Type::idle, item};
+    return {Type::refused, item, nullptr,
+            "It or its folder was moved to another disk, so your changes stay on this computer. Move them there, or upload them "
+            "to this disk with: gabion-sync include PATH"};
+  }
+
   // The disk's ignore rules also reach a folder that only uploads.
   bool takes_from_server(const Item& item) const {
     return flow_ != Flow::upload || (item.kind == Kind::file && item.remote->place.name == kSharedIgnoreFile);
@@ -107,6 +131,7 @@ class Planner : PlanChecks {
 
   Op only_local(const ItemPtr& item, const Location& here) const {
     if (Op refusal = check_local_path(item, here); refusal.type != Type::rest) return refusal;
+    if (Op refusal = check_moved_away(item); refusal.type != Type::rest) return refusal;
     if (Op refusal = check_refusal(item); refusal.type != Type::rest) return refusal;
     if (item->kind == Kind::file && item->local->digest.empty()) return {Type::hash, item};
     if (!is_on_both_sides(item->local->place.parent)) return {Type::idle, item};
@@ -281,7 +306,7 @@ class Planner : PlanChecks {
       return {Type::unsyncable, item, nullptr, "It was moved to a path that is excluded from the sync."};
     if (Op refusal = check_local_path(item, here); refusal.type != Type::rest) return refusal;
     const Place& target = item->local->place;
-    if (is_in_refused_folder(*item)) return {Type::forget_place, item};
+    if (is_in_refused_folder(*item) || is_in_moved_away_folder(*item)) return {Type::forget_place, item};
     if (!is_on_both_sides(target.parent)) return {Type::wait, item};
     if (tree_.is_within(Side::remote, target.parent, item->key)) {
       // On the server the target is still inside the item. If no local move will change that, the two sides' moves form a cycle.

@@ -313,6 +313,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
       // If it has come back meanwhile, it is uploaded again.
       if (!planted(Bug::sync_trust_own_delete)) item.synced.reset();
     }
+    if (item.local) item.local->is_moved_away = node.moved_away;
     item.remote.reset();
     item.sent.clear();
     return tree_.save(std::move(item));
@@ -345,10 +346,11 @@ void RemoteObserver::apply(const RemoteNode& node) {
   if (!item.remote || item.remote->revision != remote.revision) confirm_sent(item, remote);
   // Without a merge base, the folder will not show that it was moved.
   if (!item.synced && item.remote && item.remote->place != remote.place) spare_below(tree_, Side::remote, item.key);
-  const bool is_moved_folder = item.kind == Kind::folder && item.remote && item.remote->place != remote.place;
-  if (is_moved_folder && item.synced && item.synced->place != remote.place) note_filing(tree_, item.key);
+  const bool is_filed = item.remote && item.remote->place != remote.place && item.synced && item.synced->place != remote.place;
+  const Key key = item.key;
   item.remote = std::move(remote);
   tree_.save(std::move(item));
+  if (is_filed) note_filing(tree_, key);
 }
 
 // Every request names the revision that it changes. So one of them made this revision, or none, and the others will fail.

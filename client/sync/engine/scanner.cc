@@ -31,6 +31,16 @@ void set_stamp(Local& local, const Stamp& stamp) {
   local.stamp = stamp;
 }
 
+// To the entry that has taken the place.
+void pass_on_marks(Tree& tree, const Local& former) {
+  tree.pass_on_key(former.kms_key, former.place);
+  const ItemPtr next = former.is_moved_away ? tree.at(Side::local, former.place) : nullptr;
+  if (!next) return;
+  Item heir = *next;
+  heir.local->is_moved_away = true;
+  tree.save(std::move(heir));
+}
+
 // The conflict copies come first, so that the file itself takes precedence.
 Result<std::vector<std::string>> read_ignore_files(Files& files, const std::string& folder, const std::vector<Entry>& entries) {
   std::vector<std::string> texts;
@@ -111,9 +121,10 @@ void Scanner::withhold_below(Key folder) {
 }
 
 void Scanner::release_below(Key key) {
-  const auto allow = [](Item& item) { item.local->is_refused = false; };
+  const auto allow = [](Item& item) { item.local->is_refused = item.local->is_moved_away = false; };
   tree_.edit_below(Side::local, key, allow);
-  for (ItemPtr above = tree_.get(key); above && above->local->is_refused; above = tree_.get(above->local->place.parent)) {
+  for (ItemPtr above = tree_.get(key); above && (above->local->is_refused || above->local->is_moved_away);
+       above = tree_.get(above->local->place.parent)) {
     Item item = *above;
     allow(item);
     tree_.save(std::move(item));
@@ -310,7 +321,7 @@ void Scanner::classify(const ItemPtr& item, const std::string& folder, std::vect
 // Both the entries and the known children are in the order of their names.
 void Scanner::reconcile(Key folder, const std::vector<Entry>& entries) {
   std::vector<Key> left;
-  std::vector<Local> keyed;  // of those
+  std::vector<Local> marked;  // those of them that have something to pass on
   std::vector<std::pair<Key, const Entry*>> written;
   std::vector<const Entry*> arrived;
   auto entry = entries.begin();
@@ -319,7 +330,7 @@ void Scanner::reconcile(Key folder, const std::vector<Entry>& entries) {
     for (; entry != entries.end() && entry->name < name; ++entry) arrived.push_back(&*entry);
     if (entry == entries.end() || entry->name != name || !is_same_entry(*child, *entry)) {
       left.push_back(child->key);
-      if (!child->local->kms_key.empty()) keyed.push_back(*child->local);
+      if (!child->local->kms_key.empty() || child->local->is_moved_away) marked.push_back(*child->local);
       return true;
     }
     if (child->local->stamp != entry->stamp) written.emplace_back(child->key, &*entry);
@@ -342,7 +353,7 @@ void Scanner::reconcile(Key folder, const std::vector<Entry>& entries) {
     tree_.save(std::move(item));
   }
   for (const Entry* arrival : arrived) attach(folder, *arrival);
-  for (const Local& former : keyed) tree_.pass_on_key(former.kms_key, former.place);
+  for (const Local& former : marked) pass_on_marks(tree_, former);
 }
 
 void Scanner::set_missing(Key key) {

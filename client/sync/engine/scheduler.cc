@@ -15,6 +15,7 @@ constexpr std::array kPlannedQueues = {Queue::gone_locally, Queue::gone_remotely
 constexpr int kOpsPerTurn = 4;
 constexpr Duration kWritingShownAfter = std::chrono::seconds(10);
 constexpr Duration kUnlistedPoll = std::chrono::seconds(30);
+constexpr Duration kDeletionPause = std::chrono::seconds(2);
 constexpr Duration kScanPoll = std::chrono::milliseconds(100);
 
 void retry_at(Scheduler::Findings& findings, TimePoint at, bool soon) {
@@ -53,6 +54,7 @@ TimePoint Scheduler::next_page() const {
 void Scheduler::plan_page(const std::vector<Key>& finished) {
   are_guards_reviewed_ = false;
   is_git_arriving_.reset();
+  settled_folders_.clear();
   Findings unused;
   for (const Key key : finished) schedule(key, unused);
   is_requested_ |= !finished.empty();
@@ -153,6 +155,7 @@ bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) 
       return false;
     }
     if (op.type == Op::Type::hash && is_being_written(item, findings)) return false;
+    if (!settle_folders_above(op, findings)) return false;
     if (may_be_hidden(op, findings) || awaits_repository(op) || is_held(op) || !executor_.has_room_for(op)) return false;
   }
   if (!settle_deletions_below(item, findings) || (takes_other && !settle_deletions_below(*op.other, findings))) return false;
@@ -162,11 +165,47 @@ bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) 
 
 bool Scheduler::settle_deletions_below(const Item& folder, Findings& findings) {
   if (folder.kind != Kind::folder || flow_ == Flow::add) return true;
-  if (is_displaced(Side::local, folder) && spare_below(tree_, Side::local, folder.key)) return false;
+  if (!settle_local_move(folder, findings)) return false;
   if (!is_displaced(Side::remote, folder)) return true;
   if (!scanner_.may_have_deletions_below(folder.key)) return !spare_below(tree_, Side::remote, folder.key);
   retry_at(findings, clock_.now() + kScanPoll, true);
   return false;
+}
+
+// A folder's deletion arrives file by file, and at first looks like that of single files. So the move waits until it pauses.
+bool Scheduler::settle_local_move(const Item& folder, Findings& findings) {
+  if (!is_displaced(Side::local, folder)) return true;
+  if (tree_.store().queued(Queue::gone_remotely, 0, 1).empty()) {
+    losses_.clear();
+    return true;
+  }
+  if (spare_below(tree_, Side::local, folder.key)) return false;
+  std::size_t count = 0;
+  tree_.for_below(Side::local, folder.key, [&](const Item& item) { count += item.queue == Queue::gone_remotely ? 1 : 0; });
+  if (count == 0 || !folder.remote) return true;
+  Losses& losses = losses_[folder.key];
+  if (std::exchange(losses.count, count) < count) losses.grown_at = clock_.now();
+  if (losses.grown_at + kDeletionPause <= clock_.now()) return true;
+  retry_at(findings, losses.grown_at + kDeletionPause, true);
+  return false;
+}
+
+bool Scheduler::settle_folders_above(const Op& op, Findings& findings) {
+  if (op.type != Op::Type::delete_remotely && (op.type != Op::Type::delete_locally || op.item->remote)) return true;
+  const Side keeping = op.type == Op::Type::delete_locally ? Side::local : Side::remote;
+  std::vector<ItemPtr> folders = tree_.ancestors(keeping, *op.item).value_or(std::vector<ItemPtr>());
+  if (ItemPtr root = tree_.get(kRoot)) folders.push_back(std::move(root));
+  // The outermost first, so that a work tree is spared together with its repository.
+  const bool is_settled = std::all_of(folders.rbegin(), folders.rend(), [&](const ItemPtr& folder) {
+    const auto [known, is_first] = settled_folders_.try_emplace({keeping, folder->key});
+    if (is_first) {
+      known->second =
+          !spare_repository(tree_, keeping, folder) && (keeping == Side::remote || settle_local_move(*folder, findings));
+    }
+    return known->second;
+  });
+  if (!is_settled) retry_at(findings, clock_.now() + kScanPoll, true);
+  return is_settled;
 }
 
 // What git has written on the other computer tells whether the deletion counts.

@@ -55,6 +55,9 @@ class Scheduler {
   bool may_be_hidden(const Op& op, Findings& findings) const;
   // Before an operation that may end the evidence of a folder's move. Returns whether the operation can go ahead.
   bool settle_deletions_below(const Item& folder, Findings& findings);
+  bool settle_local_move(const Item& folder, Findings& findings);
+  // Likewise before a deletion, which a folder above the item may cancel.
+  bool settle_folders_above(const Op& op, Findings& findings);
   bool is_held(const Op& op);
 
   Tree& tree_;
@@ -69,8 +72,9 @@ class Scheduler {
   bool undoes_deletions_ = false;
   bool is_requested_ = true;
   bool is_in_pass_ = false;
-  bool are_guards_reviewed_ = false;     // in this step
-  std::optional<bool> is_git_arriving_;  // likewise
+  bool are_guards_reviewed_ = false;                      // in this step
+  std::optional<bool> is_git_arriving_;                   // likewise
+  std::map<std::pair<Side, Key>, bool> settled_folders_;  // likewise: whether deletions below them can go ahead
   std::uint64_t planned_version_ = 0;
   std::size_t queue_ = 0;
   Key after_ = 0;
@@ -78,6 +82,11 @@ class Scheduler {
   TimePoint rests_until_;
   std::uint64_t passes_ = 0;
   std::map<Key, TimePoint> written_since_;  // files that have not settled
+  struct Losses {
+    std::size_t count = 0;
+    TimePoint grown_at;
+  };
+  std::map<Key, Losses> losses_;  // the server's deletions below each folder that was moved here
   Findings current_;
   Findings last_;
 };

@@ -30,7 +30,7 @@ struct Status {
   Phase phase = Phase::scanning;
   Error obstacle;  // the folder is not there, the server is away or the key is revoked
   QueueSize remaining;
-  // Deletions that wait for approval. The reason of each is empty.
+  // Deletions that wait for approval. Most have no reason.
   Problems held_on_server;
   Problems held_locally;
   Problems failures;    // could be synced, but are not

@@ -22,6 +22,14 @@ bool is_settled(const Item& item) {
          item.local->digest == base.digest && item.local->stamp.attributes == base.local_attributes;
 }
 
+void update_marks(Item& item) {
+  Local& local = *item.local;
+  if (item.synced) local.is_refused = false;
+  if (item.remote) local.is_moved_away = false;
+  if (!item.synced || local.digest == item.synced->digest) local.is_successor = false;
+  if (item.remote && (!item.remote->kms_key.empty() || is_settled(item))) local.kms_key = item.remote->kms_key;
+}
+
 Queue queue_for(const Item& item) {
   if (item.placing) return Queue::placing;
   if (item.key == kRoot || (item.local && item.local->place.parent == kMissing)) return Queue::none;
@@ -51,8 +59,8 @@ Synced agreed_base(const Item& item) {
   return {item.remote->place, item.remote->content, item.local->digest, item.remote->attributes, item.local->stamp.attributes};
 }
 
-Tree::Tree(Store& store, const Filter& filter, std::string top_id, bool has_executable_bit)
-    : store_(store), filter_(filter), top_id_(std::move(top_id)), has_executable_bit_(has_executable_bit) {
+Tree::Tree(Store& store, const Filter& filter, std::string top_id, bool has_executable_bit, FileKeys* keys)
+    : store_(store), filter_(filter), top_id_(std::move(top_id)), has_executable_bit_(has_executable_bit), keys_(keys) {
   if (store_.get(kRoot)) return;
   Item root;
   root.key = kRoot;
@@ -215,9 +223,8 @@ void Tree::save(Item item) {
   }
   if (!item.remote && !item.synced && !item.placing && item.sent.empty()) item.id.clear();
   if (item.synced && !has_executable_bit_) item.synced->local_attributes.executable = false;
-  if (item.synced && item.local) item.local->is_refused = false;
-  if (item.local && item.remote && (!item.remote->kms_key.empty() || is_settled(item)))
-    item.local->kms_key = item.remote->kms_key;
+  if (item.local) update_marks(item);
+  if (keys_ != nullptr && item.local && !item.local->kms_key.empty()) keys_->remember(*item.local);
   item.queue = queue_for(item);
   store_.put(std::make_shared<const Item>(std::move(item)));
 }
@@ -262,6 +269,7 @@ void Tree::transfer_local(const Item& from, Item to) {
       if (!found) continue;
       Item child = *found;
       child.local->place.parent = to.key;
+      child.local->is_moved_away |= from.local->is_moved_away;
       // It has not been moved out of the folder in which the server deleted it.
       if (child.synced && !child.remote && child.synced->place.parent == from.key) child.synced->place.parent = to.key;
       save(std::move(child));
@@ -271,10 +279,20 @@ void Tree::transfer_local(const Item& from, Item to) {
   if (auto rules = folder_rules_.extract(from.key)) folder_rules_[to.key] = std::move(rules.mapped());
   Item rest = from;
   if (to.local && rest.local->kms_key.empty()) rest.local->kms_key = to.local->kms_key;
+  if (to.local) rest.local->is_moved_away |= to.local->is_moved_away;
+  rest.local->is_successor = to.synced && to.synced->local_attributes.mtime_ns != from.local->stamp.attributes.mtime_ns;
   to.local = std::exchange(rest.local, std::nullopt);
   rest.synced.reset();
   save(std::move(rest));
   save(std::move(to));
+}
+
+Key Tree::split_off_local(const Item& item) {
+  Item local;
+  const Key key = local.key = store_.new_key();
+  local.kind = item.kind;
+  transfer_local(item, std::move(local));
+  return key;
 }
 
 void Tree::drop_local(Key top, Base base) {
@@ -305,16 +323,22 @@ void Tree::edit_all(const std::function<void(Item&)>& edit) {
   }
 }
 
-void Tree::edit_below(Side side, Key folder, const std::function<void(Item&)>& edit) {
+void Tree::for_below(Side side, Key folder, const std::function<void(const Item&)>& visit) const {
   for (std::vector<Key> keys = children(side, folder); !keys.empty();) {
-    const ItemPtr before = get(keys.back());
+    const ItemPtr item = get(keys.back());
     keys.pop_back();
-    if (!before || before->key == folder) continue;  // a hostile server can report a cycle
-    if (before->kind == Kind::folder) std::ranges::copy(children(side, before->key), std::back_inserter(keys));
-    Item item = *before;
-    edit(item);
-    if (item != *before) save(std::move(item));
+    if (!item || item->key == folder) continue;  // a hostile server can report a cycle
+    if (item->kind == Kind::folder) std::ranges::copy(children(side, item->key), std::back_inserter(keys));
+    visit(*item);
   }
+}
+
+void Tree::edit_below(Side side, Key folder, const std::function<void(Item&)>& edit) {
+  for_below(side, folder, [&](const Item& before) {
+    Item item = before;
+    edit(item);
+    if (item != before) save(std::move(item));
+  });
 }
 
 void Tree::undo_deletions(Queue queue) {
@@ -322,6 +346,7 @@ void Tree::undo_deletions(Queue queue) {
     for (const ItemPtr& found : page) {
       Item item = *found;
       item.synced.reset();
+      if (item.local) item.local->is_moved_away = false;
       save(std::move(item));
     }
   }

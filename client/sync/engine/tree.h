@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "client/sync/file_keys.h"
 #include "client/sync/files.h"
 #include "client/sync/filter.h"
 #include "client/sync/store.h"
@@ -59,7 +60,7 @@ struct OuterRules {
 class Tree {
  public:
   // `top_id` is the node on the server that the root stands for. What is outside it counts as excluded.
-  Tree(Store& store, const Filter& filter, std::string top_id, bool has_executable_bit);
+  Tree(Store& store, const Filter& filter, std::string top_id, bool has_executable_bit, FileKeys* keys = nullptr);
 
   const std::string& top_id() const { return top_id_; }
   void set_outer_rules(std::vector<OuterRules> rules) { outer_rules_ = std::move(rules); }
@@ -86,6 +87,8 @@ class Tree {
   bool has_children(Side side, Key parent) const;
   // From the item up to, but without, `top`.
   std::optional<std::vector<ItemPtr>> ancestors(Side side, const Item& item, Key top = kRoot) const;
+  // Calls `visit` with all that is below a folder on one side.
+  void for_below(Side side, Key folder, const std::function<void(const Item&)>& visit) const;
   // Whether `key` is `ancestor` or below it.
   bool is_within(Side side, Key key, Key ancestor) const;
   // Empty if the item is not below the root on that side.
@@ -114,6 +117,8 @@ class Tree {
   void wake_children(Side side, Key parent);
   // Gives `to` the local side of `from`, with its children. `to` keeps its merge base, and `from` is left without a local side.
   void transfer_local(const Item& from, Item to);
+  // Makes the local side a new item, and returns its key.
+  Key split_off_local(const Item& item);
   // Removes the local side of an item and of everything below it. With their merge base kept, they count as deleted.
   enum class Base { keep, drop };
   void drop_local(Key top, Base base);
@@ -132,6 +137,7 @@ class Tree {
   const Filter& filter_;
   const std::string top_id_;
   const bool has_executable_bit_;  // the local folder
+  FileKeys* const keys_;
   std::vector<OuterRules> outer_rules_;
   std::map<Key, FolderRules> folder_rules_;
   std::uint64_t version_ = 0;

@@ -89,6 +89,7 @@ Outcome<RemoteNode> read_node(const json::object& object) {
   TRY(node.revision, checked_token(text_in(object, "revision")));
   node.name = text_in(object, "name").substr(0, kPathBytesMax);  // what is cut is still too long for a name
   node.deleted = flag_in(object, "deleted");
+  node.moved_away = flag_in(object, "moved_away");
   if (node.kind == Kind::folder) return node;
   TRY(node.content, checked_token(text_in(object, "content")));
   const auto size = integer_in(object, "size");

@@ -5,7 +5,11 @@ namespace {
 
 constexpr std::size_t kStoredSentMax = 64;
 constexpr unsigned kHasRemote = 1, kHasLocal = 2, kHasSynced = 4, kHasPlacing = 8, kHasLocator = 16, kIsRefused = 32,
-                   kHasKeys = 64;
+                   kHasKeys = 64, kIsMovedAway = 128, kIsSuccessor = 256;
+
+unsigned flags_of(const Local& local) {
+  return (local.is_refused ? kIsRefused : 0) | (local.is_moved_away ? kIsMovedAway : 0) | (local.is_successor ? kIsSuccessor : 0);
+}
 
 class ItemWriter {
  public:
@@ -131,8 +135,8 @@ std::string encode_item(const Item& item) {
   const bool has_keys = (item.remote && !item.remote->kms_key.empty()) || (item.local && !item.local->kms_key.empty());
   writer.number(item.kind);
   writer.number((item.remote ? kHasRemote : 0) | (item.local ? kHasLocal : 0) | (item.synced ? kHasSynced : 0) |
-                (item.placing ? kHasPlacing : 0) | (has_locator ? kHasLocator : 0) |
-                (item.local && item.local->is_refused ? kIsRefused : 0) | (has_keys ? kHasKeys : 0));
+                (item.placing ? kHasPlacing : 0) | (has_locator ? kHasLocator : 0) | (item.local ? flags_of(*item.local) : 0) |
+                (has_keys ? kHasKeys : 0));
   writer.number(item.sent.size());
   code_item(writer, item);
   if (has_locator) writer.text(item.remote->locator, {});
@@ -158,6 +162,8 @@ std::optional<Item> decode_item(const ItemColumns& columns, std::string_view byt
     item->local.emplace().place = {columns.local_parent, std::string(columns.local_name)};
     item->local->stamp.identity.inode = columns.inode;
     item->local->is_refused = (parts & kIsRefused) != 0;
+    item->local->is_moved_away = (parts & kIsMovedAway) != 0;
+    item->local->is_successor = (parts & kIsSuccessor) != 0;
   }
   if (parts & kHasSynced) item->synced.emplace();
   if (parts & kHasPlacing) item->placing.emplace();

@@ -76,8 +76,8 @@ class SimUsers {
       if (leaf.kind != Kind::file) continue;
       check_visible(path, leaf.token);
       require(leaf.token != kGarbage, "I1: a damaged download is never uploaded");
-      // A file that two sides have moved while it is deleted is kept in both places.
-      const bool was_rescued = has_removed_ && moved_.contains(leaf.token);
+      // A file that two sides have moved while it is deleted or edited is kept in both places.
+      const bool was_rescued = (has_removed_ || !alive.contains(leaf.token)) && moved_.contains(leaf.token);
       require(found.insert(leaf.token).second || may_duplicate || may_be_twice_.contains(leaf.token) || was_rescued,
               "I2: no version is there twice");
     }

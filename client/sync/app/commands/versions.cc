@@ -22,6 +22,8 @@ struct Target {
   std::string disk;
   std::string path;
   std::string local_path;
+  std::string folder;  // the synced one
+  std::string prefix;  // of its paths in the disk
 
   Error about(Error error) const { return {error.code, fmt::format("{}: {}", local_path, error.message)}; }
   bool exists_locally() const { return path_exists(local_path); }
@@ -35,8 +37,11 @@ Result<Target> find_target(const Profile& profile, const std::string& typed) {
   TRY(remote::Server server, settings.server(folder));
   remote::Account account = account_at(server);
   TRY(std::string path, disk_path(account, folder, found.path));
-  return Target{std::move(server), folder.disk, std::move(path),
-                folder.path + (found.path.empty() ? "" : "/") + local_spelling(found.path)};
+  std::string prefix = path.substr(0, path.size() - found.path.size());
+  if (found.path.empty()) prefix.push_back('/');
+  return Target{std::move(server), folder.disk,
+                std::move(path),   folder.path + (found.path.empty() ? "" : "/") + local_spelling(found.path),
+                folder.path,       std::move(prefix)};
 }
 
 // nullopt if the server does not have the path.
@@ -97,6 +102,56 @@ void print_trash(const std::vector<remote::DiskEntry>& items, bool as_json) {
   if (as_json) print_json(json::object{{"trash", std::move(rows)}});
 }
 
+// The server renames a deleted folder to "NAME (deleted 0123abcd)" when its name is used again.
+std::string without_deletion_labels(std::string path) {
+  constexpr std::string_view kLabel = " (deleted ";
+  constexpr std::size_t kLabelBytes = kLabel.size() + 9;
+  path.push_back('/');
+  for (std::size_t at = path.find(kLabel); at != std::string::npos; at = path.find(kLabel, at + 1)) {
+    if (path.find(")/", at) == at + kLabelBytes - 1) path.erase(at, kLabelBytes);
+  }
+  path.pop_back();
+  return path;
+}
+
+bool is_at_or_below(const std::string& path, const std::string& top) {
+  return top.empty() || (path + "/").starts_with(top + "/");
+}
+
+// What the trash has of the target in folders that were renamed in that way.
+Result<std::vector<remote::DiskEntry>> trash_of_earlier_folders(remote::Account& account, const Target& target) {
+  TRY(auto items, account.trash(target.disk, ""));
+  std::vector<remote::DiskEntry> found;
+  for (remote::DiskEntry& item : items) {
+    const std::string former = without_deletion_labels(item.path);
+    if (former == item.path || is_at_or_below(item.path, target.path)) continue;
+    if (!is_at_or_below(former, target.path)) {
+      if (!is_at_or_below(target.path, former)) continue;
+      item.path += target.path.substr(former.size());
+      const auto history = account.history(target.disk, item.path);  // the server refuses that of a folder
+      if (!history && history.error().code == Errc::not_found) continue;
+      if (!history && history.error().code != Errc::invalid) return target.about(history.error());
+      item.node.kind = history ? Kind::file : Kind::folder;
+    }
+    found.push_back(std::move(item));
+  }
+  return found;
+}
+
+// Says how to restore the target from such a folder, or else returns `otherwise`.
+Error refer_to_earlier_folder(remote::Account& account, const Target& target, const Error& otherwise) {
+  TRY(auto items, trash_of_earlier_folders(account, target));
+  std::erase_if(items, [&](const remote::DiskEntry& item) {
+    return without_deletion_labels(item.path) != target.path || !item.path.starts_with(target.prefix);
+  });
+  if (items.empty()) return target.about(otherwise);
+  const std::string path = std::ranges::max(items, {}, &remote::DiskEntry::time).path.substr(target.prefix.size());
+  return target.about(
+      {Errc::conflict, fmt::format("A folder was deleted and made again. To restore from the earlier one, beside the "
+                                   "new one, run: gabion-sync restore \"{}/{}\"",
+                                   target.folder, local_spelling(path))});
+}
+
 // The version with this number, or without one the newest whose content is not the current one's.
 Result<Version> choose_version(remote::Account& account, const Target& target, const std::string& typed) {
   TRY(const std::vector<Version> versions, versions_of(account, target));
@@ -119,7 +174,7 @@ Result<> restore_from_trash(remote::Account& account, const Target& target) {
     const Result<> restored = account.restore(target.disk, target.path, "");  // it may be inside a deleted folder
     if (restored) return {};
     if (restored.error().code != Errc::not_found) return target.about(restored.error());
-    return target.about({Errc::not_found, "It is neither on the server nor in the server's trash."});
+    return refer_to_earlier_folder(account, target, {Errc::not_found, "It is neither on the server nor in the server's trash."});
   }
   const WallMicros deleted_at = std::ranges::max(items, {}, &remote::DiskEntry::time).time;
   std::ranges::sort(items, {}, &remote::DiskEntry::path);
@@ -164,7 +219,9 @@ Result<Exit> show_history(const Profile& profile, const Arguments& arguments) {
       return Exit::done;
     }
   }
-  TRY(const auto items, account.trash(target.disk, target.path));
+  TRY(auto items, account.trash(target.disk, target.path));
+  TRY(const auto earlier, trash_of_earlier_folders(account, target));
+  items.insert(items.end(), earlier.begin(), earlier.end());
   if (!live && items.empty()) return target.about({Errc::not_found, "The server has no history of it."});
   print_trash(items, arguments.json);
   return Exit::done;
@@ -178,7 +235,8 @@ Result<Exit> restore_path(const Profile& profile, const Arguments& arguments) {
     return target.about({Errc::conflict, "It is still on the server. \"gabion-sync why\" tells why it is not here."});
   }
   if (live && live->node.kind == Kind::folder) {
-    return target.about({Errc::conflict, "The folder is not deleted. \"gabion-sync history\" lists what was deleted in it."});
+    return refer_to_earlier_folder(
+        account, target, {Errc::conflict, "The folder is not deleted. \"gabion-sync history\" lists what was deleted in it."});
   }
   std::optional<Version> version;
   if (live || !arguments.version.empty()) {
