@@ -22,9 +22,10 @@ struct ListingPage {
 // What a restore of the disk from a backup means for a cursor from before it.
 struct RestorePoint {
   enum class Later { none, lost, left_out };
-  Later later = Later::none;  // the changes after the restored time that the cursor has seen
-  bool is_complete = false;   // a node that the restored state lacks did not exist at that time
-  std::string cursor;         // of the restored state; empty: unknown
+  Later later = Later::none;               // the changes after the restored time that the cursor has seen
+  bool is_complete = false;                // a node that the restored state lacks did not exist at that time
+  std::string cursor;                      // of the restored state; empty: unknown
+  std::vector<std::string> prefixes = {};  // of the paths whose changes were left out, if the others were lost
 };
 
 struct FeedPage {
@@ -34,7 +35,8 @@ struct FeedPage {
   std::vector<RemoteNode> changes;
   std::string cursor;
   bool more = false;
-  std::optional<RestorePoint> restore = {};  // of a foreign cursor
+  std::optional<RestorePoint> restore = {};          // of a foreign cursor
+  std::vector<std::string> deleted_by_restore = {};  // ids of nodes
 };
 
 class Feed {
@@ -46,6 +48,8 @@ class Feed {
   virtual Result<FeedPage> changes(const std::string& cursor) = 0;
   // The same with the state before each change. Only for the cursor of a RestorePoint, and those that follow it.
   virtual Result<FeedPage> states_before(const std::string& /*cursor*/) { return FeedPage{FeedPage::Refusal::expired, {}, {}}; }
+  // The newest versions at a path of the disk. None if they cannot be known.
+  virtual Result<std::vector<RemoteNode>> history(const std::string& /*path*/) { return std::vector<RemoteNode>(); }
   // Whether changes(cursor) would return a change or fail. Does not block: it keeps a long poll running from this cursor.
   virtual bool has_news(const std::string& cursor) = 0;
   // A version of a file of at most kIgnoreFileBytesMax, by its path in the disk.

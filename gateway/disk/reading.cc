@@ -6,6 +6,7 @@
 #include "gateway/iam/directory.h"
 #include "gateway/links/links.h"
 #include "gateway/links/service.h"
+#include "gateway/objects/disk_restore.h"
 
 namespace gabion::gateway::disk {
 namespace {
@@ -92,14 +93,16 @@ task<Outcome<>> list_changes(const Service& service, Request& request) {
   const Duration patience = std::chrono::seconds(wait.value_or(0));
   CO_TRY(const objects::ChangePage page, co_await trees.changes(request, cursor, query.limit, patience));
   state_access(service, request);
-  json::array changes;
+  json::array changes, undone;
   for (const metadata::JournalEntry& entry : page.changes) {
     json::object node = located_json(request, before && entry.has_before() ? entry.before() : entry.node(), locators);
     if (before && !entry.has_before()) node["deleted"] = true;
+    if (entry.node().deleted() && entry.origin().cause() == metadata::CAUSE_RESTORE) undone.push_back(node["id"]);
     changes.push_back(std::move(node));
   }
   json::object body;
   body["changes"] = std::move(changes);
+  if (!undone.empty()) body["deleted_by_restore"] = std::move(undone);
   body["cursor"] = page.cursor;
   body["more"] = page.more;
   co_return co_await request.respond(std::move(body));
@@ -113,6 +116,8 @@ task<Outcome<>> get_restore_point(const Service& service, Request& request) {
   body["time"] = iso_date(point.time);
   body["later_changes"] = point.later == none ? "none" : point.later == lost ? "lost" : "left_out";
   body["complete"] = point.complete;
+  const std::vector<std::string> prefixes = objects::left_out_prefixes(request, cursor);
+  if (!prefixes.empty()) body["prefixes"] = json::array(prefixes.begin(), prefixes.end());
   if (!point.cursor.empty()) body["cursor"] = point.cursor;
   co_return co_await request.respond(std::move(body));
 }

@@ -1,16 +1,23 @@
-// The rules of a disk that is or was restored from a backup. See docs/design/restore.md. Pure.
+// The rules of a disk or bucket that is or was restored from a backup. See docs/design/restore.md. Pure.
 #pragma once
 
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/crypto/opaque_ids.h"
 #include "gateway/objects/bucket_access.h"
 #include "gateway/objects/disk_restore.pb.h"
+#include "gateway/objects/stamp.h"
 #include "metadata/records.pb.h"
 
 namespace gabion::gateway::objects {
+
+class Call;
+
+// Beside kOriginHeader: DiskRestore.former_origins, separated by commas.
+inline constexpr std::string_view kFormerOriginsHeader = "x-gabion-replica-former-origins";
 
 // A text that cannot be read gives an open disk that knows no cursor of a former one.
 std::shared_ptr<const DiskRestore> decode_disk_restore(std::string_view text);
@@ -22,5 +29,16 @@ Outcome<> check_open_for(const BucketAccess& disk, const metadata::Command& comm
 
 // What the disk's cursors are signed and masked with.
 std::string cursor_key(const OpaqueIds& ids, std::uint64_t disk, const DiskRestore& restore);
+
+// Whether a restore has left out what was written to the key at that time.
+bool is_undone(const DiskRestore& restore, std::string_view key, WallMicros time);
+// The same for a time from another server's listing, which may lack the fraction of the second.
+bool may_be_undone(const DiskRestore& restore, std::string_view key, WallMicros listed);
+// Whether the stamp is of such a write to this bucket, whose Stamp.origin is `origin`, or to a predecessor.
+bool is_undone_replica(const DiskRestore& restore, std::string_view origin, std::string_view key, const Stamp& stamp);
+
+// For a cursor whose later changes were left out: the prefixes to which that is limited, as the caller sees them. The other
+// changes were lost. Empty: there is no limit.
+std::vector<std::string> left_out_prefixes(const Call& call, const std::string& cursor);
 
 }  // namespace gabion::gateway::objects

@@ -5,6 +5,7 @@
 
 #include "common/async.h"
 #include "common/log.h"
+#include "gateway/upkeep/restore_state.h"
 #include "gateway/upkeep/transition.h"
 
 namespace gabion::gateway::upkeep {
@@ -56,6 +57,8 @@ task<Result<void>> BucketWalk::refresh_bucket(Context ctx) {
     co_return Error(Errc::conflict, "the bucket or its lifecycle rules changed during the scan");
   }
   bucket_ = *std::move(now);
+  CO_TRY(const auto restore, co_await read_restore_state(ctx, needs_.metadata, bucket_));
+  if (restore.closed_by() != 0) co_return Error(Errc::conflict, "a restore has closed the disk");
   co_return Result<void>();
 }
 

@@ -142,7 +142,8 @@ bool is_wanted(const Notification& notification, const metadata::JournalEntry& e
   const bool has_begun = notification.has_start() ? std::ranges::any_of(notification.start().journals(), is_after)
                                                   : entry.time_us() >= notification.since_us();
   // A subscription that came from a backup has a time but no start. Its target knows the objects that were restored with it.
-  if (entry.origin().cause() == metadata::CAUSE_RESTORE && !notification.has_start() && notification.since_us() != 0) {
+  const bool is_loaded = entry.origin().cause() == metadata::CAUSE_RESTORE && !(entry.has_before() && entry.node().deleted());
+  if (is_loaded && !notification.has_start() && notification.since_us() != 0) {
     return false;
   }
   return has_begun && key.starts_with(notification.prefix()) && key.ends_with(notification.suffix()) &&

@@ -2,7 +2,7 @@
 gabion_protobuf(import_records SOURCES import.proto)
 
 gabion_component(importer COLD
-  LINK backup_restore_records client_s3 common gateway_aws gateway_iam gateway_objects gateway_s3 gateway_upkeep import_records job_runner loader
+  LINK client_s3 common gateway_aws gateway_iam gateway_objects gateway_s3 gateway_upkeep import_records job_runner loader
     maintenance metadata_records remotes)
 
 # What `gabion admin` reads of MinIO's IAM export.

@@ -10,7 +10,7 @@
 
 #include "client/s3/client.h"
 #include "common/stop_flag.h"
-#include "maintenance/backup/restore/snapshot.pb.h"
+#include "gateway/objects/disk_restore.pb.h"
 #include "maintenance/import/import.pb.h"
 #include "maintenance/loader/loader.h"
 
@@ -51,7 +51,6 @@ struct Job {
   std::shared_ptr<s3client::Client> source;
   std::string source_url;
   std::map<std::string, WallMicros> source_buckets;  // their creation times, if the source lets them be listed
-  std::vector<backup::restore::UndonePeriod> undone_periods;
   const SharedStopFlag stopping = std::make_shared<StopFlag>();
 };
 
@@ -60,6 +59,7 @@ struct BucketPair {
   BucketPair() = default;
   std::string name;
   metadata::Bucket record;
+  gateway::objects::DiskRestore restores;
   bool lists_versions = false;  // the source's bucket has or had versioning
   std::string origin;           // VersionSource.origin of what is imported from it
   std::string encryption;       // Version.encryption of that

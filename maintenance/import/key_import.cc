@@ -12,6 +12,7 @@
 
 #include "common/storage_classes.h"
 #include "gateway/iam/directory.h"
+#include "gateway/objects/disk_restore.h"
 #include "gateway/objects/names.h"
 #include "gateway/objects/stamp.h"
 #include "gateway/objects/versions.h"
@@ -208,21 +209,15 @@ task<Result<std::optional<WallMicros>>> KeyImport::stamped_time(const s3client::
 
 // A delete marker has no stamp, so every one of that period counts.
 task<Result<void>> KeyImport::check_not_undone(const s3client::Listed& listed) {
-  for (const auto& period : job_.undone_periods) {
-    const WallMicros from = period.from_us(), to = period.to_us();
-    const bool was_restored =
-        period.bucket().empty() ? bucket_.record.created_us() <= from : period.bucket() == bucket_.record.name();
-    if (!was_restored || listed.modified / 1'000'000 < from / 1'000'000 || listed.modified > to) continue;
-    if (!listed.delete_marker) {
-      CO_TRY(const auto written, co_await stamped_time(listed));
-      if (written.value_or(0) <= from) continue;
-    }
-    has_undone_ = true;
-    co_return Error(Errc::conflict,
-                    "it may be a replica of a change that the recovery of this cluster has undone, and is left out. "
-                    "Delete this version at the source; if you want the change, first repeat it there");
+  if (!gateway::objects::may_be_undone(bucket_.restores, key_, listed.modified)) co_return Result<void>();
+  if (!listed.delete_marker) {
+    CO_TRY(const auto written, co_await stamped_time(listed));
+    if (!gateway::objects::is_undone(bucket_.restores, key_, written.value_or(0))) co_return Result<void>();
   }
-  co_return Result<void>();
+  has_undone_ = true;
+  co_return Error(Errc::conflict,
+                  "it may be a replica of a change that a restore of this bucket has undone, and is left out. "
+                  "Delete this version at the source; if you want the change, first repeat it there");
 }
 
 // The listings decide most cases, so that a pass makes no request for each replica. A client that copies an object at the source

@@ -8,6 +8,7 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/text.h"
+#include "maintenance/remotes/place.h"
 
 namespace gabion::importer {
 namespace {
@@ -24,6 +25,7 @@ task<Result<bool>> fetch_source(const Job& job, const BucketPair& bucket, s3clie
   if (page.truncated && page.next == options.after && page.next_version == options.after_version) {
     co_return Error(Errc::unavailable, fmt::format("the source's listing of {} does not advance", bucket.name));
   }
+  std::erase_if(page.entries, [](const s3client::Listed& entry) { return entry.key.starts_with(remotes::kReplicaTokenPrefix); });
   std::ranges::move(page.entries, std::back_inserter(out));
   options.after = std::move(page.next);
   options.after_version = std::move(page.next_version);

@@ -10,8 +10,7 @@
 #include <vector>
 
 #include "common/async.h"
-#include "maintenance/backup/restore/undone.h"
-#include "maintenance/health_records.h"
+#include "gateway/upkeep/restore_state.h"
 #include "maintenance/import/bucket_setup.h"
 #include "maintenance/import/key_import.h"
 
@@ -140,6 +139,7 @@ bool concerns_only_the_bucket(const Error& error) { return error.code == Errc::i
 task<Result<void>> walk_bucket(Job& job, std::string name) {
   CO_TRY(BucketPair bucket, co_await set_up_bucket(job, std::move(name)));
   if (job.step() != STEP_VERIFY) CO_CHECK(co_await job.services.loader.abort_leftovers(bucket.record.id()));
+  CO_TRY(bucket.restores, co_await gateway::upkeep::read_restore_state(job.soon(), job.services.metadata, bucket.record));
   BucketPass pass(job, std::move(bucket));
   co_return co_await pass.run();
 }
@@ -164,22 +164,10 @@ task<Result<std::vector<std::string>>> bucket_names(Job& job) {
   co_return names;
 }
 
-task<Result<void>> read_undone_periods(Job& job) {
-  const std::string folder(backup::restore::kUndoneRecords);
-  gateway::data::HealthRecords records(job.services.metadata, folder);
-  CO_TRY(const auto periods, co_await records.read<backup::restore::UndonePeriod>(job.soon(), folder));
-  job.undone_periods.clear();
-  for (const auto& period : periods) {
-    if (period.value.tenant().empty() || period.value.tenant() == job.order.tenant()) job.undone_periods.push_back(period.value);
-  }
-  co_return Result<void>();
-}
-
 }  // namespace
 
 task<Result<void>> run_pass(Job& job) {
   Progress& progress = job.progress;
-  CO_CHECK(co_await read_undone_periods(job));
   CO_TRY(const std::vector<std::string> names, co_await bucket_names(job));
   for (const std::string& name : names) {
     if (name < progress.bucket()) continue;

@@ -4,8 +4,9 @@
 #include <map>
 #include <utility>
 
-#include "gateway/objects/stamp.h"
+#include "gateway/objects/disk_restore.h"
 #include "gateway/objects/versions.h"
+#include "gateway/upkeep/restore_state.h"
 #include "gateway/upkeep/version_feed.h"
 #include "maintenance/remotes/remotes.h"
 #include "maintenance/replication/target_identity.h"
@@ -66,10 +67,8 @@ task<Result<bool>> belongs_there(s3client::Client& client, TargetIdentity& targe
   co_return !is_from_there && status_of(standing.route, standing.progress, key, version, passed) == Status::completed;
 }
 
-}  // namespace
-
-task<Result<ComparedPage>> compare_page(Context ctx, metadata::Metadata& metadata, remotes::Remotes& remotes,
-                                        const Standing& standing, std::string after) {
+task<Result<ComparedPage>> find_losses(Context ctx, metadata::Metadata& metadata, remotes::Remotes& remotes,
+                                       const Standing& standing, std::string after) {
   const Route& route = standing.route;
   metadata::ListVersionsRequest request;
   request.bucket = standing.progress.bucket();
@@ -115,6 +114,77 @@ task<Result<ComparedPage>> compare_page(Context ctx, metadata::Metadata& metadat
     if (++asked == kKeysAskedInPage) out.next = here.key;
   }
   if (asked < kKeysAskedInPage) out.listed = std::max<std::uint64_t>(out.listed, listed.size());
+  co_return out;
+}
+
+// Whether the target's current version differs from the one here, and no later write here replaces it.
+task<Result<bool>> is_ahead(Context ctx, metadata::Metadata& metadata, metadata::BucketId bucket, const s3client::Listed& there) {
+  metadata::ListVersionsRequest request;
+  request.bucket = bucket;
+  request.prefix = there.key;
+  request.limit = 1;
+  CO_TRY(const metadata::VersionPage page, co_await metadata.list_versions(ctx, request));
+  if (page.versions.empty() || page.versions.front().key != there.key) co_return !there.delete_marker;
+  const metadata::ListedVersion& here = page.versions.front();
+  co_return !(here.delete_marker && there.delete_marker) && !is_earlier_second(there.modified, here.modified);
+}
+
+// A delete marker has no stamp at other servers, so every one of that period counts.
+task<Result<ComparedPage>> find_undone(Context ctx, metadata::Metadata& metadata, s3client::Client& client,
+                                       const Standing& standing, const gateway::objects::DiskRestore& restores,
+                                       std::string origin, std::string after) {
+  ComparedPage out;
+  s3client::ListOptions options;
+  options.after = std::move(after);
+  if (standing.route.rules.size() == 1) options.prefix = standing.route.rules.front().prefix();
+  CO_TRY(s3client::Listing theirs, co_await client.list_versions(standing.route.target, std::move(options)));
+  std::ranges::stable_sort(theirs.entries, {}, &s3client::Listed::key);
+  if (theirs.truncated && !theirs.entries.empty()) out.next = theirs.entries.back().key;
+  int asked = 0;
+  for (const s3client::Listed& there : theirs.entries) {
+    ++out.listed;
+    if (!there.latest || !gateway::objects::may_be_undone(restores, there.key, there.modified)) continue;
+    CO_TRY(const bool differs, co_await is_ahead(ctx, metadata, standing.progress.bucket(), there));
+    if (!differs) continue;
+    if (there.delete_marker) {
+      out.undone.push_back(there.key);
+      continue;
+    }
+    s3client::Request request("HEAD", s3client::ObjectName(standing.route.target, there.key));
+    request.headers[std::string(gateway::objects::kAskStampHeader)] = "true";
+    const auto head = co_await client.call(std::move(request));
+    if (!head && s3client::retry_helps(head.error())) co_return head.error();
+    const auto stamp = head ? gateway::objects::stamp_in(*head) : std::nullopt;
+    if (stamp && gateway::objects::is_undone_replica(restores, origin, there.key, *stamp)) out.undone.push_back(there.key);
+    if (++asked < kKeysAskedInPage) continue;
+    out.next = there.key;
+    break;
+  }
+  co_return out;
+}
+
+}  // namespace
+
+task<Result<ComparedPage>> compare_page(Context ctx, metadata::Metadata& metadata, remotes::Remotes& remotes,
+                                        const OpaqueIds& ids, const Standing& standing, std::string after) {
+  CO_TRY(ComparedPage out, co_await find_losses(ctx, metadata, remotes, standing, after));
+  CO_TRY(const metadata::Bucket bucket, co_await metadata.bucket(ctx, standing.progress.bucket_name()));
+  CO_TRY(const auto restores, co_await gateway::upkeep::read_restore_state(ctx, metadata, bucket));
+  if (restores.undone().empty() || !out.refusal.empty()) co_return out;
+  CO_TRY(const auto client, co_await remotes.client(ctx, standing.route.remote));
+  std::string origin = gateway::objects::stamp_of(ids, bucket.id(), {}).origin;
+  auto ahead = co_await find_undone(ctx, metadata, *client, standing, restores, std::move(origin), std::move(after));
+  if (!ahead && s3client::retry_helps(ahead.error())) co_return ahead.error();
+  if (!ahead) {
+    if (out.missing.empty() && out.next.empty()) out.refusal = "its versions cannot be listed: " + ahead.error().message;
+    co_return out;
+  }
+  out.undone = std::move(ahead->undone);
+  if (!ahead->next.empty() && (out.next.empty() || ahead->next < out.next)) {
+    out.next = ahead->next;
+    out.listed = ahead->listed;
+  }
+  std::erase_if(out.undone, [&](const std::string& key) { return !out.next.empty() && key > out.next; });
   co_return out;
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/crypto/opaque_ids.h"
 #include "maintenance/replication/overview.h"
 
 namespace gabion::remotes {
@@ -18,11 +19,12 @@ struct ComparedPage {
   std::uint64_t listed = 0;          // entries of the longer listing
   std::vector<std::string> missing;  // keys whose current version the target had, and has lost
   bool lacks_own = false;            // one of those versions was written there
+  std::vector<std::string> undone;   // keys whose current version there is a change that a restore has undone here
   std::string next;                  // `after` of the next page; empty: there is none
   std::string refusal;               // why the target cannot be listed
 };
 
 task<Result<ComparedPage>> compare_page(Context ctx, metadata::Metadata& metadata, remotes::Remotes& remotes,
-                                        const Standing& standing, std::string after);
+                                        const OpaqueIds& ids, const Standing& standing, std::string after);
 
 }  // namespace gabion::replication

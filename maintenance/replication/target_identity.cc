@@ -2,7 +2,8 @@
 
 #include <algorithm>
 
-#include "gateway/objects/stamp.h"
+#include "common/text.h"
+#include "gateway/objects/disk_restore.h"
 #include "maintenance/remotes/import_origin.h"
 
 namespace gabion::replication {
@@ -18,20 +19,21 @@ task<Result<std::string>> TargetIdentity::read_import_origin(s3client::Client& c
   co_return remotes::import_origin(remote_, bucket_, url_, created);
 }
 
-task<Result<std::string>> TargetIdentity::read_stamp_origin(s3client::Client& client) const {
+task<Result<std::string>> TargetIdentity::read_stamp_origins(s3client::Client& client) const {
   s3client::Request request("HEAD", s3client::ObjectName(bucket_, ""));
   request.headers[std::string(gateway::objects::kAskStampHeader)] = "true";
   CO_TRY(const auto head, co_await client.call(std::move(request)));
-  co_return std::string(head.header(std::string(gateway::objects::kOriginHeader)));
+  co_return std::string(head.header(std::string(gateway::objects::kOriginHeader))) + "," +
+      std::string(head.header(std::string(gateway::objects::kFormerOriginsHeader)));
 }
 
 task<Result<bool>> TargetIdentity::is_origin_of(s3client::Client& client, const metadata::Version& version) {
   const metadata::VersionSource& source = version.source();
   if (source.replica()) {
-    if (!stamp_origin_) {
-      CO_TRY(stamp_origin_, co_await read_stamp_origin(client));
+    if (!stamp_origins_) {
+      CO_TRY(stamp_origins_, co_await read_stamp_origins(client));
     }
-    co_return source.origin() == *stamp_origin_;
+    co_return std::ranges::count(split(*stamp_origins_, ','), source.origin()) != 0;
   }
   if (!remotes::is_import_of(source.origin(), bucket_)) co_return false;
   if (!import_origin_) {

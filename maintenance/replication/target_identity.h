@@ -19,10 +19,10 @@ class TargetIdentity {
 
  private:
   task<Result<std::string>> read_import_origin(s3client::Client& client) const;
-  task<Result<std::string>> read_stamp_origin(s3client::Client& client) const;
+  task<Result<std::string>> read_stamp_origins(s3client::Client& client) const;  // separated by commas
 
   const std::string remote_, bucket_, url_;
-  std::optional<std::string> import_origin_, stamp_origin_;
+  std::optional<std::string> import_origin_, stamp_origins_;
 };
 
 }  // namespace gabion::replication

@@ -1,16 +1,18 @@
 """Backups in a cluster: another node continues when the worker's node dies, a bound backup is served through any node, and objects
 on drives that are away are named, do not stop the rest, and are saved when the drives return."""
 
+import json
 from contextlib import contextmanager
 
 from backups import JOB_FAILED, check_saved, points, saved, status, wait_no_problem, wait_problem
 from disaster import Repository, flush, moment
 from disk_tenant import succeeds
 from one_of_everything import set_versioning
-from operator_cli import admin, admin_json, founder, joiner, wait_status
+from operator_cli import admin, admin_json, founder, joiner, problems, wait_status
 from outcome import check, check_equal, run_test, say, wait_until
 from payload import stream
-from server import Server
+from server import ROOT, Server
+from shifted import DAY, SharedShift, ShiftedClient
 
 DATA = stream(1, 300_000)
 
@@ -79,16 +81,47 @@ def unreadable(directory):
         check(saved(server, "data", "--at", then)["b\x1b[2J"] == DATA, "the object at a time when it was unreadable")
 
 
+def write_and_delete_unseen(server, repository, directory):
+    """Returns a time at which the object existed."""
+    succeeds(server.s3().create_bucket("data"))
+    repository.add(server)
+    repository.path.rename(directory / "unplugged")
+    succeeds(server.s3().put("data", "key", DATA))
+    then = moment()
+    succeeds(server.s3().delete("data", "key"))
+    return then
+
+
+def has_gap_after(server, clock, days):
+    clock.set(int(days * DAY))
+    client = ShiftedClient("127.0.0.1", server.admin_port, ROOT, clock.seconds)
+
+    def ask(path, method="GET"):
+        return json.loads(succeeds(client.request(method, f"/admin/v1/{path}")).body)
+
+    ask("clock/accept", "POST")
+    number = ask("backups/main/now", "POST")["number"]
+    wait_until(lambda: ask("backups/main")["flushesDone"] >= number, 120, "the backup has tried again", step=0.2)
+    return "BACKUP_GAP" in problems(ask("cluster"))
+
+
+def hold_ends_after_four_days(directory):
+    repository, clock = Repository(directory), SharedShift(directory / "clock")
+    with Server(directory / "server") as server:
+        server.environment.update(clock.environment)
+        write_and_delete_unseen(server, repository, directory)
+        with drives_away(server):
+            (directory / "unplugged").rename(repository.path)
+            flush(server)
+            check(not has_gap_after(server, clock, 3.9), "the hold has ended early")
+            wait_until(lambda: has_gap_after(server, clock, 4.1), 30, "the end of the hold is reported")
+            clock.set(0)
+
+
 def deleted_while_away(directory):
     repository = Repository(directory)
     with Server(directory / "server") as server:
-        succeeds(server.s3().create_bucket("data"))
-        repository.add(server)
-        flush(server)
-        repository.path.rename(directory / "unplugged")
-        succeeds(server.s3().put("data", "key", DATA))
-        then = moment()
-        succeeds(server.s3().delete("data", "key"))
+        then = write_and_delete_unseen(server, repository, directory)
         with drives_away(server):
             (directory / "unplugged").rename(repository.path)
             flush(server)
@@ -99,7 +132,7 @@ def deleted_while_away(directory):
 
 
 def body(directory):
-    for case in (deleted_while_away, unreadable, takeover):
+    for case in (deleted_while_away, hold_ends_after_four_days, unreadable, takeover):
         say(case.__name__)
         case(directory / case.__name__)
 

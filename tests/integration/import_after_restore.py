@@ -9,6 +9,7 @@ from server import Server
 
 CONFLICT = 6
 START = ("import", "start", "old", "--tenant", "default", "--wait", "--accept-notes")
+OWNER_TOKEN = ".gabion/owner-0123"
 GOOD = {"deleted": b"good", "overwritten": b"good"}
 
 
@@ -30,14 +31,14 @@ def check_left_out(new):
 
 
 def follow_remedy(new, old):
-    for key in (*GOOD, "note"):
+    for key in (*GOOD, "note", OWNER_TOKEN):
         remove_versions(old.s3(), "live", key, -1)
     admin(new, "import", "finish", "--yes", "--wait", "--accept-notes")
     check_equal(contents(new.s3(), "live"), contents(old.s3(), "live"), "both servers after the remedy")
 
 
 def body(directory):
-    repository = Repository(directory)
+    repository, early = Repository(directory), Repository(directory / "early")
     with Server(directory / "old", drives=1) as old:
         versioned_bucket(old.s3(), "live")
         must(old.s3().create_bucket("plain"))
@@ -48,6 +49,7 @@ def body(directory):
             admin(server, *START)
             must(put_rules(server.s3(), "live", rule("old:live")))
             repository.add(server)
+            repository.snapshot(server, early.path)
             before = moment()
             must(server.s3().delete("live", "deleted"))
             for key in ("overwritten", "note"):
@@ -55,6 +57,12 @@ def body(directory):
             drain(server, "live")
             in_place(server, old, before)
         must(old.s3().put("live", "by a client there", b"good"))
+        must(old.s3().put("live", OWNER_TOKEN, b"of a cluster that has taken the replica over"))
+        with Server(directory / "latest", drives=1) as latest:
+            early.restore(latest, "--yes", "--wait")
+            admin(latest, "backup", "attach", "main", str(early.path), "--passphrase-file", str(early.passphrase))
+            admin(latest, "backup", "restore", "main", "--bucket", "live", "--in-place", "--at", before, "--yes", "--wait")
+            check_left_out(latest)
         with Server(directory / "new", drives=1) as new:
             repository.restore(new, "--at", before, "--yes", "--wait")
             check_left_out(new)

@@ -6,7 +6,7 @@ import random
 import shutil
 import sys
 
-from backed_up_site import files_of, left_out, run_sites, shuffle
+from backed_up_site import AFTER, GOOD, LATER, change, files_of, left_out, run_sites, shuffle
 from disaster import stalled
 from disk_api import failure
 from operator_cli import admin
@@ -16,21 +16,7 @@ from server import free_port
 from sync_mount import Mounted, need_mounts
 from trio import Snapshot
 
-GOOD = {"docs/edited": b"good", "docs/deleted": b"wanted", "docs/replaced": b"first", "moved/file": b"moved", "same": b"same"}
-LATER = {"docs/edited": b"later", "docs/replaced": b"second", "new/deep/file": b"new"}
-AFTER = {**LATER, "renamed/file": b"moved", "same": b"same"}
 IN_PLACE = ("backup", "restore", "main", "--tenant", "acme", "--bucket", "team", "--in-place", "--yes", "--at")
-
-
-def change(site, *computers):
-    disk = site.disk
-    disk.delete("docs/deleted")
-    disk.delete("docs/replaced")
-    disk.fill({path: data for path, data in LATER.items() if path != "docs/edited"})
-    disk.put("docs/edited", LATER["docs/edited"])
-    disk.move("moved", "renamed")
-    for computer in computers:
-        computer.sync()
 
 
 def check_closed(site, laptop):
@@ -224,8 +210,7 @@ def in_place_after_a_recovery(site):
     change(site, early, late)
     site.recover(backup)
     early.sync()
-    admin(site.server, "backup", "attach", "main", str(backup.path), "--passphrase-file", str(backup.passphrase))
-    check("outside this prefix" in str(site.restore(then, "--prefix", "docs/")["notes"]), "the note on lost changes is missing")
+    site.attach(backup)
     site.restore(then)
     site.check_settled(GOOD, late, early)
     check_equal(left_out(late), LATER, "what was set aside")

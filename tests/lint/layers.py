@@ -55,7 +55,8 @@ LAYERS = {
                          + [f"client/sync/{part}" for part in ("state", "platform", "platform/linux", "remote")],
     "client/sync/app": BASE + ["client/sync", "client/sync/mount/on_demand.h", "client/sync/mount/conversion.h"]
                        + [f"client/sync/{part}" for part in ("engine", "state", "platform", "remote")],
-    "client/sync/app/commands": BASE + ["client/sync", "client/sync/mount/conversion.h", "client/sync/state/database.h"]
+    "client/sync/app/commands": BASE + ["client/sync", "client/sync/mount/conversion.h", "client/sync/state/database.h",
+                                        "client/sync/engine/restore_rule.h"]
                                 + [f"client/sync/{part}" for part in ("app", "platform", "remote", "selftest")],
     "client/sync/tray": BASE,
     "client/sync/tray/windows": BASE + [f"client/sync/{part}" for part in ("tray", "platform", "platform/windows")],
@@ -85,6 +86,7 @@ LAYERS = {
     "gateway/billing": BASE,
     "gateway/brokers": BASE + ["gateway/http/address.h"],
     "gateway/upkeep": BASE + METADATA + ["gateway/brokers/message.h", "gateway/objects/encryption.pb.h",
+                                         "gateway/objects/disk_restore.pb.h",
                                          "gateway/data/data_store.h"],
     "gateway/usage": BASE + METADATA + ["gateway/data/data_store.h", "gateway/iam/identity.h"],
     **{folder: OBJECTS for folder in OBJECTS_FOLDERS},
@@ -117,7 +119,7 @@ LAYERS = {
                                                   "gateway/aws/checksum.h", "gateway/iam/identity.h", "maintenance/jobs"],
     "maintenance/loader": BASE + METADATA + ["gateway/data/data_store.h", "gateway/iam/credentials.h", "gateway/aws/checksum.h",
                                              "gateway/objects/rules", "maintenance/object_digests.h"],
-    "maintenance/import": S3 + METADATA + ["maintenance/backup/restore/snapshot.pb.h", "maintenance/backup/restore/undone.h",
+    "maintenance/import": S3 + METADATA + ["gateway/upkeep/restore_state.h",
                                            "client/s3/client.h", "gateway/objects/rules/key_choice.h", "maintenance/jobs",
                                            "maintenance/health_records.h", "maintenance/loader/loader.h", "maintenance/remotes"],
     "maintenance/import/minio": BASE + ["gateway/policy/minio_meaning.h"],

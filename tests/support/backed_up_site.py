@@ -10,6 +10,10 @@ from outcome import check, say, wait_until
 from server import Server
 from sync_client import Computer, check_same_tree, read_tree
 
+GOOD = {"docs/edited": b"good", "docs/deleted": b"wanted", "docs/replaced": b"first", "moved/file": b"moved", "same": b"same"}
+LATER = {"docs/edited": b"later", "docs/replaced": b"second", "new/deep/file": b"new"}
+AFTER = {**LATER, "renamed/file": b"moved", "same": b"same"}
+
 
 def files_of(tree):
     return {path: data for path, data in tree.items() if data is not None}
@@ -18,6 +22,18 @@ def files_of(tree):
 def left_out(computer):
     folder = computer.folder / ".gabion/left-out"
     return files_of(read_tree(folder)) if folder.exists() else {}
+
+
+def change(site, *computers):
+    """From GOOD to AFTER."""
+    disk = site.disk
+    disk.delete("docs/deleted")
+    disk.delete("docs/replaced")
+    disk.fill({path: data for path, data in LATER.items() if path != "docs/edited"})
+    disk.put("docs/edited", LATER["docs/edited"])
+    disk.move("moved", "renamed")
+    for computer in computers:
+        computer.sync()
 
 
 def shuffle(disk, rng):
@@ -92,6 +108,9 @@ class Site:
     def recover(self, repository, *more, code=0):
         self.replace_server()
         repository.restore(self.server, *more, "--yes", "--wait", code=code)
+
+    def attach(self, repository):
+        admin(self.server, "backup", "attach", "main", str(repository.path), "--passphrase-file", str(repository.passphrase))
 
     def destroy_disk(self):
         self.tenant.admin("destroy", "bucket", "team", "--confirm", "team")

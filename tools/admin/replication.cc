@@ -177,8 +177,9 @@ Table replication_table(Session& session, const boost::json::object& body) {
   return table;
 }
 
-// Stops at the first page that shows a loss.
-int compare_replicas(Session& session, const ReplicationWish& wish, const doc::Replication& one) {
+// Stops at the first page that shows a loss, if it looks for those. Prints and counts the keys with undone changes.
+int compare_pages(Session& session, const ReplicationWish& wish, const doc::Replication& one, bool finds_losses,
+                  std::size_t& undone) {
   ReplicationWish of = wish;
   of.tenant = one.tenant;
   of.bucket = one.bucket;
@@ -193,8 +194,10 @@ int compare_replicas(Session& session, const ReplicationWish& wish, const doc::R
       session.note(fmt::format("{} was not compared: {}\n", what, printable(page ? *page->refusal : answer.message)));
       return 0;
     }
-    for (const std::string& key : page->missing) session.note(fmt::format("missing\t{}\n", escaped_text(key)));
-    if (!page->missing.empty()) {
+    for (const std::string& key : page->undone) session.note(fmt::format("undone\t{}\n", escaped_text(key)));
+    undone += page->undone.size();
+    if (finds_losses && !page->missing.empty()) {
+      for (const std::string& key : page->missing) session.note(fmt::format("missing\t{}\n", escaped_text(key)));
       return session.fail(
           Exit::job_failed,
           fmt::format("{0} has lost the current versions of these keys, and perhaps more. If that was on purpose, delete "
@@ -206,12 +209,28 @@ int compare_replicas(Session& session, const ReplicationWish& wish, const doc::R
     body["after"] = *page->next;
     listed += page->listed;
   }
-  session.note(fmt::format("{}: only the first {} versions were compared; --compare sets the limit\n", what, wish.compared_max));
+  session.note(
+      fmt::format("{}: only the first {} versions were compared; status --compare sets the limit\n", what, wish.compared_max));
   return 0;
 }
 
-int report_history_gaps(Session& session, const ReplicationWish&, const doc::Replication& one) {
-  if (!one.history_gaps) return 0;
+int compare_replicas(Session& session, const ReplicationWish& wish, const doc::Replication& one, bool finds_losses) {
+  std::size_t undone = 0;
+  const int code = compare_pages(session, wish, one, finds_losses, undone);
+  if (undone == 0) return code;
+  return session.fail(
+      Exit::job_failed,
+      fmt::format("{} still serves changes of {} keys that a restore has undone here. Delete those versions there, write or "
+                  "delete the keys again here, or point the rule at an empty bucket",
+                  one.destination, undone));
+}
+
+int check_after_status(Session& session, const ReplicationWish& wish, const doc::Replication& one) {
+  return compare_replicas(session, wish, one, one.failed_objects == 0);
+}
+
+int check_after_resync(Session& session, const ReplicationWish& wish, const doc::Replication& one) {
+  if (!one.history_gaps) return compare_replicas(session, wish, one, false);
   for (const doc::HistoryGap& gap : one.history_gaps->items) {
     session.note(fmt::format("missing\t{}\t{}\n", escaped_text(gap.key), gap.version_id));
   }
@@ -250,7 +269,7 @@ int show_replication(Session& session, const ReplicationWish& wish, Answer answe
   std::uint64_t failed = 0;
   for (const doc::Replication& one : awaited) {
     failed += one.failed_objects;
-    if (check != nullptr && one.failed_objects == 0) code = std::max(code, check(session, wish, one));
+    if (check != nullptr) code = std::max(code, check(session, wish, one));
   }
   if (failed == 0) return code;
   return session.fail(Exit::job_failed, fmt::format("{} versions have failed; see: gabion admin replication failed", failed));
@@ -292,7 +311,7 @@ int order_replication(Session& session, const ReplicationWish& wish, std::string
   if (!wish.destination.empty()) body["destination"] = wish.destination;
   if (wish.replicas) body["replicas"] = true;
   const Answer given = session.client.post(fmt::format("{}/{}", replication_path(wish), what), body);
-  return show_replication(session, wish, await_order(session, wish, given), what == "resync" ? report_history_gaps : nullptr);
+  return show_replication(session, wish, await_order(session, wish, given), what == "resync" ? check_after_resync : nullptr);
 }
 
 void add_replication_noun(CLI::App& app, Options& options, const AddVerb& verb) {
@@ -302,7 +321,7 @@ void add_replication_noun(CLI::App& app, Options& options, const AddVerb& verb) 
   noun->add_option("--tenant", wish->tenant, "tenant of the bucket")->capture_default_str();
   CLI::App* status = verb(noun, "status", "Show the lag of each bucket and destination", [wish](Session& s) {
     return show_replication(s, *wish, s.client.get(replication_path(*wish)),
-                            wish->compared_max != 0 ? compare_replicas : nullptr);
+                            wish->compared_max != 0 ? check_after_status : nullptr);
   });
   status
       ->add_option("--compare", wish->compared_max,

@@ -12,6 +12,7 @@ namespace gabion::sync {
 namespace {
 
 constexpr int kPagesPerStep = 8;
+constexpr const char* kForeignButRestored = "restored";  // a value of the setting "foreign"
 
 // A restored disk uses revisions again, and has other locators.
 bool is_known_state(const Tree& tree, const RemoteNode& node) {
@@ -76,17 +77,23 @@ Result<> RemoteObserver::read_feed() {
     return {};
   }
   if (page.refusal != FeedPage::Refusal::none) {
-    list_again(page.refusal);
+    list_again(page.refusal, page.restore.has_value());
     return {};
   }
   for (const RemoteNode& node : page.changes) apply(node);
+  for (const std::string& id : page.deleted_by_restore) note_deleted_by_restore(tree_, id);
   if (page.cursor != cursor_) tree_.store().set("cursor", page.cursor);
   cursor_ = page.cursor;
+  const bool keeps_bases = is_foreign_ && tree_.store().setting("foreign") == kForeignButRestored;
+  if (keeps_bases && !page.more) {
+    TRY(const bool is_examined, known_bases_.advance(tree_, feed_));
+    if (!is_examined) return {};
+  }
   if (is_foreign_ && !page.more) TRY_OK(merge_with_foreign_disk());
   expects_news_ = page.more;
   if (is_listing_ && !page.more) {
     // A listing does not say why a node is absent, so it is no reason to delete the local copy.
-    tree_.undo_deletions(Queue::gone_remotely);
+    if (!keeps_bases) tree_.undo_deletions(Queue::gone_remotely);
     for (const Key key : tree_.children(Side::local, kMissing)) {
       const ItemPtr item = tree_.get(key);
       if (!item || !item->synced || item->remote) continue;
@@ -114,10 +121,10 @@ void RemoteObserver::abandon_listing() {
   tree_.store().set("foreign", "");
 }
 
-void RemoteObserver::list_again(FeedPage::Refusal refusal) {
+void RemoteObserver::list_again(FeedPage::Refusal refusal, bool is_restored) {
   if (refusal == FeedPage::Refusal::foreign && !planted(Bug::sync_trust_restored_server)) {
     is_foreign_ = true;
-    tree_.store().set("foreign", "1");
+    tree_.store().set("foreign", is_restored ? kForeignButRestored : "1");
   }
   is_listing_ = true;
   cursor_.clear();
@@ -202,36 +209,52 @@ Result<> RemoteObserver::finish_restore(Comparison& comparison) {
   const RestorePoint& restore = *comparison.restore;
   // Without the restored state, a lost change cannot be told from one that was made since.
   if (restore.later == RestorePoint::Later::lost && restore.cursor.empty()) {
-    list_again(FeedPage::Refusal::foreign);
+    list_again(FeedPage::Refusal::foreign, true);
     return {};
   }
   std::erase_if(comparison.nodes, [](const auto& entry) { return entry.second && entry.second->deleted; });
-  const std::vector<RemoteNode> absent = absent_from(comparison);
+  std::vector<RemoteNode> nodes = absent_from(comparison);
   const auto is_known = [&](const auto& entry) { return tree_.store().with_id(entry.first) != nullptr; };
-  if (!restore.is_complete && !absent.empty() && std::ranges::none_of(comparison.nodes, is_known)) return another_disk();
+  if (!restore.is_complete && !nodes.empty() && std::ranges::none_of(comparison.nodes, is_known)) return another_disk();
   tree_.edit_all([](Item& item) { item.sent.clear(); });
-  for (const RemoteNode& node : absent) rebase(node, restore.later);
-  std::vector<std::string> undeleted;
-  for (const auto& [id, node] : comparison.nodes) {
-    if (!node) continue;
-    if (restore.later == RestorePoint::Later::lost && !tree_.store().with_id(id)) undeleted.push_back(id);
-    rebase(*node, restore.later);
+  for (auto& [id, node] : comparison.nodes) {
+    if (node) nodes.push_back(std::move(*node));
   }
-  for (const std::string& id : undeleted) delete_again_if_replaced(tree_, id);
+  rebase(nodes, restore);
+  if (!restore.prefixes.empty() && restore.cursor.empty()) {
+    list_again(FeedPage::Refusal::foreign, true);  // for the lost changes
+    return {};
+  }
   note_return();
   cursor_ = comparison.cursor;
   tree_.store().set("cursor", cursor_);
   return {};
 }
 
-void RemoteObserver::rebase(const RemoteNode& node, RestorePoint::Later later) {
-  const ItemPtr before = tree_.store().with_id(node.id);
-  apply(node);
-  const ItemPtr after = tree_.store().with_id(node.id);
-  if (!before || !before->remote || !after || !after->synced) return;
-  Item item = *after;
-  rebase_on_restore(item, *before->remote, later, clock_.wall());
-  if (item != *after) tree_.save(std::move(item));
+// A change is left out if the node's path before or after it is, and paths are known only while the tree has a whole state.
+void RemoteObserver::rebase(const std::vector<RemoteNode>& nodes, const RestorePoint& restore) {
+  using enum RestorePoint::Later;
+  std::vector<std::pair<ItemPtr, RestorePoint::Later>> known;
+  known.reserve(nodes.size());
+  for (const RemoteNode& node : nodes) {
+    const ItemPtr item = tree_.store().with_id(node.id);
+    known.emplace_back(item, item ? fate_of(tree_, *item, restore) : none);
+  }
+  for (const RemoteNode& node : nodes) apply(node);
+  std::vector<std::string> undeleted;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    const auto& [before, fate] = known[i];
+    const ItemPtr after = tree_.store().with_id(nodes[i].id);
+    if (!after) continue;
+    const RestorePoint::Later later = std::max(fate, fate_of(tree_, *after, restore));
+    if (later == lost && restore.cursor.empty()) continue;
+    if (later == lost && !before) undeleted.push_back(nodes[i].id);
+    if (!before || !before->remote || !after->synced) continue;
+    Item item = *after;
+    rebase_on_restore(item, *before->remote, later, clock_.wall());
+    if (item != *after) tree_.save(std::move(item));
+  }
+  for (const std::string& id : undeleted) delete_again_if_replaced(tree_, id);
 }
 
 void RemoteObserver::note_return() {
@@ -239,6 +262,7 @@ void RemoteObserver::note_return() {
 }
 
 void RemoteObserver::forget_server() {
+  known_bases_ = {};
   earlier_.clear();
   is_another_disk_ = false;
   tree_.edit_all([&](Item& item) {
@@ -253,7 +277,7 @@ bool RemoteObserver::is_another_disk() {
   bool was_synced = false, has_synced_node = false;
   tree_.edit_all([&](const Item& item) {
     was_synced |= item.synced.has_value();
-    has_synced_node |= item.synced && item.remote;
+    has_synced_node |= item.synced && (item.remote || known_bases_.contains(item.key));
   });
   return was_synced && !has_synced_node;
 }
@@ -265,6 +289,7 @@ Result<> RemoteObserver::merge_with_foreign_disk() {
     return another_disk();
   }
   tree_.edit_all([&](Item& item) {
+    if (known_bases_.contains(item.key)) return;
     const std::optional<Synced> base = std::exchange(item.synced, std::nullopt);
     if (!base || !earlier_.contains(item.key) || !item.remote) return;
     if (const auto path = tree_.path(Side::local, item); !path || path != tree_.path(Side::remote, item)) return;
@@ -272,6 +297,7 @@ Result<> RemoteObserver::merge_with_foreign_disk() {
     const Remote& remote = *item.remote;
     item.synced = Synced{Place(), remote.content, remote.digest, remote.attributes, remote.attributes};
   });
+  known_bases_ = {};
   earlier_.clear();
   is_foreign_ = false;
   tree_.store().set("foreign", "");

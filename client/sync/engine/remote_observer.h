@@ -9,6 +9,7 @@
 #include <string>
 
 #include "client/sync/engine/delete_guard.h"
+#include "client/sync/engine/known_bases.h"
 #include "client/sync/engine/tree.h"
 #include "client/sync/feed.h"
 
@@ -42,8 +43,8 @@ class RemoteObserver {
   Result<> read_restored_states();
   Result<> finish_restore(Comparison& comparison);
   std::vector<RemoteNode> absent_from(const Comparison& comparison);
-  void rebase(const RemoteNode& node, RestorePoint::Later later);
-  void list_again(FeedPage::Refusal refusal);
+  void rebase(const std::vector<RemoteNode>& nodes, const RestorePoint& restore);
+  void list_again(FeedPage::Refusal refusal, bool is_restored);
   void abandon_listing();
   void note_return();
   void forget_server();
@@ -66,6 +67,7 @@ class RemoteObserver {
   bool is_another_disk_ = false;
   std::set<Key> earlier_;  // the files of which a foreign disk has an earlier version
   std::optional<Comparison> comparison_;
+  KnownBases known_bases_;
   bool expects_news_ = true;
 };
 

@@ -1,12 +1,15 @@
 #include "client/sync/engine/restore_rule.h"
 
+#include <algorithm>
+
+#include "client/sync/engine/deletion_rule.h"
 #include "client/sync/source.h"
 
 namespace gabion::sync {
 namespace {
 
 // Stored as Synced::content. No server's content id has a space.
-constexpr std::string_view kLeftOutContent = "left out";
+constexpr std::string_view kLeftOutContent = "left out", kDeletedByRestoreContent = "deleted by a restore";
 
 // A restored disk uses the content ids of lost versions again.
 bool has_bytes_of(const std::optional<Remote>& restored, const std::string& content, const std::string& digest) {
@@ -78,14 +81,38 @@ void delete_again_if_replaced(Tree& tree, const std::string& id) {
   tree.save(std::move(deleted));
 }
 
-bool is_left_out(const Item& item) { return item.synced && item.synced->content == kLeftOutContent; }
+RestorePoint::Later fate_of(const Tree& tree, const Item& item, const RestorePoint& restore) {
+  if (restore.prefixes.empty()) return restore.later;
+  if (!tree.path(Side::remote, item)) return RestorePoint::Later::lost;
+  const std::string path = tree.disk_path(item) + (item.kind == Kind::folder ? "/" : "");
+  const bool is_inside =
+      std::ranges::any_of(restore.prefixes, [&](const std::string& prefix) { return path.starts_with(prefix); });
+  return is_inside ? restore.later : RestorePoint::Later::lost;
+}
+
+void note_deleted_by_restore(Tree& tree, const std::string& id) {
+  const ItemPtr file = tree.store().with_id(id);
+  if (!file || file->kind != Kind::file || file->remote || !file->synced || is_left_out(*file)) return;
+  Item deleted = *file;
+  deleted.synced->content = kDeletedByRestoreContent;
+  tree.save(std::move(deleted));
+}
+
+bool is_left_out(const Item& item) {
+  return item.synced && (item.synced->content == kLeftOutContent || item.synced->content == kDeletedByRestoreContent);
+}
 
 std::optional<Op> plan_left_out(const Tree& tree, const ItemPtr& item, Flow flow) {
   if (!is_left_out(*item) || !tree.path(Side::local, *item)) return std::nullopt;
+  const bool follows = flow == Flow::both || flow == Flow::download;
+  if (follows && item->synced->content == kDeletedByRestoreContent &&
+      (item->remote || deletion_covers(tree, Side::local, *item))) {
+    return std::nullopt;
+  }
   if (item->local->digest.empty()) return Op{Op::Type::hash, item};
   if (item->remote && item->remote->digest == item->local->digest) return Op{Op::Type::agree_on_content, item};
   if (item->local->digest != item->synced->digest) return Op{Op::Type::unsync, item};
-  if (flow == Flow::both || flow == Flow::download) return Op{Op::Type::set_aside, item};
+  if (follows) return Op{Op::Type::set_aside, item};
   return Op{Op::Type::unsyncable, item, nullptr,
             "A restore of the disk left this version out. To upload it again, run: gabion-sync include PATH"};
 }

@@ -18,6 +18,11 @@ void delete_again_if_replaced(Tree& tree, const std::string& id);
 // one is to follow it without a conflict.
 void follow_earlier_resend(Item& item, const Sent& sent, const Remote& remote);
 
+// What became of the later changes at the item's path on the server.
+RestorePoint::Later fate_of(const Tree& tree, const Item& item, const RestorePoint& restore);
+// For a node that a restore in place has deleted. Its file counts as left out where the deletion would not remove it.
+void note_deleted_by_restore(Tree& tree, const std::string& id);
+
 // Whether the merge base is a version that the restored disk is not to get back.
 bool is_left_out(const Item& item);
 // Absent if the usual rules apply.

@@ -116,6 +116,20 @@ Result<FeedPage> ChangeFeed::states_before(const std::string& cursor) {
   return page;
 }
 
+Result<std::vector<RemoteNode>> ChangeFeed::history(const std::string& path) {
+  Request request("GET", api_path(disk_, "history"), Access::read);
+  request.query["path"] = path;
+  request.stall_timeout = kFeedStall;
+  std::vector<RemoteNode> versions;
+  const auto document = reader_.send_for_json(request);
+  if (!document && (document.error().is_transient || document.error().code == Errc::cancelled))
+    return feed_error(document.error());
+  if (!document) return versions;
+  TRY(EntryPage page, read_entries(*document, "versions"));
+  for (DiskEntry& entry : page.entries) versions.push_back(std::move(entry.node));
+  return versions;
+}
+
 Result<std::string> ChangeFeed::read_ignore_file(const std::string& path, const std::string& revision) {
   Request request("GET", object_path(disk_, path), Access::read);
   request.query["versionId"] = revision;

@@ -118,6 +118,18 @@ Outcome<std::vector<RemoteNode>> read_nodes(const json::object& document, std::s
   return nodes;
 }
 
+Outcome<std::vector<std::string>> texts_in(const json::object& document, std::string_view name) {
+  std::vector<std::string> texts;
+  const json::value* const list = document.if_contains(name);
+  if (list == nullptr) return texts;
+  if (!list->is_array()) return malformed_response();
+  for (const json::value& text : list->get_array()) {
+    if (!text.is_string()) return malformed_response();
+    texts.emplace_back(text.get_string());
+  }
+  return texts;
+}
+
 class XmlDocument {
  public:
   explicit XmlDocument(std::string_view text) {
@@ -192,10 +204,11 @@ Outcome<RestorePoint> read_restore_point(const json::object& document) {
   const std::string_view later = text_in(document, "later_changes");
   if (later != "none" && later != "lost" && later != "left_out") return malformed_response();
   TRY(std::string cursor, position_in(document, "cursor", false));
+  TRY(auto prefixes, texts_in(document, "prefixes"));
   return RestorePoint{later == "none"   ? none
                       : later == "lost" ? lost
                                         : left_out,
-                      flag_in(document, "complete"), std::move(cursor)};
+                      flag_in(document, "complete"), std::move(cursor), std::move(prefixes)};
 }
 
 Outcome<FeedPage> read_changes(const json::object& document) {
@@ -203,6 +216,10 @@ Outcome<FeedPage> read_changes(const json::object& document) {
   TRY(page.changes, read_nodes(document, "changes"));
   TRY(page.cursor, position_in(document, "cursor", true));
   page.more = flag_in(document, "more");
+  TRY(page.deleted_by_restore, texts_in(document, "deleted_by_restore"));
+  for (std::string& id : page.deleted_by_restore) {
+    TRY(id, checked_id(id));
+  }
   return page;
 }
 

@@ -1,5 +1,7 @@
 #include "gateway/objects/disk_restore.h"
 
+#include <algorithm>
+
 #include "gateway/objects/trees.h"
 
 namespace gabion::gateway::objects {
@@ -21,6 +23,22 @@ Outcome<> check_open_for(const BucketAccess& disk, const metadata::Command& comm
 
 std::string cursor_key(const OpaqueIds& ids, std::uint64_t disk, const DiskRestore& restore) {
   return revision_text(ids, disk) + (restore.started_us() == 0 ? "" : std::to_string(restore.started_us()));
+}
+
+bool is_undone(const DiskRestore& restore, std::string_view key, WallMicros time) {
+  return std::ranges::any_of(restore.undone(), [&](const UndoneSpan& span) {
+    return span.from_us() < time && time < span.to_us() && (span.exact() ? key == span.prefix() : key.starts_with(span.prefix()));
+  });
+}
+
+bool may_be_undone(const DiskRestore& restore, std::string_view key, WallMicros listed) {
+  constexpr WallMicros kSecondUs = 1'000'000;
+  return is_undone(restore, key, listed) || is_undone(restore, key, listed - listed % kSecondUs + kSecondUs);
+}
+
+bool is_undone_replica(const DiskRestore& restore, std::string_view origin, std::string_view key, const Stamp& stamp) {
+  const bool is_own = stamp.origin == origin || std::ranges::count(restore.former_origins(), stamp.origin) != 0;
+  return is_own && is_undone(restore, key, stamp.time);
 }
 
 }  // namespace gabion::gateway::objects

@@ -89,38 +89,60 @@ std::optional<bool> is_past_point(const Call& call, const FormerDisk& former, co
   return *time > former.point_us() || (position && *time < former.last_row_us());
 }
 
+struct ScopedPoint : RestorePoint {
+  std::vector<std::string> prefixes;  // see left_out_prefixes()
+};
+
+// Absent if the caller's share has nothing under it.
+std::optional<std::string> visible_prefix(const Call& call, const std::string& prefix) {
+  const auto& share = call.bucket.share;
+  if (!share) return prefix;
+  if ((share->is_file ? share->root + share->title : share->root).starts_with(prefix)) return std::string();
+  if (share->is_file || !prefix.starts_with(share->root)) return std::nullopt;
+  return prefix.substr(share->root.size());
+}
+
+// Lost changes count as left out where a restore in place has gone back to before them.
+void apply_undone_spans(const Call& call, const std::string& key, const std::string& shown, ScopedPoint& point) {
+  const WallMicros seen = time_of_cursor(plain_cursor(call, key, shown)).value_or(0);
+  for (const UndoneSpan& span : restore_of(call).undone()) {
+    const auto prefix = visible_prefix(call, span.prefix());
+    if (!prefix || seen <= span.from_us() || seen >= span.to_us()) continue;
+    point.later = RestorePoint::Later::left_out;
+    point.time = span.from_us();
+    point.prefixes.push_back(*prefix);
+  }
+  if (std::ranges::count(point.prefixes, std::string()) != 0) point.prefixes.clear();
+}
+
 // `opened` is the cursor of the state that the last restore left.
-std::optional<RestorePoint> find_restore_point(const Call& call, const std::string& shown, std::string opened) {
+std::optional<ScopedPoint> find_restore_point(const Call& call, const std::string& shown, std::string opened) {
   using enum RestorePoint::Later;
   const DiskRestore& restore = restore_of(call);
-  RestorePoint point;
+  ScopedPoint point;
   point.complete = true;
   point.cursor = std::move(opened);
-  const auto is_undone = [&](const std::string& key) {
-    const WallMicros seen = time_of_cursor(plain_cursor(call, key, shown)).value_or(0);
-    const auto span = std::ranges::find_if(restore.undone(),
-                                           [&](const UndoneSpan& each) { return each.from_us() < seen && seen < each.to_us(); });
-    if (span != restore.undone().end()) point.time = span->from_us();
-    return span != restore.undone().end();
-  };
   for (const FormerDisk& former : restore.former()) {
     point.time = former.point_us();
     point.complete = point.complete && former.complete();
     if (const auto is_past = is_past_point(call, former, shown)) {
-      if (*is_past) point.later = former.leaves_out() || is_undone(former.cursor_key()) ? left_out : lost;
+      if (*is_past) point.later = former.leaves_out() ? left_out : lost;
+      if (point.later == lost) apply_undone_spans(call, former.cursor_key(), shown, point);
       return point;
     }
     point.cursor.clear();
   }
-  point.later = left_out;
   point.complete = false;
   point.cursor.clear();
-  if (is_undone(own_cursor_key(call))) return point;  // as after a start from a snapshot
   // It may be from another restore of the same backup, which an operator has given up for this one.
   const auto time = time_of_cursor(plain_cursor(call, own_cursor_key(call), shown));
   const bool is_earlier = call.bucket.share ? !time : time && *time < restore.started_us();
-  if (restore.former().empty() || !restore.former(0).leaves_out() || !is_earlier) return std::nullopt;
-  point.time = restore.former(0).point_us();
+  if (is_earlier && !restore.former().empty()) {
+    point.time = restore.former(0).point_us();
+    point.later = restore.former(0).leaves_out() ? left_out : lost;
+  }
+  if (point.later != left_out) apply_undone_spans(call, own_cursor_key(call), shown, point);  // also after a snapshot
+  if (point.later == none) return std::nullopt;
   return point;
 }
 
@@ -184,6 +206,10 @@ task<Outcome<ChangePage>> read_first_changes(const Backend& backend, const Call&
 
 }  // namespace
 
+std::vector<std::string> left_out_prefixes(const Call& call, const std::string& cursor) {
+  return find_restore_point(call, cursor, {}).value_or(ScopedPoint()).prefixes;
+}
+
 task<Outcome<ChangePage>> Trees::changes(const Call& call, const std::string& cursor, std::size_t limit, Duration wait) const {
   CO_CHECK(co_await renew_rights(backend_, call));
   CO_CHECK(require_whole_disk(backend_, call, "s3:ListBucket"));
@@ -217,9 +243,9 @@ task<Outcome<RestorePoint>> Trees::restore_point(const Call& call, const std::st
   const auto read = co_await read_changes(backend_, call, cursor, 1);
   if (read) co_return Failure(kForeignCursor, "The cursor is valid, so no restore point applies to it.");
   if (read.error().code != &kForeignCursor) co_return read.error();
-  auto point = find_restore_point(call, cursor, shown_cursor(backend_, call, page));
+  const auto point = find_restore_point(call, cursor, shown_cursor(backend_, call, page));
   if (!point) co_return Failure(kForeignCursor);
-  co_return *std::move(point);
+  co_return static_cast<const RestorePoint&>(*point);
 }
 
 task<Outcome<std::uint64_t>> Trees::sequence_at(const Call& call, std::optional<std::string> cursor) const {

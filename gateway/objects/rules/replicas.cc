@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "gateway/objects/disk_restore.h"
 #include "gateway/objects/rules/new_version.h"
 #include "metadata/level.h"
 
@@ -14,6 +15,10 @@ constexpr WallMicros kReplicaAheadMax = 3'600'000'000;
 
 constexpr s3::ErrorCode kReplicaExists{"ReplicaExists", 409, "The bucket already has this version."};
 constexpr s3::ErrorCode kReplicaSuperseded{"ReplicaSuperseded", 409, "The bucket has a later version of this key."};
+// With this status, every release lists the version as failed and does not retry it.
+constexpr s3::ErrorCode kReplicaUndone{"ReplicaUndone", 400,
+                                       "A restore of the target has undone this change, so it is left out. Delete this version; "
+                                       "if you want the change, first repeat it."};
 constexpr s3::ErrorCode kReplicaNeedsVersioning{"InvalidBucketState", 409,
                                                 "A bucket accepts replicas only while its versioning is enabled."};
 
@@ -93,13 +98,18 @@ task<Outcome<metadata::CommandResult>> commit_replica(const Backend& backend, co
   const Stamp stamp = stamp_of(call.version_ids, bucket, replica);
   metadata::Imported& imported =
       is_put ? *command.mutable_put_object()->mutable_imported() : *command.mutable_complete_upload()->mutable_imported();
+  const bool was_undone =
+      call.bucket.restore &&
+      is_undone_replica(*call.bucket.restore, stamp_of(call.version_ids, bucket, {}).origin, subject.key, stamp);
   for (int attempt = 0; attempt < kReplicaAttempts; ++attempt) {
-    CO_TRY(const metadata::Version newest, co_await newest_version(backend, call, subject.key, attempt != 0));
+    CO_TRY(const metadata::Version newest, co_await newest_version(backend, call, subject.key, attempt != 0 || was_undone));
     if (stamp_of(call.version_ids, bucket, newest).names_same_version(stamp)) co_return Failure(kReplicaExists);
     imported.clear_noncurrent_sequence();
     if (newest.modified_us() > stamp.time) {
       CO_TRY(const std::uint64_t sequence, co_await place_in_history(backend, call, subject.key, replica));
       imported.set_noncurrent_sequence(sequence);
+    } else if (was_undone) {
+      co_return Failure(kReplicaUndone);
     }
     imported.set_after(newest.sequence());
     CO_TRY(auto result, co_await try_commit(backend, call, command, writer));

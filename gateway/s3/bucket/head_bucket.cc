@@ -1,8 +1,11 @@
 // HeadBucket: https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadBucket.html
+#include <fmt/ranges.h>
+
 #include <string>
 #include <vector>
 
 #include "gateway/s3/operations.h"
+#include "gateway/objects/disk_restore.h"
 #include "gateway/objects/stamp.h"
 #include "gateway/s3/owner.h"
 #include "gateway/s3/replication.h"
@@ -20,6 +23,9 @@ task<S3Result<>> head_bucket(const Service& service, Request& request) {
   if (request.head.find(objects::kAskStampHeader) != nullptr) {
     const objects::Stamp stamp = objects::stamp_of(request.version_ids, request.bucket.record.id(), metadata::Version());
     request.exchange.set_header(objects::kOriginHeader, stamp.origin);
+    if (const auto& restore = request.bucket.restore) {
+      request.exchange.set_header(objects::kFormerOriginsHeader, fmt::format("{}", fmt::join(restore->former_origins(), ",")));
+    }
   }
   identify_cluster(service, request);
   request.exchange.set_header("x-amz-bucket-region", service.options.region);

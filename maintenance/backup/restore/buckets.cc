@@ -21,6 +21,13 @@ bool is_rule(metadata::DocumentKind kind) {
          kind == metadata::DOCUMENT_REPLICATION || kind == metadata::DOCUMENT_INVENTORY;
 }
 
+// A bucket is created with at most eight documents. These control no access, so they can follow.
+bool follows_creation(metadata::DocumentKind kind) {
+  return kind == metadata::DOCUMENT_CORS || kind == metadata::DOCUMENT_TAGGING || kind == metadata::DOCUMENT_WEBSITE ||
+         kind == metadata::DOCUMENT_LOGGING || kind == metadata::DOCUMENT_REQUEST_PAYMENT ||
+         kind == metadata::DOCUMENT_ENCRYPTION;
+}
+
 // The journals of a restored bucket have other sequences.
 std::string without_journal_heads(const metadata::Document& document) {
   gateway::upkeep::Notifications all;
@@ -54,7 +61,7 @@ task<Result<metadata::Command>> creation(const Services& services, const metadat
   create.set_disk(metadata::is_disk(saved.id()));
   if (name == saved.name()) create.set_home_of(saved.home_of());
   for (const metadata::Document& document : saved.documents()) {
-    if (is_rule(document.kind())) continue;
+    if (is_rule(document.kind()) || follows_creation(document.kind())) continue;
     std::string content = document.content();
     if (document.kind() == metadata::DOCUMENT_SWIFT) {
       CO_TRY(content, co_await seal_container(services, std::move(content), saved.owner(), name));
@@ -81,7 +88,7 @@ std::string rename_in_policy(std::string policy, std::string_view from, std::str
 }
 
 task<Result<metadata::Bucket>> create_bucket(const Services& services, const metadata::Bucket& saved, std::string name,
-                                             WallMicros created) {
+                                             WallMicros created, bool may_be_in_use) {
   CO_TRY(metadata::Command command, co_await creation(services, saved, name));
   command.set_time_us(created);
   CO_TRY(const auto result, co_await services.metadata.commit(services.soon(), std::move(command)));
@@ -92,6 +99,12 @@ task<Result<metadata::Bucket>> create_bucket(const Services& services, const met
   if (bucket.created_us() != created || bucket.owner() != saved.owner()) {
     co_return Error(Errc::already_exists, fmt::format("another bucket has the name '{}'", name));
   }
+  metadata::Bucket rest;
+  rest.set_id(bucket.id());
+  for (const metadata::Document& document : saved.documents()) {
+    if (follows_creation(document.kind())) *rest.add_documents() = document;
+  }
+  if (result.outcome() == metadata::APPLIED || !may_be_in_use) CO_CHECK(co_await apply_rules(services, rest));
   if (saved.mfa_delete() && !bucket.mfa_delete()) {
     metadata::Command guard;
     metadata::SetVersioning& set = *guard.mutable_set_versioning();

@@ -12,8 +12,9 @@ namespace gabion::backup::restore {
 
 // Creates the bucket `name` like `saved`, without the documents of held_rules(). It gets the creation time `created`, by which a
 // repeated call recognizes it. already_exists: another bucket has the name. not_found: the tenant does not exist.
+// `may_be_in_use`: if it exists, the settings that it lacks may have been removed on purpose.
 task<Result<metadata::Bucket>> create_bucket(const Services& services, const metadata::Bucket& saved, std::string name,
-                                             WallMicros created);
+                                             WallMicros created, bool may_be_in_use);
 // `made` with those documents of `saved` that would act on objects while they are restored, or right after.
 metadata::Bucket held_rules(const metadata::Bucket& saved, const metadata::Bucket& made);
 // Sets these documents, except where the bucket has one of the kind by now.

@@ -18,12 +18,41 @@
 #include "gateway/objects/container_secrets.h"
 #include "gateway/upkeep/claims.h"
 #include "gateway/usage/books.h"
+#include "maintenance/backup/restore/jobs.h"
 #include "maintenance/backup/restore/omissions.h"
 #include "maintenance/backup/restore/snapshot.h"
 #include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remotes.h"
 
 namespace gabion::backup::restore {
+namespace {
+
+// As `restore enable-rules` would, so that a restore from this snapshot holds them in its turn.
+void add_held_rules(const std::map<metadata::BucketId, metadata::Bucket>& held, Snapshot& out) {
+  for (metadata::Bucket& bucket : *out.mutable_buckets()) {
+    const auto rules = held.find(bucket.id());
+    if (rules == held.end()) continue;
+    for (const metadata::Document& document : rules->second.documents()) {
+      if (find_document(bucket, document.kind()) == nullptr) *bucket.add_documents() = document;
+    }
+  }
+}
+
+void add_if_unfinished(Job job, Snapshot& out) {
+  UnfinishedRestore restore;
+  restore.set_job(job.id());
+  restore.set_is_running(job.state() == STATE_RUNNING && !job.has_ended_as());
+  if (job.state() == STATE_RUNNING) job.set_state(restore.is_running() ? STATE_INCOMPLETE : job.ended_as());
+  if (!leaves_data_missing(job)) return;
+  for (const metadata::Bucket& bucket : out.buckets()) {
+    const bool is_its =
+        job.bucket().empty() ? job.tenant().empty() || job.tenant() == bucket.owner() : job.bucket() == bucket.name();
+    if (is_its && bucket.created_us() <= job.started_us()) restore.add_buckets(bucket.id());
+  }
+  if (!restore.buckets().empty()) *out.add_unfinished() = std::move(restore);
+}
+
+}  // namespace
 
 class Capture::Reader {
  public:
@@ -50,6 +79,9 @@ class Capture::Reader {
   bool covers(const metadata::Bucket& bucket) const;
 
   task<Result<void>> add_buckets(Context ctx, Snapshot& out);
+  std::vector<Job> restores() const;
+  task<Result<std::map<metadata::BucketId, metadata::Bucket>>> read_held_rules(Context ctx);
+  task<Result<std::vector<std::string>>> read_pages(Context ctx, std::string name, std::string prefix);
   // The pages of a hidden bucket that belong to the disks in the scope. Each is a Record.
   template <class Record>
   task<Result<void>> add_pages(Context ctx, std::string name, std::string prefix, Pages& out);
@@ -78,7 +110,10 @@ task<Result<std::string>> Capture::Reader::snapshot(Context ctx) {
   Snapshot out;
   out.set_format(kSnapshotFormat);
   previous_ = std::exchange(cache_, {});
+  // First, because a rule is set in its bucket before its hold is erased.
+  CO_TRY(const auto held, co_await read_held_rules(ctx));
   CO_CHECK(co_await add_buckets(ctx, out));
+  add_held_rules(held, out);
   CO_CHECK(co_await add_pages<gateway::links::Record>(ctx, std::string(gateway::links::kLinksBucket),
                                                       std::string(gateway::links::kLinkPages), *out.mutable_links()));
   CO_CHECK(co_await add_pages<gateway::favorites::Record>(ctx, std::string(gateway::favorites::kFavoritesBucket), std::string(),
@@ -90,6 +125,7 @@ task<Result<std::string>> Capture::Reader::snapshot(Context ctx) {
   *out.mutable_classes() = cluster.state.classes();
   *out.mutable_tiers() = cluster.state.tiers();
   CO_CHECK(co_await records_.catch_up(ctx));
+  for (const Job& job : restores()) add_if_unfinished(job, out);
   CO_CHECK(add_accounts(out));
   CO_CHECK(add_keys(out));
   if (is_cluster()) {
@@ -142,10 +178,45 @@ task<Result<void>> Capture::Reader::add_buckets(Context ctx, Snapshot& out) {
   co_return Result<void>();
 }
 
+std::vector<Job> Capture::Reader::restores() const {
+  std::vector<Job> jobs;
+  for (const auto& [key, stored] : records_.all()) {
+    if (key.starts_with(kJobRecords) && !jobs.emplace_back().ParseFromString(stored.value)) jobs.pop_back();
+  }
+  return jobs;
+}
+
+task<Result<std::map<metadata::BucketId, metadata::Bucket>>> Capture::Reader::read_held_rules(Context ctx) {
+  std::map<metadata::BucketId, metadata::Bucket> held;
+  CO_CHECK(co_await records_.catch_up(ctx));
+  for (const Job& job : restores()) {
+    if (!leaves_rules_off(job)) continue;
+    CO_TRY(const auto pages, co_await read_pages(ctx, std::string(kRestoresBucket), held_pages(job.id())));
+    for (const std::string& page : pages) {
+      metadata::Bucket rules;
+      if (!rules.ParseFromString(page)) co_return Error(Errc::corrupt, "cannot decode the held rules of " + job_name(job.id()));
+      held[rules.id()] = rules;
+    }
+  }
+  co_return held;
+}
+
 template <class Record>
 task<Result<void>> Capture::Reader::add_pages(Context ctx, std::string name, std::string prefix, Pages& out) {
+  CO_TRY(auto pages, co_await read_pages(ctx, name, std::move(prefix)));
+  for (std::string& page : pages) {
+    Record record;
+    if (!record.ParseFromString(page)) co_return Error(Errc::corrupt, "cannot decode a page of " + name);
+    if (buckets_.contains(record.bucket())) *out.Add() = std::move(page);
+  }
+  co_return Result<void>();
+}
+
+task<Result<std::vector<std::string>>> Capture::Reader::read_pages(Context ctx, std::string name, std::string prefix) {
+  std::vector<std::string> out;
   const auto bucket = co_await needs_.metadata.bucket(ctx, name);
-  if (!bucket) co_return bucket.error().code == Errc::not_found ? Result<void>() : bucket.error();
+  if (!bucket && bucket.error().code != Errc::not_found) co_return bucket.error();
+  if (!bucket) co_return out;
   gateway::usage::Books books(needs_.metadata, needs_.data, name);
   metadata::ListRequest request;
   request.bucket = bucket->id();
@@ -162,16 +233,14 @@ task<Result<void>> Capture::Reader::add_pages(Context ctx, std::string name, std
         cached.revision = object.modified;
         cached.content = *std::move(read);
       }
-      Record record;
-      if (!record.ParseFromString(cached.content)) co_return Error(Errc::corrupt, "cannot decode " + path);
-      if (buckets_.contains(record.bucket())) *out.Add() = cached.content;
+      out.push_back(cached.content);
       cache_[path] = std::move(cached);
     }
     request.after = page.last;
     request.broken_off = page.broken_off;
     more = page.truncated;
   }
-  co_return Result<void>();
+  co_return out;
 }
 
 task<Result<void>> Capture::Reader::add_remotes(Context ctx, Snapshot& out) {

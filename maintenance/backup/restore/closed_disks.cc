@@ -8,6 +8,7 @@
 #include "gateway/objects/bucket_documents.h"
 #include "gateway/objects/disk_restore.h"
 #include "maintenance/backup/restore/pass.h"
+#include "maintenance/backup/restore/snapshot.h"
 #include "metadata/level.h"
 #include "metadata/tree.pb.h"
 
@@ -16,6 +17,7 @@ namespace {
 
 using gateway::objects::DiskRestore;
 using gateway::objects::FormerDisk;
+using gateway::objects::UndoneSpan;
 
 constexpr int kFormerDisksMax = 8;
 constexpr int kUndoneSpansMax = 100;
@@ -27,10 +29,47 @@ struct DiskState {
   DiskRestore restore;
 };
 
-task<Result<bool>> can_be_closed(const Services& services, metadata::BucketId bucket) {
-  if (!metadata::is_disk(bucket)) co_return false;
+task<Result<bool>> keeps_restore_points(const Services& services) {
   CO_TRY(const auto current, co_await services.metadata.cluster_state(services.soon()));
   co_return current.state.level() >= metadata::kLevelRestorePoints;
+}
+
+task<Result<bool>> can_be_closed(const Services& services, metadata::BucketId bucket) {
+  if (!metadata::is_disk(bucket)) co_return false;
+  co_return co_await keeps_restore_points(services);
+}
+
+DiskRestore saved_state(const metadata::Bucket& saved) {
+  const std::string* const content = find_document(saved, metadata::DOCUMENT_RESTORE);
+  return content == nullptr ? DiskRestore() : *gateway::objects::decode_disk_restore(*content);
+}
+
+// Going back to before another restore undoes that one too.
+void add_span(const Job& job, DiskRestore& restore) {
+  auto& spans = *restore.mutable_undone();
+  const auto is_replaced = [&](const UndoneSpan& span) {
+    return span.to_us() > job.at_us() &&
+           (job.exact() ? span.exact() && span.prefix() == job.prefix() : span.prefix().starts_with(job.prefix()));
+  };
+  spans.erase(std::remove_if(spans.begin(), spans.end(), is_replaced), spans.end());
+  if (!job.leaves_out()) return;
+  // The oldest of the narrowest goes.
+  if (spans.size() >= kUndoneSpansMax)
+    spans.erase(std::ranges::max_element(spans, {}, [](const UndoneSpan& span) { return span.prefix().size(); }));
+  UndoneSpan& span = *spans.Add();
+  span.set_from_us(job.at_us());
+  span.set_to_us(job.started_us());
+  span.set_prefix(job.prefix());
+  span.set_exact(job.exact());
+}
+
+Result<void> add_former_origin(const Snapshot& then, const metadata::Bucket& saved, DiskRestore& restore) {
+  TRY(const SecretKey secret, SecretKey::from_raw(then.ids_secret()));
+  const std::string origin = gateway::objects::stamp_of(OpaqueIds(secret), saved.id(), {}).origin;
+  auto& origins = *restore.mutable_former_origins();
+  if (std::ranges::count(origins, origin) == 0) restore.add_former_origins(origin);
+  if (origins.size() > kFormerDisksMax) origins.erase(origins.begin());
+  return {};
 }
 
 task<Result<DiskState>> read_disk_state(const Services& services, metadata::BucketId id) {
@@ -100,18 +139,23 @@ task<Result<void>> describe_point(const Services& services, Pass& pass, metadata
 
 task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& job, const Snapshot& then, metadata::Bucket saved) {
   auto& documents = *saved.mutable_documents();
-  DiskRestore earlier;
-  if (const auto found = std::ranges::find(documents, metadata::DOCUMENT_RESTORE, &metadata::Document::kind);
-      found != documents.end()) {
-    earlier = *gateway::objects::decode_disk_restore(found->content());
-    documents.erase(found);
-  }
-  CO_TRY(const bool closes, co_await can_be_closed(services, saved.id()));
-  if (!closes) co_return saved;
+  const DiskRestore earlier = saved_state(saved);
+  const auto found = std::ranges::find(documents, metadata::DOCUMENT_RESTORE, &metadata::Document::kind);
+  if (found != documents.end()) documents.erase(found);
+  const bool is_disk = metadata::is_disk(saved.id()), is_successor = job.target() == job.bucket();
+  CO_TRY(const bool keeps_points, co_await keeps_restore_points(services));
+  if (!keeps_points || (!is_disk && !is_successor)) co_return saved;
   DiskRestore restore;
-  restore.set_closed_by(job.id());
-  restore.set_started_us(job.started_us());
-  if (job.target() == job.bucket()) {
+  if (is_disk) {
+    restore.set_closed_by(job.id());
+    restore.set_started_us(job.started_us());
+  } else {
+    restore = earlier;
+    add_span(job, restore);
+    CO_CHECK(add_former_origin(then, saved, restore));
+  }
+  if (is_disk && is_successor) {
+    *restore.mutable_undone() = earlier.undone();
     CO_TRY(const SecretKey secret, SecretKey::from_raw(then.ids_secret()));
     FormerDisk& former = *restore.add_former();
     former.set_cursor_key(gateway::objects::cursor_key(OpaqueIds(secret), saved.id(), earlier));
@@ -145,21 +189,19 @@ task<Result<void>> close_disk(const Services& services, Jobs& jobs, Tracker& tra
         fmt::format("the disk {} was open meanwhile. Files that were written or synced since stay current, and have the restored "
                     "versions in their history",
                     job.current()));
-  } else if (job.leaves_out()) {
-    const bool has_lost_changes = !disk.restore.former().empty() && !disk.restore.former(0).leaves_out();
-    if (has_lost_changes && !job.prefix().empty() && job.at_us() < disk.restore.started_us()) {
-      tracker.note(
-          "computers that have not synced since the disk's recovery will move its lost changes to .gabion/left-out, also outside "
-          "this prefix. Their users can copy them back");
-    }
-    auto& spans = *disk.restore.mutable_undone();
-    if (spans.size() == kUndoneSpansMax) spans.erase(spans.begin());
-    gateway::objects::UndoneSpan& span = *spans.Add();
-    span.set_from_us(job.at_us());
-    span.set_to_us(services.clock.wall());
   }
   disk.restore.set_closed_by(job.id());
   co_return co_await write_disk_state(services, std::move(disk));
+}
+
+task<Result<void>> record_undone_span(const Services& services, const Job& job, const Source& source, metadata::BucketId target) {
+  CO_TRY(const bool keeps_points, co_await keeps_restore_points(services));
+  if (!keeps_points || job.dry_run() || (job.exact() && metadata::is_disk(target))) co_return Result<void>();
+  CO_TRY(DiskState state, co_await read_disk_state(services, target));
+  if (!job.leaves_out() && state.restore.undone().empty()) co_return Result<void>();
+  add_span(job, state.restore);
+  CO_CHECK(add_former_origin(source.then, source.buckets.front().saved, state.restore));
+  co_return co_await write_disk_state(services, std::move(state));
 }
 
 task<Result<void>> open_loaded_disk(const Services& services, Tracker& tracker, const Source& source, const SourceBucket& bucket,
@@ -171,6 +213,7 @@ task<Result<void>> open_loaded_disk(const Services& services, Tracker& tracker, 
   if (was_never_open(disk.restore) && !disk.restore.former().empty()) {
     Pass pass(services, tracker, source, bucket);
     CO_CHECK(co_await describe_point(services, pass, target, *disk.restore.mutable_former(0)));
+    if (bucket.may_be_partial && was_never_open(saved_state(bucket.saved))) disk.restore.mutable_former(0)->set_complete(false);
     if (!disk.restore.former(0).complete() && tracker.job().progress().tally().failed() != 0) {
       tracker.note(
           fmt::format("the disk {} lacks files and stays closed. Repeat the restore, or accept the loss: gabion admin health "
@@ -185,7 +228,7 @@ task<Result<void>> open_loaded_disk(const Services& services, Tracker& tracker, 
 task<Result<void>> open_remaining_disks(const Services& services, Jobs& jobs, const Job* ending) {
   CO_TRY(const auto buckets, co_await services.metadata.buckets(services.soon()));
   for (const metadata::Bucket& bucket : buckets) {
-    if (gateway::objects::document_revision(bucket, metadata::DOCUMENT_RESTORE) == 0) continue;
+    if (!metadata::is_disk(bucket.id()) || gateway::objects::document_revision(bucket, metadata::DOCUMENT_RESTORE) == 0) continue;
     CO_TRY(DiskState disk, co_await read_disk_state(services, bucket.id()));
     if (disk.restore.closed_by() == 0) continue;
     const auto job = co_await jobs.find(services.soon(), disk.restore.closed_by());

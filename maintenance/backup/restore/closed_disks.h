@@ -1,5 +1,5 @@
-// Keeps a disk closed while a restore writes to it, and records the restore point for its clients. Before level 3, and for other
-// buckets, nothing is done. Every step can be repeated. The arguments outlive the tasks.
+// Keeps a disk closed while a restore writes to it, and records the restore point for a disk's clients and a bucket's replicas.
+// Before level 3, nothing is done. Every step can be repeated. The arguments outlive the tasks.
 #pragma once
 
 #include "maintenance/backup/restore/source.h"
@@ -7,10 +7,12 @@
 
 namespace gabion::backup::restore {
 
-// `saved` with the document that makes the job's target begin closed.
+// `saved` with the document that names its predecessor, and makes a disk begin closed.
 task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& job, const Snapshot& then, metadata::Bucket saved);
 // For a restore in place, or one that continues after it had ended.
 task<Result<void>> close_disk(const Services& services, Jobs& jobs, Tracker& tracker, metadata::BucketId target);
+// For a restore in place.
+task<Result<void>> record_undone_span(const Services& services, const Job& job, const Source& source, metadata::BucketId target);
 // Opens a disk that the job has created, after its last version is loaded. One that lacks files stays closed, since computers
 // would fill the gaps with whatever versions they have.
 task<Result<void>> open_loaded_disk(const Services& services, Tracker& tracker, const Source& source, const SourceBucket& bucket,

@@ -168,6 +168,7 @@ task<Result<bool>> InPlace::add_marker(std::string key, std::uint64_t sequence, 
   deletion.set_key(std::move(key));
   deletion.set_versioning(target_.versioning());
   deletion.set_keeps_folder(keeps_folder);
+  if (metadata::is_disk(target_.id())) command.mutable_origin()->set_cause(metadata::CAUSE_RESTORE);
   deletion.mutable_conditions()->set_if_sequence(sequence);
   CO_TRY(const auto result, co_await services_.metadata.commit(services_.soon(), std::move(command)));
   if (result.outcome() == metadata::NO_SUCH_BUCKET) co_return bucket_gone(target_.name());
@@ -286,6 +287,12 @@ task<Result<Yield>> InPlace::write(repository::Entry entry) const {
   if (is_same && repaired != Repair::impossible) co_return yield;
   loader::Item item = new_version(entry, live);
   if (repaired != Repair::needless) item.same_as.reset();
+  // Only a dry run knows of damage in advance. The restore would take the content from the bucket's history.
+  if (!entry.damage.empty() && item.same_as) {
+    const auto kept =
+        co_await services_.metadata.version(services_.soon(), target_.id(), entry.key, saved.version_id(), With::version);
+    if (kept && kept->version.etag() == saved.etag()) entry.damage.clear();
+  }
   item.deduplicates = repaired == Repair::needless && !damage_.knows_damage();
   CO_CHECK(co_await load(entry, std::move(item), yield));
   co_return yield;

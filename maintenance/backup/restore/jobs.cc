@@ -16,13 +16,14 @@ constexpr std::size_t kPagesAtOnce = 100;
 
 std::string job_record(std::uint64_t id) { return fmt::format("{}{:010}", kJobRecords, id); }
 std::string findings_page(std::uint64_t id, std::uint32_t page) { return fmt::format("{}/findings/{}", id, page); }
-std::string held_pages(std::uint64_t id) { return fmt::format("{}/held/", id); }
 
 Error no_such_job(std::uint64_t id) {
   return {Errc::not_found, fmt::format("there is no restore {}; see: gabion admin backup restore status", job_name(id))};
 }
 
 }  // namespace
+
+std::string held_pages(std::uint64_t id) { return fmt::format("{}/held/", id); }
 
 std::string job_name(std::uint64_t id) { return fmt::format("R-{}", id); }
 
@@ -43,7 +44,7 @@ bool leaves_data_missing(const Job& job) {
 Jobs::Jobs(const Services& services)
     : services_(services),
       records_(services.metadata, std::string(kJobRecords)),
-      pages_(services.metadata, services.data, "$restores") {}
+      pages_(services.metadata, services.data, std::string(kRestoresBucket)) {}
 
 task<Result<std::vector<Job>>> Jobs::list(Context ctx) {
   CO_TRY(auto stored, co_await records_.read<Job>(ctx, std::string(kJobRecords)));

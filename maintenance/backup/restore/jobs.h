@@ -20,6 +20,9 @@
 namespace gabion::backup::restore {
 
 inline constexpr std::string_view kJobRecords = "restore/job/";
+inline constexpr std::string_view kRestoresBucket = "$restores";
+
+std::string held_pages(std::uint64_t id);  // their prefix
 
 std::string job_name(std::uint64_t id);                       // "R-12"
 Result<std::uint64_t> parse_job_name(std::string_view name);  // also "r-12" and "12"

@@ -5,7 +5,6 @@
 #include <set>
 
 #include "maintenance/backup/restore/saved_accounts.h"
-#include "maintenance/backup/restore/undone.h"
 #include "metadata/tiers.h"
 
 namespace gabion::backup::restore {
@@ -40,7 +39,6 @@ void note_service(std::string_view key, const std::string& value, Snapshot& out)
   constexpr std::string_view kEdges = "edges/active/", kImports = "import/order/";
   if (key.starts_with(kEdges)) add_omission(out, Omission::EDGE, key.substr(kEdges.size()));
   if (key.starts_with(kImports)) add_omission(out, Omission::IMPORT, key.substr(kImports.size()));
-  if (UndonePeriod period; key.starts_with(kUndoneRecords) && period.ParseFromString(value)) *out.add_undone() = period;
   const bool is_definition =
       key.starts_with("backup/former/") || (key.starts_with("backup/name/") && key.ends_with("/definition"));
   BackupRecord record;

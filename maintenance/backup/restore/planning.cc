@@ -17,6 +17,7 @@
 #include "maintenance/backup/restore/snapshot.h"
 #include "maintenance/backup/restore/source.h"
 #include "maintenance/import/import.pb.h"
+#include "maintenance/remotes/places.h"
 #include "metadata/level.h"
 
 namespace gabion::backup::restore {
@@ -83,13 +84,25 @@ WallMicros end_of(const std::vector<repository::SavedBucket>& buckets) {
   return end;
 }
 
+// An idle backup writes once a day, so the times that its cluster has listed can lie that far past the repository's end.
+WallMicros limit_to_end(WallMicros at, WallMicros end, WallMicros now, Job& job) {
+  constexpr WallMicros kIdleSpanMax = 25 * 3'600'000'000ULL;
+  if (at <= end || at > std::min(now, end + kIdleSpanMax)) return at;
+  job.mutable_progress()->add_notes(
+      fmt::format("the backup has no change after {}, so that time is restored. Anything that was written between then and {} "
+                  "has not reached it",
+                  exact_date(end), exact_date(at)));
+  return end;
+}
+
 // --- The cluster, or a tenant ---
 
-task<Result<WallMicros>> cluster_time(repository::Repository repository, repository::Config newest,
-                                      std::optional<WallMicros> at) {
+task<Result<WallMicros>> cluster_time(repository::Repository repository, repository::Config newest, std::optional<WallMicros> at,
+                                      WallMicros now, Job& job) {
   CO_TRY(const auto buckets, co_await repository.buckets());
   const WallMicros end = std::max(newest.time_us, end_of(buckets));
   if (!at) co_return end;
+  at = limit_to_end(*at, end, now, job);
   std::vector<Range> ranges(1, Range(newest.time_us, end));
   for (const repository::SavedBucket& bucket : buckets) std::ranges::copy(ranges_of(bucket, end), std::back_inserter(ranges));
   if (!contains(ranges, *at)) co_return outside("the cluster", *at, std::move(ranges));
@@ -133,7 +146,7 @@ task<Result<Plan>> plan_accounts(const Services& services, Wish wish, Job job, c
   CO_TRY(const auto repository, co_await open_wished(services, wish, job));
   CO_TRY(repository::Config newest, co_await repository.config(std::nullopt));
   CO_CHECK(parse_snapshot(newest.content));
-  CO_TRY(const WallMicros at, co_await cluster_time(repository, std::move(newest), wish.at));
+  CO_TRY(const WallMicros at, co_await cluster_time(repository, std::move(newest), wish.at, services.clock.wall(), job));
   job.set_at_us(at);
   CO_TRY(const Snapshot snapshot, co_await wished_snapshot(repository, job));
   CO_TRY(const bool empty, co_await is_empty(services));
@@ -174,10 +187,13 @@ task<Result<Plan>> plan_accounts(const Services& services, Wish wish, Job job, c
 
 // Several buckets may have had the name. Sets the job's time and source.
 task<Result<metadata::Bucket>> choose_bucket(repository::Repository repository, WallMicros known_until,
-                                             std::optional<WallMicros> at, Job& job) {
+                                             std::optional<WallMicros> at, WallMicros now, Job& job) {
   CO_TRY(auto buckets, co_await repository.buckets());
   buckets = repository::with_former_buckets(std::move(buckets));
-  if (known_until == 0) known_until = end_of(buckets);
+  if (known_until == 0) {
+    known_until = end_of(buckets);
+    if (at) at = limit_to_end(*at, known_until, now, job);
+  }
   const repository::SavedBucket* chosen = nullptr;
   std::vector<Range> all;
   std::string lacking = fmt::format("the backup {} has no bucket '{}'", job.backup(), job.bucket());
@@ -273,7 +289,8 @@ task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, con
   job.set_exact(wish.exact);
   CO_CHECK(name_buckets(services, wish, backup.definition, job));
   CO_TRY(const auto repository, co_await services.backups.open(services.soon(), backup.definition));
-  CO_TRY(const metadata::Bucket saved, co_await choose_bucket(repository, backup.status.protected_until_us(), wish.at, job));
+  CO_TRY(const metadata::Bucket saved,
+         co_await choose_bucket(repository, backup.status.protected_until_us(), wish.at, services.clock.wall(), job));
   const auto live = co_await services.metadata.bucket(services.soon(), job.target());
   if (!live && live.error().code != Errc::not_found) co_return live.error();
   Plan plan;
@@ -333,6 +350,7 @@ task<Result<Plan>> plan_drill(const Services& services, std::string backup, cons
   if (found.definition.read_only()) {
     co_return Error(Errc::denied, fmt::format("{} is only attached; check it with `gabion backup verify`", backup));
   }
+  CO_CHECK(co_await services.backups.places().ownership().check_known(services.soon(), place_of(found.definition)));
   if (found.status.protected_until_us() == 0) {
     co_return Error(Errc::conflict, fmt::format("the backup {} has not finished its first pass", backup));
   }

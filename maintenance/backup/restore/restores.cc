@@ -256,6 +256,8 @@ task<Result<void>> Restores::schedule_drills(const std::vector<Job>& known) {
     if ((definition.node() != 0 && definition.node() != services_.self) ||
         services_.clock.believed() < drill_due(backup, known, day_))
       continue;
+    CO_TRY(const std::string held, co_await services_.backups.places().ownership().refusal(ctx, place_of(definition)));
+    if (!held.empty()) continue;
     // One at a time. If another node has started one since `known` was read, this fails with conflict.
     CO_TRY(Plan plan, co_await plan_drill(services_, definition.name(), known));
     if (plan.job.id() != 0) continue;

@@ -25,29 +25,10 @@
 #include "maintenance/backup/restore/recovery_report.h"
 #include "maintenance/backup/restore/space.h"
 #include "maintenance/backup/restore/tiered.h"
-#include "maintenance/backup/restore/undone.h"
-#include "maintenance/health_records.h"
+#include "maintenance/remotes/places.h"
 
 namespace gabion::backup::restore {
 namespace {
-
-// The job's own period, and those that the backup knows within the job's scope.
-task<Result<void>> record_undone_periods(const Services& services, const Job& job, const Snapshot& newest) {
-  if (job.kind() != KIND_CLUSTER && (job.kind() != KIND_COPY || job.target() != job.bucket())) co_return Result<void>();
-  std::vector<UndonePeriod> periods(newest.undone().begin(), newest.undone().end());
-  if (!job.at_text().empty()) {
-    periods.emplace_back().set_from_us(job.at_us());
-    periods.back().set_to_us(job.started_us());
-  }
-  gateway::data::HealthRecords records(services.metadata, std::string(kUndoneRecords));
-  for (UndonePeriod& period : periods) {
-    if (period.tenant().empty()) period.set_tenant(job.tenant());
-    if (period.bucket().empty()) period.set_bucket(job.bucket());
-    std::string key = fmt::format("{}{}/{}/{}", kUndoneRecords, period.to_us(), period.tenant(), period.bucket());
-    CO_CHECK(co_await records.write(services.soon(), std::move(key), period.SerializeAsString()));
-  }
-  co_return Result<void>();
-}
 
 constexpr Duration kTick = std::chrono::milliseconds(50);
 constexpr Duration kSaveInterval = std::chrono::seconds(1);
@@ -208,7 +189,6 @@ task<Result<void>> Run::run_phase(const Source& source) {
       if (job_.kind() != KIND_IN_PLACE && !job_.progress().repeats())
         CO_CHECK(co_await estimate_space(services_, tracker_, source.then));
       if (!job_.dry_run()) CO_CHECK(co_await correct_receipts(source));
-      if (!job_.dry_run()) CO_CHECK(co_await record_undone_periods(services_, job_, source.newest));
       Yield damage;
       for (const std::string& problem : source.damage) damage.fail("", "", problem);
       tracker_.count(std::move(damage));
@@ -299,7 +279,8 @@ task<Result<void>> Run::restore_configuration(const Source& source) {
 task<Result<void>> Run::make_bucket(const Source& source, const SourceBucket& bucket) {
   if (job_.kind() == KIND_COPY) CO_CHECK(co_await create_keys(services_, source.newest, bucket.saved.owner(), job_.undeletes()));
   CO_TRY(const metadata::Bucket model, co_await as_closed(services_, job_, source.then, bucket.saved));
-  const auto made = co_await create_bucket(services_, model, target_name(bucket), creation_time(job_, bucket.saved));
+  const auto made =
+      co_await create_bucket(services_, model, target_name(bucket), creation_time(job_, bucket.saved), job_.progress().repeats());
   if (!made && (is_passing(made.error()) || job_.kind() == KIND_COPY)) co_return made.error();
   if (!made) {
     Yield failure;
@@ -373,6 +354,7 @@ task<Result<void>> Run::change_in_place(const Source& source) {
   CO_TRY(const auto target, co_await target_of(bucket));
   CO_CHECK(co_await close_disk(services_, jobs_, tracker_, target->id()));
   if (job_.progress().phase() == PHASE_VERSIONS) co_return co_await write_earlier_objects(services_, tracker_, source, *target);
+  CO_CHECK(co_await record_undone_span(services_, job_, source, target->id()));
   if (!job_.progress().keeps_unknown()) CO_CHECK(co_await delete_later_objects(services_, tracker_, source, *target));
   if (job_.progress().keeps_unknown()) tracker_.note("later objects were not deleted, as the repository's catalogue is damaged");
   co_return Result<void>();
@@ -425,6 +407,9 @@ task<Result<void>> Run::end_drill(std::string error) {
                         job_name(job_.id()));
   }
   CO_TRY(const Backup backup, co_await services_.backups.find(services_.soon(), job_.backup()));
+  CO_TRY(const std::string held,
+         co_await services_.backups.places().ownership().refusal(services_.soon(), place_of(backup.definition)));
+  if (!held.empty()) co_return cleaned;  // the drill has compared the repository with a cluster that does not own it
   DrillStatus status;
   status.set_id(backup.definition.id());
   status.set_finished_us(services_.clock.wall());

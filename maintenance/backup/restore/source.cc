@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "common/exact_date.h"
@@ -13,6 +14,7 @@
 #include "maintenance/backup/repository/hindsight.h"
 #include "maintenance/backup/repository/latest.h"
 #include "maintenance/backup/restore/capture.h"
+#include "maintenance/backup/restore/jobs.h"
 #include "maintenance/backup/restore/narrowing.h"
 #include "maintenance/backup/restore/rights.h"
 #include "maintenance/backup/restore/snapshot.h"
@@ -181,6 +183,24 @@ task<Result<void>> note_lost_commits(Source& source, const Job& job) {
   co_return Result<void>();
 }
 
+// A snapshot can be a minute old, so a running restore counts only if the repository never saw it finish.
+void note_unfinished_restores(Source& source) {
+  for (const UnfinishedRestore& restore : source.then.unfinished()) {
+    if (restore.is_running() && std::ranges::count(source.newest.unfinished(), restore.job(), &UnfinishedRestore::job) == 0)
+      continue;
+    const std::set<metadata::BucketId> ids(restore.buckets().begin(), restore.buckets().end());
+    bool applies = false;
+    for (SourceBucket& bucket : source.buckets) {
+      if (ids.contains(bucket.saved.id())) applies = bucket.may_be_partial = true;
+    }
+    if (!applies) continue;
+    source.damage.push_back(
+        fmt::format("this backup was made while its cluster's own restore {} had not brought everything back. "
+                    "Restore the rest in place from the repository that it read, or accept the loss",
+                    job_name(restore.job())));
+  }
+}
+
 // Those for the job's buckets that were carried out after its time.
 std::vector<SavedOrder> lift_orders_of(const Job& job, const Source& source, Snapshot& snapshot) {
   if (!job.undeletes()) return {};
@@ -305,13 +325,16 @@ task<Result<Source>> open_source(const Services& services, const Job& job, std::
     CO_CHECK(co_await add_live_orders(services, source, job));
   }
   if (job.kind() == KIND_CLUSTER && std::ranges::any_of(source.then.buckets(), replicates)) {
-    source.notes.emplace_back("replication targets are not rolled back: they keep what was replicated after that time");
+    source.notes.emplace_back(
+        "replication targets are not rolled back: they keep what was replicated after that time, and `gabion admin replication "
+        "status --wait` names what a chosen time has undone");
   }
   if (job.source().empty()) {
     CO_CHECK(co_await add_all_buckets(source, job.at_us()));
   } else {
     CO_CHECK(co_await add_one_bucket(services, source, job));
   }
+  if (job.kind() == KIND_CLUSTER || job.kind() == KIND_COPY) note_unfinished_restores(source);
   CO_CHECK(co_await note_lost_commits(source, job));
   CO_CHECK(co_await add_destroyed_nodes(source, job));
   co_return source;

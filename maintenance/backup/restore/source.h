@@ -23,10 +23,11 @@ std::string location_text(const Location& location);
 
 struct SourceBucket {
   SourceBucket() = default;
-  metadata::Bucket saved;   // with the contents of its documents
-  std::string id;           // in the repository; empty: its objects cannot be restored
-  std::string problem;      // why not
-  bool is_damaged = false;  // as opposed to not backed up yet
+  metadata::Bucket saved;       // with the contents of its documents
+  std::string id;               // in the repository; empty: its objects cannot be restored
+  std::string problem;          // why not
+  bool is_damaged = false;      // as opposed to not backed up yet
+  bool may_be_partial = false;  // it was backed up during an unfinished restore
 };
 
 struct Source {

@@ -108,7 +108,8 @@ struct ReplicaComparison {
   bool needs_replicas = false;       // some were written there, so only a resync with `replicas` sends them
   std::optional<std::string> next;
   std::optional<std::string> refusal;  // the remote's key may not list the target, so nothing was compared
+  std::vector<std::string> undone;     // keys whose current version there is a change that a restore has undone here
 };
-BOOST_DESCRIBE_STRUCT(ReplicaComparison, (), (listed, missing, needs_replicas, next, refusal))
+BOOST_DESCRIBE_STRUCT(ReplicaComparison, (), (listed, missing, needs_replicas, next, refusal, undone))
 
 }  // namespace gabion::serve::doc

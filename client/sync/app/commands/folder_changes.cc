@@ -2,16 +2,33 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <filesystem>
+
 #include "client/sync/app/commands/lookup.h"
 #include "client/sync/app/display.h"
 #include "client/sync/app/folders.h"
 #include "client/sync/app/terminal.h"
+#include "client/sync/engine/restore_rule.h"
+#include "client/sync/file_path.h"
 #include "client/sync/mount/conversion.h"
 #include "client/sync/names.h"
 #include "client/sync/state/database.h"
 
 namespace gabion::sync::app {
 namespace {
+
+// It has the disk's name, a line break, and the cursor or kHasLeftOutFiles.
+constexpr std::string_view kLastSyncFile = ".gabion/last-sync";
+constexpr const char* kHasLeftOutFiles = "left out";
+
+bool has_left_out_files(Store& store) {
+  constexpr std::size_t kItemsAtOnce = 1000;
+  for (auto items = store.all(0, kItemsAtOnce); !items.empty(); items = store.all(items.back()->key, kItemsAtOnce)) {
+    if (std::ranges::any_of(items, [](const ItemPtr& item) { return item->local && sync::is_left_out(*item); })) return true;
+  }
+  return false;
+}
 
 struct UnsentFiles {
   std::uint64_t count = 0;
@@ -69,6 +86,35 @@ Result<> await_conversion(const Profile& profile, const FolderSettings& before) 
     return {};
   }));
   return response.error();
+}
+
+void note_last_sync(const Profile& profile, const FolderSettings& folder) {
+  const auto store = open_database(profile.directory_of(folder) + "/state.db");
+  if (!store || !path_exists(join_path(folder.path, kPrivateFolder))) return;
+  const std::string position = has_left_out_files(**store) ? kHasLeftOutFiles : (*store)->setting("cursor");
+  if (position.empty()) return;
+  const Result<> written = replace_whole_file(join_path(folder.path, kLastSyncFile), folder.disk + "\n" + position);
+  if (!written) print_error(written.error().message);
+}
+
+Result<> check_nothing_left_out(const FolderSettings& folder, const remote::Server& server) {
+  const std::string path = join_path(folder.path, kLastSyncFile);
+  const auto note = read_whole_file(path, 4 * KiB, path);
+  if (!note || !note->starts_with(folder.disk + "\n")) return {};
+  const std::string position = note->substr(folder.disk.size() + 1);
+  if (position != kHasLeftOutFiles) {
+    TRY(const FeedPage page, account_at(server).changes(folder.disk, position));
+    if (!page.restore || page.restore->later != RestorePoint::Later::left_out) {
+      std::error_code ignored;
+      std::filesystem::remove(file_path(path), ignored);
+      return {};
+    }
+  }
+  return Error(Errc::invalid,
+               fmt::format("The disk was restored to an earlier time, and {} has later changes that must not come back. "
+                           "Sync the disk into a new, empty folder, and copy over what you want to keep. To upload them all the "
+                           "same, first delete {}",
+                           folder.path, path));
 }
 
 std::string describe_left_files(const Profile& profile, const FolderSettings& folder) {

@@ -15,6 +15,12 @@ bool has_on_demand_state(const Profile& profile, const FolderSettings& folder);
 // After the settings have given the folder the other kind. If it cannot be converted, they get the kind of `before` back.
 Result<> await_conversion(const Profile& profile, const FolderSettings& before);
 
+// Before a folder's state is deleted: leaves a note in the folder for check_nothing_left_out().
+void note_last_sync(const Profile& profile, const FolderSettings& folder);
+// Fails if a folder that was removed has files that a restore of its disk has left out, which a merge would upload. Otherwise it
+// deletes the note.
+Result<> check_nothing_left_out(const FolderSettings& folder, const remote::Server& server);
+
 // For a plain folder that is closed: a sentence that says where its files are.
 std::string describe_left_files(const Profile& profile, const FolderSettings& folder);
 

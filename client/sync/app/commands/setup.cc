@@ -338,6 +338,7 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
   TRY(const FolderSettings* const known, check_place(current, wanted));
   const bool has_new_address = known != nullptr && known->origin != wanted.origin;
   TRY(AccessKey key, choose_key(current, address, arguments.create && !has_new_address));
+  if (known == nullptr) TRY_OK(check_nothing_left_out(wanted, current.server(key)));
   if (has_new_address) TRY_OK(check_same_disk(profile, *known, current.server(key)));
   if (!wanted.subfolder.empty()) {
     TRY(wanted.subfolder_id, find_subfolder(current.server(key), wanted, arguments.create));
@@ -419,6 +420,7 @@ Result<Exit> remove_folder(const Profile& profile, const Arguments& arguments) {
     return {};
   }));
   TRY(const std::string kept, keep_local_files(profile, removed, keys, server));
+  note_last_sync(profile, removed);
   delete_state(profile, removed);
   print_line(fmt::format("{} is not synced any more. {}", removed.path, kept));
   return Exit::done;
