@@ -108,7 +108,38 @@ def references_of_moved_repository(scene):
     check_same_tree(files(laptop.tree()), {"filed/" + path: data for path, data in whole.items()}, "a filed repository")
 
 
+def switch_in_moved_repository(scene):
+    laptop, desktop = repository(scene)
+    for old, new, order in ("repo", "filed/repo", (desktop, laptop)), ("filed/repo", "repo", (laptop, desktop)):
+        shell(laptop, f"git -C {old} switch -q full")
+        laptop.sync()
+        desktop.sync()
+        shell(laptop, f"git -C {old} switch -q bare")
+        shell(desktop, f"mkdir -p filed; mv {old} {new}")
+        for computer in order * 2:
+            computer.sync()
+        check_equal([each["name"] for each in scene.disk.children(new)], [".git"], "the work tree")
+
+
+def commit_in_deleted_repository(scene):
+    laptop, desktop = added(scene), added(scene, name="desktop")
+    work(laptop, "git init -b main --template=; echo a > a; git add a; git commit -m 1")
+    desktop.sync()
+    for order in (desktop, laptop), (laptop, desktop):
+        shell(desktop, "rm -rf repo")
+        shell(laptop, PRELUDE + "echo b >> b; git add b; git commit -m 2")
+        wanted = laptop.tree()
+        for computer in order * 2:
+            computer.sync()
+        check_same_tree(files(desktop.tree()), files(wanted), "the repository")
+    shell(desktop, "rm -rf repo")
+    desktop.sync()
+    laptop.sync()
+    check_equal(laptop.tree(), {}, "a repository without new work")
+
+
 if __name__ == "__main__":
     need("git")
     run_cases([switches, packs_and_linked_tree, accidents, content_that_git_lacks, pack_is_deleted_too,
-               commit_in_moved_repository, references_of_moved_repository])
+               commit_in_moved_repository, references_of_moved_repository, switch_in_moved_repository,
+               commit_in_deleted_repository])

@@ -280,7 +280,9 @@ void Tree::transfer_local(const Item& from, Item to) {
   Item rest = from;
   if (to.local && rest.local->kms_key.empty()) rest.local->kms_key = to.local->kms_key;
   if (to.local) rest.local->is_moved_away |= to.local->is_moved_away;
-  rest.local->is_successor = to.synced && to.synced->local_attributes.mtime_ns != from.local->stamp.attributes.mtime_ns;
+  const Stamp& stamp = from.local->stamp;
+  rest.local->is_successor = to.synced && to.remote &&
+                             (to.synced->local_attributes.mtime_ns != stamp.attributes.mtime_ns || to.remote->size != stamp.size);
   to.local = std::exchange(rest.local, std::nullopt);
   rest.synced.reset();
   save(std::move(rest));

@@ -36,6 +36,7 @@ class SimServer final : public Replica {
     trash_.push_back(*nodes.find(number));
     feed_.push_back(describe(trash_.back()));
     feed_.back().deleted = true;
+    feed_.back().moved_away = moves_away;
     nodes.erase(number);
   }
   // Returns the token of what came back from the trash.
@@ -156,7 +157,8 @@ class SimServer final : public Replica {
   bool is_share = false;  // then some changes can only be learned from a listing
   int deletions = 0;      // by clients
   int transfers = 0;
-  Number locked = kNone;  // through WebDAV
+  Number locked = kNone;    // through WebDAV
+  bool moves_away = false;  // what is removed goes to another disk
   bool keeps_versions = false;
   std::vector<std::string> approvals;  // all computers are one person's
 

@@ -100,9 +100,11 @@ class MountClient final : public Feed, public Jobs {
     if (environment_.chance(40)) process().volume->clean_up().value();
   }
 
-  bool agrees() {
-    return process().engine.status().agrees() && cursor_ == server_.head() && !process().is_woken && !process().pins.is_behind();
+  bool is_at_rest() {
+    return process().engine.phase() == Phase::idle && cursor_ == server_.head() && !process().is_woken &&
+           !process().pins.is_behind();
   }
+  bool agrees() { return is_at_rest() && process().engine.status().agrees(); }
 
   Result<ListingPage> list(const std::string& page) override {
     TRY_OK(connect());

@@ -2,9 +2,12 @@
 // versions in them. Every file and folder has a name of its own, such as "f12" or "d3", to which a rename adds an "r".
 //
 //   P1  A version leaves everybody's view only if somebody has replaced it, or deleted it in the place where it was last put.
+//       A move keeps the version that its author saw. That of a folder comes too late for a part that the disk has lost already.
 //   P2  What somebody has deleted, and nobody has touched, stays deleted.
 //   P3  A file has a conflict copy only if its bytes were changed twice.
 //   P4  What a reader writes never reaches the disk.
+//   P5  Moving a folder does not bring back a part of it that has left the disk.
+//   P6  What was moved to another disk does not come back, not even with an edit.
 #pragma once
 
 #include <set>
@@ -31,6 +34,13 @@ class Expectations {
   }
   void wrote_as_reader(Token token) { of_readers_.insert(token); }
   void replaced(Token token) { versions_[token].is_replaced = true; }
+  // By a new file of its name, rather than by an edit.
+  void succeeded(Token token) { versions_[token].has_successor = true; }
+  // The disk has it in its new place before the successor arrives.
+  void filed_before_successor(Token token) { versions_[token].has_successor = false; }
+  // Its mover has not seen what replaced it on the disk.
+  void filed_after_replacement(Token token) { versions_[token].is_replaced = versions_[token].has_successor = false; }
+  void added_by_camera(const std::string& path) { of_cameras_.insert(first_name(name_of(path))); }
   void touched(const std::string& path) { touched_.merge(names_in(path)); }
 
   // Of two moves that concern each other only one can win, which is another matter than these rules.
@@ -44,10 +54,12 @@ class Expectations {
   void moved(const Picture& view, const std::string& from, const std::string& to) {
     touched(from + "/" + to);
     around_moves_.merge(names_in(from + "/" + to));
+    Filing& filing = filings_.emplace_back(Filing{from, to, {}});
     for (const auto& [path, leaf] : view) {
       if (!is_at_or_below(path, from)) continue;
       moved_.insert(first_name(name_of(path)));
       if (leaf.kind != Kind::file) continue;
+      if (path != from) filing.contents[leaf.token] = first_name(name_of(path));
       versions_[leaf.token].filed_at = without_label(to + path.substr(from.size()));
     }
   }
@@ -57,6 +69,36 @@ class Expectations {
       if (!is_at_or_below(path, top)) continue;
       deleted_.insert(path);
       if (leaf.kind == Kind::file) versions_[leaf.token].deleted_at.insert(without_label(path));
+    }
+  }
+
+  void moved_away(const Picture& disk, const std::string& top) {
+    for (const auto& [path, leaf] : disk) {
+      if (!is_at_or_below(path, top) || leaf.kind != Kind::file) continue;
+      versions_[leaf.token].is_elsewhere = true;
+      moved_away_.insert(first_name(name_of(path)));
+    }
+  }
+  // The person is told that it stays on their computer.
+  void kept_back(Token token) { versions_[token].is_elsewhere = true; }
+
+  // After everything that a person or a computer does.
+  void observe(const Picture& disk) {
+    std::set<Token> present;
+    for (const auto& [path, leaf] : disk) present.insert(leaf.token);
+    for (auto& [token, version] : versions_) {
+      version.has_arrived |= present.contains(token);
+      version.has_left |= version.has_arrived && !present.contains(token);
+    }
+    for (const Filing& filing : filings_) {
+      const auto is_remainder = [&](const auto& each) {
+        return is_at_or_below(each.first, filing.from) &&
+               (each.second.kind == Kind::file || folder_of(filing.from) == folder_of(filing.to));
+      };
+      if (std::ranges::none_of(disk, is_remainder)) continue;
+      for (const auto& [token, name] : filing.contents) {
+        if (Version& version = versions_[token]; version.has_left) version.filed_at.clear();
+      }
     }
   }
 
@@ -70,7 +112,10 @@ class Expectations {
       if (of_readers_.contains(leaf.token)) throw Violation("P4: " + path + " is a reader's");
       const bool is_contested = (writes_.contains(name) && writes_.at(name) > 1) || moved_.contains(name);
       if (name_of(path).find("(conflict") != std::string::npos && !is_contested) throw Violation("P3: " + path + " is needless");
+      if (moved_away_.contains(name) && !of_cameras_.contains(name) && !is_in_conflict(name))
+        throw Violation("P6: " + path + " is back from the other disk");
     }
+    for (const Filing& filing : filings_) check_filing(filing, present);
     for (const auto& [token, version] : versions_) {
       if (!present.contains(token) && !version.may_be_gone())
         throw Violation("P1: " + std::to_string(token) + " has disappeared");
@@ -79,12 +124,37 @@ class Expectations {
 
  private:
   struct Version {
-    bool may_be_gone() const { return is_replaced || (filed_at.empty() ? !deleted_at.empty() : deleted_at.contains(filed_at)); }
+    bool may_be_gone() const {
+      return is_replaced || has_successor || is_elsewhere ||
+             (filed_at.empty() ? !deleted_at.empty() : deleted_at.contains(filed_at));
+    }
 
-    bool is_replaced = false;
-    std::string filed_at;  // empty: nobody who saw it has moved it
+    bool is_replaced = false, has_successor = false, is_elsewhere = false;
+    bool has_arrived = false, has_left = false;  // the disk
+    std::string filed_at;                        // empty: nobody who saw it has moved it
     std::set<std::string> deleted_at;
   };
+
+  struct Filing {
+    std::string from, to;
+    std::map<Token, std::string> contents;  // with their names; empty for a file
+  };
+
+  // Then a computer may have made a file of its own out of it.
+  bool is_in_conflict(const std::string& name) const {
+    return writes_.contains(name) && (writes_.at(name) > 1 || moved_.contains(name));
+  }
+
+  void check_filing(const Filing& filing, const std::set<Token>& present) const {
+    const auto has_stayed = [&](const auto& each) {
+      return !touched_.contains(each.second) && !versions_.at(each.first).has_left;
+    };
+    if (std::ranges::none_of(filing.contents, has_stayed)) return;
+    for (const auto& [token, name] : filing.contents) {
+      if (!touched_.contains(name) && versions_.at(token).has_left && present.contains(token))
+        throw Violation("P5: " + name + " has come back with " + filing.to);
+    }
+  }
 
   static std::set<std::string> names_in(const std::string& path) {
     std::set<std::string> names;
@@ -93,9 +163,10 @@ class Expectations {
   }
 
   std::map<Token, Version> versions_;
+  std::vector<Filing> filings_;
   std::set<Token> of_readers_;
-  std::set<std::string> deleted_;                         // paths
-  std::set<std::string> touched_, moved_, around_moves_;  // names
+  std::set<std::string> deleted_;                                                   // paths
+  std::set<std::string> touched_, moved_, around_moves_, moved_away_, of_cameras_;  // names
   std::map<std::string, int> writes_;
 };
 

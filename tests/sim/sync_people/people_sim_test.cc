@@ -23,11 +23,12 @@ constexpr const char* kSubfolder = "d0";
 constexpr const char* kHidden = ".DS_Store";
 
 // f: new file, d: new folder, e: edit, m: move, n: rename, r: remove, c: remove a folder's contents, p: load the page,
-// l: lock and open a file, or save and unlock it, s: store the same bytes again, u: delete a file and use its name again.
+// l: lock and open a file, or save and unlock it, s: store the same bytes again, u: delete a file and use its name again,
+// a: move to another disk.
 std::string_view habits_of(Role role) {
   if (role == Role::add_only) return "ffder";
   if (role == Role::browser) return "pppfemmnrrc";
-  if (role == Role::webdav) return "llllmr";
+  if (role == Role::webdav) return "llllmmra";
   return role == Role::s3 ? "ssssfer" : "fdeemmmmnrrcuu";
 }
 
@@ -49,6 +50,7 @@ class Office {
   void run() {
     settle();
     browser_->reload();
+    observe();
     for (const Person& person : people_) {
       if (person.role == Role::upload_only) person.computer->restart_with(Flow::upload);
       if (person.role == Role::add_only) person.computer->restart_with(Flow::add);
@@ -63,10 +65,10 @@ class Office {
     settle();
     const Picture disk = visible(*protocols_);
     for (const auto& [path, leaf] : disk) note(fmt::format("  {}={}", path, leaf.token));
+    for (const Person& person : people_) accept_kept_files(person);
     expected_.check(disk);
     for (const Person& person : people_) {
-      if (person.role == Role::plain || person.role == Role::on_demand)
-        require(visible(*person.desk) == disk, "all see the same");
+      if (person.role == Role::plain || person.role == Role::on_demand) require(without_kept(person) == disk, "all see the same");
       if (person.role != Role::reader && person.role != Role::download_only) continue;
       require(std::ranges::includes(visible(*person.desk), disk, std::less()), "a reader's changes are undone");
     }
@@ -88,6 +90,28 @@ class Office {
     Picture picture = desk.view();
     std::erase_if(picture, [](const auto& each) { return each.first.ends_with(kHidden); });
     return picture;
+  }
+
+  void observe() { expected_.observe(visible(*protocols_)); }
+
+  // The person's view without what their computer says it keeps back after a move to another disk.
+  Picture without_kept(const Person& person) {
+    Picture picture = visible(*person.desk);
+    if (!has_moved_away_ || (person.computer == nullptr && person.role != Role::on_demand)) return picture;
+    Engine& engine = person.computer != nullptr ? person.computer->engine() : mount_->process().engine;
+    const Status status = engine.status();
+    for (const Problem& problem : status.failures.first) {
+      if (problem.reason.find("another disk") == std::string::npos) continue;
+      picture.erase(join_path(person.role == Role::subfolder ? kSubfolder : "", problem.path));
+    }
+    return picture;
+  }
+
+  void accept_kept_files(const Person& person) {
+    const Picture rest = without_kept(person);
+    for (const auto& [path, leaf] : visible(*person.desk)) {
+      if (!rest.contains(path)) expected_.kept_back(leaf.token);
+    }
   }
 
   void fill_disk() {
@@ -140,10 +164,11 @@ class Office {
     contents_.record();
     if (person.computer != nullptr) person.computer->step();
     if (person.role == Role::on_demand) mount_->step();
+    observe();
   }
 
   bool is_at_rest(const Person& person) {
-    if (person.role == Role::on_demand) return mount_->agrees();
+    if (person.role == Role::on_demand) return has_moved_away_ ? mount_->is_at_rest() : mount_->agrees();
     return person.computer == nullptr || (person.computer->engine().phase() == Phase::idle && !person.computer->is_woken());
   }
 
@@ -152,6 +177,7 @@ class Office {
     environment_.faults = {};
     for (SimClient& computer : computers_) {
       computer.deliver_late_requests();
+      observe();
       computer.engine().refresh();
     }
     if (mount_) mount_->process().engine.refresh();
@@ -171,6 +197,7 @@ class Office {
   }
 
   void act(std::size_t who) {
+    observe();
     const Person& person = people_[who];
     const char action = habits_of(person.role)[environment_.below(habits_of(person.role).size())];
     const Picture view = visible(*person.desk);
@@ -187,6 +214,8 @@ class Office {
     for (const auto& [path, leaf] : view) {
       if (action == 'c' && folder_of(path) == folder) remove(person, view, path);
     }
+    if (action == 'a' && !any.empty()) move_away(view, any);
+    observe();
     if (action == 'l' && opened_) return save_and_unlock();
     if (file.empty() || (action != 'l' && action != 's')) return;
     const Node node = *server_.nodes.resolve(file);
@@ -211,6 +240,7 @@ class Office {
     if (kind == Kind::folder) return expected_.touched(path);
     expected_.wrote(path, token);
     if (person.role == Role::add_only) of_camera_.insert(token);
+    if (person.role == Role::add_only) expected_.added_by_camera(path);
     if (!view.contains(path)) return;
     if (person.role == Role::add_only) return drop_unsent(view.at(path).token);
     expected_.replaced(view.at(path).token);
@@ -220,7 +250,19 @@ class Office {
     if (is_at_or_below(to, from) || view.contains(to) || !expected_.is_free_to_move(view, from, to)) return;
     if (!person.desk->move(from, to)) return;
     note("  moved");
-    if (!only_reads(person)) expected_.moved(view, from, to);
+    if (only_reads(person)) return;
+    expected_.moved(view, from, to);
+    const Token token = view.at(from).token;
+    if (view.at(from).kind != Kind::file) return;
+    if (server_.nodes.resolve(to) != nullptr) expected_.filed_before_successor(token);
+    if (const Node* now = server_.nodes.resolve(from); now != nullptr && now->token > token)
+      expected_.filed_after_replacement(token);
+  }
+
+  void move_away(const Picture& view, const std::string& top) {
+    server_.moves_away = has_moved_away_ = true;
+    if (protocols_->remove(top)) expected_.moved_away(view, top);
+    server_.moves_away = false;
   }
 
   void remove(const Person& person, const Picture& view, const std::string& top) {
@@ -238,7 +280,9 @@ class Office {
   void reuse_name(const Person& person, Picture view, const std::string& path) {
     const auto node = std::ranges::find(server_.nodes.all, view.at(path).token, &Node::token);
     remove(person, view, path);
-    if (node != server_.nodes.all.end() && server_.nodes.path(*node) != path) view.erase(path);
+    const bool is_filed = node != server_.nodes.all.end() && server_.nodes.path(*node) != path;
+    if (!is_filed && !only_reads(person)) expected_.succeeded(view.at(path).token);
+    view.erase(path);
     write(person, view, path);
   }
 
@@ -265,6 +309,7 @@ class Office {
   Expectations expected_;
   std::optional<Node> opened_;
   std::set<Token> of_camera_;
+  bool has_moved_away_ = false;
   Token tokens_ = 0;
 };
 

@@ -1,0 +1,167 @@
+"""One person tidies up while another is offline, in plain and on-demand folders: moves against deletions, edits and ignore rules,
+and moves to another disk. Arguments choose cases."""
+
+import shlex
+
+from disk_tenant import succeeds
+from outcome import check, check_equal
+from sync_choices import added
+from sync_client import check_same_tree, run_cases
+from sync_mount import mounted, need_mounts
+from sync_people import files, shell
+
+
+def in_both_kinds(case):
+    """Calls the case with a computer whose folder is plain, and then on another disk with one whose folder is on demand."""
+
+    def both(scene):
+        case(scene, added(scene))
+        scene.disk = scene.tenant.api.create(scene.disk.name + "-2")
+        scene.url += "-2"
+        case(scene, mounted(scene, name="mounted"))
+
+    both.__name__ = case.__name__
+    return both
+
+
+def offline(computer, script):
+    computer.sync()
+    computer.run("pause")
+    shell(computer, script)
+
+
+def online(computer, code=0):
+    computer.run("resume")
+    return computer.sync(code=code)
+
+
+def move_away(scene, *paths):
+    other = scene.tenant.api.create(scene.disk.name + "-private")
+    scene.disk.must("POST", "moves", {"nodes": [scene.disk.entry(path)["id"] for path in paths], "disk": other.name,
+                                      "parent": "root"})
+
+
+@in_both_kinds
+def folder_moved_after_deletions(scene, laptop):
+    deleted = ["renamed/a/b/junk", "filed/a/b/junk", "filed/junk"]
+    scene.disk.fill(dict.fromkeys([*deleted, "filed/c/kept", "emptied/a/x", "emptied/y"], b"x"))
+    offline(laptop, "mv renamed new; mkdir archive; mv filed emptied archive")
+    for path in "renamed/a", "filed/a", "filed/junk", "emptied":
+        scene.disk.delete(path)
+    online(laptop)
+    check_equal(sorted(files(scene.disk.contents())), ["archive/emptied/a/x", "archive/emptied/y", "archive/filed/c/kept"],
+                "the files")
+    check_same_tree(laptop.tree(), scene.disk.contents(), "the folder")
+
+
+@in_both_kinds
+def file_moved_after_replacement(scene, laptop):
+    disk = scene.disk
+    disk.fill(dict.fromkeys(["scan", "export", "final", "same"], b"jan") | {"draft": b"feb"})
+    offline(laptop, "mkdir january; mv scan export final same january")
+    disk.put("scan", b"feb")
+    succeeds(disk.s3.put(disk.name, "export", b"feb"))
+    succeeds(disk.s3.put(disk.name, "same", b"jan"))
+    disk.move("draft", "final", replace="*")
+    online(laptop)
+    wanted = dict.fromkeys(["scan", "export", "final"], b"feb")
+    wanted |= {f"january/{name}": b"jan" for name in [*wanted, "same"]}
+    check_same_tree(files(disk.contents()), wanted, "the disk")
+    check_same_tree(files(laptop.tree()), wanted, "the folder")
+
+
+def filed_while_successor_waits(scene):
+    scene.disk.fill({"scan": b"contract", "in/a/scan": b"contract"})
+    laptop = added(scene)
+    shell(laptop, "for f in scan in/a/scan; do rm $f; printf menu > $f; chmod 0 $f; done")
+    laptop.sync(code=1)
+    scene.disk.move("scan", "filed")
+    scene.disk.move("in", "2025")
+    shell(laptop, "chmod 600 scan in/a/scan")
+    laptop.sync()
+    found = files(scene.disk.contents())
+    check_equal((found.pop("filed"), found.pop("2025/a/scan")), (b"contract", b"contract"), "what was filed")
+    check_equal(list(found.values()), [b"menu", b"menu"], "the new files")
+
+
+@in_both_kinds
+def moved_to_another_disk(scene, laptop):
+    scene.disk.fill(dict.fromkeys(["w/hr/a/edited", "w/hr/a/same", "w/pay/x", "w/saved", "w/renamed"], b"x"))
+    offline(laptop, "cd w; echo e > hr/a/edited; echo n > hr/new; sed -i s/x/s/ saved; mv pay renamed ..; cd ..; mv w v")
+    move_away(scene, "w/hr", "w/pay", "w/saved", "w/renamed")
+    check("moved to another disk" in online(laptop, code=1), "the changes are not listed")
+    shell(laptop, "sed -i s/s/again/ v/saved; echo more >> v/hr/new; echo later > v/hr/later")
+    laptop.sync(code=1)
+    check_equal(files(scene.disk.contents()), {}, "the disk")
+    check_equal(sorted(files(laptop.tree())), ["v/hr/a/edited", "v/hr/later", "v/hr/new", "v/saved"], "the folder")
+    laptop.run("include", laptop.folder / "v/hr/a/edited")
+    laptop.sync(code=1)
+    shell(laptop, "rm v/saved v/hr/new v/hr/later")
+    laptop.sync()
+    check_equal(files(scene.disk.contents()), {"v/hr/a/edited": b"e\n"}, "what was included")
+
+
+@in_both_kinds
+def moved_under_ignore_rule(scene, laptop):
+    def listed():
+        return sorted(each["path"] for each in laptop.status()["folders"][0]["unsyncable"]["first"])
+
+    scene.disk.fill({"archive/.gabionignore": b"f*\n"} | dict.fromkeys(["p/f1", "p/f2", "p/full/a"], b"x"))
+    offline(laptop, "for f in f1 f3 full/a other; do echo mine > p/$f; done")
+    scene.disk.move("p", "archive/p")
+    check("Your changes are not uploaded" in online(laptop), "the changes are not listed")
+    if laptop.daemon is None:
+        laptop.start()
+    laptop.sync()
+    check_equal(listed(), ["archive/p/f1", "archive/p/f3", "archive/p/full"], "the list")
+    shell(laptop, "mv archive/p/f1 archive/p/f3 archive/p/full .")
+    laptop.sync()
+    check_equal((listed(), list(scene.disk.contents().values()).count(b"mine\n")), ([], 4), "the list and the uploads")
+
+
+@in_both_kinds
+def key_between_synced_disks(scene, laptop):
+    disk, header = scene.disk, "x-amz-server-side-encryption-aws-kms-key-id"
+    scene.tenant.admin("kms", "create", disk.name)
+    for path in "hr/a/pay", "renamed", "over":
+        succeeds(disk.s3.put(disk.name, path, b"secret", {"x-amz-server-side-encryption": "aws:kms", header: disk.name}))
+    disk.put("hr/plain", b"public")
+    other = scene.tenant.api.create(disk.name + "-archive")
+    other.put("over", b"old", mtime_ns=1)
+    laptop.add(scene.url + "-archive", scene.tenant.root, folder=laptop.home / "Archive")
+    laptop.sync()
+    shell(laptop, "mv hr over ../Archive; mv renamed ../Archive/new")
+    laptop.sync()
+    keyed = {path: header in other.s3.head(other.name, path).headers for path in files(other.contents())}
+    check_equal(keyed, {"hr/a/pay": True, "hr/plain": False, "new": True, "over": True}, "which files have the key")
+
+
+def damaged_key_database(scene):
+    laptop = added(scene)
+    (laptop.state / "file-keys.db").write_bytes(b"damaged" * 1000)
+    laptop.write({"new": b"x"})
+    laptop.sync(code=(0, 9))
+    laptop.sync()
+    check_equal(scene.disk.contents(), {"new": b"x"}, "the disk")
+
+
+def edit_in_deleted_folder(scene):
+    scene.disk.fill({f"top/{name}/{path}": b"old" for name in "pqr" for path in ("edited", "a/b")})
+    laptop = added(scene, path="/top")
+    for name in "pqr":
+        scene.disk.delete(f"top/{name}")
+        laptop.write({f"{name}/edited": b"new"})
+    laptop.sync()
+    laptop.says("neither on the server", "restore", laptop.folder / "p/never", code=4)
+    for path in "p", "q/a", "r/a/b":
+        laptop.says(f"{path[0]} (deleted ", "history", laptop.folder / path)
+        advice = laptop.run("restore", laptop.folder / path, code=6).split("run: gabion-sync ")[1]
+        laptop.run(*shlex.split(advice))
+    laptop.sync()
+    check_equal(len(list(laptop.folder.glob("*/a/b"))), 3, "the restored files")
+
+
+if __name__ == "__main__":
+    need_mounts()
+    run_cases([folder_moved_after_deletions, file_moved_after_replacement, filed_while_successor_waits, moved_under_ignore_rule,
+               key_between_synced_disks, damaged_key_database, edit_in_deleted_folder, moved_to_another_disk])
