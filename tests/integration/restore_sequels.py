@@ -9,6 +9,7 @@ from disk_api import failure
 from operator_cli import admin, admin_json, problems
 from outcome import check, check_equal, run_test, wait_until
 from replication import must, put_document, versioned_bucket
+from sync_mount import Mounted, need_mounts
 from trio import Snapshot
 
 EXPIRY = ("<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/><Expiration><Date>2020-01-01T00:00:00Z</Date>"
@@ -179,15 +180,18 @@ def files_that_a_restore_in_place_deletes(site):
 def removed_and_added_again(site):
     site.disk.fill(GOOD)
     behind, ahead, sender, then = site.computer(), site.computer(), site.computer("--upload-only"), site.point()
+    mount = site.computer("--on-demand", make=Mounted)
     sender.write({"sent": b"later"})
-    change(site, ahead, sender)
+    change(site, ahead, sender, mount)
+    mount.tree()
+    mount.stop()
     site.recover(site.repository, "--at", then)
     sender.sync()
     disk = f"{site.server.endpoint}/team", site.tenant.root
-    for computer in (behind, ahead, sender):
+    for computer in (behind, ahead, sender, mount):
         computer.run("remove", computer.folder)
     behind.add(*disk)
-    for computer in (ahead, sender):
+    for computer in (ahead, sender, mount):
         check("must not come back" in computer.add(*disk, code=2), "the refusal")
     site.check_settled(GOOD, behind)
     check_equal(files_of(ahead.tree()), AFTER, "the removed folder")
@@ -226,4 +230,5 @@ CASES = (bucket_with_many_settings, held_rules_are_backed_up, incomplete_disk_st
          false_alarm, prefix_after_a_recovery, prefix_after_a_snapshot, restore_in_place_is_undone,
          files_that_a_restore_in_place_deletes, removed_and_added_again, time_after_the_last_change, dry_run_knows_the_history)
 
+need_mounts()
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:], ["--lifecycle-interval", "1"]))

@@ -192,7 +192,11 @@ task<Result<metadata::Bucket>> choose_bucket(repository::Repository repository, 
   buckets = repository::with_former_buckets(std::move(buckets));
   if (known_until == 0) {
     known_until = end_of(buckets);
-    if (at) at = limit_to_end(*at, known_until, now, job);
+    if (at) {
+      CO_TRY(const repository::Config newest, co_await repository.config(std::nullopt));
+      known_until = std::max(known_until, newest.time_us);
+      at = limit_to_end(*at, known_until, now, job);
+    }
   }
   const repository::SavedBucket* chosen = nullptr;
   std::vector<Range> all;

@@ -90,9 +90,11 @@ Result<> await_conversion(const Profile& profile, const FolderSettings& before) 
 
 void note_last_sync(const Profile& profile, const FolderSettings& folder) {
   const auto store = open_database(profile.directory_of(folder) + "/state.db");
-  if (!store || !path_exists(join_path(folder.path, kPrivateFolder))) return;
+  std::error_code error;
+  if (!store || std::filesystem::is_empty(file_path(folder.path), error) || error) return;
   const std::string position = has_left_out_files(**store) ? kHasLeftOutFiles : (*store)->setting("cursor");
   if (position.empty()) return;
+  std::filesystem::create_directory(file_path(join_path(folder.path, kPrivateFolder)), error);  // an on-demand folder has none
   const Result<> written = replace_whole_file(join_path(folder.path, kLastSyncFile), folder.disk + "\n" + position);
   if (!written) print_error(written.error().message);
 }
