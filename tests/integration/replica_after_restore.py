@@ -87,6 +87,7 @@ def body(directory):
             restore(a, *attack(folder, b))
             check_stays_undone(a, b)
             remedy(a, b)
+            admin(a, "replication", "retry", "app", "--wait")
             for site in (a, b):
                 drain(site, "app")
                 check_equal(objects(site), GOOD | OTHERS, "the objects after the remedy")

@@ -220,9 +220,10 @@ int compare_replicas(Session& session, const ReplicationWish& wish, const doc::R
   if (undone == 0) return code;
   return session.fail(
       Exit::job_failed,
-      fmt::format("{} still serves changes of {} keys that a restore has undone here. Delete those versions there, write or "
-                  "delete the keys again here, or point the rule at an empty bucket",
-                  one.destination, undone));
+      fmt::format(
+          "{} still serves changes of {} keys that a restore has undone here. Point the rule at an empty bucket. Or delete those "
+          "versions there, or write or delete the keys again here, and run: gabion admin replication retry {} --tenant {} --wait",
+          one.destination, undone, one.bucket, one.tenant));
 }
 
 int check_after_status(Session& session, const ReplicationWish& wish, const doc::Replication& one) {
