@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/typed.h"
+#include "gateway/objects/names.h"
 #include "maintenance/health_records.h"
 
 namespace gabion::serve {
@@ -22,7 +23,7 @@ task<Result<void>> check_keys_of(Context ctx, metadata::Metadata& metadata, meta
   request.limit = kKeysLookedAt;
   CO_TRY(const auto page, co_await metadata.list_objects(ctx, std::move(request)));
   for (const auto& object : page.objects) {
-    if (object.key.find_first_not_of('/') == std::string::npos) continue;
+    if (!gateway::objects::has_leading_slash(object.key)) continue;
     co_return Error(Errc::invalid, fmt::format("s3.leading_slash = \"drop\" would hide the key '{}' of the bucket {}. Start with "
                                                "--leading-slash keep, and rename such keys before you change the setting",
                                                printable(object.key), bucket.name()));

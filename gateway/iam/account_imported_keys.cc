@@ -86,6 +86,7 @@ task<Result<NewKey>> Accounts::import_key(Context ctx, Actor actor, GivenKey giv
   key.set_inactive(given.inactive);
   key.set_name(given.name);
   key.set_minio_policy(given.minio_policy);
+  key.set_root_key(given.root_key);
   for (int attempt = 0; attempt < kImportAttempts; ++attempt) {
     CO_TRY(const TenantPtr now, co_await tenant(ctx, actor.tenant));
     metadata::ChangeRecords change;

@@ -64,6 +64,7 @@ task<Result<NewKey>> Accounts::renew_key(Context ctx, Actor actor, std::string i
     key.set_description(old.description());
     key.set_name(old.name());
     key.set_minio_policy(old.minio_policy());
+    key.set_root_key(old.root_key());
     key.set_device(old.device());
     return add_key(data, owner, key);
   }));
@@ -73,7 +74,9 @@ task<Result<NewKey>> Accounts::renew_key(Context ctx, Actor actor, std::string i
 task<Result<void>> Accounts::enable_key(Context ctx, Actor actor, std::string id, bool enabled) {
   co_return co_await change(ctx, actor, [&](TenantData& data) -> Result<void> {
     TRY(const Place place, find_key(data, id));
-    (*keys_of(data, place.owner))[place.index].set_inactive(!enabled);
+    AccessKey& key = (*keys_of(data, place.owner))[place.index];
+    key.set_inactive(!enabled);
+    if (!key.root_key().empty()) key.set_root_key(options_.directory->root_key());
     return {};
   });
 }

@@ -72,7 +72,7 @@ struct GivenKey {
   std::string policy;  // as for create_key()
   std::string description;
   bool inactive = false;
-  std::string name, minio_policy;  // see AccessKey
+  std::string name, minio_policy, root_key;  // see AccessKey
   bool must_be_new = false;        // already_exists even if this user has the id
   bool creates_user = false;       // in the same change; already_exists if there is one
 };

@@ -245,6 +245,10 @@ void Directory::take(const metadata::Record& record) {
   else if (name.kind == "provider") take(data.providers, name.name, record);
   else if (name.kind == "bucket") take(data.buckets, name.name, record);
   else if (name.kind == "tenant" && data.tenant.ParseFromString(record.value())) data.revision = record.revision();
+  // As in MinIO, a root with another name is another user, and a new password changes nothing.
+  for (AccessKey& key : *data.tenant.mutable_keys()) {
+    if (!key.root_key().empty() && key.root_key() != options_.root_key) key.set_inactive(true);
+  }
 }
 
 // What belongs to a tenant may be heard of before the tenant itself; it has no name until then.

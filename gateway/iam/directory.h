@@ -63,6 +63,7 @@ class Directory final : public CredentialSource {
   std::uint64_t tenants_revision() const;         // of the record that is written when one comes or goes
   // Of a key of any tenant. Of uses at other gateways a quarter of an hour may not be known yet.
   LastUse::When last_use(const std::string& access_key) const;
+  const std::string& root_key() const { return options_.root_key; }
   const SecretBox& secrets() const { return box_; }
 
  private:

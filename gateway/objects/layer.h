@@ -39,6 +39,7 @@ struct Options {
   OpaqueIds version_ids;
   bool home_disks = true;                // users get one at their first sign-in
   std::uint32_t disk_history_days = 30;  // of new disks
+  bool drops_leading_slash = false;      // in S3, "/a" and "a" name the same key
   bool minio_policies = false;           // requests need the actions that they need in MinIO: see docs/reference/minio.md
 };
 

@@ -21,6 +21,10 @@ bool is_valid_bucket_name(std::string_view name);
 bool is_addressable_bucket_name(std::string_view name);
 // InvalidURI for what is not UTF-8 or has a NUL, which no listing could show; KeyTooLongError past 1024 bytes.
 Outcome<> check_key(std::string_view key);
+// Whether S3 cannot name the key if it drops leading slashes. A key of only slashes stays as it is.
+inline bool has_leading_slash(std::string_view key) {
+  return key.starts_with('/') && key.find_first_not_of('/') != std::string_view::npos;
+}
 
 // Whether reading the key as a path would leave the bucket. Such a key is never stored: other tools would obey it.
 bool climbs_out(std::string_view key);

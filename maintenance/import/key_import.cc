@@ -16,6 +16,7 @@
 #include "gateway/objects/names.h"
 #include "gateway/objects/stamp.h"
 #include "gateway/objects/versions.h"
+#include "maintenance/import/local_s3.h"
 #include "maintenance/import/source_version.h"
 
 namespace gabion::importer {
@@ -395,6 +396,10 @@ task<Result<void>> KeyImport::run() {
   const bool is_storable = !key_.empty() && gateway::objects::check_key(key_) && !gateway::objects::climbs_out(key_);
   if (!source_.empty() && !is_storable) {
     report({}, "a key must be UTF-8 of at most 1024 bytes, and must not lead out of the bucket with '..'");
+    co_return Result<void>();
+  }
+  if (!source_.empty() && !job_.services.local.can_name(key_)) {
+    report({}, "S3 could not reach this key; start the server with --leading-slash keep");
     co_return Result<void>();
   }
   if (std::max(source_.size(), local_.size()) > kVersionsOfKeyMax) {

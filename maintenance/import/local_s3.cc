@@ -11,6 +11,7 @@
 #include "common/text.h"
 #include "gateway/aws/xml.h"
 #include "gateway/objects/acl.h"
+#include "gateway/objects/names.h"
 #include "gateway/policy/minio_meaning.h"
 #include "gateway/policy/policy.h"
 #include "gateway/s3/access.h"
@@ -158,6 +159,10 @@ Result<Carried> LocalS3::carry_lifecycle(std::string body, bool from_minio) cons
 }
 
 // MinIO applies a bucket policy to anonymous requests alone. Here a statement that names accounts would begin to count.
+bool LocalS3::can_name(std::string_view key) const {
+  return !options_.drops_leading_slash || !gateway::objects::has_leading_slash(key);
+}
+
 bool has_minio_quota(std::string_view answer) {
   boost::system::error_code ignored;
   const boost::json::value document = boost::json::parse(answer, ignored);

@@ -35,6 +35,7 @@ class LocalS3 {
                                  std::string body) const;
   // Does not put the rules into effect.
   Result<Carried> carry_lifecycle(std::string body, bool from_minio) const;
+  bool can_name(std::string_view key) const;
 
  private:
   const gateway::s3::Options& options_;

@@ -218,6 +218,7 @@ Reply add_service_account(Command& command) {
   CO_TRY(Owner owner, authorized_owner(command, "CreateAccessKey", target));
   iam::GivenKey key;
   key.user = owner.user;
+  if (owner.user.empty()) key.root_key = command.services.root_key;
   key.must_be_new = true;
   key.secret = iam::make_secret(command.services.iam.rng);
   CO_TRY(key.id, command.text("accessKey"));
@@ -261,6 +262,7 @@ Reply update_service_account(Command& command) {
   key.set_policy(given.policy);
   key.set_minio_policy(given.minio_policy);
   key.set_inactive(given.inactive);
+  if (!key.root_key().empty()) key.set_root_key(command.services.root_key);
   co_return co_await replace_key(command, account, std::move(key));
 }
 

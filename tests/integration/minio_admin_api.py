@@ -204,12 +204,23 @@ def audit(server, _):
     check(not any("hush" in line for line in lines + server.log_lines()), "a secret was recorded")
 
 
+def another_root(server, mc):
+    own = Credentials("of-root", "hush-of-root")
+    mc.must("PUT", "add-service-account", {"accessKey": own.access_key, "secretKey": own.secret_key})
+    for variable, expected in (("GABION_ROOT_SECRET_KEY", "rw"), ("GABION_ROOT_ACCESS_KEY", "")):
+        server.credentials_environment[variable] = "another-root"
+        check_equal(rights(server.restart(), own), expected, f"the rights after a change of {variable}")
+    successor = MinioAdmin(server, Credentials("another-root", "another-root"))
+    successor.must("POST", "update-service-account", {"newStatus": "on"}, accessKey=own.access_key)
+    check_equal(rights(server, own), "rw", "the rights once the key is enabled")
+
+
 def body(directory):
     with Server(directory, drives=1) as server:
         server.s3().create_bucket("box")
         server.s3().put("box", "key", b"x")
         for case in (memory_is_bounded, set_up_twice, policies, service_accounts, bad_input, other_callers, quota_and_info,
-                     metrics, policy_rules, advice, audit):
+                     metrics, policy_rules, advice, audit, another_root):
             say(case.__name__)
             case(server, MinioAdmin(server, ROOT))
 

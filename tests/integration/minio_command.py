@@ -12,6 +12,7 @@ from nginx import make_certificate
 from outcome import check, check_equal, run_test, wait_until
 from s3 import S3, Credentials, unverified_tls, xml_text
 from server import ROOT, Server, binary, clean_environment, free_port, port_answers, run_admin
+from swift_api import Account
 
 EXIT_CONFIG = 78
 PUBLIC = {"x-amz-acl": "public-read"}
@@ -41,6 +42,7 @@ def check_defaults(server, like_minio):
     s3.put("box", "/a", b"a", PUBLIC)
     seen = {
         "slash": list(s3.list("box")) == ["a"],
+        "slash in Swift": Account.of(server).request("PUT", "box//a", body=b"a").status in (400, 412),
         "object ACL": anonymous(s3, "GET", "/box//a").status == 403,
         "bucket ACL": anonymous(s3, "GET", "/box").status == 403,
         "later ACL": s3.request("PUT", "/box//a", [("acl", "")], PUBLIC).status == 501,

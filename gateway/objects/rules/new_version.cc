@@ -100,6 +100,9 @@ task<Outcome<>> require_write(const Backend& backend, const Call& call, const st
     const VersionId current;
     CO_CHECK(co_await require(backend, call, {"s3:PutObject"}, key, current));
   }
+  if (backend.options.drops_leading_slash && has_leading_slash(key)) {
+    co_return Failure(s3::kInvalidURI, "With s3.leading_slash = drop, a name cannot begin with a slash.");
+  }
   co_return check_new_key(key);
 }
 
