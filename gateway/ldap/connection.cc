@@ -9,6 +9,7 @@
 #include <memory>
 #include <mutex>
 
+#include "common/system_cas.h"
 #include "gateway/ldap/library.h"
 #include "gateway/ldap/socket.h"
 #include "gateway/ldap/syntax.h"
@@ -16,7 +17,6 @@
 namespace gabion::gateway::ldap {
 namespace {
 
-constexpr const char* kSystemCas = "/etc/ssl/certs/ca-certificates.crt";
 constexpr int kPageEntries = 500;
 constexpr ber_len_t kMessageBytesMax = 64 << 10;
 
@@ -53,14 +53,14 @@ Result<void> Connection::trust(const std::string& ca) {
   const std::lock_guard lock(initialization);
   const auto set = [this](int option, int value) { return api_->ldap_set_option(handle_, option, &value) == LDAP_OPT_SUCCESS; };
   const int file = ::memfd_create("ldap-ca", MFD_CLOEXEC);
-  const std::string path = ca.empty() ? kSystemCas : fmt::format("/proc/self/fd/{}", file);
+  const std::string path = ca.empty() ? system_ca_file() : fmt::format("/proc/self/fd/{}", file);
   const bool is_set = file >= 0 && ::write(file, ca.data(), ca.size()) == std::ssize(ca) &&
                       api_->ldap_set_option(handle_, LDAP_OPT_X_TLS_CACERTFILE, path.c_str()) == LDAP_OPT_SUCCESS &&
                       set(LDAP_OPT_X_TLS_REQUIRE_CERT, LDAP_OPT_X_TLS_DEMAND) && set(LDAP_OPT_X_TLS_NEWCTX, 0);
   if (file >= 0) ::close(file);
   if (is_set) return {};
   return Error(Errc::unavailable,
-               fmt::format("cannot load the CA certificates of {}", ca.empty() ? kSystemCas : "--ldap-ca-file"));
+               fmt::format("cannot load the CA certificates of {}", ca.empty() ? system_ca_file() : "--ldap-ca-file"));
 }
 
 Result<void> Connection::open(const std::string& url, const std::string& ca) {

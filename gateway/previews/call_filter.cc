@@ -42,16 +42,17 @@ scmp_arg_cmp argument_is(unsigned position, scmp_datum_t value, scmp_datum_t mas
 
 std::vector<CallRule> call_rules() {
   std::vector<CallRule> rules = {
-      // Before its third version, Landlock lets an open that is not for writing truncate the file.
-      {SCMP_ACT_ALLOW, "openat", {argument_is(2, O_RDONLY, O_ACCMODE | O_TRUNC)}},
-      {SCMP_ACT_ALLOW, "openat", {argument_is(2, O_WRONLY, O_ACCMODE)}},
-      {SCMP_ACT_ALLOW, "openat", {argument_is(2, O_RDWR, O_ACCMODE)}},
       // Threads share the limits of their process, and end with it.
       {SCMP_ACT_ALLOW, "clone", {argument_is(0, CLONE_THREAD, CLONE_THREAD)}},
       {SCMP_ACT_ALLOW, "prlimit64", {argument_is(0, 0)}},
       {SCMP_ACT_ALLOW, "fallocate", {argument_is(1, 0)}},  // other modes can ignore the limit on a file's size
       {SCMP_ACT_ALLOW, "socket", {argument_is(0, AF_UNIX), argument_is(1, SOCK_STREAM, ~SOCK_CLOEXEC & UINT32_MAX)}},
   };
+  // Before its third version, Landlock lets an open that is not for writing truncate the file. musl calls open.
+  for (const auto& [call, flags] : {std::pair("open", 1U), std::pair("openat", 2U)}) {
+    rules.push_back({SCMP_ACT_ALLOW, call, {argument_is(flags, O_RDONLY, O_ACCMODE | O_TRUNC)}});
+    for (const int mode : {O_WRONLY, O_RDWR}) rules.push_back({SCMP_ACT_ALLOW, call, {argument_is(flags, mode, O_ACCMODE)}});
+  }
   // Not F_SETOWN, which directs signals to another process.
   for (const int command : {F_DUPFD, F_DUPFD_CLOEXEC, F_GETFD, F_SETFD, F_GETFL, F_SETFL}) {
     rules.push_back({SCMP_ACT_ALLOW, "fcntl", {argument_is(1, command)}});

@@ -21,13 +21,15 @@ struct Decoder {
   Kind kind;
   const char* path;
   std::string_view package, extensions;
+  const char* other_path = nullptr;  // on Fedora and SUSE
 };
 
 constexpr Decoder kDecoders[] = {
     {Kind::picture, "/usr/bin/vips", "libvips-tools", "avif gif heic heif jpeg jpg png tif tiff webp"},
     {Kind::pdf, "/usr/bin/vips", "libvips-tools", "pdf"},
     {Kind::video, "/usr/bin/ffmpeg", "ffmpeg", "avi m4v mkv mov mp4 webm"},
-    {Kind::office, "/usr/lib/libreoffice/program/soffice.bin", "libreoffice-nogui", "doc docx odp ods odt ppt pptx rtf xls xlsx"},
+    {Kind::office, "/usr/lib/libreoffice/program/soffice.bin", "libreoffice-nogui", "doc docx odp ods odt ppt pptx rtf xls xlsx",
+     "/usr/lib64/libreoffice/program/soffice.bin"},
 };
 
 constexpr std::string_view kJpegStart = "\xff\xd8\xff", kJpegEnd = "\xff\xd9", kPdfStart = "%PDF-";
@@ -36,10 +38,14 @@ constexpr int kOfficeRestart = 81;  // LibreOffice's exit code after it has crea
 
 const Decoder& decoder_of(Kind kind) { return *std::ranges::find(kDecoders, kind, &Decoder::kind); }
 
+const char* path_of(const Decoder& decoder) {
+  return decoder.other_path != nullptr && ::access(decoder.other_path, X_OK) == 0 ? decoder.other_path : decoder.path;
+}
+
 // `arguments` are separated by spaces.
 Program program_of(Kind kind, std::string_view arguments) {
   Program program;
-  program.arguments = {decoder_of(kind).path};
+  program.arguments = {path_of(decoder_of(kind))};
   for (const std::string_view argument : split(arguments, ' ')) program.arguments.emplace_back(argument);
   // Each arena and each thread of OpenBLAS, which ffmpeg may load, reserves much of the address space.
   program.variables = {"MALLOC_ARENA_MAX=1", "OPENBLAS_NUM_THREADS=1"};
@@ -146,8 +152,9 @@ std::optional<FileType> type_of(std::string_view name) {
 
 Result<void> check_installed(Kind kind) {
   const Decoder& decoder = decoder_of(kind);
-  if (::access(decoder.path, X_OK) == 0) return {};
-  return Error(Errc::denied, fmt::format("{} is missing; install the package {}", decoder.path, decoder.package));
+  if (::access(path_of(decoder), X_OK) == 0) return {};
+  return Error(Errc::denied,
+               fmt::format("{} is missing; install the package {}, as Debian calls it", decoder.path, decoder.package));
 }
 
 Result<std::string> decode(const Sandbox& sandbox, const FileType& type, Rendition wanted, const Descriptor& input) {

@@ -23,7 +23,8 @@ constexpr const char* kSystemFolders[] = {"/usr/lib",
                                           "/etc/libreoffice",
                                           "/var/lib/libreoffice",
                                           "/var/spool/libreoffice"};
-constexpr const char* kSystemFiles[] = {"/etc/ld.so.cache", "/dev/urandom"};
+constexpr const char* kSystemFiles[] = {"/etc/ld.so.cache", "/etc/ld-musl-x86_64.path", "/etc/ld-musl-aarch64.path",
+                                        "/dev/urandom"};
 
 // All rights of Landlock's first version. The system call filter denies what later versions have added.
 constexpr std::uint64_t kFirstRights = (LANDLOCK_ACCESS_FS_MAKE_SYM << 1) - 1;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/encoding.h"
+#include "common/system_cas.h"
 #include "common/text.h"
 #include "common/text_file.h"
 #include "common/typed.h"
@@ -220,7 +221,7 @@ int act_on_restore(Session& session, std::string name, bool cancels) {
 std::string without_system_authorities(std::string_view bundle) {
   constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE-----", kEnd = "-----END CERTIFICATE-----";
   if (bundle.size() < 32 * KiB) return std::string(bundle);
-  const auto system = read_text_file("/etc/ssl/certs/ca-certificates.crt", 4 * MiB);
+  const auto system = read_text_file(system_ca_file(), 4 * MiB);
   std::string rest;
   for (std::size_t at = bundle.find(kBegin); at != std::string_view::npos; at = bundle.find(kBegin, at + 1)) {
     const std::string_view certificate = bundle.substr(at, bundle.find(kEnd, at) - at);

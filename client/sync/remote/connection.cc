@@ -10,6 +10,7 @@
 #include "client/sync/remote/windows/transport.h"
 #include "common/check.h"
 #include "common/encoding.h"
+#include "common/system_cas.h"
 #include "common/text.h"
 
 namespace gabion::sync::remote {
@@ -110,6 +111,9 @@ struct Connection::Exchange {
       curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_connected);
       curl_easy_setopt(easy, CURLOPT_PREREQDATA, this);
     }
+#else
+    curl_easy_setopt(easy, CURLOPT_CAINFO, system_ca_file());
+    curl_easy_setopt(easy, CURLOPT_PROXY_CAINFO, system_ca_file());
 #endif
     // Except on Windows, the system's authorities stay trusted through the default CURLOPT_CAPATH.
     if (server.ca_file.empty()) return;

@@ -1,6 +1,5 @@
 // The process of system.h on Linux.
 #include <fcntl.h>
-#include <iconv.h>
 #include <pwd.h>
 #include <spawn.h>
 #include <sys/signalfd.h>
@@ -10,6 +9,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
+#include <filesystem>
 
 #include "client/sync/platform/system.h"
 
@@ -72,19 +72,20 @@ void open_in_browser(std::string url) {
   ::posix_spawn_file_actions_destroy(&streams);
 }
 
+// Not iconv, which loads a module that must match the C library.
 std::optional<std::string> utf8_of_utf16(std::string bytes_with_mark) {
-  iconv_t converter = ::iconv_open("UTF-8", "UTF-16");  // takes the byte order from the mark
-  if (reinterpret_cast<std::intptr_t>(converter) == -1) return std::nullopt;
-  std::string text(2 * bytes_with_mark.size(), '\0');
-  char* in = bytes_with_mark.data();
-  char* out = text.data();
-  std::size_t in_left = bytes_with_mark.size();
-  std::size_t out_left = text.size();
-  ::iconv(converter, &in, &in_left, &out, &out_left);
-  ::iconv_close(converter);
-  if (in_left != 0) return std::nullopt;
-  text.resize(text.size() - out_left);
-  return text;
+  if (bytes_with_mark.size() % 2 != 0) return std::nullopt;
+  const std::size_t high = bytes_with_mark.starts_with('\xfe') ? 0 : 1;
+  const auto byte = [&](std::size_t at) { return static_cast<unsigned char>(bytes_with_mark[at]); };
+  std::u16string units;
+  for (std::size_t at = 2; at < bytes_with_mark.size(); at += 2) {
+    units.push_back(static_cast<char16_t>(byte(at + high) << 8 | byte(at + 1 - high)));
+  }
+  try {
+    return std::filesystem::path(units).string();
+  } catch (const std::filesystem::filesystem_error&) {
+    return std::nullopt;
+  }
 }
 
 }  // namespace gabion::sync
