@@ -139,6 +139,25 @@ def check_values(directory, helm):
     check_equal(pod["volumes"][0]["secret"]["secretName"], "20260101", "the name of the Secret")
 
 
+def check_placement_and_ingress(directory, helm):
+    of_pod = {"imagePullSecrets": [{"name": "pull"}], "nodeSelector": {"disks": "many"}, "tolerations": [{"key": "storage"}]}
+    volume, mount = {"name": "keys", "secret": {"secretName": "keys"}}, {"name": "keys", "mountPath": "/keys"}
+    ingress = {"enabled": True, "className": "edge", "annotations": {"body-size": 0}, "hosts": ["s3.test", "*.s3.test"],
+               "tls": [{"secretName": "tls"}]}
+    values = directory / "values.yaml"
+    values.write_text(yaml.dump(of_pod | {"extraVolumes": [volume], "extraVolumeMounts": [mount], "ingress": ingress}))
+    command = (helm, "template", "store", CONF / "helm/gabion", "--set", VALUES)
+    check("kind: Ingress" not in output_of(*command), "there is an Ingress by default")
+    made = {each["kind"]: each for each in yaml.safe_load_all(output_of(*command, "--values", values))}
+    pod, routes = made["StatefulSet"]["spec"]["template"]["spec"], made["Ingress"]["spec"]
+    check_equal({name: pod[name] for name in of_pod}, of_pod, "the pod's placement")
+    check_equal((pod["volumes"][1:], pod["containers"][0]["volumeMounts"][3:]), ([volume], [mount]), "the extra volumes")
+    check_equal({rule["host"]: rule["http"]["paths"][0]["backend"]["service"] for rule in routes["rules"]},
+                dict.fromkeys(ingress["hosts"], {"name": "store", "port": {"name": "s3"}}), "the routes")
+    check_equal((routes["ingressClassName"], routes["tls"], made["Ingress"]["metadata"]["annotations"]),
+                ("edge", ingress["tls"], {"body-size": "0"}), "the Ingress")
+
+
 def body(directory):
     tools = conda_prefix(sys.argv[1], "kubernetes-helm=4.2.0", "docker-compose=5.5.1") / "bin"
     compose = json.loads(output_of(tools / "docker-compose", "-f", CONF / "container/compose.yaml", "config", "--format", "json"))
@@ -149,6 +168,7 @@ def body(directory):
         check(re.search(rf"\({name}[,)]", settings), f"{name} is no setting")
     output_of(tools / "helm", "lint", "--strict", CONF / "helm/gabion", "--set", VALUES)
     check_values(directory, tools / "helm")
+    check_placement_and_ingress(directory, tools / "helm")
     documents = yaml.safe_load_all(output_of(tools / "helm", "template", "store", CONF / "helm/gabion", "--set", VALUES))
     stateful = next(document for document in documents if document["kind"] == "StatefulSet")
     run_pods(directory, stateful["spec"]["template"]["spec"]["containers"][0])

@@ -1,4 +1,4 @@
-# Build the image from conf/container/Containerfile and push it to your own registry.
+# Build the image with `tools/package image` and push it to your own registry.
 image: ""
 
 # The name of a Secret with the keys access-key and secret-key: the root credentials.
@@ -35,3 +35,21 @@ resources:
 service:
   type: ClusterIP
   port: 9000
+
+# An Ingress for the S3 port, which also serves the web application if GABION_WEB_URL is set. The admin port stays private.
+# Set GABION_TRUSTED_PROXIES too, and lift the controller's limit on the size of a request with its annotations.
+ingress:
+  enabled: false
+  className: ""
+  annotations: {}
+  hosts: []  # e.g. [s3.example.com, "*.s3.example.com"]
+  tls: []
+
+# As in a pod's specification.
+imagePullSecrets: []
+nodeSelector: {}
+tolerations: []
+
+# Added to the chart's own, e.g. for certificates, a master key file or a backup directory.
+extraVolumes: []
+extraVolumeMounts: []

@@ -26,6 +26,11 @@ spec:
       serviceAccountName: default
       automountServiceAccountToken: false
       {{- end }}
+      {{- range $name := list "imagePullSecrets" "nodeSelector" "tolerations" }}
+      {{- with get $.Values $name }}
+      {{ $name }}: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- end }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: 120
       securityContext:
@@ -81,11 +86,17 @@ spec:
             {{- range $drives }}
             - {name: drive{{ . }}, mountPath: /drives/{{ . }}}
             {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: secrets
           secret:
             {{- $secret := required "set rootSecret to the name of a Secret with access-key and secret-key" .Values.rootSecret }}
             secretName: {{ include "gabion.text" $secret | quote }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
   volumeClaimTemplates:
     {{- range $drives }}
     - metadata:
