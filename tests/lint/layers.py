@@ -139,6 +139,7 @@ LAYERS = {
                            *(f"server/admin/{name}_documents.h" for name in (
                                "backup/backup", "backup/import", "backup/replication", "backup/restore", "cluster/cluster",
                                "keys/key", "tiers/tier"))],
+    "tools/portable": ["common/system_cas.h"],
     "tools/references": ["gateway/iam_api/actions.h", "gateway/s3/routes.h"],
     "tools/bench": NET + ["client/s3"],
 }
