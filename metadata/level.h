@@ -70,6 +70,12 @@ inline constexpr Level kLevelReplicaHistory = 3;
 inline constexpr std::uint64_t kSequencesBelowReplica = 4096;
 // Also level 3: what MinIO's clients can store, such as its event format and its forms of policies and accounts.
 inline constexpr Level kLevelMinio = 3;
+// Also level 3: display names, handovers, bound accounts, and marks on what is shared or new.
+inline constexpr Level kLevelPeople = 3;
+// Also level 3: requests between nodes that save round trips.
+inline constexpr Level kLevelRoundTrips = 3;
+// Also level 3: the formats that save seeks and flushes, and drives that hold only metadata.
+inline constexpr Level kLevelHardDisks = 3;
 inline constexpr Level kNewestLevel = 3;
 
 }  // namespace gabion::metadata
