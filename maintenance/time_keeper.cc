@@ -7,7 +7,8 @@
 namespace gabion::gateway::data {
 namespace {
 
-constexpr std::int64_t kTimeSavedEvery = 600'000'000;  // microseconds
+constexpr std::int64_t kTimeSavedEvery = 600'000'000;            // microseconds
+constexpr Duration kIdleTimeSavedEvery = std::chrono::hours(7);  // it usually goes along with the usage ledger, after six
 constexpr Duration kTimeSavingTime = std::chrono::seconds(1);
 
 }  // namespace
@@ -23,6 +24,7 @@ void TimeKeeper::restore(const ClockRecord& record) {
   clock_.judge().restore({believed, record.wall_us(), record.jump_lasted_us()}, reading);
   accepts_ = record.accepts();
   saved_ = record.believed_us();
+  saved_at_ = reading.now;
 }
 
 task<Result<void>> TimeKeeper::load(Context ctx) {
@@ -38,6 +40,7 @@ void TimeKeeper::follow_accepts(const ClockRecord& record) {
 }
 
 void TimeKeeper::follow(const metadata::Record& record) {
+  if (record.key().starts_with(kRunRecords)) note_activity();
   ClockRecord value;
   if (record.key() == kClockRecord && value.ParseFromString(record.value())) follow_accepts(value);
 }
@@ -51,7 +54,15 @@ task<Result<void>> TimeKeeper::save(Context ctx) {
   stored.value.set_jump_lasted_us(memory.jump_lasted);
   CO_CHECK(co_await records_.replace(ctx, std::string(kClockRecord), stored.revision, stored.value.SerializeAsString()));
   saved_ = memory.believed;
+  saved_at_ = clock_.now();
   co_return Result<void>();
+}
+
+// Only while time passes as it should.
+bool TimeKeeper::can_postpone_saving(WallMicros believed) const {
+  const Duration elapsed = clock_.now() - saved_at_.load();
+  const std::int64_t step = static_cast<std::int64_t>(believed - saved_) - elapsed / std::chrono::microseconds(1);
+  return elapsed < kIdleTimeSavedEvery && std::abs(step) < kTimeSavedEvery && clock_.judge().jump(clock_.reading()) == 0;
 }
 
 task<void> TimeKeeper::poll(bool leads) {
@@ -59,10 +70,12 @@ task<void> TimeKeeper::poll(bool leads) {
   if (const auto record = std::exchange(at_start_, {}); record && record->accepts() == accepts_) restore(*record);
   clock_.judge().observe(clock_.reading());
   const WallMicros believed = clock_.judge().memory(clock_.reading()).believed;
+  if (!is_active_.exchange(false) && can_postpone_saving(believed)) co_return;
   if (!leads || !loaded_ || std::abs(static_cast<std::int64_t>(believed - saved_)) < kTimeSavedEvery) co_return;
   Context ctx;
   ctx.deadline = clock_.now() + kTimeSavingTime;
   const auto saved = co_await save(ctx);
+  if (!saved) note_activity();
   if (!saved) LOG(debug, "clock", "cannot store the believed time, will retry", field("error", saved.error().message));
 }
 

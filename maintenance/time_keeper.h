@@ -16,8 +16,10 @@ class TimeKeeper {
   TimeKeeper(metadata::Metadata& metadata, SteeredClock& clock) : records_(metadata, std::string(kClockRecord)), clock_(clock) {}
 
   task<Result<void>> load(Context ctx);
-  // Call it every few seconds, from one task. The leader also stores the believed time now and then.
+  // Call it every few seconds, from one task. The leader also stores the believed time now and then: rarely while
+  // nothing else is written, so that drives can spin down.
   task<void> poll(bool leads);
+  void note_activity() { is_active_ = true; }
   // Any record of group 0 that has changed.
   void follow(const metadata::Record& record);
   // All nodes believe the wall clock from here on.
@@ -29,6 +31,7 @@ class TimeKeeper {
   using Stored = HealthRecords::Stored<ClockRecord>;
   task<Result<Stored>> read(Context ctx);
   task<Result<void>> save(Context ctx);
+  bool can_postpone_saving(WallMicros believed) const;
   void restore(const ClockRecord& record);
   void follow_accepts(const ClockRecord& record);
 
@@ -37,7 +40,9 @@ class TimeKeeper {
   std::atomic<bool> loaded_{false};
   std::optional<ClockRecord> at_start_;  // from load() until the first poll()
   std::atomic<std::uint64_t> accepts_{0};
-  std::atomic<WallMicros> saved_{0};  // the believed time in the record
+  std::atomic<WallMicros> saved_{0};   // the believed time in the record
+  std::atomic<bool> is_active_{true};  // since the last poll()
+  std::atomic<TimePoint> saved_at_{};
 };
 
 }  // namespace gabion::gateway::data

@@ -6,6 +6,9 @@
 namespace gabion::gateway::usage {
 namespace {
 
+// The page of every sixth hour is written, and so that of each day and month. Others are left out while they follow from the one
+// before, so that idle drives can spin down.
+constexpr std::uint64_t kHoursPerStockPage = 6;
 constexpr Duration kPatience = std::chrono::seconds(10);
 constexpr Duration kLastPatience = std::chrono::seconds(2);  // when the node stops, and perhaps its cluster with it
 
@@ -83,9 +86,14 @@ task<Result<void>> Bookkeeper::take_stock_once(Context ctx) {
   if (hour == stock_taken_ || !options_.leads()) co_return Result<void>();
   CO_TRY(const std::uint64_t taken, co_await books_.sequence_of(ctx, stock_page(hour)));
   if (taken == 0) {
-    CO_TRY(const StockPage page, co_await take_stock(*options_.metadata, ctx, hour * kHour));
-    const auto written = co_await books_.write(ctx, stock_page(hour), page.SerializeAsString(), 0);
+    CO_TRY(StockPage page, co_await take_stock(*options_.metadata, ctx, hour * kHour));
+    page.set_holds_until_hour(hour - hour % kHoursPerStockPage + kHoursPerStockPage - 1);
+    const bool follows = last_stock_.time_us() + kHour == page.time_us() &&
+                         carried_forward(last_stock_, page.time_us()).SerializeAsString() == page.SerializeAsString();
+    Result<std::uint64_t> written = 0;
+    if (!follows) written = co_await books_.write(ctx, stock_page(hour), page.SerializeAsString(), 0);
     if (!written && written.error().code != Errc::conflict) co_return written.error();
+    if (written) last_stock_ = page;
   }
   stock_taken_ = hour;
   co_return Result<void>();

@@ -1,7 +1,7 @@
 // Bookkeeper keeps the books of usage at one node. Every few seconds it writes down what this gateway has counted: a power
 // cut loses no more than that, and nothing that was settled. Where `leads` says so, it also takes stock at the beginning of
 // each hour; should two do so, the first one counts. An hour that nobody took stock at, because the cluster or a part of it was
-// down, is charged together with the next one.
+// down, is charged together with a later one.
 //
 // A clock that is wrong closes nothing: stock is taken of the present hour alone, and each hour has a page of its own.
 // start() once everything works; stop() when no request is under way any more, and while the metadata still works.
@@ -54,6 +54,7 @@ class Bookkeeper {
   Books books_;
   TrafficBook traffic_;            // for the task that is writing
   std::uint64_t stock_taken_ = 0;  // the hour
+  StockPage last_stock_;           // that this node has written or left out
   std::atomic<bool> failing_{false};
   data::Background background_;
   std::mutex mutex_;

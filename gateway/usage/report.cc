@@ -78,7 +78,15 @@ class Making {
     }
     if (taken_.empty()) co_return StockPage();
     const auto after = std::upper_bound(taken_.begin(), taken_.end(), border);
-    co_return co_await read_stock(after == taken_.begin() ? taken_.front() : *(after - 1));
+    const std::uint64_t hour = after == taken_.begin() ? taken_.front() : *(after - 1);
+    CO_TRY(StockPage page, co_await read_stock(hour));
+    const std::uint64_t until = std::min({border, page.holds_until_hour(), now_ / kHour});
+    if (until <= hour) co_return page;
+    // The page may also be missing because the cluster was down, after objects had been deleted.
+    auto reading = after != taken_.end() ? read_stock(*after) : take_stock(metadata_, ctx_, now_);
+    const auto later = co_await std::move(reading);
+    if (!later && later.error().code != Errc::conflict) co_return later;
+    co_return carried_forward(std::move(page), until * kHour, later ? *later : StockPage());
   }
 
   task<Result<void>> add_storage() {
@@ -86,7 +94,7 @@ class Making {
     for (const std::string& name : pages) taken_.push_back(hour_of_page(name));
     CO_TRY(const StockPage first, co_await stock_at(borders_.front()));
     for (const StoredBucket& bucket : first.buckets()) {
-      for (const StoredClass& stored : bucket.classes()) highest_[{bucket.bucket(), stored.name()}] = sum_of(stored);
+      for (const StoredClass& stored : bucket.classes()) highest_[{bucket.bucket(), stored.name()}] = byte_us_of(stored);
     }
     for (std::size_t period = 0; period + 1 < borders_.size(); ++period) {
       if (borders_[period] * kHour > now_) break;
@@ -97,16 +105,12 @@ class Making {
     co_return Result<void>();
   }
 
-  static unsigned __int128 sum_of(const StoredClass& stored) {
-    return static_cast<unsigned __int128>(stored.byte_us_high()) << 64 | stored.byte_us_low();
-  }
-
   // Sums may fall for a moment, by what came just before stock was taken: that is made good in the next period.
   void add_stored(std::size_t period, const StoredBucket& bucket) {
     if (!is_asked_for(bucket.tenant())) return;
     for (const StoredClass& stored : bucket.classes()) {
       unsigned __int128& highest = highest_[{bucket.bucket(), stored.name()}];
-      const unsigned __int128 sum = std::max(highest, sum_of(stored));
+      const unsigned __int128 sum = std::max(highest, byte_us_of(stored));
       const unsigned __int128 used = sum - std::exchange(highest, sum);
       if (used == 0 && stored.objects() == 0 && stored.bytes() == 0) continue;
       UsedClass& added = use(period, bucket.bucket(), bucket.tenant(), bucket.name()).classes.emplace_back();

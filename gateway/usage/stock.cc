@@ -83,6 +83,27 @@ StockPage page_of(const Buckets& buckets, const std::map<metadata::BucketId, met
 
 }  // namespace
 
+unsigned __int128 byte_us_of(const StoredClass& stored) {
+  return static_cast<unsigned __int128>(stored.byte_us_high()) << 64 | stored.byte_us_low();
+}
+
+StockPage carried_forward(StockPage page, WallMicros at, const StockPage& limit) {
+  std::map<std::pair<std::uint64_t, std::string>, unsigned __int128> most;
+  for (const StoredBucket& bucket : limit.buckets()) {
+    for (const StoredClass& stored : bucket.classes()) most[{bucket.bucket(), stored.name()}] = byte_us_of(stored);
+  }
+  for (StoredBucket& bucket : *page.mutable_buckets()) {
+    for (StoredClass& stored : *bucket.mutable_classes()) {
+      auto sum = byte_us_of(stored) + static_cast<unsigned __int128>(stored.bytes()) * (at - page.time_us());
+      if (const auto known = most.find({bucket.bucket(), stored.name()}); known != most.end()) sum = std::min(sum, known->second);
+      stored.set_byte_us_high(static_cast<std::uint64_t>(sum >> 64));
+      stored.set_byte_us_low(static_cast<std::uint64_t>(sum));
+    }
+  }
+  page.set_time_us(at);
+  return page;
+}
+
 task<Result<StockPage>> take_stock(metadata::Metadata& metadata, Context ctx, WallMicros at) {
   CO_TRY(const std::string before, co_await division(metadata, ctx));
   Buckets buckets;

@@ -1,6 +1,7 @@
 // clockshift is preloaded into a program to shift its wall clock by CLOCK_SHIFT seconds, the monotonic clock left alone. It
 // reads the shift anew each time from the eight bytes of CLOCK_SHIFT_FILE instead, if that is set. It
 // asks the kernel directly and allocates nothing, so that it works below any allocator.
+// With CLOCK_SHIFT_STEADY the monotonic clock moves too, so that time seems to have passed.
 #include <fcntl.h>
 #include <pthread.h>
 #include <sys/mman.h>
@@ -14,6 +15,7 @@
 namespace {
 
 const volatile time_t* shared_shift = nullptr;
+bool shifts_steady = false;
 
 __attribute__((constructor)) void map_shift() {
   const char* path = std::getenv("CLOCK_SHIFT_FILE");
@@ -22,6 +24,7 @@ __attribute__((constructor)) void map_shift() {
   void* mapped = mmap(nullptr, sizeof(time_t), PROT_READ, MAP_SHARED, file, 0);
   if (mapped == MAP_FAILED) std::abort();
   close(file);
+  shifts_steady = std::getenv("CLOCK_SHIFT_STEADY") != nullptr;
   shared_shift = static_cast<const volatile time_t*>(mapped);
 }
 
@@ -37,7 +40,7 @@ bool is_wall(clockid_t clock) { return clock == CLOCK_REALTIME || clock == CLOCK
 
 extern "C" int clock_gettime(clockid_t clock, timespec* out) noexcept {
   const long rc = syscall(SYS_clock_gettime, clock, out);
-  if (rc == 0 && is_wall(clock)) out->tv_sec += shift();
+  if (rc == 0 && (is_wall(clock) || (shifts_steady && clock == CLOCK_MONOTONIC))) out->tv_sec += shift();
   return static_cast<int>(rc);
 }
 

@@ -253,6 +253,26 @@ TEST_CASE("hours of storage add up to the whole, whoever takes stock and however
   CHECK(sum == expected);
 }
 
+TEST_CASE("idle hours get few pages, and each is still charged exactly") {
+  World w;
+  w.put("/photos");
+  w.put("/photos/cat", std::string(1000, 'x'));
+  usage::ReportQuestion question;
+  question.from = w.begin + usage::kHour;
+  question.by = usage::Span::hour;
+  for (std::size_t whole_hours = 0; whole_hours < 18; ++whole_hours) {
+    w.clock.advance(hours(1));
+    REQUIRE(w.write_down().has_value());
+    if (whole_hours == 0) continue;
+    if (whole_hours == 17) w.send("DELETE", "/photos/cat");
+    question.to = w.clock.wall() / usage::kHour * usage::kHour;
+    std::size_t exact = 0;
+    for (const auto& use : w.uses(question)) exact += byte_seconds(use) == 3'600'000 ? 1 : 0;
+    CHECK(exact == whole_hours);
+  }
+  CHECK(run_here(w.first->books().list(Context(), "stock/", "stock0")).value().size() <= 4);
+}
+
 TEST_CASE("a copy is charged like what it is a copy of") {
   World w;
   REQUIRE(w.write_down().has_value());
