@@ -10,6 +10,12 @@ constexpr unsigned kAheadAfterWait = 16;
 // A remote is far away and charges for each request, so its pieces are larger, and more are under way.
 constexpr std::size_t kTierFetchBytes = kBlockBytes / 2;
 constexpr std::size_t kTierReadahead = 8;
+// The window covers the latency of a read at 1.5 GB/s, up to four blocks.
+constexpr std::size_t kWindowPerMillisecond = 1536 * KiB;
+constexpr std::size_t kWindowMax = 4 * kBlockBytes;
+constexpr std::size_t kPiecesAheadMax = 32;
+// From this latency on pieces are twice as large, which is a whole shard of 4+m and so one seek.
+constexpr Duration kSlowRead = std::chrono::milliseconds(8);
 
 // The rest is for the readers that come later.
 bool has_spare_tier_memory(const Core& core) { return core.tier_memory.used() < core.tier_memory.capacity() / 2; }
@@ -60,6 +66,26 @@ task<Result<std::shared_ptr<BlockReader::Piece>>> BlockReader::plan() {
   co_return cut_piece();
 }
 
+std::size_t BlockReader::fetch_bytes(const BlockRef& block) const {
+  const Core& core = session_->core;
+  if (block.tier != 0) return has_spare_tier_memory(core) ? kTierFetchBytes : core.options.fetch_bytes;
+  const bool is_slow = ahead_for_ != 0 && core.read_timing.large_latency() >= kSlowRead;
+  return core.options.fetch_bytes * (is_slow && core.deps.memory.used() < core.deps.memory.capacity() / 3 ? 2 : 1);
+}
+
+bool BlockReader::wants_more_ahead() const {
+  const Core& core = session_->core;
+  if (open_ && open_->manifest.tier() != 0) return has_spare_tier_memory(core) && ahead_.size() < kTierReadahead;
+  std::size_t bytes = 0;
+  for (const auto& piece : ahead_) bytes += piece->length;
+  if (ahead_.size() < core.options.readahead && bytes < core.options.readahead * core.options.fetch_bytes) return true;
+  if (!is_client_faster_ || session_->ctx.priority != Priority::interactive || ahead_.size() >= kPiecesAheadMax) return false;
+  const Duration latency = core.read_timing.large_latency();
+  if (latency > core.options.hedge_max / 2) return false;  // the reads wait for each other
+  const auto window = static_cast<std::size_t>(latency / std::chrono::milliseconds(1)) * kWindowPerMillisecond;
+  return bytes < std::min(window, kWindowMax) && core.has_spare_memory();
+}
+
 std::shared_ptr<BlockReader::Piece> BlockReader::cut_piece() {
   auto piece = std::make_shared<Piece>();
   piece->open = open_;
@@ -70,8 +96,7 @@ std::shared_ptr<BlockReader::Piece> BlockReader::cut_piece() {
   }
   piece->block = *block;
   // Pieces end at multiples of the fetch size, so that those of full blocks lie in one shard each.
-  const Core& core = session_->core;
-  const std::uint64_t fetch = block->tier != 0 && has_spare_tier_memory(core) ? kTierFetchBytes : core.options.fetch_bytes;
+  const std::uint64_t fetch = fetch_bytes(*block);
   const std::uint64_t stop = std::min<std::uint64_t>({block_offset_ + left_, block->length, (block_offset_ / fetch + 1) * fetch});
   piece->range = {static_cast<std::size_t>(block_offset_ / kSegmentBytes),
                   static_cast<std::size_t>((stop + kSegmentBytes - 1) / kSegmentBytes)};
@@ -118,11 +143,7 @@ void BlockReader::begin(const Executor& executor, const std::shared_ptr<Piece>& 
 task<void> BlockReader::start_ahead() {
   const Executor executor = co_await asio::this_coro::executor;
   Core& core = session_->core;
-  const auto most = [&]() -> std::size_t {
-    if (!open_ || open_->manifest.tier() == 0) return core.options.readahead;
-    return has_spare_tier_memory(core) ? kTierReadahead : 0;
-  };
-  while (ahead_.size() < most()) {
+  while (wants_more_ahead()) {
     if (!planned_) {
       auto piece = co_await plan();
       if (!piece) failed_ = piece.error();
@@ -162,6 +183,7 @@ task<Result<Bytes>> BlockReader::next() {
     begun = left_ != 0 || !sources_.empty();  // the last piece needs no task of its own
     if (begun) begin(co_await asio::this_coro::executor, piece);
   }
+  is_client_faster_ = !piece->result || std::ranges::any_of(ahead_, [](const auto& later) { return !later->result; });
   if (!failed_ && ahead_for_ != 0) co_await start_ahead();
   if (begun) co_await piece->done.wait();
   else if (!piece->result) co_await read_piece(session_, piece);

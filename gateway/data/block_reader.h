@@ -2,6 +2,7 @@
 // ahead of the one being sent, as memory allows. Pieces that come without waiting, from the page cache, are not read ahead, so
 // that they are still in the processor's cache when they are sent. Belongs to one task. What it reads stays pinned until it,
 // and the last fetch it began, have ended.
+// For a client that is faster than the drives, the window grows with the latency of reads, while there is memory to spare.
 #pragma once
 
 #include <deque>
@@ -54,6 +55,8 @@ class BlockReader final : public Reader {
   task<Result<std::shared_ptr<Piece>>> plan();
   Result<void> open_source(ReadSource source);
   std::shared_ptr<Piece> cut_piece();
+  std::size_t fetch_bytes(const BlockRef& block) const;
+  bool wants_more_ahead() const;
   void begin(const Executor& executor, const std::shared_ptr<Piece>& piece);
   task<void> start_ahead();
   static task<void> read_piece(std::shared_ptr<Session> session, std::shared_ptr<Piece> piece);
@@ -68,6 +71,7 @@ class BlockReader final : public Reader {
   std::shared_ptr<Piece> planned_;   // and not begun, for want of memory
   std::deque<std::shared_ptr<Piece>> ahead_;
   unsigned ahead_for_ = 0;  // so many more pieces are read ahead, because one had to be waited for
+  bool is_client_faster_ = false;  // it asked for more before all that was read ahead had arrived
   std::optional<Error> failed_;
 };
 

@@ -115,6 +115,7 @@ void BlockWrite::put_done(unsigned index, const SharedView& view, std::size_t dr
   --shard.pending;
   if (block_.length == kBlockBytes) --core_.large_puts;
   if (shard.asked == view->drives[drive].id) shard.asked.reset();
+  if (block_.length == kBlockBytes && pending() == 0) core_.large_put_latency = core_.deps.clock.now() - started_;
   // By the ring that the block goes by now. A drive that is not in it any more does not count.
   const auto now = view == view_ ? std::optional(drive) : view_->find(view->drives[drive].id);
   if (result && now) {

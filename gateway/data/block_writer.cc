@@ -97,10 +97,19 @@ void BlockWriter::begin_placing() {
   written_.manifest.set_ring_epoch(view->epoch());
 }
 
+// Shards that queue while a drive syncs share its next sync. So a writer that is faster than the drives goes on for a few blocks,
+// unless other writers keep the queues filled, or the blocks would wait so long that they count as late.
+bool BlockWriter::may_begin_block() const {
+  if (in_flight_.empty()) return true;
+  if (in_flight_.size() == 1 && core_.large_puts <= 2 * core_.deps.placement.view()->drives.size()) return true;
+  if (in_flight_.size() >= kBlocksInMemory || in_flight_.front().write->pending() == 0) return false;
+  const Duration latency = core_.large_put_latency;
+  const bool are_drives_timely = latency != Duration::zero() && latency < core_.options.straggler_wait / int{kBlocksInMemory};
+  return are_drives_timely && ctx_.priority == Priority::interactive && core_.has_spare_memory();
+}
+
 task<Result<void>> BlockWriter::begin_block() {
-  CO_CHECK(co_await settle(kBlocksInMemory - 1));
-  // While every drive has a shard waiting behind the one that it writes, a second buffer would only lengthen the queues.
-  if (!in_flight_.empty() && core_.large_puts > 2 * core_.deps.placement.view()->drives.size()) CO_CHECK(co_await settle(0));
+  while (!may_begin_block()) CO_CHECK(co_await settle(in_flight_.size() - 1));
   if (!mark_) begin_placing();
   Filling filling;
   filling.capacity = next_capacity();

@@ -13,7 +13,7 @@ namespace gabion::gateway::data {
 
 class BlockWriter final : public Writer {
  public:
-  static constexpr std::size_t kBlocksInMemory = 2;  // one being filled and one being written
+  static constexpr std::size_t kBlocksInMemory = 6;  // usually two: one being filled and one being written
 
   // `reserved`: memory that it need not wait for.
   BlockWriter(Core& core, Context ctx, std::optional<std::uint64_t> size_hint, KeyStore::DataKey key,
@@ -41,6 +41,7 @@ class BlockWriter final : public Writer {
   std::size_t next_capacity() const;
   task<Result<void>> seal(ByteView plaintext);
   void begin_placing();
+  bool may_begin_block() const;
   task<Result<void>> begin_block();
   task<Result<void>> end_block();
   // Waits until no more than `most` blocks are being written.

@@ -19,18 +19,11 @@ const erasure::Codec& Core::codec(erasure::Profile profile) {
   return *codec;
 }
 
-void HedgeDelay::learn(Duration latency) {
-  // A step up for each sample above the estimate, a hundredth of it down for each below: settles where one in a hundred
-  // is above. Lost updates between threads do no harm.
-  const std::int64_t sample = latency.count();
-  const std::int64_t estimate = p99_ns_.load(std::memory_order_relaxed);
-  const std::int64_t step = std::max<std::int64_t>(estimate / 8, 10'000);
-  const std::int64_t next = sample > estimate ? std::min(estimate + step, sample) : estimate - step / 100;
-  p99_ns_.store(std::max<std::int64_t>(next, 0), std::memory_order_relaxed);
-}
-
-Duration HedgeDelay::delay() const {
-  return std::clamp<Duration>(Duration(2 * p99_ns_.load(std::memory_order_relaxed)), least_, most_);
+bool Core::has_spare_memory() const {
+  constexpr std::size_t kPerDrive = 12 * MiB;  // more would only wait in its queue
+  constexpr std::size_t kDrivesMin = 6;
+  const std::size_t useful = kPerDrive * std::max(kDrivesMin, deps.placement.view()->drives.size());
+  return deps.memory.used() < std::min(useful, deps.memory.capacity() / 3);
 }
 
 void DataMetrics::add_to(MetricsRegistry& registry, const MemoryBudget& memory) const {

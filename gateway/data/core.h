@@ -17,6 +17,7 @@
 #include "gateway/data/memory.h"
 #include "gateway/data/pace.h"
 #include "gateway/data/placement.h"
+#include "gateway/data/read_timing.h"
 #include "gateway/data/registers.h"
 #include "gateway/data/tier_store.h"
 
@@ -35,7 +36,7 @@ struct Dependencies {
 struct Options {
   erasure::Profile profile;           // of new blocks, unless the placement has one
   std::size_t fetch_bytes = 1 * MiB;  // plaintext read at once, a multiple of a segment
-  unsigned readahead = 2;             // fetches ahead of the one being sent
+  unsigned readahead = 2;             // fetches ahead of the one being sent; more where reads take long
   // A block that is safe does not wait longer than this for its slowest drives, and one that is not safe after this long
   // is written to others as well, until the patience with all of them is at its end.
   Duration straggler_wait = std::chrono::seconds(3);
@@ -53,22 +54,10 @@ struct DataMetrics {
   void add_to(MetricsRegistry& registry, const MemoryBudget& memory) const;
 };
 
-// How long a shard read may take before another shard is asked as well: a little over what nearly all recent reads took.
-class HedgeDelay {
- public:
-  HedgeDelay(Duration least, Duration most) : least_(least), most_(most) {}
-  void learn(Duration latency);
-  Duration delay() const;
-
- private:
-  const Duration least_, most_;
-  std::atomic<std::int64_t> p99_ns_{100'000'000};  // patient until enough was learnt
-};
-
 struct Core {
   Core(const Dependencies& dependencies, Options given)
       : deps(dependencies), options(std::move(given)), alarms(dependencies.clock),
-        hedge(options.hedge_min, options.hedge_max), pace(dependencies.clock, pace_options(dependencies.memory)) {}
+        read_timing(options.hedge_min, options.hedge_max), pace(dependencies.clock, pace_options(dependencies.memory)) {}
 
   const erasure::Codec& codec(erasure::Profile profile);
   // Of new blocks of a storage class. One that there is not, or not any more, is STANDARD, as the empty one is.
@@ -78,19 +67,22 @@ struct Core {
   }
   erasure::Profile profile(std::string_view storage_class = {}) const { return profile(storage_class, *deps.placement.view()); }
   MemoryBudget& memory_for(const BlockRef& block) { return block.tier != 0 ? tier_memory : deps.memory; }
+  // Whether a request may hold more than its usual buffers, to hide the latency of drives and networks.
+  bool has_spare_memory() const;
 
   const Dependencies deps;
   const Options options;
   Gate gate;  // reads and writes under way, also those nobody waits for any more
   Alarms alarms;
   std::atomic<std::size_t> large_puts{0};  // shards of full blocks that drives have not answered yet
+  std::atomic<Duration> large_put_latency{};  // of the last full block
   Pins pins;
   RingsInUse write_rings;  // by which blocks were placed that are not committed yet
   RingsInUse move_rings;   // by which repair and rebalance put and remove shards now
   RepairQueue repairs;
   Discards discards;
   AbandonedWrites abandoned_writes;
-  HedgeDelay hedge;
+  ReadTiming read_timing;
   Pace pace;
   RateLimit work_limit{deps.clock, 0};  // of all that is repaired, coded anew, moved and verified here
   DataMetrics metrics;

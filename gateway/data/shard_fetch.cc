@@ -95,9 +95,11 @@ void ShardFetch::end_read(Read& read, Result<Bytes> bytes) {
     read.state = Read::State::done;
     const Duration latency = core_.deps.clock.now() - read.started;
     core_.metrics.shard_read_latency.observe(latency);
+    const DriveId& drive = view_->drives[read.drive].id;
+    if (read.late && !view_->slow(read.drive)) request_.avoided->erase(drive);
     // What is read in the background gives way to clients, and says nothing of how long they wait.
     if (ctx_.priority == Priority::interactive) {
-      core_.hedge.learn(latency);
+      if (read.late_at) core_.read_timing.learn(drive, read.bytes.size(), latency);
       core_.pace.client_read(Pace::Where::gateway, latency);
     }
   } else {
@@ -299,16 +301,23 @@ void ShardFetch::rebuild(Target& target, const std::vector<const Read*>& present
 
 void ShardFetch::mark_late(TimePoint give_up) {
   const TimePoint now = core_.deps.clock.now();
-  const Duration delay = ctx_.priority == Priority::interactive ? core_.hedge.delay() : core_.options.hedge_max;
+  const bool is_of_client = ctx_.priority == Priority::interactive;
   TimePoint next = give_up;
   for (const auto& read : reads_) {
     if (read->state != Read::State::pending || read->late) continue;
-    if (now >= read->started + delay) {
-      read->late = true;
+    const DriveId& drive = view_->drives[read->drive].id;
+    const std::size_t bytes = read->end - read->begin;
+    const auto delay = [&] { return is_of_client ? core_.read_timing.delay(bytes) : core_.options.hedge_max; };
+    if (!read->late_at) read->late_at = read->started + delay();
+    if (now >= *read->late_at) {
+      read->late = !is_of_client || view_->slow(read->drive) || core_.read_timing.take_hedge(drive, bytes, read->started, now);
+      read->late_at = now + delay();
+    }
+    if (read->late) {
       core_.metrics.hedges.add();
-      request_.avoided->insert(view_->drives[read->drive].id);
+      request_.avoided->insert(drive);
     } else {
-      next = std::min(next, read->started + delay);
+      next = std::min(next, *read->late_at);
     }
   }
   if (next == alarm_ || pending_ == 0) return;
@@ -356,8 +365,8 @@ task<Result<std::vector<Bytes>>> ShardFetch::run() {
       widened_ = true;
       continue;
     }
-    // What was begun in this round may have ended in it already.
-    if (pending_ == 0 && events_ != events) continue;
+    // What was begun in this round may have ended in it already, or needs an alarm.
+    if (events_ != events) continue;
     if (pending_ == 0) {
       if (co_await take_back_drives()) continue;
       co_return failure();

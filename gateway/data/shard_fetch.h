@@ -11,7 +11,7 @@
 
 namespace gabion::gateway::data {
 
-// Drives that were late or failed during one read: they are asked last from then on. One executor.
+// Drives that have failed during one read, or are late and have not answered yet: they are asked last. One executor.
 using AvoidedDrives = std::set<DriveId>;
 
 class ShardFetch : public std::enable_shared_from_this<ShardFetch> {
@@ -44,6 +44,7 @@ class ShardFetch : public std::enable_shared_from_this<ShardFetch> {
     std::uint32_t begin = 0;
     std::uint32_t end = 0;
     TimePoint started;
+    std::optional<TimePoint> late_at;  // set once it has to be waited for
     enum class State { pending, done, failed } state = State::pending;
     bool late = false;
     Bytes bytes;

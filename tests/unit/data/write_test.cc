@@ -285,9 +285,9 @@ TEST_CASE("a released writer's blocks stay") {
   CHECK((*w.read(id) == content));
 }
 
-TEST_CASE("a writer holds two blocks of memory at the most") {
+TEST_CASE("a writer holds two blocks of memory while more would make them late") {
   DataWorld w({});
-  for (auto& drive : w.drives) drive->faults.delay_min = drive->faults.delay_max = std::chrono::milliseconds(50);
+  for (auto& drive : w.drives) drive->faults.delay_min = drive->faults.delay_max = std::chrono::seconds(1);
   REQUIRE(w.write(content_of(w, 6 * kBlockBytes)).has_value());
   const std::size_t block = MemoryBudget::footprint(BlockLayout({4, 2}, kBlockBytes, false).buffer_bytes());
   CHECK(w.memory.used_max() <= kInlineMax + 2 * block);
