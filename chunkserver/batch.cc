@@ -1,6 +1,7 @@
 #include "chunkserver/batch.h"
 
 #include "common/check.h"
+#include "common/planted_bugs.h"
 
 namespace gabion::chunkserver {
 namespace {
@@ -11,8 +12,8 @@ constexpr std::byte kZeros[kAppendAlignment] = {};
 
 Batch::Batch(ShardIndex& index, const SegmentTable& table, const DriveId& drive, const LogPlace& place,
              const LogPosition& from, std::size_t heads_max)
-    : name_{drive, place.segment}, alignment_(place.alignment), offset_(place.offset), next_sequence_(from.next_sequence),
-      now_(from.time), update_(index, table, now_) {
+    : name_{drive, place.segment}, alignment_(place.alignment), owns_pages_from_(place.owns_pages_from), offset_(place.offset),
+      next_sequence_(from.next_sequence), now_(from.time), update_(index, table, now_) {
   heads_.reserve(heads_max);
 }
 
@@ -34,22 +35,32 @@ void Batch::append_padding(const RecordHead& head) {
   offset_ += bytes;
 }
 
-Result<void> Batch::put(const NewShard& shard) {
-  if (shard.length >= kPageAlignedFrom && !empty()) {
-    const std::size_t zeros = rounded_up(offset_, alignment_) - offset_;
-    if (zeros != 0) pieces_.emplace_back(kZeros, zeros);
-    offset_ += zeros;
-  }
-  const RecordHead head{.key = shard.key, .length = shard.length, .sequence = next_sequence_++};
-  const std::uint64_t offset = append_head(head, as_bytes(shard.table));
-  for (const Bytes& piece : shard.pieces) {
+void Batch::pad_to_alignment() {
+  const std::size_t zeros = rounded_up(offset_, alignment_) - offset_;
+  if (zeros != 0) pieces_.emplace_back(kZeros, zeros);
+  offset_ += zeros;
+}
+
+Result<void> Batch::append_shard(RecordHead head, ByteView table, std::span<const Bytes> payload) {
+  head.owns_pages = head.length >= owns_pages_from_;
+  if (head.owns_pages) pad_to_alignment();
+  const std::uint64_t offset = append_head(head, table);
+  for (const Bytes& piece : payload) {
     if (!piece.empty()) pieces_.push_back(piece.view());
   }
   append_padding(head);
-  return update_.place(shard.key, {.segment = name_.number,
-                                   .sequence = head.sequence,
-                                   .offset = static_cast<std::uint32_t>(offset),
-                                   .length = shard.length});
+  if (head.owns_pages && !planted(Bug::punch_shared_page)) pad_to_alignment();
+  return update_.place(head.key, {.segment = name_.number,
+                                  .sequence = head.sequence,
+                                  .offset = static_cast<std::uint32_t>(offset),
+                                  .length = head.length,
+                                  .owns_pages = head.owns_pages});
+}
+
+Result<void> Batch::put(const NewShard& shard) {
+  if (shard.length >= kPageAlignedFrom && !empty()) pad_to_alignment();
+  const RecordHead head{.key = shard.key, .length = shard.length, .sequence = next_sequence_++};
+  return append_shard(head, as_bytes(shard.table), shard.pieces);
 }
 
 Result<void> Batch::remove(std::span<const ShardKey> keys) {
@@ -79,13 +90,7 @@ Result<void> Batch::move(SegmentNumber from, const MovedRecord& record) {
   }
   TRY(const auto known, update_.find(record.head.key));
   if (!known || known->segment != from || known->offset != record.offset) return {};
-  const std::uint64_t offset = append_head(record.head, record.table.view());
-  if (!record.payload.empty()) pieces_.push_back(record.payload.view());
-  append_padding(record.head);
-  return update_.place(record.head.key, {.segment = name_.number,
-                                         .sequence = record.head.sequence,
-                                         .offset = static_cast<std::uint32_t>(offset),
-                                         .length = record.head.length});
+  return append_shard(record.head, record.table.view(), std::span(&record.payload, 1));
 }
 
 const IndexBatch& Batch::index_batch(const LogPosition& known, std::uint64_t segment_bytes) {

@@ -51,9 +51,12 @@ class Batch {
  private:
   std::uint64_t append_head(const RecordHead& head, ByteView table);
   void append_padding(const RecordHead& head);
+  void pad_to_alignment();
+  Result<void> append_shard(RecordHead head, ByteView table, std::span<const Bytes> payload);
 
   const SegmentName name_;
   const std::size_t alignment_;
+  const std::size_t owns_pages_from_;
   std::uint64_t offset_;
   std::uint64_t next_sequence_;
   const WallMicros now_;

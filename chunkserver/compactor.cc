@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::size_t kMoveBytes = 4 * MiB;  // in memory at a time
 constexpr std::size_t kMoveRecords = 1024;
+constexpr std::uint64_t kPunchesInARow = 64;
 constexpr std::uint64_t kActiveGarbageMin = 1 * MiB;  // less is not worth a new segment
 constexpr double kLeastGarbageShare = 0.01;
 // How much more garbage makes a second look worth the reading.
@@ -18,8 +19,6 @@ constexpr std::uint64_t kLookAgainShare = 16;
 constexpr int kErasingShare = 4;
 // Likewise, before a segment is looked at again that could not be compacted.
 constexpr int kDueAgainShare = 64;
-
-std::uint64_t garbage_at_most(const SegmentStats& stats) { return stats.bytes - std::min(stats.bytes, stats.live_bytes); }
 
 }  // namespace
 
@@ -47,11 +46,11 @@ bool Compactor::is_active_segment_worth_ending(bool all) {
   if (is_due(stats)) return true;
   const bool alone = !table_.any_between(0, active, active);
   if (stats.garbage_since == 0 && !alone) return false;
-  const std::uint64_t garbage = garbage_at_most(stats);
+  const std::uint64_t garbage = stats.garbage_at_most();
   const std::uint64_t freed = garbage - std::min(garbage, alone ? 0 : stats.tombstone_bytes);
   const bool has_removals = stats.garbage_since != 0 || stats.tombstone_bytes != 0;  // else it is all padding
   return has_removals && (all || freed >= kActiveGarbageMin) &&
-         static_cast<double>(freed) >= threshold(stats) * static_cast<double>(stats.bytes);
+         static_cast<double>(freed) >= threshold(stats) * static_cast<double>(stats.occupied());
 }
 
 // Segments that are due, and then those that may have enough garbage, the most first. Tombstones count as garbage here: whether
@@ -59,19 +58,20 @@ bool Compactor::is_active_segment_worth_ending(bool all) {
 std::vector<SegmentNumber> Compactor::candidates() {
   std::vector<std::pair<double, SegmentNumber>> found;
   for (const auto& [number, stats] : table_.snapshot()) {
-    const std::uint64_t garbage = garbage_at_most(stats);
+    const std::uint64_t garbage = stats.garbage_at_most();
     if (number >= writer_.newest()) continue;
     const bool due = is_due(stats);
+    if (!due && !stats.dead.empty()) continue;
     const double share = threshold(stats);
-    if (!due && static_cast<double>(garbage) < share * static_cast<double>(stats.bytes)) continue;
+    if (!due && static_cast<double>(garbage) < share * static_cast<double>(stats.occupied())) continue;
     const auto look = looked_at_.find(number);
     if (look != looked_at_.end()) {
-      const bool more_garbage = garbage >= look->second.garbage + stats.bytes / kLookAgainShare + 1;
+      const bool more_garbage = garbage >= look->second.garbage + stats.occupied() / kLookAgainShare + 1;
       const bool fewer_segments = look->second.removals != removals_ && stats.tombstone_bytes != 0;
       const bool due_again = due && clock_.now() - look->second.time >= options_.erase_within / kDueAgainShare;
       if (!more_garbage && !fewer_segments && !due_again && share >= look->second.share) continue;
     }
-    const double ratio = stats.bytes == 0 ? 1.0 : static_cast<double>(garbage) / static_cast<double>(stats.bytes);
+    const double ratio = stats.occupied() == 0 ? 1.0 : static_cast<double>(garbage) / static_cast<double>(stats.occupied());
     found.emplace_back(due ? -2 : -ratio, number);
   }
   std::sort(found.begin(), found.end());
@@ -81,6 +81,16 @@ std::vector<SegmentNumber> Compactor::candidates() {
 }
 
 task<Result<bool>> Compactor::run_once(bool all) {
+  if (const auto segment = table_.with_dead_pages()) {
+    CO_CHECK(co_await writer_.punch(*segment));
+    // Deletions that never end must not keep other garbage from being erased.
+    if (++punches_ % kPunchesInARow == 0) CO_CHECK(co_await rewrite_one(all));
+    co_return true;
+  }
+  co_return co_await rewrite_one(all);
+}
+
+task<Result<bool>> Compactor::rewrite_one(bool all) {
   choose_shares(all);
   if (is_active_segment_worth_ending(all)) CO_CHECK(co_await writer_.end_segment());
   for (const SegmentNumber number : candidates()) {
@@ -92,7 +102,7 @@ task<Result<bool>> Compactor::run_once(bool all) {
       looked_at_.erase(number);
       co_return true;
     }
-    looked_at_[number] = {garbage_at_most(table_.get(number)), removals_, clock_.now(), threshold(table_.get(number))};
+    looked_at_[number] = {table_.get(number).garbage_at_most(), removals_, clock_.now(), threshold(table_.get(number))};
     if (!compacted && compacted.error().code == Errc::unavailable) co_return std::move(compacted).error();
     if (!compacted) {
       lacked_space_ = lacked_space_ || compacted.error().code == Errc::exhausted;
@@ -134,7 +144,8 @@ task<Result<bool>> Compactor::compact(SegmentNumber number) {
     CO_TRY(const std::uint64_t tombstones, tombstone_bytes_worth_keeping(*file, number, size));
     kept += tombstones;
   }
-  const bool enough = static_cast<double>(size - std::min(size, kept)) >= threshold(stats) * static_cast<double>(size);
+  const std::uint64_t taken = size - std::min(size, stats.holes.bytes());
+  const bool enough = static_cast<double>(taken - std::min(taken, kept)) >= threshold(stats) * static_cast<double>(taken);
   if (!enough && !is_due(table_.get(number))) co_return false;
   if (kept != 0) CO_CHECK(co_await move_all(file, number, size));
   CO_CHECK(co_await writer_.retire(number, stats.tombstone_bytes));

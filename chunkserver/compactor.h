@@ -3,6 +3,7 @@
 // Worth keeping is a put that the index points to, and a tombstone while another segment may still hold what it removed. A
 // segment is removed only when the index points to nothing in it any more; one that cannot be read, or whose live records cannot
 // be found, is left alone. The active segment is ended early when it has enough garbage, and is then treated like any other.
+// Dead records that own their pages become holes first, so that nothing is copied because of them.
 //
 // run_once() blocks and must run on the readers' executor, one call at a time. What is referred to must outlive it.
 #pragma once
@@ -36,6 +37,7 @@ class Compactor {
     double share = 0;  // of garbage that would have been enough
   };
 
+  task<Result<bool>> rewrite_one(bool all);
   std::vector<SegmentNumber> candidates();
   // Its oldest garbage is to be erased now.
   bool is_due(const SegmentStats& stats) const;
@@ -58,7 +60,7 @@ class Compactor {
   Clock& clock_;
   DriveMetrics& metrics_;
   std::map<SegmentNumber, Look> looked_at_;
-  std::uint64_t removals_ = 0;
+  std::uint64_t removals_ = 0, punches_ = 0;
   bool lacked_space_ = false;  // for a segment in looked_at_
   // Of this run. Padding counts as garbage but comes back in a copy, so a segment without removals keeps the usual share.
   double usual_share_ = 0, share_ = 0;

@@ -45,10 +45,11 @@ class ForwardReader {
 };
 
 // Advances over the records that begin before `until`. False at anything that is neither an intact record nor padding.
-Result<bool> check_records(ForwardReader reader, const SegmentName& segment, std::uint64_t until, DriveCheck& check) {
+Result<bool> check_records(ForwardReader reader, const SegmentName& segment, const Extents& unused, std::uint64_t until,
+                           DriveCheck& check) {
   std::uint64_t& offset = check.next.offset;
   TRY_OK(reader.at(offset, until - offset + kHeadBytesMax));
-  while (offset < until) {
+  for (; offset < until; offset = unused.skip(offset)) {
     TRY(const ByteView start, reader.at(offset, kHeadBytesMax));
     const auto head = decode_head(segment, offset, start);
     if (!head) {
@@ -84,11 +85,14 @@ DriveCheck DriveStore::continue_check_now(DriveCheck check, std::size_t bytes) {
   const SegmentNumber number = check.next.segment;
   const SegmentStats stats = table_.get(number);
   const std::uint64_t size = number == check.end.segment ? check.end.offset : stats.bytes;
+  Extents unused = stats.holes;
+  unused.add(stats.dead);
+  check.next.offset = unused.skip(check.next.offset);
   Result<bool> intact = true;
   if (stats.live_shards != 0 && check.next.offset < size) {
     const auto file = segment_file(number, ReadMode::wait);
     const std::uint64_t until = std::min(size, check.next.offset + bytes);
-    intact = file ? check_records(ForwardReader(**file, size), {identity_.drive, number}, until, check) : file.error();
+    intact = file ? check_records(ForwardReader(**file, size), {identity_.drive, number}, unused, until, check) : file.error();
     if (intact && *intact && check.next.offset < size) return check;
   }
   // A small record that has become zeros looks like padding.

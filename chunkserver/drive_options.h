@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <string>
 
@@ -31,6 +32,12 @@ struct DriveOptions {
   std::size_t slice_bytes = 256 * KiB;
   // Appends of at least so much go past the page cache, and so do reads of as much that were not made lately.
   std::size_t direct_bytes = 128 * KiB;
+  // A drive whose syncs all take this long is treated as a hard disk: zeros are written ahead of its small appends.
+  Duration slow_sync = std::chrono::milliseconds(3);
+  std::size_t prefill_bytes = 2 * MiB;
+  // Shards of at least this size are freed by punching holes. Smaller holes would fragment the file system.
+  std::size_t hole_bytes = 512 * KiB;
+  std::function<bool()> may_punch = [] { return false; };  // the cluster has the level for it. Thread-safe
   // Operations that may wait for the writer; more are turned away with `exhausted`.
   std::size_t queue_operations = 16384;
   // Space kept for removes and compaction: the larger of a share of the drive and a number of segments.
@@ -54,7 +61,7 @@ struct DriveOptions {
 struct DriveMetrics {
   Counter puts, removes, reads, read_bytes, written_bytes, batches, sliced_batches, passing_batches, syncs;
   Counter corrupt_reads, refused_full, index_rebuilds;
-  Counter compacted_segments, compacted_bytes, freed_bytes;
+  Counter compacted_segments, compacted_bytes, freed_bytes, punched_bytes, prefilled_bytes;
   Gauge compacting_segment, compaction_paused;
   Gauge failed;
   Histogram sync_latency;

@@ -16,6 +16,7 @@ constexpr std::uint64_t kOffsetsEnd = 2 * GiB;  // the index keeps offsets in 32
 constexpr std::size_t kChecksumStep = 4 * kCellBytes;
 constexpr std::size_t kAtOnceMax = 8 * kCellBytes;
 constexpr int kReadAttempts = 8;
+constexpr std::uint32_t kUsualRange = 16 * kCellBytes;
 
 std::uint64_t segment_bytes_for(const DriveOptions& options, const DiskSpace& space) {
   if (options.segment_bytes != 0) return options.segment_bytes;
@@ -58,7 +59,7 @@ Result<std::unique_ptr<DriveStore>> DriveStore::open(const DriveOptions& options
   }
   std::unique_ptr<DriveStore> drive(new DriveStore(options, identity, segment_bytes, disk, index, std::move(writer),
                                                    std::move(readers), clock, metrics));
-  TRY(drive->recovered_, recover(identity.drive, disk, index, drive->table_));
+  TRY(drive->recovered_, recover(identity.drive, disk, index, drive->table_, options.may_punch()));
   drive->writer_.open_at(drive->recovered_);
   const Recovered& recovered = drive->recovered_;
   if (recovered.records != 0) {
@@ -208,6 +209,10 @@ Result<Bytes> DriveStore::read_now(const ShardKey& key, Range range, ReadMode mo
     auto bytes = read_at(key, *entry, range, mode);
     // Compaction may move the shard and remove its segment between the two looks.
     if (!bytes && bytes.error().code == Errc::not_found) continue;
+    if (!bytes && entry->owns_pages && bytes.error().code == Errc::corrupt) {  // or it has become a hole
+      TRY(const auto again, find(key, mode));
+      if (again != entry) continue;
+    }
     return bytes;
   }
   return corrupt(key, "its segment is missing");
@@ -242,7 +247,9 @@ task<Result<Bytes>> DriveStore::read(Context ctx, ShardKey key, std::uint32_t of
     // Large shards are written past the page cache. Looking for one there is not only in vain: the kernel starts to read it.
     range.read_again = recent_.refresh(key, offset);
     if (!range.read_again) mode = ReadMode::wait;
-    if (!range.read_again && ctx.priority == Priority::interactive) recent_.add(key, offset);
+    // The next reader may ask for it in smaller ranges.
+    const std::size_t noted = ctx.priority == Priority::interactive ? std::min<std::size_t>(length, kShardBytesMax) : 0;
+    for (std::uint32_t at = 0; at < noted; at += kUsualRange) recent_.add(key, offset + at);
   }
   auto bytes = co_await read_range(ctx, key, range, mode);
   if (bytes) metrics_.read_bytes.add(bytes->size());

@@ -91,6 +91,13 @@ task<Result<void>> DriveWriter::move(SegmentNumber from, std::vector<MovedRecord
   co_return co_await submit(std::move(work));
 }
 
+task<Result<void>> DriveWriter::punch(SegmentNumber segment) {
+  auto work = std::make_shared<Work>();
+  work->kind = Kind::punch;
+  work->segment = segment;
+  co_return co_await submit(std::move(work));
+}
+
 task<Result<void>> DriveWriter::retire(SegmentNumber segment, std::uint64_t tombstone_bytes) {
   auto work = std::make_shared<Work>();
   work->tombstone_bytes = tombstone_bytes;
@@ -270,7 +277,7 @@ Result<Batch> DriveWriter::make_batch(const Works& works, const LogPlace& place,
 
 // The index learns of a record only once the record is durable. A crash in between loses nothing: the record is found
 // again when the log behind the index is read. So the index stays before a sliced batch until it has learnt of that too; the
-// puts that have passed it are then read twice, which at worst has the segment compacted.
+// puts that have passed it are then read twice.
 Result<void> DriveWriter::commit(Batch& batch) {
   LogPosition known = batch.end();
   if (sliced_ && !planted(Bug::position_passes_too)) {
@@ -298,14 +305,15 @@ Result<void> DriveWriter::publish(const IndexBatch& changes) {
   unflushed_bytes_ += after - std::min(before, after);
   if (sliced_) return {};
   next_sequence_ = position_.next_sequence;
-  // Everybody waits for a flush: on a shared drive the one at the start of each segment has to do.
-  if (shared_ || unflushed_bytes_ < options_.index_flush_bytes) return {};
+  // Everybody waits for a flush: on a shared or slow drive the one at the start of each segment has to do.
+  if (shared_ || log_.has_slow_syncs() || unflushed_bytes_ < options_.index_flush_bytes) return {};
   unflushed_bytes_ = 0;
   return index_.flush_if_writable();
 }
 
 Result<void> DriveWriter::control(const Work& work) {
   switch (work.kind) {
+    case Kind::punch: return punch_now(work.segment);
     case Kind::retire: return retire_now(work.segment, work.tombstone_bytes);
     case Kind::end_segment: return end_segment_now();
     case Kind::rebuild: return rebuild_now();
@@ -319,10 +327,40 @@ Result<void> DriveWriter::rebuild_now() {
   if (!condition_.index_damaged()) return {};
   TRY_OK(log_.seal(position_.next_sequence));
   TRY_OK(index_.clear());
-  TRY(const Recovered recovered, recover(drive_, disk_, index_, table_));
+  TRY(const Recovered recovered, recover(drive_, disk_, index_, table_, options_.may_punch()));
   open_at(recovered);
   condition_.set_index_damaged(false);
   return {};
+}
+
+Result<bool> DriveWriter::punch_pages(SegmentNumber segment, const Extents& pages) {
+  const auto file = disk_.open(segment_path(segment), OpenMode::update);
+  if (!file) return false;
+  for (const Extent& extent : pages.all()) {
+    const auto punched = (*file)->punch(extent.from, extent.to - extent.from + (planted(Bug::punch_too_far) ? kPageBytes : 0));
+    if (!punched || !*punched) return false;
+  }
+  if (const auto synced = (*file)->sync(); !synced) return Error(Errc::unavailable, synced.error().message);
+  return true;
+}
+
+// The index need not be flushed first. A page is dead only by a durable tombstone or a durable newer record, which stays at
+// least until the next flush, so recovery takes an older index to the same conclusion.
+Result<void> DriveWriter::punch_now(SegmentNumber segment) {
+  SegmentStats stats = table_.get(segment);
+  if (stats.dead.empty()) return {};
+  TRY(const bool punched, punch_pages(segment, stats.dead));
+  if (punched) {
+    metrics_.punched_bytes.add(stats.dead.bytes());
+    stats.holes.add(stats.dead);
+    if (stats.is_all_garbage_dead) stats.garbage_since = 0;
+  }
+  stats.dead = {};
+  stats.is_all_garbage_dead = false;
+  IndexBatch changes;
+  changes.segments[segment] = std::move(stats);
+  changes.position = position_;
+  return publish(changes);
 }
 
 // The index forgets the segment durably before the segment goes: were an older state of the index to come back after a
@@ -345,7 +383,7 @@ Result<void> DriveWriter::retire_now(SegmentNumber segment, std::uint64_t tombst
   table_.update(changes.segments);
   files_.forget(segment);
   metrics_.compacted_segments.add();
-  metrics_.freed_bytes.add(stats.bytes);
+  metrics_.freed_bytes.add(stats.occupied());
   return {};
 }
 

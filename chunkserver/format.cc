@@ -67,6 +67,7 @@ void encode_head(const SegmentName& segment, std::uint64_t offset, const RecordH
   out[5] = static_cast<std::byte>(head.key.index);
   store_le<std::uint16_t>(out + 6, static_cast<std::uint16_t>(cells_of(head.length)));
   store_le<std::uint32_t>(out + 8, head.length);
+  store_le<std::uint32_t>(out + 12, head.owns_pages ? 1 : 0);
   store_le<std::uint64_t>(out + 16, segment.number);
   store_le<std::uint64_t>(out + 24, offset);
   store_le<std::uint64_t>(out + 32, head.sequence);
@@ -97,6 +98,7 @@ std::optional<RecordHead> decode_head(const SegmentName& segment, std::uint64_t 
   head.kind = static_cast<RecordKind>(kind);
   head.key.index = static_cast<std::uint8_t>(at[5]);
   head.length = load_le<std::uint32_t>(at + 8);
+  head.owns_pages = load_le<std::uint32_t>(at + 12) == 1 && offset % kPageBytes == 0;
   head.sequence = load_le<std::uint64_t>(at + 32);
   std::memcpy(head.key.block.bytes.data(), at + 40, 16);
   head.first = load_le<std::uint64_t>(at + 56);

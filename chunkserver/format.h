@@ -17,7 +17,7 @@
 //   12  4  zero                         5  1  index of the shard in its block
 //   16 16  drive id                     6  2  number of cells
 //   32  8  segment number               8  4  payload length
-//   40 20  zero                        12  4  zero
+//   40 20  zero                        12  4  1: the record owns its pages; else zero
 //   60  4  CRC32C of bytes 0 to 59     16  8  number of the segment the record stands in
 //                                      24  8  offset of the record in it
 //                                      32  8  sequence number
@@ -33,6 +33,9 @@
 // shard starts so within an append too. All integers are little-endian.
 // A head names its drive, segment and offset, so that neither stale bytes, nor a misdirected write, nor a payload that
 // contains a copy of a segment can pass for a record: a reader that meets damage looks for the next valid head.
+//
+// From level 3 on, a very large record owns its pages: it starts at a multiple of 4096, and zeros follow it up to the next one.
+// Once it is dead, these pages may become a hole. A segment without a seal may also end in prefilled zeros.
 //
 // Sequence numbers rise over the life of a drive. Of the records of one shard, the highest sequence wins; a copy that
 // compaction makes keeps its number.
@@ -85,6 +88,7 @@ struct RecordHead {
   std::uint64_t sequence = 0;
   SegmentNumber first = 0;  // tombstones only
   SegmentNumber last = 0;
+  bool owns_pages = false;
 };
 
 constexpr std::size_t cells_of(std::uint32_t length) { return (length + kCellBytes - 1) / kCellBytes; }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/planted_bugs.h"
+
 namespace gabion::chunkserver {
 
 Result<std::optional<IndexEntry>> IndexUpdate::find(const ShardKey& key) {
@@ -28,23 +30,35 @@ SegmentStats& IndexUpdate::stats(SegmentNumber segment) {
   return *slot;
 }
 
-void IndexUpdate::drop(const IndexEntry& entry) {
+void IndexUpdate::uncount(const IndexEntry& entry) {
   SegmentStats& old = stats(entry.segment);
   old.live_bytes -= record_bytes(entry.length);
   old.live_shards -= 1;
   old.payload_bytes -= entry.length;
-  count_garbage(entry.segment);
+}
+
+void IndexUpdate::drop(const IndexEntry& entry) {
+  uncount(entry);
+  if (!entry.owns_pages) return count_garbage(entry.segment);
+  SegmentStats& old = stats(entry.segment);
+  old.dead.add(entry.offset, rounded_up(entry.offset + record_bytes(entry.length), kPageBytes));
+  if (old.garbage_since != 0) return;
+  old.garbage_since = now_;
+  old.is_all_garbage_dead = true;
 }
 
 void IndexUpdate::count_garbage(SegmentNumber segment) {
   SegmentStats& counted = stats(segment);
   if (counted.garbage_since == 0) counted.garbage_since = now_;
+  counted.is_all_garbage_dead = false;
 }
 
 Result<void> IndexUpdate::place(const ShardKey& key, IndexEntry entry) {
   TRY(const auto known, find(key));
   entry.oldest = known ? std::min(known->oldest, entry.segment) : entry.segment;
-  if (known) drop(*known);
+  const bool is_replayed = known && known->segment == entry.segment && known->offset == entry.offset;
+  if (is_replayed && !planted(Bug::punch_replayed)) uncount(*known);
+  else if (known) drop(*known);
   SegmentStats& now = stats(entry.segment);
   now.live_bytes += record_bytes(entry.length);
   now.live_shards += 1;

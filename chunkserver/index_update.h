@@ -26,6 +26,8 @@ class IndexUpdate {
   void remove(const ShardKey& key, const IndexEntry& known);
   // A put that is garbage already where it stands.
   void count_garbage(SegmentNumber segment);
+  // Pages that recovery has found to hold only zeros.
+  void count_zeros(SegmentNumber segment, const Extents& pages) { stats(segment).dead.add(pages); }
   void count_tombstone(SegmentNumber segment);
   void set_segment_bytes(SegmentNumber segment, std::uint64_t bytes);
 
@@ -38,6 +40,7 @@ class IndexUpdate {
  private:
   SegmentStats& stats(SegmentNumber segment);
   void drop(const IndexEntry& entry);
+  void uncount(const IndexEntry& entry);
 
   ShardIndex& index_;
   const SegmentTable& table_;

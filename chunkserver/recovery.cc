@@ -14,8 +14,8 @@ constexpr std::size_t kChangesPerBatch = 1024;
 
 class Recovery {
  public:
-  Recovery(const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table)
-      : drive_(drive), disk_(disk), index_(index), table_(table) {}
+  Recovery(const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table, bool may_punch)
+      : drive_(drive), disk_(disk), index_(index), table_(table), may_punch_(may_punch) {}
 
   Result<Recovered> run();
 
@@ -38,6 +38,7 @@ class Recovery {
   Disk& disk_;
   ShardIndex& index_;
   SegmentTable& table_;
+  const bool may_punch_;
   std::optional<IndexUpdate> update_;  // once it is known from where the log is read
   Recovered result_;
 };
@@ -140,6 +141,11 @@ Result<void> Recovery::read_segment(SegmentNumber number, std::uint64_t from) {
   update_->set_segment_bytes(number, size);
   move_to(number, size);
   result_.damaged_bytes += scanner.damaged_bytes();
+  if (may_punch_ && !scanner.zero_pages().empty()) {
+    update_->count_zeros(number, scanner.zero_pages());
+    // A power cut may have left a part of a hole unpunched, and that must still be erased.
+    if (scanner.damaged_bytes() != 0) update_->count_garbage(number);
+  }
   return commit();
 }
 
@@ -147,6 +153,7 @@ Result<void> Recovery::apply(SegmentNumber number, const ScannedRecord& record) 
   const RecordHead& head = record.head;
   ++result_.records;
   result_.position.next_sequence = std::max(result_.position.next_sequence, head.sequence + 1);
+  if (!record.payload_valid && head.owns_pages) update_->count_garbage(number);  // it may be half punched
   if (!record.payload_valid && !planted(Bug::skip_checksum)) return {};
   if (head.kind == RecordKind::seal) return {};
   TRY(const auto known, update_->find(head.key));
@@ -163,7 +170,8 @@ Result<void> Recovery::apply(SegmentNumber number, const ScannedRecord& record) 
   return update_->place(head.key, {.segment = number,
                                   .sequence = head.sequence,
                                   .offset = static_cast<std::uint32_t>(record.offset),
-                                  .length = head.length});
+                                  .length = head.length,
+                                  .owns_pages = head.owns_pages});
 }
 
 Result<void> Recovery::commit() {
@@ -201,8 +209,8 @@ Result<Recovered> Recovery::run() {
 
 }  // namespace
 
-Result<Recovered> recover(const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table) {
-  return Recovery(drive, disk, index, table).run();
+Result<Recovered> recover(const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table, bool may_punch) {
+  return Recovery(drive, disk, index, table, may_punch).run();
 }
 
 }  // namespace gabion::chunkserver

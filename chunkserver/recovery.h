@@ -16,7 +16,7 @@ struct Recovered {
   bool rebuilt = false;             // the index was made anew
 };
 
-// Fills `table` too.
-Result<Recovered> recover(const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table);
+// Fills `table` too. `may_punch`: as in DriveOptions.
+Result<Recovered> recover(const DriveId& drive, Disk& disk, ShardIndex& index, SegmentTable& table, bool may_punch);
 
 }  // namespace gabion::chunkserver

@@ -21,6 +21,8 @@ namespace {
 //   G segment (big-endian)  stats: bytes, live bytes, live shards, payload bytes, tombstone bytes, garbage since (8 each)
 // The times are missing in what was written before there were any.
 //   S block (16) index (1)  entry: segment, sequence, oldest (8 each), offset, length (4 each)
+// From level 3 on, an entry whose record owns its pages has one more byte. The stats of a segment with dead pages or holes
+// continue with: is all garbage dead, number of dead extents, then from and to of these and of the holes (4 each).
 constexpr char kPositionKey[] = "P";
 constexpr char kSegmentPrefix = 'G';
 constexpr char kShardPrefix = 'S';
@@ -59,19 +61,21 @@ std::string encode_entry(const IndexEntry& entry) {
   append_u64(out, entry.oldest);
   append_u32(out, entry.offset);
   append_u32(out, entry.length);
+  if (entry.owns_pages) out.push_back(1);
   return out;
 }
 
 Error damaged_index(std::string_view what) { return {Errc::corrupt, fmt::format("the index is damaged: {}", what)}; }
 
 Result<IndexEntry> parse_entry(std::string_view raw) {
-  if (raw.size() != kEntryBytes) return damaged_index("an entry of a wrong size");
+  if (raw.size() != kEntryBytes && raw.size() != kEntryBytes + 1) return damaged_index("an entry of a wrong size");
   const char* at = raw.data();
   return IndexEntry{.segment = load_le<std::uint64_t>(at),
                     .sequence = load_le<std::uint64_t>(at + 8),
                     .oldest = load_le<std::uint64_t>(at + 16),
                     .offset = load_le<std::uint32_t>(at + 24),
-                    .length = load_le<std::uint32_t>(at + 28)};
+                    .length = load_le<std::uint32_t>(at + 28),
+                    .owns_pages = raw.size() > kEntryBytes};
 }
 
 std::string segment_key(SegmentNumber number) {
@@ -86,16 +90,31 @@ std::string encode_stats(const SegmentStats& stats) {
        {stats.bytes, stats.live_bytes, stats.live_shards, stats.payload_bytes, stats.tombstone_bytes, stats.garbage_since}) {
     append_u64(out, value);
   }
+  if (stats.dead.empty() && stats.holes.empty()) return out;
+  append_u32(out, stats.is_all_garbage_dead ? 1 : 0);
+  append_u32(out, static_cast<std::uint32_t>(stats.dead.all().size()));
+  for (const Extents* const extents : {&stats.dead, &stats.holes}) {
+    for (const Extent& extent : extents->all()) {
+      append_u32(out, extent.from);
+      append_u32(out, extent.to);
+    }
+  }
   return out;
 }
 
 Result<SegmentStats> parse_stats(std::string_view raw) {
-  if (raw.size() != kStatsBytes && raw.size() != kStatsBytes - kTimeBytes) return damaged_index("stats of a wrong size");
+  if (raw.size() < kStatsBytes - kTimeBytes || raw.size() % 8 != 0) return damaged_index("stats of a wrong size");
   const auto value = [&](std::size_t i) { return load_le<std::uint64_t>(raw.data() + 8 * i); };
   SegmentStats stats{value(0), value(1), value(2), value(3), value(4)};
   // Garbage, or padding.
   const bool has_other_bytes = stats.bytes > stats.live_bytes + stats.tombstone_bytes + kSegmentHeaderBytes;
-  stats.garbage_since = raw.size() == kStatsBytes ? value(5) : has_other_bytes ? kLongAgo : 0;
+  stats.garbage_since = raw.size() >= kStatsBytes ? value(5) : has_other_bytes ? kLongAgo : 0;
+  if (raw.size() <= kStatsBytes) return stats;
+  const auto word = [&](std::size_t i) { return load_le<std::uint32_t>(raw.data() + kStatsBytes + 4 * i); };
+  stats.is_all_garbage_dead = word(0) != 0;
+  for (std::size_t i = 1; i < (raw.size() - kStatsBytes) / 8; ++i) {
+    (i <= word(1) ? stats.dead : stats.holes).add(word(2 * i), word(2 * i + 1));
+  }
   return stats;
 }
 

@@ -8,6 +8,10 @@
 namespace gabion::chunkserver {
 namespace {
 
+constexpr std::uint64_t kSlowSyncsMin = 8;
+constexpr std::uint64_t kSmallAppendsMin = 2;  // zeros that a large append overwrites are wasted
+constexpr std::size_t kAppendsPerPrefillMin = 8;
+
 std::uint64_t total_of(std::span<const ByteView> pieces) {
   std::uint64_t total = 0;
   for (const ByteView piece : pieces) total += piece.size();
@@ -47,6 +51,7 @@ bool SegmentLog::drop_if_cut_short() {
 // A read-only drive rejects this too. Nothing is appended or sealed until it has succeeded.
 Result<void> SegmentLog::cut_failed_write() {
   if (cut_due_) TRY_OK(file_->truncate(offset_));
+  if (cut_due_) prefilled_ = 0;
   cut_due_ = false;
   return {};
 }
@@ -56,20 +61,22 @@ Result<LogPlace> SegmentLog::reserve(std::uint64_t bytes, std::uint64_t next_seq
   TRY_OK(cut_failed_write());
   if (file_ && offset_ != 0 && gap_.bytes == 0 && offset_ + bytes > segment_bytes_) TRY_OK(seal(next_sequence));
   if (!file_) TRY_OK(start_segment());
-  direct_ = bytes >= options_.direct_bytes;
+  // A direct write would drop zeros around it from the page cache, and the next append would have to read them.
+  direct_ = bytes >= options_.direct_bytes && (offset_ + bytes > prefilled_ || bytes >= options_.hole_bytes);
   if (direct_) offset_ = rounded_up(offset_, kAppendAlignment);
   // The header of a new segment goes out with its first records.
   return LogPlace{.segment = name_.number,
                   .offset = offset_ == 0 ? kSegmentHeaderBytes : offset_,
                   .alignment = direct_ ? kAppendAlignment : kRecordAlignment,
-                  .started_segment = offset_ == 0};
+                  .started_segment = offset_ == 0,
+                  .owns_pages_from = direct_ && options_.may_punch() ? options_.hole_bytes : SIZE_MAX};
 }
 
 Result<void> SegmentLog::start_segment() {
   TRY(auto created, disk_.open(segment_path(next_number_), OpenMode::create));
   name_ = SegmentName{drive_, next_number_++};
   header_ = encode_segment_header(name_);
-  offset_ = written_end_ = 0;
+  offset_ = written_end_ = prefilled_ = 0;
   if (!planted(Bug::skip_dir_sync)) {
     if (auto synced = disk_.sync_dir(kSegmentsDir); !synced) return fatal(std::move(synced).error());
   }
@@ -102,7 +109,21 @@ Result<void> SegmentLog::sync() {
   if (!synced && planted(Bug::retry_sync)) synced = file_->sync();
   if (!synced) return fatal(std::move(synced).error());
   metrics_.syncs.add();
-  metrics_.sync_latency.observe(clock_.now() - before);
+  const Duration took = clock_.now() - before;
+  metrics_.sync_latency.observe(took);
+  slow_syncs_ = took >= options_.slow_sync ? slow_syncs_ + 1 : 0;
+  return {};
+}
+
+bool SegmentLog::has_slow_syncs() const { return slow_syncs_ >= kSlowSyncsMin; }
+
+// A sync that makes the file longer also commits the file system's journal, which costs a hard disk two more seeks.
+Result<void> SegmentLog::prefill() {
+  if (offset_ >= segment_bytes_) return {};
+  prefilled_ = rounded_up(std::min(offset_ + options_.prefill_bytes, segment_bytes_), kPageBytes);
+  const auto filled = file_->prefill(offset_, prefilled_ - offset_);
+  if (!filled) return filled.error().code == Errc::exhausted ? Result<void>() : filled.error();
+  if (*filled) metrics_.prefilled_bytes.add(prefilled_ - offset_);
   return {};
 }
 
@@ -110,6 +131,9 @@ Result<void> SegmentLog::append(std::vector<ByteView> pieces) {
   GABION_CHECK(file_ != nullptr, "an append without a reserved place");
   if (offset_ == 0) pieces.insert(pieces.begin(), as_bytes(header_));
   TRY_OK(write(pieces, direct_));
+  if (planted(Bug::skip_overwrite_sync) && offset_ <= prefilled_) return {};
+  small_appends_ = total_of(pieces) <= options_.prefill_bytes / kAppendsPerPrefillMin ? small_appends_ + 1 : 0;
+  if (offset_ > prefilled_ && small_appends_ >= kSmallAppendsMin && has_slow_syncs()) TRY_OK(prefill());
   return sync();
 }
 
@@ -154,7 +178,7 @@ Result<std::uint64_t> SegmentLog::seal(std::uint64_t sequence) {
   const auto written = write(std::span(&piece, 1), false);
   if (!written && (cut_due_ || written.error().code != Errc::exhausted)) return written.error();
   if (written) {
-    (void)file_->truncate(written_end_);  // frees what XFS has allocated beyond the end of a growing file
+    (void)file_->truncate(written_end_);  // the zeros, and what XFS has allocated beyond the end of a growing file
     TRY_OK(sync());
   }
   file_.reset();  // on a full drive the segment stays without its seal, which costs a slower scan and nothing else

@@ -26,6 +26,7 @@ struct LogPlace {
   std::uint64_t offset = 0;
   std::size_t alignment = kRecordAlignment;  // of the end of the append
   bool started_segment = false;
+  std::size_t owns_pages_from = SIZE_MAX;  // the least length of a record that owns its pages
 };
 
 class SegmentLog {
@@ -49,6 +50,7 @@ class SegmentLog {
   Result<void> write_slice();
   std::size_t sliced_left() const { return gap_.bytes; }
   std::size_t slice_bytes() const { return slice_.bytes(); }
+  bool has_slow_syncs() const;
   // Ends the newest segment, if one is open. Returns the length of the segment then, 0 when nothing was done.
   Result<std::uint64_t> seal(std::uint64_t sequence);
 
@@ -65,6 +67,7 @@ class SegmentLog {
   Result<void> start_segment();
   Result<void> write(std::span<const ByteView> pieces, bool direct);
   Result<void> sync();
+  Result<void> prefill();
 
   const DriveOptions& options_;
   const std::uint64_t segment_bytes_;
@@ -75,6 +78,9 @@ class SegmentLog {
   DriveMetrics& metrics_;
   SegmentNumber next_number_ = 1;
   std::uint64_t written_end_ = 0;  // the least size that the file must have
+  std::uint64_t prefilled_ = 0;    // zeros may follow up to here
+  std::uint64_t slow_syncs_ = 0;   // in a row
+  std::uint64_t small_appends_ = 0;  // likewise
   SliceSize slice_;
   Gap gap_;
   SegmentName name_;

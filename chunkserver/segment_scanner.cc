@@ -1,6 +1,7 @@
 #include "chunkserver/segment_scanner.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 
 #include "common/check.h"
@@ -46,13 +47,13 @@ Result<std::optional<RecordHead>> SegmentScanner::head_at(std::uint64_t offset) 
   return head;
 }
 
-// Where the zeros end that a large append has before or after it; `offset` itself when there are none.
+// The end of the page, if it has only zeros from here on; else `offset` itself.
 Result<std::uint64_t> SegmentScanner::padding_end(std::uint64_t offset) {
-  const std::uint64_t end = std::min<std::uint64_t>(rounded_up(offset, kAppendAlignment), size_);
+  const std::uint64_t end = std::min<std::uint64_t>(rounded_up(offset + 1, kAppendAlignment), size_);
   TRY(const ByteView bytes, window(offset, static_cast<std::size_t>(end - offset)));
   if (bytes.size() < end - offset) return offset;
-  const ByteView padding = bytes.first(static_cast<std::size_t>(end - offset));
-  return std::all_of(padding.begin(), padding.end(), [](std::byte b) { return b == std::byte{}; }) ? end : offset;
+  static constexpr std::array<std::byte, kAppendAlignment> kZeroPage{};
+  return std::memcmp(bytes.data(), kZeroPage.data(), end - offset) == 0 ? end : offset;
 }
 
 // The first offset after `offset` where a head could start, or the end of the file.
@@ -89,6 +90,7 @@ Result<std::optional<ScannedRecord>> SegmentScanner::next() {
     if (!head) {
       TRY(const std::uint64_t after_padding, padding_end(at_));
       if (after_padding != at_) {
+        if (after_padding - at_ == kPageBytes) zero_pages_.add(at_, after_padding);
         at_ = after_padding;
         continue;
       }

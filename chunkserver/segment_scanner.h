@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "chunkserver/extents.h"
 #include "chunkserver/format.h"
 #include "common/disk/disk.h"
 
@@ -26,6 +27,8 @@ class SegmentScanner {
   Result<std::optional<ScannedRecord>> next();
   // Bytes passed over because they are no valid record.
   std::uint64_t damaged_bytes() const { return damaged_; }
+  // Pages of zeros between the records: holes, or the prefilled end.
+  const Extents& zero_pages() const { return zero_pages_; }
 
  private:
   Result<ByteView> window(std::uint64_t offset, std::size_t bytes);
@@ -40,6 +43,7 @@ class SegmentScanner {
   const Payloads payloads_;
   std::uint64_t at_;
   std::uint64_t damaged_ = 0;
+  Extents zero_pages_;
   std::vector<std::byte> buffer_;
   std::uint64_t buffer_at_ = 0;
   std::size_t buffered_ = 0;

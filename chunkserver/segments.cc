@@ -6,7 +6,7 @@ namespace gabion::chunkserver {
 namespace {
 
 void add(SegmentStats& to, const SegmentStats& stats) {
-  to.bytes += stats.bytes;
+  to.bytes += stats.occupied();
   to.live_bytes += stats.live_bytes;
   to.live_shards += stats.live_shards;
   to.payload_bytes += stats.payload_bytes;
@@ -14,7 +14,7 @@ void add(SegmentStats& to, const SegmentStats& stats) {
 }
 
 void subtract(SegmentStats& from, const SegmentStats& stats) {
-  from.bytes -= stats.bytes;
+  from.bytes -= stats.occupied();
   from.live_bytes -= stats.live_bytes;
   from.live_shards -= stats.live_shards;
   from.payload_bytes -= stats.payload_bytes;
@@ -22,7 +22,7 @@ void subtract(SegmentStats& from, const SegmentStats& stats) {
 }
 
 std::uint64_t removed_bytes(const SegmentStats& stats) {
-  return stats.garbage_since == 0 ? 0 : stats.bytes - std::min(stats.bytes, stats.live_bytes);
+  return stats.garbage_since == 0 ? 0 : stats.garbage_at_most();
 }
 
 }  // namespace
@@ -40,8 +40,10 @@ void SegmentTable::update(const std::map<SegmentNumber, std::optional<SegmentSta
     subtract(total_, known);
     garbage_bytes_ -= removed_bytes(known);
     if (known.garbage_since != 0) garbage_.erase(garbage_.find(known.garbage_since));
+    with_dead_pages_.erase(number);
     if (stats) {
       known = *stats;
+      if (!known.dead.empty()) with_dead_pages_.insert(number);
       add(total_, known);
       garbage_bytes_ += removed_bytes(known);
       if (known.garbage_since != 0) garbage_.insert(known.garbage_since);
@@ -57,8 +59,10 @@ void SegmentTable::replace(std::map<SegmentNumber, SegmentStats> segments) {
   total_ = {};
   garbage_bytes_ = 0;
   garbage_.clear();
+  with_dead_pages_.clear();
   for (const auto& [number, stats] : segments_) {
     add(total_, stats);
+    if (!stats.dead.empty()) with_dead_pages_.insert(number);
     garbage_bytes_ += removed_bytes(stats);
     if (stats.garbage_since != 0) garbage_.insert(stats.garbage_since);
   }
@@ -74,6 +78,11 @@ std::map<SegmentNumber, SegmentStats> SegmentTable::page(SegmentNumber after, st
   std::map<SegmentNumber, SegmentStats> out;
   for (auto it = segments_.upper_bound(after); it != segments_.end() && out.size() < limit; ++it) out.insert(*it);
   return out;
+}
+
+std::optional<SegmentNumber> SegmentTable::with_dead_pages() const {
+  const std::lock_guard lock(mutex_);
+  return with_dead_pages_.empty() ? std::nullopt : std::optional(*with_dead_pages_.begin());
 }
 
 SegmentStats SegmentTable::total() const {

@@ -25,7 +25,8 @@ class SegmentTable {
   void replace(std::map<SegmentNumber, SegmentStats> segments);
   std::map<SegmentNumber, SegmentStats> snapshot() const;
   std::map<SegmentNumber, SegmentStats> page(SegmentNumber after, std::size_t limit) const;
-  SegmentStats total() const;  // with the oldest garbage of all
+  std::optional<SegmentNumber> with_dead_pages() const;
+  SegmentStats total() const;  // with the oldest garbage of all, and bytes without holes
   std::uint64_t garbage_bytes() const;  // of the segments from which something was removed
   // Whether a segment other than `except` exists with a number from `first` to `last`.
   bool any_between(SegmentNumber first, SegmentNumber last, SegmentNumber except) const;
@@ -36,6 +37,7 @@ class SegmentTable {
   SegmentStats total_;
   std::uint64_t garbage_bytes_ = 0;
   std::multiset<WallMicros> garbage_;  // of each that has any, since when
+  std::set<SegmentNumber> with_dead_pages_;
 };
 
 // Open segment files by number, the most recently used ones. A file stays usable for who holds it after forget().

@@ -6,6 +6,7 @@
 // after flush() it loses none of those before. Reads are thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -13,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "chunkserver/extents.h"
 #include "chunkserver/format.h"
 #include "common/clock.h"
 #include "common/disk/disk.h"
@@ -26,6 +28,7 @@ struct IndexEntry {
   SegmentNumber oldest = 0;  // no record of this shard that no tombstone covers stands in a segment before this one
   std::uint32_t offset = 0;
   std::uint32_t length = 0;
+  bool owns_pages = false;
 
   friend bool operator==(const IndexEntry&, const IndexEntry&) = default;
 };
@@ -41,6 +44,12 @@ struct SegmentStats {
   std::uint64_t payload_bytes = 0;    // of the live shards
   std::uint64_t tombstone_bytes = 0;
   WallMicros garbage_since = 0;       // when the first of its puts became garbage, or earlier; 0: none did
+  Extents dead = {};                  // pages that are to become holes
+  Extents holes = {};
+  bool is_all_garbage_dead = false;   // so punching `dead` erases all that `garbage_since` stands for
+
+  std::uint64_t occupied() const { return bytes - std::min(bytes, holes.bytes()); }
+  std::uint64_t garbage_at_most() const { return std::max(occupied(), live_bytes) - live_bytes; }
 
   friend bool operator==(const SegmentStats&, const SegmentStats&) = default;
 };

@@ -17,6 +17,10 @@ enum class Bug {
   index_ahead,              // the index learns of data before the data is durable
   retry_sync,               // a failed sync is retried and the second answer is trusted
   position_passes_too,      // the index position moves past a batch that a small put has overtaken
+  skip_overwrite_sync,      // a shard that is written over prefilled zeros is not synced
+  punch_too_far,            // a hole includes the page after the dead records
+  punch_shared_page,        // the last page of a large record may hold the next record too
+  punch_replayed,           // a record that recovery reads a second time counts as dead
   // Metadata log
   skip_log_sync,          // a batch is acknowledged without a sync
   skip_applied_index,     // the applied index is not written with the batch
@@ -26,6 +30,7 @@ enum class Bug {
   truncate_log_early,     // the log is truncated before the state is flushed
   keep_late_member,       // a log replica that was not waited for stays a member
   resume_without_copy,    // a suspended log replica returns without the entries that it missed
+  skip_prefilled_sync,    // a batch that is written over prefilled zeros is not synced
   // Raft
   send_vote_early,            // a vote is sent before it is durable
   forget_vote,                // a vote is never written

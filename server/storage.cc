@@ -166,7 +166,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
 }
 
 Result<erasure::Profile> Storage::wanted_profile() const {
-  if (config_.standard_class.empty()) return erasure::default_profile(config_.drives.size());
+  if (config_.standard_class.empty()) return erasure::default_profile(config_.data_drive_count());
   return erasure::parse_profile(config_.standard_class);
 }
 
@@ -179,6 +179,7 @@ Result<void> Storage::enter(Enrolled enrolled, const GetEnv& getenv) {
   drives_.set_node(self_);
   drives_.adopt(std::move(enrolled.drives));
   TRY_OK(format_replacements(std::move(enrolled.replacements), getenv));
+  TRY_OK(format_dedicated_drives(std::move(enrolled.additions), getenv));
   if (membership_.certificate().empty()) return {};
   renew();
   TRY_OK(port_->connect({cluster_, self()}, credentials_of(membership_)));
@@ -275,15 +276,16 @@ Result<void> Storage::check_class(const metadata::ClusterState& state) const {
 }
 
 Result<void> Storage::open_drives(const metadata::ClusterState& state, bool fresh) {
-  if (!fresh) {
-    std::set<DriveId> replacements;
-    for (const auto& drive : drives_.all()) {
-      if (std::ranges::count(config_.replace, drive->open.path) != 0) replacements.insert(drive->id());
-    }
-    drives_.drop([&](const DriveId& id) {
-      return metadata::cluster::find_drive(state, id) == nullptr && is_chunkserver(config_) && !replacements.contains(id);
-    });
+  std::set<DriveId> replacements, added;
+  for (const auto& drive : drives_.all()) {
+    if (std::ranges::count(config_.replace, drive->open.path) != 0) replacements.insert(drive->id());
+    else if (fresh || (drive->open.metadata_only && lacks_complete_mark(drive->open))) added.insert(drive->id());
   }
+  drives_.drop([&](const DriveId& id) {
+    const bool is_new = replacements.contains(id) || added.contains(id);
+    return metadata::cluster::find_drive(state, id) == nullptr && is_chunkserver(config_) && !is_new;
+  });
+  if (state.level() >= metadata::kLevelHardDisks) drives_.allow_holes();
   drives_.open_engines();
   drives_.log_shared_devices();
   layout_->serve_local_drives();
@@ -295,10 +297,10 @@ Result<void> Storage::open_drives(const metadata::ClusterState& state, bool fres
     LOG(error, "serve", "cannot record the new paths of the drives; status shows the old ones until the next start",
         field("error", told.error().message));
   }
-  if (!fresh || !is_chunkserver(config_)) return {};
+  if (added.empty() || !is_chunkserver(config_)) return {};
   std::vector<metadata::DriveInfo> drives;
   for (const auto& drive : drives_.all()) {
-    if (drive->up) drives.push_back(describe_drive(drive->open, self()));
+    if (drive->up && added.contains(drive->id())) drives.push_back(describe_drive(drive->open, self()));
   }
   TRY_OK(layout_->apply(state));
   const auto announce = [&]() -> task<Result<void>> {
@@ -320,10 +322,16 @@ void Storage::mark_cluster_complete() {
 // Before the metadata is opened, so that a new drive that is to hold a part of it is brought up to date with the others.
 Result<void> Storage::format_replacements(std::vector<OpenDrive> replacements, const GetEnv& getenv) {
   if (replacements.empty()) return {};
-  const erasure::Profile profile = erasure::default_profile(config_.drives.size());
+  const erasure::Profile profile = erasure::default_profile(config_.data_drive_count());
   for (OpenDrive& replacement : replacements) {
-    if (membership_.state().nodes_size() != 0) TRY_OK(choose_lost(membership_.state(), replacement.path));
-    const bool metadata = drives_.metadata_disks().size() < profile.parity + 1;
+    if (membership_.state().nodes_size() != 0) {
+      TRY(const metadata::DriveInfo lost, choose_lost(membership_.state(), replacement.path));
+      if (replacement.metadata_only && !lost.metadata_only()) {
+        return Error(Errc::invalid, replacement.path + ": a drive of metadata.drives cannot replace a data drive");
+      }
+    }
+    const bool lacks_copy = config_.metadata_drives.empty() && drives_.metadata_disks().size() < profile.parity + 1;
+    const bool metadata = replacement.metadata_only || lacks_copy;
     TRY_OK(format_replacement(replacement, cluster_, metadata, clock_, rng_));
     std::vector<OpenDrive> one;
     one.push_back(std::move(replacement));
@@ -439,6 +447,8 @@ void Storage::stop() {
   events_->stop();
   const auto last_mark = [this]() -> task<void> {
     co_await marking_.close();
+    time_keeper_->note_activity();
+    co_await time_keeper_->poll(metadata_->leader() == self());
     co_await advance_mark();
   };
   spawn(executor, needing_the_lead, "stop", last_mark());

@@ -179,6 +179,10 @@ class Storage {
   task<Result<void>> add_metadata_drive(LocalDrive& drive);
   task<void> keep_metadata_copies();
   bool has_drive_quorum() const;
+  // Drives for metadata only (storage_dedicated_drives.cc)
+  Result<void> format_dedicated_drives(std::vector<OpenDrive> empty, const GetEnv& getenv);
+  task<void> release_data_drives();
+  task<Result<void>> release_data_drive(LocalDrive& drive, std::vector<LocalDrive*> keepers);
 
   const Config& config_;
   SteeredClock& clock_;

@@ -36,18 +36,27 @@ std::vector<DriveId> staying_drives_of(const metadata::ClusterState& state, Node
   return ids;
 }
 
+// Drives for metadata only do not count, so that adding them changes no majority.
+DriveQuorum drive_quorum_of(const metadata::ClusterState& state, NodeId node) {
+  DriveQuorum quorum{staying_drives_of(state, node), state.parity_shards()};
+  for (const metadata::DriveInfo& info : state.drives()) {
+    if (info.metadata_only()) std::erase(quorum.drives, DriveId::from_raw(info.id()).value_or(DriveId{}));
+  }
+  return quorum;
+}
+
 }  // namespace
 
 Result<void> Storage::check_absent_drives(const std::vector<OpenDrive>& unwritable) {
   const metadata::ClusterState& state = membership_.state();
-  const DriveQuorum quorum{staying_drives_of(state, self()), state.parity_shards()};
+  const std::vector<DriveId> staying = staying_drives_of(state, self());
   const auto is_writable = [this](const DriveId& id) { return drives_.find(id) != nullptr; };
-  if (!quorum.drives.empty() && std::ranges::all_of(quorum.drives, is_writable)) return {};
+  if (!staying.empty() && std::ranges::all_of(staying, is_writable)) return {};
   const auto is_present = [&](const DriveId& id) {
     return is_writable(id) || std::ranges::any_of(unwritable, [&](const OpenDrive& drive) { return drive.identity.drive == id; });
   };
-  const std::size_t all = quorum.drives.size(), wanted = metadata::cluster::metadata_copies_for(state, all);
-  const auto absent = std::ranges::count_if(quorum.drives, std::not_fn(is_present));
+  const std::size_t all = staying.size(), wanted = metadata::cluster::metadata_copies_for(state, self());
+  const auto absent = std::ranges::count_if(staying, std::not_fn(is_present));
   // One code for all that follows, so that an operator who has decided is asked once.
   const std::string code = marks_->override_code();
   if (config_.accept_older_metadata == code) return {};
@@ -59,23 +68,23 @@ Result<void> Storage::check_absent_drives(const std::vector<OpenDrive>& unwritab
     return Error(Errc::denied, "the metadata is older than this node's last run: " + remedy);
   }
   if (wanted == 1 || !membership_.metadata()) return {};
-  if (state.nodes_size() == 1 && !quorum.may_start(is_present)) {
+  if (state.nodes_size() == 1 && !drive_quorum_of(state, self()).may_start(is_present)) {
     return Error(Errc::denied, "the metadata may be older than this node's last run: " + remedy);
   }
   // In a cluster, a node goes on with a single copy and no witness.
   const auto has_copy = [&](const DriveId& id) { return is_writable(id) && drives_.find(id)->open.identity.metadata; };
-  const bool lacks_a_copy = static_cast<std::size_t>(std::ranges::count_if(quorum.drives, has_copy)) < wanted;
+  const bool lacks_a_copy = static_cast<std::size_t>(std::ranges::count_if(staying, has_copy)) < wanted;
   if (state.nodes_size() > 2 && lacks_a_copy) witnesses_->doubt(remedy);
   return {};
 }
 
 bool Storage::has_drive_quorum() const {
   const metadata::ClusterState& state = membership_.state();
-  DriveQuorum quorum{staying_drives_of(state, self()), state.parity_shards()};
-  const bool has_copies = metadata::cluster::metadata_copies_for(state, quorum.drives.size()) > 1;
+  DriveQuorum quorum = drive_quorum_of(state, self());
+  const bool has_copies = metadata::cluster::metadata_copies_for(state, self()) > 1;
   if (state.nodes_size() != 1 || !has_copies || !marks_->has_left_behind()) return true;
   for (const auto& drive : drives_.all()) {
-    const bool is_new = metadata::cluster::find_drive(state, drive->id()) == nullptr;
+    const bool is_new = metadata::cluster::find_drive(state, drive->id()) == nullptr && !drive->open.metadata_only;
     if (is_new && std::ranges::count(config_.replace, drive->open.path) != 0) quorum.drives.push_back(drive->id());
   }
   return quorum.may_store([this](const DriveId& id) { return marks_->has_told(id); });
@@ -92,7 +101,7 @@ Result<void> Storage::choose_metadata_drives(const GetEnv& getenv) {
   }
   const std::size_t absent = ids.size() - staying.size();
   const auto has_copy = [](const LocalDrive* drive) { return drive->open.identity.metadata; };
-  std::size_t wanted = metadata::cluster::metadata_copies_for(state, ids.size());
+  std::size_t wanted = metadata::cluster::metadata_copies_for(state, self());
   if (absent != 0) {
     // An absent drive may come back with a copy, so it is not replaced. But a last copy gets a second one: what is acknowledged
     // meanwhile must survive the loss of one more drive.
@@ -122,17 +131,19 @@ bool Storage::lacks_log(const DriveId& drive) const {
 
 LocalDrive* Storage::plan_metadata_copies() {
   const metadata::ClusterState& state = membership_.state();
-  std::size_t staying = 0, copies = 0;
+  std::size_t copies = 0;
   bool is_any_sick = false;
   LocalDrive* roomiest = nullptr;
+  LocalDrive* dedicated = nullptr;
   for (const metadata::DriveInfo& info : state.drives()) {
     if (NodeId{info.node()} != self() || info.out()) continue;
     LocalDrive* const drive = drives_.find(DriveId::from_raw(info.id()).value_or(DriveId{}));
-    staying += info.draining() ? 0 : 1;
     if (drive == nullptr || !drive->is_well()) {
       is_any_sick = true;
     } else if (drive->open.identity.metadata) {
-      ++copies;
+      copies += info.metadata_only() && info.draining() ? 0 : 1;
+    } else if (!info.draining() && info.metadata_only()) {
+      dedicated = drive;
     } else if (!info.draining() && drive->available_bytes > (roomiest ? roomiest->available_bytes.load() : kCopyRoom)) {
       roomiest = drive;
     }
@@ -142,7 +153,7 @@ LocalDrive* Storage::plan_metadata_copies() {
     const bool is_new = metadata::cluster::find_drive(state, drive->id()) == nullptr;
     copies += is_any_sick && is_new && drive->is_well() && drive->open.identity.metadata ? 1 : 0;
   }
-  std::size_t wanted = metadata::cluster::metadata_copies_for(state, staying);
+  std::size_t wanted = metadata::cluster::metadata_copies_for(state, self());
   const metadata::MetadataStatus status = metadata_->member()->status();
   const auto& members = status.group.members;
   const auto voters = std::ranges::count(members, metadata::raft::MemberRole::voter, &metadata::raft::Member::role);
@@ -152,6 +163,7 @@ LocalDrive* Storage::plan_metadata_copies() {
   policy.needed = state.nodes_size() == 1 && wanted > 1 && (is_any_sick || status.log.size() > 1) ? 2 : 1;
   if (!has_drive_quorum()) policy.needed = SIZE_MAX;
   metadata_->member()->set_copy_policy(policy);
+  if (dedicated != nullptr) return dedicated;
   // As at the start: a sick drive may come back with its copy.
   if (is_any_sick) wanted = std::min(wanted, policy.kept);
   return copies < wanted ? roomiest : nullptr;
@@ -202,6 +214,7 @@ task<void> Storage::keep_metadata_copies() {
     return std::ranges::count(member->status().log, drive.id(), &metadata::LogReplicaStatus::drive) == 0;
   };
   for (; !stopping_; co_await stopping_.sleep(clock_, kCopiesInterval)) {
+    if (member != nullptr) co_await release_data_drives();
     const LocalDrive* const further = co_await review_metadata_copies();
     for (std::size_t i = 0; i < drives_.all().size(); ++i) {  // a drive may be added meanwhile
       LocalDrive& drive = *drives_.all()[i];

@@ -183,7 +183,7 @@ task<Result<LocalDriveView>> Storage::local_drive(std::string path, ClusterContr
   }
   // A node that grows keeps as many copies of its metadata as one that started with these drives.
   const std::size_t copies = erasure::default_profile(drives_.all().size() + 1).parity + 1;
-  metadata = metadata || (membership_.metadata() && drives_.metadata_disks().size() < copies);
+  metadata = metadata || (membership_.metadata() && config_.metadata_drives.empty() && drives_.metadata_disks().size() < copies);
   CO_TRY(view.id, co_await open_new_drive(std::move(drive), metadata));
   LOG(info, "serve", "a drive was added", field("drive", path), field("id", view.id.to_hex()));
   co_return view;
@@ -216,6 +216,7 @@ task<Result<void>> Storage::write_membership_up(Membership membership) {
 
 task<void> Storage::keep_state(metadata::Metadata::VersionedClusterState current) {
   level_ = std::max(level_.load(), current.state.level());
+  if (level_ >= metadata::kLevelHardDisks) drives_.allow_holes();
   if (current.version <= membership_.version()) co_return;
   join_service_->follow(current.state);
   known_state_.set(current);

@@ -2,13 +2,16 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cerrno>
 #include <cstdlib>
@@ -99,6 +102,14 @@ DeviceLine& line_of_device(dev_t device) {
 
 int open_at(int directory, const std::string& path, int flags) {
   return retry_syscall([&] { return ::openat(directory, path.c_str(), flags | O_CLOEXEC, 0600); });
+}
+
+// Zeros gain nothing on the others, and on btrfs they would use up the space that reserve() has set aside.
+bool overwrites_in_place(int fd) {
+  constexpr std::uint32_t kZfs = 0x2fc12fc1, kBcachefs = 0xca451a4e;
+  constexpr std::array<std::uint32_t, 5> kOthers{BTRFS_SUPER_MAGIC, F2FS_SUPER_MAGIC, TMPFS_MAGIC, kZfs, kBcachefs};
+  struct statfs found {};
+  return ::fstatfs(fd, &found) == 0 && std::ranges::count(kOthers, static_cast<std::uint32_t>(found.f_type)) == 0;
 }
 
 class PosixFile final : public File {
@@ -205,6 +216,19 @@ class PosixFile final : public File {
     struct stat status {};
     return rc == 0 && ::fstat(fd_, &status) == 0 && static_cast<std::uint64_t>(status.st_blocks) * S_BLKSIZE >= bytes;
   }
+  Result<bool> prefill(std::uint64_t offset, std::size_t bytes) override {
+    if (!overwrites_in_place(fd_)) return false;
+    return File::prefill(offset, bytes);
+  }
+  Result<bool> punch(std::uint64_t offset, std::uint64_t bytes) override {
+    struct stat status {};
+    if (::fstat(fd_, &status) != 0 || status.st_nlink > 1) return false;  // another name may be somebody's snapshot
+    const int rc = retry_syscall([&] {
+      return ::fallocate(fd_, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, static_cast<off_t>(offset), static_cast<off_t>(bytes));
+    });
+    if (rc != 0 && errno != EOPNOTSUPP && errno != ENOSYS && errno != EINVAL) return errno_error(errno, "fallocate", path_);
+    return rc == 0;
+  }
   Result<void> forget_cached() override {
     if (const int rc = ::posix_fadvise(fd_, 0, 0, POSIX_FADV_DONTNEED); rc != 0) return errno_error(rc, "posix_fadvise", path_);
     return {};
@@ -266,6 +290,17 @@ Result<void> File::write_direct(std::uint64_t offset, std::span<const ByteView> 
   std::vector<ByteView> padded(pieces.begin(), pieces.end());
   if (const std::size_t padding = padding_of(pieces); padding != 0) padded.emplace_back(kZeros, padding);
   return write(offset, padded);
+}
+
+// In small writes: the kernel caches a large one as a unit, and goes through all of that unit at each later sync.
+Result<bool> File::prefill(std::uint64_t offset, std::size_t bytes) {
+  static constexpr std::array<std::byte, 32 * KiB> kZeros{};
+  for (const std::uint64_t end = offset + bytes; offset < end;) {
+    const std::size_t step = std::min<std::uint64_t>(end - offset, kZeros.size() - offset % kZeros.size());
+    TRY_OK(write(offset, ByteView(kZeros).first(step)));
+    offset += step;
+  }
+  return true;
 }
 
 Result<std::unique_ptr<PosixDisk>> PosixDisk::open_root(const std::string& root) {

@@ -50,6 +50,11 @@ class File {
   // Takes the space of the first `bytes` bytes now, so that writing them never finds the disk full; size() stays. exhausted:
   // not so much is free. False: the file system cannot hold space in advance.
   virtual Result<bool> reserve(std::uint64_t) { return true; }
+  // Writes zeros, so that the sync of a later write to these bytes needs no commit of the file system's journal. False: nothing
+  // was written, as this file system does not overwrite in place.
+  virtual Result<bool> prefill(std::uint64_t offset, std::size_t bytes);
+  // Frees the space of whole pages, which then read as zeros; size() stays. Durable after sync(). False: this file cannot.
+  virtual Result<bool> punch(std::uint64_t /*offset*/, std::uint64_t /*bytes*/) { return false; }
   // Drops what memory holds of the synced bytes, so that the next read shows what is really on the device. After a failed
   // sync the two differ.
   virtual Result<void> forget_cached() { return {}; }

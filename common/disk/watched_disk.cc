@@ -93,6 +93,12 @@ class WatchedDisk::WatchedFile final : public File {
   Result<bool> reserve(std::uint64_t bytes) override {
     return disk_.run_change([&] { return file_->reserve(bytes); });
   }
+  Result<bool> prefill(std::uint64_t offset, std::size_t bytes) override {
+    return disk_.run_change([&] { return file_->prefill(offset, bytes); });
+  }
+  Result<bool> punch(std::uint64_t offset, std::uint64_t bytes) override {
+    return disk_.run_change([&] { return file_->punch(offset, bytes); });
+  }
   Result<void> forget_cached() override { return file_->forget_cached(); }
   std::unique_ptr<DeviceLine::Place> wait_for_device() override { return file_->wait_for_device(); }
 

@@ -8,6 +8,7 @@
 #include "metadata/cluster/narrowing.h"
 #include "metadata/cluster/ring_change.h"
 #include "metadata/cluster/weights.h"
+#include "metadata/level.h"
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -48,6 +49,10 @@ Result<void> append_drives(ClusterState& state, NodeId node, std::vector<DriveIn
     if (editable_drive(state, *id) != nullptr) {
       return Error(Errc::already_exists, fmt::format("drive {} is part of the cluster already", id->to_hex()));
     }
+    if (drive.metadata_only() && state.level() < kLevelHardDisks) {
+      return Error(Errc::denied, "metadata.drives needs every node to be upgraded; then run: gabion admin upgrade finish");
+    }
+    if (drive.metadata_only()) drive.set_weight(0);
     drive.set_node(static_cast<std::uint32_t>(node));
     drive.set_draining(false);
     drive.set_out(false);
@@ -61,6 +66,12 @@ std::string plural(std::size_t n, std::string_view what) { return fmt::format("{
 std::size_t drives_of(const ClusterState& state, NodeId node) {
   return static_cast<std::size_t>(std::count_if(state.drives().begin(), state.drives().end(), [&](const DriveInfo& d) {
     return NodeId{d.node()} == node && !d.out();
+  }));
+}
+
+std::size_t count_staying(const ClusterState& state, NodeId node, bool metadata_only) {
+  return static_cast<std::size_t>(std::ranges::count_if(state.drives(), [&](const DriveInfo& drive) {
+    return NodeId{drive.node()} == node && !drive.out() && !drive.draining() && drive.metadata_only() == metadata_only;
   }));
 }
 
@@ -132,7 +143,11 @@ std::string drive_name(NodeId node, std::string_view path) {
   return fmt::format("{}/{}", to_string(node), path.substr(path.rfind('/') + 1));
 }
 
-std::size_t metadata_copies_for(const ClusterState& state, std::size_t drives) {
+bool has_dedicated_drives(const ClusterState& state, NodeId node) { return count_staying(state, node, true) >= 2; }
+
+std::size_t metadata_copies_for(const ClusterState& state, NodeId node) {
+  if (has_dedicated_drives(state, node)) return count_staying(state, node, true);
+  const std::size_t drives = count_staying(state, node, false);
   return drives == 0 ? 1 : std::min<std::size_t>(erasure::default_profile(drives).parity, state.parity_shards()) + 1;
 }
 
@@ -171,7 +186,8 @@ Result<Change> found(ClusterState state, NodeInfo node, std::vector<DriveInfo> d
   state.set_orphans_us(facts.now_us);
   state.set_scrubbed_us(facts.now_us);
   if (state.automatic_class() && state.ring().empty()) {
-    const erasure::Profile profile = erasure::default_profile(drives.size());
+    const auto for_data = static_cast<std::size_t>(std::ranges::count(drives, false, &DriveInfo::metadata_only));
+    const erasure::Profile profile = erasure::default_profile(for_data);
     state.set_data_shards(profile.data);
     state.set_parity_shards(profile.parity);
   }
@@ -307,7 +323,9 @@ Result<Change> remove_drive(ClusterState state, const DriveId& id, const Facts& 
   const ClusterState before = state;
   TRY(const DriveInfo* const drive, need_drive(state, id));
   std::string name = drive_name(*drive);
-  if (in_use(state, *drive)) return Error(Errc::denied, fmt::format("drive {} is in use: drain it first", name));
+  if (in_use(state, *drive) || (drive->metadata_only() && !drive->draining() && !drive->out())) {
+    return Error(Errc::denied, fmt::format("drive {} is in use: drain it first", name));
+  }
   TRY(const bool empty, drained(state, id));
   if (!empty) {
     return Error(Errc::denied,
@@ -323,6 +341,7 @@ Result<Change> replace_drive(ClusterState state, const DriveId& id, DriveInfo fr
   TRY(DriveInfo* const drive, need_drive(state, id));
   const NodeId node{drive->node()};
   fresh.set_node(drive->node());
+  fresh.set_metadata_only(drive->metadata_only());
   std::string summary = fmt::format("drive {} replaced by {}", drive_name(*drive), drive_name(fresh));
   drive->set_out(true);
   drive->set_replaced(true);

@@ -93,8 +93,10 @@ std::string drive_name(NodeId node, std::string_view path);
 std::set<DriveId> drives_except(const ClusterState& state, const std::vector<DriveId>& working);
 // It takes new data.
 bool in_use(const ClusterState& state, const DriveInfo& drive);
-// How many of a node's `drives` are to hold its metadata.
-std::size_t metadata_copies_for(const ClusterState& state, std::size_t drives);
+// Two or more of the drives that stay in the node are for metadata only, so its data drives need no copy.
+bool has_dedicated_drives(const ClusterState& state, NodeId node);
+// How many of the node's drives are to hold its metadata.
+std::size_t metadata_copies_for(const ClusterState& state, NodeId node);
 // No ring that is kept has a place for it: nothing that is acknowledged depends on it.
 Result<bool> drained(const ClusterState& state, const DriveId& drive);
 

@@ -157,7 +157,7 @@ Result<std::vector<ring::Drive>> ring_drives(const ClusterState& state) {
     if (!id) return Error(Errc::corrupt, "the cluster's state has a drive without an id");
     const NodeInfo* const node = find_node(state, NodeId{drive.node()});
     if (node == nullptr) return Error(Errc::corrupt, fmt::format("drive {} belongs to no node", drive_name(drive)));
-    if (drive.out() || node->out()) continue;
+    if (drive.out() || node->out() || drive.metadata_only()) continue;
     ring::Drive entry;
     entry.id = *id;
     entry.weight = drive.draining() || node->draining() ? 0 : drive.weight();

@@ -15,6 +15,7 @@ namespace {
 constexpr double kResizeFactor = 1.1;
 
 std::optional<double> due_weight(const DriveInfo& drive, const Facts& facts, Resize resize) {
+  if (drive.metadata_only()) return std::nullopt;
   const auto size = facts.sizes.find(DriveId::from_raw(drive.id()).value_or(DriveId{}));
   if (size == facts.sizes.end() || size->second == 0 || drive.fixed_weight() || drive.out()) return std::nullopt;
   const double weight = weight_of_size(size->second);
@@ -67,6 +68,7 @@ Result<Change> set_weight(ClusterState state, const DriveId& id, std::uint64_t b
   if (drive == drives.end()) return Error(Errc::not_found, fmt::format("there is no drive {}", id.to_hex()));
   const std::string name = drive_name(*drive);
   if (drive->out()) return Error(Errc::denied, fmt::format("drive {} is out and has no weight", name));
+  if (drive->metadata_only()) return Error(Errc::denied, fmt::format("drive {} holds only metadata and has no weight", name));
   const auto size = facts.sizes.find(id);
   if (bytes == 0 && size == facts.sizes.end()) {
     return Error(Errc::denied, fmt::format("drive {} is down, so its size is not known", name));

@@ -33,7 +33,7 @@ task<void> LocalMetadata::read_free_bytes() {
   for (std::size_t i = 0; i < drives_.size(); ++i) {
     const MetadataDrive& drive = drives_[i];
     Result<DiskSpace> space = Error();
-    if (log_->healthy(i) || (log_->suspended(i) && drive.watched.sickness() == Sickness::none)) {
+    if (log_->healthy(i) || (log_->suspended(i) && !is_released(i) && drive.watched.sickness() == Sickness::none)) {
       auto ask = [disk = drive.disk] { return disk->space(); };
       DriveCalls* const calls = drive.watched.calls;
       auto asking = calls != nullptr ? calls->run(drive.watched.asking, ask) : offload(options_.readers, ask);
@@ -131,7 +131,7 @@ std::vector<FullMetadataDrive> LocalMetadata::full_drives() const {
   std::vector<FullMetadataDrive> out;
   const std::lock_guard lock(mutex_);
   for (std::size_t i = 0; i < count; ++i) {
-    if (!log[i].healthy && !log[i].suspended) continue;
+    if ((!log[i].healthy && !log[i].suspended) || is_released(i)) continue;
     if (watched_[i].sickness() != Sickness::none) {
       out.push_back({log[i].drive, drive_name(i), log[i].suspended, Cause::sick});
     } else if (free_[i] && *free_[i] < (log[i].suspended ? roomy_from() : full_below())) {
@@ -154,7 +154,9 @@ task<void> LocalMetadata::check_space_now() {
   for (std::size_t i = 0; i < drives_.size(); ++i) {
     const auto free = free_[i];
     if (!free) continue;
-    if (*free >= roomy_from() && log_->suspended(i)) co_await resume_drive(i, *free);
+    is_resuming_ = *free >= roomy_from() && log_->suspended(i) && !is_released(i);
+    if (is_resuming_) co_await resume_drive(i, *free);
+    is_resuming_ = false;
     stops_writes = stops_writes || (*free < full_below() && log_->healthy(i));
   }
   if (stops_writes) co_await free_erased_rows();
@@ -184,12 +186,13 @@ bool LocalMetadata::can_continue_without(std::size_t drive) const {
   if (watched_[drive].sickness() > Sickness::slow) return !others.empty();
   // The copies of a group that is not open cannot be judged.
   if (std::ranges::any_of(node_->known(), [this](GroupId id) { return find(id) == nullptr; })) return false;
-  const std::vector<LocalGroup*> open = groups();
-  std::erase_if(others, [&](std::size_t i) {
-    const auto has_state = [i](const LocalGroup* group) { return group->state().can_continue_on(i); };
-    return free_[i].value_or(0) < roomy_from() || !std::ranges::all_of(open, has_state);
-  });
+  std::erase_if(others, [this](std::size_t i) { return !has_roomy_copy(i); });
   return others.size() >= copies_kept_;
+}
+
+bool LocalMetadata::has_roomy_copy(std::size_t drive) const {
+  const auto has_state = [drive](const LocalGroup* group) { return group->state().can_continue_on(drive); };
+  return free_[drive].value_or(0) >= roomy_from() && std::ranges::all_of(groups(), has_state);
 }
 
 // For a drive that is suspended already, it interrupts a return that is under way.

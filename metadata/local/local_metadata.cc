@@ -233,9 +233,7 @@ bool LocalMetadata::may_copy(GroupId parent) const {
 // --- Drives, and the end ---
 
 task<Result<void>> LocalMetadata::fail_drive(DriveId drive, std::string why) {
-  for (std::size_t i = 0; i < drives_.size(); ++i) {
-    if (drives_[i].id == drive) co_return co_await run_on(options_.commit, fail_now(i, std::move(why)));
-  }
+  if (const auto i = index_of(drive)) co_return co_await run_on(options_.commit, fail_now(*i, std::move(why)));
   co_return Error(Errc::not_found, "this drive holds no metadata");
 }
 
@@ -245,6 +243,11 @@ task<Result<void>> LocalMetadata::add_now(MetadataDrive drive) {
   const LogDrive of_log(drive.id, drive.disk, drive.executor, drive.watched.calls);
   CO_CHECK(co_await log_->check_new(of_log));
   while (!opening_.empty()) co_await options_.clock->sleep(kOpeningPoll);
+  if (const auto known = index_of(drive.id); known && is_released(*known)) {
+    states_->readmit_drive(*known);
+    released_ &= ~(std::uint64_t{1} << *known);
+    co_return Result<void>();
+  }
   if (drives_.size() == kMetadataDrivesMax) co_return Error(Errc::too_large, "too many drives were added since the start");
   CO_CHECK(states_->add_drive(*drive.disk, drive.path));
   log_->add(of_log);
@@ -285,6 +288,7 @@ task<Result<void>> LocalMetadata::forget_now(std::vector<ManifestId> manifests) 
   if (done) done = co_await node_->forget();
   for (std::size_t i = 0; i < drives_.size() && done; ++i) {
     if (drives_[i].disk == nullptr || watched_[i].sickness() == Sickness::down) continue;
+    if (is_released(i) && !is_releasing_) continue;
     if (log_->suspended(i)) {
       done = Error(Errc::exhausted, fmt::format("drive {} has an old copy of the metadata", drive_name(i)));
     } else if (const auto space = drives_[i].disk->space(); space && space->available_bytes < RocksKv::kPurgeRoom) {
@@ -427,6 +431,11 @@ MetadataStatus LocalMetadata::status() const {
       status.state[i].healthy = false;
       status.state[i].error = copies[i].error;
     }
+  }
+  for (std::size_t i = std::min(status.log.size(), status.state.size()); i-- > 0;) {
+    if (!is_released(i)) continue;
+    status.log.erase(status.log.begin() + static_cast<std::ptrdiff_t>(i));
+    status.state.erase(status.state.begin() + static_cast<std::ptrdiff_t>(i));
   }
   return status;
 }

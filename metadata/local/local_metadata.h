@@ -89,7 +89,7 @@ struct LocalMetadataOptions {
 };
 
 struct MetadataStatus {
-  std::vector<LogReplicaStatus> log;   // in the order of the drives
+  std::vector<LogReplicaStatus> log;   // in the order of the drives, without released ones
   std::vector<StateCopyStatus> state;  // of group 0; not healthy where that of any group is not
   std::uint64_t applied = 0;           // entries of the log of group 0
   std::uint64_t commands = 0;          // that were applied to it, ever
@@ -116,6 +116,8 @@ class LocalMetadata final : private SplitHost {
   task<Result<void>> fail_drive(DriveId drive, std::string why);
   // A drive that came after the start. check_space() makes its copy. conflict: it holds another history.
   task<Result<void>> add_drive(MetadataDrive drive);
+  // Removes the drive's copy, until add_drive(). would_block: not all of `keepers` have a whole one and room, so nothing is done.
+  task<Result<void>> release_drive(DriveId drive, std::vector<DriveId> keepers);
   void set_copy_policy(CopyPolicy policy);
   // Stops waiting for sick drives and suspends their copies, as far as the policy allows. Returns at once.
   void avoid_sick_drives();
@@ -176,6 +178,12 @@ class LocalMetadata final : private SplitHost {
   task<void> suspend_full_drives();
   task<void> suspend_drive(std::size_t drive);
   task<Result<void>> add_now(MetadataDrive drive);
+  // Drives that give up their copy (released_drives.cc)
+  task<Result<void>> release_now(DriveId drive, std::vector<DriveId> keepers);
+  task<Result<void>> empty_drive(std::size_t drive);
+  std::optional<std::size_t> index_of(const DriveId& drive) const;
+  bool is_released(std::size_t drive) const { return (released_ >> drive & 1) != 0; }
+  bool has_roomy_copy(std::size_t drive) const;
   task<void> resume_drive(std::size_t drive, std::uint64_t free);
   task<void> let_states_follow_log();
   task<void> free_erased_rows();
@@ -216,6 +224,8 @@ class LocalMetadata final : private SplitHost {
   std::set<std::size_t> suspending_;
   // A bit for each drive that has had the state since it joined the log. The log alone is no copy, as its start is cut off.
   std::atomic<std::uint64_t> whole_copies_{0};
+  std::atomic<std::uint64_t> released_{0};  // a bit for each drive that stays suspended, and is not reported
+  bool is_releasing_ = false, is_resuming_ = false;
   static_assert(kMetadataDrivesMax <= 64);
   TimePoint next_renewal_ = TimePoint::min();
   struct Scrub {

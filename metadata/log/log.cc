@@ -339,7 +339,10 @@ task<void> MirroredLog::fail(std::size_t drive, std::string why) {
 }
 
 task<void> MirroredLog::close() {
-  if (!broken_ && healthy_count() != 0) co_await write_members();
+  if (broken_ || healthy_count() == 0) co_return;
+  co_await write_members();
+  // After a failure the zeros may stay, and the next opening rewrites the tail.
+  co_await run_all([](LogReplica& files) { return files.close_tail(); });
 }
 
 }  // namespace gabion::metadata

@@ -1,5 +1,6 @@
 #include "metadata/log/log_replica.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include "common/check.h"
@@ -16,6 +17,8 @@ constexpr std::string_view kSegmentSuffix = ".log";
 constexpr std::size_t kNameDigits = 16;
 constexpr std::size_t kMembersFileMax = 64 * KiB;
 constexpr std::size_t kSegmentFileMax = 256 * MiB;
+constexpr std::uint64_t kPrefillsPerSegment = 8;
+constexpr std::size_t kPrefilledAppendMax = 64 * KiB;  // for larger ones, writing twice costs more than it saves
 
 std::string segment_path(std::uint64_t first_index) {
   return fmt::format("{}/{:016x}{}", kDirectory, first_index, kSegmentSuffix);
@@ -60,6 +63,7 @@ Result<void> LogReplica::inspect_members(Inventory& inventory) {
 }
 
 Result<LogReplica::Inventory> LogReplica::inspect() {
+  spare_ = false;
   TRY_OK(disk_.make_dir("metadata"));
   TRY_OK(disk_.sync_dir(""));
   TRY_OK(disk_.make_dir(kDirectory));
@@ -89,11 +93,23 @@ Result<void> LogReplica::write_members(const Members& members, std::size_t copy)
 }
 
 Result<void> LogReplica::leave_behind(const Members& others) {
+  tail_.reset();
   return replace(kOthers, encode_members(others));
 }
 
 Result<void> LogReplica::take_along() {
   if (auto removed = disk_.remove(kOthers); !removed && removed.error().code != Errc::not_found) return removed;
+  return disk_.sync_dir(kDirectory);
+}
+
+// The lists of members go first, so that an interruption leaves nothing that could pass for a whole log.
+Result<void> LogReplica::remove_all() {
+  for (const std::string& path : kMembers) {
+    if (auto removed = disk_.remove(path); !removed && removed.error().code != Errc::not_found) return removed;
+  }
+  TRY_OK(disk_.sync_dir(kDirectory));
+  TRY(const auto names, disk_.list(kDirectory));
+  for (const std::string& name : names) TRY_OK(disk_.remove(fmt::format("{}/{}", kDirectory, name)));
   return disk_.sync_dir(kDirectory);
 }
 
@@ -147,17 +163,22 @@ Result<void> LogReplica::remove_segment(std::uint64_t first_index) {
 Result<void> LogReplica::open_tail(std::uint64_t first_index) {
   TRY(auto opened, disk_.open(segment_path(first_index), OpenMode::update));
   tail_ = std::move(opened);
+  TRY(end_, tail_->size());
+  prefilled_ = 0;
   TRY_OK(tail_->sync());
   TRY_OK(reserve_tail());
   return disk_.sync_dir(kDirectory);
 }
 
 Result<void> LogReplica::roll(std::uint64_t first_index, std::string_view content) {
+  TRY_OK(trim_tail());
   const std::string path = segment_path(first_index);
   const OpenMode mode = spare_ ? OpenMode::update : OpenMode::create;
   if (std::exchange(spare_, false)) TRY_OK(disk_.rename(kSpare, path));
   TRY(auto opened, disk_.open(path, mode));
   tail_ = std::move(opened);
+  end_ = content.size();
+  prefilled_ = 0;
   TRY_OK(reserve_tail());
   TRY_OK(tail_->write(0, as_bytes(content)));
   if (planted(Bug::skip_log_sync)) return {};
@@ -166,6 +187,7 @@ Result<void> LogReplica::roll(std::uint64_t first_index, std::string_view conten
 }
 
 Result<void> LogReplica::unroll(std::uint64_t first_index, std::uint64_t previous) {
+  if (prefilled_ > end_) return {};  // the roll did not get past the old tail
   TRY_OK(remove_segment(first_index));
   TRY_OK(disk_.sync_dir(kDirectory));
   return open_tail(previous);
@@ -174,13 +196,50 @@ Result<void> LogReplica::unroll(std::uint64_t first_index, std::uint64_t previou
 Result<void> LogReplica::append(std::uint64_t offset, std::string_view bytes) {
   GABION_CHECK(tail_ != nullptr, "a log without a tail is appended to");
   TRY_OK(tail_->write(offset, as_bytes(bytes)));
-  if (planted(Bug::skip_log_sync)) return {};
+  end_ = offset + bytes.size();
+  if (planted(Bug::skip_log_sync) || (planted(Bug::skip_prefilled_sync) && end_ <= prefilled_)) return {};
+  if (end_ > prefilled_ && bytes.size() <= kPrefilledAppendMax) TRY_OK(prefill_tail());
   return tail_->sync();
 }
 
+Result<void> LogReplica::prefill_tail() {
+  if (end_ >= segment_bytes_) return {};
+  prefilled_ = std::min(segment_bytes_, end_ + segment_bytes_ / kPrefillsPerSegment);
+  const auto filled = tail_->prefill(end_, prefilled_ - end_);
+  if (filled || filled.error().code == Errc::exhausted) return {};  // appending finds out
+  return filled.error();
+}
+
+Result<void> LogReplica::trim_tail() {
+  if (prefilled_ <= end_) return {};
+  TRY(const std::uint64_t size, tail_->size());
+  if (size > end_) {
+    TRY_OK(tail_->truncate(end_));
+    TRY_OK(tail_->sync());
+  }
+  prefilled_ = 0;
+  return {};
+}
+
+// The reserved space stays, for a start on a full drive.
+Result<void> LogReplica::close_tail() {
+  TRY_OK(trim_tail());
+  return reserve_tail();
+}
+
+bool LogReplica::has_only_zeros_from(std::uint64_t offset) {
+  const auto size = tail_->size();
+  if (!size || *size < offset || *size > std::max(offset, prefilled_)) return false;
+  std::string rest(*size - offset, 'x');
+  return rest.empty() || (tail_->read(offset, std::as_writable_bytes(std::span(rest)), ReadMode::wait) &&
+                          rest.find_first_not_of('\0') == std::string::npos);
+}
+
 Result<void> LogReplica::cut_tail(std::uint64_t size) {
-  if (const auto now = tail_->size(); now && *now == size) return {};  // a read-only drive would reject the truncation
+  end_ = size;
+  if (has_only_zeros_from(size)) return {};  // a read-only drive would reject the truncation
   TRY_OK(tail_->truncate(size));
+  prefilled_ = 0;
   TRY_OK(reserve_tail());
   return tail_->sync();
 }

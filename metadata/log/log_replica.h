@@ -3,6 +3,9 @@
 //
 // The tail and a spare for the next segment have their space on the drive beforehand, so that the log goes on for a while when
 // something else has filled the drive. A file that must be written anew then takes the spare's space.
+//
+// The tail ends in zeros, which small appends overwrite: on a hard disk such a sync takes one seek instead of three. To the next
+// opening they are like any torn end. They are cut off before the next segment begins, and at a clean stop.
 #pragma once
 
 #include <map>
@@ -34,6 +37,8 @@ class LogReplica {
   // Tells a replica that failed who goes on, and takes that back when it has everything again.
   Result<void> leave_behind(const Members& others);
   Result<void> take_along();
+  // For a replica that was left behind.
+  Result<void> remove_all();
 
   Result<std::string> read_segment(std::uint64_t first_index);
   Result<void> replace_segment(std::uint64_t first_index, std::string_view content);
@@ -50,16 +55,22 @@ class LogReplica {
   Result<void> append(std::uint64_t offset, std::string_view bytes);
   // Takes back what an append wrote, durably.
   Result<void> cut_tail(std::uint64_t size);
+  Result<void> close_tail();
 
  private:
   Result<void> inspect_members(Inventory& inventory);
   Result<void> replace(const std::string& path, std::string_view content);
   Result<void> drop_spare();
   Result<void> reserve_tail();
+  Result<void> prefill_tail();
+  Result<void> trim_tail();
+  bool has_only_zeros_from(std::uint64_t offset);
 
   Disk& disk_;
   const std::uint64_t segment_bytes_;
   std::unique_ptr<File> tail_;
+  std::uint64_t end_ = 0;        // of the tail's records
+  std::uint64_t prefilled_ = 0;  // zeros may follow them up to here
   bool spare_ = false;  // known to be there, with all its space
 };
 

@@ -98,6 +98,9 @@ class StateStorage {
 class StateStorages {
  public:
   virtual ~StateStorages() = default;
+  // Removes the states of all groups from a drive, which then counts as missing until it is readmitted. Blocks; thread-safe.
+  virtual Result<void> release_drive(std::size_t) { return Error(Errc::invalid, "these states keep their drives"); }
+  virtual void readmit_drive(std::size_t) {}
   // Of a group that may have nothing yet. The same one whenever it is asked for; by one thread at a time.
   virtual StateStorage& of(std::uint32_t group) = 0;
   // One more drive for all groups. By the thread that calls of().

@@ -43,6 +43,34 @@ void RocksDrives::add(Place place) {
   places_.push_back(std::move(place));
 }
 
+// Each file `current` goes before its tables. The folder of group 0 stays, as the node watches it.
+Result<void> RocksDrives::release(std::size_t drive) {
+  released_[drive] = true;
+  Disk& disk = *places_[drive].disk;
+  std::vector<std::string> roots{kRootState};
+  const auto groups = disk.list(kGroups);
+  if (!groups && groups.error().code != Errc::not_found) return groups.error();
+  for (const std::string& name : groups ? *groups : std::vector<std::string>()) {
+    roots.push_back(fmt::format("{}/{}", kGroups, name));
+  }
+  ballast_[drive]->give(UINT64_MAX);
+  for (const std::string& root : roots) {
+    if (auto removed = disk.remove(root + "/current"); !removed && removed.error().code != Errc::not_found) return removed;
+    const auto names = disk.list(root);
+    if (!names && names.error().code == Errc::not_found) continue;
+    if (!names) return names.error();
+    TRY_OK(disk.sync_dir(root));
+    for (const std::string& name : *names) {
+      const std::string path = fmt::format("{}/{}/{}", places_[drive].path, root, name);
+      std::error_code failure;
+      remove_tree(path, failure);
+      if (failure) return Error(Errc::unavailable, "cannot remove " + path + ": " + failure.message());
+    }
+    TRY_OK(disk.sync_dir(root));
+  }
+  return {};
+}
+
 Result<void> RocksStates::add_drive(Disk& disk, const std::string& path) {
   drives_.add({&disk, path});
   return {};
@@ -100,6 +128,7 @@ RocksStateStorage::RocksStateStorage(RocksDrives& drives, std::uint32_t group)
       slots_(kMetadataDrivesMax) {}
 
 Result<void> RocksStateStorage::make_root(std::size_t drive) {
+  if (shared_.is_released(drive)) return missing_drive();
   Disk& disk = *places_[drive].disk;
   std::string parent;
   for (std::size_t end = root_.find('/'); parent != root_; end = root_.find('/', end + 1)) {
@@ -112,7 +141,7 @@ Result<void> RocksStateStorage::make_root(std::size_t drive) {
 }
 
 Result<std::optional<RocksStateStorage::Current>> RocksStateStorage::load(std::size_t drive) {
-  if (places_[drive].disk == nullptr) return missing_drive();
+  if (places_[drive].disk == nullptr || shared_.is_released(drive)) return missing_drive();
   auto content = read_file(*places_[drive].disk, current_, kHeaderSize + kFieldsSize);
   if (!content && content.error().code == Errc::not_found) return std::optional<Current>();
   if (!content) return content.error();

@@ -5,6 +5,7 @@
 // Thread-safe; calls on one drive exclude each other. The disks must outlive it.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <map>
 #include <mutex>
@@ -27,6 +28,10 @@ class RocksDrives {
   RocksDrives(std::vector<Place> places, const RocksOptions& options, Rng& rng);
 
   void add(Place place);
+  // As in StateStorages.
+  Result<void> release(std::size_t drive);
+  void readmit(std::size_t drive) { released_[drive] = false; }
+  bool is_released(std::size_t drive) const { return released_[drive]; }
   const DriveList<Place>& places() const { return places_; }
   const std::shared_ptr<Ballast>& ballast(std::size_t drive) const { return ballast_[drive]; }
   const RocksMemory& memory() const { return memory_; }
@@ -43,6 +48,7 @@ class RocksDrives {
   std::vector<std::shared_ptr<RocksKv>> open_stores();
 
   DriveList<Place> places_;
+  std::array<std::atomic<bool>, kMetadataDrivesMax> released_{};
   Rng& rng_;
   const RocksMemory memory_;
   DriveList<std::shared_ptr<Ballast>> ballast_;
@@ -122,6 +128,8 @@ class RocksStates final : public StateStorages {
       : drives_(std::move(places), options, rng) {}
   RocksStateStorage& of(std::uint32_t group) override;
   Result<void> add_drive(Disk& disk, const std::string& path) override;
+  Result<void> release_drive(std::size_t drive) override { return drives_.release(drive); }
+  void readmit_drive(std::size_t drive) override { drives_.readmit(drive); }
   std::uint64_t rewrite_bytes() override { return drives_.rewrite_bytes(); }
   bool request_rewrite() override { return drives_.request_rewrite(); }
 

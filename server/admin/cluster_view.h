@@ -72,6 +72,7 @@ struct DriveView {
   std::uint64_t metadata = 0;     // bytes of its copy of the metadata; `used` counts only shards
   bool fixed_weight = false;      // an operator has set it
   std::string reason = {};        // why it is down, if its node says so
+  bool metadata_only = false;
 };
 
 struct WorkerView {

@@ -53,7 +53,7 @@ Result<void> ClusterLayout::apply(const metadata::ClusterState& state) {
     if (!id) return Error(Errc::corrupt, "the cluster's state has a drive without an id");
     // What was given up is not waited for.
     const auto* const node = metadata::cluster::find_node(state, NodeId{drive.node()});
-    if (drive.out() || node == nullptr || node->out()) continue;
+    if (drive.out() || drive.metadata_only() || node == nullptr || node->out()) continue;
     if (auto* const store = store_of(*id, NodeId{drive.node()})) layout.drives.push_back({*id, store});
   }
   placement_.update(std::move(layout));

@@ -38,6 +38,7 @@ metadata::DriveInfo describe_drive(const OpenDrive& drive, NodeId node) {
   info.set_id(std::string(drive.identity.drive.raw()));
   info.set_node(static_cast<std::uint32_t>(node));
   info.set_path(drive.path);
+  info.set_metadata_only(drive.metadata_only);
   info.set_weight(cluster::weight_of_size(space ? space->total_bytes : 0));
   return info;
 }

@@ -77,6 +77,7 @@ Result<void> examine(const Config& config, std::uint32_t position, Found& found)
     return {};
   }
   OpenDrive drive{.path = path, .position = position, .disk = std::move(*disk), .identity = {}};
+  drive.metadata_only = std::ranges::count(config.metadata_drives, path) != 0;
   auto identity = chunkserver::read_identity(*drive.disk);
   if (identity) {
     drive.identity = *identity;
@@ -140,12 +141,7 @@ Result<void> check_unwritable(const Found& found) {
 }
 
 // No drive says that the making of the cluster came to its end.
-bool is_incomplete(const Found& found) {
-  return std::all_of(found.identified.begin(), found.identified.end(), [](const OpenDrive& drive) {
-    const auto mark = read_file(*drive.disk, kCompleteFile, kCompleteMax);
-    return !mark && mark.error().code == Errc::not_found;
-  });
-}
+bool is_incomplete(const Found& found) { return std::ranges::all_of(found.identified, lacks_complete_mark); }
 
 // From empty directories, or from what an interrupted attempt left: then the drives it formatted stay as they are.
 Result<DriveSet> format_fresh(Found found, erasure::Profile profile, const ClusterOfNew& cluster_of_new, Clock& clock, Rng& rng) {
@@ -157,6 +153,9 @@ Result<DriveSet> format_fresh(Found found, erasure::Profile profile, const Clust
     if (error.code != Errc::not_found) return about(path, "cannot be used: " + error.message);
     return about(path, "a new cluster needs all its directories: create it first");
   }
+  const auto dedicated = std::ranges::count_if(found.blank, &OpenDrive::metadata_only) +
+                         std::ranges::count_if(found.identified, &OpenDrive::metadata_only);
+  if (dedicated == 1) return Error(Errc::invalid, kTooFewMetadataDrives);
   DriveSet set;
   std::optional<ClusterId> begun;
   if (!found.identified.empty()) begun = found.identified.front().identity.cluster;
@@ -173,7 +172,8 @@ Result<DriveSet> format_fresh(Found found, erasure::Profile profile, const Clust
   set.drives = std::move(found.identified);
   for (OpenDrive& drive : found.blank) {
     if (auto locked = drive.disk->lock(kLockFile); !locked) return about(drive.path, locked.error().message);
-    TRY_OK(format_replacement(drive, set.cluster, drive.position <= profile.parity, clock, rng));
+    const bool metadata = dedicated != 0 ? drive.metadata_only : drive.position <= profile.parity;
+    TRY_OK(format_replacement(drive, set.cluster, metadata, clock, rng));
     set.drives.push_back(std::move(drive));
   }
   std::sort(set.drives.begin(), set.drives.end(), [](const OpenDrive& a, const OpenDrive& b) { return a.position < b.position; });
@@ -186,6 +186,11 @@ ClusterOfNew make_new_cluster(Rng& rng) {
   return [&rng](std::optional<ClusterId> begun, const std::vector<Disk*>&) -> Result<ClusterId> {
     return begun ? *begun : ClusterId::random(rng);
   };
+}
+
+bool lacks_complete_mark(const OpenDrive& drive) {
+  const auto mark = read_file(*drive.disk, kCompleteFile, kCompleteMax);
+  return !mark && mark.error().code == Errc::not_found;
 }
 
 Result<void> mark_complete(const std::vector<Disk*>& drives) {
@@ -274,6 +279,10 @@ Result<DriveSet> open_drives(const Config& config, erasure::Profile profile, con
   set.unwritable = std::move(found.unwritable);
   for (OpenDrive& drive : found.blank) {
     if (std::find(config.replace.begin(), config.replace.end(), drive.path) == config.replace.end()) {
+      if (drive.metadata_only) {
+        set.additions.push_back(std::move(drive));
+        continue;
+      }
       LOG(error, "serve",
           "directory is empty: is its disk mounted? To replace a lost disk with a new one, pass it with --replace",
           field("drive", drive.path));

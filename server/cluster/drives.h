@@ -23,6 +23,7 @@ namespace gabion::serve {
 
 inline constexpr const char* kLockFile = "lock";
 inline constexpr const char* kCompleteFile = "complete";
+inline constexpr const char* kTooFewMetadataDrives = "metadata.drives needs at least two empty directories, on different disks";
 
 struct OpenDrive {
   std::string path;
@@ -32,6 +33,7 @@ struct OpenDrive {
   DeviceLocation location = locate_directory(path);
   std::string rejection = {};  // why it could not be locked for writing; empty: it was
   bool is_late = false;        // it missed the start, and may lack the node's current secrets
+  bool metadata_only = false;  // the configuration says so
 };
 
 struct DriveSet {
@@ -40,6 +42,7 @@ struct DriveSet {
   std::vector<OpenDrive> drives;    // locked, identified, of this cluster
   std::vector<OpenDrive> replacements;  // empty, named as replacements, locked, not formatted yet
   std::vector<OpenDrive> unwritable;    // identified, of this cluster, and not locked
+  std::vector<OpenDrive> additions;     // empty, for metadata only, and not locked
 };
 
 // `profile` is for fresh drives: parity+1 of them hold the node's metadata. `cluster_of_new` names the cluster that fresh drives
@@ -52,6 +55,9 @@ Result<DriveSet> open_drives(const Config& config, erasure::Profile profile, con
 
 // Notes on every drive that the cluster was made completely. Until then the next start may begin anew: nothing was stored.
 Result<void> mark_complete(const std::vector<Disk*>& drives);
+
+// It has not been through a whole start yet.
+bool lacks_complete_mark(const OpenDrive& drive);
 
 // Without another cluster to join: the one that was begun, or a new one.
 ClusterOfNew make_new_cluster(Rng& rng);

@@ -45,9 +45,9 @@ Result<void> keep_secrets(const Joined& joined, const std::vector<OpenDrive>& dr
 }
 
 Result<void> check_drives(erasure::Profile profile, const Config& config) {
-  if (profile.total() <= config.drives.size()) return {};
+  if (profile.total() <= config.data_drive_count()) return {};
   return Error(Errc::invalid, fmt::format("storage class {} needs {} drives, {} are given", erasure::to_string(profile),
-                                          profile.total(), config.drives.size()));
+                                          profile.total(), config.data_drive_count()));
 }
 
 // It has the first copy of everything.
@@ -112,7 +112,8 @@ Result<DriveSet> reopen_drives(const Config& config, Clock& clock, Rng& rng) {
   const ClusterOfNew refuse = [](std::optional<ClusterId>, const std::vector<Disk*>&) -> Result<ClusterId> {
     return Error(Errc::invalid, "the drives are empty: check that the disks are mounted");
   };
-  TRY(DriveSet set, open_drives(with_added_drives(config), erasure::default_profile(config.drives.size()), refuse, clock, rng));
+  const erasure::Profile profile = erasure::default_profile(config.data_drive_count());
+  TRY(DriveSet set, open_drives(with_added_drives(config), profile, refuse, clock, rng));
   if (set.unwritable.empty()) return set;
   return Error(Errc::invalid, set.unwritable.front().path + " cannot be written, but may hold the newest metadata: make it "
                                                             "writable, or copy it to a drive that is");
@@ -121,6 +122,9 @@ Result<DriveSet> reopen_drives(const Config& config, Clock& clock, Rng& rng) {
 Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std::function<const char*(const char*)>& getenv,
                        const std::shared_ptr<MasterKeyPlace>& place,
                        const Executor& executor, Clock& clock, Rng& rng) {
+  if (const auto node = describe_node(config); !config.metadata_drives.empty() && !(node.metadata() && node.chunkserver())) {
+    return Error(Errc::invalid, "metadata.drives is for nodes that have both the metadata and the chunkserver role");
+  }
   std::optional<Joined> joined;
   const ClusterOfNew cluster_of_new = [&](std::optional<ClusterId> begun,
                                           const std::vector<Disk*>& drives) -> Result<ClusterId> {
@@ -148,6 +152,7 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
   out.drives = std::move(set.drives);
   out.unwritable = std::move(set.unwritable);
   out.replacements = std::move(set.replacements);
+  out.additions = std::move(set.additions);
   TRY(auto known, read_membership(disks_of(out.drives)));
   if (!known && !out.fresh) TRY_OK(check_readable(disks_of(out.drives), kMembershipFile));
   if (joined) TRY_OK(keep_secrets(*joined, out.drives, getenv, place));
@@ -170,7 +175,8 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
   if (out.fresh) TRY_OK(write_membership(disks_of(out.drives), out.membership));
   if (joined) forget_join_key(disks_of(out.drives));
   if (out.membership.state().nodes_size() < 2 && metadata_disks_of(out.drives).empty()) {
-    return Error(Errc::invalid, "none of the metadata drives is present and writable: check that the disks are mounted");
+    return Error(Errc::invalid, "none of the metadata drives is present and writable: check that the disks are mounted, and "
+                                "that metadata.drives is set if the node had it");
   }
   TRY(out.secrets, load_secrets(metadata_disks_of(out.drives), out.founding, rng, getenv, place));
   if (joined) TRY_OK(check_secrets(*joined, out.secrets));

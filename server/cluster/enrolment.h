@@ -15,7 +15,7 @@ struct Enrolled {
   bool founding = false;  // the cluster is to be made: its state may not exist yet
   bool fresh = false;     // the drives are new and not known to the cluster yet
   std::vector<OpenDrive> drives;
-  std::vector<OpenDrive> replacements, unwritable;  // see DriveSet
+  std::vector<OpenDrive> replacements, unwritable, additions;  // see DriveSet
   Membership membership;
   Secrets secrets;
 };

@@ -94,6 +94,7 @@ LocalDrives::Engine LocalDrives::open_engine(LocalDrive& drive) {
   options.name = metadata::cluster::drive_name(node_, drive.open.path);
   options.watched = &drive.files;
   options.calls = &drive.calls;
+  options.may_punch = [this] { return may_punch_.load(); };
   options.open_segments = descriptor_budget(config_).open_segments;
   options.patient_readers = drive.patient->executor();
   options.erase_within = std::chrono::seconds(config_.erase_within_seconds);

@@ -82,6 +82,7 @@ class LocalDrives {
 
   // For the names of the drives. Before engines are opened.
   void set_node(NodeId node) { node_ = node; }
+  void allow_holes() { may_punch_ = true; }
   // Logs a notice for each device that holds several drives.
   void log_shared_devices() const;
   // Takes the drives over, with threads and no engines yet.
@@ -126,6 +127,7 @@ class LocalDrives {
   Clock& clock_;
   MetricsRegistry& registry_;
   NodeId node_{};
+  std::atomic<bool> may_punch_{false};
   chunkserver::RocksShared index_shared_;
   std::vector<std::unique_ptr<LocalDrive>> drives_;
   std::vector<std::unique_ptr<LocalDrive>> dropped_;  // the metadata's log or the audit log may still be on them

@@ -204,6 +204,9 @@ const std::array kOptions = {
     Option{"memory.raft_entries", "--raft-entries", "GABION_RAFT_ENTRIES",
            "memory for recent log entries, shared by all groups of the node; a replica that is further behind gets a snapshot",
            Number{&Config::raft_entry_bytes, Unit::bytes, 1 << 20, kAny}},
+    Option{"metadata.drives", "--metadata-drives", "GABION_METADATA_DRIVES",
+           "two or more directories, such as on SSDs, that hold the metadata instead of the data drives",
+           &Config::metadata_drives},
     Option{"metadata.table_size", "--metadata-table-size", "GABION_METADATA_TABLE_SIZE", "size of one metadata table file",
            Number{&Config::metadata_table_bytes, Unit::bytes, 64 << 10, 64 << 20}},
     Option{"metadata.open_files", "--metadata-open-files", "GABION_METADATA_OPEN_FILES",
@@ -481,12 +484,15 @@ Result<Loaded> load(const std::string& file, const Flags& flags, const std::func
     if (is_repeated) list->insert(list->begin(), earlier.begin(), earlier.end());
     loaded.origins[key] = option->flag.empty() ? "argument" : option->flag;
   }
-  std::vector<std::string> expanded;
-  for (const std::string& pattern : loaded.config.drives) {
-    TRY(auto names, expand_braces(pattern));
-    expanded.insert(expanded.end(), names.begin(), names.end());
+  for (std::vector<std::string>* const paths : {&loaded.config.drives, &loaded.config.metadata_drives}) {
+    for (const std::string& pattern : std::exchange(*paths, {})) {
+      TRY(auto names, expand_braces(pattern));
+      paths->insert(paths->end(), names.begin(), names.end());
+    }
   }
-  loaded.config.drives = std::move(expanded);
+  std::vector<std::string>& drives = loaded.config.drives;
+  for (const std::string& path : loaded.config.metadata_drives) std::erase(drives, path);
+  if (!drives.empty()) drives.insert(drives.end(), loaded.config.metadata_drives.begin(), loaded.config.metadata_drives.end());
   TRY_OK(check_config(loaded.config));
   TRY_OK(scale_default_caches(loaded));
   return loaded;

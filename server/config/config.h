@@ -17,7 +17,9 @@
 namespace gabion::serve {
 
 struct Config {
-  std::vector<std::string> drives;
+  std::vector<std::string> drives;  // once it is loaded, with the next
+  std::vector<std::string> metadata_drives;
+  std::size_t data_drive_count() const { return drives.size() - metadata_drives.size(); }
   std::vector<std::string> replace;
   std::string accept_older_metadata;
   std::string listen = "0.0.0.0:9000";

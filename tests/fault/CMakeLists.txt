@@ -6,9 +6,14 @@ foreach(library clockshift sickdrive)
 endforeach()
 
 pkg_check_modules(fuse3 REQUIRED IMPORTED_TARGET fuse3)
-foreach(tool lossyfs blockdisk)
+foreach(tool lossyfs blockdisk harddisk)
   add_executable(${tool} ${tool}.cc)
   target_link_libraries(${tool} PRIVATE PkgConfig::fuse3)
   add_dependencies(script_tests ${tool})
 endforeach()
 
+# The server's own objects, with the planted forms of the drive engine and the metadata.
+add_executable(gabion-planted planted_server.cc $<TARGET_OBJECTS:gabion>)
+get_target_property(server_libraries gabion LINK_LIBRARIES)
+target_link_libraries(gabion-planted PRIVATE chunkserver_planted metadata_planted ${server_libraries})
+add_dependencies(script_tests gabion-planted)

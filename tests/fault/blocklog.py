@@ -43,13 +43,13 @@ def need_loop_devices():
 class Loop:
     """A loop device over a file, mounted; unmounted and detached at the end."""
 
-    def __init__(self, image, point):
+    def __init__(self, image, point, options="defaults"):
         self.point = Path(point)
         self.point.mkdir(exist_ok=True)
         attached = run("losetup", "-f", "--show", image)
         check(attached.returncode == 0, f"losetup: {attached.stderr.strip()}")
         self.device = attached.stdout.strip()
-        mounted = run("mount", "-t", "ext4", self.device, self.point)
+        mounted = run("mount", "-t", "ext4", "-o", options, self.device, self.point)
         if mounted.returncode != 0:
             run("losetup", "-d", self.device)
         check(mounted.returncode == 0, f"the file system cannot be mounted: {mounted.stderr.strip()}")

@@ -13,6 +13,7 @@
 //   fail read TEXT      reads of such paths fail with EIO until "heal"
 //   fail write TEXT     writes, creations and syncs on such paths fail with EIO until "heal"
 //   fail space TEXT     writes and creations on such paths fail with ENOSPC until "heal"
+//   slow sync MS        each sync of a file takes so long, as on a hard disk
 //   heal                ends the failures
 //
 // Reading the file gives counters: syncs, sectors lost and kept, names undone, failures injected, and
@@ -26,6 +27,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstdint>
 #include <cstdio>
@@ -73,6 +75,7 @@ struct State {
   std::vector<NameChange> names;
   std::string fail_read, fail_write, fail_space, fail_sync;
   long fail_sync_at = 0;
+  std::atomic<unsigned> sync_ms{0};
   std::uint64_t syncs = 0, lost = 0, kept = 0, undone = 0, injected = 0, writes_after_failure = 0, syncs_after_failure = 0;
   std::uint64_t next_grave = 0;
 };
@@ -244,6 +247,8 @@ int command(const std::string& line) {
   } else if (verb == "fail" && what == "read" && words >> state.fail_read) {
   } else if (verb == "fail" && what == "write" && words >> state.fail_write) {
   } else if (verb == "fail" && what == "space" && words >> state.fail_space) {
+  } else if (unsigned ms = 0; verb == "slow" && what == "sync" && words >> ms) {
+    state.sync_ms = ms;
   } else if (verb == "heal") {
     state.fail_read.clear();
     state.fail_write.clear();
@@ -354,6 +359,7 @@ int do_write(const char* path, const char* from, std::size_t length, off_t offse
 }
 
 int do_fsync(const char* path, int, fuse_file_info* info) {
+  if (state.sync_ms != 0) usleep(1000 * state.sync_ms);
   std::lock_guard lock(state.mutex);
   return info->fh == kControlHandle ? 0 : sync_inode(path, inode_of(static_cast<int>(info->fh)));
 }
@@ -393,8 +399,12 @@ int do_truncate(const char* path, off_t size, fuse_file_info*) {
   return 0;
 }
 
-// Holds space only, which no crash changes.
-int do_fallocate(const char*, int mode, off_t offset, off_t length, fuse_file_info* info) {
+// No crash changes space that is held. A hole is like written zeros, of which a crash may keep any.
+int do_fallocate(const char* path, int mode, off_t offset, off_t length, fuse_file_info* info) {
+  if (mode == (FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE) && info->fh != kControlHandle) {
+    const std::vector<char> zeros(static_cast<std::size_t>(length));
+    return std::min(0, do_write(path, zeros.data(), zeros.size(), offset, info));
+  }
   if (mode != FALLOC_FL_KEEP_SIZE || info->fh == kControlHandle) return -EOPNOTSUPP;
   return fallocate(static_cast<int>(info->fh), mode, offset, length) == 0 ? 0 : -errno;
 }

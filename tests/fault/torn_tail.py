@@ -25,7 +25,7 @@ def body(directory):
             for part in (".seg", "metadata/log"):
                 path = newest(drive, part)
                 if path is not None:
-                    os.truncate(path, max(0, path.stat().st_size - cut))
+                    os.truncate(path, max(0, len(path.read_bytes().rstrip(b"\0")) - cut))
                     torn.append(path)
         for drive in server.drives[2:]:  # a write that was never acknowledged: bytes behind the last record
             path = newest(drive, ".seg")

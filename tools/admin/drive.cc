@@ -20,11 +20,12 @@ Table drive_table(const Session& session, const boost::json::object& body) {
     const auto& drive = item.get_object();
     const std::string erased_by = text_of(drive, "erasedBy");
     const std::string device = or_dash(text_of(drive, "device")) + (flag_of(drive, "sharedDevice") ? " (shared)" : "");
+    const std::string weight = flag_of(drive, "metadataOnly") ? "metadata" : fmt::format("{:.1f}", real_of(drive, "weight"));
     table.add({text_of(drive, "name"), text_of(drive, "state"), session.size_of(drive, "capacityBytes"),
                session.size_of(drive, "usedBytes"), session.size_of(drive, "availableBytes"),
                count_of(drive, "shards"), ago(text_of(drive, "oldestRemoved"), session.clock.wall()),
                erased_by.empty() ? "-" : erased_by, std::to_string(number_of(drive, "places")),
-               fmt::format("{:.1f}", real_of(drive, "weight")), text_of(drive, "path"), text_of(drive, "id"), device});
+               weight, text_of(drive, "path"), text_of(drive, "id"), device});
   }
   return table;
 }

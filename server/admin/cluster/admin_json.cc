@@ -42,6 +42,7 @@ Space space_of(const ClusterView& view, NodeId node) {
     if (drive.out || (node != NodeId{} && drive.node != node)) continue;
     ++space.drives;
     space.drives_up += drive.up ? 1 : 0;
+    if (drive.metadata_only) continue;
     space.capacity += drive.capacity;
     space.used += drive.used + drive.metadata;
     space.available += drive.available;
@@ -202,7 +203,7 @@ doc::Drive drive_json(const ClusterView& view, const DriveView& drive) {
   out.node = gabion::to_string(drive.node);
   out.path = drive.path;
   out.capacity_bytes = figure(drive.known(), drive.capacity);
-  out.used_bytes = figure(drive.known(), drive.used);
+  out.used_bytes = figure(drive.known(), drive.metadata_only ? drive.metadata : drive.used);
   out.available_bytes = figure(drive.known(), drive.available);
   out.shards = figure(drive.known(), drive.shards);
   if (drive.garbage_since != 0) {  // the oldest that was removed and is not erased yet
@@ -211,6 +212,7 @@ doc::Drive drive_json(const ClusterView& view, const DriveView& drive) {
   }
   out.weight = drive.weight;
   if (drive.fixed_weight) out.fixed_weight = true;
+  if (drive.metadata_only) out.metadata_only = true;
   out.places = drive.places;
   out.full = drive.full;
   out.device = drive.device;

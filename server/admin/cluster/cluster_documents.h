@@ -263,10 +263,11 @@ struct Drive {
   std::string device;
   bool shared_device = false;
   std::optional<bool> fixed_weight;
+  std::optional<bool> metadata_only;
 };
 BOOST_DESCRIBE_STRUCT(Drive, (),
                       (name, id, state, node, path, capacity_bytes, used_bytes, available_bytes, shards, oldest_removed,
-                       erased_by, weight, places, full, device, shared_device, fixed_weight))
+                       erased_by, weight, places, full, device, shared_device, fixed_weight, metadata_only))
 
 struct DriveList {
   std::vector<Drive> items;

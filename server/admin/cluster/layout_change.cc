@@ -70,7 +70,7 @@ Result<void> check_replaceable(const ClusterState& state, const DriveId& id, con
   if (drive == nullptr || drive->out()) return {};
   if (std::find(known.working.begin(), known.working.end(), id) == known.working.end()) return {};
   TRY(const bool empty, cluster::drained(state, id));
-  if (empty) return {};
+  if (empty && (!drive->metadata_only() || drive->draining())) return {};
   const std::string name = cluster::drive_name(*drive);
   return Error(Errc::denied,
                fmt::format("{0} is healthy and holds data; drain it first: gabion admin drive drain {0}", name));
@@ -257,13 +257,12 @@ Result<void> check_metadata_stays(const ClusterState& state, const Change& chang
   TRY(const DriveId id, find_drive_named(state, change.drive));
   const metadata::DriveInfo* const drive = cluster::find_drive(state, id);
   if (drive == nullptr || std::ranges::count(facts.with_log, id) == 0) return {};
-  std::size_t staying = 0, copies = 0;
+  std::size_t copies = 0;
   for (const metadata::DriveInfo& other : state.drives()) {
     if (other.node() != drive->node() || other.draining() || other.out() || other.id() == drive->id()) continue;
-    ++staying;
     copies += std::ranges::count(facts.with_log, DriveId::from_raw(other.id()).value_or(DriveId{}));
   }
-  if (copies >= cluster::metadata_copies_for(state, staying)) return {};
+  if (copies >= cluster::metadata_copies_for(state, NodeId{drive->node()})) return {};
   std::string effect =
       fmt::format("{} holds a copy of the metadata, and {} of the drives that stay do: restart {} with all its drives to copy it",
                   cluster::drive_name(*drive), copies, to_string(NodeId{drive->node()}));

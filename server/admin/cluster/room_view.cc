@@ -23,6 +23,7 @@ std::vector<std::uint64_t> space_by_drive(const ClusterView& view, std::uint64_t
   double bytes = 0, weight = 0;
   for (const DriveView& drive : view.drives) {
     if (drive.out || drive.draining || !drive.known() || (!drive.up && drive.*space == 0)) continue;
+    if (drive.metadata_only) continue;
     known[drive.id] = drive.*space;
     bytes += static_cast<double>(drive.*space);
     weight += drive.weight;

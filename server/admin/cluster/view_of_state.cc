@@ -103,6 +103,7 @@ DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info,
   out.out = info.out() || (node != nullptr && node->out());
   out.weight = info.weight();
   out.fixed_weight = info.fixed_weight();
+  out.metadata_only = info.metadata_only();
   // Earlier releases did not record a replacement. A later drive of the same name shows it.
   const auto newest = std::find_if(state.drives().rbegin(), state.drives().rend(), [&](const metadata::DriveInfo& d) {
     return cluster::drive_name(d) == cluster::drive_name(info);
@@ -118,7 +119,7 @@ DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info,
     out.available = drive.available;
     out.shards = drive.shards;
     out.reason = printable(drive.reason);
-    out.full = drive.full;
+    out.full = drive.full && !out.metadata_only;  // the metadata reports that itself
     out.reclaimable = drive.reclaimable;
     out.metadata = drive.metadata;
     out.incomplete = drive.incomplete;

@@ -109,13 +109,14 @@ void metadata_problems(const ClusterView& view, std::vector<Problem>& out) {
 
 // For the message of a node or drive that is down.
 std::string_view effect_on_writes(const ClusterView& view) {
-  const auto up = std::ranges::count_if(view.drives, [](const DriveView& drive) { return drive.up && !drive.out; });
+  const auto takes_shards = [](const DriveView& drive) { return drive.up && !drive.out && !drive.metadata_only; };
+  const auto up = std::ranges::count_if(view.drives, takes_shards);
   // A block is written if it survives the loss of one more drive, so each drive may take as many shards as there is parity.
   const bool rejects = up == 0 || (view.parity_shards != 0 && (up - 1) * view.parity_shards < view.data_shards);
   const bool has_one_copy = view.nodes.size() == 1 && view.nodes.front().metadata_copies == 1;
   DriveQuorum quorum{{}, view.parity_shards};
   for (const DriveView& drive : view.drives) {
-    if (!drive.out && !drive.draining) quorum.drives.push_back(drive.id);
+    if (!drive.out && !drive.draining && !drive.metadata_only) quorum.drives.push_back(drive.id);
   }
   const auto is_up = [&view](const DriveId& id) { return std::ranges::find(view.drives, id, &DriveView::id)->up; };
   const bool lacks_quorum =
@@ -213,9 +214,10 @@ void drive_problems(const ClusterView& view, std::vector<Problem>& out) {
                                  "otherwise replace it: gabion admin drive replace {} --with PATH",
                                  drive.name)});
     }
-    if (drive.up && drive.capacity != 0 && drive.used >= drive.capacity / 100 * kNearlyFullPercent) {
+    const std::uint64_t used = drive.metadata_only ? drive.metadata : drive.used;
+    if (drive.up && drive.capacity != 0 && used >= drive.capacity / 100 * kNearlyFullPercent) {
       out.push_back({Health::warn, "DRIVE_NEARLY_FULL",
-                     fmt::format("{} is {}% full", drive.name, drive.used / std::max<std::uint64_t>(1, drive.capacity / 100)),
+                     fmt::format("{} is {}% full", drive.name, used / std::max<std::uint64_t>(1, drive.capacity / 100)),
                      "add drives or nodes, or delete data"});
     }
   }

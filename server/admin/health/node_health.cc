@@ -51,7 +51,7 @@ void add_full_metadata_drives(const ClusterView& view, const NodeView& node, std
 
 void add_full_drives(const ClusterView& view, std::vector<Problem>& problems) {
   const auto writable = std::count_if(view.drives.begin(), view.drives.end(), [](const DriveView& drive) {
-    return drive.up && !drive.full && !drive.draining && !drive.out;
+    return drive.up && !drive.full && !drive.draining && !drive.out && !drive.metadata_only;
   });
   const bool rejects = static_cast<unsigned>(writable) < view.data_shards + std::min(view.parity_shards, 1u);
   for (const DriveView& drive : view.drives) {

@@ -27,6 +27,13 @@ DriveOptions random_options(SeededRng& rng) {
   options.reserve_share = 0;
   options.reserve_segments = rng.below(3);
   if (rng.below(3) == 0) options.erase_within = std::chrono::microseconds(rng.below(1000));
+  if (rng.below(3) == 0) options.slow_sync = Duration::zero();
+  options.prefill_bytes = 8 * KiB;
+  if (rng.below(2) == 0) {
+    options.may_punch = [] { return true; };
+    options.hole_bytes = 300;
+    options.segment_bytes <<= rng.below(4);
+  }
   return options;
 }
 
@@ -248,6 +255,8 @@ void DriveLife::add_to(Coverage& coverage) const {
   coverage["batches that passed them"] += metrics.passing_batches.value();
   coverage["segments compacted"] += metrics.compacted_segments.value();
   coverage["bytes moved by compaction"] += metrics.compacted_bytes.value();
+  coverage["bytes punched"] += metrics.punched_bytes.value();
+  coverage["bytes prefilled"] += metrics.prefilled_bytes.value();
   coverage["puts refused by a full drive"] += metrics.refused_full.value();
   coverage["drives failed"] += static_cast<std::uint64_t>(metrics.failed.value());
   coverage["indexes made anew at open"] += rebuilt_;

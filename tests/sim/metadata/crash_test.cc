@@ -77,7 +77,7 @@ TEST_CASE("all faults together lose nothing acknowledged") { check_all(all_fault
 
 TEST_CASE("every deliberate mistake is noticed") {
   be_quiet();
-  for (const Bug mutation : {Bug::skip_log_sync, Bug::skip_applied_index, Bug::acknowledge_after_one,
+  for (const Bug mutation : {Bug::skip_log_sync, Bug::skip_applied_index, Bug::acknowledge_after_one, Bug::skip_prefilled_sync,
                                   Bug::stale_replica_wins, Bug::keep_failed_replica, Bug::truncate_log_early}) {
     const PlantedBug planted_bug(mutation);
     std::uint64_t noticed = 0;

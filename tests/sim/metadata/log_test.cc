@@ -166,6 +166,27 @@ TEST_CASE("after a clean stop a damaged end is noticed") {
   CHECK(fixture.open().error().code == Errc::corrupt);
 }
 
+TEST_CASE("appends overwrite zeros, and zeros in place of an acknowledged entry are damage") {
+  const std::string path = "metadata/log/0000000000000001.log";
+  constexpr std::size_t kRecord = kRecordHeaderSize + kRecordAlignment;
+  for (const bool is_closed : {false, true}) {
+    Fixture fixture(1);
+    sim::SimDisk& disk = *fixture.disks[0];
+    auto log = fixture.open().value();
+    REQUIRE(fixture.append(*log, {"one"}).has_value());
+    const std::uint64_t size = disk.file_size(path);
+    for (const char* const command : {"two", "three"}) REQUIRE(fixture.append(*log, {command}).has_value());
+    CHECK(disk.file_size(path) == size);
+    if (is_closed) fixture.world.run(log->close());
+    CHECK((disk.file_size(path) == log->bytes()) == is_closed);
+    log.reset();
+    // The third entry vouches for the second, and a clean stop for the third.
+    const auto file = disk.open(path, OpenMode::update).value();
+    REQUIRE(file->prefill(kSegmentHeaderSize + (is_closed ? 2 : 1) * kRecord, kRecord).value());
+    CHECK(fixture.open().error().code == Errc::corrupt);
+  }
+}
+
 TEST_CASE("a full drive refuses entries, keeps serving, and takes them when there is room") {
   Fixture fixture(2);
   auto log = fixture.open().value();

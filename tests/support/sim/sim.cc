@@ -100,6 +100,12 @@ class SimFile final : public File {
     inode_->reserved = std::max(inode_->reserved, bytes);
     return true;
   }
+  // A crash may keep any of its sectors. The space is not given back.
+  Result<bool> punch(std::uint64_t offset, std::uint64_t bytes) override {
+    const std::uint64_t end = std::min<std::uint64_t>(offset + bytes, inode_->current.size());
+    if (offset < end) TRY_OK(File::write(offset, as_bytes(std::string(end - offset, '\0'))));
+    return true;
+  }
   Result<void> forget_cached() override {
     TRY_OK(alive());
     if (inode_->pending.empty()) inode_->current = inode_->durable;

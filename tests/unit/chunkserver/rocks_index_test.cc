@@ -21,10 +21,16 @@ IndexBatch random_batch(SeededRng& rng, std::uint64_t step) {
   for (std::uint64_t i = rng.below(8); i > 0; --i) {
     std::optional<IndexEntry> entry;
     if (rng.below(3) != 0) entry = IndexEntry{rng.below(9), rng.next(), rng.below(5), static_cast<std::uint32_t>(rng.next()), 7};
+    if (entry) entry->owns_pages = rng.below(2) == 0;
     batch.shards.emplace_back(key_of(rng.below(30), static_cast<std::uint8_t>(rng.below(3))), entry);
   }
   std::optional<SegmentStats> stats;
   if (rng.below(4) != 0) stats = SegmentStats{rng.next(), rng.next(), rng.next(), rng.next(), rng.next(), rng.next()};
+  for (std::uint64_t i = stats ? rng.below(6) : 0; i > 0; --i) {
+    const std::uint64_t from = rng.below(100);
+    (rng.below(2) == 0 ? stats->dead : stats->holes).add(from, from + 1 + rng.below(20));
+    stats->is_all_garbage_dead = rng.below(2) == 0;
+  }
   batch.segments[rng.below(6)] = stats;
   batch.position = {step, rng.next(), rng.next(), rng.next()};
   return batch;

@@ -1,0 +1,69 @@
+"""The seeks, flushes and bytes that requests cost on six modelled hard disks."""
+
+import os
+from concurrent.futures import ThreadPoolExecutor
+
+from hard_disk import HardDisks
+from load import KIB, MIB
+from outcome import check, run_test, say, wait_until
+from server import Server, run_admin
+
+BUCKET = "costs"
+LARGE = os.urandom(32 * MIB)
+LARGE_OBJECTS = 8
+
+
+def check_cost(what, cost, count, **limits):
+    say(f"{what}: " + ", ".join(f"{cost[name] / count:.1f} {name}" for name in limits))
+    for name, limit in limits.items():
+        check(cost[name] / count <= limit, f"{what} costs more than {limit} {name}")
+
+
+def small_puts(server, disks, size, syncs):
+    """One seek and one flush for each sync. The best of a few rounds counts, as the server also writes by the clock."""
+    client, costs, count = server.s3(), [], 25
+    for _ in range(4):
+        with disks.measured() as cost:
+            for number in range(count):
+                check(client.put(BUCKET, f"{size}/{len(costs)}/{number}", os.urandom(size)).ok, "a PUT failed")
+        costs.append(cost)
+    check_cost(f"a PUT of {size} bytes", min(costs, key=lambda cost: cost["seeks"]), count, seeks=1.5 * syncs, flushes=1.5 * syncs)
+
+
+def crowded_downloads(server, disks):
+    """Reads from memory do not teach the gateway that reads from the disks are late."""
+    client = server.s3()
+    for _ in range(500):
+        check(client.get(BUCKET, f"{64 * KIB}/0/0").ok, "a GET failed")
+    with disks.measured() as cost, ThreadPoolExecutor(LARGE_OBJECTS) as pool:
+        check(all(pool.map(lambda n: server.s3().get(BUCKET, f"large/{n}").body == LARGE, range(LARGE_OBJECTS))), "wrong bytes")
+    check_cost("a cold download", cost, LARGE_OBJECTS, read_bytes=1.3 * len(LARGE), seeks=28)
+
+
+def free_every_second(server, disks):
+    with disks.measured(slowdown=0) as cost:
+        goal = disks.used_bytes() - 1.45 * len(LARGE) * LARGE_OBJECTS / 2
+        for number in range(0, LARGE_OBJECTS, 2):
+            check(server.s3().delete(BUCKET, f"large/{number}").ok, "a DELETE failed")
+        wait_until(lambda: disks.used_bytes() < goal, 120, "the space is free", step=0.2)
+    check_cost("freeing a large object", cost, LARGE_OBJECTS / 2, read_bytes=MIB, written_bytes=4 * MIB)
+    server.restart()
+    check(run_admin(server, "scrub", "start", "--wait").returncode == 0, "the scrub has failed")
+    check(server.s3().get(BUCKET, "large/1").body == LARGE, "a neighbour of the holes is wrong")
+    for name in ("gabion_drive_compacted_bytes_total", "gabion_drive_corrupt_reads_total"):
+        check(server.metric_sum(name) == 0, f"after a restart, the holes count in {name}")
+
+
+def body(directory):
+    with HardDisks(directory) as disks, Server(directory / "server", disks.drives, ["--gc-grace", "1"]) as server:
+        check(server.s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
+        small_puts(server, disks, KIB, syncs=3)
+        small_puts(server, disks, 64 * KIB, syncs=9)
+        for number in range(LARGE_OBJECTS):
+            check(server.s3().put(BUCKET, f"large/{number}", LARGE).ok, "a PUT failed")
+        crowded_downloads(server, disks)
+        free_every_second(server, disks)
+
+
+if __name__ == "__main__":
+    run_test(body)

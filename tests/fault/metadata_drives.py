@@ -1,0 +1,178 @@
+"""Drives for metadata only: on a new node and an existing one, through power cuts, sickness, loss and replacement, and back."""
+
+import json
+import shutil
+
+from health import codes, survives, wait_settled
+from load import KIB, Load, check_sweep, put_all
+from lossy import LossyDisk
+from outcome import check, check_equal, run_test, say, wait_until
+from scenario import BUCKET, filled
+from server import Server, run_admin
+from sickness import Sickness
+
+SIZES = (300, 100 * KIB)
+
+
+def make_ssds(directory, count=2):
+    paths = [directory / f"ssd{number}" for number in range(1, count + 1)]
+    for path in paths:
+        path.mkdir(parents=True, exist_ok=True)
+    return paths
+
+
+def flag(paths):
+    return ["--metadata-drives", ",".join(map(str, paths))]
+
+
+def admin(server, *words):
+    done = run_admin(server, *words)
+    check(done.returncode == 0, f"{words}: {done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def holders(server):
+    return [drive for drive in server.drives if "metadata=yes" in (drive / "gabion.drive").read_text()]
+
+
+def wait_moved(server):
+    wait_until(lambda: not holders(server), 120, "the metadata has left the data drives", step=0.2)
+    left = [path for drive in server.drives for path in (*drive.glob("metadata/**/*"), *drive.glob("*.key")) if path.is_file()]
+    check_equal(left, [], "metadata and keys on the data drives")
+    return wait_settled(server, seconds=90)
+
+
+def check_refused(server, text):
+    server.start(wait=False)
+    check(server.wait_exit() != 0 and text in server.log_tail(3), f"expected {text!r}: {server.log_tail(3)}")
+
+
+def away(path):
+    return path.with_name(path.name + ".away")
+
+
+def unmount(*paths):
+    for path in paths:
+        path.rename(away(path))
+        path.mkdir()
+
+
+def mount(*paths):
+    for path in paths:
+        path.rmdir()
+        away(path).rename(path)
+
+
+def new_node(directory):
+    ssds = make_ssds(directory, 3)
+    check_refused(Server(directory / "server", arguments=flag(ssds[:1])), "at least two")
+    server, ledger = filled(directory / "server", sizes=SIZES, arguments=flag(ssds))
+    check_equal(survives(wait_moved(server)), (0, 2), "what three copies and 4+2 survive")
+    drives = json.loads(admin(server, "--json", "drive", "ls"))["items"]
+    check_equal([(each["name"], each["shards"], each["places"]) for each in drives if each.get("metadataOnly")],
+                [(f"n1/{ssd.name}", 0, 0) for ssd in ssds], "the drives for metadata")
+    check(run_admin(server, "drive", "remove", "n1/ssd1", "--yes").returncode != 0, "a drive in use was removed")
+    admin(server, "scrub", "start", "--wait")
+    server.kill()
+    unmount(*ssds[:2], *server.drives[:2])
+    put_all(ledger, server.start().s3(), BUCKET, SIZES, prefix="degraded")
+    check_sweep(ledger, server.s3(), "without two drives of each kind")
+    server.kill()
+
+
+def existing_node(directory):
+    ssds = make_ssds(directory)
+    sickness = Sickness(directory / "sickness")
+    server, ledger = filled(directory / "server", sizes=SIZES, environment=sickness.environment)
+    admin(server, "range", "split", "--bucket", BUCKET, "--key", "k", "--yes", "--wait")
+    server.stop()
+    server.arguments = flag(server.drives[-2:])
+    check_refused(server, "is a data drive")
+    server.arguments = flag(ssds)
+    load = Load(server.start(), ledger, BUCKET, workers=1, sizes=SIZES, multipart=False, seed=1).start()
+    check_equal(survives(wait_moved(server)), (0, 1), "what two copies survive")
+    load.stop()
+    check_equal(ledger.unknowns, 0, "requests that failed during the move")
+    admin(server, "range", "split", "--bucket", BUCKET, "--key", "t", "--yes", "--wait")
+    wait_moved(server)
+
+    say("a data drive stands in for a sick one")
+    for ssd in ssds:
+        with sickness.of(ssd, "read-only"):
+            put_all(ledger, server.s3(), BUCKET, SIZES, prefix=ssd.name)
+            wait_until(lambda: holders(server), 60, "a data drive has a copy")
+        wait_moved(server)
+
+    say("absent and stale drives")
+    server.kill()
+    unmount(*ssds)
+    check_refused(server, "none of the metadata drives")
+    mount(ssds[0])
+    put_all(ledger, server.start().s3(), BUCKET, SIZES, prefix="alone")
+    wait_settled(server, lambda status: "DRIVE_DOWN" in codes(status), healthy=False)
+    server.kill()
+    current = [ssds[0], *holders(server)]
+    mount(ssds[1])
+    unmount(*current)
+    check_refused(server, "older")
+    mount(*current)
+
+    say("replacement")
+    shutil.rmtree(ssds[1])
+    ssds[1].mkdir()
+    wait_settled(server.start(), lambda status: "DRIVE_DOWN" in codes(status), healthy=False)
+    admin(server, "drive", "replace", "n1/ssd2", "--with", str(ssds[1]), "--yes")
+    wait_moved(server)
+    server.kill()
+    shutil.rmtree(ssds[0])
+    ssds[0].mkdir()
+    server.arguments += ["--replace", str(ssds[0])]
+    wait_settled(server.start(), seconds=90)
+    wait_moved(server)
+
+    say("the way back")
+    for ssd in ssds:
+        admin(server, "drive", "drain", f"n1/{ssd.name}", "--yes")
+    wait_until(lambda: len(holders(server)) == 3, 90, "three data drives have a copy")
+    wait_settled(server, lambda status: "METADATA_COPYING" not in codes(status), healthy=False)
+    for ssd in ssds:
+        wait_until(lambda: run_admin(server, "drive", "remove", f"n1/{ssd.name}", "--yes").returncode == 0, 60, "it is removed", 1)
+    server.arguments = []
+    check_equal(survives(wait_settled(server.restart(), seconds=90)), (0, 2), "what the node survives in the end")
+    check_sweep(ledger, server.s3(), "in the end")
+    server.stop()
+
+
+def power_cuts(directory):
+    with LossyDisk(directory) as disk:
+        ssds = make_ssds(disk.path)
+        server, ledger = filled(directory / "server", disk.drives(6), sizes=SIZES)
+        try:
+            server.stop()
+            server.arguments = flag(ssds)
+            moments = [(ssds[0] / "gabion.drive").exists, (ssds[1] / "metadata/log/members").exists,
+                       (server.drives[2] / "metadata/log/left-behind").exists]
+            for drive, name in ((2, "metadata/state/current"), (1, "metadata/log/members"), (0, "master.key")):
+                moments.append(lambda path=server.drives[drive] / name: not path.exists())
+            for number, has_come in enumerate(moments):
+                server.start(wait=False)
+                wait_until(lambda: has_come() or not server.running(), 90, f"moment {number} of the move", step=0.002)
+                check(server.running(), server.log_tail())
+                server.kill()
+                disk.command(f"crash torn {number}")
+            wait_moved(server.start())
+            server.kill()
+            disk.command("crash drop")
+            check_sweep(ledger, server.start().s3(), "after the cuts")
+        finally:
+            server.kill()
+
+
+def body(directory):
+    for part in (new_node, existing_node, power_cuts):
+        say(part.__name__)
+        part(directory / part.__name__)
+
+
+if __name__ == "__main__":
+    run_test(body)
