@@ -64,6 +64,7 @@ struct TenantData {
   Named<MfaDevice> devices;
   Named<OpenIdProvider> providers;
   Named<BucketLimits> buckets;  // those that have limits
+  Named<FormerUser> former;     // by id, not by name
 };
 
 }  // namespace gabion::gateway::iam

@@ -77,6 +77,8 @@ void TenantView::parse_all(const Named<T>& entities, const SecretBox& box, const
 }
 
 TenantView::TenantView(TenantData data, const SecretBox& box, const TenantView* before) : data_(std::move(data)) {
+  for (const auto& [name, entity] : data_.users.all()) users_.emplace(entity->id(), entity.get());
+  for (const auto& [name, entity] : data_.groups.all()) groups_.emplace(entity->id(), entity.get());
   parse_all(data_.policies, box, before);
   parse_all(data_.groups, box, before);
   parse_all(data_.roles, box, before);
@@ -111,9 +113,13 @@ IdentityPtr TenantView::identity(std::string_view id) const {
 }
 
 const User* TenantView::user(std::string_view id) const {
-  const auto& users = data_.users.all();
-  const auto found = std::find_if(users.begin(), users.end(), [&](const auto& user) { return user.second->id() == id; });
-  return found == users.end() ? nullptr : found->second.get();
+  const auto found = users_.find(id);
+  return found == users_.end() ? nullptr : found->second;
+}
+
+const Group* TenantView::group(std::string_view id) const {
+  const auto found = groups_.find(id);
+  return found == groups_.end() ? nullptr : found->second;
 }
 
 PolicyPtr TenantView::policy(std::string_view arn) const {

@@ -32,6 +32,7 @@ class TenantView {
   IdentityPtr identity(std::string_view id) const;
   // Of the id, let in or not; nullptr: there is none.
   const User* user(std::string_view id) const;
+  const Group* group(std::string_view id) const;
   // The version that counts, of a managed policy of the tenant or one that all have. nullptr: there is none.
   PolicyPtr policy(std::string_view arn) const;
   // That may sign now.
@@ -70,6 +71,8 @@ class TenantView {
   std::unordered_map<const void*, ParsedPtr> parsed_;                          // by entity
   std::unordered_map<std::string, PolicyPtr> managed_;                         // by ARN
   std::unordered_map<std::string, IdentityPtr> identities_;                    // by id
+  std::unordered_map<std::string_view, const User*> users_;                    // by id
+  std::unordered_map<std::string_view, const Group*> groups_;                  // by id
   std::vector<Key> keys_;
 };
 
