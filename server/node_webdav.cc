@@ -5,6 +5,7 @@
 
 #include "gateway/usage/books.h"
 #include "gateway/webdav/set_aside.h"
+#include "gateway/webdav/share_names.h"
 #include "gateway/webdav/webdav_handler.h"
 #include "server/storage.h"
 
@@ -33,11 +34,13 @@ std::unique_ptr<gateway::webdav::LockPages> open_lock_pages(Storage& storage) { 
 
 struct NodeWebDav::Parts {
   explicit Parts(Needs needs)
-      : handler({needs.layer, needs.locks, running, set_aside, needs.mover}, metrics, std::move(needs.names_bucket),
+      : share_names(needs.layer, needs.storage.tenancy().directory()),
+        handler({needs.layer, needs.locks, running, set_aside, needs.mover, share_names}, metrics, std::move(needs.names_bucket),
                 [&storage = needs.storage] { return storage.level() >= metadata::kLevelDisks; }) {}
 
   gateway::webdav::Running running;
   gateway::webdav::SetAside set_aside;
+  gateway::webdav::ShareNames share_names;
   gateway::webdav::WebDavMetrics metrics;
   gateway::webdav::WebDavHandler handler;
 };

@@ -1,5 +1,8 @@
 // The route that tells who changed what in a folder.
+#include <set>
+
 #include "common/text.h"
+#include "gateway/disk/person.h"
 #include "gateway/disk/rendering.h"
 #include "gateway/disk/routes.h"
 #include "gateway/iam/directory.h"
@@ -20,12 +23,6 @@ std::string_view action_of(const metadata::JournalEntry& change) {
   return now.content() != before.content() ? "changed" : "";
 }
 
-std::string author_name(const iam::TenantView& tenant, const std::string& id) {
-  if (id == tenant.data().tenant.id()) return "root";
-  const iam::User* const user = tenant.user(id);
-  return user != nullptr ? user->name() : std::string();
-}
-
 }  // namespace
 
 task<Outcome<>> list_activity(const Service& service, Request& request) {
@@ -36,17 +33,20 @@ task<Outcome<>> list_activity(const Service& service, Request& request) {
   const iam::TenantPtr tenant = service.links.service().directory.tenant(request.identity->tenant);
   json::object body;
   json::array& events = body["events"].emplace_array();
+  std::set<std::string> arrived;
   for (const metadata::JournalEntry& change : page.changes) {
-    const std::string_view action = action_of(change);
-    if (action.empty()) continue;
+    // A visitor's file is stored under a temporary name and then renamed, which is shown as one event.
+    const bool is_visitors = change.origin().author() == objects::kVisitorAuthor;
+    const std::string_view action = is_visitors && !change.node().is_folder() ? "created" : action_of(change);
+    if (action.empty() || (is_visitors && !arrived.insert(change.node().node()).second)) continue;
     json::object event;
     event["time"] = iso_date(change.time_us());
     event["action"] = action;
     event["node"] = node_json(request.version_ids, change.node());
     event["path"] = change.key();
-    if (!change.former_key().empty()) event["former_path"] = change.former_key();
-    const std::string author = tenant ? author_name(*tenant, change.origin().author()) : std::string();
-    if (!author.empty()) event["author"] = author;
+    if (!change.former_key().empty() && !is_visitors) event["former_path"] = change.former_key();
+    if (is_visitors) event["visitor"] = true;
+    name_person(event, "author", tenant.get(), change.origin().author());
     events.push_back(std::move(event));
   }
   if (!page.next.empty()) body["next"] = page.next;

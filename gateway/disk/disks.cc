@@ -2,8 +2,10 @@
 #include <fmt/format.h>
 
 #include "common/text.h"
+#include "gateway/disk/person.h"
 #include "gateway/disk/routes.h"
 #include "gateway/disk/sharing.h"
+#include "gateway/favorites/store.h"
 #include "gateway/links/links.h"
 
 namespace gabion::gateway::disk {
@@ -31,9 +33,20 @@ task<Outcome<>> respond_with_settings(Request& request, objects::Retention reten
   co_return co_await request.respond(std::move(body));
 }
 
+task<bool> is_new_disk(const Service& service, const Request& request, const objects::VisibleDisk& disk) {
+  if (disk.invited == 0) co_return false;
+  favorites::Record wanted;
+  wanted.set_bucket(disk.record.id());
+  wanted.set_user(request.identity->id);
+  wanted.set_opened_as(disk.name);
+  const auto stored = co_await service.favorites.read(request.context, favorites::page_of(wanted));
+  co_return stored ? stored->seen_joined() != disk.invited : stored.error().code == Errc::not_found;
+}
+
 }  // namespace
 
 task<Outcome<>> list_disks(const Service& service, Request& request) {
+  CO_TRY(const bool with_marks, request.flag("marks"));
   CO_TRY(const auto disks, co_await service.layer.disks.sign_in(request));
   json::object body;
   json::array& items = body["disks"].emplace_array();
@@ -45,6 +58,13 @@ task<Outcome<>> list_disks(const Service& service, Request& request) {
       item["shared"] = true;
       item["kind"] = disk.share->is_file ? "file" : "folder";
       item["from"] = owner != nullptr ? std::string_view(owner->name()) : objects::name_in_tenant(disk.record.name());
+    }
+    if (with_marks) {
+      item["member"] = disk.is_member;
+      item["personal"] = !disk.record.home_of().empty();
+      item["new"] = co_await is_new_disk(service, request, disk);
+      if (disk.share) item["node"] = objects::node_text(disk.share->node);
+      name_person(item, "owner", tenant.get(), disk.record.home_of());
     }
     items.push_back(std::move(item));
   }

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "gateway/disk/rendering.h"
+#include "gateway/disk/marks.h"
 #include "gateway/disk/routes.h"
 #include "gateway/favorites/store.h"
 #include "gateway/links/links.h"
@@ -33,24 +33,6 @@ Outcome<favorites::Record> empty_favorites(const Service& service, const Request
   return out;
 }
 
-task<Outcome<favorites::Record>> read_favorites(const Service& service, const Request& request) {
-  CO_TRY(favorites::Record empty, empty_favorites(service, request));
-  auto stored = co_await service.favorites.read(request.context, favorites::page_of(empty));
-  if (stored) co_return *std::move(stored);
-  if (stored.error().code != Errc::not_found) co_return objects::failure(request, stored.error());
-  co_return empty;
-}
-
-task<Outcome<>> update_favorites(const Service& service, const Request& request, favorites::Store::Edit edit) {
-  CO_TRY(favorites::Record empty, empty_favorites(service, request));
-  if (!service.links.service().settings.rights_level_reached()) {
-    co_return Failure(links::kUpgradeNeeded, "Favorites need a finished upgrade: run \"gabion admin upgrade finish\".");
-  }
-  const auto updated = co_await service.favorites.update(request.context, std::move(empty), std::move(edit));
-  if (!updated) co_return objects::failure(request, updated.error());
-  co_return Outcome<>();
-}
-
 // Without those that are deleted or hidden from the caller.
 task<Outcome<std::vector<objects::Entry>>> find_favorites(const Service& service, const Request& request,
                                                           const favorites::Record& record) {
@@ -72,12 +54,32 @@ void drop_favorites(favorites::Record& record, const std::set<std::string>& drop
 
 }  // namespace
 
+task<Outcome<favorites::Record>> read_favorites(const Service& service, const Request& request) {
+  CO_TRY(favorites::Record empty, empty_favorites(service, request));
+  auto stored = co_await service.favorites.read(request.context, favorites::page_of(empty));
+  if (stored) co_return *std::move(stored);
+  if (stored.error().code != Errc::not_found) co_return objects::failure(request, stored.error());
+  co_return empty;
+}
+
+task<Outcome<>> update_favorites(const Service& service, const Request& request, favorites::Store::Edit edit) {
+  CO_TRY(favorites::Record empty, empty_favorites(service, request));
+  if (!service.links.service().settings.rights_level_reached()) {
+    co_return Failure(links::kUpgradeNeeded, "Favorites need a finished upgrade: run \"gabion admin upgrade finish\".");
+  }
+  const auto updated = co_await service.favorites.update(request.context, std::move(empty), std::move(edit));
+  if (!updated) co_return objects::failure(request, updated.error());
+  co_return Outcome<>();
+}
+
 task<Outcome<>> list_favorites(const Service& service, Request& request) {
   CO_TRY(const favorites::Record record, co_await read_favorites(service, request));
   CO_TRY(const auto found, co_await find_favorites(service, request, record));
+  Marks marks(service, request);
+  CO_CHECK(co_await marks.load());
   json::object body;
   json::array& entries = body["entries"].emplace_array();
-  for (const objects::Entry& entry : found) entries.push_back(entry_json(request.version_ids, entry));
+  for (const objects::Entry& entry : found) entries.push_back(co_await marks.describe(entry));
   co_return co_await request.respond(std::move(body));
 }
 

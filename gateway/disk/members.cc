@@ -26,6 +26,12 @@ task<Outcome<>> list_members(const Service& service, Request& request) {
   co_return co_await request.respond(std::move(members));
 }
 
+task<Outcome<>> leave_disk(const Service& service, Request& request) {
+  const Sharing sharing(service.links.service());
+  CO_CHECK(co_await sharing.leave(request));
+  co_return co_await request.respond(json::object());
+}
+
 task<Outcome<>> put_member(const Service& service, Request& request) {
   CO_TRY(const json::object body, co_await request.read_json());
   const Fields fields(body);

@@ -1,6 +1,8 @@
 // The routes that read files, folders and the change feed.
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/disk/marks.h"
+#include "gateway/disk/person.h"
 #include "gateway/disk/rendering.h"
 #include "gateway/disk/routes.h"
 #include "gateway/iam/directory.h"
@@ -12,22 +14,6 @@ namespace gabion::gateway::disk {
 namespace {
 
 constexpr std::uint64_t kWaitSecondsMax = 50;  // below the idle timeouts of common proxies
-
-json::object entries_json(const Request& request, const objects::EntryPage& page) {
-  json::array entries;
-  entries.reserve(page.entries.size());
-  for (const objects::Entry& entry : page.entries) entries.push_back(entry_json(request.version_ids, entry));
-  json::object body;
-  body["entries"] = std::move(entries);
-  set_next(page, body);
-  return body;
-}
-
-Outcome<bool> flag_parameter(const Request& request, const std::string& name) {
-  const std::string* const value = request.parameter(name);
-  if (value != nullptr && *value != "true") return invalid("The parameter '" + name + "' must be 'true'.");
-  return value != nullptr;
-}
 
 // A locator is the number of the file's folder, which stays when the folder is moved or deleted.
 json::object located_json(const Request& request, const metadata::NodeState& state, bool with_locator) {
@@ -48,23 +34,36 @@ task<Outcome<>> get_node(const Service& service, Request& request) {
   CO_TRY(const auto ref, request.node_ref());
   CO_TRY(const objects::Entry entry, co_await service.layer.trees.find(request, ref));
   request.subject = entry.path();
-  co_return co_await request.respond(entry_json(request.version_ids, entry));
+  Marks marks(service, request);
+  CO_CHECK(co_await marks.load());
+  json::object body = co_await marks.describe(entry);
+  co_return co_await request.respond(std::move(body));
 }
 
 task<Outcome<>> list_children(const Service& service, Request& request) {
   CO_TRY(const auto ref, request.node_ref());
   CO_TRY(const auto query, request.page_query());
+  // Before the entries, so that "unseen" covers no file that they lack.
+  Marks marks(service, request);
+  CO_CHECK(co_await marks.load());
   CO_TRY(const objects::EntryPage page, co_await service.layer.trees.children(request, ref, query));
   request.subject = page.subject.path();
   if (!page.subject.state().is_folder()) co_return invalid("This is a file, not a folder.");
-  json::object body = entries_json(request, page);
-  body["folder"] = entry_json(request.version_ids, page.subject);
+  json::object body;
+  json::array& entries = body["entries"].emplace_array();
+  entries.reserve(page.entries.size());
+  for (const objects::Entry& entry : page.entries) {
+    marks.add_own(entry, entries.emplace_back(entry_json(request.version_ids, entry)).get_object());
+  }
+  set_next(page, body);
+  body["folder"] = co_await marks.describe(page.subject);
+  marks.add_unseen(page.subject, body);
   co_return co_await request.respond(std::move(body));
 }
 
 task<Outcome<>> list_nodes(const Service& service, Request& request) {
   CO_TRY(const auto query, request.page_query());
-  CO_TRY(const bool locators, flag_parameter(request, "locators"));
+  CO_TRY(const bool locators, request.flag("locators"));
   CO_TRY(const objects::EntryPage page, co_await service.layer.trees.nodes(request, query));
   json::array nodes, stored;
   for (const objects::Entry& entry : page.entries) {
@@ -85,19 +84,22 @@ task<Outcome<>> list_changes(const Service& service, Request& request) {
   CO_TRY(std::string cursor, request.required("cursor"));
   CO_TRY(const auto query, request.page_query());
   CO_TRY(const auto wait, request.number("wait", 0, kWaitSecondsMax));
-  CO_TRY(const bool locators, flag_parameter(request, "locators"));
-  CO_TRY(const bool before, flag_parameter(request, "before"));
+  CO_TRY(const bool locators, request.flag("locators"));
+  CO_TRY(const bool before, request.flag("before"));
   if (cursor == "now") {
     CO_TRY(cursor, co_await trees.cursor_at(request, std::nullopt));
   }
   const Duration patience = std::chrono::seconds(wait.value_or(0));
   CO_TRY(const objects::ChangePage page, co_await trees.changes(request, cursor, query.limit, patience));
   state_access(service, request);
+  Marks marks(service, request);
+  CO_CHECK(co_await marks.load());
   json::array changes, undone;
   for (const metadata::JournalEntry& entry : page.changes) {
     json::object node = located_json(request, before && entry.has_before() ? entry.before() : entry.node(), locators);
     if (before && !entry.has_before()) node["deleted"] = true;
     if (entry.node().deleted() && entry.origin().cause() == metadata::CAUSE_RESTORE) undone.push_back(node["id"]);
+    marks.add_own(entry, node);
     changes.push_back(std::move(node));
   }
   json::object body;
@@ -130,7 +132,13 @@ task<Outcome<>> search_names(const Service& service, Request& request) {
   }
   CO_TRY(const auto query, request.page_query());
   CO_TRY(const objects::EntryPage page, co_await service.layer.trees.search(request, text, query));
-  co_return co_await request.respond(entries_json(request, page));
+  Marks marks(service, request);
+  CO_CHECK(co_await marks.load());
+  json::object body;
+  json::array& entries = body["entries"].emplace_array();
+  for (const objects::Entry& entry : page.entries) entries.push_back(co_await marks.describe(entry));
+  set_next(page, body);
+  co_return co_await request.respond(std::move(body));
 }
 
 task<Outcome<>> list_history(const Service& service, Request& request) {
@@ -145,8 +153,11 @@ task<Outcome<>> list_history(const Service& service, Request& request) {
   for (const objects::Entry& entry : page.entries) {
     json::object version = entry_json(request.version_ids, entry);
     version["current"] = entry.state().revision() == page.subject.state().revision();
-    const iam::User* const author = names_authors ? tenant->user(entry.version().writer()) : nullptr;
-    if (author != nullptr && !entry.state().deleted()) version["author"] = author->name();
+    if (entry.version().has_arrived_in()) {
+      version["visitor"] = true;
+    } else if (names_authors && !entry.state().deleted()) {
+      name_person(version, "author", tenant.get(), entry.version().writer());
+    }
     versions.push_back(std::move(version));
   }
   json::object body;

@@ -71,11 +71,28 @@ task<Outcome<>> run_purge(Request& request, Purge purge) {
   co_return co_await request.respond(std::move(body));
 }
 
+// What one deletion has removed from a folder. That is live again once a file in it is restored.
+task<Outcome<objects::EntryPage>> open_deleted_folder(const Service& service, Request& request, const objects::PageQuery& query) {
+  CO_TRY(const std::string path, request.required("path"));
+  request.subject = typed_path(path);
+  const auto ref = objects::NodeRef::by_path(request.subject);
+  CO_TRY(objects::EntryPage page, co_await service.layer.trees.children_with_deleted(request, ref, query));
+  if (!page.subject.state().is_folder()) co_return invalid("This is a file, not a folder.");
+  const std::string* const text = request.parameter("deletion");
+  const auto deletion = text ? hex_decode(*text) : files::deletion_of(page.subject);
+  if (!deletion) co_return invalid("'deletion' must be as the trash has it.");
+  std::erase_if(page.entries,
+                [&](const objects::Entry& entry) { return !entry.state().deleted() || files::deletion_of(entry) != *deletion; });
+  co_return page;
+}
+
 }  // namespace
 
 task<Outcome<>> list_trash(const Service& service, Request& request) {
   CO_TRY(const auto query, request.page_query());
-  CO_TRY(const objects::EntryPage page, co_await service.layer.trees.trash(request, query));
+  const bool is_whole = request.parameter("path") == nullptr && request.parameter("deletion") == nullptr;
+  auto reading = is_whole ? service.layer.trees.trash(request, query) : open_deleted_folder(service, request, query);
+  CO_TRY(const objects::EntryPage page, co_await std::move(reading));
   json::array entries;
   for (const objects::Entry& entry : page.entries) {
     json::object shown = entry_json(request.version_ids, entry);

@@ -52,6 +52,12 @@ Outcome<std::optional<std::uint64_t>> Request::number(std::string_view name, std
   return invalid(fmt::format("The parameter '{}' must be a whole number from {} to {}.", name, least, most));
 }
 
+Outcome<bool> Request::flag(std::string_view name) const {
+  const std::string* const value = parameter(name);
+  if (value != nullptr && *value != "true") return invalid(fmt::format("The parameter '{}' must be 'true'.", name));
+  return value != nullptr;
+}
+
 Outcome<objects::NodeRef> Request::node_ref() const { return make_ref(parameter("node"), parameter("path")); }
 
 Outcome<objects::PageQuery> Request::page_query() const {

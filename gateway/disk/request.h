@@ -30,6 +30,8 @@ class Request final : public objects::HttpCall {
   Outcome<std::string> required(std::string_view name) const;
   // InvalidArgument unless it is absent or a number from `least` to `most`.
   Outcome<std::optional<std::uint64_t>> number(std::string_view name, std::uint64_t least, std::uint64_t most) const;
+  // InvalidArgument unless it is absent or "true".
+  Outcome<bool> flag(std::string_view name) const;
   // From `node` or `path`; the root if there is neither.
   Outcome<objects::NodeRef> node_ref() const;
   // From `page` and `limit`.

@@ -87,6 +87,9 @@ Route::Handler get_preview;
 Route::Handler list_approvals, add_approval;
 // disks.cc, members.cc
 Route::Handler list_disks, create_disk, get_settings, put_settings, list_members, put_member, delete_member, find_people;
+Route::Handler leave_disk;
+// access.cc, marks.cc
+Route::Handler get_access, inspect_disk, mark_seen;
 // usage.cc
 Route::Handler get_usage, get_space;
 // devices.cc

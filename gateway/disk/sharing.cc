@@ -4,10 +4,11 @@
 
 #include <algorithm>
 #include <boost/json/object.hpp>
-#include <unordered_map>
 
 #include "common/text.h"
+#include "gateway/disk/person.h"
 #include "gateway/files/files.h"
+#include "gateway/iam/people.h"
 #include "gateway/links/tenure.h"
 
 namespace gabion::gateway::disk {
@@ -17,20 +18,11 @@ using objects::Outcome;
 
 namespace {
 
-constexpr std::string_view kGroupIdPrefix = "AGPA";
-
 // Of a disk or a share.
 template <class Shared>
-boost::json::array members_json(const Shared& members, const std::unordered_map<std::string_view, std::string_view>& names) {
+boost::json::array members_json(const Shared& members, const iam::TenantView& tenant) {
   boost::json::array out;
-  for (const objects::Member& member : members.members()) {
-    boost::json::object item;
-    item["id"] = member.id();
-    item["kind"] = member.id().starts_with(kGroupIdPrefix) ? "group" : "user";
-    if (const auto found = names.find(member.id()); found != names.end()) item["name"] = found->second;
-    item["role"] = role_name(member.role());
-    out.push_back(std::move(item));
-  }
+  for (const objects::Member& member : members.members()) out.push_back(member_json(tenant, member.id(), member.role()));
   return out;
 }
 
@@ -46,12 +38,13 @@ Outcome<std::string> member_id(const MemberRef& member, const iam::TenantData& t
   return std::string(trim(member.id));
 }
 
-// `tenant`: nullptr if the history of roles cannot be stored yet.
-Outcome<> set_member_role(objects::Members& all, const std::string& id, objects::Role role, const iam::Tenant* tenant) {
+// `tenant`: nullptr if the history of roles cannot be stored yet. A new member is made from `planned`.
+Outcome<> set_member_role(objects::Members& all, const objects::Member& planned, const std::string& id, objects::Role role,
+                          const iam::Tenant* tenant) {
   auto& members = *all.mutable_members();
   if (std::ranges::count(members, id, &objects::Member::id) == 0) {
     if (role == objects::ROLE_NONE) return Failure(kNoSuchMember);
-    members.Add()->set_id(id);
+    (*members.Add() = planned).set_id(id);
   }
   if (tenant != nullptr) links::record_role_change(all, id, role, *tenant);
   const auto found = std::ranges::find(members, id, &objects::Member::id);
@@ -104,12 +97,9 @@ task<Outcome<iam::TenantPtr>> Sharing::tenant_of(const objects::Call& call) cons
 }
 
 task<Outcome<boost::json::object>> Sharing::describe(const objects::Call& call, const objects::Members& members,
-                                                     const iam::TenantData& tenant) const {
-  std::unordered_map<std::string_view, std::string_view> names;
-  for (const auto& [key, user] : tenant.users.all()) names.emplace(user->id(), user->name());
-  for (const auto& [key, group] : tenant.groups.all()) names.emplace(group->id(), group->name());
+                                                     const iam::TenantView& tenant) const {
   boost::json::object out;
-  out["members"] = members_json(members, names);
+  out["members"] = members_json(members, tenant);
   boost::json::array shares;
   for (const objects::Share& share : members.shares()) {
     const auto ref = objects::NodeRef::by_id(share.node());
@@ -120,7 +110,7 @@ task<Outcome<boost::json::object>> Sharing::describe(const objects::Call& call, 
     item["name"] = objects::share_name(call.bucket.record, share);
     item["node"] = objects::node_text(share.node());
     if (found) item["path"] = found->path();
-    item["members"] = members_json(share, names);
+    item["members"] = members_json(share, tenant);
     shares.push_back(std::move(item));
   }
   if (!shares.empty()) out["shares"] = std::move(shares);
@@ -173,7 +163,33 @@ task<Outcome<boost::json::array>> Sharing::find_people(const objects::Call& call
 task<Outcome<boost::json::object>> Sharing::list(const objects::Call& call) const {
   CO_TRY(const objects::Members members, co_await links_.layer.disks.members(call));
   CO_TRY(const iam::TenantPtr tenant, co_await tenant_of(call));
-  co_return co_await describe(call, members, tenant->data());
+  co_return co_await describe(call, members, *tenant);
+}
+
+task<Outcome<>> Sharing::leave(const objects::Call& call) const {
+  CO_TRY(const iam::TenantPtr tenant, co_await tenant_of(call));
+  const iam::IdentityPtr who = call.identity;
+  objects::Share left;
+  if (call.bucket.share) left.set_node(call.bucket.share->node);
+  const auto includes_caller = [&](const objects::Member& member) { return objects::applies_to(member, *who); };
+  const auto can_manage = [&](const objects::Member& member) {
+    const auto person = iam::find_person(*tenant, member.id());
+    return member.role() == objects::ROLE_MANAGER && person && !person->departed;
+  };
+  const std::function<Outcome<>(objects::Members&)> edit = [&](objects::Members& all) -> Outcome<> {
+    const bool had_manager = call.bucket.record.home_of().empty() && std::ranges::any_of(all.members(), can_manage);
+    const iam::Tenant* const history = links_.settings.rights_level_reached() ? &tenant->data().tenant : nullptr;
+    Outcome<> removed = left.node().empty() ? set_member_role(all, objects::Member(), who->id, objects::ROLE_NONE, history)
+                                            : set_share_role(all, left, who->id, objects::ROLE_NONE);
+    const auto share = std::ranges::find(all.shares(), left.node(), &objects::Share::node);
+    const bool remains = left.node().empty()
+                             ? std::ranges::any_of(all.members(), includes_caller)
+                             : share != all.shares().end() && std::ranges::any_of(share->members(), includes_caller);
+    if (remains) return Failure(kMemberByGroup);
+    if (had_manager && std::ranges::none_of(all.members(), can_manage)) return Failure(kLastManager);
+    return removed;
+  };
+  co_return co_await links_.layer.disks.leave(call, edit);
 }
 
 task<Outcome<boost::json::object>> Sharing::set(const objects::Call& call, MemberRef member, objects::Role role) const {
@@ -187,6 +203,11 @@ task<Outcome<boost::json::object>> Sharing::set(const objects::Call& call, Membe
   if (member.of) {
     CO_TRY(share, co_await plan_share(call, *member.of, role));
   }
+  objects::Member planned;
+  if (links_.layer.disks.has_marks() && role != objects::ROLE_NONE) {
+    planned.set_joined(links_.layer.clock().wall());
+    (share ? *share->mutable_members(0) : planned).set_added_by(call.identity->id);
+  }
   objects::Members changed;
   // Names are resolved after the authorization, so that only managers learn which exist.
   const std::function<Outcome<>(objects::Members&)> edit = [&](objects::Members& members) -> Outcome<> {
@@ -195,12 +216,12 @@ task<Outcome<boost::json::object>> Sharing::set(const objects::Call& call, Membe
       return Failure(s3::kInvalidArgument, "The disk is this user's home, so the user always manages it.");
     }
     const iam::Tenant* const history = links_.settings.rights_level_reached() ? &tenant->data().tenant : nullptr;
-    TRY_OK(share ? set_share_role(members, *share, id, role) : set_member_role(members, id, role, history));
+    TRY_OK(share ? set_share_role(members, *share, id, role) : set_member_role(members, planned, id, role, history));
     changed = members;
     return {};
   };
   CO_CHECK(co_await links_.layer.disks.change_members(call, edit));
-  co_return co_await describe(call, changed, tenant->data());
+  co_return co_await describe(call, changed, *tenant);
 }
 
 }  // namespace gabion::gateway::disk

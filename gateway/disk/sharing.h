@@ -17,6 +17,9 @@ namespace gabion::gateway::disk {
 inline constexpr std::uint32_t kHistoryDaysMin = 1, kHistoryDaysMax = 36'500;
 
 inline constexpr s3::ErrorCode kNoSuchMember{"NoSuchMember", 404, "The user or group is not a member of the disk."};
+inline constexpr s3::ErrorCode kMemberByGroup{
+    "MemberByGroup", 409, "This is shared with a group of the caller. Ask a manager of the disk to change that."};
+inline constexpr s3::ErrorCode kLastManager{"LastManager", 409, "The last manager cannot leave a disk. Add another one first."};
 
 std::string_view role_name(objects::Role role);
 // Ignores case and surrounding spaces. InvalidArgument.
@@ -39,6 +42,8 @@ class Sharing {
   task<objects::Outcome<boost::json::object>> list(const objects::Call& call) const;
   // Adds a member or changes its role. ROLE_NONE removes it.
   task<objects::Outcome<boost::json::object>> set(const objects::Call& call, MemberRef member, objects::Role role) const;
+  // Ends the caller's own membership of the disk or share. kMemberByGroup, kLastManager.
+  task<objects::Outcome<>> leave(const objects::Call& call) const;
   // The first users and groups whose names contain the text, as {kind, name}. For managers.
   task<objects::Outcome<boost::json::array>> find_people(const objects::Call& call, std::string text) const;
 
@@ -46,7 +51,7 @@ class Sharing {
   task<objects::Outcome<objects::Share>> plan_share(const objects::Call& call, const objects::NodeRef& ref,
                                                     objects::Role role) const;
   task<objects::Outcome<boost::json::object>> describe(const objects::Call& call, const objects::Members& members,
-                                                       const iam::TenantData& tenant) const;
+                                                       const iam::TenantView& tenant) const;
   task<objects::Outcome<iam::TenantPtr>> tenant_of(const objects::Call& call) const;
 
   const links::Service& links_;

@@ -2,8 +2,13 @@
 #include <utility>
 #include <vector>
 
+#include "gateway/disk/person.h"
 #include "gateway/disk/routes.h"
+#include "gateway/disk/sharing.h"
 #include "gateway/files/space.h"
+#include "gateway/iam/directory.h"
+#include "gateway/links/links.h"
+#include "gateway/links/service.h"
 
 namespace gabion::gateway::disk {
 namespace {
@@ -13,6 +18,21 @@ void add_quota(json::object& out, std::string_view name, const std::optional<Quo
   json::object& described = out[name].emplace_object();
   described["bytes"] = quota->bytes;
   described["used"] = quota->used;
+}
+
+task<Outcome<json::array>> describe_holdings(const Service& service, const Request& request) {
+  CO_TRY(const auto holdings, co_await service.layer.disks.holdings(request));
+  const iam::TenantPtr tenant = service.links.service().directory.tenant(request.identity->tenant);
+  json::array out;
+  for (const objects::Holding& holding : holdings) {
+    json::object& item = out.emplace_back(json::object()).get_object();
+    item["name"] = objects::name_in_tenant(holding.record.name());
+    if (!holding.title.empty()) item["title"] = holding.title;
+    item["bytes"] = holding.bytes;
+    if (holding.role != objects::ROLE_NONE) item["role"] = role_name(holding.role);
+    name_person(item, "owner", tenant.get(), holding.record.home_of());
+  }
+  co_return out;
 }
 
 }  // namespace
@@ -36,13 +56,22 @@ task<Outcome<>> get_usage(const Service& service, Request& request) {
   json::object body;
   body["disks"] = std::move(items);
   add_quota(body, "user_quota", service.quota_of(Quota::Of::user, who, {}));
+  if (body.contains("user_quota")) {
+    CO_TRY(body["held"], co_await describe_holdings(service, request));
+  }
   add_quota(body, "tenant_quota", service.quota_of(Quota::Of::tenant, who, {}));
   co_return co_await request.respond(std::move(body));
 }
 
 task<Outcome<>> get_space(const Service& service, Request& request) {
+  CO_TRY(const auto ref, request.node_ref());
+  objects::Entry top;
+  if (!ref.node.value_or(ref.path).empty()) {
+    CO_TRY(top, co_await service.layer.trees.find(request, ref));
+  }
+  request.subject = top.path();
   request.allow_early_response();
-  CO_TRY(const files::SpaceUse use, co_await files::measure_space(service.layer, request));
+  CO_TRY(const files::SpaceUse use, co_await files::measure_space(service.layer, request, top));
   json::object body;
   const auto add = [&](std::string_view name, const files::Amount& amount) {
     body[name] = json::object{{"bytes", amount.bytes}, {"count", amount.count}};

@@ -6,7 +6,7 @@
 
 namespace gabion::gateway::files {
 
-task<Outcome<SpaceUse>> measure_space(const Layer& layer, const Call& call) {
+task<Outcome<SpaceUse>> measure_space(const Layer& layer, const Call& call, const Entry& top) {
   SpaceUse use;
   bool is_deleted = false;
   BuriedVersions buried(layer, call);
@@ -21,8 +21,7 @@ task<Outcome<SpaceUse>> measure_space(const Layer& layer, const Call& call) {
     }
     co_return Outcome<>();
   };
-  const Entry root;
-  CO_CHECK(co_await for_each_version_page(layer, call, root, add));
+  CO_CHECK(co_await for_each_version_page(layer, call, top, add));
   co_return use;
 }
 

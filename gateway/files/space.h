@@ -20,8 +20,8 @@ struct SpaceUse {
   Amount trash;     // all versions of deleted files
 };
 
-// Reads all versions of the disk.
-task<Outcome<SpaceUse>> measure_space(const Layer& layer, const Call& call);
+// Reads all versions at or below `top`.
+task<Outcome<SpaceUse>> measure_space(const Layer& layer, const Call& call, const Entry& top);
 
 // Erases the earlier versions of the files at or below `path`, which may be the root. The trash stays. Returns their number.
 task<Outcome<std::uint64_t>> purge_versions(const Layer& layer, const Call& call, const std::string& path);

@@ -19,6 +19,10 @@ std::uint64_t files_left(const Record& link) { return remainder_of(link.max_file
 
 std::uint64_t bytes_left(const Record& link) { return remainder_of(link.max_bytes(), link.uploaded_bytes()); }
 
+bool is_used_up(const Record& link) {
+  return link.right() == Record::UPLOAD ? files_left(link) == 0 || bytes_left(link) == 0 : downloads_left(link) == 0U;
+}
+
 bool is_counted(const Record& link, const std::string& key, WallMicros now) {
   return std::ranges::any_of(link.counted(),
                              [&](const CountedDownload& one) { return one.key() == key && one.until_us() > now; });

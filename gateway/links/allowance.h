@@ -20,6 +20,7 @@ inline constexpr s3::ErrorCode kUploadLimitReached{"UploadLimitReached", 403, "T
 std::optional<std::uint64_t> downloads_left(const Record& link);  // absent: there is no limit
 std::uint64_t files_left(const Record& link);
 std::uint64_t bytes_left(const Record& link);
+bool is_used_up(const Record& link);
 
 // `key` names a download that can be resumed; it is empty for any other.
 bool is_counted(const Record& link, const std::string& key, WallMicros now);

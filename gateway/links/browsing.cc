@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "common/text.h"
+#include "gateway/iam/directory.h"
+#include "gateway/iam/people.h"
 #include "gateway/links/allowance.h"
 #include "gateway/links/names.h"
 #include "gateway/links/routes.h"
@@ -98,6 +100,9 @@ task<Outcome<>> get_info(Visit& visit) {
   visit.subject = visit.top.path();
   boost::json::object out = item_json(shared_item(visit, visit.top));
   out["access"] = to_lower(Record::Right_Name(link.right()));
+  const iam::TenantPtr tenant = visit.service.directory.tenant(link.creator().tenant());
+  const auto sender = tenant ? iam::find_person(*tenant, link.creator().id()) : std::nullopt;
+  if (sender && visit.identity->kind != iam::Identity::Kind::root) out["sender"] = sender->shown();
   if (link.has_expires_us()) out["expires"] = iso_date(link.expires_us());
   if (const auto left = downloads_left(link)) out["downloads_left"] = *left;
   if (link.right() == Record::UPLOAD) {

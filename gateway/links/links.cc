@@ -8,6 +8,8 @@
 
 #include "common/text.h"
 #include "gateway/files/files.h"
+#include "gateway/iam/directory.h"
+#include "gateway/iam/people.h"
 #include "gateway/links/allowance.h"
 #include "gateway/links/codes.h"
 #include "gateway/links/creator.h"
@@ -128,10 +130,6 @@ Link describe_link(const Record& record, WallMicros now) {
   return out;
 }
 
-bool is_used_up(const Record& link) {
-  return link.right() == Record::UPLOAD ? files_left(link) == 0 || bytes_left(link) == 0 : downloads_left(link) == 0U;
-}
-
 // Finds out whether the link works, as a visit from the caller's address would.
 task<Outcome<>> add_state(const Service& service, const objects::Call& call, const Record& record, Link& link) {
   if (link.expired) {
@@ -196,8 +194,32 @@ std::string url_of_link(const Settings& settings, const std::string& origin, con
 task<Outcome<Link>> describe_with_state(const Service& service, const objects::Call& call, const Record& record) {
   Link link = describe_link(record, service.layer.clock().wall());
   CO_TRY(link.path, co_await current_path(service.layer, call, record.node()));
+  link.mine = record.creator().id() == call.identity->id;
+  if (!link.path && (link.mine || service.layer.objects.allows(call, "s3:GetObject", record.path())))
+    link.former_path = record.path();
+  const iam::TenantPtr tenant = service.directory.tenant(record.creator().tenant());
+  if (const auto creator = tenant ? iam::find_person(*tenant, record.creator().id()) : std::nullopt) {
+    link.creator = creator->name;
+    link.creator_display_name = creator->display_name;
+  }
   CO_CHECK(co_await add_state(service, call, record, link));
   co_return link;
+}
+
+// The trash has a later name than a link's record, and also that of a link from before level 3.
+task<void> name_from_trash(const objects::Layer& layer, const objects::Call& call, std::vector<Link>& links) {
+  std::multimap<std::string, Link*> unnamed;
+  for (Link& link : links) {
+    if (!link.path) unnamed.emplace(link.node, &link);
+  }
+  if (unnamed.empty()) co_return;
+  const objects::PageQuery first({}, objects::kEntriesPerPageMax);
+  const auto trash = co_await layer.trees.trash(call, first);
+  if (!trash) co_return;
+  for (const objects::Entry& entry : trash->entries) {
+    const auto [begin, end] = unnamed.equal_range(objects::node_text(entry.state().node()));
+    for (auto each = begin; each != end; ++each) each->second->former_path = entry.path();
+  }
 }
 
 task<Outcome<Record>> read_managed_link(const Service& service, const objects::Call& call, const std::string& id) {
@@ -287,6 +309,9 @@ boost::json::object to_json(const Link& link) {
   out["has_code"] = link.has_code;
   out["created"] = iso_date(link.created);
   out["creator"] = link.creator;
+  if (!link.creator_display_name.empty()) out["creator_display_name"] = link.creator_display_name;
+  if (link.mine) out["mine"] = true;
+  if (!link.former_path.empty()) out["former_path"] = link.former_path;
   if (link.expires) out["expires"] = iso_date(*link.expires);
   out["expired"] = link.expired;
   if (link.death) {
@@ -335,12 +360,14 @@ task<Outcome<CreatedLink>> Links::create(const objects::Call& call, const NewLin
   const std::string token = new_token(layer.rng());
   record.set_id(id_of_token(token).value_or(""));
   if (service_.settings.rights_level_reached()) record.set_token(token);
+  if (layer.disks.has_marks()) record.set_path(node.path());
   record.set_session_key(random_bytes(layer.rng(), kSessionKeyBytes));
   const auto stored = co_await service_.store.insert(call.context, record);
   if (!stored) co_return objects::failure(call, stored.error());
   CreatedLink out;
   out.link = describe_link(record, now);
   out.link.path = node.path();
+  out.link.mine = true;
   out.link.depends_on_address = trial.used_address();
   out.url = url_of_link(service_.settings, wanted.origin, token);
   co_return out;
@@ -369,6 +396,28 @@ task<Outcome<LinkPage>> Links::list(const objects::Call& call, const objects::Pa
     if (!record || !may_manage(call, role, *record)) continue;
     CO_TRY(Link link, co_await describe_with_state(service_, call, *record));
     out.links.push_back(std::move(link));
+  }
+  co_await name_from_trash(service_.layer, call, out.links);
+  co_return out;
+}
+
+task<Outcome<ReachingLinks>> Links::reaching(const objects::Call& call, std::vector<std::string> nodes) const {
+  const auto all = co_await service_.store.summaries(call.context, call.bucket.record.id(), service_.layer.disks.has_marks());
+  if (!all) co_return objects::failure(call, all.error());
+  const objects::Role role = service_.layer.disks.role(call);
+  ReachingLinks out;
+  for (const LinkSummary& summary : **all) {
+    const bool is_direct = summary.node == nodes.front();
+    if (!is_direct && (summary.takes_uploads || std::ranges::count(nodes, summary.node) == 0)) continue;
+    const auto record = co_await service_.store.read(call.context, summary.id);
+    if (!record && record.error().code != Errc::not_found) co_return objects::failure(call, record.error());
+    if (!record) continue;
+    CO_TRY(Link link, co_await describe_with_state(service_, call, *record));
+    if (!call.bucket.share && may_manage(call, role, *record)) {
+      out.managed.push_back(std::move(link));
+    } else if (!link.death) {
+      ++out.others;
+    }
   }
   co_return out;
 }

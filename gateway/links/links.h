@@ -97,11 +97,14 @@ struct Link {
   std::string id;
   std::string node;                 // as objects::node_text() has it
   std::optional<std::string> path;  // absent: the node is deleted, or the caller may not see it
+  std::string former_path;          // without `path`: the last one that is known, if any
   bool is_folder = false;
   Access access = Access::download;
   bool has_code = false;
   WallMicros created = 0;
-  std::string creator;  // the user's name at that time, or "root"
+  std::string creator;  // the user's name, or "root"
+  std::string creator_display_name;
+  bool mine = false;  // the caller is its creator
   std::optional<WallMicros> expires;
   bool expired = false;
   std::optional<Death> death;
@@ -128,6 +131,13 @@ struct LinkPage {
   std::string next;         // empty: there is no more
 };
 
+struct ReachingLinks {
+  ReachingLinks() = default;
+
+  std::vector<Link> managed;  // those that Links::list() shows the caller
+  std::size_t others = 0;     // that work
+};
+
 struct DiskRules {
   DiskRules() = default;
 
@@ -144,6 +154,9 @@ class Links {
   task<Outcome<CreatedLink>> create(const objects::Call& call, const NewLink& wanted) const;
   // At most 1,000 links a page. AccessDenied for a caller that has neither a role nor a link on the disk.
   task<Outcome<LinkPage>> list(const objects::Call& call, const objects::PageQuery& query) const;
+  // The links to the first node, and those that show it through the other nodes, which are the folders above it. The caller has
+  // found the node, and belongs to the disk's tenant.
+  task<Outcome<ReachingLinks>> reaching(const objects::Call& call, std::vector<std::string> nodes) const;
   // These two are for the creator alone, while it may do what the link allows. `origin` is as in NewLink. The URL is empty for a
   // link that was made below feature level 2.
   task<Outcome<CreatedLink>> show(const objects::Call& call, const std::string& id, const std::string& origin) const;

@@ -10,6 +10,7 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/links/allowance.h"
 #include "gateway/links/tokens.h"
 #include "gateway/usage/books.h"
 
@@ -18,6 +19,10 @@ namespace {
 
 constexpr int kCommitAttempts = 40;  // against other gateways
 constexpr std::uint64_t kBackoffMillisMax = 50;
+// For a gateway that failed between changing a link and invalidating the caches.
+constexpr Duration kSummariesAgeMax = std::chrono::minutes(10);
+
+std::string cache_page(std::uint64_t bucket) { return fmt::format("cached/{:016x}", bucket); }
 
 std::string link_page(std::string_view id) { return std::string(kLinkPages).append(id); }
 
@@ -34,6 +39,7 @@ std::string index_prefix(std::uint64_t bucket, std::string_view creator) {
 IndexEntry::IndexEntry(const Record& link)
     : name(fmt::format("{}{:016x}/{}", index_prefix(link.bucket(), link.creator().id()), link.created_us(), link.id())),
       id(link.id()),
+      bucket(link.bucket()),
       created(link.created_us()) {}
 
 std::optional<IndexEntry> IndexEntry::parse(std::string_view name) {
@@ -45,9 +51,20 @@ std::optional<IndexEntry> IndexEntry::parse(std::string_view name) {
   IndexEntry out;
   out.name = name;
   out.id = fields[4];
+  out.bucket = load_be64(hex_decode(fields[1])->data());
   out.created = load_be64(time->data());
   return out;
 }
+
+LinkSummary::LinkSummary(const Record& link)
+    : id(link.id()),
+      node(link.node()),
+      creator(link.creator().id()),
+      takes_uploads(link.right() == Record::UPLOAD),
+      ends(is_used_up(link)        ? 0
+           : link.has_expires_us() ? link.expires_us()
+                                   : UINT64_MAX),
+      last_arrival(link.last_arrival()) {}
 
 struct Store::Waiter {
   Edit edit;
@@ -59,6 +76,7 @@ task<Result<void>> Store::insert(Context ctx, Record link) {
   const IndexEntry entry(link);
   CO_CHECK(co_await books_.write(ctx, entry.name, std::string(), 0));
   CO_CHECK(co_await books_.write(ctx, link_page(entry.id), link.SerializeAsString(), 0));
+  co_await invalidate_summaries(ctx, entry.bucket);
   co_return Result<void>();
 }
 
@@ -105,10 +123,12 @@ task<Result<void>> Store::commit_edits(Context ctx, const std::string& id, const
     CO_TRY(const std::uint64_t sequence, co_await books_.sequence_of(ctx, link_page(id)));
     CO_TRY(Record link, co_await read(ctx, id));
     const std::string before = link.SerializeAsString();
+    const LinkSummary summary(link);
     for (const auto& waiter : batch) waiter->edit(link);
     std::string after = link.SerializeAsString();
     if (after == before) co_return Result<void>();
     const auto written = co_await books_.write(ctx, link_page(id), std::move(after), sequence);
+    if (written && summary != LinkSummary(link)) co_await invalidate_summaries(ctx, link.bucket());
     if (written) co_return Result<void>();
     if (written.error().code != Errc::conflict) co_return written.error();
     co_await clock_.sleep(std::chrono::milliseconds(1 + rng_.below(kBackoffMillisMax)));
@@ -120,7 +140,54 @@ task<Result<void>> Store::commit_edits(Context ctx, const std::string& id, const
 task<Result<void>> Store::erase(Context ctx, IndexEntry entry) {
   std::vector<std::string> record(1, link_page(entry.id)), index(1, entry.name);
   CO_CHECK(co_await books_.erase(ctx, std::move(record)));
-  co_return co_await books_.erase(ctx, std::move(index));
+  Result<void> erased = co_await books_.erase(ctx, std::move(index));
+  co_await invalidate_summaries(ctx, entry.bucket);
+  co_return erased;
+}
+
+task<void> Store::invalidate_summaries(Context ctx, std::uint64_t bucket) {
+  std::vector<std::string> page(1, cache_page(bucket));
+  const auto sequence = co_await books_.sequence_of(ctx, page.front());
+  if (!sequence || *sequence != 0) std::ignore = co_await books_.erase(ctx, std::move(page));
+}
+
+task<Result<LinkSummaries>> Store::read_summaries(Context ctx, std::uint64_t bucket) {
+  constexpr std::size_t kReadsAtOnce = 128;
+  std::vector<LinkSummary> links;
+  for (std::string after;;) {
+    CO_TRY(const auto entries, co_await list(ctx, index_prefix(bucket), after, kReadsAtOnce));
+    std::vector<task<Result<Record>>> reads;
+    reads.reserve(entries.size());
+    for (const IndexEntry& entry : entries) reads.push_back(read(ctx, entry.id));
+    for (const Result<Record>& link : co_await gather(std::move(reads))) {
+      if (!link && link.error().code != Errc::not_found) co_return link.error();
+      if (link && link->bucket() == bucket) links.emplace_back(*link);
+    }
+    if (entries.size() < kReadsAtOnce) co_return std::make_shared<const std::vector<LinkSummary>>(std::move(links));
+    after = entries.back().name;
+  }
+}
+
+// A reader writes the page before it reads the links, and a writer erases it after changing one. So no change is missed.
+task<Result<LinkSummaries>> Store::summaries(Context ctx, std::uint64_t bucket, bool may_cache) {
+  CO_TRY(std::uint64_t sequence, co_await books_.sequence_of(ctx, cache_page(bucket)));
+  if (sequence != 0) {
+    const std::lock_guard lock(mutex_);
+    const auto found = cached_.find(bucket);
+    if (found != cached_.end() && found->second.sequence == sequence && clock_.now() < found->second.until) {
+      co_return found->second.links;
+    }
+  } else if (may_cache) {
+    CO_TRY(const auto first, co_await list(ctx, index_prefix(bucket), std::string(), 1));
+    if (first.empty()) co_return std::make_shared<const std::vector<LinkSummary>>();
+    if (const auto written = co_await books_.write(ctx, cache_page(bucket), std::string(), 0)) sequence = *written;
+  }
+  CO_TRY(LinkSummaries links, co_await read_summaries(ctx, bucket));
+  const TimePoint now = clock_.now();
+  const std::lock_guard lock(mutex_);
+  std::erase_if(cached_, [now](const auto& each) { return each.second.until <= now; });
+  if (sequence != 0) cached_[bucket] = {sequence, now + kSummariesAgeMax, links};
+  co_return links;
 }
 
 task<Result<std::vector<IndexEntry>>> Store::list(Context ctx, std::string prefix, std::string after, std::size_t limit) {

@@ -2,6 +2,7 @@
 //
 //   link/ID                            the Record
 //   disk/BUCKET/CREATOR/CREATED/ID     empty; the index for listing. Each of the three fields is 16 hexadecimal digits
+//   cached/BUCKET                      empty; level 3. Gateways may cache the disk's links while it keeps its sequence
 //
 // The index page is written first and erased last, so every link has one. Thread-safe. All that it is given must outlive it.
 #pragma once
@@ -39,6 +40,7 @@ struct IndexEntry {
 
   std::string name;
   std::string id;
+  std::uint64_t bucket = 0;
   WallMicros created = 0;
 };
 
@@ -46,6 +48,18 @@ struct IndexEntry {
 std::string index_prefix();
 std::string index_prefix(std::uint64_t bucket);
 std::string index_prefix(std::uint64_t bucket, std::string_view creator);
+
+// What the marks of a listing need to know of a link.
+struct LinkSummary {
+  explicit LinkSummary(const Record& link);
+  bool operator==(const LinkSummary&) const = default;
+
+  std::string id, node, creator;
+  bool takes_uploads;
+  WallMicros ends;  // 0: it is used up
+  std::uint64_t last_arrival;
+};
+using LinkSummaries = std::shared_ptr<const std::vector<LinkSummary>>;
 
 class Store {
  public:
@@ -61,18 +75,28 @@ class Store {
   task<Result<void>> erase(Context ctx, IndexEntry entry);
   // The entries whose names begin with `prefix` and are greater than `after`, in order.
   task<Result<std::vector<IndexEntry>>> list(Context ctx, std::string prefix, std::string after, std::size_t limit);
+  // Of all links of a disk. With `may_cache`, it costs one read while none of them changes.
+  task<Result<LinkSummaries>> summaries(Context ctx, std::uint64_t bucket, bool may_cache);
 
  private:
+  struct Cached {
+    std::uint64_t sequence = 0;
+    TimePoint until;
+    LinkSummaries links;
+  };
   struct Waiter;
   using Waiters = std::vector<std::shared_ptr<Waiter>>;
 
   task<Result<void>> commit_edits(Context ctx, const std::string& id, const Waiters& batch);
+  task<Result<LinkSummaries>> read_summaries(Context ctx, std::uint64_t bucket);
+  task<void> invalidate_summaries(Context ctx, std::uint64_t bucket);
 
   usage::Books& books_;
   Clock& clock_;
   Rng& rng_;
   std::mutex mutex_;
-  std::map<std::string, Waiters> queues_;  // of the links that have a commit in progress; guarded by mutex_
+  std::map<std::string, Waiters> queues_;   // of the links that have a commit in progress; guarded by mutex_
+  std::map<std::uint64_t, Cached> cached_;  // by disk; guarded by mutex_
 };
 
 }  // namespace gabion::gateway::links

@@ -87,6 +87,7 @@ task<Outcome<std::uint64_t>> receive_file(Visit& visit, std::string name, object
   rename.to = visit.top.path() + name;
   rename.target = is_new_here;
   visit.subject = rename.from;
+  visit.visited_folder = visit.link.node();
 
   files::NewFile file;
   file.path = rename.from;
@@ -101,6 +102,12 @@ task<Outcome<std::uint64_t>> receive_file(Visit& visit, std::string name, object
     if (stored.error().code == &s3::kAccessDenied) co_return Failure(kNotPermitted, "The link does not accept this file.");
     co_return stored.error();
   }
+  const auto note_arrival = [&stored](Record& link) {
+    link.set_last_arrival(std::max(link.last_arrival(), stored->sequence()));
+    return Outcome<>();
+  };
+  // After a failure only the file is marked as new, and not its folder.
+  if (layer.disks.has_marks()) (void)co_await visit.change_link(note_arrival);
   rename.source.set_if_sequence(stored->sequence());
   if (co_await layer.trees.move(visit, rename)) visit.subject = rename.to;
   co_return upload.size();

@@ -37,6 +37,9 @@ using TagSet = google::protobuf::RepeatedPtrField<metadata::Pair>;
 // Policy actions, such as "s3:GetObject". The second may be empty.
 using KeyActions = std::array<std::string_view, 2>;
 
+// Origin.author of what a visitor of an upload link has written.
+inline constexpr std::string_view kVisitorAuthor = "(visitor)";
+
 // Where a shared folder or file is in its disk. Its members must learn nothing of `root`. See disks/shares.h.
 struct SharePlace {
   SharePlace() = default;
@@ -209,6 +212,8 @@ class Call {
   bool relocates = false;                    // what it writes is then erased in another disk: only the disk's quota grows
   mutable KnownBucket bucket;                // set by Buckets::open(); its owner is charged, and its limits and access log apply
   mutable CallState state;
+
+  std::optional<std::string> visited_folder;  // the node of the upload link through which a visitor writes as `identity`
 };
 
 // Whether the bucket belongs to the caller's tenant.

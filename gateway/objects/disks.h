@@ -20,6 +20,8 @@ struct Backend;
 bool is_disk(const metadata::Bucket& bucket);
 
 std::string share_name(const metadata::Bucket& disk, const Share& share);
+// Whether the member is the identity, or one of its groups.
+bool applies_to(const Member& member, const iam::Identity& who);
 
 struct NewDisk {
   NewDisk() = default;
@@ -54,6 +56,18 @@ struct VisibleDisk {
   bool is_home = false;                     // the caller's
   std::string title;                        // its display name; may be empty
   std::shared_ptr<const SharePlace> share;  // nullptr: it is a whole disk
+  bool is_member = false;                   // the caller is its owner or a member, or the root that made it
+  std::uint64_t invited = 0;                // see Disks::invited()
+};
+
+// What a user has written into one bucket or disk, with trash and history.
+struct Holding {
+  Holding() = default;
+
+  metadata::Bucket record;
+  std::string title;  // the display name of a disk that the user may list
+  std::uint64_t bytes = 0;
+  Role role = ROLE_NONE;
 };
 
 // Bytes, as the quota with the least room counts them.
@@ -89,7 +103,20 @@ class Disks {
   // In the caller's tenant; needs s3:CreateBucket. A user becomes its manager. Admits the call and sets Call::bucket's record.
   task<Outcome<>> create(Call& call, const NewDisk& disk) const;
 
+  // What counts against the caller's own quota, also where it has lost access; the largest first. After list().
+  task<Outcome<std::vector<Holding>>> holdings(const Call& call) const;
+  // Whether the cluster's feature level allows the records of what is new to a user.
+  bool has_marks() const;
+
   // --- Of Call::bucket. ---
+
+  // Member.joined of the caller's latest membership that somebody else has added; 0 if there is none.
+  std::uint64_t invited(const Call& call) const;
+  // The node with this id and the folders above it, innermost first, without the root. It authorizes nothing, and in a share it
+  // also returns the ids and paths of the whole disk. Empty if the node is deleted.
+  task<Outcome<std::vector<metadata::TreeEntry>>> lineage(const Call& call, std::string node) const;
+  // As change_members(), for any user without a narrowing policy. `edit` may only remove the caller.
+  task<Outcome<>> leave(const Call& call, const std::function<Outcome<>(Members&)>& edit) const;
 
   Role role(const Call& call) const;
   // Whether the caller is a reader, and no policy allows it a change at any path.

@@ -62,10 +62,10 @@ Result<Finished> run_logged(const Sandbox& sandbox, const Program& program, cons
 }
 
 // Not WebP, in which libvips 8.14 keeps the camera's metadata and location in spite of `strip`.
-Program vips_program(Kind kind, Rendition wanted) {
+Program vips_program(Kind kind, Rendition wanted, bool may_crop) {
   const bool is_tile = wanted.side == kTileSide;
   const std::string options =
-      kind == Kind::pdf ? fmt::format("--crop {} --option-string page={}", is_tile ? "low" : "none", wanted.page - 1)
+      kind == Kind::pdf ? fmt::format("--crop {} --option-string page={}", is_tile && may_crop ? "low" : "none", wanted.page - 1)
                         : fmt::format("--crop {} --size down --option-string fail_on=truncated", is_tile ? "centre" : "none");
   Program program =
       program_of(kind, fmt::format("thumbnail_source [descriptor=0] .jpg[Q={},strip,optimize_coding,background=255] {} {}",
@@ -78,6 +78,32 @@ Program vips_program(Kind kind, Rendition wanted) {
   return program;
 }
 
+struct Dimensions {
+  std::uint64_t shorter = 0, longer = 0;
+};
+
+// Reads only the header, and refuses what would use up a decoder's processor time.
+Result<Dimensions> check_dimensions(const Sandbox& sandbox, Kind kind, Rendition wanted, const Descriptor& input) {
+  constexpr std::uint64_t kMegapixelsMax = 300, kPointsMin = 3, kPointsMax = 200'000;
+  Program program = vips_program(kind, wanted, false);
+  program.arguments = {"/usr/bin/vipsheader", "/proc/self/fd/0"};
+  if (kind == Kind::pdf) program.arguments.back() += fmt::format("[page={}]", wanted.page - 1);
+  TRY(const Finished finished, run_logged(sandbox, program, input));
+  const auto words = split(finished.output, ' ');  // "PATH: WIDTHxHEIGHT ..."
+  const auto sides = split(words.size() < 2 ? std::string_view() : words[1], 'x');
+  if (finished.exit_code != 0 || sides.size() != 2) return undecodable();
+  const std::uint64_t width = parse_u64(sides[0]).value_or(0), height = parse_u64(sides[1]).value_or(0);
+  const Dimensions size{std::min(width, height), std::max(width, height)};
+  // libvips reports a side that overflows as 1.
+  if (kind == Kind::pdf && (size.shorter < kPointsMin || size.longer > kPointsMax)) {
+    return Error(Errc::too_large, fmt::format("a side of the page is not between {} and {} points", kPointsMin, kPointsMax));
+  }
+  if (kind == Kind::picture && width * height > kMegapixelsMax * 1'000'000) {
+    return Error(Errc::too_large, fmt::format("it has more than {} megapixels", kMegapixelsMax));
+  }
+  return size;
+}
+
 // Without an import profile, libvips 8.14 shifts the colors of untagged pictures. With one, it fails on gray pictures.
 Result<Finished> run_to_srgb(const Sandbox& sandbox, const Program& vips, const Descriptor& input) {
   Program converting = vips;
@@ -88,14 +114,39 @@ Result<Finished> run_to_srgb(const Sandbox& sandbox, const Program& vips, const 
   return run_logged(sandbox, vips, input);
 }
 
+Result<Finished> run_vips(const Sandbox& sandbox, Kind kind, Rendition wanted, const Descriptor& input) {
+  constexpr std::uint64_t kCroppedRatioMax = 20;  // a page is rendered whole before it is cropped
+  TRY(const std::string start, input.read_start(kPdfStart.size()));
+  if (kind == Kind::pdf && start != kPdfStart) return undecodable();
+  // A JPEG shrinks while it is read, and a gallery has too many of them for a second process each.
+  TRY(const Dimensions size, start.starts_with(kJpegStart) ? Dimensions() : check_dimensions(sandbox, kind, wanted, input));
+  const Program program = vips_program(kind, wanted, size.longer <= size.shorter * kCroppedRatioMax);
+  return kind == Kind::picture ? run_to_srgb(sandbox, program, input) : run_logged(sandbox, program, input);
+}
+
 // Opened by its path, the input is seekable. Cameras write a video's index at its end.
-Program ffmpeg_program(Rendition wanted) {
+Program ffmpeg_program(Rendition wanted, std::string_view input_options, std::string_view selection) {
   return program_of(
       Kind::video,
-      fmt::format("-v error -nostdin -threads 1 -filter_threads 1 -format_whitelist mov,matroska,avi -i /proc/self/fd/0 "
-                  "-frames:v 1 -vf {0}scale={1}:{1}:force_original_aspect_ratio=decrease -threads 1 -c:v mjpeg -q:v 6 "
+      fmt::format("-v error -nostdin -threads 1 -filter_threads 1 -format_whitelist mov,matroska,avi {2}-i /proc/self/fd/0 "
+                  "-frames:v 1 -vf {0}scale={1}:{1}:force_original_aspect_ratio=decrease{3} -threads 1 -c:v mjpeg -q:v 6 "
                   "-pix_fmt yuvj420p -f image2pipe -",
-                  wanted.side == kTileSide ? "crop='min(iw,ih)':ow," : "", wanted.side));
+                  wanted.side == kTileSide ? "crop='min(iw,ih)':ow," : "", wanted.side, input_options, selection));
+}
+
+// Many videos fade in. Takes the first frame that is not dark: among the key frames, which are cheap, then among one a second.
+// Failing that, it takes the first frame.
+Result<Finished> run_ffmpeg(const Sandbox& sandbox, Rendition wanted, const Descriptor& input) {
+  constexpr std::string_view kNotDark =
+      ",blackframe=amount=0:threshold=40,metadata=select:key=lavfi.blackframe.pblack:value=90:function=less";
+  for (const auto& [frames, rate] : {std::pair("-skip_frame nokey -t 60 ", ""), std::pair("-t 10 ", ",fps=1")}) {
+    Program search = ffmpeg_program(wanted, frames, fmt::format("{}{}", rate, kNotDark));
+    search.processor_time = std::chrono::seconds(2);
+    auto found = run_logged(sandbox, search, input);
+    if (!found && found.error().code != Errc::too_large) return found;
+    if (found && found->exit_code == 0 && !found->output.empty()) return found;
+  }
+  return run_logged(sandbox, ffmpeg_program(wanted, {}, {}), input);
 }
 
 Program office_program(const std::string& folder, const std::string& name) {
@@ -159,10 +210,8 @@ Result<void> check_installed(Kind kind) {
 
 Result<std::string> decode(const Sandbox& sandbox, const FileType& type, Rendition wanted, const Descriptor& input) {
   if (type.kind == Kind::office) return convert_to_pdf(sandbox, type, input);
-  TRY(const std::string start, input.read_start(kPdfStart.size()));
-  if (type.kind == Kind::pdf && start != kPdfStart) return undecodable();
-  const Program program = type.kind == Kind::video ? ffmpeg_program(wanted) : vips_program(type.kind, wanted);
-  TRY(Finished finished, type.kind == Kind::picture ? run_to_srgb(sandbox, program, input) : run_logged(sandbox, program, input));
+  TRY(Finished finished,
+      type.kind == Kind::video ? run_ffmpeg(sandbox, wanted, input) : run_vips(sandbox, type.kind, wanted, input));
   if (finished.exit_code != 0 || !finished.output.starts_with(kJpegStart) || !finished.output.ends_with(kJpegEnd)) {
     return undecodable();
   }

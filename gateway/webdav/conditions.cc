@@ -58,7 +58,10 @@ task<Outcome<bool>> matches(const Service& service, const Resource& resource, co
     if (condition.is_etag) co_return has_listed_etag(resource, condition.value, true);
     co_return is_near(resource, condition.value) || (destination != nullptr && is_near(*destination, condition.value));
   }
-  const auto at = parse_location(list.url);
+  auto at = parse_location(list.url);
+  for (const Resource* known : {&resource, destination}) {
+    if (at && known != nullptr && equals_ignoring_case(at->disk, known->at.disk_in_urls())) at->disk = known->at.disk;
+  }
   const Resource* side = at && at->disk == resource.at.disk ? &resource : destination;
   if (!at || side == nullptr || at->disk != side->at.disk) co_return false;
   if (!condition.is_etag) co_return side->locks.find(at->path, condition.value) != nullptr;
@@ -74,7 +77,7 @@ task<Outcome<bool>> matches(const Service& service, const Resource& resource, co
 Outcome<> check_path_locks(const Request& request, const Resource& resource, std::string_view path) {
   const LockTable::Found locks = resource.locks.covering(path);
   if (locks.empty() || std::ranges::any_of(locks, [&](const Lock* lock) { return holds(request, *lock); })) return {};
-  return Failure(kLocked).with("href", href_of(resource.at.disk, locks.front()->root(), locks.front()->is_folder()));
+  return Failure(kLocked).with("href", href_of(resource.at.disk_in_urls(), locks.front()->root(), locks.front()->is_folder()));
 }
 
 }  // namespace

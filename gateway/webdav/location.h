@@ -15,10 +15,12 @@ inline constexpr std::string_view kMountPath = "/_dav";
 // blanks around them. Only a Location is ever authorized or acted on.
 struct Location {
   Location() = default;
-  bool operator==(const Location&) const = default;
+  bool operator==(const Location& other) const { return disk == other.disk && path == other.path; }
+  const std::string& disk_in_urls() const { return listed_as.empty() ? disk : listed_as; }
 
-  std::string disk;  // empty: the list of disks
-  std::string path;  // without a final slash; empty: the root of the disk
+  std::string disk;       // empty: the list of disks
+  std::string path;       // without a final slash; empty: the root of the disk
+  std::string listed_as;  // the name from ShareNames, if the URL had that
 };
 
 // Whether a percent-encoded path is kMountPath or below it.

@@ -24,7 +24,7 @@ WallMicros wanted_expiry(const Service& service, const Request& request) {
 }
 
 task<Outcome<>> respond_with_lock(const Service& service, Request& request, int status, const Lock& lock) {
-  const std::string active = active_lock(lock, request.location.disk, service.layer.clock().wall());
+  const std::string active = active_lock(lock, request.location.disk_in_urls(), service.layer.clock().wall());
   return request.respond_xml(status,
                              fmt::format("<D:prop xmlns:D=\"DAV:\"><D:lockdiscovery>{}</D:lockdiscovery></D:prop>\n", active));
 }
@@ -96,7 +96,7 @@ task<Outcome<>> lock_resource(const Service& service, Request& request) {
   if (!target.entry) CO_CHECK(check_locks(request, target, Effect::create));
   const Locks::Edit add = [&](LockTable& table) -> Outcome<> {
     if (const Lock* other = table.conflict_with(lock)) {
-      return Failure(kLockConflict).with("href", href_of(target.at.disk, other->root(), other->is_folder()));
+      return Failure(kLockConflict).with("href", href_of(target.at.disk_in_urls(), other->root(), other->is_folder()));
     }
     if (table.size() >= kLocksPerDiskMax) return Failure(kTooManyLocks);
     const auto is_beside = [&](const Lock* other) { return other->root() == lock.root(); };

@@ -17,6 +17,7 @@ class Mover;
 namespace gabion::gateway::webdav {
 
 class SetAside;
+class ShareNames;
 
 struct Service {
   const objects::Layer& layer;
@@ -24,6 +25,7 @@ struct Service {
   Running& running;
   SetAside& set_aside;
   moves::Mover& mover;
+  ShareNames& share_names;
 };
 
 struct Method {

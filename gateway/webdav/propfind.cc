@@ -8,6 +8,7 @@
 #include "gateway/files/files.h"
 #include "gateway/webdav/conditions.h"
 #include "gateway/webdav/properties.h"
+#include "gateway/webdav/share_names.h"
 
 namespace gabion::gateway::webdav {
 namespace {
@@ -72,7 +73,7 @@ Description plain_folder(std::string href, std::string_view name, WallMicros mod
 // `entry` is the resource's own or that of a child, and must outlive the result. `base` is the resource's URL.
 Description describe(const Resource& resource, std::string_view base, const objects::Entry& entry, bool with_locks,
                      WallMicros now) {
-  const std::string& disk = resource.at.disk;
+  const std::string& disk = resource.at.disk_in_urls();
   std::string_view path = entry.path();
   if (path.ends_with('/')) path.remove_suffix(1);
   const bool is_folder = path.empty() || entry.state().is_folder();
@@ -114,8 +115,9 @@ task<Outcome<>> list_above_disks(const Service& service, Request& request, Depth
   CO_CHECK(co_await response.add(std::move(own)));
   if (depth == Depth::zero) co_return Outcome<>();
   if (is_top) co_return co_await response.add(plain_folder(href_below(base, mount, true), mount, now));
-  for (const objects::VisibleDisk& disk : disks) {
-    Description root = plain_folder(href_below(base, disk.name, true), disk.name, disk.record.created_us());
+  const std::vector<std::string> names = service.share_names.assign(request, disks);
+  for (std::size_t i = 0; i < disks.size(); ++i) {
+    Description root = plain_folder(href_below(base, names[i], true), names[i], disks[i].record.created_us());
     root.lockable = true;
     CO_CHECK(co_await response.add(std::move(root)));
   }

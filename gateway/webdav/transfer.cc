@@ -14,6 +14,7 @@
 #include "gateway/webdav/media_types.h"
 #include "gateway/webdav/properties.h"
 #include "gateway/webdav/set_aside.h"
+#include "gateway/webdav/share_names.h"
 #include "gateway/webdav/unseen_edits.h"
 
 namespace gabion::gateway::webdav {
@@ -220,7 +221,8 @@ class Transfer {
 }  // namespace
 
 task<Outcome<>> copy_or_move(const Service& service, Request& request) {
-  CO_TRY(const Location to, parse_destination(request.head));
+  CO_TRY(Location named, parse_destination(request.head));
+  CO_TRY(const Location to, co_await service.share_names.resolve(request, std::move(named)));
   request.destination = to.disk + "/" + to.path;
   CO_TRY(Running::Claim claim, service.running.claim(request));
   CO_TRY(const Resource source, co_await look_up(service, request, request.location));
@@ -228,7 +230,7 @@ task<Outcome<>> copy_or_move(const Service& service, Request& request) {
   Transfer transfer(service, request, source, *source.entry);
   CO_TRY(const bool replaced, co_await transfer.run(to));
   claim.reset();
-  if (!replaced) request.exchange.set_header("Location", href_of(to.disk, to.path, source.is_folder()));
+  if (!replaced) request.exchange.set_header("Location", href_of(to.disk_in_urls(), to.path, source.is_folder()));
   co_return co_await request.respond_empty(replaced ? 204 : 201);
 }
 

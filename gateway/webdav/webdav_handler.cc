@@ -5,6 +5,7 @@
 #include "common/log.h"
 #include "gateway/webdav/origins.h"
 #include "gateway/webdav/resource.h"
+#include "gateway/webdav/share_names.h"
 
 namespace gabion::gateway::webdav {
 namespace {
@@ -44,6 +45,7 @@ task<Outcome<>> WebDavHandler::serve(Request& request) {
   if (location) request.location = *location;
   CO_CHECK(co_await authenticator_.identify(request));
   CO_CHECK(location);
+  CO_TRY(request.location, co_await service_.share_names.resolve(request, *location));
   CO_CHECK(request.refuse_s3_protection_headers());
   if (request.method == nullptr) co_return not_allowed(request, "WebDAV has no such method.");
   CO_TRY(request.if_lists, parse_if(head.get("if")));

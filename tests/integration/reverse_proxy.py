@@ -142,6 +142,20 @@ def check_audit(server):
     say("the audit log names the clients")
 
 
+def check_logs(directory, port):
+    """The server is stopped, so nginx also has an error to report."""
+    for target in ("/_s/s3cret", "/_s/s3cret/download?session=s3cret", "//_s/s3cret", "/last/key?X-Amz-Signature=s3cret"):
+        headers = {"host": "x", "referer": "https://x/_s/s3cret"}
+        check_equal(Client(CLIENT, port, tls=True).send("GET", target, headers).status, 502, target)
+
+    def logs():
+        return "".join(path.read_text() for path in directory.glob("*.log"))
+
+    wait_until(lambda: "GET /last/key" in logs(), 20, "nginx logs requests")
+    check("s3cret" not in logs(), "a log of nginx has a token or a signature")
+    say("nginx logs no secret")
+
+
 def status_after(preamble, port, source=PROXY):
     with socket.create_connection(("127.0.0.1", port), 30, source_address=(source, 0)) as connection:
         connection.sendall(preamble + f"GET /{BUCKET}/key HTTP/1.1\r\nHost: x\r\n\r\n".encode())
@@ -186,6 +200,7 @@ def body(directory):
         check_iam(server, s3_port)
         check_console(server, console_port, s3_port)
         check_audit(server)
+    check_logs(directory, s3_port)
     check_proxy_protocol(directory, chain, key)
 
 

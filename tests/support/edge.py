@@ -53,6 +53,7 @@ class Edge:
         site = re.sub(r"listen \d+ ", f"listen 127.0.0.1:{self.port} ", site, count=1)
         site = re.sub(r"listen (\d+) ", rf"listen {address}:\1 ", site)
         site = site.replace("/var/cache/gabion-edge", str(self.cache)).replace("/etc/gabion/tls", str(directory.parent))
+        site = site.replace("/var/log/nginx", str(directory))
         site = site.replace("/etc/ssl/certs/ca-certificates.crt", f"{directory.parent}/chain.pem")
         (directory / "nginx.conf").write_text(
             f"daemon off; pid pid; error_log error.log; {'user root;' if os.geteuid() == 0 else ''} events {{}}\n"

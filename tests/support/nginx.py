@@ -34,7 +34,7 @@ def start_nginx(directory, configuration, port):
 
 
 def start_shipped_nginx(directory, server, s3_port, console_port):
-    """Runs conf/nginx.conf with only its addresses and certificate changed."""
+    """Runs conf/nginx.conf with only its addresses, certificate and logs changed."""
     site = SHIPPED.read_text()
     for shipped, here in (
         ("listen 443", f"listen 127.0.0.1:{s3_port}"),
@@ -42,7 +42,9 @@ def start_shipped_nginx(directory, server, s3_port, console_port):
         ("server 127.0.0.1:9000", f"server 127.0.0.1:{server.port}"),
         ("server 127.0.0.1:9001", f"server 127.0.0.1:{server.admin_port}"),
         ("/etc/gabion/tls", str(directory)),
+        ("/var/log/nginx", str(directory)),
     ):
         check(shipped in site, f"conf/nginx.conf has no {shipped!r}")
         site = site.replace(shipped, here)
-    start_nginx(directory / "nginx", f"events {{}} http {{ access_log off; {TEMPORARY_PATHS}\n{site}\n}}", s3_port)
+    logs = f"access_log {directory}/access.log; error_log {directory}/error.log;"
+    start_nginx(directory / "nginx", f"events {{}} http {{ {logs} {TEMPORARY_PATHS}\n{site}\n}}", s3_port)

@@ -1,5 +1,6 @@
 // The operations of Disks that open, list and create disks.
 #include <algorithm>
+#include <map>
 
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
@@ -84,8 +85,31 @@ std::vector<VisibleDisk> describe_disks(const Backend& backend, const Call& call
     if (disk.members) visible.title = disk.share ? disk.share->title : disk.members->title();
     visible.role = role_in(backend, call, disk);
     visible.is_home = !disk.share && disk.record.home_of() == call.identity->id;
+    const bool is_roots = disk.record.maker().empty() && disk.record.home_of().empty();
+    visible.is_member =
+        call.identity->kind == iam::Identity::Kind::root ? is_roots : member_role(disk, *call.identity) != ROLE_NONE;
+    visible.invited = invited_at(disk, *call.identity);
   }
   return out;
+}
+
+// Adds what `writer` has stored in these buckets, as one group counts it.
+task<Result<void>> add_written(const Backend& backend, Context ctx, metadata::GroupId group, std::string writer,
+                               std::map<metadata::BucketId, Holding>& buckets) {
+  constexpr std::size_t kRowsAtOnce = 1000;
+  metadata::Metadata::UsagePosition after;
+  for (auto next = buckets.begin(); next != buckets.end(); next = buckets.lower_bound(after.bucket)) {
+    if (next->first != after.bucket) after = {next->first, std::string()};  // skips the buckets of other tenants
+    CO_TRY(const auto rows, co_await backend.metadata.usage(ctx, group, after, kRowsAtOnce));
+    for (const metadata::BucketUsage& row : rows) {
+      const auto found = buckets.find(row.bucket());
+      if (found == buckets.end() || row.writer() != writer) continue;
+      for (const metadata::ClassUsage& stored : row.classes()) found->second.bytes += stored.bytes();
+    }
+    if (rows.size() < kRowsAtOnce) break;
+    after = {rows.back().bucket(), rows.back().writer()};
+  }
+  co_return Result<void>();
 }
 
 // `manager`: the id of the disk's first member, or empty.
@@ -249,6 +273,47 @@ task<Outcome<>> Disks::create(Call& call, const NewDisk& disk) const {
   call.bucket.record = std::move(*result.mutable_bucket());
   co_return co_await read_settings(backend_, call, call.bucket, backend_.credentials.traits(call.identity->tenant));
 }
+
+task<Outcome<std::vector<Holding>>> Disks::holdings(const Call& call) const {
+  std::vector<Holding> out;
+  const std::string writer = writer_of(call);
+  // A narrowed key must not learn what its user has written with other keys.
+  if (writer.empty() || !call.identity->session.empty()) co_return out;
+  std::map<metadata::BucketId, Holding> buckets;
+  std::vector<metadata::BucketId> ids;
+  metadata::OwnedBucketsRequest request;
+  request.owner = call.identity->tenant;
+  for (bool more = true; more;) {
+    CO_TRY(auto page, answered(call, co_await backend_.metadata.owned_buckets(call.context, request)));
+    more = page.size() == request.limit;
+    if (more) request.after = page.back().name();
+    for (metadata::Bucket& record : page) {
+      ids.push_back(record.id());
+      buckets[ids.back()].record = std::move(record);
+    }
+  }
+  std::ranges::sort(ids);
+  CO_TRY(const auto groups, answered(call, co_await backend_.metadata.groups_of(call.context, std::move(ids))));
+  for (const metadata::GroupId group : groups) {
+    const auto added = co_await add_written(backend_, call.context, group, writer, buckets);
+    if (!added) co_return failure(call, added.error());
+  }
+  for (auto& [id, holding] : buckets) {
+    if (holding.bytes == 0) continue;
+    KnownBucket known;
+    known.record = holding.record;
+    CO_CHECK(co_await read_settings(backend_, call, known, backend_.credentials.traits(request.owner)));
+    holding.role = role_in(backend_, call, known);
+    if (known.members && holding.role != ROLE_NONE) holding.title = known.members->title();
+    out.push_back(std::move(holding));
+  }
+  std::ranges::stable_sort(out, std::greater(), &Holding::bytes);
+  co_return out;
+}
+
+bool Disks::has_marks() const { return has_level(backend_, metadata::kLevelPeople); }
+
+std::uint64_t Disks::invited(const Call& call) const { return invited_at(call.bucket, *call.identity); }
 
 bool Disks::is_read_only(const Call& call) const {
   return role(call) == ROLE_READER && !may_be_granted(call, "s3:PutObject") && !may_be_granted(call, "s3:DeleteObject");

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "gateway/objects/disks.h"
+
 namespace gabion::gateway::objects {
 namespace {
 
@@ -36,11 +38,11 @@ constexpr RoleAction kRoleActions[] = {
     {"s3:PutLifecycleConfiguration", ROLE_MANAGER},
 };
 
+}  // namespace
+
 bool applies_to(const Member& member, const iam::Identity& who) {
   return Role_IsValid(member.role()) && (member.id() == who.id || std::ranges::count(who.groups, member.id()) != 0);
 }
-
-}  // namespace
 
 std::shared_ptr<const Members> decode_members(std::string_view text) {
   auto out = std::make_shared<Members>();
@@ -74,6 +76,22 @@ ShareMembership share_membership(const KnownBucket& disk, const iam::Identity& w
   if (!disk.share || !disk.members) return {};
   const auto share = std::ranges::find(disk.members->shares(), disk.share->node, &Share::node);
   return share == disk.members->shares().end() ? ShareMembership() : share_membership(*share, who);
+}
+
+std::uint64_t invited_at(const KnownBucket& disk, const iam::Identity& who) {
+  std::uint64_t latest = 0;
+  if (!disk.members || who.id == disk.record.home_of()) return latest;
+  const auto add = [&](const auto& members) {
+    for (const Member& member : members) {
+      if (member.added_by().empty() || member.added_by() == who.id || !applies_to(member, who)) continue;
+      latest = std::max(latest, member.joined());
+    }
+  };
+  if (!disk.share) add(disk.members->members());
+  for (const Share& share : disk.members->shares()) {
+    if (disk.share && share.node() == disk.share->node) add(share.members());
+  }
+  return latest;
 }
 
 bool is_granted_by(Role role, std::string_view action) {

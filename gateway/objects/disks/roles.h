@@ -21,6 +21,8 @@ struct ShareMembership {
 ShareMembership share_membership(const Share& share, const iam::Identity& who);
 // In KnownBucket::share.
 ShareMembership share_membership(const KnownBucket& disk, const iam::Identity& who);
+// See Disks::invited().
+std::uint64_t invited_at(const KnownBucket& disk, const iam::Identity& who);
 bool is_granted_by(Role role, std::string_view action);
 
 }  // namespace gabion::gateway::objects

@@ -146,6 +146,17 @@ task<Outcome<>> Disks::change_members(const Call& call, const std::function<Outc
   co_return co_await edit_setting<Members>(backend_, call, metadata::DOCUMENT_MEMBERS, bounded);
 }
 
+task<Outcome<>> Disks::leave(const Call& call, const std::function<Outcome<>(Members&)>& edit) const {
+  if (!is_own(call, call.bucket.record) || !call.identity->session.empty()) {
+    co_return Failure(s3::kAccessDenied, "A device, or another key with a policy, cannot end its user's membership.");
+  }
+  // The members belong to the whole disk, which no command of a share may change.
+  auto share = std::exchange(call.bucket.share, nullptr);
+  Outcome<> left = co_await edit_setting<Members>(backend_, call, metadata::DOCUMENT_MEMBERS, edit);
+  call.bucket.share = std::move(share);
+  co_return left;
+}
+
 task<Outcome<>> Disks::set_title(const Call& call, std::string title) const {
   const std::function<Outcome<>(Members&)> edit = [&](Members& members) -> Outcome<> {
     TRY(*members.mutable_title(), checked_title(backend_, title));

@@ -131,6 +131,23 @@ task<Outcome<>> refuse_name_of_share(const Backend& backend, const Call& call, c
                     "A shared folder has this name.");
 }
 
+task<Outcome<std::vector<Entry>>> Disks::lineage(const Call& call, std::string node) const {
+  std::vector<Entry> out;
+  if (node.empty() && call.bucket.share) node = call.bucket.share->root_node;
+  // Moves between the reads could lead in a circle.
+  while (!node.empty() && out.size() < kKeyBytesMax) {
+    metadata::TreeRequest request;
+    request.set_bucket(call.bucket.record.id());
+    request.set_read(metadata::TREE_FIND);
+    request.set_node(node);
+    auto page = co_await backend_.metadata.tree(call.context, std::move(request));
+    if (!page && page.error().code != Errc::not_found) co_return failure(call, page.error());
+    if (!page) break;
+    node = out.emplace_back(std::move(*page->mutable_subject())).state().parent();
+  }
+  co_return out;
+}
+
 task<Outcome<Share>> Disks::plan_share(const Call& call, const metadata::NodeState& node) const {
   CO_CHECK(require_of_bucket(backend_, call, "s3:PutBucketAcl"));
   if (!has_level(backend_, metadata::kLevelRights)) co_return needs_upgrade("Sharing a folder or file");

@@ -67,7 +67,9 @@ void set_access(KnownBucket& bucket, const BucketAccess& access, const iam::Tena
 Outcome<> prepare_for_disk(const Backend& backend, const Call& call, metadata::Command& command) {
   TRY_OK(check_open_for(call.bucket, command));
   if (!call.token.empty()) add_token(call, command);
-  if (call.identity && has_level(backend, metadata::kLevelRights)) command.mutable_origin()->set_author(call.identity->id);
+  if (call.identity && has_level(backend, metadata::kLevelRights)) {
+    command.mutable_origin()->set_author(call.visited_folder ? std::string(kVisitorAuthor) : call.identity->id);
+  }
   return call.bucket.share ? confine_command(call.bucket, command) : Outcome<>();
 }
 

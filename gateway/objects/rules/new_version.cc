@@ -148,6 +148,8 @@ Outcome<> fill_new_version(const Backend& backend, const Call& call, std::string
   if (std::string writer = options.keeps_writer ? attributes.writer() : writer_of(call); !writer.empty()) {
     out.set_writer(std::move(writer));
   }
+  if (options.keeps_writer && attributes.has_arrived_in()) out.set_arrived_in(attributes.arrived_in());
+  if (call.visited_folder && has_level(backend, metadata::kLevelPeople)) out.set_arrived_in(*call.visited_folder);
   if (options.keeps_time) {
     out.set_modified_us(attributes.modified_us());
     *out.mutable_source() = attributes.source();

@@ -58,8 +58,10 @@ struct Member {
   MemberKind kind{};
   std::optional<std::string> name;
   DiskRole role{};
+  std::optional<std::string> display_name;
+  std::optional<bool> departed;
 };
-BOOST_DESCRIBE_STRUCT(Member, (), (id, kind, name, role))
+BOOST_DESCRIBE_STRUCT(Member, (), (id, kind, name, role, display_name, departed))
 
 // A folder or file with members of its own.
 struct Share {

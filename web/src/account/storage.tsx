@@ -1,7 +1,10 @@
 import { ChartPie, HardDrive } from "lucide";
 import { disk } from "../api/disk";
+import { session } from "../api/session";
+import { personIn } from "../files/person";
+import { t as files } from "../files/texts";
 import type * as Disk from "../generated/disk";
-import { Button, Card, Empty, formatBytes, Loaded, Meter, Name, useLoad } from "../kit";
+import { Button, Card, Empty, formatBytes, Loaded, Meter, Name, navigate, useLoad } from "../kit";
 import { t } from "./texts";
 
 // An administrator sees the disks of all users.
@@ -10,7 +13,8 @@ const LARGEST_SHOWN = 100;
 async function showSpaceOf(name: string) {
   const [{ listDisks }, { showSpace }] = await Promise.all([import("../files/disk_store"), import("../files/space")]);
   const store = (await listDisks(false)).find((one) => one.name === name);
-  if (store) void showSpace(store);
+  if (store?.closed) navigate(store.href({ path: "" }));
+  else if (store) void showSpace(store);
 }
 
 function Amount({ label, bytes, quota }: { label: string; bytes?: number; quota?: Disk.Quota }) {
@@ -35,7 +39,24 @@ function Amount({ label, bytes, quota }: { label: string; bytes?: number; quota?
   );
 }
 
-function Amounts({ disks, user_quota, tenant_quota }: Disk.Usage) {
+function Held({ held }: { held: NonNullable<Disk.Usage["held"]>[number] }) {
+  const owner = personIn(held, "owner");
+  const isMine = held.owner === session.value?.user && !held.owner_departed;
+  const name = isMine ? files("myFiles") : (held.title ?? (owner ? files("homeOf", { name: owner }) : held.name));
+  return (
+    <li class="row">
+      <div class="grow">
+        <Name>{name}</Name>
+        {held.role !== "manager" && (
+          <p class="muted small">{owner && !held.owner_departed ? t("askOwner", { name: owner }) : t("askManager")}</p>
+        )}
+      </div>
+      <span class="muted">{formatBytes(held.bytes)}</span>
+    </li>
+  );
+}
+
+function Amounts({ disks, held = [], user_quota, tenant_quota }: Disk.Usage) {
   const hasQuota = !!user_quota || !!tenant_quota || disks.some(({ quota }) => quota);
   if (disks.length === 0 && !hasQuota) {
     return (
@@ -47,7 +68,15 @@ function Amounts({ disks, user_quota, tenant_quota }: Disk.Usage) {
   return (
     <div class="stack account-amounts" role="group" aria-label={t("storage")} tabIndex={0}>
       {user_quota && <Amount label={t("userQuota")} quota={user_quota} />}
+      {held.length > 0 && (
+        <ul class="stack tight account-held" aria-label={t("held")}>
+          {held.slice(0, LARGEST_SHOWN).map((one) => (
+            <Held key={one.name} held={one} />
+          ))}
+        </ul>
+      )}
       {tenant_quota && <Amount label={t("tenantQuota")} quota={tenant_quota} />}
+      {held.length > 0 && disks.length > 0 && <h3>{t("diskSizes")}</h3>}
       {[...disks]
         .sort((a, b) => b.bytes - a.bytes)
         .slice(0, LARGEST_SHOWN)

@@ -1,8 +1,23 @@
 import { LogOut, Menu as MenuIcon } from "lucide";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { disk, sharesSeen } from "../api/disk";
 import { type Server, type Session, signOut } from "../api/session";
 import { forgetDraft, listDrafts } from "../editor/drafts";
-import { Button, closeDialogs, confirm, formatName, Icon, Logo, Name, navigate, NotFound, Preferences, route } from "../kit";
+import type { Disk } from "../generated/disk";
+import {
+  Button,
+  closeDialogs,
+  confirm,
+  formatName,
+  Icon,
+  Logo,
+  Name,
+  navigate,
+  NotFound,
+  Preferences,
+  route,
+  useLoad,
+} from "../kit";
 import { dockedPanel } from "../kit/dock";
 import { currentRoute } from "../kit/router";
 import { clear, unsentCount } from "../upload/queue";
@@ -12,7 +27,17 @@ import { OutageBanner } from "./outage";
 import { Quota } from "./quota";
 import { t } from "./texts";
 
+const NEWS_REFRESH_MS = 60_000;
+
+/** The items of the menu that lead to a share that the user has not opened yet. */
+async function loadNews(signal: AbortSignal): Promise<string[]> {
+  const { disks } = await disk<{ disks: Disk[] }>("GET", "disks", { query: { marks: true }, signal });
+  return disks.filter((one) => one.new).map(({ shared }) => (shared ? "shared" : "disks"));
+}
+
 function Navigation({ sections }: { sections: Section[] }) {
+  const hasShares = sections.some(({ items }) => items.some(([path]) => path === "shared"));
+  const news = useLoad<string[]>(async (signal) => (hasShares ? loadNews(signal) : []), [sharesSeen.value], NEWS_REFRESH_MS).data;
   const here = `${route.value.path.join("/")}/`;
   const current = sections
     .flatMap(({ items }) => items.map(([path]) => path))
@@ -26,9 +51,15 @@ function Navigation({ sections }: { sections: Section[] }) {
         <div key={title} role="group" aria-label={title}>
           {sections.length > 1 && <p>{title}</p>}
           {items.map(([path, label, icon]) => (
-            <a key={path} href={`#/${path}`} aria-current={path === current ? "page" : undefined}>
+            <a
+              key={path}
+              href={`#/${path}`}
+              aria-current={path === current ? "page" : undefined}
+              title={news?.includes(path) ? t("newShares") : undefined}
+            >
               <Icon of={icon} />
               {label}
+              {news?.includes(path) && <span class="news" />}
             </a>
           ))}
         </div>

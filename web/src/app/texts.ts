@@ -69,4 +69,5 @@ export const t = defineTexts({
   imports: ["Imports", "导入"],
   edges: ["Edge caches", "边缘缓存"],
   remotes: ["Remotes", "远端"],
+  newShares: ["Something new is shared with you", "有新的共享内容"],
 });

@@ -10,6 +10,7 @@ import {
   confirm,
   Failure,
   Field,
+  href,
   Loaded,
   Loading,
   Menu,
@@ -179,11 +180,13 @@ function focus(area: HTMLTextAreaElement | null) {
 
 /** A draft opens without the server, as its file or the user's rights may be gone. */
 async function openFile(name: string, node: string, signal: AbortSignal) {
-  const disks = await listDisks(!!session.value?.root, signal).catch(() => []);
+  const disks = await listDisks(!!session.value?.root, signal).catch((): DiskStore[] => []);
   const disk = disks.find((one) => one.name === name) ?? new DiskStore({ name, role: "reader", home: false }, false);
   const home = disks.find(({ mine }) => mine) ?? disk;
   const kept = listDrafts().find((one) => one.disk === name && one.node === node);
   if (kept) return { disk, home, opened: kept };
+  // The address came from somebody who reaches the file through another disk.
+  if (disks.length > 0 && (!disks.includes(disk) || disk.closed)) return navigate(href(["disks", name], { preview: node }), true);
   const { entry, text, format } = await readText(disk, node, signal);
   return {
     disk,

@@ -1,6 +1,7 @@
 // What a user can do with files and folders.
 import {
   Activity as ActivityIcon,
+  ChartPie,
   Copy,
   Download,
   Eye,
@@ -8,13 +9,13 @@ import {
   FolderInput,
   FolderOpen,
   History,
-  Link,
+  LogOut,
   Pencil,
   Rewind as RewindIcon,
+  Share2,
   Trash2,
   Users,
 } from "lucide";
-import { server } from "../api/session";
 import { editorOf } from "../editor/opening";
 import { common, confirm, href, type MenuItems, navigate, openDialog } from "../kit";
 import { Destination } from "./destination";
@@ -27,16 +28,18 @@ import { askForName } from "./name_dialog";
 import { openPreview } from "./preview_address";
 import { describe, report } from "./report";
 import { Rewind } from "./rewind";
+import { showSize } from "./space";
 import { type Item, mayArrange, parentPath, type Store } from "./store";
 import { t } from "./texts";
 import { Versions } from "./versions";
 
 export class Actions {
-  /** `changed` is called after anything that may have changed the store. */
+  /** `changed` is called after anything that may have changed the store, and `shared` after what may have changed its marks. */
   constructor(
     private readonly store: Store,
     private readonly disks: DiskStore[],
     private readonly changed: () => void,
+    private readonly shared = changed,
   ) {}
 
   private get disk() {
@@ -68,7 +71,8 @@ export class Actions {
   }
 
   private transfer(action: "move" | "copy", items: Item[]) {
-    const { store, disks } = this;
+    const { store } = this;
+    const disks = this.disks.filter(({ closed }) => !closed || store.kind === "bucket");
     void openDialog((close) => <Destination {...{ action, items, disks }} from={store} onClose={close} />).then(this.changed);
   }
 
@@ -86,24 +90,19 @@ export class Actions {
     });
   }
 
-  private shareWithPeople(item: Item): Action | undefined {
-    const { disk } = this;
-    if (!disk?.managed || !item.path) return undefined;
-    const run = async () => {
-      const { PeopleDialog } = await import("../sharing/people");
-      void openDialog((close) => <PeopleDialog {...{ disk, item }} onClose={close} />);
-    };
-    return { label: t("sharePeople"), icon: Users, run };
-  }
-
   private share(item: Item): Action | undefined {
     const { disk } = this;
-    if (!disk || disk.share || !server.value?.links) return undefined;
+    if (!disk) return undefined;
     const run = async () => {
       const { ShareDialog } = await import("../sharing/share_dialog");
-      void openDialog((close) => <ShareDialog {...{ disk, item }} onClose={close} />);
+      void openDialog((close) => <ShareDialog {...{ disk, item }} changed={this.shared} onClose={close} />);
     };
-    return { label: t("share"), icon: Link, prominent: true, run };
+    return { label: t("share"), icon: Share2, prominent: true, part: ".mark", run };
+  }
+
+  private size(folder: Item): Action | undefined {
+    const { disk } = this;
+    return disk && folder.folder ? { label: t("showSize"), icon: ChartPie, run: () => void showSize(disk, folder) } : undefined;
   }
 
   private activity(folder: Item): Action | undefined {
@@ -137,12 +136,12 @@ export class Actions {
       found &&
         one && { label: t("showInFolder"), icon: FolderOpen, run: () => navigate(store.href({ path: parentPath(one.path) })) },
       { label: t(file ? "download" : "downloadZip"), icon: Download, prominent: true, run: () => download(store, items) },
-      one && this.shareWithPeople(one),
       one && this.share(one),
       this.disk && favoriteAction(this.disk, items, this.changed),
       writable && one && { label: t("rename"), icon: Pencil, key: "F2", separated: true, run: () => this.rename(one) },
       writable && { label: t("move"), icon: FolderInput, prominent: true, run: () => this.transfer("move", items) },
       { label: t("copy"), icon: Copy, run: () => this.transfer("copy", items) },
+      one && this.size(one),
       one && this.activity(one),
       file ? { label: t("versions"), icon: History, run: versions } : one && this.rewind(one),
       writable && {
@@ -162,15 +161,28 @@ export class Actions {
     const { disk, store } = this;
     return [
       { label: t("downloadZip"), icon: Download, run: () => download(store, [{ ...folder, name: folder.name || store.name }]) },
-      this.shareWithPeople(folder),
       this.share(folder),
+      this.size(folder),
       this.activity(folder),
       this.rewind(folder),
-      disk?.managed && { label: t("members"), icon: Users, separated: true, run: () => openMembers(disk) },
+      disk?.managed && { label: t("members"), icon: Users, separated: true, run: () => openMembers(disk, this.shared) },
       disk?.managed && !disk.mine && { label: t("renameDisk"), icon: Pencil, run: () => renameDisk(disk) },
       disk && { label: t("trash"), icon: Trash2, run: () => navigate(href(["trash"], { disk: disk.name })) },
+      disk?.mayLeave && { label: t("leave"), icon: LogOut, danger: true, separated: true, run: () => void leave(disk) },
     ];
   }
+}
+
+async function leave(disk: DiskStore) {
+  const action = () => disk.call("DELETE", "membership");
+  const question = {
+    title: t("leaveTitle", { name: disk.title }),
+    body: t("leaveBody"),
+    submit: t("leave"),
+    danger: true,
+    action,
+  };
+  if (await confirm(question)) navigate(disk.share ? "#/shared" : "#/disks");
 }
 
 function renameDisk(disk: DiskStore) {
@@ -184,7 +196,7 @@ function renameDisk(disk: DiskStore) {
   });
 }
 
-async function openMembers(disk: DiskStore) {
+async function openMembers(disk: DiskStore, closed: () => void) {
   const { Members } = await import("../sharing/members");
-  void openDialog((close) => <Members disk={disk} onClose={close} />);
+  void openDialog((close) => <Members disk={disk} onClose={close} />).then(closed);
 }

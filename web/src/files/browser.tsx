@@ -8,13 +8,16 @@ import { DropZone, type Picked } from "../upload/picking";
 import { drained } from "../upload/queue";
 import { startUploads, UploadMenu } from "../upload/start";
 import { Actions } from "./actions";
+import { ALL_NODES, useCompleteAddress, useRedirect } from "./address";
 import { MoveNotices } from "./disk_moves";
 import type { DiskStore } from "./disk_store";
 import { contentOf } from "./download";
+import { hasCode } from "./errors";
 import { isFavorite, loadFavorites } from "./favorites";
 import { FileList } from "./list";
 import { useListing } from "./listing";
 import { useLocks } from "./locks";
+import { Marks } from "./marks";
 import { askForName } from "./name_dialog";
 import { NoResults, searched, SearchField, searchQuery } from "./search_field";
 import { ancestorsOf, baseName, type Item, mayArrange, parentPath, type Store } from "./store";
@@ -40,15 +43,20 @@ export function Browser({ store, disks }: { store: Store; disks: DiskStore[] }) 
   const disk = disks.find((one) => one === store);
   const live = store.kind === "disk" && !text;
   const subject = JSON.stringify([store.name, text || where]);
-  const listing = useListing((signal) => (text ? store.search(text, signal) : store.watch(where, signal)), [subject], live);
-  const { folder, items = [] } = listing;
+  const listed = useListing((signal) => (text ? store.search(text, signal) : store.watch(where, signal)), [subject], live);
+  const { folder, items = [] } = listed;
+  const preview = query.get("preview");
+  const lacksFile = !!preview && !!folder && listed.state === "complete" && !items.some(({ id }) => id === preview);
+  const lost = !live ? [] : hasCode(listed.error, "NoSuchKey", "AccessDenied") ? ALL_NODES : lacksFile ? ["preview"] : [];
+  const listing = useRedirect(lost, () => disks) ? { ...listed, state: "loading" as const, error: undefined } : listed;
+  useCompleteAddress(disk, lacksFile ? undefined : folder);
   useLoad(async (signal) => disk && loadFavorites(disk, signal), [disk]);
   const locks = useLocks(disk, subject);
 
   // A disk's folder follows the change feed. Everything else is listed again.
   const changed = useRef(listing.reload);
   changed.current = live ? () => undefined : listing.reload;
-  const actions = useMemo(() => new Actions(store, disks, () => changed.current()), [store]);
+  const actions = useMemo(() => new Actions(store, disks, () => changed.current(), listing.reload), [store]);
   const content = useMemo(() => ({ ...contentOf(store), editor: (item: Item) => editorOf(store, item) }), [store]);
   useEffect(() => {
     const before = drained.peek();
@@ -90,6 +98,7 @@ export function Browser({ store, disks }: { store: Store; disks: DiskStore[] }) 
       <Menu label={t("folderActions")} items={actions.forFolder(folder)} />
     </>
   );
+  const notes = [!store.writable && t("readOnly"), disk?.administered && t("asAdministrator")].filter(Boolean);
   const empty = text ? (
     <NoResults />
   ) : (
@@ -101,7 +110,14 @@ export function Browser({ store, disks }: { store: Store; disks: DiskStore[] }) 
     <Page
       fill
       title={titleOf(path)}
-      subtitle={!store.writable && t("readOnly")}
+      subtitle={
+        (notes.length > 0 || folder?.marks) && (
+          <span class="row">
+            {notes.join(" · ")}
+            {folder?.marks && <Marks marks={folder.marks} spelled />}
+          </span>
+        )
+      }
       breadcrumb={breadcrumb}
       actions={searchAll || buttons}
     >

@@ -1,5 +1,5 @@
 // The dialog that moves or copies items to a folder that the user chooses.
-import { ChevronRight, CornerLeftUp } from "lucide";
+import { ChevronRight, CornerLeftUp, FolderPlus } from "lucide";
 import { useMemo, useState } from "preact/hooks";
 import { Button, common, Failure, FormDialog, Icon, Loading, Name, Select, useLoad } from "../kit";
 import { KindIcon } from "../preview/thumbnail";
@@ -7,8 +7,9 @@ import { listBuckets } from "./bucket_store";
 import { MovePlan } from "./disk_moves";
 import { DiskStore } from "./disk_store";
 import { useListing, useSorted } from "./listing";
+import { askForName } from "./name_dialog";
 import { describe, report } from "./report";
-import { claimName, type Item, parentPath, type Store } from "./store";
+import { claimName, type Item, mayArrange, parentPath, type Store } from "./store";
 import { t } from "./texts";
 
 const FOLDERS_STEP = 200;
@@ -45,6 +46,13 @@ export function Destination({ action, from, disks, items, onClose }: Props) {
   );
   const isPlanning = !!across && !plan.data && !plan.error;
 
+  const makeFolder = () => {
+    const action = async (name: string) => {
+      await store.makeFolder(listing.folder!, name);
+      goTo(store, `${path}${name}/`);
+    };
+    void askForName({ title: t("newFolder"), submit: common("create"), action });
+  };
   const onSubmit = async () => {
     // A copy gets a number if its name is taken. A move fails then, as the user may not expect the other file.
     const taken = new Set(listing.items?.map(({ name }) => name));
@@ -81,9 +89,18 @@ export function Destination({ action, from, disks, items, onClose }: Props) {
             disabled={!path}
             onClick={() => goTo(store, parentPath(path))}
           />
-          <strong>
+          <strong class="grow">
             <Name>{`${store.title}/${path}`.slice(0, -1).replaceAll("/", " / ")}</Name>
           </strong>
+          <Button
+            kind="quiet"
+            icon={FolderPlus}
+            label={t("newFolder")}
+            disabled={!listing.folder || !mayArrange(store)}
+            onClick={makeFolder}
+          >
+            {t("newFolder")}
+          </Button>
         </header>
         <div>
           {folders.slice(0, limit).map((folder) => (

@@ -1,10 +1,12 @@
 import { signal as observable } from "@preact/signals";
-import { disk as callDisk, ownChanges } from "../api/disk";
-import { ApiError, type JsonOptions, type Query } from "../api/http";
+import { disk as callDisk, ownChanges, sharesSeen } from "../api/disk";
+import { ApiError, type JsonOptions, type Query, sendJson } from "../api/http";
+import { session } from "../api/session";
 import type * as Disk from "../generated/disk";
 import { formatName, href, messageOf } from "../kit";
 import { sleep } from "../kit/concurrency";
 import { explained, rethrow, rethrowWithPath } from "./errors";
+import { authorOf, personIn } from "./person";
 import type { Batch, Failed, Item, Sight, Store, Transfer, Version, Where } from "./store";
 import { t } from "./texts";
 
@@ -27,10 +29,20 @@ function itemOf(node: Disk.Node, path: string): Item {
     size: node.size ?? 0,
     modified: Math.round((node.mtime_ns ?? 0) / 1e6),
     revision: node.revision ?? "",
+    marks: node.marks,
   };
 }
 
 export const entryItem = (entry: Disk.Entry) => itemOf(entry, entry.path);
+
+/** The API gives a child only its own marks. */
+function withInherited(item: Item, { marks = [] }: Item): Item {
+  const above = (["shared", "link"] as const).filter((mark) => marks.includes(mark) || marks.includes(`${mark}_above`));
+  return above.length > 0 ? { ...item, marks: [...(item.marks ?? []), ...above.map((mark) => `${mark}_above` as const)] } : item;
+}
+
+/** The homes of colleagues that were opened with a reason since the page was loaded, by session. */
+const inspected = observable<string[]>([]);
 
 /** Says what a move between disks has left behind. */
 export function remainderText({ count, path, status, code, message }: Disk.Remainder): string {
@@ -47,25 +59,68 @@ export class DiskStore implements Store {
   readonly managed: boolean;
   readonly role: Disk.Role;
   /** Present if it is a folder or file of another disk. */
-  readonly share?: { from: string; folder: boolean };
+  readonly share?: { node?: string; folder: boolean };
+  /** Somebody has shared it with the user, who has not opened it since. */
+  isNew: boolean;
   private readonly displayName = observable("");
   private afterOwnChange?: Sight;
 
   /** `mine` is whether it is shown as "My files". */
   constructor(
-    { name, role, title, shared, from, kind }: Disk.Disk,
+    private readonly listed: Disk.Disk,
     readonly mine: boolean,
   ) {
+    const { name, role, title, shared, node, kind } = listed;
+    this.isNew = !!listed.new;
     this.name = name;
     this.role = role;
-    this.displayName.value = title ?? name;
-    if (shared) this.share = { from: from ?? "", folder: kind === "folder" };
+    this.displayName.value = title ?? "";
+    if (shared) this.share = { node, folder: kind === "folder" };
     this.writable = role !== "reader";
     this.managed = role === "manager";
   }
 
   get title() {
-    return this.mine ? t("myFiles") : this.displayName.value;
+    if (this.mine) return t("myFiles");
+    return this.displayName.value || (this.owner ? t("homeOf", { name: this.owner }) : this.name);
+  }
+
+  /** Whose home it is or is in; for a share of another disk, that disk. */
+  get owner() {
+    return personIn(this.listed, "owner") ?? this.listed.from;
+  }
+
+  get mayLeave() {
+    return !!this.listed.member && !this.mine && !session.value?.root;
+  }
+
+  /** The user can open it only as an administrator. */
+  get administered() {
+    const { member, personal } = this.listed;
+    return member === false && (!!personal || !!session.value?.root || !!session.value?.may.list_users);
+  }
+
+  private get inspection() {
+    return `${session.value?.arn} ${session.value?.expires} ${this.name}`;
+  }
+
+  /** A colleague's home, which the pages show only after inspect(). */
+  get closed() {
+    return this.administered && !!this.listed.personal && !inspected.value.includes(this.inspection);
+  }
+
+  async inspect(reason: string) {
+    await this.call("POST", "inspection", { body: { reason } });
+    inspected.value = [...inspected.value, this.inspection];
+  }
+
+  /** It changes no file, so it is none of `ownChanges`. After a failure the marks stay. */
+  private async markSeen(node: string, up_to?: string) {
+    const wasNew = this.isNew;
+    if (!up_to && !wasNew) return;
+    this.isNew = false;
+    await sendJson("PUT", `disk/${this.name}/seen`, { query: { node, up_to } }).catch(() => undefined);
+    if (wasNew) sharesSeen.value++;
   }
 
   async setTitle(title: string) {
@@ -93,19 +148,17 @@ export class DiskStore implements Store {
     } while (page);
   }
 
-  async *list({ id, path }: Where, signal: AbortSignal): AsyncGenerator<Batch> {
-    const query = id || !path ? { node: id ?? "root" } : { path };
-    for await (const page of this.pages<{ folder: Disk.Entry; entries: Disk.Entry[]; next?: string }>(
-      "children",
-      query,
-      signal,
-    )) {
-      yield { folder: entryItem(page.folder), items: page.entries.map(entryItem), more: !!page.next };
+  async *list({ id, path }: Where, signal: AbortSignal, marks?: true): AsyncGenerator<Batch & { unseen?: string }> {
+    const query = id || !path ? { node: id ?? "root", marks } : { path, marks };
+    for await (const page of this.pages<Disk.Operations["ListChildren"]["response"]>("children", query, signal)) {
+      const folder = entryItem(page.folder);
+      const items = page.entries.map((entry) => withInherited(entryItem(entry), folder));
+      yield { folder, items, more: !!page.next, unseen: page.unseen };
     }
   }
 
-  private changes(cursor: string, wait: number, signal: AbortSignal) {
-    return this.call<{ changes: Disk.Node[]; cursor: string }>("GET", "changes", { query: { cursor, wait }, signal });
+  private changes(cursor: string, wait: number, signal: AbortSignal, marks?: true) {
+    return this.call<{ changes: Disk.Node[]; cursor: string }>("GET", "changes", { query: { cursor, wait, marks }, signal });
   }
 
   private async sight(signal: AbortSignal): Promise<Sight> {
@@ -136,7 +189,9 @@ export class DiskStore implements Store {
     const opened = await this.sight(signal);
     let { cursor } = opened;
     let folder!: Item;
-    for await (const batch of this.list(where, signal)) {
+    const unseen = new Set<string | undefined>();
+    for await (const batch of this.list(where, signal, true)) {
+      unseen.add(batch.unseen);
       folder = batch.folder!;
       for (const item of batch.items) item.seen = opened;
       yield batch;
@@ -147,17 +202,20 @@ export class DiskStore implements Store {
         await sleep(500, signal);
         continue;
       }
+      for (const upTo of unseen) void this.markSeen(folder.id, upTo);
+      unseen.clear();
       if (!cursor) return await sleep(RELIST_MS, signal);
       try {
         const changes = ownChanges.peek();
-        const page = await this.changes(cursor, WAIT_SECONDS, signal);
+        const page = await this.changes(cursor, WAIT_SECONDS, signal, true);
         if (await this.hasMoved(folder, page.changes, signal)) return;
         cursor = page.cursor;
         const latest = [...new Map(page.changes.map((node) => [node.id, node])).values()];
         const isHere = (node: Disk.Node) => node.parent === folder.id && !node.deleted;
+        unseen.add(latest.filter((node) => isHere(node) && node.marks?.includes("new")).at(-1)?.content);
         yield {
           items: latest.filter(isHere).map((node) => ({
-            ...itemOf(node, folder.path + node.name + (node.kind === "folder" ? "/" : "")),
+            ...withInherited(itemOf(node, folder.path + node.name + (node.kind === "folder" ? "/" : "")), folder),
             seen: { cursor, changes: Math.max(changes, this.afterOwnChange?.changes ?? 0) },
           })),
           removed: latest.filter((node) => !isHere(node)).map((node) => node.id),
@@ -178,7 +236,7 @@ export class DiskStore implements Store {
 
   async *search(q: string, signal: AbortSignal): AsyncGenerator<Batch> {
     if (new Blob([q]).size > QUERY_BYTES_MAX) throw new Error(t("searchTooLong"));
-    for await (const page of this.pages<{ entries: Disk.Entry[]; next?: string }>("search", { q }, signal)) {
+    for await (const page of this.pages<{ entries: Disk.Entry[]; next?: string }>("search", { q, marks: true }, signal)) {
       yield { items: page.entries.map(entryItem), more: !!page.next };
     }
   }
@@ -192,15 +250,15 @@ export class DiskStore implements Store {
         modified: Date.parse(one.modified ?? ""),
         current: one.current,
         deleted: !!one.deleted,
-        author: one.author,
+        author: authorOf(one),
       }));
       yield { items, more: !!page.next };
     }
   }
 
   /** The items are deleted ones: `modified` is when they were deleted, and `revision` identifies the deletion. */
-  async *trash(signal: AbortSignal): AsyncGenerator<Batch> {
-    for await (const page of this.pages<{ entries: Disk.TrashEntry[]; next?: string }>("trash", {}, signal)) {
+  async *trash(folder: { path?: string; deletion?: string }, signal: AbortSignal): AsyncGenerator<Batch> {
+    for await (const page of this.pages<{ entries: Disk.TrashEntry[]; next?: string }>("trash", folder, signal)) {
       const items = page.entries.map((one) => ({
         ...entryItem(one),
         modified: Date.parse(one.deleted_at),
@@ -292,7 +350,7 @@ export class DiskStore implements Store {
 
 /** The user's disks, with their own first. */
 export async function listDisks(root: boolean, signal?: AbortSignal): Promise<DiskStore[]> {
-  const { disks } = await callDisk<{ disks: Disk.Disk[] }>("GET", "disks", { signal });
+  const { disks } = await callDisk<{ disks: Disk.Disk[] }>("GET", "disks", { query: { marks: true }, signal });
   const stores = disks.map((one) => new DiskStore(one, one.home || (root && one.name === ROOT_DISK)));
   return stores.sort((a, b) => Number(b.mine) - Number(a.mine));
 }

@@ -4,8 +4,8 @@ import { defineTexts } from "../i18n";
 const TEXTS = {
   AccessDenied: ["You do not have permission for this.", "你没有执行此操作的权限。"],
   QuotaExceeded: [
-    "This does not fit in what is left of the quota. The trash and earlier versions count too. See Space on the trash page, or ask for more.",
-    "剩余配额不足以存放此内容。回收站和历史版本也计入配额。请查看回收站页面的“空间”，或申请更多配额。",
+    "This does not fit in what is left of the quota. The trash and earlier versions count too. See Storage on your account page, or ask for more.",
+    "剩余配额不足以存放此内容。回收站和历史版本也计入配额。请查看账户页面的“存储空间”，或申请更多配额。",
   ],
   NameTaken: ["A file or folder with this name exists already.", "已存在同名的文件或文件夹。"],
   InvalidName: [
@@ -28,6 +28,15 @@ const TEXTS = {
   MoveRunning: ["This move is in progress. The server will finish it.", "此移动正在进行，服务器会将其完成。"],
   NoSuchKey: ["It was moved or deleted.", "该项目已被移动或删除。"],
   NoSuchDisk: ["There is no such disk, or you are not a member.", "该网盘不存在，或你不是它的成员。"],
+  MemberByGroup: [
+    "This is shared with one of your groups. Ask its owner or a manager to change that.",
+    "此项目是与你所在的用户组共享的，请联系其所有者或管理者更改。",
+  ],
+  MemberDeparted: ["This person has left, or is disabled.", "此人已离开或已被停用。"],
+  LastManager: [
+    "You are the last manager of this disk. Add another one first.",
+    "你是此网盘的最后一位管理者，请先添加其他管理者。",
+  ],
   NoSuchBucket: ["There is no such bucket.", "该存储桶不存在。"],
 } as const;
 

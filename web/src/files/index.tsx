@@ -1,12 +1,13 @@
 // The routes files, shared[/NAME], disks[/NAME], buckets[/NAME] and trash.
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { server, session } from "../api/session";
-import { attempt, Failure, Loaded, Page, route, useLoad } from "../kit";
+import { attempt, Failure, Loaded, Loading, Page, route, useLoad } from "../kit";
+import { ALL_NODES, useRedirect } from "./address";
 import { Browser } from "./browser";
 import { BucketStore } from "./bucket_store";
 import { type DiskStore, listDisks } from "./disk_store";
-import { failure } from "./errors";
-import { Buckets, Disks, SharedWithMe, Welcome } from "./places";
+import { Buckets, ClosedHome, Disks, SharedWithMe, Welcome } from "./places";
+import { t } from "./texts";
 import { Trash } from "./trash";
 import "./files.css";
 
@@ -14,23 +15,34 @@ const loadDisks = async (signal?: AbortSignal) => (server.value?.disks ? listDis
 
 function Pages({ loaded }: { loaded: DiskStore[] }) {
   const [disks, setDisks] = useState(loaded);
-  const reload = async () => setDisks(await loadDisks());
-  const [area, name] = route.value.path;
+  const reload = async () => {
+    const fresh = await loadDisks();
+    setDisks(fresh);
+    return fresh;
+  };
+  const { path, query } = route.value;
+  const [area] = path;
+  const name = area === "files" ? query.get("disk") : path[1];
   const bucket = useMemo(() => (area === "buckets" && name ? new BucketStore(name) : undefined), [area, name]);
   useEffect(() => {
-    if (area === "shared" && !name) void attempt(reload);
+    if ((area === "shared" || area === "disks") && !name) void attempt(reload);
   }, [area, name]);
-  const store = disks.find((one) => (area === "files" ? one.mine : one.name === name)) ?? bucket;
+  const disk = disks.find((one) => (name ? one.name === name : area === "files" && one.mine));
+  const store = disk ?? bucket;
+  const isLost = disk ? disk.closed : !bucket && (!!name || query.has("folder"));
+  const isLooking = useRedirect(isLost ? ALL_NODES : [], reload);
 
-  if (area === "trash") return <Trash disks={disks} />;
+  if (area === "trash") return <Trash disks={disks.filter(({ closed }) => !closed)} />;
+  if (isLooking) return <Loading />;
+  if (disk?.closed) return <ClosedHome disk={disk} />;
   if (store) return <Browser key={store.name} {...{ store, disks }} />;
   if (area === "buckets") return <Buckets disks={disks} />;
-  if (area === "files" && session.value?.root) return <Welcome reload={reload} />;
+  if (area === "files" && !name && session.value?.root) return <Welcome reload={reload} />;
   if (area === "shared" && !name) return <SharedWithMe disks={disks} />;
   if (!name) return <Disks {...{ disks, reload }} />;
   return (
-    <Page title={name}>
-      <Failure error={failure("NoSuchDisk")} retry={reload} />
+    <Page title={t("noAccess")}>
+      <Failure error={t("noAccessHint")} retry={() => (route.value = { path, query })} />
     </Page>
   );
 }

@@ -23,6 +23,7 @@ import {
 import type { Content } from "../preview/content";
 import { KindIcon, Thumbnail } from "../preview/thumbnail";
 import { ITEMS_MAX, type Listing, type Order, useSorted } from "./listing";
+import { Marks } from "./marks";
 import { AddressedPreview } from "./preview_address";
 import { useRowDragging } from "./row_dragging";
 import { useSelection } from "./selection";
@@ -35,6 +36,8 @@ export interface Action extends MenuItem {
   key?: string;
   /** Also a button above the list. */
   prominent?: boolean;
+  /** A selector for the part of a row that runs it when it is clicked. */
+  part?: string;
 }
 
 interface ListProps {
@@ -44,6 +47,8 @@ interface ListProps {
   /** What can be done with the selected items. */
   actions: (items: Item[]) => (Action | false | undefined)[];
   onOpen?: (item: Item) => unknown;
+  /** Which items `onOpen` is for. Default: all. */
+  opens?: (item: Item) => boolean;
   onUp?: () => void;
   /** Lets items be dragged into a folder. */
   onMove?: (items: Item[], folder: Item) => unknown;
@@ -150,18 +155,21 @@ function Rows(props: RowsProps) {
 
   const entry = (item: Item, index: number) => {
     const selected = selection.has(item);
+    const opens = onOpen && (props.opens?.(item) ?? true);
     const onClick = (event: MouseEvent) => {
       const target = event.target as Element;
       const touched = (event as PointerEvent).pointerType === "touch";
       element.current?.focus({ preventScroll: true });
-      if (target.closest(".more")) {
+      const ofPart = actions([item]).find((one) => one && one.part && target.closest(one.part));
+      if (ofPart) void attempt(ofPart.run);
+      else if (target.closest(".more")) {
         selection.choose(index, "include");
         openMenu(target.closest(".more")!.getBoundingClientRect());
       } else if (event.shiftKey) selection.choose(index, "range");
       else if (target.closest(".pick") || event.ctrlKey || event.metaKey) selection.choose(index, "toggle");
       else if (touched && selection.selected.length > 0) selection.choose(index, "toggle");
       // After a click on a folder's name, the second half of a double click lands in that folder.
-      else if (onOpen && (event.detail === 2 ? selected : touched || target.closest(".name, .thumbnail"))) {
+      else if (opens && (event.detail === 2 ? selected : touched || target.closest(".name, .thumbnail"))) {
         selection.choose(index, "cursor");
         void attempt(() => onOpen(item));
       } else selection.choose(index, "only");
@@ -181,7 +189,7 @@ function Rows(props: RowsProps) {
         aria-rowindex={tiles ? undefined : index + 2}
         aria-selected={selected}
         data-folder={takesFiles && item.folder ? item.id : undefined}
-        class={`entry ${index === cursor ? "cursor" : ""} ${dragging.over === item.id ? "target" : ""}`}
+        class={`entry ${opens ? "opens" : ""} ${index === cursor ? "cursor" : ""} ${dragging.over === item.id ? "target" : ""}`}
         style={{ height: `${rowHeight}px` }}
         {...{ onClick, onContextMenu }}
         {...dragging.propsOf(item)}
@@ -200,6 +208,7 @@ function Rows(props: RowsProps) {
               !item.folder && <small class="muted on-phone">{`${formatBytes(item.size)} · ${formatDate(item.modified)}`}</small>
             )}
           </span>
+          {item.marks && <Marks marks={item.marks} />}
           {holder && (
             <span class="badge warning holder">
               <Icon of={Lock} />
@@ -255,7 +264,7 @@ function Rows(props: RowsProps) {
   return (
     <div
       ref={element}
-      class={`entries ${tiles ? "tiles" : "rows"} ${onOpen ? "opens" : ""}`}
+      class={`entries ${tiles ? "tiles" : "rows"}`}
       role="grid"
       tabIndex={0}
       aria-label={t("files")}

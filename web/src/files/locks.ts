@@ -4,6 +4,7 @@ import type * as Disk from "../generated/disk";
 import { confirm, useLoad } from "../kit";
 import type { DiskStore } from "./disk_store";
 import type { Action } from "./list";
+import { personIn } from "./person";
 import { describe } from "./report";
 import type { Item } from "./store";
 import { t } from "./texts";
@@ -16,7 +17,7 @@ export function useLocks(disk: DiskStore | undefined, subject: string) {
   const lockOf = (item: Item) => data?.locks.find(({ path }) => path === item.path);
   const holderOf = (item: Item) => {
     const lock = lockOf(item);
-    return lock && (lock.holder ?? t("somebody"));
+    return lock && (personIn(lock, "holder") ?? t("somebody"));
   };
   const unlockAction = ([item, ...others]: Item[]): Action | undefined => {
     const lock = item && others.length === 0 && lockOf(item);

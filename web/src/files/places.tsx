@@ -1,8 +1,25 @@
 // The pages that lead to a folder: the disks, the buckets, and the root user's first upload.
-import { CloudUpload, Cylinder, File, Folder, HardDrive, Plus, UsersRound } from "lucide";
+import { CloudUpload, Cylinder, File, Folder, HardDrive, LockKeyhole, Plus, UsersRound } from "lucide";
 import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
 import { session } from "../api/session";
-import { Button, Card, common, Empty, href, Icon, type IconNode, Loaded, Name, navigate, Page, useLoad } from "../kit";
+import {
+  Badge,
+  Button,
+  Card,
+  common,
+  Empty,
+  Form,
+  href,
+  Icon,
+  type IconNode,
+  Loaded,
+  Name,
+  navigate,
+  Page,
+  TextField,
+  useLoad,
+} from "../kit";
 import { DropZone, type Picked } from "../upload/picking";
 import { startUploads, UploadMenu } from "../upload/start";
 import { listBuckets } from "./bucket_store";
@@ -15,10 +32,10 @@ interface PlacesProps<S> {
   stores: S[];
   icon: (store: S) => IconNode;
   detail?: (store: S) => string;
-  empty: ComponentChildren;
+  empty?: ComponentChildren;
 }
 
-function Places<S extends Store>({ stores, icon, detail, empty }: PlacesProps<S>) {
+function Places<S extends Store & { isNew?: boolean }>({ stores, icon, detail, empty }: PlacesProps<S>) {
   if (stores.length === 0) return <Card>{empty}</Card>;
   return (
     <div class="places">
@@ -32,6 +49,7 @@ function Places<S extends Store>({ stores, icon, detail, empty }: PlacesProps<S>
             {detail && <span class="muted small">{detail(store)}</span>}
             {store.name !== store.title && <code class="muted small">{store.name}</code>}
           </span>
+          {store.isNew && <Badge tone="info">{t("mark_new")}</Badge>}
         </a>
       ))}
     </div>
@@ -59,16 +77,16 @@ export function SharedWithMe({ disks }: { disks: DiskStore[] }) {
   return (
     <Page title={t("sharedWithMe")}>
       <Places
-        stores={disks.filter(({ share }) => share)}
+        stores={disks.filter(({ share }) => share).sort((a, b) => Number(b.isNew) - Number(a.isNew))}
         icon={({ share }) => (share?.folder ? Folder : File)}
-        detail={({ role, share }) => t("sharedFrom", { role: t(role), name: share!.from })}
+        detail={({ role, owner = "" }) => t("sharedFrom", { role: t(role), name: owner })}
         empty={empty}
       />
     </Page>
   );
 }
 
-export function Disks({ disks, reload }: { disks: DiskStore[]; reload: () => Promise<void> }) {
+export function Disks({ disks, reload }: { disks: DiskStore[]; reload: () => Promise<unknown> }) {
   const action = async (title: string) => {
     const name = diskNameFor(title);
     const created = await createDisk(name, name === title ? undefined : title);
@@ -76,6 +94,7 @@ export function Disks({ disks, reload }: { disks: DiskStore[]; reload: () => Pro
     navigate(href(["disks", created.name]));
   };
   const create = () => void askForName({ title: t("newDisk"), submit: common("create"), hint: t("diskNameHint"), action });
+  const others = disks.filter(({ administered }) => administered);
   const mayCreate = session.value?.may.create_disks !== false;
   const button = mayCreate && (
     <Button kind="primary" icon={Plus} onClick={create}>
@@ -90,11 +109,30 @@ export function Disks({ disks, reload }: { disks: DiskStore[]; reload: () => Pro
   return (
     <Page title={t("disks")} subtitle={t("disksHint")} actions={button}>
       <Places
-        stores={disks.filter(({ mine, share }) => !mine && !share)}
+        stores={disks.filter(({ mine, share, administered }) => !mine && !share && !administered)}
         icon={() => HardDrive}
         detail={({ role }) => t(role)}
         empty={empty}
       />
+      {others.length > 0 && (
+        <>
+          <h2>{t("administered")}</h2>
+          <Places stores={others} icon={({ closed }) => (closed ? LockKeyhole : HardDrive)} />
+        </>
+      )}
+    </Page>
+  );
+}
+
+export function ClosedHome({ disk }: { disk: DiskStore }) {
+  const [reason, setReason] = useState("");
+  return (
+    <Page title={disk.title} breadcrumb={[{ label: t("disks"), href: "#/disks" }]}>
+      <Card title={t("closedHome")} subtitle={t("closedHomeHint")}>
+        <Form submit={t("inspect")} onSubmit={() => disk.inspect(reason)}>
+          <TextField required label={t("inspectReason")} value={reason} onChange={setReason} />
+        </Form>
+      </Card>
     </Page>
   );
 }
@@ -122,7 +160,7 @@ export function Buckets({ disks }: { disks: DiskStore[] }) {
 }
 
 /** The root user has no home, and gets a disk only by uploading something. */
-export function Welcome({ reload }: { reload: () => Promise<void> }) {
+export function Welcome({ reload }: { reload: () => Promise<unknown> }) {
   const receive = async (picked: Picked[]) => {
     const { name } = await createDisk(ROOT_DISK);
     await reload();

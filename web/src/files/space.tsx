@@ -1,6 +1,7 @@
 import type * as Disk from "../generated/disk";
-import { Button, common, confirm, Dialog, formatBytes, Loaded, navigate, openDialog, Table, useLoad } from "../kit";
+import { Button, common, confirm, Dialog, Facts, formatBytes, Loaded, navigate, openDialog, Table, useLoad } from "../kit";
 import type { DiskStore } from "./disk_store";
+import type { Item } from "./store";
 import { t } from "./texts";
 
 type Part = keyof Disk.Space;
@@ -64,3 +65,16 @@ function Space({ disk, onClose }: { disk: DiskStore; onClose: () => void }) {
 }
 
 export const showSpace = (disk: DiskStore) => openDialog((close) => <Space disk={disk} onClose={close} />);
+
+function Size({ disk, folder, onClose }: { disk: DiskStore; folder: Item; onClose: () => void }) {
+  const space = useLoad((signal) => disk.call<Disk.Space>("GET", "space", { query: { node: folder.id }, signal }), []);
+  const amount = ({ bytes, count }: Disk.Amount) => `${formatBytes(bytes)} · ${t("itemCount", { count })}`;
+  return (
+    <Dialog title={t("sizeOf", { name: folder.name || disk.title })} onClose={onClose}>
+      <Loaded of={space}>{(use) => <Facts facts={PARTS.map((part) => [t(LABELS[part]), amount(use[part])])} />}</Loaded>
+      <p class="muted small">{t("spaceHint")}</p>
+    </Dialog>
+  );
+}
+
+export const showSize = (disk: DiskStore, folder: Item) => openDialog((close) => <Size {...{ disk, folder }} onClose={close} />);

@@ -1,4 +1,5 @@
 // What the pages need from a disk or a bucket.
+import type { Mark } from "../generated/disk";
 
 /** How far the user has seen a disk: the feed's cursor, which includes this many of the tab's own changes. */
 export interface Sight {
@@ -27,6 +28,7 @@ export interface Item {
   version?: string;
   /** The title of its disk, in a list of several. */
   place?: string;
+  marks?: Mark[];
 }
 
 export interface Version extends Item {

@@ -1,12 +1,12 @@
-import { ArchiveRestore, ChartPie, Trash2 } from "lucide";
-import { Button, Card, confirm, Empty, Page, useLoad } from "../kit";
+import { ArchiveRestore, ChartPie, FolderOpen, Trash2 } from "lucide";
+import { Button, Card, confirm, Empty, href, navigate, Page, route, toast, useLoad } from "../kit";
 import { chosenDisk, DiskChoice } from "./disk_choice";
 import type { DiskStore } from "./disk_store";
 import { FileList } from "./list";
 import { useListing } from "./listing";
 import { describe, report } from "./report";
 import { showSpace } from "./space";
-import type { Item } from "./store";
+import { ancestorsOf, baseName, type Item } from "./store";
 import { t } from "./texts";
 
 const EmptyTrash = () => (
@@ -16,7 +16,21 @@ const EmptyTrash = () => (
 );
 
 function TrashOf({ disk, disks }: { disk: DiskStore; disks: DiskStore[] }) {
-  const listing = useListing((signal) => disk.trash(signal), [disk]);
+  // `top` is the item of the trash that was opened, and `path` the folder in it that is shown.
+  const { path, top = path, deletion = "" } = Object.fromEntries(route.value.query);
+  const listing = useListing((signal) => disk.trash(path ? { path, deletion } : {}, signal), [disk, path, deletion]);
+  const whole = href(["trash"], { disk: disk.name });
+  const inside = (folder: string, of: string) =>
+    href(["trash"], { disk: disk.name, top: top ?? folder, path: folder, deletion: of });
+  const open = (item: Item) => item.folder && navigate(inside(item.path, item.revision));
+  const above = ancestorsOf(path ?? "")
+    .filter((one) => one.startsWith(top!))
+    .map((one) => ({ label: baseName(one), href: inside(one, deletion) }));
+  const restoreAll = async () => {
+    await disk.runOne({ op: "restore", path: path!, deletion }).finally(listing.reload);
+    toast(t("restoredAll"));
+    navigate(whole);
+  };
   const days = useLoad(async () => disk.managed && (await disk.settings()).history_days, [disk]).data;
   const erase = (title: string, action: () => Promise<unknown>) =>
     void confirm({
@@ -41,25 +55,37 @@ function TrashOf({ disk, disks }: { disk: DiskStore; disks: DiskStore[] }) {
   return (
     <Page
       fill
-      title={t("trash")}
+      title={path ? baseName(path) : t("trash")}
+      breadcrumb={path ? [{ label: t("trash"), href: whole }, ...above] : []}
       actions={
-        <>
-          <DiskChoice disks={disks} />
-          <Button icon={ChartPie} onClick={() => void showSpace(disk)}>
-            {t("space")}
-          </Button>
-          {button}
-        </>
+        path ? (
+          disk.writable && (
+            <Button icon={ArchiveRestore} onClick={restoreAll}>
+              {t("restoreAll")}
+            </Button>
+          )
+        ) : (
+          <>
+            <DiskChoice disks={disks} />
+            <Button icon={ChartPie} onClick={() => void showSpace(disk)}>
+              {t("space")}
+            </Button>
+            {button}
+          </>
+        )
       }
     >
       <FileList
         listing={listing}
-        subject={disk.name}
+        subject={`${disk.name}/${path}`}
+        onOpen={open}
+        opens={(item) => item.folder}
         withPaths
         dateTitle={t("deletedAt")}
         tools={<p class="muted">{days ? t("trashDays", { count: days }) : t("trashEmptyHint")}</p>}
-        empty={<EmptyTrash />}
+        empty={path ? <Empty icon={FolderOpen} title={t("nothingDeleted")} /> : <EmptyTrash />}
         actions={(items) => [
+          items.length === 1 && items[0]!.folder && { label: t("open"), icon: FolderOpen, run: () => open(items[0]!) },
           disk.writable && { label: t("restore"), icon: ArchiveRestore, prominent: true, run: () => restore(items) },
           disk.managed && {
             label: t("erase"),

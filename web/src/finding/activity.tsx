@@ -2,6 +2,7 @@
 import { Activity as ActivityIcon } from "lucide";
 import { useState } from "preact/hooks";
 import type { DiskStore } from "../files/disk_store";
+import { authorOf } from "../files/person";
 import { baseName, type Item } from "../files/store";
 import type * as Disk from "../generated/disk";
 import { Button, common, Dialog, Empty, formatDateTime, formatName, Loaded, Name, useLoad } from "../kit";
@@ -16,7 +17,9 @@ interface Events {
   next?: string;
 }
 
-function Change({ event: { action, author, node, path, former_path, time }, folder }: { event: Disk.Event; folder: Item }) {
+function Change({ event, folder }: { event: Disk.Event; folder: Item }) {
+  const { action, node, path, former_path, time } = event;
+  const author = authorOf(event);
   const shown = (of: string) => (of.startsWith(folder.path) && of !== folder.path ? of.slice(folder.path.length) : `/${of}`);
   const former = former_path && formatName(action === "renamed" ? baseName(former_path) : shown(former_path));
   return (

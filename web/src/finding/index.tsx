@@ -1,4 +1,4 @@
-// The routes search, recent and favorites, which cover all the user's disks.
+// The routes search, recent and favorites, which cover the user's own disks and what is shared with the user.
 import { Clock, Search as SearchIcon, Star } from "lucide";
 import { session } from "../api/session";
 import { listDrafts } from "../editor/drafts";
@@ -68,7 +68,7 @@ function Recent({ disks }: Props) {
 }
 
 async function* favoritesOf(disk: DiskStore, signal: AbortSignal) {
-  yield await loadFavorites(disk, signal);
+  yield await loadFavorites(disk, signal, true);
 }
 
 function Favorites({ disks }: Props) {
@@ -92,6 +92,9 @@ function Favorites({ disks }: Props) {
 export default function Finding() {
   const [area] = route.value.path;
   const Shown = area === "search" ? Search : area === "recent" ? Recent : Favorites;
-  const loaded = useLoad((signal) => listDisks(!!session.value?.root, signal), []);
+  const loaded = useLoad(
+    async (signal) => (await listDisks(!!session.value?.root, signal)).filter((disk) => !disk.administered),
+    [],
+  );
   return <Loaded of={loaded}>{(disks) => <Shown disks={disks} />}</Loaded>;
 }

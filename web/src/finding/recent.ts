@@ -23,7 +23,7 @@ export async function* recentFiles(disk: DiskStore, signal: AbortSignal): AsyncG
   const items: Item[] = [];
   await inParallel(latest.slice(0, FILES_MAX), 4, async ({ node, time }) => {
     try {
-      const entry = await disk.call<Disk.Entry>("GET", "node", { query: { node: node.id }, signal });
+      const entry = await disk.call<Disk.Entry>("GET", "node", { query: { node: node.id, marks: true }, signal });
       items.push({ ...entryItem(entry), modified: Date.parse(time) });
     } catch (error) {
       if (!hasCode(error, "NoSuchKey", "AccessDenied")) throw error;

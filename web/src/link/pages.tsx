@@ -5,7 +5,7 @@ import { FileList } from "../files/list";
 import { useListing } from "../files/listing";
 import { openPreview } from "../files/preview_address";
 import { ancestorsOf, baseName, type Item, parentPath } from "../files/store";
-import { Button, Empty, formatBytes, formatDateTime, href, navigate, Page, route } from "../kit";
+import { Button, Empty, formatBytes, formatDateTime, formatName, href, navigate, Page, route } from "../kit";
 import { Preview } from "../preview/viewer";
 import { DropZone, pick, type Picked } from "../upload/picking";
 import { drained, enqueue } from "../upload/queue";
@@ -20,8 +20,9 @@ interface Props {
   reload: () => void;
 }
 
-function terms({ kind, size = 0, expires, downloads_left, files_left, bytes_left = 0 }: Info): string {
+function terms({ sender, access, kind, size = 0, expires, downloads_left, files_left, bytes_left = 0 }: Info): string {
   return [
+    sender && t(access === "upload" ? "askedBy" : "sharedBy", { name: formatName(sender) }),
     kind === "file" && formatBytes(size),
     expires && t("expires", { time: formatDateTime(expires) }),
     downloads_left !== undefined && t("downloadsLeft", { count: downloads_left }),

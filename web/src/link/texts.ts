@@ -10,6 +10,8 @@ export const t = defineTexts({
     "It has expired or was revoked, or the address is incomplete. Ask the sender for another link.",
     "链接已过期、已被撤销，或地址不完整。请向分享者索取新的链接。",
   ],
+  sharedBy: ["Shared by {name}", "由 {name} 分享"],
+  askedBy: ["Requested by {name}", "由 {name} 发起"],
   expires: ["Available until {time}", "有效期至 {time}"],
   downloadsLeft: ["{count} download left|{count} downloads left", "还可下载 {count} 次"],
   download: ["Download", "下载"],

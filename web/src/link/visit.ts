@@ -20,6 +20,7 @@ interface Shared {
 
 export interface Info extends Shared {
   access: "view" | "download" | "upload";
+  sender?: string;
   expires?: string;
   downloads_left?: number;
   files_left?: number;
@@ -143,6 +144,10 @@ export const linkTarget: Target = {
     const url = () => address("upload", { name: upload.file.name });
     const onProgress = (bytes: number) => (upload.sent = bytes);
     const attempt = () => put({ url, body: upload.file, headers: sessionHeader(), onProgress, signal });
-    await retrying([upload], signal, attempt).catch(rethrow);
+    await retrying([upload], signal, attempt).catch(async (error: unknown) => {
+      // A refused upload can also end in a broken connection. Only an unreachable server pauses the queue.
+      const isOffline = hasCode(error, "ConnectionFailed") && !(await fetch(address("info"), { signal }).catch(() => false));
+      rethrow(isOffline ? new ApiError(0, "NetworkError", "The server cannot be reached.") : error);
+    });
   },
 };

@@ -18,7 +18,7 @@ import {
   useLoad,
 } from "../kit";
 import { type Rules, WithRules } from "./rules";
-import { DAY_MS, DAYS, Result } from "./share_dialog";
+import { DAY_MS, DAYS, Result } from "./new_link";
 import { t } from "./texts";
 
 interface Props {

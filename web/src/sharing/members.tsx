@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import type { DiskStore } from "../files/disk_store";
 import type * as Disk from "../generated/disk";
 import { common, Dialog, Form, Loaded, Name, TextField, toast, useLoad } from "../kit";
-import { AddMember, MemberTable } from "./people";
+import { AddMember, MemberRow } from "./people";
 import { t } from "./texts";
 
 function Retention({ disk, settings }: { disk: DiskStore; settings: Disk.Settings }) {
@@ -43,6 +43,19 @@ export function Members({ disk, onClose }: { disk: DiskStore; onClose: () => voi
   const members = useLoad((signal) => disk.call<Disk.Members>("GET", "members", { signal }), []);
   const settings = useLoad(() => disk.settings(), []);
   const props = { disk, changed: members.reload };
+  const list = (title: string, rows: Disk.Member[], node?: string) => (
+    <section key={node} class="audience">
+      <h3>
+        <Name>{title}</Name>
+      </h3>
+      <ul>
+        {rows.map((member) => (
+          <MemberRow key={member.id} {...props} {...{ member, node }} />
+        ))}
+      </ul>
+      {rows.length === 0 && <p class="muted">{t("noMembers")}</p>}
+    </section>
+  );
   return (
     <Dialog title={t("membersTitle", { name: disk.title })} size="wide" onClose={onClose}>
       <p>{t("wholeDisk")}</p>
@@ -50,15 +63,8 @@ export function Members({ disk, onClose }: { disk: DiskStore; onClose: () => voi
       <Loaded of={members}>
         {(body) => (
           <>
-            <MemberTable {...props} members={body.members} />
-            {body.shares?.map(({ node, path, members: ofShare }) => (
-              <section key={node}>
-                <h3>
-                  <Name>{path ?? t("deletedItem")}</Name>
-                </h3>
-                <MemberTable {...props} node={node} members={ofShare} />
-              </section>
-            ))}
+            {list(t("members"), body.members)}
+            {body.shares?.map((share) => list(share.path ?? t("deletedItem"), share.members, share.node))}
           </>
         )}
       </Loaded>

@@ -1,201 +1,120 @@
+// Who can open a file or folder and why, with the means to change that.
+import { Inbox, Link as LinkIcon, Plus } from "lucide";
 import { useState } from "preact/hooks";
-import { disk as callDisk } from "../api/disk";
-import { ApiError } from "../api/http";
-import { isLoopback } from "../api/loopback";
 import { server } from "../api/session";
+import { addressOf } from "../files/address";
 import type { DiskStore } from "../files/disk_store";
-import { explained, hasCode } from "../files/errors";
-import type { Item } from "../files/store";
+import { personIn } from "../files/person";
+import { baseName, type Item } from "../files/store";
 import type * as Disk from "../generated/disk";
-import {
-  Button,
-  Checkbox,
-  common,
-  Copyable,
-  CopyButton,
-  Dialog,
-  FormDialog,
-  Notice,
-  parseLimit,
-  Select,
-  TextField,
-  useLoad,
-} from "../kit";
-import { type Rules, WithRules } from "./rules";
+import { Button, CopyButton, Dialog, formatDate, formatName, Icon, Loaded, Notice, useLoad } from "../kit";
+import { LinkButtons, linkName, linkState } from "./link_parts";
+import { NewLink } from "./new_link";
+import { AddMember, MemberRow } from "./people";
 import { t } from "./texts";
-
-export const DAY_MS = 86_400_000;
-export const DAYS = [1, 7, 30, 365];
-
-/** Without characters that are easily confused. There are 32, so each is equally likely. */
-const CODE_ALPHABET = "abcdefghijkmnpqrstuvwxyz23456789";
-
-const randomCode = () => [...crypto.getRandomValues(new Uint8Array(6))].map((byte) => CODE_ALPHABET[byte % 32]).join("");
-
-interface Created {
-  url: string;
-  code: string | undefined;
-  byAddress: boolean | undefined;
-}
-
-/** Only the S3 port can be tried: the page's policy forbids connections to a host that serves only links. */
-async function isUnreachable(url: string, signal: AbortSignal): Promise<boolean> {
-  const { origin } = new URL(url);
-  if (origin !== server.value?.s3_url) return false;
-  return fetch(`${origin}/_s/`, { method: "HEAD", mode: "no-cors", signal }).then(
-    () => false,
-    () => true,
-  );
-}
-
-export function Result({ url, code, byAddress, onClose }: Created & { onClose: () => void }) {
-  const unreachable = useLoad((signal) => isUnreachable(url, signal), [url]).data;
-  return (
-    <>
-      <div class="field">
-        <strong>{t("link")}</strong>
-        <Copyable text={url} />
-      </div>
-      {code && (
-        <div class="field">
-          <strong>{t("code")}</strong>
-          <Copyable text={code} />
-        </div>
-      )}
-      {code && <Notice>{t("shownOnce")}</Notice>}
-      {unreachable && <Notice tone="warning">{t("unreachable", { host: new URL(url).host })}</Notice>}
-      {isLoopback(new URL(url).hostname) && <Notice>{t("onlyHere")}</Notice>}
-      {byAddress && <Notice tone="warning">{t("byAddressHint")}</Notice>}
-      <div class="row buttons">
-        <CopyButton kind="primary" text={code ? t("linkAndCode", { url, code }) : url}>
-          {t(code ? "copyBoth" : "copyLink")}
-        </CopyButton>
-        <Button onClick={onClose}>{common("done")}</Button>
-      </div>
-    </>
-  );
-}
-
-function refusal(error: unknown): unknown {
-  if (!(error instanceof ApiError)) return error;
-  const { status, code, message } = error;
-  if (code === "LinkNotAllowed" || code === "LinkWouldNotWork") return new ApiError(status, code, t(code));
-  // Only the server's message says which policy or block it is.
-  return code === "AccessDenied" ? new ApiError(status, code, t("refused", { reason: message })) : explained(error);
-}
-
-/** In days; empty for no limit. */
-function lifetimes({ max_days: max }: Rules): string[] {
-  return max ? [...DAYS.filter((days) => days < max), max].map(String) : [...DAYS.map(String), ""];
-}
+import "./sharing.css";
 
 interface Props {
   disk: DiskStore;
   item: Item;
-  onClose: () => void;
+  changed: () => void;
 }
 
-function ShareForm({ disk, item, onClose, title, rules, reload }: Props & { title: string; rules: Rules; reload: () => void }) {
-  const [chosenAccess, setAccess] = useState<Disk.Access>("download");
-  const [chosenDays, setDays] = useState("7");
-  const [wantCode, setWantCode] = useState(true);
-  const [typedCode, setCode] = useState(randomCode);
-  const [downloads, setDownloads] = useState("");
-  const [files, setFiles] = useState("1000");
-  const [bytes, setBytes] = useState("10 GiB");
-  const [created, setCreated] = useState<Created | undefined>(undefined);
-  const takesUploads = item.folder && disk.writable && rules.uploads;
-  const choices: Disk.Access[] = takesUploads ? ["download", "view", "upload"] : ["download", "view"];
-  // The rules can change while the dialog is open.
-  const access = choices.includes(chosenAccess) ? chosenAccess : "download";
-  const days = lifetimes(rules).includes(chosenDays) ? chosenDays : String(rules.max_days ?? "");
-  const needCode = wantCode || rules.code_required;
+function reasons(disk: DiskStore, grant: Disk.Grant): string[] {
+  const { via, path, people = [], people_count: count } = grant;
+  const addedBy = personIn(grant, "added_by");
+  const names = [...people.map(formatName), ...(count !== undefined && count > people.length ? ["…"] : [])].join(", ");
+  return [
+    path === undefined
+      ? via !== "item" && t(`via_${via}`)
+      : t("throughFolder", { name: formatName(baseName(path) || disk.title) }),
+    addedBy && t("addedBy", { name: addedBy }),
+    count !== undefined && (count ? t("groupPeople", { count, names }) : t("emptyGroup")),
+    grant.restricted && t("restricted"),
+  ].flatMap((text) => text || []);
+}
 
-  const onSubmit = async () => {
-    const code = needCode ? typedCode.trim() : undefined;
-    const body = {
-      node: item.id,
-      access,
-      code,
-      expires: days ? new Date(Date.now() + Number(days) * DAY_MS).toISOString() : null,
-      ...(access === "download" && downloads && { max_downloads: Number(downloads) }),
-      ...(access === "upload" && { max_files: Number(files), max_bytes: parseLimit(bytes) }),
-    };
-    const link = await callDisk<Disk.NewLink>("POST", `${disk.name}/links`, { body }).catch((error: unknown) => {
-      if (hasCode(error, "LinkNotAllowed")) reload();
-      throw refusal(error);
-    });
-    setCreated({ url: link.url, code, byAddress: link.depends_on_address });
-    return false;
-  };
-
-  if (created) {
-    return (
-      <Dialog {...{ title, onClose }}>
-        <Result {...created} onClose={onClose} />
-      </Dialog>
-    );
-  }
-  if (!rules.may_create) {
-    return (
-      <Dialog {...{ title, onClose }}>
-        <Notice
-          title={t(
-            rules.creators === "nobody" ? "noLinksAllowed" : rules.creators === "managers" ? "onlyManagers" : "onlyEditors",
-          )}
-        >
-          {t("askManager")}
-        </Notice>
-      </Dialog>
-    );
-  }
+function LinkRow({ disk, item, changed, link }: Props & { link: Disk.Link }) {
+  const terms = [
+    link.node !== item.id && t("throughFolder", { name: formatName(linkName(disk, link)) }),
+    !link.mine && t("addedBy", { name: personIn(link, "creator")! }),
+    t(link.has_code ? "withCode" : "withoutCode"),
+    link.expires ? t("until", { date: formatDate(link.expires) }) : t("neverExpires"),
+  ];
   return (
-    <FormDialog {...{ title, onClose, onSubmit }} submit={t("createLink")}>
-      <Select
-        label={t("access")}
-        hint={access === "upload" && t("uploadHint")}
-        value={access}
-        options={choices.map((one) => [one, t(one)])}
-        onChange={setAccess}
-      />
-      <div class="columns narrow">
-        <Select
-          label={t("expiry")}
-          hint={!!rules.max_days && t("maxDaysHint", { count: rules.max_days })}
-          value={days}
-          options={lifetimes(rules).map((one) => [one, one ? t("days", { count: Number(one) }) : t("forever")])}
-          onChange={setDays}
-        />
-        {access === "download" && (
-          <TextField
-            type="number"
-            min={1}
-            label={t("maxDownloads")}
-            placeholder={t("unlimited")}
-            value={downloads}
-            onChange={setDownloads}
-          />
-        )}
+    <li>
+      <Icon of={link.access === "upload" ? Inbox : LinkIcon} class="muted" />
+      <div class="grow">
+        {t(link.access)}
+        <p class="muted small">{terms.filter(Boolean).join(" · ")}</p>
+        {(link.dead || link.depends_on_address) && linkState(link)}
       </div>
-      {access === "upload" && (
-        <div class="columns narrow">
-          <TextField type="number" min={1} required label={t("maxFiles")} value={files} onChange={setFiles} />
-          <TextField required label={t("maxBytes")} value={bytes} onChange={setBytes} />
-        </div>
-      )}
-      <Checkbox
-        label={t("needCode")}
-        hint={rules.code_required && t("codeRequiredHint")}
-        disabled={rules.code_required}
-        value={needCode}
-        onChange={setWantCode}
-      />
-      {needCode && <TextField required label={t("code")} hint={t("codeHint")} value={typedCode} onChange={setCode} />}
-    </FormDialog>
+      <LinkButtons {...{ disk, link, changed }} />
+    </li>
   );
 }
 
-export function ShareDialog({ disk, item, onClose }: Props) {
-  const props = { disk, onClose, title: t("shareTitle", { name: item.name || disk.title }) };
-  return <WithRules {...props}>{(rules, reload) => <ShareForm {...props} {...{ item, rules, reload }} />}</WithRules>;
+export function ShareDialog({ disk, item, onClose, ...outer }: Props & { onClose: () => void }) {
+  const audience = useLoad((signal) => disk.call<Disk.Audience>("GET", "access", { query: { node: item.id }, signal }), []);
+  const [makesLink, setMakesLink] = useState(false);
+  const changed = () => {
+    audience.reload();
+    outer.changed();
+  };
+  if (makesLink) {
+    const close = () => {
+      outer.changed();
+      onClose();
+    };
+    return <NewLink {...{ disk, item }} onClose={close} />;
+  }
+  const props = { disk, node: item.path ? item.id : undefined, changed };
+  const lists = ({ grants, unnamed, links, other_links, public: isPublic }: Disk.Audience) => (
+    <>
+      {isPublic && <Notice tone="warning">{t("publicByPolicy")}</Notice>}
+      <section class="audience">
+        <h3>{t("whoHasAccess")}</h3>
+        <ul>
+          {grants.map((grant) => (
+            <MemberRow
+              key={`${grant.id} ${grant.via} ${grant.path}`}
+              {...props}
+              member={grant}
+              notes={reasons(disk, grant)}
+              fixed={!disk.managed || grant.via !== "item"}
+            />
+          ))}
+        </ul>
+        {unnamed > 0 && <p>{t("unnamed", { count: unnamed })}</p>}
+        <p class="muted small">{t(disk.managed ? "administratorsHint" : "askToShare")}</p>
+      </section>
+      {server.value?.links && (
+        <section class="audience">
+          <h3>{t("publicLinks")}</h3>
+          <ul>
+            {links.map((link) => (
+              <LinkRow key={link.id} {...{ disk, item, link, changed }} />
+            ))}
+          </ul>
+          {other_links > 0 && <p>{t("otherLinks", { count: other_links })}</p>}
+          <p class="muted small">{t(links.length + other_links > 0 ? "linksHint" : "noLinkHere")}</p>
+        </section>
+      )}
+    </>
+  );
+  return (
+    <Dialog title={t("shareTitle", { name: item.name || disk.title })} size="wide" onClose={onClose}>
+      {disk.managed && !item.path && <Notice tone="warning">{t("wholeDisk")}</Notice>}
+      {disk.managed && <AddMember {...props} />}
+      <Loaded of={audience}>{lists}</Loaded>
+      <div class="row">
+        {server.value?.links && !disk.share && (
+          <Button icon={Plus} onClick={() => setMakesLink(true)}>
+            {t("newLink")}
+          </Button>
+        )}
+        <CopyButton text={new URL(addressOf(disk, item), location.href).href}>{t("copyAddress")}</CopyButton>
+      </div>
+    </Dialog>
+  );
 }

@@ -34,6 +34,8 @@ export interface Target {
 export const ALREADY_THERE = new Error("already there");
 
 const REQUESTS_AT_ONCE = 3;
+// A browser reports only its own network as back, and not a server, a VPN or a router.
+const RECONNECT_MS = 5000;
 const BATCH = { fileBytes: 256 << 10, bytes: 2 << 20, files: 200 };
 
 let uploads: Upload[] = [];
@@ -42,12 +44,14 @@ let firstWaiting = 0;
 /** An upload stays here until its requests have ended, also after a pause. */
 const running = new Map<Upload, AbortController>();
 let requests = 0;
-let offline = false;
+/** Those that a lost connection has paused, and not the user. */
+const interrupted = new Set<Upload>();
+let reconnection: number | undefined;
 let busy = false;
 let timer: number | undefined;
 
 /** For the page. It changes a few times a second at most. */
-export const queue = signal({ uploads, offline });
+export const queue = signal({ uploads, offline: false });
 
 /** Counts the times that the queue has run dry. */
 export const drained = signal(0);
@@ -55,7 +59,7 @@ export const drained = signal(0);
 function publish() {
   clearTimeout(timer);
   timer = undefined;
-  queue.value = { uploads, offline };
+  queue.value = { uploads, offline: interrupted.size > 0 };
 }
 
 /** To be called after changing an upload's progress. */
@@ -85,6 +89,16 @@ function discard(upload: Upload) {
   upload.target.discard?.(upload).catch(() => undefined); // the user can do nothing about it
 }
 
+const reconnect = () => resume([...interrupted]);
+
+function interrupt() {
+  const active = uploads.filter(({ state }) => state === "waiting" || state === "running");
+  pause(active);
+  for (const upload of active) interrupted.add(upload);
+  clearTimeout(reconnection);
+  reconnection = setTimeout(reconnect, RECONNECT_MS);
+}
+
 function settle(upload: Upload, error: unknown, aborted: boolean) {
   running.delete(upload);
   upload.retrying = false;
@@ -94,10 +108,8 @@ function settle(upload: Upload, error: unknown, aborted: boolean) {
   else if (aborted)
     upload.state = "waiting"; // another upload of its batch was stopped
   else if (error === ALREADY_THERE || (upload.clash === "skip" && hasCode(error, "NameTaken"))) upload.state = "skipped";
-  else if (hasCode(error, "NetworkError")) {
-    offline = true;
-    pause(uploads);
-  } else Object.assign(upload, { state: "failed", error });
+  else if (hasCode(error, "NetworkError")) interrupt();
+  else Object.assign(upload, { state: "failed", error });
 }
 
 async function run(group: Upload[]) {
@@ -144,6 +156,7 @@ export function enqueue(target: Target, files: { path: string; file: File; clash
 
 function stop(chosen: Upload[], state: "paused" | "cancelled") {
   for (const upload of chosen) {
+    interrupted.delete(upload);
     if (!isUnfinished(upload) && !(upload.state === "failed" && state === "cancelled")) continue;
     if (state === "cancelled" && !running.has(upload)) discard(upload);
     upload.state = state;
@@ -160,9 +173,9 @@ export const cancel = (chosen: Upload[]) => stop(chosen, "cancelled");
 /** Continues paused uploads, and tries failed ones again. */
 export function resume(chosen: Upload[]) {
   for (const upload of chosen) {
+    interrupted.delete(upload);
     if (upload.state === "paused" || upload.state === "failed") Object.assign(upload, { state: "waiting", error: undefined });
   }
-  offline = false;
   firstWaiting = 0;
   pump();
   publish();
@@ -172,7 +185,6 @@ export function resume(chosen: Upload[]) {
 export function clear() {
   pause(uploads);
   uploads = [];
-  offline = false;
   publish();
 }
 
@@ -181,12 +193,11 @@ export const unsentCount = () => queue.value.uploads.filter((one) => isUnfinishe
 
 /** Pauses everything, including what has failed. Returns the uploads that the user had not paused. */
 export function suspend(): Upload[] {
-  const suspended = uploads.filter(({ state }) => state === "waiting" || state === "running" || state === "failed");
-  offline = false; // they must not resume when the connection returns
+  const suspended = uploads.filter((one) => ["waiting", "running", "failed"].includes(one.state) || interrupted.has(one));
   for (const upload of suspended) if (upload.state === "failed") upload.state = "paused";
   pause(suspended);
   return suspended;
 }
 
-addEventListener("online", () => offline && resume(uploads.filter(({ state }) => state === "paused")));
+addEventListener("online", reconnect);
 addEventListener("beforeunload", (event) => uploads.some(isUnfinished) && event.preventDefault());

@@ -9,7 +9,7 @@ export const t = defineTexts({
   interrupted: ["{count} upload was interrupted|{count} uploads were interrupted", "{count} 个上传被中断"],
   progress: ["{sent} of {size}", "{sent} / {size}"],
   rate: ["{rate}/s · {time} left", "{rate}/s · 剩余 {time}"],
-  offline: ["The connection was lost. Resume when it is back.", "连接已断开，恢复后请点击继续。"],
+  offline: ["The connection was lost. The uploads continue when it is back.", "连接已断开，恢复后将自动继续上传。"],
   waiting: ["Waiting", "等待中"],
   retrying: ["Connection problem, trying again…", "连接异常，正在重试…"],
   paused: ["Paused", "已暂停"],

@@ -1,0 +1,185 @@
+#include "gateway/disk/marks.h"
+
+#include <algorithm>
+
+#include "gateway/disk/rendering.h"
+#include "gateway/iam/directory.h"
+#include "gateway/iam/people.h"
+#include "gateway/links/links.h"
+#include "gateway/links/service.h"
+
+namespace gabion::gateway::disk {
+namespace {
+
+// In the order of their bits.
+constexpr std::string_view kMarkNames[] = {"shared", "link", "shared_above", "link_above", "upload_link", "new", "unknown"};
+constexpr unsigned kSharedMark = 1, kLinkMark = 2, kUploadLinkMark = 16, kNewMark = 32, kUnknownMark = 64;
+constexpr int kSeenFoldersMax = 1000;
+constexpr int kTracedLinksMax = 16;             // whose new files also mark the folders further up
+constexpr std::size_t kTracedFoldersMax = 500;  // of one page of a search
+
+unsigned inherited_from(unsigned marks) { return (marks & (kSharedMark | kLinkMark)) << 2; }
+
+void set_marks(unsigned marks, json::object& out) {
+  if (marks == 0) return;
+  json::array& names = out["marks"].emplace_array();
+  for (std::size_t bit = 0; bit < std::size(kMarkNames); ++bit) {
+    if ((marks >> bit & 1) != 0) names.emplace_back(kMarkNames[bit]);
+  }
+}
+
+void note_seen_folder(favorites::Record& record, const std::string& node, std::uint64_t sequence) {
+  auto& folders = *record.mutable_seen_folders();
+  if (const auto found = std::ranges::find(folders, node, &favorites::SeenFolder::node); found != folders.end()) {
+    if (found->sequence() >= sequence) return;
+    folders.erase(found);
+  }
+  if (folders.size() >= kSeenFoldersMax) folders.erase(folders.begin());
+  favorites::SeenFolder& added = *folders.Add();
+  added.set_node(node);
+  added.set_sequence(sequence);
+}
+
+}  // namespace
+
+task<Outcome<>> Marks::load() {
+  CO_TRY(const bool is_asked, request_.flag("marks"));
+  if (!is_asked || !objects::is_own(request_, request_.bucket.record)) co_return Outcome<>();
+  const iam::TenantPtr tenant = service_.links.service().directory.tenant(request_.identity->tenant);
+  if (!tenant) co_return Failure(objects::kNoSuchDisk);
+  is_wanted_ = true;
+  load_members(*tenant);
+  if (auto seen = co_await read_favorites(service_, request_); seen && service_.layer.disks.has_marks()) seen_ = *std::move(seen);
+  is_incomplete_ = !co_await load_links(*tenant);
+  co_return Outcome<>();
+}
+
+void Marks::load_members(const iam::TenantView& tenant) {
+  members_ = request_.bucket.members;
+  if (!members_) return;
+  const auto is_present = [&](const objects::Member& member) {
+    const auto person = iam::find_person(tenant, member.id());
+    return person && !person->departed;
+  };
+  // The one member of a disk that is nobody's home is its owner.
+  const bool is_private = request_.bucket.record.home_of().empty() && members_->members_size() == 1 &&
+                          members_->members(0).id() == request_.identity->id;
+  if (!is_private && std::ranges::any_of(members_->members(), is_present)) marks_[{}] = kSharedMark;
+  for (const objects::Share& share : members_->shares()) {
+    if (std::ranges::any_of(share.members(), is_present)) marks_[share.node()] = kSharedMark;
+  }
+}
+
+task<Outcome<>> Marks::load_links(const iam::TenantView& tenant) {
+  const links::Service& links = service_.links.service();
+  if (!links.settings.enabled) co_return Outcome<>();
+  const auto read = co_await links.store.summaries(request_.context, request_.bucket.record.id(), links.layer.disks.has_marks());
+  if (!read) co_return objects::failure(request_, read.error());
+  links_ = *read;
+  const WallMicros now = links.layer.clock().wall();
+  int traced = 0;
+  for (const links::LinkSummary& link : *links_) {
+    if (link.ends > now && tenant.identity(link.creator)) marks_[link.node] |= link.takes_uploads ? kUploadLinkMark : kLinkMark;
+    if (link.last_arrival == 0 || link.last_arrival <= seen_in(link.node)) continue;
+    marks_[link.node] |= kNewMark;
+    if (link.creator != request_.identity->id || ++traced > kTracedLinksMax) continue;
+    CO_TRY(const auto folders, co_await links.layer.disks.lineage(request_, link.node));
+    for (const objects::Entry& folder : folders) marks_[folders_with_news_.emplace_front(folder.state().node())] |= kNewMark;
+  }
+  co_return Outcome<>();
+}
+
+std::string_view Marks::in_whole_disk(const std::string& node) const {
+  return node.empty() && request_.bucket.share ? request_.bucket.share->root_node : node;
+}
+
+unsigned Marks::marks_of(std::string_view node) const {
+  const auto found = marks_.find(node);
+  return found == marks_.end() ? 0 : found->second;
+}
+
+std::uint64_t Marks::seen_in(std::string_view folder) const {
+  if (!seen_) return UINT64_MAX;
+  const auto found = std::ranges::find(seen_->seen_folders(), folder, &favorites::SeenFolder::node);
+  return found == seen_->seen_folders().end() ? 0 : found->sequence();
+}
+
+// A file that somebody has filed elsewhere has been dealt with.
+bool Marks::is_new(const objects::Entry& entry) const {
+  if (!entry.version().has_arrived_in()) return false;
+  const std::string& folder = entry.version().arrived_in();
+  return folder == in_whole_disk(entry.state().parent()) && entry.state().content() > seen_in(folder);
+}
+
+void Marks::add_own(const objects::Entry& entry, json::object& out) {
+  if (!is_wanted_) return;
+  const bool has_arrived = is_new(entry);
+  if (has_arrived) newest_listed_ = std::max(newest_listed_, entry.state().content());
+  set_marks(marks_of(entry.state().node()) | (has_arrived ? kNewMark : 0), out);
+}
+
+void Marks::add_own(const metadata::JournalEntry& change, json::object& out) const {
+  if (change.node().deleted()) return;
+  const bool has_arrived = seen_ && change.origin().author() == objects::kVisitorAuthor;
+  set_marks(marks_of(change.node().node()) | (has_arrived ? kNewMark : 0), out);
+}
+
+task<unsigned> Marks::read_inherited(std::string folder) const {
+  if (inherited_.size() > kTracedFoldersMax) co_return kUnknownMark;
+  const auto above = co_await service_.layer.disks.lineage(request_, std::move(folder));
+  if (!above) co_return kUnknownMark;
+  unsigned marks = 0;
+  for (const objects::Entry& each : *above) marks |= inherited_from(marks_of(each.state().node()));
+  co_return marks;
+}
+
+task<json::object> Marks::describe(const objects::Entry& entry) {
+  json::object out = entry_json(request_.version_ids, entry);
+  if (!is_wanted_) co_return out;
+  const metadata::NodeState& state = entry.state();
+  const auto share = request_.bucket.share;
+  const bool is_outside = state.node().empty() && share && share->is_file;  // the folder of a shared file
+  unsigned marks = is_outside ? 0 : marks_of(in_whole_disk(state.node())) | (is_new(entry) ? kNewMark : 0);
+  if (!marks_.empty() && (share || !state.node().empty())) {
+    const auto [known, is_first] = inherited_.try_emplace(state.parent(), inherited_from(marks_of({})));
+    if (is_first && marks_.size() > marks_.count({})) known->second |= co_await read_inherited(state.parent());
+    marks |= known->second;
+  }
+  set_marks(marks | (is_incomplete_ ? kUnknownMark : 0), out);
+  co_return out;
+}
+
+// The link's own count covers the files that were deleted or moved away unseen.
+void Marks::add_unseen(const objects::Entry& folder, json::object& body) const {
+  const std::string_view node = in_whole_disk(folder.state().node());
+  std::uint64_t newest = newest_listed_;
+  if (links_ && !(request_.bucket.share && request_.bucket.share->is_file)) {
+    for (const links::LinkSummary& link : *links_) {
+      if (link.last_arrival > newest && link.node == node) newest = link.last_arrival;
+    }
+  }
+  if (newest > seen_in(node)) body["unseen"] = objects::revision_text(request_.version_ids, newest);
+}
+
+task<Outcome<>> mark_seen(const Service& service, Request& request) {
+  if (!service.layer.disks.has_marks()) {
+    co_return Failure(links::kUpgradeNeeded, "Marks need a finished upgrade: run \"gabion admin upgrade finish\".");
+  }
+  CO_TRY(const auto ref, request.node_ref());
+  CO_TRY(const objects::Entry folder, co_await service.layer.trees.find(request, ref));
+  request.subject = folder.path();
+  if (!folder.state().is_folder()) co_return invalid("This is a file, not a folder.");
+  const std::string* const text = request.parameter("up_to");
+  const auto sequence = text ? objects::parse_revision(request.version_ids, *text) : std::nullopt;
+  if (text && !sequence) co_return invalid("'up_to' must be the 'unseen' of a listing, or the 'content' of a file.");
+  const std::string node =
+      folder.path().empty() && request.bucket.share ? request.bucket.share->root_node : folder.state().node();
+  const favorites::Store::Edit edit = [&](favorites::Record& record) {
+    record.set_seen_joined(service.layer.disks.invited(request));
+    if (sequence) note_seen_folder(record, node, *sequence);
+  };
+  CO_CHECK(co_await update_favorites(service, request, edit));
+  co_return co_await request.respond(json::object());
+}
+
+}  // namespace gabion::gateway::disk
