@@ -307,6 +307,23 @@ def shares_and_activity(tenant, disk):
     tenant.api.create("titled", title="First").must("PUT", "settings", {"title": "Second"})
 
 
+def audience(tenant, disk):
+    disk.fill({"dir/a": b"a", "gone/b": b"b"})
+    parsed(tenant.api.call("GET", "disks", marks="true"))
+    for route, query in {"node": {}, "children": {}, "favorites": {}, "search": {"q": "a"}, "changes": {"cursor": "now"}}.items():
+        disk.must("GET", route, marks="true", **query)
+    for folder in ({"path": "dir"}, {"node": disk.entry("dir")["id"]}):
+        check_equal(disk.must("GET", "space", **folder)["files"], {"bytes": 1, "count": 1}, "the size of a folder")
+        disk.must("GET", "access", **folder)
+        disk.must("PUT", "seen", up_to=disk.entry("dir/a")["content"], **folder)
+    disk.delete("gone")
+    check_equal(len(disk.trash(path="gone/", deletion=disk.trash()[0]["deletion"])), 1, "the files of a deleted folder")
+    disk.must("POST", "inspection", {"reason": "a test"})
+    member = tenant.user("leaver").disk(disk.name)
+    disk.share("reader", user="leaver")
+    member.must("DELETE", "membership")
+
+
 def moves_and_locks(tenant, disk):
     order = {"nodes": [disk.put("a", b"a")["node"]], "disk": tenant.api.create("destination").name, "parent": "root"}
     for preview in (True, False):
@@ -331,7 +348,7 @@ def restore_point(tenant, disk):
 
 CASES = [description, undescribed, accounts, settings, contents, reading, batches, uploads, recovery, space_and_sync, links,
          shares_and_activity]
-CASES += [moves_and_locks, thumbnails, restore_point]
+CASES += [audience, moves_and_locks, thumbnails, restore_point]
 
 
 def body(directory):

@@ -13,7 +13,7 @@ from disk_tenant import Tenant, allow, succeeds
 from edge import Edge, add_edge, at_once, cached, listed, served
 from link_visitor import new_link
 from operator_cli import admin
-from outcome import check, check_equal, need, run_test, say
+from outcome import check, check_equal, need, run_test, say, wait_until
 from relay import Relay
 from s3_presigned import presign
 from server import ROOT, Server, free_port
@@ -274,6 +274,9 @@ def put_back(site):
     cached(site.get, OLD)
     server.stop()
     check_equal(site.get().status, 502, "a cached object while the origin is down")
+    check_equal(site.edge.s3(site.tenant.root).send("GET", "/_s/s3cret", {"host": "x"}).status, 502, "a link meanwhile")
+    wait_until(lambda: (site.edge.directory / "gabion-edge.log").read_text().count("GET 502") >= 2, 20, "failures are logged")
+    check(all("s3cret" not in log.read_text() for log in site.edge.directory.glob("*.log")), "the edge has logged a token")
     shutil.copytree(drive, snapshot)
     for data in (NEW, NEW[::-1]):
         shutil.rmtree(drive)

@@ -73,6 +73,20 @@ def bad_files(tenant, disk):
     check_equal(failure(disk.call("GET", "pdf", path="cut.jpg")), NO_PREVIEW, "a picture as PDF")
 
 
+def huge_files(_tenant, disk):
+    def page(size):
+        return pdf(RED).replace(b"300 400", size)
+
+    cases = [("a.png", png_of(30_000, 30_000, [bytes(90_000)]), b"megapixels")]
+    cases += [("a.pdf", page(side + b" " + side), b"points") for side in (b"5000000", b"100000000")]
+    for name, data, reason in cases:
+        disk.put(name, data)
+        response = thumbnail(disk, name)
+        check(failure(response) == NO_PREVIEW and reason in response.body, f"{name} is not refused by its header: {response}")
+    disk.put("banner.pdf", page(b"14400 80"))
+    check_equal(shown(thumbnail(disk, "banner.pdf")), (360, 2, RED), "a page that is too long to crop")
+
+
 def caching(tenant, disk):
     disk.put("a.png", png())
     first, before = thumbnail(disk, "a.png"), decoded(tenant.server)
@@ -203,7 +217,7 @@ def without_confinement(server):
 
 def body(directory):
     with Server(directory, drives=1) as server:
-        run_cases(Tenant(server, "acme"), [formats, bad_files, caching, rights, links, interruptions])
+        run_cases(Tenant(server, "acme"), [formats, bad_files, huge_files, caching, rights, links, interruptions])
         without_confinement(server)
 
 

@@ -22,13 +22,18 @@ xmlns:s="{0}svg-compatible:1.0" office:mimetype="application/vnd.oasis.opendocum
 </office:presentation></office:body></office:document>""".format("urn:oasis:names:tc:opendocument:xmlns:")
 
 
-def videos(_tenant, disk):
+def videos(tenant, disk):
     index, padding = MOV.rindex(b"moov") - 4, 120 << 20
     long = MOV[:index] + struct.pack(">I4s", padding + 8, b"free") + bytes(padding) + MOV[index:]
     for name, data in (("short.mov", MOV), ("long.mov", long)):
         succeeds(disk.s3.put(disk.name, name, data))
         check_equal(shown(thumbnail(disk, name)), (360, 360, RED), name)
     check_equal(shown(thumbnail(disk, "short.mov", size=1600)), (1600, 900, RED), "a poster")
+    for name, source, color in (("fade.mp4", "red:d=4,fade=in:st=1.6:d=0.5", RED), ("night.mp4", "black:d=1", (0, 0, 0))):
+        path = tenant.server.directory / name
+        subprocess.run(["ffmpeg", "-v", "error", "-f", "lavfi", "-i", f"color={source}", "-sc_threshold", "0", path], check=True)
+        disk.put(name, path.read_bytes())
+        check_equal(shown(thumbnail(disk, name))[2], color, f"the poster of {name}")
     disk.put("cut.mov", MOV[:index])
     check_equal(failure(thumbnail(disk, "cut.mov")), NO_PREVIEW, "a video without its index")
 

@@ -48,7 +48,7 @@ async function seeThumbnails(page) {
 
 async function fillAndShare(mia) {
   await create(mia, "New folder", FOLDER);
-  await act(mia, FOLDER, "Share with people");
+  await act(mia, FOLDER, "Share");
   await dialog(mia).getByLabel("Name").fill("leo");
   await button(mia, "Add member").click();
   await mia.getByLabel("Role of leo").waitFor();
@@ -77,6 +77,7 @@ async function joinIn(leo) {
 
 async function showGrandma(mia) {
   await choose(mia, "Actions for this folder", "Share");
+  await button(mia, "New public link").click();
   await button(mia, "Create link").click();
   await button(mia, "Copy link and code").waitFor();
   const [url, code] = await dialog(mia).locator("code").allTextContents();

@@ -329,6 +329,7 @@ async function s3Unreachable() {
   await act(page, "photo.jpg", "Download");
   await see(page.locator(".toast"), message);
   await act(page, "photo.jpg", "Share");
+  await button(page, "New public link").click();
   await button(page, "Create link").click();
   await see(dialog(page), "the link may not work");
   await inspect(page, "share-unreachable");

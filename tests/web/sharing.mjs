@@ -28,6 +28,7 @@ async function linkWithCode() {
   await home.put({ "Holiday/day 1/notes.txt": "sunny", [`Holiday/${hostile}`]: "odd", "secret.txt": "" });
   const owner = await open(alice);
   await act(owner, "Holiday", "Share");
+  await button(owner, "New public link").click();
   await dialog(owner).getByLabel("Valid for").selectOption("1 day");
   await dialog(owner).getByLabel("Download limit").fill("2");
   await inspect(owner, "share-dialog");
@@ -118,6 +119,7 @@ async function uploadLink() {
   await drop(owner, localFiles({ "brief.bin": Buffer.alloc(300_000) }));
   await entry(owner, "brief.bin").waitFor();
   await choose(owner, "Actions for this folder", "Share");
+  await button(owner, "New public link").click();
   await dialog(owner).getByLabel("People with the link can").selectOption("Upload only");
   await dialog(owner).getByLabel("Ask for an access code").uncheck();
   await dialog(owner).getByLabel("Size limit").fill("lots");
@@ -189,7 +191,7 @@ async function members() {
   await button(owner, "Remove bob").click();
   await owner.getByLabel("Role of bob").waitFor({ state: "detached" });
   await page.reload();
-  await see(page, "you are not a member");
+  await see(page, "It is not shared with you");
   await page.getByRole("link", { name: "Shared disks" }).click();
   await see(page, "No disk is shared with you");
   assert.equal(await button(page, "New disk").count(), 0);
@@ -200,9 +202,9 @@ async function sharedFolder() {
   const page = await open(bob, "/shared");
   await see(page, "Nothing is shared with you");
   const owner = await open(alice, "/files?path=Work/");
-  await act(owner, "Trip 旅行", "Share with people");
+  await act(owner, "Trip 旅行", "Share");
   await dialog(owner).getByLabel("Name").fill("bo");
-  await dialog(owner).locator("datalist option[value=bob]").waitFor({ state: "attached" });
+  await dialog(owner).getByRole("button", { name: "User bob" }).waitFor();
   await dialog(owner).getByLabel("Name").fill("Bob");
   await button(owner, "Add member").click();
   await owner.getByLabel("Role of bob").waitFor();
@@ -212,7 +214,7 @@ async function sharedFolder() {
   await see(page, "From alice · Editor");
   await inspect(page, "share-with-me");
   const phone = await open(alice, "/files?path=Work/Trip 旅行/", { language: "zh-CN", phone: true });
-  await choose(phone, "此文件夹的操作", "与他人共享");
+  await choose(phone, "此文件夹的操作", "分享");
   await see(dialog(phone), "bob");
   await inspect(phone, "share-people-phone");
   await inspect(await open(bob, "/shared", { language: "zh-CN", phone: true }), "share-with-me-phone");
@@ -286,6 +288,7 @@ async function linkRules() {
   await ruled.call("POST", "links", { path: "old.txt", access: "download", expires: null });
   const page = await open(bob, "/disks/ruled");
   await act(page, "Plans", "Share");
+  await button(page, "New public link").click();
   await see(dialog(page), "Only editors and managers may make links");
   assert.equal(await button(page, "Create link").count(), 0);
   await inspect(page, "share-refused");
@@ -294,6 +297,7 @@ async function linkRules() {
   await ruled.call("PUT", "members", { user: "bob", role: "editor" });
   await page.reload();
   await act(page, "Plans", "Share");
+  await button(page, "New public link").click();
   await dialog(page).getByLabel("Ask for an access code").uncheck();
 
   const owner = await open(alice, "/links?disk=ruled");

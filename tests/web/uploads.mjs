@@ -121,6 +121,24 @@ async function offline() {
   await entry(page, "a.txt").waitFor();
 }
 
+/** The browser reports no change of its network, for a member or for the visitor of an upload link. */
+async function serverAway() {
+  const member = await openFolder("away");
+  await see(member, "This folder is empty");
+  const visitor = await open(null, (await home.call("POST", "links", { path: "away", access: "upload" })).url);
+  await see(visitor, "Requested by alice");
+  for (const [name, page] of Object.entries({ member, visitor })) {
+    await page.clock.install();
+    await page.route(/\/(api|upload|info)\b/, (route) => route.abort());
+    await drop(page, localFiles({ [name]: "a" }));
+    const showsSoon = (text) => eventually(() => page.clock.fastForward(3000).then(() => tray(page).getByText(text).isVisible()));
+    await showsSoon("The connection was lost");
+    await page.unrouteAll();
+    await showsSoon("1 upload finished");
+  }
+  assert.deepEqual(await home.names("away"), ["member", "visitor"]);
+}
+
 async function takenNames() {
   await home.put({ "clash/a.txt": "old", "clash/dir/b.txt": "old" });
   const files = localFiles({ "a.txt": "new", "dir/b.txt": "new", "dir/c.txt": "new" });
@@ -220,4 +238,14 @@ async function bucketAndRefusals() {
   await inspect(page, "upload-refused");
 }
 
-await run(firstMinute, cutOffAndResumed, pausedAndCancelled, offline, takenNames, ontoFolder, sessionEnds, bucketAndRefusals);
+await run(
+  firstMinute,
+  cutOffAndResumed,
+  pausedAndCancelled,
+  offline,
+  serverAway,
+  takenNames,
+  ontoFolder,
+  sessionEnds,
+  bucketAndRefusals,
+);

@@ -85,7 +85,9 @@ std::vector<std::string> link_row(const DiskItem& link) {
           flag_of(link, "hasCode") ? "yes" : "no",
           flag_of(link, "expired") ? "expired" : (expires.empty() ? "never" : expires),
           uses,
-          link.contains("path") ? "/" + escaped_text(text_of(link, "path")) : "(deleted)",
+          link.contains("path")         ? "/" + escaped_text(text_of(link, "path"))
+          : link.contains("formerPath") ? "/" + escaped_text(text_of(link, "formerPath")) + " (deleted)"
+                                        : "(deleted)",
           link.contains("dead") ? text_of(link, "dead") : (flag_of(link, "dependsOnAddress") ? "depends_on_address" : "live")};
 }
 

@@ -132,7 +132,7 @@ BOOST_DESCRIBE_STRUCT(Erased, (), (versions))
 
 struct Link {
   std::string id;
-  std::optional<std::string> path;
+  std::optional<std::string> path, former_path;
   EntryType type{};
   std::string access;
   bool has_code = false;
@@ -151,8 +151,9 @@ struct Link {
   std::uint64_t wrong_codes = 0;
 };
 BOOST_DESCRIBE_STRUCT(Link, (),
-                      (id, path, type, access, has_code, creator, created, expires, expired, dead, reason, depends_on_address,
-                       downloads, max_downloads, uploaded_files, max_files, uploaded_bytes, max_bytes, wrong_codes))
+                      (id, path, former_path, type, access, has_code, creator, created, expires, expired, dead, reason,
+                       depends_on_address, downloads, max_downloads, uploaded_files, max_files, uploaded_bytes, max_bytes,
+                       wrong_codes))
 
 struct LinkList {
   std::vector<Link> items;

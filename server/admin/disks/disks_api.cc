@@ -145,7 +145,22 @@ task<Result<object>> change_disk(DisksRequest& request) {
 
 // --- Members ---
 
+// The admin API spells its fields in camel case.
+void rename_display_names(boost::json::value& members) {
+  for (boost::json::value& each : members.as_array()) {
+    object& member = each.as_object();
+    if (!member.contains("display_name")) continue;
+    boost::json::value name = member.at("display_name");
+    member.erase("display_name");
+    member["displayName"] = std::move(name);
+  }
+}
+
 object member_list(object members) {
+  rename_display_names(members["members"]);
+  if (boost::json::value* const shares = members.if_contains("shares")) {
+    for (boost::json::value& share : shares->as_array()) rename_display_names(share.at("members"));
+  }
   object out = doc::write(doc::MemberList());  // the disk API writes the items
   out["items"] = std::move(members["members"]);
   if (members.contains("shares")) out["shares"] = std::move(members["shares"]);

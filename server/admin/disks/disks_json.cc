@@ -43,6 +43,7 @@ doc::Link share_link_json(const gateway::links::Link& link) {
   doc::Link out;
   out.id = link.id;
   out.path = link.path;
+  if (!link.former_path.empty()) out.former_path = link.former_path;
   out.type = link.is_folder ? doc::EntryType::folder : doc::EntryType::file;
   out.access = gateway::links::name_of(link.access);
   out.has_code = link.has_code;
