@@ -20,6 +20,7 @@ json::object node_json(const OpaqueIds& ids, const metadata::NodeState& state) {
   out["revision"] = revision;
   if (state.mode() != 0) out["mode"] = state.mode();
   if (state.deleted()) out["deleted"] = true;
+  if (state.moved_away()) out["moved_away"] = true;
   if (state.is_folder()) return out;
   out["content"] = state.content() == state.revision() ? revision : objects::revision_text(ids, state.content());
   out["size"] = state.size();

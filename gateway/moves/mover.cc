@@ -6,6 +6,7 @@
 #include "common/encoding.h"
 #include "common/log.h"
 #include "gateway/files/steps.h"
+#include "metadata/move_deletion.h"
 
 namespace gabion::gateway::moves {
 namespace {
@@ -44,6 +45,7 @@ Record record_of(const objects::Layer& layer, const objects::Call& call, const O
   record.set_folder(order.folder);
   record.mutable_items()->Add(order.items.begin(), order.items.end());
   record.set_deletion(*hex_decode(id_of(order)));
+  record.mutable_deletion()->replace(0, metadata::kMoveDeletionPrefix.size(), metadata::kMoveDeletionPrefix);
   record.set_began_us(layer.clock().believed());
   return record;
 }

@@ -6,6 +6,7 @@
 #include "common/bytes.h"
 #include "common/crypto/digest.h"
 #include "metadata/level.h"
+#include "metadata/move_deletion.h"
 #include "metadata/state/counts.h"
 #include "metadata/state/expiry.h"
 #include "metadata/state/keys.h"
@@ -293,6 +294,8 @@ Result<void> Tree::set_current(tree::Walk& walk, const std::string& path, const 
   } else if (was_live) {
     *entry.mutable_node() = entry.before();
     entry.mutable_node()->set_deleted(true);
+    const bool is_move = now != nullptr && now->entry().deletion().starts_with(kMoveDeletionPrefix);
+    entry.mutable_node()->set_moved_away(is_move && tx_.totals().level >= kLevelDiskMoves);
     entry.mutable_node()->set_revision(entry.sequence());
   }
   write_change(std::move(entry), walk, walk.folders.size());

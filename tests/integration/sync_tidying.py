@@ -155,7 +155,7 @@ def edit_in_deleted_folder(scene):
     laptop.says("neither on the server", "restore", laptop.folder / "p/never", code=4)
     for path in "p", "q/a", "r/a/b":
         laptop.says(f"{path[0]} (deleted ", "history", laptop.folder / path)
-        advice = laptop.run("restore", laptop.folder / path, code=6).split("run: gabion-sync ")[1]
+        advice = laptop.run("restore", laptop.folder / path, code=1).split("run: gabion-sync ")[1]
         laptop.run(*shlex.split(advice))
     laptop.sync()
     check_equal(len(list(laptop.folder.glob("*/a/b"))), 3, "the restored files")

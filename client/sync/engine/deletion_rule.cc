@@ -38,7 +38,7 @@ bool was_moved_away(const Item& item) { return item.local && item.local->is_move
 
 // Whether moving this local folder has rescued what the server had already deleted from it.
 bool is_rescue(const Tree& tree, const Item& folder) {
-  if (!folder.remote || !folder.synced) return !was_moved_away(folder);
+  if (!folder.remote || !folder.synced || planted(Bug::sync_move_revives)) return !was_moved_away(folder);
   bool is_emptied = folder.local->place.parent != folder.synced->place.parent;
   tree.for_below(Side::local, folder.key, [&](const Item& item) {
     if (!is_emptied || item.kind != Kind::file || !item.synced || !item.remote) return;
@@ -94,7 +94,7 @@ bool is_filed_away(const Tree& tree, const Item& item) {
 void note_filing(Tree& tree, Key key) {
   const auto part_from_successor = [&](const Item& file) {
     const bool is_replaced = file.local && file.local->is_successor && file.local->place == file.synced->place;
-    if (is_replaced && is_filed_away(tree, file)) tree.split_off_local(file);
+    if (is_replaced && is_filed_away(tree, file) && !planted(Bug::sync_forget_successor)) tree.split_off_local(file);
   };
   const ItemPtr item = tree.get(key);
   if (!item) return;

@@ -34,6 +34,12 @@ Op left_on_server(const ItemPtr& item) {
   return {Type::unsyncable, item, nullptr, "It was changed, moved or deleted on the server, and this folder only uploads."};
 }
 
+Op left_behind(const ItemPtr& item) {
+  return {Type::refused, item, nullptr,
+          "It or its folder was moved to another disk, so your changes stay on this computer. Move them there, or upload them to "
+          "this disk with: gabion-sync include PATH"};
+}
+
 class Planner : PlanChecks {
  public:
   Planner(const Tree& tree, Flow flow) : PlanChecks(tree), flow_(flow) {}
@@ -54,7 +60,7 @@ class Planner : PlanChecks {
     if (!is_there) return gone_remotely(item);
     if (const ItemPtr saved = saved_over(*item)) return {Type::keep_name, item, saved};
     if (Op rescue = keep_edit_out_of_backup(item); is_active(rescue)) return rescue;
-    if (Op parting = keep_edit_out_of_move(item); is_active(parting)) return parting;
+    if (Op parting = keep_edit_out_of_move(item); is_active(parting) && !planted(Bug::sync_move_takes_edit)) return parting;
 
     Op for_place = merge_place(item, here);
     if (is_active(for_place) || item->kind == Kind::folder) return for_place;
@@ -102,9 +108,7 @@ class Planner : PlanChecks {
     if (flow_ == Flow::download) return {Type::rest, item};
     if (!item->local->is_moved_away) return {is_in_moved_away_folder(*item) ? Type::leave_behind : Type::rest, item};
     if (item->kind == Kind::folder && contents_of(*item) == Contents::ignored) return {Type::idle, item};
-    return {Type::refused, item, nullptr,
-            "It or its folder was moved to another disk, so your changes stay on this computer. Move them there, or upload them "
-            "to this disk with: gabion-sync include PATH"};
+    return left_behind(item);
   }
 
   // The disk's ignore rules also reach a folder that only uploads.
@@ -306,7 +310,8 @@ class Planner : PlanChecks {
       return {Type::unsyncable, item, nullptr, "It was moved to a path that is excluded from the sync."};
     if (Op refusal = check_local_path(item, here); refusal.type != Type::rest) return refusal;
     const Place& target = item->local->place;
-    if (is_in_refused_folder(*item) || is_in_moved_away_folder(*item)) return {Type::forget_place, item};
+    if (is_in_refused_folder(*item)) return {Type::forget_place, item};
+    if (is_in_moved_away_folder(*item)) return left_behind(item);
     if (!is_on_both_sides(target.parent)) return {Type::wait, item};
     if (tree_.is_within(Side::remote, target.parent, item->key)) {
       // On the server the target is still inside the item. If no local move will change that, the two sides' moves form a cycle.

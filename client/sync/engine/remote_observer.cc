@@ -339,7 +339,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
       // If it has come back meanwhile, it is uploaded again.
       if (!planted(Bug::sync_trust_own_delete)) item.synced.reset();
     }
-    if (item.local) item.local->is_moved_away = node.moved_away;
+    if (item.local) item.local->is_moved_away = node.moved_away && !planted(Bug::sync_ignore_moved_away);
     item.remote.reset();
     item.sent.clear();
     return tree_.save(std::move(item));

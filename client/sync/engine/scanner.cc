@@ -123,8 +123,8 @@ void Scanner::withhold_below(Key folder) {
 void Scanner::release_below(Key key) {
   const auto allow = [](Item& item) { item.local->is_refused = item.local->is_moved_away = false; };
   tree_.edit_below(Side::local, key, allow);
-  for (ItemPtr above = tree_.get(key); above && (above->local->is_refused || above->local->is_moved_away);
-       above = tree_.get(above->local->place.parent)) {
+  for (ItemPtr above = tree_.get(key); above && above->local; above = tree_.get(above->local->place.parent)) {
+    if (!above->local->is_refused && !above->local->is_moved_away) continue;
     Item item = *above;
     allow(item);
     tree_.save(std::move(item));
@@ -173,11 +173,15 @@ TimePoint Scanner::next_round() const {
   return std::max(due, round_ended_ + std::min(2 * (round_ended_ - round_began_), kRestMax));
 }
 
+void Scanner::take_changes() {
+  const LocalChanges changes = files_.take_changes();
+  for (const Key folder : changes.folders) mark(folder);
+  if (changes.everything) mark_everything();
+}
+
 Result<> Scanner::scan() {
   if (!is_in_round_) {
-    const LocalChanges changes = files_.take_changes();
-    for (const Key folder : changes.folders) mark(folder);
-    if (changes.everything) mark_everything();
+    take_changes();
     if (sweep_.empty() && clock_.now() >= everything_at_ + kRescanInterval) {
       sweep_.push_back(kRoot);
       everything_at_ = clock_.now();
@@ -477,6 +481,7 @@ Result<> Scanner::end_round() {
     tree_.store().set("withholds", "0");
   }
   if (std::exchange(has_new_rules_, false)) mark_everything();
+  take_changes();  // a folder must not follow a move before a deletion during the round is known
   return {};
 }
 

@@ -60,6 +60,7 @@ class Scanner {
   bool is_looking() const { return !missing_.empty() || !placed_files_.empty() || !placed_folders_.empty(); }
   std::vector<ItemPtr> skipped_below(Key key, Skip skip) const;
   void withhold(Key folder, const std::string& path, std::vector<Entry>& entries) const;
+  void take_changes();
   void begin_round();
   // Returns the number of entries.
   std::size_t read(Key key);

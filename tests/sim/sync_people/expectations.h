@@ -45,10 +45,9 @@ class Expectations {
 
   // Of two moves that concern each other only one can win, which is another matter than these rules.
   bool is_free_to_move(const Picture& view, const std::string& from, const std::string& to) const {
-    const auto is_moved = [&](const std::string& name) { return moved_.contains(name); };
-    return std::ranges::none_of(names_in(from + "/" + to), is_moved) && std::ranges::none_of(view, [&](const auto& each) {
-             return is_at_or_below(each.first, from) && around_moves_.contains(first_name(name_of(each.first)));
-           });
+    return !is_below_move(from + "/" + to) && std::ranges::none_of(view, [&](const auto& each) {
+      return is_at_or_below(each.first, from) && around_moves_.contains(first_name(name_of(each.first)));
+    });
   }
 
   void moved(const Picture& view, const std::string& from, const std::string& to) {
@@ -110,7 +109,7 @@ class Expectations {
       const bool is_undisturbed = !touched_.contains(name) && !moved_.contains(name);
       if (deleted_.contains(path) && is_undisturbed) throw Violation("P2: " + path + " has come back");
       if (of_readers_.contains(leaf.token)) throw Violation("P4: " + path + " is a reader's");
-      const bool is_contested = (writes_.contains(name) && writes_.at(name) > 1) || moved_.contains(name);
+      const bool is_contested = (writes_.contains(name) && writes_.at(name) > 1) || is_below_move(path);
       if (name_of(path).find("(conflict") != std::string::npos && !is_contested) throw Violation("P3: " + path + " is needless");
       if (moved_away_.contains(name) && !of_cameras_.contains(name) && !is_in_conflict(name))
         throw Violation("P6: " + path + " is back from the other disk");
@@ -139,6 +138,10 @@ class Expectations {
     std::string from, to;
     std::map<Token, std::string> contents;  // with their names; empty for a file
   };
+
+  bool is_below_move(const std::string& path) const {
+    return std::ranges::any_of(names_in(path), [&](const std::string& name) { return moved_.contains(name); });
+  }
 
   // Then a computer may have made a file of its own out of it.
   bool is_in_conflict(const std::string& name) const {

@@ -68,7 +68,7 @@ class Office {
     for (const Person& person : people_) accept_kept_files(person);
     expected_.check(disk);
     for (const Person& person : people_) {
-      if (person.role == Role::plain || person.role == Role::on_demand) require(without_kept(person) == disk, "all see the same");
+      if (person.role == Role::plain || person.role == Role::on_demand) require(sees_disk(person, disk), "all see the same");
       if (person.role != Role::reader && person.role != Role::download_only) continue;
       require(std::ranges::includes(visible(*person.desk), disk, std::less()), "a reader's changes are undone");
     }
@@ -102,9 +102,16 @@ class Office {
     const Status status = engine.status();
     for (const Problem& problem : status.failures.first) {
       if (problem.reason.find("another disk") == std::string::npos) continue;
-      picture.erase(join_path(person.role == Role::subfolder ? kSubfolder : "", problem.path));
+      const std::string top = join_path(person.role == Role::subfolder ? kSubfolder : "", problem.path);
+      std::erase_if(picture, [&](const auto& each) { return is_at_or_below(each.first, top); });
     }
     return picture;
+  }
+
+  // A move into a folder that is kept back waits too, so the disk may have more.
+  bool sees_disk(const Person& person, const Picture& disk) {
+    const Picture rest = without_kept(person);
+    return rest == visible(*person.desk) ? rest == disk : std::ranges::includes(disk, rest, std::less());
   }
 
   void accept_kept_files(const Person& person) {
@@ -349,10 +356,11 @@ TEST_CASE("nobody's work disappears when people work at once") {
 }
 
 TEST_CASE("the people notice each planted bug") {
-  const std::map<Bug, std::string_view> bugs = {{Bug::sync_delete_beats_filing, "P1"},   {Bug::sync_delete_beats_move, "P1"},
-                                                {Bug::sync_delete_without_cursor, "P1"}, {Bug::sync_clutter_keeps_folder, "P2"},
-                                                {Bug::sync_rewrite_is_edit, "P3"},       {Bug::sync_retry_forbidden, "P4"},
-                                                {Bug::sync_successor_beats_filing, "P1"}};
+  const std::map<Bug, std::string_view> bugs = {
+      {Bug::sync_delete_beats_filing, "P1"},    {Bug::sync_delete_beats_move, "P1"}, {Bug::sync_delete_without_cursor, "P1"},
+      {Bug::sync_clutter_keeps_folder, "P2"},   {Bug::sync_rewrite_is_edit, "P3"},   {Bug::sync_retry_forbidden, "P4"},
+      {Bug::sync_successor_beats_filing, "P1"}, {Bug::sync_forget_successor, "P1"},  {Bug::sync_move_takes_edit, "P1"},
+      {Bug::sync_move_revives, "P5"},           {Bug::sync_ignore_moved_away, "P6"}};
   for (const auto& [bug, expectation] : bugs) {
     const PlantedBug planted_bug(bug);
     INFO("planted bug " << static_cast<int>(bug));
