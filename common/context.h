@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "common/clock.h"
+#include "common/logical_time.h"
 
 namespace gabion {
 
@@ -20,10 +21,17 @@ struct Context {
   bool caller_verifies = false;
   // For polling: a metadata read may be answered without a message where heartbeats say that nothing has changed. See lagging().
   bool may_lag = false;
+  // One of several writes that a bulk request runs at once. If it is told to slow down, it is repeated alone.
+  bool batched = false;
   // Whose request it is, where tenants share what is scarce: tenant_number() of gateway/limits. 0: the cluster's own work.
   std::uint32_t tenant = 0;
   // By which ring it was decided where shards are put and which are removed; 0: by the one that this node acts by.
   std::uint64_t ring_epoch = 0;
+  // If set, a metadata read need only include what was acknowledged before this moment, instead of before the read.
+  LogicalTime reads_since = {};
+  // Of one metadata read: the calling node, and the Raft term of its replica after the read began. Term 0: it has none.
+  std::uint32_t witness = 0;
+  std::uint64_t witness_term = 0;
 };
 
 inline constexpr Duration kLagMax = std::chrono::milliseconds(750);

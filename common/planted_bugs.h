@@ -39,6 +39,8 @@ enum class Bug {
   acknowledge_lost,           // such a command is acknowledged
   read_at_once,               // the leader serves reads without confirming its leadership
   read_before_own_entry,      // a new leader serves reads before it knows the commit index
+  read_with_earlier_round,    // a read relies on a confirmation from before its request
+  read_with_any_witness,      // a caller's replica confirms the leader although it is in a later term
   cut_log_early,              // the Raft log is truncated before the state is durable
   apply_again,                // entries that the state already has are applied again
   vote_after_drop,            // a node that dropped its replica votes as if it had never had one

@@ -28,7 +28,7 @@ Error ring_changed_in_repair() { return {Errc::conflict, "the ring changed while
 }  // namespace
 
 Repairer::Repairer(BlockStore& store, RepairOptions options)
-    : core_(store.core()), background_(store.core().deps.clock, options.interval) {}
+    : core_(store.core()), background_(store.core().deps.clock, options.interval), threads_(std::move(options.threads)) {}
 
 void Repairer::start(const Executor& executor) {
   core_.repairs.on_add([this] { background_.wake(); });
@@ -255,7 +255,9 @@ task<Result<Repairer::Outcome>> Repairer::repair(Context ctx, metadata::GroupId 
   for (const unsigned shard : intent.shards()) {
     if (shard < count) shards.push_back(shard);
   }
-  auto outcome = co_await repair_block(ctx, std::move(open), *block, std::move(shards), strays);
+  auto work = repair_block(ctx, std::move(open), *block, std::move(shards), strays);
+  auto placed = threads_.empty() ? std::move(work) : run_on(threads_[next_thread_++ % threads_.size()], std::move(work));
+  auto outcome = co_await std::move(placed);
   if (!outcome && outcome.error().code == Errc::corrupt) note_unrepairable(intent.manifest());
   const bool is_kept = view != nullptr && view == looked_view_ && outcome && *outcome == Outcome::kept;
   if (is_kept && looked_.size() < kLookedMax) looked_.emplace(intent.block(), *block);

@@ -22,6 +22,7 @@ class Repairer {
  public:
   struct RepairOptions {
     Duration interval = std::chrono::seconds(30);  // between looks at intents that could not be carried out
+    std::vector<Executor> threads = {};  // that rebuild blocks in turn; none: the caller does
   };
   struct Progress {
     std::uint64_t repaired_shards = 0;
@@ -104,6 +105,8 @@ class Repairer {
 
   Core& core_;
   Background background_;
+  const std::vector<Executor> threads_;
+  std::atomic<std::size_t> next_thread_{0};
   // Blocks that were looked at while the drives were as in `looked_view_`, and for which nothing could be done then.
   // Used by one run_once() at a time.
   std::shared_ptr<const Placement::View> looked_view_;

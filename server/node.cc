@@ -218,6 +218,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
     lanes_.push_back(std::make_unique<gateway::s3::Md5Lanes>(thread->executor(), *hash_threads_));
     asio::post(thread->context(), [lanes = lanes_.back().get()] { t_md5_lanes = lanes; });
   }
+  gateway::s3::Md5Lanes::share(lanes_);
   reports_ = std::make_unique<NodeReports>(
       NodeReports::ReportsNeeds{config, storage.self(), storage.metadata(), storage.data(), clock, rng, s3_options_.version_ids},
       [this](Context ctx, gateway::objects::Delivery delivery) { return deliver(*layer_, ctx, std::move(delivery)); });
@@ -551,7 +552,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
 
   Certificates certificates(config, clock, rng);
   if (auto opened = certificates.open(registry); !opened) return refuse(opened.error());
-  IoThreads threads("io", config.threads != 0 ? config.threads : usable_processors());
+  IoThreads threads("io", pool_sizes(config).requests);
   const GetEnv getenv = [](const char* name) { return std::getenv(name); };
   const EarlyPorts::Options early{config, certificates.tls(), threads.executors(), clock, rng, registry};
   Seal seal(early);

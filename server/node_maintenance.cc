@@ -46,7 +46,8 @@ void NodeMaintenance::attach(gateway::data::BlockStore& blocks) {
   census.destroyed = [this](std::string_view wrapped) { return needs_.keys.is_destroyed(wrapped); };
   indexer_ = std::make_unique<gateway::data::BlockIndexer>(needs_.metadata, needs_.clock, census.leads);
   census_ = std::make_unique<gateway::data::CensusTaker>(needs_.metadata, *health_records_, needs_.clock, std::move(census));
-  repairer_ = std::make_unique<gateway::data::Repairer>(*blocks_, gateway::data::Repairer::RepairOptions{});
+  repairer_ =
+      std::make_unique<gateway::data::Repairer>(*blocks_, gateway::data::Repairer::RepairOptions{.threads = needs_.moving});
   rebalancer_ = std::make_unique<gateway::data::Rebalancer>(*blocks_, *repairer_, gateway::data::Rebalancer::RebalanceOptions{});
   reencoder_ = std::make_unique<gateway::data::Reencoder>(*blocks_, gateway::data::Reencoder::ReencodeOptions{});
   object_scrubber_ = std::make_unique<gateway::data::ObjectScrubber>(blocks_->core(), *health_records_, needs_.version_ids);
@@ -109,24 +110,24 @@ void NodeMaintenance::add_to(MetricsRegistry& registry) {
 
 ClusterDuties::Workers NodeMaintenance::start(bool paused) {
   if (paused) repairer_->pause();
-  repairer_->start(needs_.moving);
-  rebalancer_->start(needs_.moving);
-  reencoder_->start(needs_.moving);
-  scrubber_->start(needs_.moving);
-  sweeper_->start(needs_.moving);
+  repairer_->start(needs_.moving.front());
+  rebalancer_->start(needs_.moving.front());
+  reencoder_->start(needs_.moving.front());
+  scrubber_->start(needs_.moving.front());
+  sweeper_->start(needs_.moving.front());
   return {blocks_->core(), *repairer_, *rebalancer_, *reencoder_, *scrubber_, *sweeper_, *rewrapper_};
 }
 
 void NodeMaintenance::start_timed() {
   traces_->start(needs_.accounts);
-  rewrapper_->start(needs_.moving);
-  destroyer_->start(needs_.moving);
+  rewrapper_->start(needs_.moving.front());
+  destroyer_->start(needs_.moving.front());
   collector_->start(needs_.background);
-  lifecycle_->start(needs_.moving);
-  expirer_->start(needs_.moving);
-  census_->start(needs_.moving);
-  indexer_->start(needs_.moving);
-  loss_watch_->start(needs_.moving);
+  lifecycle_->start(needs_.moving.front());
+  expirer_->start(needs_.moving.front());
+  census_->start(needs_.moving.front());
+  indexer_->start(needs_.moving.front());
+  loss_watch_->start(needs_.moving.front());
 }
 
 void NodeMaintenance::begin_stop(Gate& needing_the_lead, Gate& moving_data) {

@@ -35,7 +35,7 @@ class NodeMaintenance {
     const OpaqueIds& version_ids;
     Clock& clock;
     Rng& rng;
-    Executor moving;                         // for work that goes through all data
+    std::vector<Executor> moving;            // for work that goes through all data. Only rebuilds use more than the first
     Executor background;                     // for the garbage collector
     Executor accounts;                       // for work that must never wait for a drive
     std::function<ClusterDuties&()> duties;  // not called before start()

@@ -75,7 +75,7 @@ Storage::Storage(const Config& config, std::vector<Executor> io, SteeredClock& c
       registry_(registry),
       io_threads_(io.size()),
       drives_(config, clock, registry),
-      port_(std::make_unique<ClusterPort>(std::move(io), moving_.executor(), clock, registry)) {}
+      port_(std::make_unique<ClusterPort>(std::move(io), moving_.executors(), clock, registry)) {}
 
 Storage::~Storage() { readers_.join(); }
 
@@ -110,7 +110,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
                                                       io_threads_, [this](const auto& record) { hear(record); }});
   keys_ = std::make_unique<gateway::data::KeyStore>(secrets_.master_key, metadata(), clock_, rng_);
   maintenance_ = std::make_unique<NodeMaintenance>(NodeMaintenance::Needs{
-      config_, self(), *metadata_, metadata(), *keys_, version_ids_, clock_, rng_, moving_.executor(), background_.executor(),
+      config_, self(), *metadata_, metadata(), *keys_, version_ids_, clock_, rng_, moving_.executors(), background_.executor(),
       accounts_thread_.executor(), [this]() -> ClusterDuties& { return *duties_; }});
   TRY_OK(open_administration());
   layout_ = std::make_unique<ClusterLayout>(*port_, drives_, self(), clock_);

@@ -38,6 +38,7 @@
 #include "server/cluster/node_metadata.h"
 #include "server/cluster/run_marks.h"
 #include "server/config/config.h"
+#include "server/config/pool_sizes.h"
 #include "server/config/threads.h"
 #include "server/keys/master_key_rotation.h"
 #include "server/node_audit.h"
@@ -210,7 +211,7 @@ class Storage {
   const Executor key_writes_ = asio::make_strand(readers_.get_executor());
   IoThread background_{"background"};
   IoThread accounts_thread_{"accounts"};  // who follows the accounts must not wait for a drive
-  IoThread moving_{"moving", kMovingNiceness};  // what goes through all data: repair, rebalance, scrub
+  IoThreads moving_{"moving", pool_sizes(config_).moving, kMovingNiceness};  // for repair, rebalance and scrub
   LocalDrives drives_;
   std::unique_ptr<NodeAudit> audit_;
   std::unique_ptr<ClusterPort> port_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <mutex>
 
 namespace gabion::gateway::s3 {
 namespace {
@@ -9,6 +10,10 @@ namespace {
 // Turns of the event loop between the first offer and the hashing. One lets what is ready run, the next lets what the
 // sockets delivered meanwhile run too.
 constexpr int kTurns = 2;
+// Smaller pieces come from slow clients, and are not worth waking other threads.
+constexpr std::size_t kPooledPieceMin = 64 * KiB;
+// A thread is waited for until the others have made so many offers each without it.
+constexpr std::uint64_t kRecentOffers = 4;
 
 // The whole blocks of a piece that can be hashed in place, once the stream's open block has been completed.
 struct Blocks {
@@ -44,6 +49,7 @@ struct Md5Lanes::Job {
   ByteView bytes;
   Blocks md5_blocks;
   Blocks sha256_blocks;
+  const Executor* home = nullptr;  // in the pool
   Event done;
 };
 
@@ -53,7 +59,117 @@ struct Md5Lanes::State {
   const Md5LaneKernel* const kernel;
   std::vector<Job*> waiting;
   bool turning = false;  // a turn is posted
+  std::shared_ptr<Pool> pool;
+  std::size_t place = 0;  // in it
+  std::uint64_t pieces_in_lanes = 0;
 };
+
+// Thread-safe. A batch is hashed by the thread that completes it, so full batches run in parallel.
+class Md5Lanes::Pool {
+ public:
+  std::size_t add(const std::shared_ptr<State>& state) {
+    members_.push_back({state, 0});
+    return members_.size() - 1;
+  }
+
+  // False: too few threads have bodies, and the caller keeps the jobs.
+  bool offer(State& state, const std::vector<Job*>& jobs) {
+    std::unique_lock lock(mutex_);
+    members_[state.place].recent_until = ++offers_ + kRecentOffers * members_.size();
+    const auto is_recent = [this](const Member& member) { return member.recent_until > offers_; };
+    if (static_cast<std::size_t>(std::ranges::count_if(members_, is_recent)) < state.kernel->worth_from) return false;
+    std::vector<Job*> full;
+    for (Job* job : jobs) {
+      job->home = &state.executor;
+      waiting_.push_back(job);
+      if (waiting_.size() == state.kernel->lanes) full = take();
+    }
+    std::vector<std::shared_ptr<State>> asked;
+    if (!waiting_.empty() && unanswered_ == 0) {
+      for (const Member& member : members_) {
+        if (auto other = is_recent(member) ? member.state.lock() : nullptr) asked.push_back(std::move(other));
+      }
+      unanswered_ = asked.size();
+    }
+    const std::uint64_t batch = batch_;
+    lock.unlock();
+    for (const auto& other : asked) ask(other, batch, 4 * kTurns);
+    hash(state, full);
+    return true;
+  }
+
+ private:
+  struct Member {
+    std::weak_ptr<State> state;
+    std::uint64_t recent_until;  // of offers_
+  };
+
+  // With the mutex.
+  std::vector<Job*> take() {
+    ++batch_;
+    unanswered_ = 0;
+    return std::exchange(waiting_, {});
+  }
+
+  static void ask(const std::shared_ptr<State>& state, std::uint64_t batch, int turns_left) {
+    asio::post(state->executor, [state, batch, turns_left] {
+      if (turns_left > 1) return ask(state, batch, turns_left - 1);
+      hash(*state, state->pool->answer(batch));
+    });
+  }
+
+  // The last thread to answer gets the batch.
+  std::vector<Job*> answer(std::uint64_t batch) {
+    const std::lock_guard lock(mutex_);
+    return batch == batch_ && --unanswered_ == 0 ? take() : std::vector<Job*>();
+  }
+
+  // Whatever gains nothing from the lanes goes back to the threads of the bodies.
+  static void hash(State& state, const std::vector<Job*>& jobs) {
+    if (jobs.size() < state.kernel->worth_from) {
+      for (Job* job : jobs) {
+        asio::post(Executor(*job->home), [job] {
+          update_alone(job->md5, job->sha256, job->bytes);
+          job->done.set();
+        });
+      }
+      return;
+    }
+    run_md5(*state.kernel, jobs);
+    state.pieces_in_lanes += jobs.size();
+    std::vector<Job*> pair;
+    for (Job* job : jobs) {
+      if (job->sha256 != nullptr) pair.push_back(job);
+      else job->done.set();
+      if (pair.size() == 2) finish_sha256(std::exchange(pair, {}));
+    }
+    if (!pair.empty()) finish_sha256(pair);
+  }
+
+  static void finish_sha256(const std::vector<Job*>& jobs) {
+    asio::post(Executor(*jobs.front()->home), [jobs] {
+      run_sha256(jobs);
+      for (Job* job : jobs) job->done.set();
+    });
+  }
+
+  std::mutex mutex_;
+  std::vector<Member> members_;
+  std::vector<Job*> waiting_;
+  std::uint64_t offers_ = 0;
+  std::uint64_t batch_ = 0;
+  std::size_t unanswered_ = 0;  // threads that were asked about this batch
+};
+
+void Md5Lanes::share(const std::vector<std::unique_ptr<Md5Lanes>>& all) {
+  const auto pool = std::make_shared<Pool>();
+  for (const auto& lanes : all) {
+    lanes->state_->pool = pool;
+    lanes->state_->place = pool->add(lanes->state_);
+  }
+}
+
+std::uint64_t Md5Lanes::pieces_in_lanes() const { return state_->pieces_in_lanes; }
 
 Md5Lanes::Md5Lanes(Executor executor)
     : Md5Lanes(std::move(executor), md5_lane_kernels().empty() ? nullptr : &md5_lane_kernels().front()) {}
@@ -99,11 +215,15 @@ void Md5Lanes::update_alone(Md5Stream& md5, Sha256Stream* sha256, ByteView bytes
 void Md5Lanes::run(State& state) {
   std::vector<Job*> jobs;
   jobs.swap(state.waiting);
+  const auto is_large = [](const Job* job) { return job->bytes.size() >= kPooledPieceMin; };
+  const bool needs_others = jobs.size() <= state.kernel->lanes / 2 && std::ranges::any_of(jobs, is_large);
+  if (state.pool && needs_others && state.pool->offer(state, jobs)) return;
   if (jobs.size() < state.kernel->worth_from) {
     for (Job* job : jobs) update_alone(job->md5, job->sha256, job->bytes);
   } else {
     run_md5(*state.kernel, jobs);
     run_sha256(jobs);
+    state.pieces_in_lanes += jobs.size();
   }
   for (Job* job : jobs) job->done.set();
 }

@@ -4,6 +4,9 @@
 // ready on the thread has had its turn, so that nobody waits while there is nothing to wait for. SHA-256 over the same
 // piece is done on the way, two bodies at a time.
 //
+// With many threads, each has too few bodies to fill its lanes. Those that share() then pool their large pieces by the same
+// rule: they are hashed when the lanes are full, or when each thread that has lately offered one has run what was ready.
+//
 // One per thread; used only by tasks on the executor given. It must outlive the tasks that use it.
 #pragma once
 
@@ -29,6 +32,11 @@ class Md5Lanes {
   Md5Lanes(const Md5Lanes&) = delete;
   Md5Lanes& operator=(const Md5Lanes&) = delete;
 
+  // Before their first use. They have the same kernel, and all their executors run as long as any of them is used.
+  static void share(const std::vector<std::unique_ptr<Md5Lanes>>& all);
+  // How many pieces this thread has hashed side by side with others.
+  std::uint64_t pieces_in_lanes() const;
+
   // Adds `bytes` to `md5`, and to `sha256` unless it is nullptr. All three must stay valid until it returns.
   task<void> update(Md5Stream& md5, Sha256Stream* sha256, ByteView bytes);
   // The same without other bodies, on the calling thread.
@@ -42,6 +50,7 @@ class Md5Lanes {
  private:
   struct Job;
   struct State;
+  class Pool;
   static void run(State& state);
   static void turn(const std::shared_ptr<State>& state, int turns_left);
   static void run_md5(const Md5LaneKernel& kernel, const std::vector<Job*>& jobs);

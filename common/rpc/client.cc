@@ -106,12 +106,14 @@ PeerTable::PeerTable(std::vector<Executor> threads, Clock& clock, PeerTableOptio
   for (Executor& executor : threads) {
     threads_.push_back(std::make_unique<Thread>(*this, std::move(executor), Priority::interactive));
   }
-  if (options_.background) threads_.push_back(std::make_unique<Thread>(*this, options_.background, Priority::background));
+  for (const Executor& executor : options_.background) {
+    threads_.push_back(std::make_unique<Thread>(*this, executor, Priority::background));
+  }
 }
 
 PeerTable::~PeerTable() = default;
 
-bool PeerTable::is_apart(std::size_t thread) const { return options_.background && thread + 1 == threads_.size(); }
+bool PeerTable::is_apart(std::size_t thread) const { return thread + options_.background.size() >= threads_.size(); }
 
 void PeerTable::start() {
   for (auto& thread : threads_) spawn(thread->executor(), loops_, "deadline sweeper", thread->sweeper.run());

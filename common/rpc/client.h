@@ -29,7 +29,7 @@ struct PeerTableOptions {
   ConnectionLimits limits;
   Duration connect_time = std::chrono::seconds(2);  // for TCP, TLS and the greeting together
   Duration tick = std::chrono::milliseconds(20);    // the precision of deadlines
-  Executor background{};                            // a thread besides those given; none: there is no such thread
+  std::vector<Executor> background{};               // further threads, whose calls are not urgent
 };
 
 class PeerTable final : public Peers {
@@ -53,7 +53,7 @@ class PeerTable final : public Peers {
   class PeerChannel;
   task<void> abort(Thread& thread);
   std::vector<PeerChannel*> channels() const;
-  bool is_apart(std::size_t thread) const;  // the one for what is not urgent
+  bool is_apart(std::size_t thread) const;  // one of those for what is not urgent
 
   // Fixed after construction.
   Clock& clock_;

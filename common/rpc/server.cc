@@ -92,9 +92,10 @@ RpcServer::RpcServer(std::vector<Executor> threads, Clock& clock, Handler& handl
   for (Executor& executor : threads) {
     threads_.push_back(std::make_unique<Thread>(std::move(executor), clock, options_, metrics));
   }
-  if (!options_.background) return;
-  threads_.push_back(std::make_unique<Thread>(options_.background, clock, options_, metrics));
-  background_ = threads_.back().get();
+  for (const Executor& executor : options_.background) {
+    threads_.push_back(std::make_unique<Thread>(executor, clock, options_, metrics));
+    background_.push_back(threads_.back().get());
+  }
 }
 
 RpcServer::~RpcServer() = default;
@@ -103,12 +104,12 @@ Result<std::uint16_t> RpcServer::start() {
   net::ListenAddress address = options_.address;
   TRY(address.port, net::claim_port(address));
   for (auto& thread : threads_) {
-    if (thread.get() == background_) continue;
+    if (std::ranges::count(background_, thread.get()) != 0) continue;
     TRY(thread->listener, net::Listener::open(thread->host.executor, clock_, address));
   }
   for (auto& thread : threads_) {
     spawn(thread->host.executor, loops_, "deadline sweeper", thread->sweeper.run());
-    if (thread.get() == background_) continue;
+    if (std::ranges::count(background_, thread.get()) != 0) continue;
     spawn(thread->host.executor, loops_, "rpc listener", accept_loop(*thread));
   }
   return address.port;
@@ -161,10 +162,11 @@ task<void> RpcServer::talk(Thread& thread, std::unique_ptr<net::ByteStream> stre
   }
   thread.end_greeting(*stream);
   if (!caller) co_return;
-  const bool moves = background_ != nullptr && caller->priority == Priority::background && !is_stranger;
+  const bool moves = !background_.empty() && caller->priority == Priority::background && !is_stranger;
   if (!moves) co_return co_await converse(thread, std::move(stream), caller->peer);
   auto elsewhere = net::take_mutual_tls(*stream);
-  co_await run_on(background_->host.executor, converse_elsewhere(*background_, std::move(elsewhere), caller->peer));
+  Thread& target = *background_[next_background_++ % background_.size()];
+  co_await run_on(target.host.executor, converse_elsewhere(target, std::move(elsewhere), caller->peer));
 }
 
 task<void> RpcServer::converse_elsewhere(Thread& thread, net::TlsElsewhere stream, Peer peer) {

@@ -35,7 +35,7 @@ struct ServerOptions {
   Duration greeting_time = std::chrono::seconds(5);
   Duration stranger_time = std::chrono::seconds(30);
   Duration tick = std::chrono::milliseconds(20);  // the precision of deadlines
-  Executor background{};  // a thread besides those given, for connections that are not urgent; none: they stay where they are
+  std::vector<Executor> background{};  // further threads, for connections that are not urgent; none: they stay where they are
 };
 
 class RpcServer {
@@ -67,9 +67,10 @@ class RpcServer {
   const ServerOptions options_;
   RpcMetrics& metrics_;
   std::vector<std::unique_ptr<Thread>> threads_;
-  Thread* background_ = nullptr;  // one of them, without a listener
+  std::vector<Thread*> background_;  // those of them without a listener
   // Synchronise themselves.
   std::atomic<std::size_t> connections_{0};
+  std::atomic<std::size_t> next_background_{0};
   std::atomic<std::size_t> nodes_{0};
   std::atomic<std::size_t> strangers_{0};
   std::atomic<bool> stopping_{false};

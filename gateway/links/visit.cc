@@ -106,6 +106,8 @@ task<Outcome<>> Visit::renew_rights() {
   identity = trial.identity;
   static_cast<objects::BucketAccess&>(bucket) = trial.bucket;
   state.rights_read = trial.state.rights_read;
+  state.cluster_wait = trial.state.cluster_wait;
+  state.reads_since = trial.state.reads_since;
   co_return Outcome<>();
 }
 

@@ -23,7 +23,8 @@ constexpr std::size_t kBucketNameBytesMax = 256;
 
 task<Outcome<>> authorize_intent(const Backend& backend, Call& call, const BucketRef& ref, const Intent& intent) {
   call.state.granted_action = {};
-  const auto found = co_await find_bucket(backend, call, ref, call.bucket);
+  const ClusterWait wait(backend, call);
+  const auto found = co_await open_own_bucket(backend, call, ref);
   Outcome<KeyActions> allowed;
   if (!found) allowed = found.error();
   const bool own = is_own(call, call.bucket.record);

@@ -130,6 +130,8 @@ struct CallState {
 
   // See rules/renewal.h.
   TimePoint rights_read;
+  Duration cluster_wait{};                       // since then
+  LogicalTime reads_since;                       // set only for a call that changes nothing
   const iam::Identity* authenticated = nullptr;  // what Call::access_key stood for; nullptr: the caller has no credentials
   std::string session_token;
   std::function<task<Outcome<iam::IdentityPtr>>()> find_caller;  // of a caller without an access key: who it is at present

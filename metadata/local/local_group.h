@@ -43,6 +43,7 @@ class LocalGroup final : public Metadata {
   bool is_open() const { return open_.load(std::memory_order_acquire); }
   // As far as this node knows; 0: it does not.
   NodeId leader() const { return is_open() ? raft().status().leader : NodeId{}; }
+  std::uint64_t witness_term() const { return is_open() ? raft().status().witness_term() : 0; }
 
   WriteSamples& writes() { return writes_; }
 

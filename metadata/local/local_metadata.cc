@@ -351,6 +351,7 @@ LocalGroup& LocalMetadata::member(GroupId id) {
   LocalGroup::Options options;
   options.state.readers = options_.readers;
   options.state.background = options_.background;
+  if (!options_.appliers.empty()) options.state.applier = options_.appliers[id % options_.appliers.size()];
   options.state.clock = options_.clock;
   options.state.cluster = options_.cluster;
   options.state.group = id;

@@ -67,6 +67,7 @@ struct LocalMetadataOptions {
   Executor commit;      // one thread of its own
   Executor readers;     // blocking, brief: reads, and what commands wait for
   Executor background;  // blocking, long: checkpoints and their copies
+  std::vector<Executor> appliers;  // among which the groups are divided; none: `commit` applies their commands
   Clock* clock = nullptr;
   Rng* rng = nullptr;
   LocalMetadataMetrics* metrics = nullptr;

@@ -68,7 +68,19 @@ void NodeGroup::tick() {
   trim_memory();
   expire(time);
   expire_readers(time);
-  if (round_ && time - asked_ >= timing_.heartbeat) ask_round();
+  if (!open_rounds_.empty() && time - asked_ >= timing_.heartbeat) ask_round();
+}
+
+void NodeGroup::retry_soon() {
+  if (!std::exchange(retrying_, true)) spawn(executor_, gate_, "spacing of Raft rounds", retry_after_spacing());
+}
+
+task<void> NodeGroup::retry_after_spacing() {
+  co_await clock_.sleep(kSpacing);
+  retrying_ = false;
+  if (!usable()) co_return;
+  start_round();
+  submit_waiting();
 }
 
 void NodeGroup::campaign() { campaigns_until_ = clock_.now() + 2 * timing_.election; }
@@ -187,11 +199,15 @@ bool NodeGroup::has_base() const { return id_ == 0 || (library_.snapshot() && li
 void NodeGroup::send(NodeId to, const Message& message) {
   if (transport_ == nullptr || failure_) return;
   if (message.kind == Message::Kind::vote && !has_base()) return;
+  // While the drive of its state hangs, a replica is silent, so that another one leads.
+  if (state_.blocked_for() > timing_.heartbeat * 2 && (leads_ || message.kind == Message::Kind::vote)) return;
   guard_.sent(message);
   std::string bytes = encode_message(message);
   const bool early = (planted(Bug::send_vote_early) && message.kind == Message::Kind::vote_result) ||
                      (planted(Bug::acknowledge_entries_early) && message.kind == Message::Kind::append_result);
-  if (journal_.durable() == journal_.queued() || early) {
+  // These only say that the sender has seen no later term, which stays true if it loses what it is writing.
+  const bool is_ping = message.kind == Message::Kind::ping || message.kind == Message::Kind::ping_result;
+  if (journal_.durable() == journal_.queued() || is_ping || early) {
     transport_->send(to, id_, std::move(bytes));
     return;
   }
@@ -296,7 +312,7 @@ void NodeGroup::follow_leadership() {
   }
   leads_ = leads;
   alone_.store(leads && only_voter_ && applied_ >= read_floor_, std::memory_order_release);
-  if (leads && round_ && only_voter_) confirm(self_);
+  if (leads && !open_rounds_.empty() && only_voter_) confirm(self_, rounds_);
   if (leads) start_round();
 }
 

@@ -58,6 +58,9 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   task<Result<void>> transfer(Context ctx, NodeId to) override;
 
  private:
+  // Between read rounds, and between entries, that overlap. Nearby replicas answer sooner, so their batches stay large.
+  static constexpr Duration kSpacing = std::chrono::milliseconds(1);
+
   // Somebody who waits on another executor.
   struct Waiter {
     Waiter(Context context, Executor waits_on) : ctx(context), executor(std::move(waits_on)) {}
@@ -91,10 +94,11 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   struct ReadRound {
     ReadRound(std::uint64_t which, std::uint64_t committed, std::vector<Reader*> who)
         : number(which), index(committed), readers(std::move(who)) {}
-    std::uint64_t number;
+    std::uint64_t number;  // 0: a witness took the place of the pings
     std::uint64_t index;  // what must be applied
     std::vector<Reader*> readers;
     std::vector<NodeId> confirmed;
+    LogicalTime began;  // before its first ping
   };
   struct Outgoing {
     std::uint64_t position = 0;  // goes when the journal is durable up to there
@@ -123,6 +127,9 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   void follow_leadership();
   void follow_members();
   void publish();
+  // Starts the read round or the entry that waits for its distance from the previous one.
+  void retry_soon();
+  task<void> retry_after_spacing();
   void trim_memory();
   void campaign_again(TimePoint time);
   Outgoing pop_outgoing();  // the oldest
@@ -134,6 +141,7 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   static void complete(const std::vector<T*>& done);
   void post_submit();
   void submit_waiting();
+  bool admits_entry();
   std::vector<Proposal*> take_batch();
   void put_back(std::vector<Proposal*> batch);
   void submit(std::vector<Proposal*> batch);
@@ -157,7 +165,9 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   void ask_round();
   void on_ping(NodeId from, const Message& message);
   void on_ping_result(NodeId from, const Message& message);
-  void confirm(NodeId by);
+  bool knows_committed() const;
+  bool is_quorum_with(const std::vector<NodeId>& others) const;
+  void confirm(NodeId by, std::uint64_t number);
   void finish_readers();
   void fail_readers(const Error& error);
   void expire_readers(TimePoint time);
@@ -221,12 +231,14 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   bool apply_idle_ = true;
   std::vector<std::pair<std::uint64_t, Event*>> applied_waits_;
   std::vector<Reader*> new_readers_;
-  std::optional<ReadRound> round_;
+  std::deque<ReadRound> open_rounds_;        // the oldest first
   std::vector<ReadRound> confirmed_rounds_;  // wait for their index to be applied
   std::uint64_t rounds_ = 0;
   TimePoint asked_;
+  bool retrying_ = false;
   bool changing_ = false;
 
+  std::atomic<LogicalTime> complete_until_{LogicalTime()};  // the state has all that was acknowledged before
   std::atomic<bool> alone_{false};  // leads without other voters, and has applied what its predecessors left
 
   mutable std::mutex mutex_;

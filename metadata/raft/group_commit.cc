@@ -17,6 +17,7 @@ constexpr std::size_t kCommitBytesMax = MiB;
 constexpr std::size_t kCommitsMax = 1024;
 constexpr std::size_t kWindowAlone = 1;  // while one is written the next one fills: more entries would only be smaller
 constexpr std::size_t kWindow = 4;
+constexpr std::size_t kSpacedWindow = 16;
 constexpr Duration kInstallRetry = std::chrono::seconds(1);
 constexpr Duration kDrainPoll = std::chrono::milliseconds(2);
 
@@ -84,7 +85,7 @@ void NodeGroup::submit_waiting() {
       break;
     }
     // These wait, for whoever calls this again.
-    if (library_.transferring() || in_flight_.size() >= (only_voter_ ? kWindowAlone : kWindow)) break;
+    if (library_.transferring() || !admits_entry()) break;
     if (journal_.full()) {
       journal_.try_now();
       break;
@@ -99,6 +100,16 @@ void NodeGroup::submit_waiting() {
     submit(std::move(batch));
   }
   submitting_ = false;
+}
+
+// More entries help only while they wait for the network, and not for this node's log or state.
+bool NodeGroup::admits_entry() {
+  if (in_flight_.size() < (only_voter_ ? kWindowAlone : kWindow)) return true;
+  if (only_voter_ || in_flight_.size() >= kSpacedWindow) return false;
+  if (!committed_.empty() || library_.last_stored() < library_.last_index()) return false;
+  if (clock_.now() - in_flight_.rbegin()->second.start >= kSpacing) return true;
+  retry_soon();
+  return false;
 }
 
 task<void> NodeGroup::look_for_spare() {

@@ -1,5 +1,6 @@
 // Linearizable reads without a log entry (ReadIndex, thesis 6.4): the leader notes what is committed, lets a majority confirm
 // that it still leads, and reads once that much is applied. One confirmation serves all who asked before it began.
+// docs/design/round-trips.md says why each shortcut is safe.
 #include <algorithm>
 
 #include "metadata/raft/group.h"
@@ -7,10 +8,18 @@
 #include "common/planted_bugs.h"
 
 namespace gabion::metadata::raft {
+namespace {
+
+constexpr std::size_t kOpenRoundsMax = 256;
+
+}  // namespace
 
 task<Result<void>> NodeGroup::read_barrier(Context ctx) {
   // What was acknowledged has been applied, and nobody else can acknowledge.
   if (alone()) co_return Result<void>();
+  const LogicalTime complete_until = complete_until_.load();
+  if (ctx.reads_since.precedes(complete_until)) co_return Result<void>();
+  if (planted(Bug::read_with_earlier_round) && complete_until.precedes(LogicalTime::next())) co_return Result<void>();
   auto executor = co_await asio::this_coro::executor;
   Reader reader(ctx, std::move(executor));
   co_await asio::async_initiate<const asio::use_awaitable_t<>, void()>(
@@ -38,16 +47,26 @@ void NodeGroup::add_reader(Reader* reader) {
     complete(std::vector<Reader*>{reader});
     return;
   }
+  // The term of the calling replica says what its answer to a ping would.
+  const Context& ctx = reader->ctx;
+  const bool is_witnessed = ctx.witness_term == library_.term() || (planted(Bug::read_with_any_witness) && ctx.witness_term != 0);
+  if (is_witnessed && knows_committed() && is_quorum_with({NodeId{ctx.witness}})) {
+    confirmed_rounds_.emplace_back(0, library_.committed(), std::vector<Reader*>{reader});
+    finish_readers();
+    return;
+  }
   new_readers_.push_back(reader);
   start_round();
 }
 
+// A leader learns with the first entry of its own term what its predecessors committed.
+bool NodeGroup::knows_committed() const { return library_.committed() >= read_floor_ || planted(Bug::read_before_own_entry); }
+
 void NodeGroup::start_round() {
-  // A leader learns with the first entry of its own term what its predecessors committed.
-  const bool knows = library_.committed() >= read_floor_ || planted(Bug::read_before_own_entry);
-  if (round_ || new_readers_.empty() || !leads_ || !knows) return;
-  round_.emplace(++rounds_, library_.committed(), std::exchange(new_readers_, {}));
-  if (only_voter_ || planted(Bug::read_at_once)) confirm(self_);
+  if (new_readers_.empty() || !leads_ || !knows_committed() || open_rounds_.size() >= kOpenRoundsMax) return;
+  if (!open_rounds_.empty() && clock_.now() - asked_ < kSpacing) return retry_soon();
+  open_rounds_.emplace_back(++rounds_, library_.committed(), std::exchange(new_readers_, {})).began = LogicalTime::next();
+  if (only_voter_ || planted(Bug::read_at_once)) confirm(self_, rounds_);
   else ask_round();
 }
 
@@ -56,7 +75,7 @@ void NodeGroup::ask_round() {
   Message ping;
   ping.kind = Message::Kind::ping;
   ping.term = library_.term();
-  ping.round = round_->number;
+  ping.round = rounds_;
   for (const Member& member : members_) {
     if (member.role == MemberRole::voter && member.node != self_) send(member.node, ping);
   }
@@ -70,25 +89,30 @@ void NodeGroup::on_ping(NodeId from, const Message& message) {
 }
 
 void NodeGroup::on_ping_result(NodeId from, const Message& message) {
-  if (!round_ || message.round != round_->number || !leads_ || message.term != library_.term()) return;
-  confirm(from);
+  if (leads_ && message.term == library_.term() && message.round <= rounds_) confirm(from, message.round);
 }
 
-void NodeGroup::confirm(NodeId by) {
-  if (std::find(round_->confirmed.begin(), round_->confirmed.end(), by) == round_->confirmed.end()) {
-    round_->confirmed.push_back(by);
-  }
-  // A majority of those who vote now; this node counts when it is one of them.
+// A majority of those who vote now; this node counts when it is one of them.
+bool NodeGroup::is_quorum_with(const std::vector<NodeId>& others) const {
   std::size_t voters = 0, confirmed = 0;
   for (const Member& member : members_) {
     if (member.role != MemberRole::voter) continue;
     ++voters;
-    const auto& list = round_->confirmed;
-    if (member.node == self_ || std::find(list.begin(), list.end(), member.node) != list.end()) ++confirmed;
+    if (member.node == self_ || std::ranges::count(others, member.node) != 0) ++confirmed;
   }
-  if (confirmed <= voters / 2 && !planted(Bug::read_at_once)) return;
-  confirmed_rounds_.push_back(std::move(*round_));
-  round_.reset();
+  return confirmed > voters / 2 || planted(Bug::read_at_once);
+}
+
+// The answer to a round was given after all earlier rounds began, so it counts for them too.
+void NodeGroup::confirm(NodeId by, std::uint64_t number) {
+  for (ReadRound& round : open_rounds_) {
+    if (round.number > number) break;
+    if (std::ranges::count(round.confirmed, by) == 0) round.confirmed.push_back(by);
+  }
+  while (!open_rounds_.empty() && is_quorum_with(open_rounds_.front().confirmed)) {
+    confirmed_rounds_.push_back(std::move(open_rounds_.front()));
+    open_rounds_.pop_front();
+  }
   finish_readers();
   start_round();
 }
@@ -96,6 +120,7 @@ void NodeGroup::confirm(NodeId by) {
 void NodeGroup::finish_readers() {
   std::erase_if(confirmed_rounds_, [this](const ReadRound& round) {
     if (round.index > applied_) return false;
+    if (round.number != 0) complete_until_.store(round.began);
     complete(round.readers);
     return true;
   });
@@ -103,8 +128,10 @@ void NodeGroup::finish_readers() {
 
 void NodeGroup::fail_readers(const Error& error) {
   std::vector<Reader*> readers = std::exchange(new_readers_, {});
-  if (round_) readers.insert(readers.end(), round_->readers.begin(), round_->readers.end());
-  round_.reset();
+  complete_until_.store(LogicalTime());
+  for (const ReadRound& round : std::exchange(open_rounds_, {})) {
+    readers.insert(readers.end(), round.readers.begin(), round.readers.end());
+  }
   for (const ReadRound& round : std::exchange(confirmed_rounds_, {})) {
     readers.insert(readers.end(), round.readers.begin(), round.readers.end());
   }
@@ -123,8 +150,9 @@ void NodeGroup::expire_readers(TimePoint time) {
     });
   };
   take_late(new_readers_);
-  if (round_) take_late(round_->readers);
+  for (ReadRound& round : open_rounds_) take_late(round.readers);
   for (ReadRound& round : confirmed_rounds_) take_late(round.readers);
+  std::erase_if(confirmed_rounds_, [](const ReadRound& round) { return round.readers.empty(); });
   complete(late);
 }
 

@@ -41,6 +41,9 @@ struct GroupStatus {
   std::uint64_t members_index = 0;  // the committed entry that made them the members; 0: a change is under way
   // Of the leader alone: how far each member is, in the order of `members`.
   std::vector<std::uint64_t> matched;
+
+  // For Context::witness_term. A replica that has heard no leader since it started may have lost its latest term.
+  std::uint64_t witness_term() const { return leader != NodeId{} ? term : 0; }
 };
 
 // What the leader of `term` has reported: the members that the committed entry `index` names do not include this node, and no
@@ -87,6 +90,8 @@ class ReplicatedState {
   // Applies the commands of the entry `index`, and gives their results in order. unknown_outcome: applied, and the results are
   // lost. Any other error: there is no state any more, and the node leaves the group until it is opened again.
   virtual task<Result<std::vector<std::string>>> apply(std::uint64_t index, std::vector<std::string> commands) = 0;
+  // For how long apply() has been blocking another thread.
+  virtual Duration blocked_for() const { return {}; }
   // Makes everything applied so far durable and gives its index: the log may then be cut behind it.
   virtual task<Result<std::uint64_t>> persist() = 0;
   // A drive that works has nothing of the state yet.

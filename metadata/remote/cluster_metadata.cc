@@ -134,6 +134,7 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
     if (const auto chosen = choose(attempt, avoided)) {
       Context limited = ctx;
       limited.deadline = alone() ? give_up : std::min(give_up, options_.clock->now() + options_.attempt);
+      if (kind == Kind::read && chosen->remote && options_.local_term) limited.witness_term = options_.local_term();
       Result<Value> result = co_await ask(*chosen->metadata, limited);
       // A failed retry says nothing about the earlier attempt, and the caller would erase the blocks of a committed object.
       // `moved` is decided by the group, which remembers that attempt.

@@ -27,6 +27,7 @@ struct ClusterMetadataOptions {
   NodeId self{};
   Metadata* local = nullptr;             // this node's replica, when it is a member
   std::function<NodeId()> local_leader;  // whom that replica knows as the leader; NodeId 0: nobody. Thread-safe
+  std::function<std::uint64_t()> local_term;  // GroupStatus::witness_term() of that replica. Optional; thread-safe
   rpc::Peers* peers = nullptr;           // nullptr: there is no other node
   Clock* clock = nullptr;
   Rng* rng = nullptr;                    // thread-safe

@@ -1,12 +1,13 @@
 #include "metadata/remote/directory_cache.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace gabion::metadata {
 
 task<Result<Bucket>> DirectoryCache::bucket(Context ctx, Metadata& root, std::string name) {
   const bool cached = find(name) != nullptr;
-  const bool busy = lookups_.fetch_add(1) >= direct_max_;
+  const bool busy = lookups_.fetch_add(1) >= direct_max_ * read_millis_.load();
   if (cached && busy) {
     const bool current = co_await check(ctx, root);
     if (const Entry entry = current ? find(name) : nullptr) {
@@ -15,7 +16,10 @@ task<Result<Bucket>> DirectoryCache::bucket(Context ctx, Metadata& root, std::st
     }
   }
   const std::uint64_t began = generation();
+  const TimePoint asked = clock_->now();
   auto record = co_await root.bucket(ctx, std::move(name));
+  constexpr Duration kMilli = std::chrono::milliseconds(1);
+  read_millis_ = static_cast<unsigned>(std::clamp(clock_->now() - asked, kMilli, 64 * kMilli) / kMilli);
   --lookups_;
   if (record && !cached) fill({std::make_shared<const Bucket>(*record)}, began, false);
   co_return record;

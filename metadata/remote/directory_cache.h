@@ -26,7 +26,8 @@ class DirectoryCache {
   static constexpr Duration kPauseAfterFailure = std::chrono::seconds(2);
   static constexpr std::size_t kRemovedMax = 10'000;
 
-  // Up to `direct_max` concurrent lookups read from the leader, which is faster than waiting for the next check.
+  // Up to `direct_max` concurrent lookups read from the leader, which is faster than waiting for the next check. A distant
+  // leader gets that many for each millisecond of a read, which bounds their rate in the same way.
   explicit DirectoryCache(Clock* clock, unsigned direct_max = 4) : clock_(clock), direct_max_(direct_max) {}
 
   task<Result<Bucket>> bucket(Context ctx, Metadata& root, std::string name);
@@ -55,8 +56,9 @@ class DirectoryCache {
 
   Clock* const clock_;
   const unsigned direct_max_;
-  std::atomic<unsigned> lookups_{0};  // in progress
-  mutable std::mutex mutex_;          // guards the rest
+  std::atomic<unsigned> lookups_{0};      // in progress
+  std::atomic<unsigned> read_millis_{1};  // of the last direct read
+  mutable std::mutex mutex_;              // guards the rest
   // A check leaves an entry for every name that it reports, nullptr for a removed bucket. So fill(), which replaces nothing,
   // cannot bring back a record that changed while it was being read.
   std::map<std::string, Entry> entries_;

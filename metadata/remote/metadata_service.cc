@@ -45,6 +45,8 @@ task<Result<rpc::Reply>> MetadataService::handle(Context ctx, rpc::Peer peer, rp
     ReadRequest request;
     if (request.ParseFromString(header)) {
       group = request.group();
+      ctx.witness = static_cast<std::uint32_t>(peer.node);
+      ctx.witness_term = request.witness_term();
       Metadata* const member = find_(group);
       if (member != nullptr) value = co_await read(ctx, *member, std::move(request));
       else value = nobody;

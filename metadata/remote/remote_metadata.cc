@@ -26,6 +26,7 @@ task<Result<Bytes>> RemoteMetadata::ask(Context ctx, rpc::Method method, std::st
 template <class Value, class Message>
 task<Result<Value>> RemoteMetadata::read(Context ctx, ReadRequest request) {
   request.set_group(group_);
+  request.set_witness_term(ctx.witness_term);
   CO_TRY(const Bytes payload, co_await ask(ctx, rpc::Method::metadata_read, request.SerializeAsString()));
   Message message;
   if (!message.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {

@@ -178,12 +178,15 @@ task<Result<void>> RoutedMetadata::delete_some(Context ctx, const std::vector<Gr
   }
   GABION_CHECK(result->each_size() == static_cast<int>(places.size()), "each deletion has a result");
   std::vector<int> again;
+  std::map<BucketId, bool> opened;
   for (std::size_t i = 0; i < places.size(); ++i) {
     CommandResult& one = *result->mutable_each(static_cast<int>(i));
     if (bucket_closed(asked, one)) {
       const BucketId bucket = objects.objects(places[i]).bucket();
-      CO_TRY(const bool open, co_await open_bucket(ctx, asked, bucket));
-      if (open) again.push_back(places[i]);
+      if (!opened.contains(bucket)) {
+        CO_TRY(opened[bucket], co_await open_bucket(ctx, asked, bucket));
+      }
+      if (opened[bucket]) again.push_back(places[i]);
     }
     results.mutable_each(places[i])->Swap(&one);
   }

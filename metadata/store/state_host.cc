@@ -18,6 +18,11 @@ Result<void> check_begun(const StateMachine& machine, std::uint64_t entry, std::
                                           entry, commands));
 }
 
+// One small command takes less time than changing threads twice.
+bool is_worth_a_thread(const std::vector<std::string>& commands) {
+  return commands.size() > 1 || (commands.size() == 1 && commands.front().size() > 8 * KiB);
+}
+
 }  // namespace
 
 StateHost::StateHost(Options options)
@@ -291,6 +296,17 @@ Result<std::vector<std::string>> StateHost::apply_now(std::uint64_t index, const
   return results;
 }
 
+// The caller holds the turn, so nothing else uses the state machine meanwhile.
+task<Result<std::vector<std::string>>> StateHost::apply_on_applier(std::uint64_t index,
+                                                                   const std::vector<std::string>& commands) {
+  applying_since_ = options_.clock->now();
+  auto results = co_await offload(options_.applier, [this, index, &commands] { return apply_now(index, commands); });
+  applying_since_.reset();
+  co_return results;
+}
+
+Duration StateHost::blocked_for() const { return applying_since_ ? options_.clock->now() - *applying_since_ : Duration::zero(); }
+
 bool StateHost::divides(const std::vector<std::string>& commands) {
   return std::any_of(commands.begin(), commands.end(), [this](const std::string& command) {
     const auto due = machine_->split_due(command);
@@ -399,6 +415,7 @@ task<Result<std::vector<std::string>>> StateHost::apply(std::uint64_t index, std
     }
     Result<std::vector<std::string>> results;
     if (divides(commands)) results = co_await apply_dividing(index, commands);
+    else if (options_.applier && is_worth_a_thread(commands)) results = co_await apply_on_applier(index, commands);
     else results = apply_now(index, commands);
     if (results || results.error().code == Errc::unknown_outcome) {
       set_applied();

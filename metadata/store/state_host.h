@@ -69,6 +69,7 @@ class StateHost final : public raft::ReplicatedState {
     StateStorage* storage = nullptr;
     Executor readers;     // blocking, brief
     Executor background;  // blocking, long: checkpoints and their copies
+    Executor applier;     // runs the state machine; none: the commit executor does
     const DriveList<WatchedDrive>* watched = nullptr;  // nullptr: as if nobody watched any
     Clock* clock = nullptr;
     ClusterId cluster;
@@ -90,6 +91,7 @@ class StateHost final : public raft::ReplicatedState {
   std::uint64_t applied() const override;
   std::uint64_t commands() const;  // how many were applied
   task<Result<std::vector<std::string>>> apply(std::uint64_t index, std::vector<std::string> commands) override;
+  Duration blocked_for() const override;
   task<Result<std::uint64_t>> persist() override;
   task<Result<void>> install(NodeId from, std::uint64_t index) override;
   bool is_first_copy_due() const override;
@@ -158,6 +160,7 @@ class StateHost final : public raft::ReplicatedState {
   task<Result<void>> follow_log();
   task<Result<void>> fail_now(std::size_t drive, std::string why);
   Result<std::vector<std::string>> apply_now(std::uint64_t index, const std::vector<std::string>& commands);
+  task<Result<std::vector<std::string>>> apply_on_applier(std::uint64_t index, const std::vector<std::string>& commands);
   bool divides(const std::vector<std::string>& commands);
   // The same where one of the commands may divide the group.
   task<Result<std::vector<std::string>>> apply_dividing(std::uint64_t index, std::vector<std::string> commands);
@@ -190,6 +193,7 @@ class StateHost final : public raft::ReplicatedState {
   Room room_ = Room::ample;       // its last answer
   std::uint64_t reached_ = 0;  // the highest entry that was ever applied or must be
   TimePoint ample_until_{};    // a watched drive is not asked for its space again before
+  std::optional<TimePoint> applying_since_;  // on the applier
   std::atomic<std::uint64_t> divisions_{0};  // that were applied, or are about to be
 
   mutable std::mutex mutex_;

@@ -47,7 +47,7 @@ task<Result<rpc::Reply>> Gatekeeper::handle(Context ctx, rpc::Peer peer, rpc::Me
   co_return co_await inner_.handle(ctx, peer, method, std::move(header), std::move(payload));
 }
 
-ClusterPort::ClusterPort(std::vector<Executor> threads, Executor moving, Clock& clock, MetricsRegistry& registry)
+ClusterPort::ClusterPort(std::vector<Executor> threads, std::vector<Executor> moving, Clock& clock, MetricsRegistry& registry)
     : threads_(std::move(threads)), moving_(std::move(moving)), clock_(clock) {
   metrics_.register_with(registry, "");
 }

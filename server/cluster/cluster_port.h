@@ -48,7 +48,7 @@ class ClusterPort final : public rpc::Peers {
  public:
   // One executor for each thread, each an io_context that one thread runs. What `moving` asks of others, which is much and not
   // urgent, has connections of its own, which `moving` there serves: nothing that clients wait for is behind it.
-  ClusterPort(std::vector<Executor> threads, Executor moving, Clock& clock, MetricsRegistry& registry);
+  ClusterPort(std::vector<Executor> threads, std::vector<Executor> moving, Clock& clock, MetricsRegistry& registry);
   ~ClusterPort() override;
 
   rpc::Router& router() { return router_; }
@@ -76,7 +76,7 @@ class ClusterPort final : public rpc::Peers {
   std::string address_of(const metadata::NodeInfo& node) const;
 
   const std::vector<Executor> threads_;
-  const Executor moving_;
+  const std::vector<Executor> moving_;
   Clock& clock_;
   rpc::RpcMetrics metrics_;
   rpc::Router router_;

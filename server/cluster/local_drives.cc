@@ -13,6 +13,7 @@
 #include "common/log.h"
 #include "metadata/cluster/layout.h"
 #include "server/config/descriptors.h"
+#include "server/config/pool_sizes.h"
 
 namespace gabion::serve {
 namespace {
@@ -27,9 +28,10 @@ std::string label_of(const LocalDrive& drive) { return fmt::format("drive=\"{}\"
 
 }  // namespace
 
-LocalDrive::LocalDrive(OpenDrive drive, Clock& clock)
+LocalDrive::LocalDrive(OpenDrive drive, Clock& clock, const Config& config)
     : open(std::move(drive)), files(*open.disk, clock, open.rejection), calls(clock),
       writer(std::make_unique<IoThread>(fmt::format("drive{}", open.position))),
+      readers(open.identity.metadata ? pool_sizes(config).metadata_readers : pool_sizes(config).readers),
       patient(std::make_unique<IoThread>(fmt::format("patient{}", open.position), kMovingNiceness)),
       disk(*open.disk, calls, readers.get_executor()) {
   if (open.identity.metadata) start_metadata_threads();
@@ -68,7 +70,7 @@ void LocalDrives::log_shared_devices() const {
 }
 
 LocalDrive& LocalDrives::adopt_one(OpenDrive open) {
-  drives_.push_back(std::make_unique<LocalDrive>(std::move(open), clock_));
+  drives_.push_back(std::make_unique<LocalDrive>(std::move(open), clock_, config_));
   return *drives_.back();
 }
 

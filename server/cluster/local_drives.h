@@ -32,7 +32,7 @@ namespace gabion::serve {
 
 // One drive with its engine and its threads. Members are destroyed in reverse: threads stop before what they use goes.
 struct LocalDrive {
-  LocalDrive(OpenDrive drive, Clock& clock);
+  LocalDrive(OpenDrive drive, Clock& clock, const Config& config);
   // Makes it a metadata drive for good. Only before the metadata is opened.
   Result<void> take_metadata();
   void start_metadata_threads();
@@ -46,7 +46,7 @@ struct LocalDrive {
   std::unique_ptr<chunkserver::RocksIndex> index;
   std::unique_ptr<chunkserver::DriveStore> store;  // null when it could not be opened
   std::unique_ptr<IoThread> writer;
-  asio::thread_pool readers{4};
+  asio::thread_pool readers;
   std::unique_ptr<IoThread> patient;  // reads for what moves data, which clients do not wait for
   PatientDisk disk;                // for all but the engine and the metadata
   std::unique_ptr<IoThread> log;  // of the metadata's log; metadata drives only

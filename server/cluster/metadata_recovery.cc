@@ -351,7 +351,7 @@ class MetadataRecovery {
   Result<void> check_merges(const std::vector<LoggedGroup>& groups) {
     if (metadata::merged_groups(membership_.state()) == 0) return {};
     MetricsRegistry registry;
-    ClusterPort isolated({network_.executor()}, worker_.executor(), clock_, registry);
+    ClusterPort isolated({network_.executor()}, {worker_.executor()}, clock_, registry);
     NodeMetadata metadata({config_, isolated, drives_, worker_.executor(), readers_.executor(), clock_, rng_, registry});
     TRY_OK(metadata.open_member(node_of(membership_), cluster_, NodeMetadata::Start::restart));
     Result<void> checked;
@@ -429,7 +429,7 @@ class MetadataRecovery {
   IoThread readers_{"readers"};
   IoThread network_{"network"};
   LocalDrives drives_{config_, clock_, registry_};
-  ClusterPort port_{{network_.executor()}, worker_.executor(), clock_, registry_};
+  ClusterPort port_{{network_.executor()}, {worker_.executor()}, clock_, registry_};
   ClusterId cluster_;
   Membership membership_;
   std::set<NodeId> lost_;

@@ -5,6 +5,7 @@
 
 #include "metadata/state/bound_rows.h"
 #include "server/config/descriptors.h"
+#include "server/config/pool_sizes.h"
 
 #include "common/async.h"
 #include "metadata/cluster/layout.h"
@@ -29,7 +30,8 @@ Error with_drive_paths(Error error, const LocalDrives& drives) {
 
 }  // namespace
 
-NodeMetadata::NodeMetadata(Options options) : options_(options), transport_(options.port) {
+NodeMetadata::NodeMetadata(Options options)
+    : options_(options), appliers_("apply", pool_sizes(options.config).appliers), transport_(options.port) {
   metadata::StateFetcher::Options fetch;
   fetch.peers = &options_.port;
   fetch.background = checkpoint_.executor();
@@ -71,6 +73,7 @@ Result<void> NodeMetadata::open_member(NodeId self, const ClusterId& cluster, St
   options.transport = &transport_;
   options.fetch = fetcher_.get();
   options.commit = commit_.executor();
+  options.appliers = appliers_.executors();
   options.readers = options_.readers;
   options.background = checkpoint_.executor();
   options.clock = &options_.clock;
@@ -130,6 +133,7 @@ std::unique_ptr<metadata::ClusterMetadata> NodeMetadata::make_way(metadata::Grou
     metadata::LocalGroup& local = member_->member(id);
     options.local = &local;
     options.local_leader = [&local] { return local.leader(); };
+    options.local_term = [&local] { return local.witness_term(); };
   }
   options.stopping = [this] { return stopping_.load(); };
   options.peers = &options_.port;

@@ -74,6 +74,7 @@ class NodeMetadata {
 
   const Options options_;
   IoThread commit_{"commit"};
+  IoThreads appliers_;
   IoThread checkpoint_{"checkpoint"};
   metadata::LocalMetadataMetrics metrics_;
   metadata::raft::RpcTransport transport_;

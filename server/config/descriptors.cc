@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "metadata/cluster/splits.h"
-#include "server/config/threads.h"
+#include "server/config/pool_sizes.h"
 
 namespace gabion::serve {
 namespace {
@@ -61,7 +61,7 @@ std::size_t open_file_limit() {
 }
 
 DescriptorBudget descriptor_budget(const Config& config) {
-  const std::size_t threads = config.threads != 0 ? config.threads : usable_processors();
+  const std::size_t threads = pool_sizes(config).requests;
   return divide_descriptors(open_file_limit(), config.drives.size(), threads, config.connections, !config.web_listen.empty());
 }
 

@@ -40,10 +40,11 @@ class IoThread {
 // Several of them under one name, for work that each connection brings to one of them.
 class IoThreads {
  public:
-  IoThreads(const std::string& name, std::size_t count) {
-    for (std::size_t i = 0; i < count; ++i) threads_.push_back(std::make_unique<IoThread>(name + std::to_string(i)));
+  IoThreads(const std::string& name, std::size_t count, int niceness = 0) {
+    for (std::size_t i = 0; i < count; ++i) threads_.push_back(std::make_unique<IoThread>(name + std::to_string(i), niceness));
   }
   const std::vector<std::unique_ptr<IoThread>>& all() const { return threads_; }
+  Executor executor() const { return threads_.front()->executor(); }  // for work that needs only one
   std::vector<Executor> executors() const {
     std::vector<Executor> out;
     for (const auto& thread : threads_) out.push_back(thread->executor());

@@ -15,6 +15,7 @@
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/limits.h"
 #include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/rules/renewal.h"
 #include "metadata/level.h"
 
 namespace gabion::gateway::objects {
@@ -200,7 +201,7 @@ bool is_disk(const metadata::Bucket& bucket) { return metadata::is_disk(bucket.i
 
 task<Outcome<>> Disks::open(Call& call, const BucketRef& disk) const {
   call.state.granted_action = {};
-  const auto found = co_await find_bucket(backend_, call, disk, call.bucket);
+  const auto found = co_await open_own_bucket(backend_, call, disk);
   if (!found) co_return found.error().code == &s3::kNoSuchBucket ? Failure(kNoSuchDisk) : found.error();
   if (!is_own(call, call.bucket.record)) {
     const auto is_hoped = [&](std::string_view action) { return may_hope(backend_, call, action); };

@@ -61,7 +61,8 @@ task<Outcome<metadata::TreePage>> read_node(const Backend& backend, const Call& 
   const bool only_finds = request.read() == metadata::TREE_FIND;
   if (ref.node) request.set_node(*ref.node);
   request.set_path(ref.path);
-  auto page = co_await backend.metadata.tree(call.context, std::move(request));
+  const ClusterWait wait(backend, call);
+  auto page = co_await backend.metadata.tree(lookup_context(call), std::move(request));
   if (!page && page.error().code != Errc::not_found) co_return failure(call, page.error());
   if (!page) {
     const bool may_know =

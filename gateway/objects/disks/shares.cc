@@ -71,7 +71,7 @@ task<Result<std::shared_ptr<const SharePlace>>> locate_share(const Backend& back
   request.set_bucket(disk.id());
   request.set_read(metadata::TREE_FIND);
   request.set_node(node);
-  const auto page = co_await backend.metadata.tree(call.context, std::move(request));
+  const auto page = co_await backend.metadata.tree(lookup_context(call), std::move(request));
   if (!page && page.error().code != Errc::not_found) co_return page.error();
   if (!page) co_return std::shared_ptr<const SharePlace>();
   const Entry& found = page->subject();

@@ -6,6 +6,7 @@
 #include "gateway/objects/disks/roles.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/disks/shares.h"
+#include "gateway/objects/rules/renewal.h"
 #include "gateway/objects/versions.h"
 #include "gateway/policy/account_number.h"
 #include "gateway/policy/policy.h"
@@ -97,6 +98,7 @@ task<Outcome<>> read_settings(const Backend& backend, const Call& call, KnownBuc
 }
 
 task<Outcome<>> find_bucket(const Backend& backend, const Call& call, const BucketRef& ref, KnownBucket& out) {
+  const ClusterWait wait(backend, call);
   const iam::Identity* who = call.identity.get();
   const std::string_view tenant = who ? std::string_view(who->tenant) : iam::kDefaultTenant;
   const BucketName name{ref.tenant.empty() ? tenant : std::string_view(ref.tenant), ref.name};
@@ -143,20 +145,20 @@ Outcome<VersionId> resolve_version(const Call& call, const metadata::Bucket& buc
 task<Result<metadata::Object>> read_version(const Backend& backend, const Call& call, const KnownBucket& bucket,
                                             std::string_view key, const VersionId& version, With with) {
   if (bucket.share) return read_in_share(backend, call, bucket, std::string(key), version, with);
-  if (version) return backend.metadata.version(call.context, bucket.record.id(), std::string(key), *version, with);
-  return backend.metadata.object(call.context, bucket.record.id(), std::string(key), with);
+  if (version) return backend.metadata.version(lookup_context(call), bucket.record.id(), std::string(key), *version, with);
+  return backend.metadata.object(lookup_context(call), bucket.record.id(), std::string(key), with);
 }
 
 task<Result<metadata::ObjectPage>> read_listing(const Backend& backend, const Call& call, const KnownBucket& bucket,
                                                 metadata::ListRequest request) {
   if (bucket.share) return list_in_share(backend, call, bucket, std::move(request));
-  return backend.metadata.list_objects(call.context, std::move(request));
+  return backend.metadata.list_objects(lookup_context(call), std::move(request));
 }
 
 task<Result<metadata::VersionPage>> read_listing(const Backend& backend, const Call& call,
                                                  metadata::ListVersionsRequest request) {
   if (call.bucket.share) return list_in_share(backend, call, std::move(request));
-  return backend.metadata.list_versions(call.context, std::move(request));
+  return backend.metadata.list_versions(lookup_context(call), std::move(request));
 }
 
 task<std::optional<metadata::Version>> find_delete_marker(const Backend& backend, const Call& call, const std::string& key) {
@@ -193,6 +195,7 @@ task<Outcome<metadata::Object>> look_up(const Backend& backend, const Call& call
 }
 
 task<Outcome<std::optional<metadata::Version>>> current_version(const Backend& backend, const Call& call, std::string_view key) {
+  const ClusterWait wait(backend, call);
   const VersionId current;
   auto found = co_await read_version(backend, call, call.bucket, key, current, With::version);
   if (!found && found.error().code != Errc::not_found) co_return failure(call, found.error());

@@ -11,6 +11,7 @@
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/encrypted_data.h"
 #include "gateway/objects/rules/key_choice.h"
+#include "gateway/objects/rules/renewal.h"
 #include "gateway/objects/versions.h"
 
 namespace gabion::gateway::objects {
@@ -334,6 +335,7 @@ task<Outcome<OpenObject>> open_found(const Backend& backend, const Call& call, c
 }
 
 task<Outcome<OpenObject>> open_source(const Backend& backend, const Call& call, const Source& source, KnownBucket* bucket) {
+  const ClusterWait wait(backend, call);
   Located at;
   const auto located = co_await locate(backend, call, source.bucket, source.object, source.options, at);
   if (bucket && (located || located.error().code->status == 404)) *bucket = at.bucket;

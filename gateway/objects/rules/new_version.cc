@@ -79,6 +79,7 @@ Outcome<> set_owner_and_acl(const Backend& backend, const Call& call, std::strin
 task<Outcome<DefaultRetention>> default_retention(const Backend& backend, const Call& call) {
   const metadata::Bucket& bucket = call.bucket.record;
   if (document_revision(bucket, metadata::DOCUMENT_OBJECT_LOCK) == 0) co_return DefaultRetention();
+  const ClusterWait wait(backend, call);
   auto document = co_await backend.metadata.document(call.context, bucket.id(), metadata::DOCUMENT_OBJECT_LOCK);
   if (!document && document.error().code == Errc::not_found) co_return DefaultRetention();
   if (!document) co_return failure(call, document.error());

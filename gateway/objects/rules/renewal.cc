@@ -51,7 +51,26 @@ task<Outcome<>> renew_bucket_access(const Backend& backend, const Call& call) {
   co_return Outcome<>();
 }
 
+// Before the call's bucket is read.
+void note_reading(const Call& call) {
+  const std::string_view method = call.transport().method;
+  if (method == "GET" || method == "HEAD" || method == "PROPFIND") call.state.reads_since = LogicalTime::current();
+}
+
+// A step of a long operation starts with an old identity. Renewing it first saves reading the bucket twice.
+task<Outcome<>> renew_and_find(const Backend& backend, const Call& call, const BucketRef& ref) {
+  CO_CHECK(co_await renew_rights(backend, call));
+  co_return co_await find_bucket(backend, call, ref, call.bucket);
+}
+
 }  // namespace
+
+task<Outcome<>> open_own_bucket(const Backend& backend, const Call& call, const BucketRef& ref) {
+  note_reading(call);
+  const bool is_first = call.bucket.record.id() == 0 && !call.bucket.share;
+  return is_first && are_rights_old(backend, call) ? renew_and_find(backend, call, ref)
+                                                   : find_bucket(backend, call, ref, call.bucket);
+}
 
 void supersede(const Call& call, std::shared_ptr<const void> old) {
   call.state.superseded.push_back(std::move(old));
@@ -60,10 +79,12 @@ void supersede(const Call& call, std::shared_ptr<const void> old) {
 
 task<Outcome<>> renew_rights(const Backend& backend, const Call& call) {
   if (!are_rights_old(backend, call)) co_return Outcome<>();
+  note_reading(call);
   if (call.state.authenticated != nullptr || call.state.find_caller) CO_CHECK(co_await renew_caller(backend, call));
   if (call.bucket.record.id() != 0) CO_CHECK(co_await renew_bucket_access(backend, call));
   if (call.bucket.share) CO_CHECK(answered(call, co_await relocate_share(backend, call, call.bucket)));
   call.state.rights_read = backend.clock.now();
+  call.state.cluster_wait = {};
   co_return Outcome<>();
 }
 

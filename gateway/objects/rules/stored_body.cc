@@ -1,5 +1,6 @@
 #include "gateway/objects/rules/stored_body.h"
 
+#include "common/async.h"
 #include "common/check.h"
 #include "common/crypto/digest.h"
 #include "gateway/aws/checksum.h"
@@ -7,6 +8,7 @@
 #include "gateway/objects/rules/key_choice.h"
 #include "gateway/objects/rules/limits.h"
 #include "gateway/objects/rules/links.h"
+#include "gateway/objects/rules/renewal.h"
 #include "gateway/objects/rules/swift_quotas.h"
 
 namespace gabion::gateway::objects {
@@ -21,6 +23,20 @@ Failure upload_too_large(const Call& call, std::uint64_t proposed) {
 task<Outcome<Bytes>> next_to_copy(const Call& call, Reader& reader) {
   CO_CHECK(answered(call, co_await call.keep_alive()));
   co_return co_await reader.next();
+}
+
+task<Outcome<>> finish_writing(const Call& call, StoredBody& body) {
+  CO_TRY(body.written, answered(call, co_await body.writer->finish()));
+  co_return Outcome<>();
+}
+
+// The client has sent its last byte, so the rights can be read while the drives write.
+task<Outcome<>> finish_and_renew(const Backend& backend, const Call& call, StoredBody& body) {
+  std::vector<task<Outcome<>>> both;
+  both.push_back(renew_rights(backend, call));
+  both.push_back(finish_writing(call, body));
+  const auto outcomes = co_await gather(std::move(both));
+  co_return outcomes.front() ? outcomes.back() : outcomes.front();
 }
 
 }  // namespace
@@ -56,7 +72,9 @@ task<Outcome<StoredBody>> store_body(const Backend& backend, const Call& call, B
     out.writer.reset();
     co_return out;
   }
-  CO_TRY(out.written, answered(call, co_await out.writer->finish()));
+  auto finishing = are_rights_old(backend, call) ? finish_and_renew(backend, call, out) : finish_writing(call, out);
+  const ClusterWait wait(backend, call);
+  CO_CHECK(co_await std::move(finishing));
   co_return out;
 }
 

@@ -85,6 +85,8 @@ task<Outcome<std::vector<metadata::BucketCount>>> count_current(const Backend& b
 task<Outcome<>> check_swift_quotas(const Backend& backend, const Call& call, std::string_view key, std::uint64_t size) {
   CO_TRY(const auto quotas, co_await quotas_of(backend, call));
   if (quotas.empty()) co_return Outcome<>();
+  // The counts do not include the other writes of the batch.
+  if (call.context.batched) co_return Failure(s3::kSlowDown);
   CO_TRY(const auto replaced, co_await current_version(backend, call, key));
   for (const CountedQuota& quota : quotas) {
     CO_TRY(const auto counts, co_await count_current(backend, call, quota.buckets));

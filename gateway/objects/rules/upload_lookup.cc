@@ -4,6 +4,7 @@
 
 #include "common/encoding.h"
 #include "gateway/objects/rules/catalog.h"
+#include "gateway/objects/rules/renewal.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -30,7 +31,8 @@ task<Outcome<metadata::PartPage>> find_part_page(const Backend& backend, const C
                                                  std::uint32_t after, std::size_t limit) {
   if (!is_upload_id(upload.id)) co_return no_such_upload(upload.id);
   const std::string key = call.bucket.full_key(upload.key);
-  auto page = co_await backend.metadata.list_parts(call.context, call.bucket.record.id(), key, upload.id, after, limit);
+  const ClusterWait wait(backend, call);
+  auto page = co_await backend.metadata.list_parts(lookup_context(call), call.bucket.record.id(), key, upload.id, after, limit);
   if (page) page->upload.set_key(upload.key);
   if (!page && page.error().code == Errc::not_found) co_return no_such_upload(upload.id);
   co_return answered(call, std::move(page));

@@ -95,6 +95,7 @@ bool Scenario::open() {
     images_[i]->failed = missing_[i];
   }
   options.commit = options.readers = options.background = world_.executor();
+  options.appliers = {world_.executor()};
   options.clock = &world_.clock();
   options.rng = &world_.rng();
   options.metrics = &metrics_;

@@ -133,10 +133,9 @@ task<Result<std::string>> Cluster::propose(NodeId node, KvCommand command, Durat
   co_return result;
 }
 
-task<Result<std::uint64_t>> Cluster::read(NodeId node, std::string key, Duration allowed) {
+task<Result<std::uint64_t>> Cluster::read(NodeId node, std::string key, Duration allowed, Context ctx) {
   const auto life = machine(node).life();
   if (!life) co_return Error(Errc::not_leader, "the machine is off");
-  Context ctx;
   ctx.deadline = machine(node).clock().now() + allowed;
   CO_CHECK(co_await life->group->read_barrier(ctx));
   if (life->dead) co_return Error(Errc::unavailable, "the connection broke");
@@ -187,7 +186,13 @@ task<void> Cluster::client_swap(NodeId node, std::string key) {
 
 task<void> Cluster::client_get(NodeId node, std::string key) {
   linear::Operation operation{linear::Kind::get, world_.now_ns(), linear::kUnknown, 0, 0};
-  const auto value = co_await read(node, key, patience());
+  // The request arrives at any machine, which is its witness. It may share the round of another read that begins later.
+  Context ctx;
+  ctx.reads_since = LogicalTime::current();
+  ctx.witness = static_cast<std::uint32_t>(client_choices_.below(machines_.size()) + 1);
+  if (const auto life = machine(NodeId{ctx.witness}).life()) ctx.witness_term = life->group->status().witness_term();
+  if (client_choices_.below(4) == 0) co_await world_.clock().sleep(std::chrono::milliseconds(client_choices_.below(100)));
+  const auto value = co_await read(node, key, patience(), ctx);
   if (!value) co_return;
   operation.value = *value;
   operation.returned = world_.now_ns();

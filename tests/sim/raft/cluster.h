@@ -45,7 +45,7 @@ class Cluster {
   void stop_clients();
   // One command through one member.
   task<Result<std::string>> propose(NodeId node, KvCommand command, Duration allowed);
-  task<Result<std::uint64_t>> read(NodeId node, std::string key, Duration allowed);
+  task<Result<std::uint64_t>> read(NodeId node, std::string key, Duration allowed, Context ctx = {});
   KvCommand put(const std::string& key);  // a new value
 
   // --- Time ---

@@ -67,6 +67,12 @@ TEST_CASE("a lost command that is acknowledged is noticed") { check_caught(Bug::
 TEST_CASE("reads of a leader that does not ask whether it leads are noticed") {
   check_caught(Bug::read_at_once, StateFlaw::none, partitions());
 }
+TEST_CASE("reads that rely on a round from before their request are noticed") {
+  check_caught(Bug::read_with_earlier_round, StateFlaw::none, partitions());
+}
+TEST_CASE("reads whose witness is in another term are noticed") {
+  check_caught(Bug::read_with_any_witness, StateFlaw::none, partitions());
+}
 TEST_CASE("reads of a new leader that does not know what is committed are noticed") {
   check_caught(Bug::read_before_own_entry, StateFlaw::none, partitions());
 }

@@ -40,6 +40,7 @@ LocalMetadataOptions SplitMachine::metadata_options(Life& life) {
     options.drives.emplace_back(drive_ids_[i], disks_[i].get(), "", threads_[i]->executor());
   }
   options.commit = options.readers = processor_.executor();
+  options.appliers = {processor_.executor()};
   options.background = background_.executor();
   options.clock = &world_.clock();
   options.rng = &rng_;

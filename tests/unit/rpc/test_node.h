@@ -42,12 +42,12 @@ class TestNode {
     server_options.self = self;
     server_options.tls = tls;
     server_options.limits = limits;
-    server_options.background = background();
+    server_options.background = {background()};
     rpc::PeerTableOptions peer_options;
     peer_options.self = self;
     peer_options.tls = std::move(tls);
     peer_options.limits = limits;
-    peer_options.background = background();
+    peer_options.background = {background()};
     server_ = std::make_unique<rpc::RpcServer>(executors(), clock, handler, std::move(server_options), metrics);
     peers_ = std::make_unique<rpc::PeerTable>(executors(), clock, std::move(peer_options), metrics);
     const auto bound = server_->start();

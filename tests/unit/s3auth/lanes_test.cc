@@ -136,3 +136,28 @@ TEST_CASE("lanes may go while a turn is still posted") {
   while (world.step()) {
   }
 }
+
+TEST_CASE("threads with one body each fill their lanes together, and the last body waits for no other") {
+  for (const Md5LaneKernel& kernel : md5_lane_kernels()) {
+    for (const std::size_t threads : {2, 7, 16, 40}) {
+      sim::SimWorld world(threads);
+      std::vector<std::unique_ptr<Md5Lanes>> all;
+      std::vector<std::string> bodies;
+      std::vector<task<Digests>> tasks;
+      for (std::size_t i = 0; i < threads; ++i) {
+        all.push_back(std::make_unique<Md5Lanes>(world.executor(), &kernel));
+        bodies.push_back(test::random_text(world.rng(), i == 0 ? 2'000'000 : 500'000));
+        tasks.push_back(hash_body(*all[i], bodies[i], i % 3 != 0, i));
+      }
+      Md5Lanes::share(all);
+      const auto digests = world.run(gather(std::move(tasks)));
+      std::uint64_t together = 0;
+      for (std::size_t i = 0; i < threads; ++i) {
+        REQUIRE(digests[i].md5 == md5(as_bytes(bodies[i])));
+        if (i % 3 != 0) REQUIRE(digests[i].sha256 == sha256(as_bytes(bodies[i])));
+        together += all[i]->pieces_in_lanes();
+      }
+      CHECK((together >= threads) == (threads >= kernel.worth_from));
+    }
+  }
+}
