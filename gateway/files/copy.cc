@@ -1,6 +1,7 @@
 // Copies of files and folders.
 #include "gateway/files/parts.h"
 #include "gateway/files/steps.h"
+#include "gateway/files/tree_workers.h"
 
 namespace gabion::gateway::files {
 namespace {
@@ -79,6 +80,7 @@ struct FolderCopy {
   const Call& reader;
   const objects::BucketRef& from;
   const objects::BucketRef& into;
+  mutable TreeWorkers workers{reader};
 
   task<Outcome<metadata::Version>> folder(const Entry& original, std::string to, std::optional<std::string> parent) const {
     CO_TRY(auto made, co_await copy_folder_itself(layer, reader, into, original, to, random_id(layer), std::move(parent)));
@@ -88,10 +90,12 @@ struct FolderCopy {
   }
 
   task<Outcome<>> children(const std::vector<Entry>& entries, const std::string& to, const std::string& parent) const {
-    Outcome<> result;
-    const auto copy_one = [&](std::size_t i) -> task<void> {
+    const auto copy_one = [&](std::size_t i) -> task<Outcome<>> {
       const Entry& entry = entries[i];
-      if (!result || entry.state().is_folder()) co_return;
+      if (entry.state().is_folder()) {
+        CO_CHECK(co_await folder(entry, to + entry.state().name() + "/", parent));
+        co_return Outcome<>();
+      }
       objects::Source source;
       source.bucket = from;
       source.object.key = entry.path();
@@ -99,14 +103,9 @@ struct FolderCopy {
       file.path = to + entry.state().name();
       file.options = as_copy_of(entry, new_child(parent));
       const auto copied = co_await copy_file_into(layer, reader, into, std::move(source), std::move(file), entry);
-      if (!copied && result) result = about(entry.path(), copied.error());
+      co_return copied ? Outcome<>() : about(entry.path(), copied.error());
     };
-    co_await run_together(reader, entries.size(), copy_one);
-    CO_CHECK(result);
-    for (const Entry& entry : entries) {
-      if (entry.state().is_folder()) CO_CHECK(co_await folder(entry, to + entry.state().name() + "/", parent));
-    }
-    co_return Outcome<>();
+    co_return co_await workers.run(entries.size(), copy_one);
   }
 };
 

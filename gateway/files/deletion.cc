@@ -2,6 +2,7 @@
 #include "common/crypto/digest.h"
 #include "gateway/files/files.h"
 #include "gateway/files/steps.h"
+#include "gateway/files/tree_workers.h"
 
 namespace gabion::gateway::files {
 namespace {
@@ -11,6 +12,7 @@ struct Deletion {
   const Call& call;
   std::string id;
   std::optional<std::uint64_t> seen;
+  mutable TreeWorkers workers{call};
 
   // The rule: the entry was not written, moved or restored since, and no folder above it was moved.
   bool covers(const Entry& entry) const {
@@ -34,14 +36,17 @@ struct Deletion {
 
   task<Outcome<>> remove_page(const std::vector<Entry>& entries) const {
     std::vector<objects::Removal> removals;
+    std::vector<const Entry*> folders;
     for (const Entry& entry : entries) {
       if (!covers(entry)) continue;
-      if (entry.version().entry().live() != 0) {
-        const Outcome<> emptied = co_await remove_children(entry);
-        if (!emptied && !is_outdated(emptied.error())) co_return emptied;
-      }
+      if (entry.version().entry().live() != 0) folders.push_back(&entry);
       removals.push_back(removal_of(entry));
     }
+    const auto empty_folder = [&](std::size_t i) -> task<Outcome<>> {
+      const Outcome<> emptied = co_await remove_children(*folders[i]);
+      co_return emptied || is_outdated(emptied.error()) ? Outcome<>() : emptied;
+    };
+    CO_CHECK(co_await workers.run(folders.size(), empty_folder));
     if (removals.empty()) co_return Outcome<>();
     const objects::RemoveOptions options;
     const auto work = [&](const Call& step) { return layer.objects.remove(step, removals, options); };

@@ -4,6 +4,7 @@
 
 #include "gateway/files/buried.h"
 #include "gateway/files/steps.h"
+#include "gateway/files/tree_workers.h"
 #include "gateway/objects/versions.h"
 
 namespace gabion::gateway::files {
@@ -15,6 +16,7 @@ struct Restoration {
   const Call& call;
   std::string deletion;
   Outcome<> result = {};  // the first failure
+  TreeWorkers workers{call};
 
   task<Outcome<>> folder(const Entry& entry) {
     if (entry.state().deleted()) CO_CHECK(co_await revive(entry));
@@ -36,11 +38,14 @@ struct Restoration {
 
   task<Outcome<>> children(const std::vector<Entry>& entries) {
     std::vector<Entry> deleted;
+    std::vector<const Entry*> folders;
     for (const Entry& entry : entries) {
       const bool is_ours = entry.state().deleted() && deletion_of(entry) == deletion;
-      if (entry.state().is_folder() && (is_ours || !entry.state().deleted())) CO_CHECK(co_await folder(entry));
+      if (entry.state().is_folder() && (is_ours || !entry.state().deleted())) folders.push_back(&entry);
       if (!entry.state().is_folder() && is_ours) deleted.push_back(entry);
     }
+    const auto restore_folder = [&](std::size_t i) { return folder(*folders[i]); };
+    CO_CHECK(co_await workers.run(folders.size(), restore_folder));
     co_return co_await undelete(deleted, std::string());
   }
 

@@ -11,7 +11,7 @@ namespace gabion::gateway::swift::front {
 namespace {
 
 // Concurrent deletions share the syncs of the metadata log.
-constexpr std::size_t kConcurrentDeletes = 16;
+constexpr std::size_t kConcurrentDeletes = 64;
 
 task<Result<void>> delete_batch(const Request& request, BulkJob& job, std::vector<Deletion> batch) {
   const auto head_of = [&](const Deletion& item) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "common/async.h"
 #include "common/text.h"
 #include "gateway/http/grammar.h"
 #include "gateway/swift/bulk/bulk.h"
@@ -14,6 +15,8 @@ namespace gabion::gateway::swift::front {
 namespace {
 
 constexpr std::size_t kContainerNameMax = 256;
+// Small files are collected and stored at once, so that they share the syncs and round trips of their commits.
+constexpr std::size_t kBatchFilesMax = 64, kBatchBytesMax = 2 * MiB, kBatchedFileMax = 256 * KiB;
 
 Error bad_archive(const Error& cause) { return {cause.code, "Invalid Tar File: " + cause.message}; }
 Error truncated_archive() { return bad_archive({Errc::invalid, "it is truncated"}); }
@@ -40,6 +43,25 @@ bool add_attributes(http::RequestHead& head, const TarFile& file) {
   return true;
 }
 
+struct ExtractedFile {
+  std::string container, shown;
+  int creation = 0;  // see ensure_container()
+  http::RequestHead head;
+  std::string content;  // if it is batched
+};
+
+task<Result<ByteView>> as_piece(ByteView bytes) { co_return bytes; }
+
+Subrequest::Source content_of(const ExtractedFile& file) {
+  return [rest = as_bytes(file.content)]() mutable { return as_piece(std::exchange(rest, ByteView())); };
+}
+
+// The order of such entries matters. On a disk, so it does if they differ only in case, or one is the other's folder.
+bool are_related(const ExtractedFile& a, const ExtractedFile& b) {
+  const std::string first = to_lower(a.shown) + "/", second = to_lower(b.shown) + "/";
+  return first.starts_with(second) || second.starts_with(first);
+}
+
 class Extraction {
  public:
   Extraction(const Request& request, BulkJob& job) : request_(request), job_(job) {}
@@ -50,7 +72,11 @@ class Extraction {
   task<Result<ByteView>> read_file();
   task<Result<void>> store_file();
   task<Result<int>> ensure_container(std::string container);
-  task<int> put(std::string container, std::string object);
+  http::RequestHead put_head(const std::string& container, const std::string& object) const;
+  task<Result<void>> add_to_batch(ExtractedFile file);
+  task<Result<void>> store_batch();
+  Result<void> count(const ExtractedFile& file, int status);
+  task<Result<void>> read_archive();
 
   const Request& request_;
   BulkJob& job_;
@@ -59,6 +85,9 @@ class Extraction {
   ByteView received_, input_;     // before and after decompression
   std::optional<Error> failure_;  // of the archive, while a file was being read
   std::set<std::string> containers_;
+  std::vector<ExtractedFile> batch_;
+  std::size_t batch_bytes_ = 0;
+  std::size_t batch_files_max_ = 1;  // until the first file has passed; 0 once a rate limit or a quota has refused one
 };
 
 // False at the end of the archive.
@@ -98,7 +127,7 @@ task<Result<int>> Extraction::ensure_container(std::string container) {
   co_return status / 100 == 2 ? 0 : status;
 }
 
-task<int> Extraction::put(std::string container, std::string object) {
+http::RequestHead Extraction::put_head(const std::string& container, const std::string& object) const {
   http::RequestHead head = derive_head(request_.head(), "PUT", request_.path.encode(container, object));
   head.content_length = tar_.file().size;
   head.headers.push_back({"content-length", std::to_string(tar_.file().size)});
@@ -107,8 +136,55 @@ task<int> Extraction::put(std::string container, std::string object) {
       head.headers.push_back(header);
     }
   }
-  if (!add_attributes(head, tar_.file())) co_return 400;
-  co_return co_await job_.send(std::move(head), [this] { return read_file(); });
+  return head;
+}
+
+Result<void> Extraction::count(const ExtractedFile& file, int status) {
+  if (status / 100 == 2) {
+    ++job_.report.counts[0].second;
+    return {};
+  }
+  if (file.creation != 0) job_.report.add_failure(file.container, file.creation);
+  job_.report.add_failure(file.shown, status);
+  if (status == 401) return Error(Errc::denied, "The token is no longer valid.");
+  return {};
+}
+
+task<Result<void>> Extraction::store_batch() {
+  if (batch_.empty()) co_return Result<void>();
+  const std::vector<ExtractedFile> files = std::exchange(batch_, {});
+  batch_bytes_ = 0;
+  std::vector<task<int>> puts;
+  puts.reserve(files.size());
+  for (const ExtractedFile& file : files) puts.push_back(job_.try_once(file.head, content_of(file)));
+  std::vector<int> statuses = co_await gather(std::move(puts));
+  if (batch_files_max_ != 0) batch_files_max_ = kBatchFilesMax;
+  Result<void> outcome;
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    if (statuses[i] == BulkJob::kRateLimited) {
+      batch_files_max_ = 0;
+      CO_CHECK(co_await job_.keep_alive());
+      statuses[i] = co_await job_.send(files[i].head, content_of(files[i]));
+    }
+    if (auto counted = count(files[i], statuses[i]); !counted) outcome = std::move(counted);
+  }
+  co_return outcome;
+}
+
+task<Result<void>> Extraction::add_to_batch(ExtractedFile file) {
+  std::size_t bytes = tar_.file().size + file.shown.size() + file.head.target.size();
+  for (const http::Header& header : file.head.headers) bytes += sizeof header + header.name.size() + header.value.size();
+  const auto is_related = [&file](const ExtractedFile& other) { return are_related(file, other); };
+  if (batch_bytes_ + bytes > kBatchBytesMax || std::ranges::any_of(batch_, is_related)) CO_CHECK(co_await store_batch());
+  file.content.reserve(tar_.file().size);
+  while (tar_.content_left() != 0) {
+    CO_TRY(const ByteView piece, co_await read_file());
+    file.content += as_text(piece);
+  }
+  batch_bytes_ += bytes;
+  batch_.push_back(std::move(file));
+  if (batch_.size() >= batch_files_max_) CO_CHECK(co_await store_batch());
+  co_return Result<void>();
 }
 
 task<Result<void>> Extraction::store_file() {
@@ -125,29 +201,21 @@ task<Result<void>> Extraction::store_file() {
   if (const auto end = base.object.find_last_not_of('/'); end != std::string::npos) {
     object.insert(0, base.object.substr(0, end + 1) + "/");
   }
-  const std::string shown = container + "/" + object;
-  if (!is_valid) {
-    job_.report.add_failure(shown, 400);
-    co_return Result<void>();
-  }
-  CO_TRY(const int creation, co_await ensure_container(container));
-  const int status = co_await put(container, std::move(object));
+  ExtractedFile file;
+  file.shown = container + "/" + object;
+  if (!is_valid) co_return count(file, 400);
+  file.container = container;
+  CO_TRY(file.creation, co_await ensure_container(container));
+  file.head = put_head(container, object);
+  if (!add_attributes(file.head, tar_.file())) co_return count(file, 400);
+  if (batch_files_max_ != 0 && tar_.file().size <= kBatchedFileMax) co_return co_await add_to_batch(std::move(file));
+  CO_CHECK(co_await store_batch());
+  const int status = co_await job_.send(file.head, [this] { return read_file(); });
   if (failure_) co_return *failure_;
-  if (status / 100 == 2) {
-    ++job_.report.counts[0].second;
-    co_return Result<void>();
-  }
-  if (creation != 0) job_.report.add_failure(container, creation);
-  job_.report.add_failure(shown, status);
-  if (status == 401) co_return Error(Errc::denied, "The token is no longer valid.");
-  co_return Result<void>();
+  co_return count(file, status);
 }
 
-task<Result<void>> Extraction::run(std::optional<Compression> compression) {
-  if (compression) {
-    CO_CHECK(co_await request_.exchange.reserve_memory(http::BodyMemoryUse::text, Decompressor::kMemoryBytes));
-    decompressor_.emplace(*compression);
-  }
+task<Result<void>> Extraction::read_archive() {
   for (;;) {
     CO_TRY(const bool more, co_await fill());
     if (!more) break;
@@ -159,6 +227,21 @@ task<Result<void>> Extraction::run(std::optional<Compression> compression) {
     CO_CHECK(co_await job_.keep_alive());
   }
   if (!tar_.complete() || (decompressor_ && !decompressor_->complete())) co_return truncated_archive();
+  co_return Result<void>();
+}
+
+task<Result<void>> Extraction::run(std::optional<Compression> compression) {
+  const std::size_t needed = compression ? Decompressor::kMemoryBytes : 0;
+  auto reserved = co_await request_.exchange.reserve_memory(http::BodyMemoryUse::text, needed + kBatchBytesMax);
+  if (!reserved && reserved.error().code == Errc::too_large) {  // the budget has no room for batches
+    batch_files_max_ = 0;
+    reserved = co_await request_.exchange.reserve_memory(http::BodyMemoryUse::text, needed);
+  }
+  CO_CHECK(reserved);
+  if (compression) decompressor_.emplace(*compression);
+  const Result<void> read = co_await read_archive();
+  CO_CHECK(co_await store_batch());  // also the files before a damaged part
+  CO_CHECK(read);
   if (!job_.report.failures.empty()) co_return Result<void>();
   if (job_.report.counts[0].second == 0) co_return bad_archive({Errc::invalid, "No Valid Files"});
   job_.report.status = 201;

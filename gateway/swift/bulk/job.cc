@@ -40,8 +40,9 @@ task<bool> BulkJob::start() {
   co_return false;
 }
 
-task<int> BulkJob::try_once(http::RequestHead head) {
-  Subrequest subrequest(request_.exchange, std::move(head));
+task<int> BulkJob::try_once(http::RequestHead head, Subrequest::Source source) {
+  Subrequest subrequest(request_.exchange, std::move(head), nullptr, source);
+  if (source) subrequest.set_batched();
   co_await request_.send(subrequest);
   co_return subrequest.reply().status;
 }

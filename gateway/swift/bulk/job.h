@@ -20,7 +20,7 @@ class BulkJob {
   // False if it has refused the request.
   task<bool> start();
   // These return the status. Several try_once() may run at once. send() retries at the rate limit, and runs alone.
-  task<int> try_once(http::RequestHead head);
+  task<int> try_once(http::RequestHead head, Subrequest::Source source = nullptr);
   task<int> send(http::RequestHead head, Subrequest::Source source = nullptr);
   // Call it between items. Lets other requests run, and sends white space so that the client does not time out. Fails if the
   // client is gone.

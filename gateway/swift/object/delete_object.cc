@@ -1,6 +1,7 @@
 // DELETE of an object, of one of its versions, or of a static large object with its segments.
 #include <set>
 
+#include "common/async.h"
 #include "common/text.h"
 #include "gateway/objects/inner_call.h"
 #include "gateway/objects/retention.h"
@@ -16,6 +17,7 @@ namespace {
 
 constexpr std::string_view kDeleteAction = "s3:DeleteObject";
 constexpr std::size_t kDeletedSegmentsMax = 100'000;  // of one request, through all nested manifests
+constexpr std::size_t kSegmentsAtOnce = 64;           // which share their commits
 
 struct Deletion {
   bool existed = false;
@@ -125,18 +127,41 @@ class LargeObjectDeletion {
       co_return Outcome<>();
     }
     const std::size_t errors = request_.report.failures.size();
+    std::vector<ObjectPath> batch;
     for (const objects::Segment& segment : *segments) {
       const ObjectPath child(segment.bucket, segment.key);
       if (child.object.empty() || !seen_.insert(child).second) continue;
       if (seen_.size() > kDeletedSegmentsMax) co_return bad_request("Too many segments to delete in one request");
-      CO_CHECK(co_await (segment.large ? remove_tree(child, std::nullopt, depth + 1) : remove_one(child, std::nullopt)));
+      if (segment.large) {
+        CO_CHECK(co_await remove_tree(child, std::nullopt, depth + 1));
+        continue;
+      }
+      batch.push_back(child);
+      if (batch.size() == kSegmentsAtOnce) CO_CHECK(co_await remove_together(std::exchange(batch, {}), std::nullopt));
     }
-    if (request_.report.failures.size() == errors) co_return co_await remove_one(path, std::move(version));
+    CO_CHECK(co_await remove_together(std::move(batch), std::nullopt));
+    if (request_.report.failures.size() != errors) co_return Outcome<>();
+    co_return co_await remove_together(std::vector<ObjectPath>(1, path), std::move(version));
+  }
+
+  task<Outcome<>> remove_together(std::vector<ObjectPath> paths, std::optional<std::string> version) {
+    if (!co_await request_.keep_alive()) co_return Failure(s3::kIncompleteBody);
+    const objects::Standby standby(request_);
+    std::vector<task<Outcome<>>> removals;
+    removals.reserve(paths.size());
+    for (const ObjectPath& path : paths) removals.push_back(remove_one(path, version));
+    const auto results = co_await gather(std::move(removals));
+    for (std::size_t i = 0; i < paths.size(); ++i) {
+      if (results[i]) {
+        ++deleted_;
+      } else {
+        count_failure(paths[i], results[i].error());
+      }
+    }
     co_return Outcome<>();
   }
 
   task<Outcome<>> remove_one(const ObjectPath& path, std::optional<std::string> version) {
-    if (!co_await request_.keep_alive()) co_return Failure(s3::kIncompleteBody);
     objects::InnerCall step(service_.layer, request_, objects::Step("DeleteObject", "DELETE", path.container, path.object));
     objects::Removal removal;
     removal.object = objects::ObjectRef(path.object, std::move(version));
@@ -146,13 +171,7 @@ class LargeObjectDeletion {
       if (!deletion) result = deletion.error();
       if (deletion && !deletion->existed) result = Failure(s3::kNoSuchKey);
     }
-    result = co_await step.finish(std::move(result));
-    if (result) {
-      ++deleted_;
-    } else {
-      count_failure(path, result.error());
-    }
-    co_return Outcome<>();
+    co_return co_await step.finish(std::move(result));
   }
 
   void count_failure(const ObjectPath& path, const Failure& failure) {

@@ -1,6 +1,6 @@
 // Subrequest is a request that the front sends to the core on behalf of a client's request. Its response is either relayed to
 // the client, with edited headers, or captured. It runs on the parent's executor, and the parent must outlive it. Subrequests
-// without a filter and without a body may run concurrently.
+// without a filter may run concurrently if they have no body, or are batched.
 #pragma once
 
 #include <functional>
@@ -43,11 +43,16 @@ class Subrequest final : public http::Exchange {
     return [&parent] { return parent.read_body(); };
   }
 
+  void set_batched() { batched_ = true; }  // see Context. Its source must not use the parent
   bool relayed() const { return relayed_; }
   Reply& reply() { return reply_; }
 
   const http::RequestHead& head() const override { return head_; }
-  Context context() const override { return parent_.context(); }
+  Context context() const override {
+    Context ctx = parent_.context();
+    ctx.batched = batched_;
+    return ctx;
+  }
   const std::string& request_id() const override { return parent_.request_id(); }
   const std::string& host_id() const override { return parent_.host_id(); }
   task<Result<ByteView>> read_body() override;
@@ -65,7 +70,9 @@ class Subrequest final : public http::Exchange {
   int status() const override { return status_; }
   void set_tenant(std::string_view name) override { parent_.set_tenant(name); }
   // The parent has one place in the rounds, which concurrent subrequests cannot share.
-  task<void> wait_for_round() override { return filter_ || source_ ? parent_.wait_for_round() : Exchange::wait_for_round(); }
+  task<void> wait_for_round() override {
+    return filter_ || (source_ && !batched_) ? parent_.wait_for_round() : Exchange::wait_for_round();
+  }
   std::uint64_t bytes_in() const override { return bytes_in_; }
   std::uint64_t bytes_out() const override { return relayed_ ? parent_.bytes_out() : reply_.body.size(); }
 
@@ -81,6 +88,7 @@ class Subrequest final : public http::Exchange {
   std::uint64_t bytes_in_ = 0;
   int status_ = 0;  // as the core sent it
   bool relayed_ = false;
+  bool batched_ = false;
 };
 
 }  // namespace gabion::gateway::swift::front
