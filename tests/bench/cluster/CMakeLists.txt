@@ -1,0 +1,1 @@
+gabion_bench(delay_line SOURCES delay_line.cc)

@@ -1,0 +1,160 @@
+"""Gabion beside MinIO on three distant nodes with two drives each. Run by hand, as root, after building `delay_line`:
+
+    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/cluster/far_nodes.py build/minio
+
+The network is a model. Each node has a network namespace whose only link is delay_line, so TCP's windows count, but nothing is
+lost. The drives are in memory. The client is beside the node that it asks. Both stores run throughout and take turns in each
+round. The table has the median of the rounds and their range, in round trips, or in MB/s for large objects."""
+
+import argparse
+import collections
+import contextlib
+import ctypes
+import fcntl
+import json
+import os
+import statistics
+import struct
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from health import wait_settled
+from minio_server import OFFLINE_SETTINGS, installed
+from operator_cli import admin
+from outcome import check, run_test, say, wait_until
+from s3 import S3, Unknown
+from server import ROOT, Server, binary, clean_environment
+
+LIBC = ctypes.CDLL(None)
+NEW_NETWORK, NEW_MOUNTS = 0x40000000, 0x20000
+TUNSETIFF, IFF_TUN, IFF_NO_PI = 0x400454CA, 0x1, 0x1000
+CLUSTER_PORT, MINIO_PORT = 9002, 9100
+SIZES = {"1 KiB": 1 << 10, "64 KiB": 64 << 10, "64 MiB": 64 << 20}
+# The request, the object's size and the connections.
+CELLS = [("PUT", "1 KiB", 1), ("PUT", "1 KiB", 16), ("HEAD", "1 KiB", 1), ("GET", "1 KiB", 1), ("GET", "1 KiB", 16),
+         ("LIST", "1 KiB", 1), ("PUT", "64 KiB", 1), ("GET", "64 KiB", 1), ("PUT", "64 MiB", 1), ("GET", "64 MiB", 1)]
+
+
+class Host:
+    def __init__(self, number):
+        check(LIBC.unshare(NEW_NETWORK) == 0, "network namespaces need root")
+        self.name, self.address = f"n{number}", f"192.0.2.{number}"
+        self.namespace = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
+        self.device = os.open("/dev/net/tun", os.O_RDWR | os.O_NONBLOCK)
+        fcntl.ioctl(self.device, TUNSETIFF, struct.pack("16sH", b"far", IFF_TUN | IFF_NO_PI).ljust(40, b"\0"))
+        setup = f"""link set lo up
+                    link set far up mtu 9000 qlen 20000
+                    addr add {self.address}/32 dev far
+                    route add 192.0.2.0/24 dev far congctl cubic"""
+        subprocess.run(["ip", "-batch", "-"], input=setup + "\n", text=True, check=True)
+
+    def enter(self):
+        """Sockets, threads and processes that this thread makes from here on belong to the host."""
+        check(LIBC.setns(self.namespace, NEW_NETWORK) == 0, f"cannot enter {self.name}")
+
+
+def spawn(cleanup, command, **options):
+    process = cleanup.enter_context(subprocess.Popen(command, stdin=subprocess.DEVNULL, **options))
+    cleanup.callback(process.kill)
+
+
+def start_gabion(cleanup, directory, hosts):
+    nodes = []
+    for host in hosts:
+        arguments = ["--cluster-listen", f"{host.address}:{CLUSTER_PORT}"]
+        if nodes:
+            arguments += ["--join", nodes[0].arguments[1], "--token", admin(nodes[0], "cluster", "token").stdout.strip()]
+        host.enter()
+        nodes.append(Server(directory / host.name, drives=2, arguments=arguments))
+        cleanup.callback(nodes[-1].kill)
+        nodes[-1].start()
+        hosts[0].enter()
+    wait_settled(nodes[0], lambda status: status["redundancy"]["survivesNodes"] == 1)
+    say(f"Gabion's leader: {json.loads(admin(nodes[0], '--json', 'raft', 'status').stdout)['items'][0]['leader']}")
+    return [node.s3() for node in nodes]
+
+
+def start_minio(cleanup, directory, hosts, program):
+    drives = [f"http://{host.address}:{MINIO_PORT}{directory}/{host.name}-{drive}" for host in hosts for drive in "ab"]
+    environment = clean_environment(directory) | OFFLINE_SETTINGS
+    environment.update(MINIO_ROOT_USER=ROOT.access_key, MINIO_ROOT_PASSWORD=ROOT.secret_key)
+    log = cleanup.enter_context(open(directory.parent / "minio.log", "ab"))
+    for host in hosts:
+        host.enter()
+        spawn(cleanup, [program, "server", "--address", f"{host.address}:{MINIO_PORT}", *drives], env=environment, stdout=log,
+              stderr=log)
+    return [S3(host.address, MINIO_PORT, ROOT) for host in hosts]
+
+
+def takes_objects(client):
+    with contextlib.suppress(Unknown):
+        client.create_bucket("far")
+        return client.put("far", "first", b"x").ok
+    return False
+
+
+def seconds_per_request(client, method, content, connections, requests):
+    def run(number):
+        times = []
+        with contextlib.closing(client.clone()) as own:
+            for _ in range(requests):
+                began = time.monotonic()
+                if method == "LIST":
+                    response = own.request("GET", "/far", [("list-type", "2"), ("prefix", f"{len(content)}/")])
+                else:
+                    response = own.request(method, f"/far/{len(content)}/{number}", body=content if method == "PUT" else b"",
+                                           payload_hash="UNSIGNED-PAYLOAD")
+                times.append(time.monotonic() - began)
+                check(response.ok and (method != "GET" or response.body == content), f"{method}: status {response.status}")
+        return times
+
+    with ThreadPoolExecutor(connections) as pool:
+        return statistics.median(each for times in pool.map(run, range(connections)) for each in times)
+
+
+def compare(stores, hosts, options):
+    say(f"| Request | Connections | {' | '.join(f'{name}, {host.name}' for name in stores for host in hosts)} |")
+    contents = {name: os.urandom(size) for name, size in SIZES.items()}
+    for method, size, connections in CELLS:
+        content, is_large, results = contents[size], "MiB" in size, collections.defaultdict(list)
+        for _ in range(options.rounds):
+            for name, clients in stores.items():
+                for host, client in zip(hosts, clients):
+                    host.enter()
+                    seconds = seconds_per_request(client, method, content, connections, 1 if is_large else 5)
+                    results[name, host].append(len(content) / seconds / 1e6 if is_large else seconds * 1000 / options.rtt)
+        style = ".0f" if is_large else ".1f"
+        columns = [f"{statistics.median(r):{style}} ({min(r):{style}} to {max(r):{style}})" for r in results.values()]
+        say(f"| {method} {size} | {connections} | {' | '.join(columns)} |")
+
+
+def body(directory):
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("minio", type=Path, help="the folder in which MinIO is installed, or is to be")
+    parser.add_argument("--rtt", type=float, default=20, help="milliseconds for a round trip between two nodes")
+    parser.add_argument("--rounds", type=int, default=5, help="each takes 400 MiB of memory")
+    options = parser.parse_args()
+    minio, line = installed(options.minio) / "minio", Path(binary()).with_name("delay_line")
+    check(line.exists(), "build the target delay_line first")
+    check(LIBC.unshare(NEW_MOUNTS) == 0, "mount namespaces need root")
+    drives = directory / "drives"
+    drives.mkdir()
+    with contextlib.ExitStack() as cleanup:
+        subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=32g", "drives", drives], check=True)
+        cleanup.callback(subprocess.run, ["umount", drives], check=True)
+        hosts = [Host(number) for number in (1, 2, 3)]
+        devices = [host.device for host in hosts]
+        spawn(cleanup, [line, str(round(options.rtt * 500)), *map(str, devices)], pass_fds=devices)
+        stores = {"Gabion": start_gabion(cleanup, drives, hosts), "MinIO": start_minio(cleanup, drives, hosts, minio)}
+        for name, clients in stores.items():
+            for host, client in zip(hosts, clients):
+                host.enter()
+                wait_until(lambda client=client: takes_objects(client), 120, f"{name} takes objects", step=0.5)
+        compare(stores, hosts, options)
+
+
+if __name__ == "__main__":
+    run_test(body)

@@ -1,0 +1,102 @@
+"""The CPU time of each kind of thread, which shows the serial parts that a machine with few cores hides. Run by hand:
+
+    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/cluster/thread_cpu.py
+
+Figures are medians of the rounds. A thread that spends t seconds on a request limits its node to 1/t requests a second."""
+
+import argparse
+import collections
+import contextlib
+import os
+import statistics
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from operator_cli import admin
+from outcome import check, run_test, say
+from server import ROOT, Server, binary
+from trio import start_trio
+
+SMALL_PUTS = 12_000
+
+
+def microseconds_by_thread(server):
+    used = collections.Counter()
+    for thread in Path(f"/proc/{server.pid()}/task").iterdir():
+        with contextlib.suppress(OSError):
+            name = (thread / "comm").read_text().strip()
+            kind = name if name.startswith("apply") else name.rstrip("0123456789")
+            used[kind] += int((thread / "schedstat").read_text().split()[0]) / 1000
+    return used
+
+
+def put(server, bucket, size, count, connections, *more):
+    environment = os.environ | {"AWS_ACCESS_KEY_ID": ROOT.access_key, "AWS_SECRET_ACCESS_KEY": ROOT.secret_key}
+    command = [binary(), "bench", "--endpoint", server.endpoint, "--bucket", bucket, "--op", "put", "--size", size, "--once",
+               "--objects", count, "--concurrency", connections, *more]
+    done = subprocess.run(list(map(str, command)), env=environment, capture_output=True, text=True, check=False)
+    check(done.returncode == 0, done.stdout + done.stderr)
+
+
+def report(title, rounds, units):
+    total = statistics.median(each.total() for each in rounds) / units
+    kinds = collections.Counter({kind: statistics.median(each[kind] for each in rounds) / units for kind in rounds[0]})
+    shares = [f"{kind} {cost:.1f} ({cost / total:.1%})" for kind, cost in kinds.most_common() if cost > total / 100]
+    say(f"{title}: {total:.0f} µs; {', '.join(shares)}")
+
+
+def small_puts(directory, options, nodes, groups):
+    environment = {"GABION_THREADS": str(options.threads)}
+    servers = start_trio(directory, 2, environment) if nodes == 3 else [Server(directory, environment=environment).start()]
+    first, buckets, rounds = servers[0], [f"bucket{number}" for number in range(groups)], []
+    for bucket in buckets:
+        put(first, bucket, "1KiB", 200, 16)
+    for bucket in buckets[1:]:
+        admin(first, "range", "split", "--bucket", bucket, "--yes", "--wait")
+    for number in range(options.rounds):
+        before = microseconds_by_thread(first)
+        load = ("1KiB", SMALL_PUTS // groups, options.connections // groups, "--first", (number + 1) * SMALL_PUTS)
+        with ThreadPoolExecutor(groups) as pool:
+            for running in [pool.submit(put, first, bucket, *load) for bucket in buckets]:
+                running.result()
+        rounds.append(microseconds_by_thread(first) - before)
+    report(f"a PUT of 1 KiB (nodes: {nodes}, groups: {groups})", rounds, SMALL_PUTS)
+    for server in servers:
+        server.kill()
+
+
+def uploads(directory, options):
+    def node(threads):
+        return Server(directory / str(threads), arguments=["--threads", str(threads)])
+
+    with node(1) as one, node(options.threads) as many:
+        for payload, flags in (("unsigned", ["--unsigned-payload"]), ("signed", [])):
+            rounds = {one: [], many: []}
+            for _ in range(options.rounds):
+                for server, results in rounds.items():
+                    before = microseconds_by_thread(server)
+                    put(server, "large", "32MiB", 16, 16, *flags)
+                    results.append(microseconds_by_thread(server) - before)
+            for server, results in rounds.items():
+                report(f"a MiB of 16 {payload} uploads (threads: {server.arguments[1]})", results, 16 * 32)
+            ratios = [b.total() / a.total() for a, b in zip(rounds[one], rounds[many])]
+            say(f"  ratio {statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})")
+
+
+def body(directory):
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--threads", type=int, default=16, help="request threads; the other pools follow from them")
+    parser.add_argument("--connections", type=int, default=64, help="for small PUTs")
+    parser.add_argument("--rounds", type=int, default=3, help="each takes 3 GiB of space")
+    parser.add_argument("--only", choices=("small", "large"))
+    options = parser.parse_args()
+    if options.only != "large":
+        for nodes, groups in ((1, 1), (1, 4), (3, 1)):
+            small_puts(directory / f"small-{nodes}-{groups}", options, nodes, groups)
+    if options.only != "small":
+        uploads(directory, options)
+
+
+if __name__ == "__main__":
+    run_test(body)
