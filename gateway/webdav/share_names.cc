@@ -49,11 +49,14 @@ std::vector<std::string> ShareNames::assign(const objects::Call& call, const std
   for (std::size_t i = 0; i < disks.size(); ++i) {
     if (!disks[i].share) continue;
     const std::string& fixed = disks[i].name;
-    // Neither of two equal names may lead to the other's share.
-    if (uses[to_lower(names[i])] > 1) names[i].insert(names[i].size() - 1, ", " + fixed.substr(fixed.rfind('-') + 1));
-    Location& share = recent.shares[to_lower(names[i])];
-    share.disk = fixed;
-    share.listed_as = names[i];
+    // Neither of two equal names may lead to the other's share. The longer name still works when the other share has ended.
+    const std::string longer = std::string(names[i]).insert(names[i].size() - 1, ", " + fixed.substr(fixed.rfind('-') + 1));
+    if (uses[to_lower(names[i])] > 1) names[i] = longer;
+    for (const std::string& name : {names[i], longer}) {
+      Location& share = recent.shares[to_lower(name)];
+      share.disk = fixed;
+      share.listed_as = name;
+    }
   }
   const std::lock_guard lock(mutex_);
   std::erase_if(recent_, [now](const auto& each) { return each.second.until <= now; });

@@ -256,6 +256,7 @@ def webdav_names(office):
     check_equal(dav.request("GET", "a").status, 404, "the name that fits both")
     share.must("DELETE", "membership")
     check_equal(mount(twins[0]).request("GET", "a").status, 404, "a name that was just used, after leaving")
+    check_equal((names()[0], mount(twins[1]).request("GET", "a").body), ("客户 a_b (ann)", b"second"), "the twin that is left")
 
 
 def second_gateway(office):
