@@ -25,6 +25,7 @@
 #include "gateway/iam_api/query_api.h"
 #include "gateway/iam_api/second_factor.h"
 #include "gateway/objects/change_watcher.h"
+#include "gateway/s3/rehearsal.h"
 #include "gateway/s3/s3_handler.h"
 #include "gateway/s3/web/website_pages.h"
 #include "metadata/level.h"
@@ -185,7 +186,8 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
       sessions_(storage.secrets().master_key, storage.tenancy().directory(), rng), web_(clock), providers_(web_, clock),
       ldap_(storage, clock, rng),
       backend_{storage.tenancy().directory(), storage.tenancy().accounts(), sessions_, providers_, clock, rng, &ldap_.service(),
-               [this](std::string_view origin) { return console_url(config_, console_port_, origin); }},
+               [this](std::string_view origin) { return console_url(config_, console_port_, origin); },
+               [this](Context ctx, auto who, auto& request) { return gateway::s3::rehearse(*layer_, ctx, who, request); }},
       watcher_(storage.metadata(), clock),
       admin_(registry, config.admin_metrics == "local", health_, storage.administration()),
       console_admin_(storage.admin_api(), sessions_, config.region, clock, storage.audit()) {

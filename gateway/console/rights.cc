@@ -36,10 +36,14 @@ json::object describe_session(const iam::api::Backend& backend, const http::Requ
   may["create_disks"] = allows("s3:CreateBucket", "arn:aws:s3:::*") || std::ranges::any_of(who.policies, may_create);
   may["list_users"] = allows("iam:ListUsers", "*");
   may["view_usage"] = allows(iam::api::kViewUsageAction, "*");
+  may["hand_over"] = allows(iam::api::kHandOverAction, "*");
   may["change_password"] = may_change_password(backend, head, visitor);
   json::object out;
   out["tenant"] = who.tenant;
   out["user"] = who.name;
+  const iam::TenantPtr tenant = backend.directory.tenant(who.tenant);
+  const iam::User* const user = tenant ? tenant->user(who.id) : nullptr;
+  if (user != nullptr && !user->display_name().empty()) out["display_name"] = user->display_name();
   out["arn"] = who.arn;
   out["root"] = who.kind == iam::Identity::Kind::root;
   out["operator"] = who.operates;

@@ -10,6 +10,7 @@
 #include "gateway/files/files.h"
 #include "gateway/iam/people.h"
 #include "gateway/links/tenure.h"
+#include "metadata/state/name_matcher.h"
 
 namespace gabion::gateway::disk {
 
@@ -27,14 +28,38 @@ boost::json::array members_json(const Shared& members, const iam::TenantView& te
 }
 
 template <class T>
-Outcome<std::string> member_id_among(const iam::Named<T>& entities, std::string_view kind, std::string_view name) {
-  if (const T* const entity = entities.find(trim(name))) return entity->id();
-  return Failure(kNoSuchMember, fmt::format("The disk's tenant has no {} named '{}'.", kind, trim(name)));
+Outcome<std::string> member_id_among(const iam::Named<T>& entities, std::string_view kind, std::string_view name,
+                                     objects::Role role) {
+  const T* const entity = entities.find(trim(name));
+  if (entity == nullptr) return Failure(kNoSuchMember, fmt::format("The disk's tenant has no {} named '{}'.", kind, trim(name)));
+  if (!entity->disabled() || role == objects::ROLE_NONE) return entity->id();
+  return Failure(kMemberDeparted,
+                 fmt::format("The {} '{}' has left or is disabled, and cannot be given access.", kind, entity->name()));
 }
 
-Outcome<std::string> member_id(const MemberRef& member, const iam::TenantData& tenant) {
-  if (!member.user.empty()) return member_id_among(tenant.users, "user", member.user);
-  if (!member.group.empty()) return member_id_among(tenant.groups, "group", member.group);
+// Those whose name or display name is the whole text come first.
+template <class T>
+void add_matching_people(const iam::Named<T>& entities, std::string_view kind, std::string_view text, boost::json::array& out) {
+  constexpr std::size_t kPeopleMax = 10;
+  metadata::NameMatcher matcher(text);
+  std::vector<const T*> found;
+  for (const auto& [key, entity] : entities.all()) {
+    if (!entity->disabled() && matcher.matches(entity->display_name() + " " + entity->name())) found.push_back(entity.get());
+  }
+  std::ranges::stable_sort(found, {}, [text](const T* entity) {
+    return std::pair(!equals_ignoring_case(entity->name(), text), !equals_ignoring_case(entity->display_name(), text));
+  });
+  found.resize(std::min(found.size(), kPeopleMax));
+  for (const T* entity : found) {
+    boost::json::object item{{"kind", kind}, {"name", entity->name()}};
+    if (!entity->display_name().empty()) item["display_name"] = entity->display_name();
+    out.push_back(std::move(item));
+  }
+}
+
+Outcome<std::string> member_id(const MemberRef& member, const iam::TenantData& tenant, objects::Role role) {
+  if (!member.user.empty()) return member_id_among(tenant.users, "user", member.user, role);
+  if (!member.group.empty()) return member_id_among(tenant.groups, "group", member.group, role);
   return std::string(trim(member.id));
 }
 
@@ -139,24 +164,14 @@ task<Outcome<objects::Share>> Sharing::plan_share(const objects::Call& call, con
 }
 
 task<Outcome<boost::json::array>> Sharing::find_people(const objects::Call& call, std::string text) const {
-  constexpr std::size_t kPeopleMax = 10;  // of each kind
   if (links_.layer.disks.role(call) != objects::ROLE_MANAGER || !objects::is_own(call, call.bucket.record))
     co_return Failure(s3::kAccessDenied);
   CO_TRY(const iam::TenantPtr tenant, co_await tenant_of(call));
-  const std::string wanted = to_lower(trim(text));
+  const std::string_view wanted = trim(text);
   boost::json::array out;
-  const auto add = [&](std::string_view kind, const auto& entities) {
-    const std::size_t end = out.size() + kPeopleMax;
-    const auto* const exact = entities.find(trim(text));
-    if (exact != nullptr) out.push_back(boost::json::object{{"kind", kind}, {"name", exact->name()}});
-    for (const auto& [key, entity] : entities.all()) {
-      if (out.size() == end || wanted.empty()) break;
-      if (entity.get() == exact || to_lower(entity->name()).find(wanted) == std::string::npos) continue;
-      out.push_back(boost::json::object{{"kind", kind}, {"name", entity->name()}});
-    }
-  };
-  add("user", tenant->data().users);
-  add("group", tenant->data().groups);
+  if (wanted.empty() || wanted.size() > iam::kDisplayNameMax) co_return out;
+  add_matching_people(tenant->data().users, "user", wanted, out);
+  add_matching_people(tenant->data().groups, "group", wanted, out);
   co_return out;
 }
 
@@ -211,7 +226,7 @@ task<Outcome<boost::json::object>> Sharing::set(const objects::Call& call, Membe
   objects::Members changed;
   // Names are resolved after the authorization, so that only managers learn which exist.
   const std::function<Outcome<>(objects::Members&)> edit = [&](objects::Members& members) -> Outcome<> {
-    TRY(const std::string id, member_id(member, tenant->data()));
+    TRY(const std::string id, member_id(member, tenant->data(), role));
     if (!id.empty() && id == call.bucket.record.home_of()) {
       return Failure(s3::kInvalidArgument, "The disk is this user's home, so the user always manages it.");
     }

@@ -16,6 +16,7 @@ namespace gabion::gateway::disk {
 
 inline constexpr std::uint32_t kHistoryDaysMin = 1, kHistoryDaysMax = 36'500;
 
+inline constexpr s3::ErrorCode kMemberDeparted{"MemberDeparted", 409, "The user or group has left or is disabled."};
 inline constexpr s3::ErrorCode kNoSuchMember{"NoSuchMember", 404, "The user or group is not a member of the disk."};
 inline constexpr s3::ErrorCode kMemberByGroup{
     "MemberByGroup", 409, "This is shared with a group of the caller. Ask a manager of the disk to change that."};
@@ -44,7 +45,7 @@ class Sharing {
   task<objects::Outcome<boost::json::object>> set(const objects::Call& call, MemberRef member, objects::Role role) const;
   // Ends the caller's own membership of the disk or share. kMemberByGroup, kLastManager.
   task<objects::Outcome<>> leave(const objects::Call& call) const;
-  // The first users and groups whose names contain the text, as {kind, name}. For managers.
+  // The first enabled users and groups that match the text, as {kind, name, display_name}. For managers.
   task<objects::Outcome<boost::json::array>> find_people(const objects::Call& call, std::string text) const;
 
  private:

@@ -75,7 +75,8 @@ Result<void> check_policy_exists(const TenantData& data, std::string_view arn) {
 }
 
 Result<void> check_document(const std::string& document, std::size_t length_max) {
-  TRY_OK(policy::parse(document, policy::Kind::identity));
+  TRY(const PolicyPtr parsed, policy::parse(document, policy::Kind::identity));
+  TRY_OK(parsed->check_condition_keys());
   if (length_of(document) > length_max) return over_limit("characters in such a policy", length_max);
   return {};
 }
@@ -102,7 +103,8 @@ task<Result<ManagedPolicy>> Accounts::create_policy(Context ctx, Actor actor, Ne
 task<Result<void>> Accounts::put_policy(Context ctx, Actor actor, NewEntity wanted, std::string document,
                                         std::string minio_document) {
   CO_CHECK(check_entity(wanted, kGroupNameMax));
-  CO_CHECK(policy::parse_large(document));
+  CO_TRY(const PolicyPtr parsed, policy::parse_large(document));
+  CO_CHECK(parsed->check_condition_keys());
   if (length_of(document) > policy::kIdentityPolicyBytesMax) {
     CO_CHECK(co_await check_level(*options_.metadata, ctx, metadata::kLevelMinio, "a policy of more than 10 KiB"));
   }

@@ -6,6 +6,7 @@
 #include "gateway/iam/account_edits.h"
 #include "gateway/iam/accounts.h"
 #include "gateway/iam/caller_facts.h"
+#include "gateway/iam/namesakes.h"
 #include "gateway/policy/policy.h"
 #include "gateway/policy/statement.h"
 
@@ -29,6 +30,7 @@ std::vector<std::string> providers_in(const policy::Policy& trust) {
 // A Deny on a key that no token gives would never apply.
 Result<void> check_trust(const std::string& document) {
   TRY(const auto trust, policy::parse(document, policy::Kind::trust));
+  TRY_OK(trust->check_condition_keys());
   const std::vector<std::string> providers = providers_in(*trust);
   if (providers.empty()) return {};
   for (const std::string& key : trust->condition_keys()) {
@@ -44,12 +46,20 @@ Result<void> check_trust(const std::string& document) {
   return {};
 }
 
+task<Result<std::string>> stored_trust(Directory& directory, Context ctx, std::string document) {
+  CO_CHECK(check_trust(document));
+  CO_CHECK(co_await directory.catch_up(ctx));
+  std::string stored = bind_principals(directory, std::move(document));
+  CO_CHECK(policy::parse(stored, policy::Kind::trust));  // it may have grown
+  co_return stored;
+}
+
 }  // namespace
 
 task<Result<Role>> Accounts::create_role(Context ctx, Actor actor, NewEntity wanted, std::string trust, std::string description,
                                          std::uint32_t session_seconds_max) {
   CO_CHECK(check_entity(wanted, kUserNameMax));
-  CO_CHECK(check_trust(trust));
+  CO_TRY(trust, co_await stored_trust(*options_.directory, ctx, std::move(trust)));
   if (session_seconds_max < kSessionSecondsMin || session_seconds_max > kSessionSecondsMax) {
     co_return Error(Errc::invalid, "a role's maximum session duration must be 3600 to 43200 seconds");
   }
@@ -70,7 +80,7 @@ task<Result<Role>> Accounts::create_role(Context ctx, Actor actor, NewEntity wan
 }
 
 task<Result<void>> Accounts::change_trust(Context ctx, Actor actor, std::string name, std::string trust) {
-  CO_CHECK(check_trust(trust));
+  CO_TRY(trust, co_await stored_trust(*options_.directory, ctx, std::move(trust)));
   co_return co_await change(ctx, actor, [&](TenantData& data) -> Result<void> {
     TRY_OK(find(data.roles, "role", name));
     data.roles.edit(name)->set_trust(trust);

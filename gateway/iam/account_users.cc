@@ -1,6 +1,8 @@
 // Users and groups.
 #include "gateway/iam/account_edits.h"
 #include "gateway/iam/accounts.h"
+#include "gateway/iam/people.h"
+#include "gateway/iam/provisioning.h"
 
 namespace gabion::gateway::iam {
 namespace {
@@ -28,11 +30,18 @@ Result<void> remove_devices(TenantData& data, const User& user, Accounts::Belong
   return {};
 }
 
+task<Result<std::string>> checked_display_name(metadata::Metadata& metadata, Context ctx, std::string text) {
+  CO_TRY(std::string name, parse_display_name(text));
+  if (!name.empty()) CO_CHECK(co_await check_level(metadata, ctx, metadata::kLevelPeople, "a display name"));
+  co_return name;
+}
+
 }  // namespace
 
 task<Result<User>> Accounts::create_user(Context ctx, Actor actor, NewEntity wanted) {
   CO_CHECK(check_entity(wanted, kUserNameMax));
   User user = make_entity<User>(wanted, "AIDA", options_);
+  CO_TRY(*user.mutable_display_name(), co_await checked_display_name(*options_.metadata, ctx, wanted.display_name));
   user.set_boundary(wanted.boundary);
   user.mutable_tags()->Assign(wanted.tags.begin(), wanted.tags.end());
   CO_CHECK(co_await change(ctx, actor, [&user](TenantData& data) -> Result<void> {
@@ -62,6 +71,23 @@ task<Result<void>> Accounts::rename_user(Context ctx, Actor actor, std::string n
   });
 }
 
+task<Result<void>> Accounts::set_display_name(Context ctx, Actor actor, Holder holder, std::string text) {
+  CO_TRY(const std::string shown, co_await checked_display_name(*options_.metadata, ctx, std::move(text)));
+  co_return co_await change(ctx, actor, [&](TenantData& data) -> Result<void> {
+    if (holder.kind == Holder::Kind::group) {
+      TRY_OK(find(data.groups, "group", holder.name));
+      data.groups.edit(holder.name)->set_display_name(shown);
+      return {};
+    }
+    TRY(const User* const user, find(data.users, "user", holder.name));
+    if (is_directory_user(data.tenant, *user) && !user->disabled()) {
+      return Error(Errc::invalid, "the display name of this user comes from the LDAP directory: change it there");
+    }
+    data.users.edit(holder.name)->set_display_name(shown);
+    return {};
+  });
+}
+
 task<Result<void>> Accounts::enable_user(Context ctx, Actor actor, std::string name, bool enabled) {
   co_return co_await change(ctx, actor, [&](TenantData& data) -> Result<void> {
     TRY(const User* const user, find(data.users, "user", name));
@@ -86,7 +112,8 @@ task<Result<void>> Accounts::delete_user(Context ctx, Actor actor, std::string n
 
 task<Result<Group>> Accounts::create_group(Context ctx, Actor actor, NewEntity wanted) {
   CO_CHECK(check_entity(wanted, kGroupNameMax));
-  const Group group = make_entity<Group>(wanted, "AGPA", options_);
+  Group group = make_entity<Group>(wanted, "AGPA", options_);
+  CO_TRY(*group.mutable_display_name(), co_await checked_display_name(*options_.metadata, ctx, wanted.display_name));
   CO_CHECK(co_await change(ctx, actor, [&group](TenantData& data) -> Result<void> {
     if (data.groups.find(group.name()) != nullptr) return exists_already("group", group.name());
     TRY_OK(check_room(data.groups));

@@ -6,6 +6,7 @@
 #include "gateway/iam/account_edits.h"
 #include "gateway/iam/authority.h"
 #include "gateway/iam/changed_entities.h"
+#include "gateway/iam/departures.h"
 #include "gateway/iam/group_history.h"
 #include "gateway/iam/names.h"
 #include "gateway/iam/record_names.h"
@@ -55,6 +56,7 @@ metadata::ChangeRecords difference(const TenantData& before, const TenantData& a
   const std::string& tenant = before.tenant.id();
   metadata::ChangeRecords change;
   add_changes(change, "user", tenant, before.users, after.users);
+  add_changes(change, "former", tenant, before.former, after.former);
   add_changes(change, "group", tenant, before.groups, after.groups);
   add_changes(change, "role", tenant, before.roles, after.roles);
   add_changes(change, "policy", tenant, before.policies, after.policies);
@@ -111,6 +113,11 @@ task<Result<void>> Accounts::change(Context ctx, Actor actor, Edit edit) {
       const auto cluster = co_await options_.metadata->cluster_state(ctx);
       if (!cluster && cluster.error().code != Errc::not_found) co_return cluster.error();
       if (cluster && cluster->state.level() >= metadata::kLevelRights) data = std::move(recorded);
+    }
+    if (TenantData recorded = data; record_user_changes(*now, recorded)) {
+      const auto reached = co_await check_level(*options_.metadata, ctx, metadata::kLevelPeople, "the history of users");
+      if (!reached && reached.error().code != Errc::conflict) co_return reached.error();
+      if (reached) data = std::move(recorded);
     }
     auto change = difference(now->data(), data);
     if (change.records_size() == 0) co_return Result<void>();

@@ -43,6 +43,7 @@ struct NewEntity {
   std::string path = "/";
   std::string boundary;  // ARN; empty: none
   std::vector<Tag> tags;
+  std::string display_name;  // of a user or group
 };
 
 struct NewTenant {
@@ -152,6 +153,8 @@ class Accounts {
   task<Result<User>> create_user(Context ctx, Actor actor, NewEntity user);
   // Empty: stays.
   task<Result<void>> rename_user(Context ctx, Actor actor, std::string name, std::string new_name, std::string new_path);
+  // Of a user or group; an empty text removes it. conflict below metadata::kLevelPeople.
+  task<Result<void>> set_display_name(Context ctx, Actor actor, Holder holder, std::string text);
   task<Result<void>> enable_user(Context ctx, Actor actor, std::string name, bool enabled);
   // `refuse`: conflict while he has keys, policies or groups, as in AWS.
   enum class Belongings { refuse, remove };

@@ -52,6 +52,7 @@ struct Credential {
 };
 
 class Limits;
+class TenantView;
 
 // What S3 has to know of a tenant, whoever asks.
 struct TenantTraits {
@@ -82,8 +83,8 @@ class CredentialSource {
   virtual bool has_tenant(std::string_view) const { return false; }
   // The tenant that `account` stands for: itself, unless it is the account number of a tenant (policy/account_number.h).
   virtual std::string tenant_named(std::string_view account) const { return std::string(account); }
-  // Of exactly this ARN, let in or not. Other tenants must not learn the answer.
-  virtual bool has_user_or_role(std::string_view /*tenant*/, std::string_view /*arn*/) const { return false; }
+  // nullptr: there is none. Other tenants must not learn which users it has.
+  virtual std::shared_ptr<const TenantView> tenant(std::string_view /*name*/) const { return nullptr; }
   // Whether the bucket stores once what is the same in the tenant's objects; its name is the tenant's own for it.
   virtual bool deduplicates(std::string_view /*tenant*/, std::string_view /*bucket*/) const { return false; }
   // Whether what is written to the bucket is compressed.

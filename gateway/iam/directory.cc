@@ -94,15 +94,6 @@ std::string Directory::tenant_named(std::string_view account) const {
   return it == now->tenants_by_number.end() ? std::string(account) : it->second;
 }
 
-bool Directory::has_user_or_role(std::string_view tenant_name, std::string_view arn) const {
-  const TenantPtr known = tenant(tenant_name);
-  const auto is_among = [&](const auto& entities, std::string_view kind) {
-    const auto* const entity = entities.find(arn.substr(arn.rfind('/') + 1));
-    return entity != nullptr && make_arn(tenant_name, kind, entity->path(), entity->name()) == arn;
-  };
-  return known && (is_among(known->data().users, "user") || is_among(known->data().roles, "role"));
-}
-
 bool Directory::deduplicates(std::string_view tenant_name, std::string_view bucket) const {
   const TenantPtr known = tenant(tenant_name);
   if (!known) return false;

@@ -45,7 +45,6 @@ class Directory final : public CredentialSource {
   std::optional<Credential> find(std::string_view access_key, std::string_view session_token) const override;
   bool has_tenant(std::string_view name) const override { return tenant(name) != nullptr; }
   std::string tenant_named(std::string_view account) const override;
-  bool has_user_or_role(std::string_view tenant_name, std::string_view arn) const override;
   bool deduplicates(std::string_view tenant_name, std::string_view bucket) const override;
   bool compresses(std::string_view tenant_name, std::string_view bucket) const override;
   TenantTraits traits(std::string_view tenant_name) const override;
@@ -57,7 +56,7 @@ class Directory final : public CredentialSource {
   // Everything that was committed before the call is known after it.
   task<Result<void>> catch_up(Context ctx) override;
 
-  TenantPtr tenant(std::string_view name) const;  // nullptr: there is none
+  TenantPtr tenant(std::string_view name) const override;
   std::vector<TenantPtr> tenants() const;         // by name
   bool was_deleted(std::string_view tenant_name) const;  // and is not there any more
   std::uint64_t tenants_revision() const;         // of the record that is written when one comes or goes

@@ -37,6 +37,8 @@ struct Identity {
   // ARNs by which policies may name it: its own; of a session of a role also the role's. That of the tenant's root, which stands
   // for the whole tenant, is here for root alone.
   std::vector<std::string> principals;
+  // Of a user who was renamed, or is not the first of that name: what stored policies have instead. See namesakes.h.
+  std::vector<std::string> stored_principals;
   std::vector<PolicyPtr> policies;      // attached, inline, of its groups: one of them must allow
   std::vector<std::string> groups;      // ids of the user's groups
   PolicyPtr boundary;                   // must allow as well; nullptr: there is none
@@ -53,6 +55,11 @@ struct Identity {
 };
 
 using IdentityPtr = std::shared_ptr<const Identity>;
+
+// What the principals of bucket and trust policies are compared with.
+inline const std::vector<std::string>& names_in_policies(const Identity& who) {
+  return who.stored_principals.empty() ? who.principals : who.stored_principals;
+}
 
 inline std::string root_arn(std::string_view tenant) { return std::string("arn:aws:iam::").append(tenant).append(":root"); }
 

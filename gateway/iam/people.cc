@@ -32,7 +32,7 @@ std::optional<Person> find_person(const TenantView& tenant, std::string_view id)
   if (const Group* const group = tenant.group(id)) {
     return Person{.name = group->name(), .display_name = group->display_name(), .is_group = true, .departed = group->disabled()};
   }
-  if (const FormerUser* const former = tenant.data().former.find(id)) {
+  if (const User* const former = tenant.data().former.find(id)) {
     return Person{.name = former->name(), .display_name = former->display_name(), .departed = true, .deleted = true};
   }
   if (id == tenant.data().tenant.id()) return Person{.name = "root", .display_name = {}};

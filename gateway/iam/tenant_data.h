@@ -64,7 +64,7 @@ struct TenantData {
   Named<MfaDevice> devices;
   Named<OpenIdProvider> providers;
   Named<BucketLimits> buckets;  // those that have limits
-  Named<FormerUser> former;     // by id, not by name
+  Named<User> former;           // deleted users, by id: see departures.h
 };
 
 }  // namespace gabion::gateway::iam

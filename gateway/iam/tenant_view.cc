@@ -5,6 +5,7 @@
 #include "common/log.h"
 #include "gateway/iam/builtin_policies.h"
 #include "gateway/iam/names.h"
+#include "gateway/iam/namesakes.h"
 #include "gateway/policy/policy.h"
 
 namespace gabion::gateway::iam {
@@ -152,6 +153,7 @@ IdentityPtr TenantView::make_identity(const T& entity, Identity::Kind kind, std:
   for (const Tag& tag : entity.tags()) identity->tags.emplace_back(to_lower(tag.key()), tag.value());
   bool sound = collect(entity, *identity);
   if constexpr (std::is_same_v<T, User>) {
+    if (entity.namesakes() != 0 || !entity.former_arns().empty()) identity->stored_principals = stored_arns(name(), entity);
     for (const std::string& group_name : entity.groups()) {
       const Group* const group = data_.groups.find(group_name);
       sound = sound && group != nullptr && collect(*group, *identity);

@@ -2,6 +2,7 @@
 
 #include "common/encoding.h"
 #include "gateway/iam/names.h"
+#include "gateway/iam/namesakes.h"
 #include "gateway/iam/provisioning.h"
 
 namespace gabion::gateway::iam::api {
@@ -43,6 +44,7 @@ void write_fields(s3::XmlWriter& out, const TenantView& tenant, const User& user
   out.date("CreateDate", user.created_us());
   write_boundary(out, user.boundary());
   write_tags(out, user.tags());
+  if (!user.display_name().empty()) out.text("DisplayName", user.display_name());
   if (user.disabled()) out.text("Status", "Inactive");
   if (is_directory_user(tenant.data().tenant, user)) out.boolean("FromDirectory", true);
 }
@@ -53,6 +55,7 @@ void write_fields(s3::XmlWriter& out, const TenantView& tenant, const Group& gro
   out.text("GroupId", group.id());
   out.text("Arn", make_arn(tenant.name(), "group", group.path(), group.name()));
   out.date("CreateDate", group.created_us());
+  if (!group.display_name().empty()) out.text("DisplayName", group.display_name());
 }
 
 void write_fields(s3::XmlWriter& out, const TenantView& tenant, const Role& role) {
@@ -61,7 +64,7 @@ void write_fields(s3::XmlWriter& out, const TenantView& tenant, const Role& role
   out.text("RoleId", role.id());
   out.text("Arn", make_arn(tenant.name(), "role", role.path(), role.name()));
   out.date("CreateDate", role.created_us());
-  write_document(out, "AssumeRolePolicyDocument", role.trust());
+  write_document(out, "AssumeRolePolicyDocument", show_principals(tenant.data(), role.trust()));
   if (!role.description().empty()) out.text("Description", role.description());
   out.number("MaxSessionDuration", role.session_seconds_max());
   write_boundary(out, role.boundary());

@@ -36,10 +36,10 @@ struct Subject {
 
 // By the name that it has, not by the one that the request spells: letters may differ in case.
 template <class T>
-Subject find_subject(const Call& call, const Named<T>& entities, std::string_view kind, const std::string& name) {
+Subject find_subject(const TenantView& tenant, const Named<T>& entities, std::string_view kind, const std::string& name) {
   Subject subject;
   const T* const entity = entities.find(name);
-  subject.arn = make_arn(call.tenant->name(), kind, entity ? entity->path() : "/", entity ? entity->name() : name);
+  subject.arn = make_arn(tenant.name(), kind, entity ? entity->path() : "/", entity ? entity->name() : name);
   if (entity == nullptr) return subject;
   if constexpr (!std::is_same_v<T, Group>) {
     subject.boundary = entity->boundary();
@@ -58,7 +58,7 @@ Subject tagged(std::string arn, const T* entity) {
 
 Subject find_user(const Call& call) {
   const auto name = call.user();
-  if (name && !name->empty()) return find_subject(call, call.tenant->data().users, "user", *name);
+  if (name && !name->empty()) return find_subject(*call.tenant, call.tenant->data().users, "user", *name);
   return tagged<User>(call.caller->principals.front(), nullptr);
 }
 
@@ -66,7 +66,7 @@ Subject owner_of_key(const Call& call) {
   const std::string id = call.get("AccessKeyId");
   for (const auto& [name, user] : call.tenant->data().users.all()) {
     for (const AccessKey& key : user->keys()) {
-      if (key.id() == id) return find_subject(call, call.tenant->data().users, "user", name);
+      if (key.id() == id) return find_subject(*call.tenant, call.tenant->data().users, "user", name);
     }
   }
   return {};
@@ -78,8 +78,8 @@ Subject present_subject(About about, const Call& call) {
     case About::user: return find_user(call);
     case About::caller: return tagged(call.caller->principals.front(), call.tenant->user(call.caller->id));
     case About::key: return owner_of_key(call);
-    case About::group: return find_subject(call, data.groups, "group", call.get("GroupName"));
-    case About::role: return find_subject(call, data.roles, "role", call.get("RoleName"));
+    case About::group: return find_subject(*call.tenant, data.groups, "group", call.get("GroupName"));
+    case About::role: return find_subject(*call.tenant, data.roles, "role", call.get("RoleName"));
     // These are found by exactly this ARN.
     case About::policy: return tagged(call.get("PolicyArn"), find_policy(data, call.get("PolicyArn")));
     case About::device: return tagged(call.get("SerialNumber"), find_device(data, call.get("SerialNumber")));
@@ -145,9 +145,9 @@ ApiResult<> add_request_tags(const Action& action, const Call& call, MoreFacts& 
   return {};
 }
 
-ApiResult<> ask(const Action& action, const Call& call, const Subject& subject) {
-  MoreFacts facts(call.facts);
-  if (is_one_of(action, {attach_policy, detach_policy})) facts.add("iam:PolicyARN", call.get("PolicyArn"));
+policy::Decision decide_about(const TenantView& tenant, const Identity& caller, const policy::Facts& of_request,
+                              std::string_view action, const Subject& subject) {
+  MoreFacts facts(of_request);
   if (!subject.boundary.empty()) facts.add("iam:PermissionsBoundary", subject.boundary);
   if (subject.tags != nullptr) {
     for (const Tag& tag : *subject.tags) {
@@ -155,12 +155,30 @@ ApiResult<> ask(const Action& action, const Call& call, const Subject& subject) 
       facts.add("iam:ResourceTag/" + tag.key(), tag.value());
     }
   }
+  const auto decision = decide_own(caller, facts, action, subject.arn);
+  const bool is_free_to_all = equals_ignoring_case(action, "iam:ChangePassword") && subject.arn == caller.principals.front() &&
+                              tenant.data().tenant.password_policy().users_may_change();
+  return decision == policy::Decision::no_identity_policy && is_free_to_all ? policy::Decision::allowed : decision;
+}
+
+Subject subject_at(const TenantView& tenant, const std::string& arn) {
+  const TenantData& data = tenant.data();
+  const std::string account = "arn:aws:iam::" + tenant.name(), name = arn.substr(arn.rfind('/') + 1);
+  if (arn.starts_with(account + ":user/") && data.users.find(name)) return find_subject(tenant, data.users, "user", name);
+  if (arn.starts_with(account + ":group/") && data.groups.find(name)) return find_subject(tenant, data.groups, "group", name);
+  if (arn.starts_with(account + ":role/") && data.roles.find(name)) return find_subject(tenant, data.roles, "role", name);
+  if (const MfaDevice* const device = find_device(data, arn)) return tagged(arn, device);
+  if (const OpenIdProvider* const provider = find_provider(data, arn)) return tagged(arn, provider);
+  return tagged(arn, find_policy(data, arn));
+}
+
+ApiResult<> ask(const Action& action, const Call& call, const Subject& subject) {
+  MoreFacts facts(call.facts);
+  if (is_one_of(action, {attach_policy, detach_policy})) facts.add("iam:PolicyARN", call.get("PolicyArn"));
   TRY_OK(add_request_tags(action, call, facts));
   const std::string name = "iam:" + std::string(action.name);
-  const auto decision = decide_own(*call.caller, facts, name, subject.arn);
+  const auto decision = decide_about(*call.tenant, *call.caller, facts, name, subject);
   if (decision == policy::Decision::allowed) return {};
-  const bool is_free_to_all = action.run == change_password && call.tenant->data().tenant.password_policy().users_may_change();
-  if (decision == policy::Decision::no_identity_policy && is_free_to_all) return {};
   return ApiError(kAccessDenied, fmt::format("{} because {}", not_authorized(*call.caller, name, subject.arn).message,
                                              policy::reason(decision)));
 }
@@ -180,7 +198,7 @@ policy::Rights rights_of(const Identity& identity) {
 policy::Caller caller_of(const Identity& identity) {
   policy::Caller caller;
   caller.account = identity.tenant;
-  caller.names = identity.principals;
+  caller.names = names_in_policies(identity);
   return caller;
 }
 
@@ -189,6 +207,11 @@ policy::Decision decide_own(const Identity& identity, const policy::Facts& facts
   const policy::Caller caller = caller_of(identity);
   const policy::Question question{action, resource, caller, facts};
   return policy::decide(question, rights_of(identity), nullptr, policy::Side::own_account);
+}
+
+policy::Decision decide_in_tenant(const TenantView& tenant, const Identity& identity, const policy::Facts& facts,
+                                  std::string_view action, const std::string& resource) {
+  return decide_about(tenant, identity, facts, action, subject_at(tenant, resource));
 }
 
 ApiError not_authorized(const Identity& caller, std::string_view action, std::string_view resource) {

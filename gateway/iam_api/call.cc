@@ -46,6 +46,7 @@ ApiResult<NewEntity> Call::new_entity(std::string_view name) const {
   if (const std::string* path = parameters.find("Path")) entity.path = *path;
   entity.boundary = get("PermissionsBoundary");
   entity.tags = tags();
+  entity.display_name = get("DisplayName");
   return entity;
 }
 

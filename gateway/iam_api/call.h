@@ -17,7 +17,7 @@
 #include "gateway/iam_api/identity_providers.h"
 #include "gateway/iam_api/parameters.h"
 #include "gateway/iam_api/sessions.h"
-#include "gateway/policy/question.h"
+#include "gateway/policy/rehearsal.h"
 
 namespace gabion::gateway::ldap {
 class Service;
@@ -35,6 +35,8 @@ struct Backend {
   ldap::Service* ldap = nullptr;  // nullptr: only local users sign in
   // The URL of the web application, ending in a slash, for a client that has reached the S3 port at this origin, if at any.
   std::function<std::string(std::string_view s3_origin)> console_url = nullptr;
+  // s3::rehearse() on this node's object layer.
+  std::function<task<Result<policy::Decision>>(Context, IdentityPtr, policy::Rehearsal&)> rehearse_s3 = nullptr;
 };
 
 // What an action is about, which decides what it takes to be allowed, and whose parameters count.

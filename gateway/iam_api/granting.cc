@@ -46,7 +46,8 @@ ApiResult<std::string> session_name_in(const Call& call, std::string_view parame
 ApiResult<> add_policies(const Call& call, SessionClaims& claims) {
   if (const std::string document = policy::standard_form(call.get("Policy"), policy::Kind::identity); !document.empty()) {
     if (document.size() > kPolicyMax) return ApiError(kValidationError, "Policy has at most 2048 characters.");
-    TRY_OK(for_policy(policy::parse(document, policy::Kind::identity)));
+    TRY(const PolicyPtr parsed, for_policy(policy::parse(document, policy::Kind::identity)));
+    TRY_OK(for_policy(parsed->check_condition_keys()));
     claims.add_policies(document);
   }
   const auto members = call.parameters.members("PolicyArns");

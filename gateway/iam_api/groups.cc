@@ -91,6 +91,7 @@ task<ApiResult<>> list_groups_for_user(const Backend&, Call& call) {
 
 task<ApiResult<>> update_group(const Backend& backend, Call& call) {
   CO_TRY(const std::string name, call.require("GroupName"));
+  if (call.parameters.find("DisplayName") != nullptr) co_return co_await update_display_name(backend, call);
   const auto edit = [name, new_name = call.get("NewGroupName"), path = call.get("NewPath")](TenantData& data) {
     return rename_group(data, name, new_name, path);
   };

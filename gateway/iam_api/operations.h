@@ -10,6 +10,7 @@ namespace gabion::gateway::iam::api {
 task<ApiResult<>> create_user(const Backend& backend, Call& call);
 task<ApiResult<>> get_user(const Backend& backend, Call& call);
 task<ApiResult<>> list_users(const Backend& backend, Call& call);
+task<ApiResult<>> update_display_name(const Backend& backend, Call& call);
 task<ApiResult<>> update_user(const Backend& backend, Call& call);
 task<ApiResult<>> delete_user(const Backend& backend, Call& call);
 

@@ -61,6 +61,7 @@ void become_federated(Identity& identity, const SessionClaims& claims, const Pol
   identity.name = claims.name();
   identity.principals = {identity.arn};
   if (!user.empty()) identity.principals.push_back(user);  // a bucket's Deny for the user holds for the session too
+  if (!identity.stored_principals.empty()) identity.stored_principals.insert(identity.stored_principals.begin(), identity.arn);
 }
 
 bool is_asker_let_in(const Directory& directory, const SessionClaims& claims) {

@@ -26,9 +26,7 @@ class Sessions final : public CredentialSource {
   std::optional<Credential> find(std::string_view access_key, std::string_view session_token) const override;
   bool has_tenant(std::string_view name) const override { return directory_.has_tenant(name); }
   std::string tenant_named(std::string_view account) const override { return directory_.tenant_named(account); }
-  bool has_user_or_role(std::string_view tenant, std::string_view arn) const override {
-    return directory_.has_user_or_role(tenant, arn);
-  }
+  TenantPtr tenant(std::string_view name) const override { return directory_.tenant(name); }
   bool deduplicates(std::string_view tenant, std::string_view bucket) const override {
     return directory_.deduplicates(tenant, bucket);
   }

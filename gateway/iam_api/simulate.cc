@@ -4,6 +4,7 @@
 #include "gateway/iam_api/facts.h"
 #include "gateway/iam_api/holders.h"
 #include "gateway/iam_api/operations.h"
+#include "gateway/iam_api/policy_tester.h"
 #include "gateway/policy/policy.h"
 
 namespace gabion::gateway::iam::api {
@@ -25,7 +26,8 @@ ApiResult<std::vector<PolicyPtr>> parse_all(const std::vector<std::string>& docu
   return out;
 }
 
-void add_facts(const Call& call, MoreFacts& facts) {
+template <class Facts>
+void add_facts(const Call& call, Facts& facts) {
   for (const std::string& entry : call.parameters.members("ContextEntries")) {
     const std::string key = call.get(entry + ".ContextKeyName");
     for (const std::string& value : call.parameters.list(entry + ".ContextKeyValues")) facts.add(key, value);
@@ -45,52 +47,63 @@ ApiResult<Identity> identity_in(const Call& call) {
   return *found;
 }
 
-void write_answer(Call& call, const std::string& action, const std::string& resource, policy::Decision decision) {
+void write_answer(Call& call, const policy::Rehearsal& request, policy::Decision decision) {
   call.out.open("member");
-  call.out.text("EvalActionName", action);
-  call.out.text("EvalResourceName", resource);
+  call.out.text("EvalActionName", request.action);
+  call.out.text("EvalResourceName", request.resource);
   call.out.text("EvalDecision", name_of(decision));
   call.out.open("MatchedStatements");
   call.out.close("MatchedStatements");
   call.out.open("MissingContextValues");
+  for (const std::string& key : request.missing) call.out.text("member", key);
   call.out.close("MissingContextValues");
   call.out.close("member");
 }
 
-ApiResult<> simulate(Call& call, Identity identity, WallMicros now) {
-  TRY(const auto more, parse_all(call.parameters.list("PolicyInputList")));
-  TRY(const auto boundaries, parse_all(call.parameters.list("PermissionsBoundaryPolicyInputList")));
-  if (!call.get("ResourcePolicy").empty()) return ApiError(kNotImplemented, "ResourcePolicy is not supported.");
+// As on AWS, only the identity's policies count, unless it is `as_request`.
+task<ApiResult<>> simulate(const Backend& backend, Call& call, Identity identity, bool as_request) {
+  CO_TRY(const auto more, parse_all(call.parameters.list("PolicyInputList")));
+  CO_TRY(const auto boundaries, parse_all(call.parameters.list("PermissionsBoundaryPolicyInputList")));
+  if (!call.get("ResourcePolicy").empty()) co_return ApiError(kNotImplemented, "ResourcePolicy is not supported.");
   identity.policies.insert(identity.policies.end(), more.begin(), more.end());
   if (!boundaries.empty()) identity.boundary = boundaries.front();
   const auto actions = call.parameters.list("ActionNames");
   auto resources = call.parameters.list("ResourceArns");
   if (resources.empty()) resources.push_back("*");
-  if (actions.empty()) return ApiError(kValidationError, "The parameter ActionNames is required.");
-  if (actions.size() * resources.size() > kQuestionsMax) return ApiError(kValidationError,
+  if (actions.empty()) co_return ApiError(kValidationError, "The parameter ActionNames is required.");
+  if (actions.size() * resources.size() > kQuestionsMax) co_return ApiError(kValidationError,
       "There are too many combinations of actions and resources.");
 
-  const CallerFacts own(identity, now);
+  const CallerFacts own(identity, backend.clock.wall());
   MoreFacts facts(own);
   add_facts(call, facts);
-  const policy::Caller caller = caller_of(identity);
+  const auto who = std::make_shared<const Identity>(identity);
   call.out.open("EvaluationResults");
   for (const std::string& action : actions) {
     for (const std::string& resource : resources) {
-      const policy::Question question{action, resource, caller, facts};
-      write_answer(call, action, resource, policy::decide(question, rights_of(identity), nullptr, policy::Side::own_account));
+      policy::Rehearsal request;
+      request.action = action;
+      request.resource = resource;
+      if (!as_request) {
+        write_answer(call, request, decide_own(identity, facts, action, resource));
+        continue;
+      }
+      add_facts(call, request.given);
+      CO_TRY(const auto decision, for_api(co_await test_request(backend, call.context, *call.tenant, who, request)));
+      write_answer(call, request, decision);
     }
   }
   call.out.close("EvaluationResults");
   call.out.boolean("IsTruncated", false);
-  return {};
+  co_return ApiResult<>();
 }
 
 }  // namespace
 
 task<ApiResult<>> simulate_principal_policy(const Backend& backend, Call& call) {
   CO_TRY(Identity identity, identity_in(call));
-  co_return simulate(call, std::move(identity), backend.clock.wall());
+  CO_TRY(const bool as_request, call.boolean("AsRequest"));
+  co_return co_await simulate(backend, call, std::move(identity), as_request);
 }
 
 task<ApiResult<>> simulate_custom_policy(const Backend& backend, Call& call) {
@@ -98,7 +111,7 @@ task<ApiResult<>> simulate_custom_policy(const Backend& backend, Call& call) {
   nobody.tenant = call.tenant->name();
   nobody.arn = root_arn(nobody.tenant);
   nobody.principals = {nobody.arn};
-  co_return simulate(call, std::move(nobody), backend.clock.wall());
+  co_return co_await simulate(backend, call, std::move(nobody), false);
 }
 
 }  // namespace gabion::gateway::iam::api

@@ -58,8 +58,19 @@ task<ApiResult<>> list_users(const Backend&, Call& call) {
   co_return ApiResult<>();
 }
 
+// An extension of UpdateUser and UpdateGroup.
+task<ApiResult<>> update_display_name(const Backend& backend, Call& call) {
+  for (const std::string_view other : {"Status", "NewUserName", "NewGroupName", "NewPath"}) {
+    if (!call.get(other).empty()) co_return ApiError(kValidationError, fmt::format("DisplayName cannot be combined with {}.", other));
+  }
+  const bool is_group = call.about == About::group;
+  const Holder holder{is_group ? Holder::Kind::group : Holder::Kind::user, call.get(is_group ? "GroupName" : "UserName")};
+  co_return for_api(co_await backend.accounts.set_display_name(call.context, call.actor(), holder, call.get("DisplayName")));
+}
+
 task<ApiResult<>> update_user(const Backend& backend, Call& call) {
   CO_TRY(std::string name, call.require("UserName"));
+  if (call.parameters.find("DisplayName") != nullptr) co_return co_await update_display_name(backend, call);
   if (call.parameters.find("Status") != nullptr) co_return co_await set_user_status(backend, call, name);
   co_return for_api(co_await backend.accounts.rename_user(call.context, call.actor(), std::move(name), call.get("NewUserName"),
                                                           call.get("NewPath")));

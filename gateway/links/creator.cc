@@ -28,7 +28,7 @@ objects::Role role_since(const objects::Call& call, const iam::TenantView& tenan
   const iam::Identity& who = *call.identity;
   if (who.kind == iam::Identity::Kind::root || who.id == call.bucket.record.home_of()) return objects::ROLE_MANAGER;
   const iam::IdentityPtr owner = tenant.identity(who.id);
-  const iam::User* const user = owner ? tenant.data().users.find(owner->name) : nullptr;
+  const iam::User* const user = owner ? tenant.user(who.id) : nullptr;
   return user ? lasting_role(members_of(call), *user, owner->groups, since) : objects::ROLE_NONE;
 }
 
@@ -61,11 +61,7 @@ std::optional<Cause> take_identity(const iam::Directory& directory, const iam::T
     if (!key || key->identity->id != creator.id()) return Cause::key_revoked;
     who = key->identity;
   } else if (!creator.session_access_key().empty()) {
-    // Without the session's second factor, which visitors have not shown.
-    auto session = std::make_shared<iam::Identity>(*who);
-    session->issued_us = creator.session_issued_us();
-    who = std::move(session);
-    call.access_key = creator.session_access_key();
+    who = as_session(*who, creator, call);
   }
   call.identity = std::move(who);
   return std::nullopt;
@@ -83,7 +79,8 @@ void limit_membership(objects::Call& call, objects::Role role) {
   call.state.rights_read = TimePoint::max();
 }
 
-// The part of act_as_creator() in the open disk.
+}  // namespace
+
 task<Outcome<Verdict>> judge_in_disk(const objects::Layer& layer, objects::Call& call, const iam::TenantView& tenant,
                                      const Record& link) {
   const objects::Role needed = link.right() == Record::UPLOAD ? objects::ROLE_EDITOR : objects::ROLE_READER;
@@ -116,7 +113,12 @@ task<Outcome<Verdict>> judge_in_disk(const objects::Layer& layer, objects::Call&
   co_return out;
 }
 
-}  // namespace
+iam::IdentityPtr as_session(const iam::Identity& user, const Creator& creator, objects::Call& call) {
+  auto session = std::make_shared<iam::Identity>(user);
+  session->issued_us = creator.session_issued_us();
+  call.access_key = creator.session_access_key();
+  return session;
+}
 
 task<Outcome<>> set_creator(const Service& service, const objects::Call& call, Record& link) {
   // The link's moment must follow the changes that other gateways have made.

@@ -15,6 +15,9 @@ namespace gabion::gateway::links {
 // limits: a role, a federated user, or a session with a policy of its own.
 task<Outcome<>> set_creator(const Service& service, const objects::Call& call, Record& link);
 
+// The user in the session that made a link, without its second factor, which visitors have not shown. Sets the call's access key.
+iam::IdentityPtr as_session(const iam::Identity& user, const Creator& creator, objects::Call& call);
+
 // Whether the caller may itself do to the node what a link with this right allows.
 bool may_share(const objects::Layer& layer, const objects::Call& call, const objects::Entry& node, Record::Right right);
 
@@ -30,6 +33,9 @@ struct Verdict {
 
 // Gives `call` the creator's identity and opens the link's disk in it. Fails only by a fault of the server.
 task<Outcome<Verdict>> act_as_creator(const Service& service, objects::Call& call, const Record& link);
+// Its part in the open disk, for a call that has the identity already.
+task<Outcome<Verdict>> judge_in_disk(const objects::Layer& layer, objects::Call& call, const iam::TenantView& tenant,
+                                     const Record& link);
 
 // What policies see of every visit. One that forbids presigned URLs forbids links too.
 policy::Values find_visit_fact(std::string_view key);

@@ -393,7 +393,7 @@ task<Outcome<LinkPage>> Links::list(const objects::Call& call, const objects::Pa
   for (const IndexEntry& entry : *entries) {
     const auto record = co_await service_.store.read(call.context, entry.id);
     if (!record && record.error().code != Errc::not_found) co_return objects::failure(call, record.error());
-    if (!record || !may_manage(call, role, *record)) continue;
+    if (!record || !entry.lists(*record) || !may_manage(call, role, *record)) continue;
     CO_TRY(Link link, co_await describe_with_state(service_, call, *record));
     out.links.push_back(std::move(link));
   }

@@ -190,6 +190,24 @@ task<Result<LinkSummaries>> Store::summaries(Context ctx, std::uint64_t bucket, 
   co_return links;
 }
 
+task<Result<void>> Store::reassign(Context ctx, IndexEntry from, Record passed) {
+  const IndexEntry to(passed);
+  const auto indexed = co_await books_.write(ctx, to.name, std::string(), 0);
+  if (!indexed && indexed.error().code != Errc::conflict) co_return indexed.error();
+  bool is_passed = false;
+  const Edit edit = [&](Record& link) {
+    if (from.lists(link)) {
+      *link.mutable_creator() = passed.creator();
+      *link.mutable_membership() = passed.membership();
+    }
+    is_passed = to.lists(link);
+  };
+  CO_CHECK(co_await update(ctx, from.id, edit));
+  if (!is_passed) co_return Error(Errc::conflict, "the link was passed to another user meanwhile");
+  std::vector<std::string> index(1, from.name);
+  co_return co_await books_.erase(ctx, std::move(index));
+}
+
 task<Result<std::vector<IndexEntry>>> Store::list(Context ctx, std::string prefix, std::string after, std::size_t limit) {
   CO_TRY(const auto names, co_await books_.list(ctx, std::max(prefix, after), prefix + '~', limit));
   std::vector<IndexEntry> out;

@@ -37,6 +37,7 @@ struct IndexEntry {
   explicit IndexEntry(const Record& link);
   // From the name of its page.
   static std::optional<IndexEntry> parse(std::string_view name);
+  bool lists(const Record& link) const { return IndexEntry(link).name == name; }
 
   std::string name;
   std::string id;
@@ -73,6 +74,9 @@ class Store {
   // Atomic across gateways. Concurrent edits of one link at this gateway share a commit. not_found.
   task<Result<void>> update(Context ctx, std::string id, Edit edit);
   task<Result<void>> erase(Context ctx, IndexEntry entry);
+  // Gives the link the creator and membership of `passed`, if it still has the creator that `from` lists it under, and moves
+  // its index page. It can be repeated after an interruption, which may leave a page that is not the record's: see lists().
+  task<Result<void>> reassign(Context ctx, IndexEntry from, Record passed);
   // The entries whose names begin with `prefix` and are greater than `after`, in order.
   task<Result<std::vector<IndexEntry>>> list(Context ctx, std::string prefix, std::string after, std::size_t limit);
   // Of all links of a disk. With `may_cache`, it costs one read while none of them changes.

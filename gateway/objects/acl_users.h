@@ -18,7 +18,8 @@ namespace gabion::gateway::objects {
 inline constexpr std::string_view kAclUserPrefix = "acl:";
 
 // Drops the records of entries that are gone from `entries`, and adds those that are missing. `granted` are the entries that the
-// caller grants again: they pass to the user who has the name at present. `tenant` has the ACL.
+// caller adds, or all if it sets the same ACL again: they pass to the user who has the name, or gets it next. Those that an edit
+// only carries along keep their user. `tenant` has the ACL.
 void note_acl_users(const iam::Directory& directory, std::string_view tenant, const std::vector<std::string_view>& entries,
                     const std::vector<std::string_view>& granted, google::protobuf::RepeatedPtrField<metadata::Pair>& records);
 

@@ -142,6 +142,20 @@ task<Outcome<>> Buckets::open_tenant(Call& call, const BucketRef& bucket, std::s
                                       : Outcome<>();
 }
 
+task<Outcome<>> Buckets::rehearse(Call& call, const BucketRef& bucket, const Intent& intent) const {
+  const auto allowed = co_await authorize_intent(backend_, call, bucket, intent);
+  const metadata::Version new_object;
+  if (!allowed && allowed.error().code == &s3::kNoSuchBucket) {
+    NewBucket wanted;
+    wanted.name = bucket.name;
+    const KnownBucket planned = planned_bucket(backend_, tenant_or_own(call, bucket.tenant), wanted);
+    co_return authorize_object(backend_, call, planned, intent.actions, intent.key, new_object);
+  }
+  if (!allowed || call.state.undecided.front().empty()) co_return allowed;
+  CO_TRY(const auto object, co_await current_version(backend_, call, intent.key));
+  co_return authorize_object(backend_, call, call.bucket, call.state.undecided, intent.key, object.value_or(new_object));
+}
+
 task<Outcome<>> Buckets::admit(Call& call) const { return begin_within_limits(backend_, call); }
 
 task<Outcome<std::optional<KnownBucket>>> Buckets::peek(const Call& call, const BucketRef& bucket) const {

@@ -74,6 +74,8 @@ class Buckets {
   task<Outcome<>> open(Call& call, const BucketRef& bucket, const Intent& intent) const;
   // The same for an action on a tenant as a whole: "s3:ListAllMyBuckets" with an empty name, or "s3:CreateBucket".
   task<Outcome<>> open_tenant(Call& call, const BucketRef& bucket, std::string_view action) const;
+  // Authorizes as open() and the operation would, without admitting the call. A missing bucket or object counts as a new one.
+  task<Outcome<>> rehearse(Call& call, const BucketRef& bucket, const Intent& intent) const;
   // Admission alone, for a call that is answered from the configuration of Call::bucket, as a website's redirect is.
   task<Outcome<>> admit(Call& call) const;
   // A bucket without any authorization, for the settings that shape responses to anybody: CORS, websites, TempURL keys. Absent if
@@ -110,6 +112,8 @@ class Buckets {
   task<Outcome<>> authorize_account_delegation(const Call& call, const std::string& tenant) const;
   // Whether the caller may pass these rights in Call::bucket on to others.
   Outcome<> authorize_delegation(const Call& call, std::span<const std::string_view> actions) const;
+  // Whether the caller may do the action to every key of Call::bucket that begins with the prefix.
+  bool allows_below(const Call& call, std::string_view action, std::string_view prefix) const;
   // Whether the caller may have every version below a prefix of Call::bucket sent elsewhere.
   Outcome<> authorize_export(const Call& call, std::string_view prefix) const;
   bool has_storage_class(std::string_view name) const;

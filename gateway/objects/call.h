@@ -27,6 +27,9 @@
 namespace gabion::gateway::limits {
 class Permit;
 }
+namespace gabion::gateway::policy {
+class Rehearsal;
+}
 
 namespace gabion::gateway::objects {
 
@@ -139,6 +142,7 @@ struct CallState {
 
   // Facts for policies. An object's tags are read only after a policy has asked for them.
   const StatedFact* stated = nullptr;
+  policy::Rehearsal* rehearsal = nullptr;  // nullptr: the call is real
   const WriteOptions* writing = nullptr;
   std::optional<TagSet> sent_tags;  // in place of those of `writing`
   bool asked_existing_tags = false;

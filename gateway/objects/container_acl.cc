@@ -7,6 +7,7 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/iam/namesakes.h"
 #include "gateway/objects/acl_users.h"
 #include "gateway/objects/buckets.h"
 
@@ -46,8 +47,24 @@ bool is_everybody(std::string_view element) {
   return without_account_prefix(element) == "*" || without_account_prefix(element) == "*:*";
 }
 
-// Keystone's clients write ids where TempAuth's write names. A user's name is the end of its ARN, also for its narrowed keys.
-bool names_caller(std::string_view element, const AclQuestion& question) {
+using Records = google::protobuf::RepeatedPtrField<metadata::Pair>;
+
+// Whether the caller is the user who was meant by `name` when the element was set.
+bool is_meant_user(std::string_view element, std::string_view name, const Records& records, const iam::Identity& who) {
+  Creator meant;
+  const auto record = std::ranges::find(records, std::string(kAclUserPrefix).append(element), &metadata::Pair::name);
+  if (record != records.end() && !meant.ParseFromString(record->value())) return false;
+  if (!meant.id().empty()) return meant.id() == who.id;
+  if (who.kind == iam::Identity::Kind::root) return name == "root";
+  const bool is_user = who.kind == iam::Identity::Kind::user || who.kind == iam::Identity::Kind::service;
+  return is_user && std::ranges::any_of(iam::names_in_policies(who), [&](const std::string& stored) {
+           const iam::NumberedArn own(stored);
+           return own.namesakes == meant.namesakes() && equals_ignoring_case(own.name, name);
+         });
+}
+
+// Keystone's clients write ids where TempAuth's write names.
+bool names_caller(std::string_view element, const Records& records, const AclQuestion& question) {
   const iam::Identity* const who = question.identity;
   if (who == nullptr || element.starts_with('.')) return false;
   if (is_everybody(element)) return !question.ignore_public;
@@ -57,29 +74,12 @@ bool names_caller(std::string_view element, const AclQuestion& question) {
   const std::string_view user = colon == std::string_view::npos ? "*" : element.substr(colon + 1);
   if (user == "*" || user == who->id) return true;
   // Any tenant can create a user of any name, so only an id counts without the tenant.
-  if (tenant == "*") return false;
-  if (who->kind == iam::Identity::Kind::root) return user == "root";
-  const bool is_user = who->kind == iam::Identity::Kind::user || who->kind == iam::Identity::Kind::service;
-  return is_user && equals_ignoring_case(user, std::string_view(who->arn).substr(who->arn.rfind('/') + 1));
-}
-
-using Records = google::protobuf::RepeatedPtrField<metadata::Pair>;
-
-// Whether the element was set for an earlier user of the caller's name.
-bool is_for_namesake(std::string_view element, const Records& records, const iam::Identity& who) {
-  return std::ranges::any_of(records, [&](const metadata::Pair& record) {
-    Creator named;
-    return record.name().starts_with(kAclUserPrefix) &&
-           std::string_view(record.name()).substr(kAclUserPrefix.size()) == element &&
-           !(named.ParseFromString(record.value()) && named.id() == who.id);
-  });
+  return tenant != "*" && is_meant_user(element, user, records, *who);
 }
 
 template <class Elements>
 bool any_names_caller(const Elements& elements, const Records& records, const AclQuestion& question) {
-  return std::ranges::any_of(elements, [&](std::string_view element) {
-    return names_caller(element, question) && !is_for_namesake(element, records, *question.identity);
-  });
+  return std::ranges::any_of(elements, [&](std::string_view element) { return names_caller(element, records, question); });
 }
 
 std::string host_of_url(std::string_view url) {

@@ -120,6 +120,13 @@ bool Statement::treats_callers_alike() const {
          std::ranges::none_of(conditions, &Condition::depends_on_caller);
 }
 
+bool Statement::ignores_person() const {
+  const auto asks_who = [](const Condition& condition) {
+    return condition.depends_on_caller() && !condition.key().starts_with("aws:multifactorauth");
+  };
+  return std::ranges::none_of(resources.patterns, &Pattern::has_variables) && std::ranges::none_of(conditions, asks_who);
+}
+
 Policy::Policy(std::vector<Statement> statements, bool repeats_sid)
     : statements_(denials_first(std::move(statements))), repeats_sid_(repeats_sid) {
   for (const Statement& statement : statements_) {
@@ -135,9 +142,10 @@ std::shared_ptr<const Policy> Policy::unite(std::span<const std::shared_ptr<cons
   return std::make_shared<const Policy>(std::move(all));
 }
 
-std::shared_ptr<const Policy> Policy::for_delegation() const {
+std::shared_ptr<const Policy> Policy::for_delegation(bool shared) const {
   std::vector<Statement> kept;
   for (const Statement& statement : statements_) {
+    if (statement.denies && shared && statement.ignores_person()) continue;
     if (statement.denies ? statement.treats_callers_alike() : !statement.conditions.empty()) continue;
     kept.emplace_back(statement).conditions.clear();
   }

@@ -52,6 +52,8 @@ struct Statement {
   bool is_public() const;
   // Whether it says the same to every caller that sends the same request.
   bool treats_callers_alike() const;
+  // Of an identity's policy: whether it says the same to all its holders who have signed in the same way.
+  bool ignores_person() const;
 
  private:
   Answer match_principals(const Caller& caller) const;

@@ -1,5 +1,6 @@
 #include "gateway/s3/access.h"
 
+#include "gateway/s3/bucket/policy_actions.h"
 #include "gateway/s3/locks.h"
 #include "gateway/s3/routes.h"
 #include "gateway/s3/version_operations.h"
@@ -28,8 +29,7 @@ task<S3Result<>> admit(const Service& service, Request& request) {
   // The keys of a deletion are in the body, as are the tags of an object.
   intent.deferred = route.action.empty();
   if (intent.deferred) intent.actions.front() = route.run == &put_object_tagging ? "s3:PutObjectTagging" : "s3:DeleteObject";
-  // Its response describes the content, so it needs the permission to read that too.
-  if (route.run == &get_object_attributes) intent.actions.back() = "s3:GetObject";
+  intent.actions.back() = accompanying_action(route.action);
   if (const std::string* version = request.find_parameter("versionId")) intent.version = *version;
   if (route.query == "uploadId" && route.action == "s3:PutObject") intent.upload_id = request.parameter("uploadId");
   co_return co_await service.buckets.open(request, bucket, intent);

@@ -14,6 +14,7 @@
 #include "server/admin/accounts/accounts_api.h"
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/accounts/buckets_api.h"
+#include "server/admin/disks/disks_api.h"
 #include "server/admin/traffic/trace_api.h"
 #include "server/admin/accounts/usage_api.h"
 
@@ -28,16 +29,20 @@ bool changes_something(const gateway::http::RequestHead& head) {
 }
 
 // An operator may ask for everything. A tenant's root may ask for the tenant's usage and the limits within it, and so may a user
-// whose policies allow that, but only to read.
+// whose policies allow that, but only to read. A handover is for the tenant's root and those with kHandOverAction.
 bool may_ask(const gateway::s3::Authentication& sender, const gateway::http::RequestHead& head, WallMicros now) {
   namespace iam = gateway::iam;
   const iam::Identity& who = *sender.identity;
   if (who.operates) return true;
+  const iam::api::RequestFacts facts(head, &who, sender.access_key, now);
+  if (DisksApi::is_handover_in(who.tenant, head.path())) {
+    return who.session.empty() &&
+           iam::api::decide_own(who, facts, iam::api::kHandOverAction, "*") == gateway::policy::Decision::allowed;
+  }
   const bool is_open_to_root =
       UsageApi::tenant_of(head.path()) == who.tenant || AccountsApi::is_open_to(*iam::root_of(who.tenant), head.path());
   if (!is_open_to_root || who.device) return false;
   if (who.kind == iam::Identity::Kind::root) return who.session.empty();
-  const iam::api::RequestFacts facts(head, &who, sender.access_key, now);
   return !changes_something(head) &&
          iam::api::decide_own(who, facts, iam::api::kViewUsageAction, "*") == gateway::policy::Decision::allowed;
 }
@@ -54,7 +59,7 @@ constexpr std::string_view kRecorded[] = {
     "object", "dryRun", "days", "trust", "shareNamesWith", "email", "blockPublicAccess", "deduplicate", "storageClass",
     "compress", "class", "code", "paused", "bytesPerSecond", "seconds",
     "remote", "type", "followSeconds", "read", "skipAttributes", "disabled",
-    "directory", "keep", "order", "readPercent",
+    "directory", "keep", "order", "readPercent", "displayName",
     "historyDays", "id", "all", "access", "expires", "maxDownloads", "maxFiles", "maxBytes",
     "creators", "codeRequired", "maxDays", "uploads", "bindDn", "base", "userFilter", "confirm"};
 

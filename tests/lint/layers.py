@@ -127,7 +127,7 @@ LAYERS = {
     "gateway/files": DIALECT,
     "gateway/moves": DIALECT + ["gateway/files", "gateway/usage/books.h"],
     "gateway/favorites": ["common", "gateway/iam", "gateway/usage/books.h", "metadata/metadata.h"],
-    "gateway/disk": DIALECT + ["gateway/favorites", "gateway/moves",
+    "gateway/disk": DIALECT + ["gateway/favorites", "gateway/moves", "metadata/state/name_matcher.h",
                                "gateway/files", "gateway/iam_api", "gateway/links", "gateway/usage/books.h"],
     "gateway/previews": DIALECT,
     "gateway/links": DIALECT + ["gateway/previews", "gateway/files", "gateway/usage/books.h", "metadata/metadata.h"],
@@ -138,7 +138,7 @@ LAYERS = {
                            "server/admin/described.h",
                            *(f"server/admin/{name}_documents.h" for name in (
                                "backup/backup", "backup/import", "backup/replication", "backup/restore", "cluster/cluster",
-                               "keys/key", "tiers/tier"))],
+                               "disks/handover", "keys/key", "tiers/tier"))],
     "tools/portable": ["common/system_cas.h"],
     "tools/references": ["gateway/iam_api/actions.h", "gateway/s3/routes.h"],
     "tools/bench": NET + ["client/s3"],

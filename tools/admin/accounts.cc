@@ -100,17 +100,34 @@ int tenant_act(Session& session, const std::string& name, const std::string& act
 
 int user_list(Session& session, const std::string& tenant) {
   return session.show_table(session.client.get(account_path(tenant, "users")), [](const auto& body) {
-    return table_of(body, {"USER", "STATE", "KEYS", "GROUPS", "ARN"}, [](const auto& user) {
+    return table_of(body, {"USER", "STATE", "KEYS", "GROUPS", "ARN", "DISPLAY NAME"}, [](const auto& user) {
       return std::vector{text_of(user, "name"), text_of(user, "state"), std::to_string(number_of(user, "keys")),
-                         or_dash(joined(list_of(user, "groups"), ",")), text_of(user, "arn")};
+                         or_dash(joined(list_of(user, "groups"), ",")), text_of(user, "arn"),
+                         or_dash(text_of(user, "displayName"))};
     });
   });
 }
 
-int user_create(Session& session, const std::string& tenant, const std::string& name) {
+int account_create(Session& session, const std::string& tenant, std::string_view kind, const std::string& name,
+                   const std::string& display_name) {
   boost::json::object body;
   body["name"] = name;
-  return show_lines(session, session.client.post(account_path(tenant, "users"), body));
+  if (!display_name.empty()) body["displayName"] = display_name;
+  return show_lines(session, session.client.post(account_path(tenant, kind), body));
+}
+
+int account_set(Session& session, const std::string& tenant, std::string_view kind, const std::string& name,
+                const std::string& display_name) {
+  return show_lines(session, session.client.post(account_path(tenant, kind, name, "change"), {{"displayName", display_name}}));
+}
+
+int user_invite(Session& session, const std::string& tenant, const std::string& name, const std::string& display_name) {
+  const Answer link = session.client.post(account_path(tenant, "users", name, "invite"), {});
+  if (link.exit == Exit::ok && !display_name.empty()) {
+    const Answer named = session.client.post(account_path(tenant, "users", name, "change"), {{"displayName", display_name}});
+    if (named.exit != Exit::ok) return session.fail(named.exit, named.message + "; the user exists, so invite it again");
+  }
+  return show_password_link(session, link);
 }
 
 int user_show(Session& session, const std::string& tenant, const std::string& name) {
@@ -120,14 +137,14 @@ int user_show(Session& session, const std::string& tenant, const std::string& na
 int user_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action) {
   const std::string path = account_path(tenant, "users", name, action);
   if (action == "delete") return remove(session, path, fmt::format("user {} with all access keys", name));
-  if (action == "invite" || action == "reset") return show_password_link(session, session.client.post(path, {}));
+  if (action == "reset") return show_password_link(session, session.client.post(path, {}));
   if (action == "passwd") session.note("the password is shown only once\n");
   return show_lines(session, session.client.post(path, {}));
 }
 
 int user_rename(Session& session, const std::string& tenant, const std::string& name, const std::string& new_name) {
   const Answer answer = session.client.post(account_path(tenant, "users", name, "rename"), {{"name", new_name}});
-  if (answer.exit == Exit::ok) session.note("bucket policies that name the user, with an Allow or a Deny, must be changed too\n");
+  if (answer.exit == Exit::ok) session.note("check the policies that have the old name in a condition or a resource\n");
   return show_lines(session, answer);
 }
 
@@ -135,18 +152,12 @@ int user_rename(Session& session, const std::string& tenant, const std::string& 
 
 int group_list(Session& session, const std::string& tenant) {
   return session.show_table(session.client.get(account_path(tenant, "groups")), [](const auto& body) {
-    return table_of(body, {"GROUP", "MEMBERS", "POLICIES", "INLINE"}, [](const auto& group) {
+    return table_of(body, {"GROUP", "MEMBERS", "POLICIES", "INLINE", "DISPLAY NAME"}, [](const auto& group) {
       const auto all = [&](std::string_view list) { return or_dash(joined(list_of(group, list), ",")); };
       const std::string name = text_of(group, "name") + (flag_of(group, "disabled") ? " (disabled)" : "");
-      return std::vector{name, all("members"), all("policies"), all("inlinePolicies")};
+      return std::vector{name, all("members"), all("policies"), all("inlinePolicies"), or_dash(text_of(group, "displayName"))};
     });
   });
-}
-
-int group_create(Session& session, const std::string& tenant, const std::string& name) {
-  boost::json::object body;
-  body["name"] = name;
-  return show_lines(session, session.client.post(account_path(tenant, "groups"), body));
 }
 
 int group_delete(Session& session, const std::string& tenant, const std::string& name) {
@@ -276,15 +287,19 @@ int policy_act(Session& session, const std::string& tenant, const std::string& n
 }
 
 int policy_test(Session& session, const std::string& tenant, const std::string& user, const std::string& action,
-                const std::string& resource) {
+                const std::string& resource, const std::vector<std::string>& conditions) {
   boost::json::object body;
   body["user"] = user;
   body["action"] = action;
   body["resource"] = resource;
+  if (!conditions.empty()) body["conditions"] = boost::json::array(conditions.begin(), conditions.end());
   const Answer answer = session.client.post(account_path(tenant, "policy-test"), body);
   const int shown = session.show(answer, [](const boost::json::object& test) {
     return flag_of(test, "allowed") ? std::string("allowed\n") : fmt::format("not allowed: {}\n", text_of(test, "reason"));
   });
+  if (const std::string keys = joined(list_of(answer.body, "missingConditions"), ", "); !keys.empty()) {
+    session.note(fmt::format("the result may depend on {}: give a value with --condition KEY=VALUE\n", keys));
+  }
   if (answer.exit != Exit::ok || flag_of(answer.body, "allowed")) return shown;
   return static_cast<int>(Exit::no_change);
 }

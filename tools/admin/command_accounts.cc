@@ -19,7 +19,8 @@ class AccountNouns {
 
  private:
   struct Words {
-    std::string tenant, name, path, user, action, resource;
+    std::string tenant, name, path, user, action, resource, display_name;
+    std::vector<std::string> conditions;
     bool root;
     KeyWish key_wish;
     PolicyHolder holder;
@@ -28,6 +29,11 @@ class AccountNouns {
 
   CLI::App* noun(const char* name, const char* help);
   CLI::App* named(CLI::App* parent, const char* name, const char* help, const char* what, NamedCommand command);
+  CLI::Option* display_name_option(CLI::App* command) {
+    return command->add_option("--display-name", given_->display_name, "the name that colleagues see, in any script");
+  }
+  void create_and_set(CLI::App* parent, const char* kind, const char* what, const char* create_help);
+  void handover(CLI::App* parent);
   void yes_flag(CLI::App* command) { command->add_flag("-y,--yes", options_.yes, "do not ask for confirmation"); }
 
   CLI::App& app_;
@@ -51,11 +57,30 @@ CLI::App* AccountNouns::named(CLI::App* parent, const char* name, const char* he
   return added;
 }
 
+void AccountNouns::create_and_set(CLI::App* parent, const char* kind, const char* what, const char* create_help) {
+  display_name_option(named(parent, "create", create_help, what, [kind](Session& session, const Words& given) {
+    return account_create(session, given.tenant, kind, given.name, given.display_name);
+  }));
+  const NamedCommand set = [kind](Session& session, const Words& given) {
+    return account_set(session, given.tenant, kind, given.name, given.display_name);
+  };
+  display_name_option(named(parent, "set", "Set the display name; an empty one removes it", what, set))->required();
+}
+
+void AccountNouns::handover(CLI::App* parent) {
+  CLI::App* command =
+      named(parent, "handover", "Disable a user who leaves, and pass on the home, shares and links", "LEAVER",
+            [](Session& session, const Words& given) { return user_handover(session, given.tenant, given.name, given.user); });
+  command->add_option("--to", given_->user, "the successor")->required();
+  yes_flag(command);
+  auto* plan = command->add_option("--plan-id", options_.plan_id, "apply only if the plan still has this ID");
+  command->add_flag("--dry-run", options_.dry_run, "show the plan and change nothing")->excludes("--yes")->excludes(plan);
+}
+
 void AccountNouns::user() {
   CLI::App* parent = noun("user", "Manage a tenant's users");
   verb_(parent, "ls", "List users", [given = given_](Session& session) { return user_list(session, given->tenant); });
-  named(parent, "create", "Create a user with no permissions", "USER",
-        [](Session& session, const Words& given) { return user_create(session, given.tenant, given.name); });
+  create_and_set(parent, "users", "USER", "Create a user with no permissions");
   named(parent, "show", "Show a user", "USER",
         [](Session& session, const Words& given) { return user_show(session, given.tenant, given.name); });
   const auto act = [&](const char* action, const char* help) {
@@ -63,7 +88,11 @@ void AccountNouns::user() {
       return user_act(session, given.tenant, given.name, action);
     });
   };
-  act("invite", "Create a user, and print a one-time link at which the user chooses a password");
+  const NamedCommand invite = [](Session& session, const Words& given) {
+    return user_invite(session, given.tenant, given.name, given.display_name);
+  };
+  display_name_option(
+      named(parent, "invite", "Create a user, and print a one-time link at which the user chooses a password", "USER", invite));
   act("reset", "Print a one-time link at which a user replaces a forgotten password");
   named(parent, "rename", "Rename a user, who keeps disks, keys and attached policies", "USER",
         [](Session& session, const Words& given) { return user_rename(session, given.tenant, given.name, given.user); })
@@ -71,14 +100,14 @@ void AccountNouns::user() {
   act("enable", "Enable a user");
   act("disable", "Disable a user and reject the user's access keys");
   act("passwd", "Reset a user's console password; prints a temporary password once");
+  handover(parent);
   yes_flag(act("delete", "Delete a user and the user's access keys"));
 }
 
 void AccountNouns::group() {
   CLI::App* parent = noun("group", "Manage groups; members inherit a group's policies");
   verb_(parent, "ls", "List groups", [given = given_](Session& session) { return group_list(session, given->tenant); });
-  named(parent, "create", "Create a group", "GROUP",
-        [](Session& session, const Words& given) { return group_create(session, given.tenant, given.name); });
+  create_and_set(parent, "groups", "GROUP", "Create a group");
   const auto member = [&](const char* action, const char* help) {
     CLI::App* command = named(parent, action, help, "GROUP", [action](Session& session, const Words& given) {
       return group_member(session, given.tenant, given.name, action, given.user);
@@ -161,12 +190,13 @@ void AccountNouns::policy() {
     holder->require_option(1);
   }
   yes_flag(act("delete", "Delete a policy that is not attached"));
-  CLI::App* test = verb_(parent, "test", "Test whether a user's policies allow an action", [given = given_](Session& session) {
-    return policy_test(session, given->tenant, given->user, given->action, given->resource);
+  CLI::App* test = verb_(parent, "test", "Test whether a user's request would be allowed", [given = given_](Session& session) {
+    return policy_test(session, given->tenant, given->user, given->action, given->resource, given->conditions);
   });
   test->add_option("--user", given_->user)->required();
   test->add_option("--action", given_->action, "action, e.g. s3:GetObject")->required();
   test->add_option("--resource", given_->resource, "resource ARN, e.g. arn:aws:s3:::bucket/key")->required();
+  test->add_option("--condition", given_->conditions, "a fact of the request, e.g. aws:SourceIp=192.0.2.7; can be repeated");
 }
 
 }  // namespace

@@ -86,13 +86,18 @@ int tenant_show(Session& session, const std::string& name);
 int tenant_act(Session& session, const std::string& name, const std::string& action);  // suspend, resume, delete
 
 int user_list(Session& session, const std::string& tenant);
-int user_create(Session& session, const std::string& tenant, const std::string& name);
+// `kind`: "users" or "groups".
+int account_create(Session& session, const std::string& tenant, std::string_view kind, const std::string& name,
+                   const std::string& display_name);
+int account_set(Session& session, const std::string& tenant, std::string_view kind, const std::string& name,
+                const std::string& display_name);
+int user_invite(Session& session, const std::string& tenant, const std::string& name, const std::string& display_name);
+int user_handover(Session& session, const std::string& tenant, const std::string& leaver, const std::string& successor);
 int user_show(Session& session, const std::string& tenant, const std::string& name);
 int user_rename(Session& session, const std::string& tenant, const std::string& name, const std::string& new_name);
 int user_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action);  // enable, ...
 
 int group_list(Session& session, const std::string& tenant);
-int group_create(Session& session, const std::string& tenant, const std::string& name);
 int group_delete(Session& session, const std::string& tenant, const std::string& name);
 int group_member(Session& session, const std::string& tenant, const std::string& name, const std::string& action,
                  const std::string& user);  // add, remove
@@ -123,7 +128,7 @@ int policy_show(Session& session, const std::string& tenant, const std::string& 
 int policy_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action,
                const PolicyHolder& holder, const std::string& file);  // attach, detach, delete, put-inline, delete-inline
 int policy_test(Session& session, const std::string& tenant, const std::string& user, const std::string& action,
-                const std::string& resource);
+                const std::string& resource, const std::vector<std::string>& conditions);
 
 enum class LimitNoun { quota, rate };
 struct LimitField {

@@ -14,6 +14,7 @@
 #include "gateway/objects/rules/owners_answer.h"
 #include "gateway/objects/rules/renewal.h"
 #include "gateway/policy/decide.h"
+#include "gateway/policy/rehearsal.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -74,6 +75,7 @@ Identity asking_user(const Identity& session) {
   user.arn = session.principals.back();
   user.name = user.arn.substr(user.arn.rfind('/') + 1);
   user.principals = {user.arn};
+  if (!user.stored_principals.empty()) user.stored_principals.erase(user.stored_principals.begin());
   return user;
 }
 
@@ -82,7 +84,7 @@ policy::Caller caller_of(const Call& call, const Identity* who) {
   if (call.service) out.service = call.service->name;
   if (who) {
     out.account = out.canonical_id = who->tenant;
-    out.names = who->principals;
+    out.names = iam::names_in_policies(*who);
     if (is_federated_by_user(*who)) out.names = out.names.first(1);
   }
   return out;
@@ -257,6 +259,7 @@ policy::Decision decide(const Backend& backend, const Call& call, const Asked& a
 Failure denial(const Call& call, const Asked& asked, policy::Decision decision) {
   const Identity* who = call.identity.get();
   if (!who || who->tenant != asked.owner) return Failure(s3::kAccessDenied);
+  if (call.state.rehearsal != nullptr) call.state.rehearsal->refusal = decision;
   return Failure(s3::kAccessDenied, fmt::format("User: {} is not authorized to perform: {} on resource: \"{}\" because {}",
                                                 who->arn, asked.action, asked.resource, policy::reason(decision)));
 }

@@ -92,6 +92,10 @@ task<Outcome<>> Buckets::authorize_account_delegation(const Call& call, const st
   }
 }
 
+bool Buckets::allows_below(const Call& call, std::string_view action, std::string_view prefix) const {
+  return authorize_below(backend_, call, call.bucket, action, prefix).has_value();
+}
+
 Outcome<> Buckets::authorize_export(const Call& call, std::string_view prefix) const {
   if (is_own_root(call, call.bucket.record.owner())) return {};
   TRY_OK(authorize_below(backend_, call, call.bucket, "s3:GetObject", prefix));

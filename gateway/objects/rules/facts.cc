@@ -9,6 +9,7 @@
 #include "gateway/objects/retention.h"
 #include "gateway/objects/write_options.h"
 #include "gateway/policy/pattern.h"
+#include "gateway/policy/rehearsal.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -167,6 +168,9 @@ policy::Values CallFacts::find(std::string_view key) const {
   CallState& state = call.state;
   for (const StatedFact* fact = state.stated; fact != nullptr; fact = fact->outer) {
     if (fact->key == key) return unless_absent(fact->value);
+  }
+  if (state.rehearsal != nullptr) {
+    if (Values given = state.rehearsal->find(key); !given.empty()) return given;
   }
   for (const metadata::Pair& begun : state.begun_with) {
     if (key.starts_with("s3:") && key.substr(3) == begun.name()) return fact_value(begun.value());

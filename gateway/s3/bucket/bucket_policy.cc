@@ -4,6 +4,8 @@
 
 #include "common/text.h"
 #include "gateway/aws/xml.h"
+#include "gateway/iam/namesakes.h"
+#include "gateway/iam/tenant_view.h"
 #include "gateway/policy/account_number.h"
 #include "gateway/policy/minio_meaning.h"
 #include "gateway/policy/pattern.h"
@@ -67,7 +69,9 @@ bool may_exist(const policy::Principal& principal, const CredentialSource& known
   const auto parts = split(principal.name, ':');  // arn:aws:iam::TENANT:user/NAME; sessions, which come and go, are of "sts"
   const std::string tenant = known.tenant_named(parts[4]);
   if (parts[1] != "aws" || !known.has_tenant(tenant)) return false;
-  return tenant != owner || parts[2] != "iam" || known.has_user_or_role(owner, policy::with_account(principal.name, tenant));
+  if (tenant != owner || parts[2] != "iam") return true;
+  const iam::TenantPtr own = known.tenant(owner);
+  return own && iam::has_principal(own->data(), policy::with_account(principal.name, tenant));
 }
 
 S3Result<> check_principals(const policy::Policy& parsed, const CredentialSource& known, std::string_view owner) {
@@ -82,6 +86,7 @@ S3Result<iam::PolicyPtr> parse_policy(std::string_view text, std::string_view bu
   if (!text.starts_with('{')) return S3Error(kMalformedPolicy);
   const auto policy = policy::parse(text, policy::Kind::resource);
   if (!policy) return S3Error(kMalformedPolicy, policy.error().message);
+  if (const auto keys = (*policy)->check_condition_keys(); !keys) return S3Error(kMalformedPolicy, keys.error().message);
   for (const std::string& action : (*policy)->actions()) {
     if (!names_an_action(action)) return S3Error(kMalformedPolicy, "Policy has invalid action: " + action);
   }
@@ -101,9 +106,19 @@ bool names_an_action(std::string_view written) {
   return std::ranges::any_of(routes(), is_named, &Route::action) || std::ranges::any_of(kActionsWithoutRoute, is_named);
 }
 
+std::string_view spelled_action(std::string_view written) {
+  const auto is_it = [written](std::string_view action) { return equals_ignoring_case(action, written); };
+  if (const auto route = std::ranges::find_if(routes(), is_it, &Route::action); route != routes().end()) return route->action;
+  const auto* const other = std::ranges::find_if(kActionsWithoutRoute, is_it);
+  return other != std::end(kActionsWithoutRoute) ? *other : written;
+}
+
 task<S3Result<>> get_bucket_policy(const Service& service, Request& request) {
   CO_TRY(auto document, co_await service.buckets.document(request, metadata::DOCUMENT_POLICY));
   if (!document) co_return no_policy(request);
+  if (const iam::TenantPtr owner = service.credentials.tenant(request.bucket.record.owner())) {
+    document->set_content(iam::show_principals(owner->data(), document->content()));
+  }
   request.exchange.set_header("Content-Type", "application/json");
   co_await request.exchange.respond(200, std::move(*document->mutable_content()));
   co_return S3Result<>();
@@ -115,13 +130,14 @@ task<S3Result<>> put_bucket_policy(const Service& service, Request& request) {
   body = policy::standard_form(body, policy::Kind::resource);
   if (service.options.minio_policies && policy::parse(body, policy::Kind::resource)) body = policy::adapt_minio_policy(body);
   const metadata::Bucket& bucket = request.bucket.record;
-  CO_TRY(const auto policy, parse_policy(body, parse_bucket_name(bucket.name(), {}).bucket));
-  if (!check_principals(*policy, service.credentials, bucket.owner())) {
-    // He may have been made through another gateway just now.
-    const auto caught_up = co_await service.credentials.catch_up(request.context);
-    if (!caught_up) co_return failure(request, caught_up.error());
-    CO_CHECK(check_principals(*policy, service.credentials, bucket.owner()));
-  }
+  const std::string_view name = parse_bucket_name(bucket.name(), {}).bucket;
+  CO_TRY(const auto written, parse_policy(body, name));
+  // A principal may have been made or replaced through another gateway just now.
+  const auto caught_up = co_await service.credentials.catch_up(request.context);
+  if (!caught_up) co_return failure(request, caught_up.error());
+  CO_CHECK(check_principals(*written, service.credentials, bucket.owner()));
+  body = iam::bind_principals(service.credentials, std::move(body));
+  CO_TRY(const auto policy, parse_policy(body, name));
   const bool confirmed = equals_ignoring_case(request.header(kConfirm), "true");
   CO_CHECK(co_await service.buckets.set_policy(request, std::move(body), policy, confirmed));
   co_await request.exchange.respond(204, {});

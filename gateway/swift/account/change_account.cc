@@ -20,6 +20,24 @@ bool changes_access(const Request& request, const MetadataChanges& changes) {
          std::ranges::any_of(changes, [](const auto& change) { return is_temp_url_key(change.first); });
 }
 
+std::vector<std::string_view> account_acl_entries(const objects::Account& account) {
+  std::vector<std::string_view> entries;
+  for (const auto* level : {&account.admins(), &account.writers(), &account.readers()}) {
+    entries.insert(entries.end(), level->begin(), level->end());
+  }
+  return entries;
+}
+
+void note_account_acl_users(const Service& service, const Request& request, const objects::Account& before,
+                            objects::Account& account) {
+  const auto earlier = account_acl_entries(before), entries = account_acl_entries(account);
+  auto granted = entries;
+  if (format_account_acl(before) != format_account_acl(account)) {
+    std::erase_if(granted, [&](std::string_view entry) { return std::ranges::count(earlier, entry) != 0; });
+  }
+  objects::note_acl_users(service.authenticator.directory(), request.tenant, entries, granted, *account.mutable_creators());
+}
+
 // Changes the metadata, the ACL and the quotas of an account that is open.
 task<Outcome<>> change_account(const Service& service, Request& request, MetadataChanges changes, const AccountQuotas& quotas) {
   changes.erase("quota-bytes");
@@ -29,17 +47,12 @@ task<Outcome<>> change_account(const Service& service, Request& request, Metadat
   const iam::Accounts::SwiftEdit edit = [&](std::string& content) -> Result<void> {
     objects::Account account;
     if (!account.ParseFromString(content)) return Error(Errc::corrupt, "the settings of a Swift account cannot be decoded");
+    const objects::Account before = account;
     applied = merge_metadata(*account.mutable_metadata(), changes);
     if (applied) applied = note_key_creators(service, request, changes, *account.mutable_creators());
     if (applied && acl) applied = parse_account_acl(*acl, account);
     if (!applied) return Error(Errc::invalid, applied.error().message);
-    if (acl && service.layer.stores_creators()) {
-      std::vector<std::string_view> entries;
-      for (const auto* level : {&account.admins(), &account.writers(), &account.readers()}) {
-        entries.insert(entries.end(), level->begin(), level->end());
-      }
-      objects::note_acl_users(service.authenticator.directory(), request.tenant, entries, entries, *account.mutable_creators());
-    }
+    if (acl && service.layer.stores_creators()) note_account_acl_users(service, request, before, account);
     content = account.SerializeAsString();
     return {};
   };

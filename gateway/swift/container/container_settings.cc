@@ -88,13 +88,22 @@ task<Outcome<>> change_versioning(const Service& service, const Request& request
 }
 
 void note_container_acl_users(const Service& service, const Request& request, const ContainerChanges& changes,
-                              objects::Container& container) {
+                              const objects::Container& before, objects::Container& container) {
   if ((!changes.read_acl && !changes.write_acl) || !service.layer.stores_creators()) return;
   const std::string all = container.read_acl() + "," + container.write_acl();
   // A caller that may only remove entries grants nothing by keeping the others.
-  const bool grants = require_container_control(service, request).has_value();
-  const std::string granted = grants ? changes.read_acl.value_or("") + "," + changes.write_acl.value_or("") : "";
-  objects::note_acl_users(service.authenticator.directory(), request.tenant, split(all, ','), split(granted, ','),
+  const bool grants_again = before.read_acl() == container.read_acl() && before.write_acl() == container.write_acl() &&
+                            require_container_control(service, request).has_value();
+  std::vector<std::string_view> granted;
+  const auto add_granted = [&](std::string_view old_acl, std::string_view acl) {
+    const auto earlier = split(old_acl, ',');
+    for (const std::string_view entry : split(acl, ',')) {
+      if (grants_again || std::ranges::count(earlier, entry) == 0) granted.push_back(entry);
+    }
+  };
+  if (changes.read_acl) add_granted(before.read_acl(), container.read_acl());
+  if (changes.write_acl) add_granted(before.write_acl(), container.write_acl());
+  objects::note_acl_users(service.authenticator.directory(), request.tenant, split(all, ','), granted,
                           *container.mutable_creators());
 }
 
@@ -144,8 +153,9 @@ task<Outcome<>> change_container(const Service& service, Request& request, Conta
   const objects::Buckets::ContainerEdit edit = [&](objects::Container& container) -> Outcome<> {
     container.set_changed_us(layer.clock().wall());
     TRY_OK(note_key_creators(service, request, changes.secrets, *container.mutable_creators()));
+    const objects::Container before = container;
     TRY_OK(apply_container_changes(changes, container));
-    note_container_acl_users(service, request, changes, container);
+    note_container_acl_users(service, request, changes, before, container);
     return {};
   };
   CO_CHECK(co_await layer.buckets.change_container(request, edit));

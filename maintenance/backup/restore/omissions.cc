@@ -72,6 +72,7 @@ std::vector<std::string> describe_omissions(const Snapshot& then, const Snapshot
   for (const Omission& omission : newest.omissions()) out.insert(describe_omission(omission, later));
   for (const metadata::Record& record : newest.accounts()) {
     const gateway::iam::RecordName name = gateway::iam::parse_record_name(record.key());
+    if (name.kind == "former") continue;
     const bool is_default = name.kind == "tenant" && name.tenant == gateway::iam::kDefaultTenant;
     if (name.kind == "gone" || name.kind == "bucket" || is_default || earlier.find(record.key()) != nullptr) continue;
     out.insert(later.label(name.kind, name.tenant, name.name) + ", which was created after that time");

@@ -68,8 +68,10 @@ struct User {
   std::optional<std::string> boundary;
   int keys = 0;
   std::optional<std::string> source;  // ldap or openid
+  std::optional<std::string> display_name;
 };
-BOOST_DESCRIBE_STRUCT(User, (), (name, id, arn, state, created, groups, policies, inline_policies, boundary, keys, source))
+BOOST_DESCRIBE_STRUCT(User, (),
+                      (name, id, arn, state, created, groups, policies, inline_policies, boundary, keys, source, display_name))
 
 struct UserList {
   std::vector<User> items;
@@ -78,9 +80,15 @@ BOOST_DESCRIBE_STRUCT(UserList, (), (items))
 
 struct UserRequest {
   std::string name;
-  std::optional<std::string> path, boundary;
+  std::optional<std::string> path, boundary, display_name;
 };
-BOOST_DESCRIBE_STRUCT(UserRequest, (), (name, path, boundary))
+BOOST_DESCRIBE_STRUCT(UserRequest, (), (name, path, boundary, display_name))
+
+// Of a user or group. An empty one removes it.
+struct DisplayName {
+  std::string display_name;
+};
+BOOST_DESCRIBE_STRUCT(DisplayName, (), (display_name))
 
 struct NewPassword {
   std::string user, password;
@@ -91,8 +99,9 @@ struct Group {
   std::string name, arn;
   std::vector<std::string> members, policies, inline_policies;
   std::optional<bool> disabled;  // by `mc admin group disable`: its members are locked out
+  std::optional<std::string> display_name;
 };
-BOOST_DESCRIBE_STRUCT(Group, (), (name, arn, members, policies, inline_policies, disabled))
+BOOST_DESCRIBE_STRUCT(Group, (), (name, arn, members, policies, inline_policies, disabled, display_name))
 
 struct GroupList {
   std::vector<Group> items;
@@ -101,8 +110,9 @@ BOOST_DESCRIBE_STRUCT(GroupList, (), (items))
 
 struct GroupRequest {
   std::string name;
+  std::optional<std::string> display_name;
 };
-BOOST_DESCRIBE_STRUCT(GroupRequest, (), (name))
+BOOST_DESCRIBE_STRUCT(GroupRequest, (), (name, display_name))
 
 struct Role {
   std::string name, id, arn;
@@ -192,14 +202,16 @@ BOOST_DESCRIBE_STRUCT(InlinePolicy, (Holder), (document))
 
 struct PolicyQuery {
   std::string user, action, resource;
+  std::optional<std::vector<std::string>> conditions;  // KEY=VALUE
 };
-BOOST_DESCRIBE_STRUCT(PolicyQuery, (), (user, action, resource))
+BOOST_DESCRIBE_STRUCT(PolicyQuery, (), (user, action, resource, conditions))
 
 struct PolicyTest {
   bool allowed = false;
   std::optional<std::string> reason;
+  std::optional<std::vector<std::string>> missing_conditions;  // keys that a policy has read, and that were not given
 };
-BOOST_DESCRIBE_STRUCT(PolicyTest, (), (allowed, reason))
+BOOST_DESCRIBE_STRUCT(PolicyTest, (), (allowed, reason, missing_conditions))
 
 BOOST_DEFINE_ENUM_CLASS(Limited, tenant, user, bucket)
 

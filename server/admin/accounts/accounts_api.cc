@@ -9,7 +9,7 @@
 #include "common/text.h"
 #include "gateway/iam/builtin_policies.h"
 #include "gateway/iam/names.h"
-#include "gateway/policy/decide.h"
+#include "gateway/policy/policy.h"
 #include "gateway/objects/bucket_access.h"
 #include "server/admin/accounts/accounts_json.h"
 #include "server/admin/cluster/admin_json.h"
@@ -137,10 +137,20 @@ task<Result<object>> create_user(AccountsCall& call) {
   CO_TRY(const std::string path, text_in(call.body, "path"));
   if (!path.empty()) user.path = path;
   CO_TRY(user.boundary, text_in(call.body, "boundary"));
+  CO_TRY(user.display_name, text_in(call.body, "displayName"));
   CO_CHECK(co_await call.accounts.create_user(call.ctx, call.actor(), user));
   call.names.push_back(user.name);
   co_return co_await show_user(call);
 }
+
+task<Result<object>> change_display_name(AccountsCall& call, iam::Holder::Kind kind) {
+  if (!call.body.contains("displayName")) co_return Error(Errc::invalid, R"("displayName" is missing)");
+  CO_TRY(const std::string text, text_in(call.body, "displayName"));
+  const iam::Holder holder{kind, call.names[1]};
+  CO_CHECK(co_await call.accounts.set_display_name(call.ctx, call.actor(), holder, text));
+  co_return doc::write(doc::DisplayName{std::string(trim(text))});
+}
+task<Result<object>> change_user(AccountsCall& call) { return change_display_name(call, iam::Holder::Kind::user); }
 
 task<Result<object>> enable_user(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.enable_user(call.ctx, call.actor(), call.names[1], true));
@@ -174,9 +184,12 @@ task<Result<object>> list_user_groups(AccountsCall& call) {
 
 task<Result<object>> create_user_group(AccountsCall& call) {
   CO_TRY(const std::string name, needed_text_in(call.body, "name"));
-  CO_CHECK(co_await call.accounts.create_group(call.ctx, call.actor(), iam::NewEntity(name)));
+  iam::NewEntity group(name);
+  CO_TRY(group.display_name, text_in(call.body, "displayName"));
+  CO_CHECK(co_await call.accounts.create_group(call.ctx, call.actor(), group));
   co_return created(name);
 }
+task<Result<object>> change_user_group(AccountsCall& call) { return change_display_name(call, iam::Holder::Kind::group); }
 task<Result<object>> delete_user_group(AccountsCall& call) {
   CO_CHECK(co_await call.accounts.delete_group(call.ctx, call.actor(), call.names[1]));
   co_return deleted(call.names[1]);
@@ -365,34 +378,6 @@ task<Result<object>> delete_policy(AccountsCall& call) {
   co_return deleted(call.names[1]);
 }
 
-// What the policies of a user say of an action. Those of buckets are not asked.
-task<Result<object>> test_policies(AccountsCall& call) {
-  namespace policy = gateway::policy;
-  CO_TRY(const std::string name, needed_text_in(call.body, "user"));
-  CO_TRY(const std::string action, needed_text_in(call.body, "action"));
-  CO_TRY(const std::string resource, needed_text_in(call.body, "resource"));
-  CO_TRY(const auto tenant, co_await call.tenant());
-  const iam::User* const user = tenant->data().users.find(name);
-  if (user == nullptr) co_return Error(Errc::not_found, fmt::format("there is no user named '{}'", name));
-  doc::PolicyTest out;
-  const iam::IdentityPtr identity = tenant->identity(user->id());
-  policy::Decision decision = policy::Decision::denied;
-  if (identity) {
-    policy::Caller caller;
-    caller.account = identity->tenant;
-    caller.names = identity->principals;
-    const policy::ListedFacts facts{{"aws:username", identity->name}, {"aws:userid", identity->id}};
-    policy::Rights rights;
-    rights.identity = identity->policies;
-    rights.boundary = identity->boundary.get();
-    decision = policy::decide({action, resource, caller, facts}, rights, nullptr, policy::Side::own_account);
-  }
-  const bool allowed = decision == policy::Decision::allowed;
-  out.allowed = allowed;
-  if (!allowed) out.reason = identity ? policy::reason(decision) : "the user or the tenant is disabled";
-  co_return doc::write(out);
-}
-
 // --- Limits ---
 
 task<Result<object>> list_limits(AccountsCall& call) {
@@ -440,6 +425,8 @@ constexpr std::array kAccountsRoutes = {
     AccountsRoute{http_get<doc::UserList>("tenants/{tenant}/users", "ListUsers", "A tenant's users."), list_users},
     AccountsRoute{http_post<doc::User, doc::UserRequest>("tenants/{tenant}/users", "CreateUser", "Create a user."), create_user},
     AccountsRoute{http_get<doc::User>("tenants/{tenant}/users/{user}", "GetUser", "One user."), show_user},
+    AccountsRoute{http_post<doc::DisplayName, doc::DisplayName>("tenants/{tenant}/users/{user}/change", "ChangeUser",
+                  "Set a user's display name."), change_user},
     AccountsRoute{http_post<doc::User>("tenants/{tenant}/users/{user}/enable", "EnableUser", "Enable a user."), enable_user},
     AccountsRoute{http_post<doc::User>("tenants/{tenant}/users/{user}/disable", "DisableUser", "Disable a user."), disable_user},
     AccountsRoute{http_post<doc::NewPassword>("tenants/{tenant}/users/{user}/passwd", "ResetPassword",
@@ -453,6 +440,8 @@ constexpr std::array kAccountsRoutes = {
     AccountsRoute{http_get<doc::GroupList>("tenants/{tenant}/groups", "ListGroups", "A tenant's groups."), list_user_groups},
     AccountsRoute{http_post<doc::Created, doc::GroupRequest>("tenants/{tenant}/groups", "CreateGroup",
                   "Create a group."), create_user_group},
+    AccountsRoute{http_post<doc::DisplayName, doc::DisplayName>("tenants/{tenant}/groups/{group}/change", "ChangeGroup",
+                  "Set a group's display name."), change_user_group},
     AccountsRoute{http_post<doc::Deleted>("tenants/{tenant}/groups/{group}/delete", "DeleteGroup",
                   "Delete a group."), delete_user_group},
     AccountsRoute{http_get<doc::RoleList>("tenants/{tenant}/roles", "ListRoles", "A tenant's roles."), list_roles},
@@ -489,8 +478,6 @@ constexpr std::array kAccountsRoutes = {
                   "Delete an inline policy."), delete_inline_policy},
     AccountsRoute{http_post<doc::Deleted>("tenants/{tenant}/policies/{policy}/delete", "DeletePolicy",
                   "Delete a policy."), delete_policy},
-    AccountsRoute{http_post<doc::PolicyTest, doc::PolicyQuery>("tenants/{tenant}/policy-test", "TestPolicies",
-                  "Whether a user's policies allow an action."), test_policies},
     AccountsRoute{http_get<doc::LimitList>("tenants/{tenant}/limits", "ListLimits", "Quotas and rate limits."), list_limits},
     AccountsRoute{http_post<doc::LimitList, doc::LimitsRequest>("tenants/{tenant}/limits", "SetLimits",
                   "Change the limits of a tenant, user or bucket."), set_limits},

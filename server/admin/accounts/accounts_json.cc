@@ -6,6 +6,7 @@
 #include "common/text.h"
 #include "gateway/iam/builtin_policies.h"
 #include "gateway/iam/names.h"
+#include "gateway/iam/namesakes.h"
 #include "gateway/iam/provisioning.h"
 
 namespace gabion::serve {
@@ -62,6 +63,7 @@ doc::User user_json(const iam::TenantView& tenant, const iam::User& user) {
   doc::User out;
   out.name = user.name();
   out.id = user.id();
+  out.display_name = doc::text_if_set(user.display_name());
   out.arn = iam::make_arn(tenant.name(), "user", user.path(), user.name());
   out.state = user.disabled() ? doc::Enablement::disabled : doc::Enablement::enabled;
   out.created = doc::Time{user.created_us()};
@@ -82,6 +84,7 @@ doc::User user_json(const iam::TenantView& tenant, const iam::User& user) {
 doc::Group user_group_json(const iam::TenantView& tenant, const iam::Group& group) {
   doc::Group out;
   out.name = group.name();
+  out.display_name = doc::text_if_set(group.display_name());
   out.arn = iam::make_arn(tenant.name(), "group", group.path(), group.name());
   Names members;
   const std::string known_as = to_lower(group.name());
@@ -104,7 +107,7 @@ doc::Role role_json(const iam::TenantView& tenant, const iam::Role& role) {
   out.created = doc::Time{role.created_us()};
   out.policies = Names(role.attached().begin(), role.attached().end());
   out.inline_policies = inline_policies_of(role);
-  out.trust = role.trust();
+  out.trust = iam::show_principals(tenant.data(), role.trust());
   if (role.revoked_us() != 0) out.revoked_before = doc::Time{role.revoked_us()};
   return out;
 }

@@ -7,6 +7,7 @@
 #include "gateway/iam_api/password_links.h"
 #include "server/admin/accounts/account_documents.h"
 #include "server/admin/accounts/ldap_json.h"
+#include "server/admin/accounts/policy_test_json.h"
 #include "server/admin/cluster_view.h"
 #include "server/admin/operation.h"
 
@@ -135,12 +136,19 @@ task<Result<object>> delete_ldap(PeopleCall& call) {
   co_return doc::write(doc::Deleted{call.tenant->data().tenant.ldap().url()});
 }
 
+task<Result<object>> test_policies(PeopleCall& call) {
+  return answer_policy_test(call.backend, call.ctx, *call.tenant, call.body);
+}
+
 struct PeopleRoute {
   AdminOperation operation;
   task<Result<object>> (*run)(PeopleCall&);
 };
 
 constexpr std::array kPeopleRoutes = {
+    PeopleRoute{http_post<doc::PolicyTest, doc::PolicyQuery>("tenants/{tenant}/policy-test", "TestPolicies",
+                                                             "Whether a user's request would be allowed."),
+                test_policies},
     PeopleRoute{http_post<doc::PasswordLink>("tenants/{tenant}/users/{user}/invite", "InviteUser",
                                              "Create a user if necessary, and a one-time link to choose a password."),
                 invite_user},

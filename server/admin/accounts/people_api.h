@@ -1,4 +1,5 @@
-// The routes of `gabion admin ldap`, `user invite` and `user reset`, and LDAP_NOT_SYNCED. The backend must outlive it.
+// The routes of `gabion admin ldap`, `user invite`, `user reset` and `policy test`, and LDAP_NOT_SYNCED. The backend must outlive
+// it.
 #pragma once
 
 #include <vector>

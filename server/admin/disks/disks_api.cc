@@ -16,6 +16,8 @@
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/disks/disk_call.h"
 #include "server/admin/disks/disks_json.h"
+#include "server/admin/disks/handover.h"
+#include "server/admin/disks/handover_documents.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/paths.h"
 
@@ -27,6 +29,7 @@ namespace objects = gateway::objects;
 using boost::json::object;
 
 constexpr std::size_t kDisksSizedAtOnce = 1000;
+constexpr std::string_view kHandoverPath = "tenants/{tenant}/users/{user}/handover";
 
 struct DisksRequest {
   const DisksApi::Parts& parts;
@@ -85,8 +88,6 @@ task<Result<objects::Retention>> listed_retention(DisksRequest& request, std::st
 
 task<Result<object>> list_tenant_disks(DisksRequest& request) {
   CO_TRY(const auto disks, for_admin(co_await request.layer.disks.list(request.call)));
-  std::unordered_map<std::string_view, std::string_view> users;
-  for (const auto& [key, user] : request.tenant->data().users.all()) users.emplace(user->id(), user->name());
   // Not known while a metadata group is being split.
   const auto stock = co_await gateway::usage::take_stock(*request.parts.metadata, request.call.context, 0);
   std::unordered_map<metadata::BucketId, std::uint64_t> stored;
@@ -109,7 +110,7 @@ task<Result<object>> list_tenant_disks(DisksRequest& request) {
       item.objects = sizes[i].objects;
       if (stock) item.stored_bytes = stored[records[i].id()];
       if (!home_of.empty()) item.home_of_id = home_of;
-      if (const auto user = users.find(home_of); user != users.end()) item.home_of = user->second;
+      if (const iam::User* const user = request.tenant->user(home_of)) item.home_of = user->name();
       item.history_days = retention.history_days;
       item.min_history_days = retention.min_history_days;
       item.created = doc::Time{records[i].created_us()};
@@ -278,6 +279,10 @@ task<Result<object>> change_link_rules(DisksRequest& request) {
   co_return doc::write(link_rules_json(disk.rules));
 }
 
+task<Result<object>> hand_over_user(DisksRequest& request) {
+  return hand_over(request.parts, request.call, *request.tenant, request.names[1], request.body);
+}
+
 // --- Devices ---
 
 task<Result<object>> list_tenant_devices(DisksRequest& request) {
@@ -353,6 +358,9 @@ constexpr std::array kDisksRoutes = {
     DisksRoute{http_post<doc::LinkRules, doc::LinkRulesChange>("tenants/{tenant}/disks/{disk}/link-rules", "ChangeLinkRules",
                                                                "Change the rules, also for existing links."),
                change_link_rules},
+    DisksRoute{http_post<doc::Handover, doc::HandoverRequest>(kHandoverPath, "HandOver",
+                                                              "Disable a user, and pass the user's disks and links to another."),
+               hand_over_user, DisksRoute::About::disks},
     DisksRoute{http_get<doc::DeviceList>("tenants/{tenant}/devices", "ListDevices", "The devices of all users."),
                list_tenant_devices, DisksRoute::About::devices},
     DisksRoute{http_get<doc::DeviceList>("tenants/{tenant}/devices/users/{user}", "ListUserDevices", "The devices of one user."),
@@ -369,13 +377,13 @@ task<Result<void>> check_disks_level(metadata::Metadata& metadata, Context ctx) 
 }
 
 task<Result<object>> run_disks_route(const DisksApi::Parts& parts, const DisksRoute& route, Context ctx,
-                                     std::vector<std::string> names, object body) {
+                                     std::vector<std::string> names, object body, iam::IdentityPtr by) {
   CO_CHECK(co_await check_disks_level(*parts.metadata, ctx));
   CO_CHECK(check_body(route.operation, body));
   CO_TRY(const iam::TenantPtr tenant, co_await parts.accounts->tenant(ctx, names[0]));
   if (route.about != DisksRoute::About::devices) CO_CHECK(check_not_suspended(*tenant));
   const bool of_disk = route.about == DisksRoute::About::one_disk;
-  DiskCall call(*parts.layer, ctx, root_of_view(*tenant),
+  DiskCall call(*parts.layer, ctx, by ? by : root_of_view(*tenant),
                 objects::Step("AdministerDisks", route.operation.method, of_disk ? names[1] : ""));
   if (of_disk) CO_CHECK(co_await open_disk(*parts.layer, *call, names[1]));
   DisksRequest request{parts, *parts.layer, tenant, std::move(names), std::move(body), *call};
@@ -388,13 +396,19 @@ std::vector<AdminOperation> DisksApi::operations() { return operations_of(kDisks
 
 bool DisksApi::serves(std::string_view path) {
   if (!path.starts_with(kAdminPrefix)) return false;
+  if (match_path(kHandoverPath, path.substr(kAdminPrefix.size()))) return true;
   const auto parts = gabion::split(path.substr(kAdminPrefix.size()), '/');
   return parts.size() >= 3 && parts[0] == "tenants" && (parts[2] == "disks" || parts[2] == "devices");
 }
 
-task<Result<object>> DisksApi::answer(Context ctx, std::string method, std::string path, object body) {
+bool DisksApi::is_handover_in(std::string_view tenant, std::string_view path) {
+  const auto names = path.starts_with(kAdminPrefix) ? match_path(kHandoverPath, path.substr(kAdminPrefix.size())) : std::nullopt;
+  return names && names->front() == tenant;
+}
+
+task<Result<object>> DisksApi::answer(Context ctx, std::string method, std::string path, object body, iam::IdentityPtr by) {
   CO_TRY(auto found, find_route(kDisksRoutes, method, path));
-  co_return co_await run_disks_route(parts_, *found.route, ctx, std::move(found.names), std::move(body));
+  co_return co_await run_disks_route(parts_, *found.route, ctx, std::move(found.names), std::move(body), std::move(by));
 }
 
 }  // namespace gabion::serve

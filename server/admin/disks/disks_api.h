@@ -9,6 +9,7 @@
 #include "common/context.h"
 #include "common/result.h"
 #include "common/task.h"
+#include "gateway/iam/identity.h"
 #include "server/admin/operation.h"
 
 namespace gabion::metadata {
@@ -40,7 +41,11 @@ class DisksApi {
 
   static std::vector<AdminOperation> operations();
   static bool serves(std::string_view path);
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body);
+  // The one route that the tenant's own administrators may use.
+  static bool is_handover_in(std::string_view tenant, std::string_view path);
+  // `by`: such an administrator, with whose rights it acts; nullptr: an operator.
+  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body,
+                                           gateway::iam::IdentityPtr by);
 
  private:
   const Parts parts_;

@@ -103,9 +103,6 @@ TEST_CASE("users, keys and policies over the API") {
   CHECK(w.ask("POST", "tenants/default/users/a%2Bb%40c.d/enable").has_value());
 
   CHECK(w.ask("POST", "tenants/default/policies/AmazonS3FullAccess/attach", R"({"user":"a+b@c.d"})").has_value());
-  const std::string question = R"({"user":"a+b@c.d","resource":"arn:aws:s3:::b/k","action":)";
-  CHECK(w.ask("POST", "tenants/default/policy-test", question + R"("s3:GetObject"})").value().at("allowed").as_bool());
-  CHECK(!w.ask("POST", "tenants/default/policy-test", question + R"("iam:GetUser"})").value().at("allowed").as_bool());
   CHECK(w.ask("POST", "tenants/default/policies/AmazonS3FullAccess/detach", R"({"user":"a+b@c.d"})").has_value());
 
   const object listed = w.ask("GET", "tenants/default/keys").value();

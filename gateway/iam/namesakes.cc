@@ -1,0 +1,104 @@
+#include "gateway/iam/namesakes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/text.h"
+#include "gateway/iam/names.h"
+#include "gateway/iam/tenant_view.h"
+#include "gateway/policy/account_number.h"
+#include "gateway/policy/user_principals.h"
+
+namespace gabion::gateway::iam {
+namespace {
+
+std::string with_holder_number(std::string_view arn, std::uint32_t namesakes) { return fmt::format("{}#{}", arn, namesakes + 1); }
+
+std::string stored_arn(std::string_view arn, std::uint32_t namesakes) {
+  return namesakes == 0 ? std::string(arn) : with_holder_number(arn, namesakes);
+}
+
+std::string present_arn(std::string_view tenant, const User& user) { return make_arn(tenant, "user", user.path(), user.name()); }
+
+const User* find_arn_holder(std::string_view tenant, const Named<User>& users, const NumberedArn& wanted) {
+  const std::string stored = stored_arn(policy::with_account(wanted.arn, tenant), wanted.namesakes);
+  const auto has_had = [&](const User& user) {
+    if (user.name() != wanted.name && user.former_arns().empty()) return false;
+    return std::ranges::count(stored_arns(tenant, user), stored) != 0;
+  };
+  if (const User* const named = users.find(wanted.name); named != nullptr && has_had(*named)) return named;
+  for (const auto& [key, user] : users.all()) {
+    if (has_had(*user)) return user.get();
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+NumberedArn::NumberedArn(std::string_view stored) : arn(stored) {
+  const std::size_t mark = stored.rfind('#');
+  const std::uint64_t number = mark == std::string_view::npos ? 0 : parse_u64(stored.substr(mark + 1)).value_or(0);
+  if (number != 0 && number < UINT32_MAX) {
+    arn = stored.substr(0, mark);
+    namesakes = static_cast<std::uint32_t>(number - 1);
+  }
+  name = arn.substr(arn.rfind('/') + 1);
+}
+
+std::vector<std::string> stored_arns(std::string_view tenant, const User& user) {
+  std::vector<std::string> out{stored_arn(present_arn(tenant, user), user.namesakes())};
+  out.insert(out.end(), user.former_arns().begin(), user.former_arns().end());
+  return out;
+}
+
+std::uint32_t count_name_holders(const TenantData& data, std::string_view name) {
+  std::uint32_t holders = 0;
+  for (const Named<User>* users : {&data.users, &data.former}) {
+    for (const auto& [key, user] : users->all()) {
+      if (equals_ignoring_case(user->name(), name)) holders = std::max(holders, user->namesakes() + 1);
+      for (const std::string& stored : user->former_arns()) {
+        const NumberedArn former(stored);
+        if (equals_ignoring_case(former.name, name)) holders = std::max(holders, former.namesakes + 1);
+      }
+    }
+  }
+  return holders;
+}
+
+std::uint32_t namesakes_of(const TenantData& data, std::string_view name) {
+  const User* const user = data.users.find(name);
+  return user != nullptr ? user->namesakes() : count_name_holders(data, name);
+}
+
+bool has_principal(const TenantData& data, std::string_view arn) {
+  const std::string& tenant = data.tenant.name();
+  const NumberedArn named(arn);
+  if (named.arn != arn) return find_arn_holder(tenant, data.users, named) || find_arn_holder(tenant, data.former, named);
+  const auto is_among = [&](const auto& entities, std::string_view kind) {
+    const auto* const entity = entities.find(named.name);
+    return entity != nullptr && make_arn(tenant, kind, entity->path(), entity->name()) == arn;
+  };
+  return is_among(data.users, "user") || is_among(data.roles, "role");
+}
+
+std::string bind_principals(const CredentialSource& accounts, std::string policy) {
+  return policy::replace_user_principals(std::move(policy), [&](std::string_view written, std::string_view account) {
+    const NumberedArn named(written);
+    const TenantPtr tenant = named.arn == written ? accounts.tenant(accounts.tenant_named(account)) : nullptr;
+    return stored_arn(named.arn, tenant ? namesakes_of(tenant->data(), named.name) : named.namesakes);
+  });
+}
+
+std::string show_principals(const TenantData& owner, std::string policy) {
+  const std::string& tenant = owner.tenant.name();
+  return policy::replace_user_principals(std::move(policy), [&](std::string_view stored, std::string_view account) {
+    const NumberedArn named(stored);
+    if (!policy::is_account_of(account, tenant)) return std::string(named.arn);
+    if (const User* const user = find_arn_holder(tenant, owner.users, named)) return present_arn(account, *user);
+    const bool is_awaited = named.namesakes == namesakes_of(owner, named.name);
+    return is_awaited ? std::string(named.arn) : with_holder_number(named.arn, named.namesakes);
+  });
+}
+
+}  // namespace gabion::gateway::iam

@@ -1,0 +1,54 @@
+#include "server/admin/accounts/policy_test_json.h"
+
+#include <fmt/format.h>
+
+#include "gateway/iam_api/policy_tester.h"
+#include "server/admin/accounts/account_documents.h"
+#include "server/admin/json_texts.h"
+
+namespace gabion::serve {
+namespace {
+
+Result<void> read_given_conditions(const boost::json::object& body, gateway::policy::ListedFacts& out) {
+  const boost::json::value* const list = body.if_contains("conditions");
+  if (list == nullptr) return {};
+  if (!list->is_array()) return Error(Errc::invalid, R"("conditions" must be a list)");
+  for (const boost::json::value& item : list->get_array()) {
+    const std::string_view text = item.is_string() ? std::string_view(item.get_string()) : std::string_view();
+    const std::size_t equals = text.find('=');
+    if (equals == std::string_view::npos || text.find(':') > equals) {
+      return Error(Errc::invalid, "write a condition as KEY=VALUE, for example aws:SourceIp=192.0.2.7");
+    }
+    out.add(trim(text.substr(0, equals)), std::string(trim(text.substr(equals + 1))));
+  }
+  return {};
+}
+
+}  // namespace
+
+task<Result<boost::json::object>> answer_policy_test(const gateway::iam::api::Backend& backend, Context ctx,
+                                                     const gateway::iam::TenantView& tenant, const boost::json::object& body) {
+  gateway::policy::Rehearsal request;
+  CO_TRY(const std::string name, text_in(body, "user"));
+  CO_TRY(request.action, text_in(body, "action"));
+  CO_TRY(request.resource, text_in(body, "resource"));
+  CO_CHECK(read_given_conditions(body, request.given));
+  if (name.empty() || request.action.empty() || request.resource.empty()) {
+    co_return Error(Errc::invalid, R"("user", "action" or "resource" is missing)");
+  }
+  const gateway::iam::User* const user = tenant.data().users.find(name);
+  if (user == nullptr) co_return Error(Errc::not_found, fmt::format("there is no user named '{}'", name));
+  doc::PolicyTest out;
+  const gateway::iam::IdentityPtr who = tenant.identity(user->id());
+  if (!who) {
+    out.reason = "the user or the tenant is disabled";
+    co_return doc::write(out);
+  }
+  CO_TRY(const auto decision, co_await gateway::iam::api::test_request(backend, ctx, tenant, who, request));
+  out.allowed = decision == gateway::policy::Decision::allowed;
+  if (!out.allowed) out.reason = gateway::policy::reason(decision);
+  if (!request.missing.empty()) out.missing_conditions.emplace(request.missing.begin(), request.missing.end());
+  co_return doc::write(out);
+}
+
+}  // namespace gabion::serve

@@ -1,0 +1,219 @@
+#include "server/admin/disks/disk_handover.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "gateway/disk/sharing.h"
+#include "gateway/links/store.h"
+#include "gateway/links/tenure.h"
+#include "gateway/objects/inner_call.h"
+#include "server/admin/disks/disk_call.h"
+
+namespace gabion::serve {
+namespace {
+
+namespace objects = gateway::objects;
+
+// The role that a disk or share gives to the user by name, not through a group.
+template <class Shared>
+objects::Role direct_role(const Shared& shared, const std::string& id) {
+  const auto member = std::ranges::find(shared.members(), id, &objects::Member::id);
+  return member == shared.members().end() ? objects::ROLE_NONE : member->role();
+}
+
+class DiskHandover {
+ public:
+  DiskHandover(const HandoverParties& parties, const metadata::Bucket& record, bool applies, HandoverItems& items)
+      : parties_(parties),
+        layer_(parties.links.layer),
+        record_(record),
+        name_(objects::name_in_tenant(record.name())),
+        applies_(applies),
+        items_(items),
+        call_(layer_, parties.call, objects::Step("HandOver", "POST", name_)) {}
+
+  task<void> run();
+
+ private:
+  using Kind = doc::HandoverKind;
+  using State = doc::HandoverState;
+  using Obstacle = doc::HandoverObstacle;
+
+  bool is_home() const { return record_.home_of() == parties_.leaver.id(); }
+  Kind kind() const { return is_home() ? Kind::home : Kind::disk; }
+  State progress() const { return applies_ ? State::done : State::planned; }
+  doc::HandoverItem& add(Kind type, State state, std::string detail) {
+    return items_.emplace_back(handover_item(type, state, name_, std::move(detail)));
+  }
+  bool has_other_manager() const;
+  void make_manager(objects::Members& members) const;
+  task<Result<std::optional<std::string>>> path_of(std::string node);
+  task<Result<void>> pass_all();
+  task<Result<void>> pass_disk();
+  task<Result<void>> list_access();
+  task<Result<void>> pass_link(gateway::links::IndexEntry entry);
+  doc::HandoverItem& add_link(const gateway::links::Succession::Judgement& judged);
+
+  const HandoverParties& parties_;
+  const objects::Layer& layer_;
+  const metadata::Bucket& record_;
+  const std::string name_;
+  const bool applies_;
+  HandoverItems& items_;
+  objects::InnerCall call_;
+  objects::Members members_;  // as they are after the handover
+};
+
+// An enabled user besides the leaver and the successor.
+bool DiskHandover::has_other_manager() const {
+  const auto manages = [&](const std::string& id) { return direct_role(members_, id) == objects::ROLE_MANAGER; };
+  return std::ranges::any_of(parties_.tenant.data().users.all(), [&](const auto& named) {
+    const gateway::iam::IdentityPtr who = parties_.tenant.identity(named.second->id());
+    if (!who || who->id == parties_.leaver.id()) return false;
+    if (who->id == record_.home_of()) return true;
+    return who->id != parties_.successor.id() && (manages(who->id) || std::ranges::any_of(who->groups, manages));
+  });
+}
+
+void DiskHandover::make_manager(objects::Members& members) const {
+  const std::string& id = parties_.successor.id();
+  if (direct_role(members, id) == objects::ROLE_NONE) members.add_members()->set_id(id);
+  gateway::links::record_role_change(members, id, objects::ROLE_MANAGER, parties_.tenant.data().tenant);
+  std::ranges::find(*members.mutable_members(), id, &objects::Member::id)->set_role(objects::ROLE_MANAGER);
+}
+
+// Absent if the node is deleted or the caller may not see it.
+task<Result<std::optional<std::string>>> DiskHandover::path_of(std::string node) {
+  const objects::NodeRef ref = objects::NodeRef::by_id(std::move(node));
+  const auto found = co_await layer_.trees.find(call_, ref);
+  if (!found && found.error().code->status >= 500) co_return admin_error_of(found.error());
+  co_return found ? std::optional(found->path()) : std::nullopt;
+}
+
+task<Result<void>> DiskHandover::pass_disk() {
+  const std::string& successor = parties_.successor.name();
+  const bool is_passed = direct_role(members_, parties_.successor.id()) == objects::ROLE_MANAGER;
+  objects::Members changed = members_;
+  make_manager(changed);
+  CO_TRY(const bool is_admitted, for_admin(co_await parties_.succession.admits_successor(call_, changed)));
+  if (!is_admitted) {
+    add(kind(), State::blocked, fmt::format("a policy denies {} this disk", successor)).obstacle = Obstacle::successor_denied;
+    co_return Result<void>();
+  }
+  const std::function<objects::Outcome<>(objects::Members&)> edit = [&](objects::Members& members) {
+    make_manager(members);
+    changed = members;
+    return objects::Outcome<>();
+  };
+  if (applies_ && !is_passed) CO_CHECK(for_admin(co_await layer_.disks.change_members(call_, edit)));
+  members_ = std::move(changed);
+  const State state = is_passed ? State::done : progress();
+  add(kind(), state, fmt::format("{} manages it", successor));
+  for (const objects::Share& share : members_.shares()) {
+    CO_TRY(auto path, co_await path_of(share.node()));
+    if (path) add(Kind::share, state, "its members keep their access").path = std::move(path);
+  }
+  co_return Result<void>();
+}
+
+// What others have shared with the leaver is theirs to share again.
+task<Result<void>> DiskHandover::list_access() {
+  const auto describe = [](objects::Role role) {
+    return fmt::format("the leaver was {}; the disk's managers decide who else is", gateway::disk::role_name(role));
+  };
+  const std::string &leaver = parties_.leaver.id(), &successor = parties_.successor.id();
+  const objects::Role held = record_.home_of() == successor ? objects::ROLE_MANAGER : direct_role(members_, successor);
+  if (const objects::Role role = direct_role(members_, leaver); role > held) add(Kind::access, State::skipped, describe(role));
+  for (const objects::Share& share : members_.shares()) {
+    const objects::Role role = direct_role(share, leaver);
+    if (role <= std::max(held, direct_role(share, successor))) continue;
+    CO_TRY(auto path, co_await path_of(share.node()));
+    if (path) add(Kind::access, State::skipped, describe(role)).path = std::move(path);
+  }
+  co_return Result<void>();
+}
+
+doc::HandoverItem& DiskHandover::add_link(const gateway::links::Succession::Judgement& judged) {
+  using Found = gateway::links::Succession::Obstacle;
+  const std::string& successor = parties_.successor.name();
+  const auto leave = [this](Obstacle obstacle, std::string detail) -> doc::HandoverItem& {
+    doc::HandoverItem& item = add(Kind::link, obstacle == Obstacle::ended ? State::skipped : State::blocked, std::move(detail));
+    item.obstacle = obstacle;
+    return item;
+  };
+  switch (judged.obstacle) {
+    case Found::none: break;
+    case Found::ended: return leave(Obstacle::ended, judged.reason);
+    case Found::disk_rules: return leave(Obstacle::disk_rules, judged.reason);
+    case Found::leaver_limited:
+      return leave(Obstacle::leaver_limited,
+                   "a policy limited the leaver here, so visitors could gain access; revoke the link and make a new one");
+    case Found::successor_denied:
+      return leave(Obstacle::successor_denied,
+                   fmt::format("{0} may not do what the link allows; give {0} access and repeat the handover", successor));
+  }
+  return add(Kind::link, progress(), fmt::format("keeps its address, with the rights of {}", successor));
+}
+
+task<Result<void>> DiskHandover::pass_link(gateway::links::IndexEntry entry) {
+  gateway::links::Store& store = parties_.links.store;
+  CO_TRY(const auto link, co_await store.read(call_.context, entry.id));
+  if (!entry.lists(link)) {
+    // An interrupted handover has left only its index page.
+    if (applies_) CO_CHECK(co_await store.reassign(call_.context, entry, link));
+    co_return Result<void>();
+  }
+  CO_TRY(auto path, co_await path_of(link.node()));
+  CO_TRY(const auto judged, for_admin(co_await parties_.succession.judge(call_, members_, link)));
+  if (applies_ && judged.obstacle == gateway::links::Succession::Obstacle::none) {
+    CO_CHECK(co_await store.reassign(call_.context, entry, judged.passed));
+  }
+  doc::HandoverItem& item = add_link(judged);
+  item.path = std::move(path);
+  item.link = link.id();
+  co_return Result<void>();
+}
+
+task<Result<void>> DiskHandover::pass_all() {
+  const objects::BucketRef ref(parties_.tenant.name(), name_);
+  const auto opened = co_await layer_.disks.open(call_, ref);
+  if (!opened && opened.error().code->status != 404) co_return admin_error_of(opened.error());
+  if (!opened || call_.bucket.record.id() != record_.id()) co_return Result<void>();
+  if (call_.bucket.members) members_ = *call_.bucket.members;
+  const std::string& leaver = parties_.leaver.id();
+  const std::string prefix = gateway::links::index_prefix(record_.id(), leaver);
+  CO_TRY(const auto links, co_await parties_.links.store.list(call_.context, prefix, std::string(), SIZE_MAX));
+  const bool passes = is_home() || (direct_role(members_, leaver) == objects::ROLE_MANAGER && !has_other_manager());
+  if (layer_.disks.role(call_) != objects::ROLE_MANAGER) {
+    co_return passes || !links.empty() ? Error(Errc::denied, "you may not manage this disk") : Result<void>();
+  }
+  if (passes) {
+    CO_CHECK(co_await pass_disk());
+  } else {
+    CO_CHECK(co_await list_access());
+  }
+  for (const gateway::links::IndexEntry& entry : links) {
+    const auto passed = co_await pass_link(entry);
+    if (!passed && passed.error().code != Errc::not_found) co_return passed;  // not_found: it was revoked
+  }
+  co_return Result<void>();
+}
+
+task<void> DiskHandover::run() {
+  const auto passed = co_await pass_all();
+  if (!passed) add(kind(), State::blocked, passed.error().message).obstacle = Obstacle::failed;
+}
+
+}  // namespace
+
+doc::HandoverItem handover_item(doc::HandoverKind type, doc::HandoverState state, std::string name, std::string detail) {
+  return {type, state, std::move(name), {}, {}, {}, std::move(detail)};
+}
+
+task<void> hand_over_disk(const HandoverParties& parties, const metadata::Bucket& disk, bool applies, HandoverItems& items) {
+  DiskHandover handover(parties, disk, applies, items);
+  co_await handover.run();
+}
+
+}  // namespace gabion::serve

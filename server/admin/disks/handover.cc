@@ -1,0 +1,153 @@
+#include "server/admin/disks/handover.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "common/crypto/digest.h"
+#include "common/encoding.h"
+#include "gateway/iam/accounts.h"
+#include "gateway/iam/names.h"
+#include "gateway/iam_api/authorize.h"
+#include "gateway/iam_api/facts.h"
+#include "metadata/level.h"
+#include "server/admin/disks/disk_handover.h"
+
+namespace gabion::serve {
+namespace {
+
+namespace iam = gateway::iam;
+
+std::string describe_candidate(const iam::TenantView& tenant, const iam::User& user) {
+  const std::string_view state = tenant.user(user.id()) == nullptr ? "deleted" : user.disabled() ? "disabled" : "enabled";
+  return fmt::format("{} ({}{}{}, {})", user.id(), user.display_name(), user.display_name().empty() ? "" : ", ", user.name(),
+                     state);
+}
+
+// A name that several users have had is not enough, unless its present holder is disabled: a repeated command must not hand over
+// the newcomer.
+Result<const iam::User*> find_leaver(const iam::TenantView& tenant, const std::string& text) {
+  const iam::TenantData& data = tenant.data();
+  if (const iam::User* const user = tenant.user(text)) return user;
+  if (const iam::User* const user = data.former.find(text)) return user;
+  const iam::User* const present = data.users.find(text);
+  if (present != nullptr && (present->disabled() || present->namesakes() == 0)) return present;
+  const iam::User* deleted = nullptr;
+  std::vector<std::string> candidates;
+  if (present != nullptr) candidates.push_back(describe_candidate(tenant, *present));
+  for (const auto& [id, user] : data.former.all()) {
+    if (!equals_ignoring_case(user->name(), text)) continue;
+    deleted = user.get();
+    candidates.push_back(describe_candidate(tenant, *user));
+  }
+  if (candidates.empty()) return Error(Errc::not_found, fmt::format("there is no user named '{}'", text));
+  if (present == nullptr && candidates.size() == 1) return deleted;
+  return Error(Errc::conflict, fmt::format("several users have had the name '{}', so give the leaver's id: {}", text,
+                                           fmt::join(candidates, "; ")));
+}
+
+Result<const iam::User*> find_successor(const iam::TenantView& tenant, const iam::User& leaver, std::string_view name) {
+  if (name.empty()) return Error(Errc::invalid, R"("to" is missing)");
+  const iam::User* const user = tenant.data().users.find(name);
+  if (user == nullptr) return Error(Errc::not_found, fmt::format("there is no user named '{}'", name));
+  if (user == &leaver) return Error(Errc::invalid, "the successor must be another user than the leaver");
+  if (!tenant.identity(user->id())) return Error(Errc::conflict, fmt::format("the successor '{}' is disabled", user->name()));
+  return user;
+}
+
+Result<void> check_may_disable(const HandoverParties& parties) {
+  const iam::Identity& caller = *parties.call.identity;
+  if (caller.id == parties.leaver.id()) return Error(Errc::denied, "you cannot hand over your own account");
+  const iam::api::CallerFacts facts(caller, parties.links.layer.clock().wall());
+  const std::string arn = iam::make_arn(caller.tenant, "user", parties.leaver.path(), parties.leaver.name());
+  if (iam::api::decide_in_tenant(parties.tenant, caller, facts, "iam:UpdateUser", arn) == gateway::policy::Decision::allowed)
+    return {};
+  return Error(Errc::denied, "to disable the leaver, you need iam:UpdateUser on " + arn);
+}
+
+// By id: the name may have passed to another user since the plan.
+task<Result<void>> disable_leaver(iam::Accounts& accounts, const HandoverParties& parties) {
+  const iam::Accounts::Edit edit = [&leaver = parties.leaver](iam::TenantData& data) -> Result<void> {
+    iam::User* const user = data.users.edit(leaver.name());
+    if (user == nullptr || user->id() != leaver.id()) return Error(Errc::conflict, "the leaver was renamed or deleted meanwhile");
+    user->set_disabled(true);
+    user->clear_password_link();
+    return {};
+  };
+  const iam::Actor actor(parties.call.identity);
+  co_return co_await accounts.change(parties.call.context, actor, edit);
+}
+
+// Plans, or with `applies` acts.
+task<Result<HandoverItems>> walk_handover(const DisksApi::Parts& parts, const HandoverParties& parties, bool applies) {
+  HandoverItems items;
+  const bool is_enabled = parties.tenant.user(parties.leaver.id()) != nullptr && !parties.leaver.disabled();
+  if (is_enabled) {
+    CO_CHECK(check_may_disable(parties));
+    if (applies) CO_CHECK(co_await disable_leaver(*parts.accounts, parties));
+    items.push_back(handover_item(doc::HandoverKind::account, applies ? doc::HandoverState::done : doc::HandoverState::planned,
+                                  parties.leaver.name(), "disable the user, with all sessions, devices and access keys"));
+  }
+  metadata::OwnedBucketsRequest request;
+  request.owner = parties.tenant.name();
+  for (bool more = true; more;) {
+    CO_TRY(const auto page, co_await parts.metadata->owned_buckets(parties.call.context, request));
+    more = page.size() == request.limit;
+    if (more) request.after = page.back().name();
+    for (const metadata::Bucket& record : page) {
+      if (gateway::objects::is_disk(record)) co_await hand_over_disk(parties, record, applies, items);
+    }
+  }
+  for (const std::string& group : parties.leaver.groups()) {
+    if (std::ranges::count(parties.successor.groups(), group) != 0) continue;
+    items.push_back(
+        handover_item(doc::HandoverKind::group, doc::HandoverState::skipped, group, "the successor is not added to groups"));
+  }
+  std::ranges::stable_sort(items, {}, &doc::HandoverItem::type);
+  co_return items;
+}
+
+std::string handover_plan_id(const HandoverParties& parties, const HandoverItems& items) {
+  constexpr std::size_t kIdBytes = 8;
+  std::string text = parties.leaver.id() + parties.successor.id();
+  for (const doc::HandoverItem& item : items) {
+    if (item.state == doc::HandoverState::planned) text += boost::json::serialize(doc::to_json(item));
+  }
+  return hex_encode(as_bytes(sha256(as_bytes(text)).substr(0, kIdBytes)));
+}
+
+}  // namespace
+
+task<Result<boost::json::object>> hand_over(const DisksApi::Parts& parts, const gateway::objects::Call& call,
+                                            const iam::TenantView& tenant, std::string leaver_name,
+                                            const boost::json::object& body) {
+  CO_TRY(const std::string to, text_in(body, "to"));
+  CO_TRY(const std::string seen_plan, text_in(body, "planId"));
+  CO_TRY(const bool is_dry_run, flag_in(body, "dryRun"));
+  CO_TRY(const auto cluster, co_await parts.metadata->cluster_state(call.context));
+  if (cluster.state.level() < metadata::kLevelPeople) {
+    co_return Error(Errc::conflict, "a handover needs a finished upgrade: run `gabion admin upgrade finish`");
+  }
+  CO_TRY(const iam::User* const leaver, find_leaver(tenant, leaver_name));
+  CO_TRY(const iam::User* const successor, find_successor(tenant, *leaver, trim(to)));
+  const gateway::links::Service& links = parts.links->service();
+  const HandoverParties parties{links, call, tenant, *leaver, *successor, {links, tenant, *leaver, successor->id()}};
+  doc::Handover out;
+  out.leaver = leaver->name();
+  out.leaver_id = leaver->id();
+  out.leaver_display_name = doc::text_if_set(leaver->display_name());
+  out.successor = successor->name();
+  out.successor_display_name = doc::text_if_set(successor->display_name());
+  CO_TRY(out.items, co_await walk_handover(parts, parties, false));
+  out.plan_id = handover_plan_id(parties, out.items);
+  if (is_dry_run) co_return doc::write(out);
+  const bool has_work = std::ranges::count(out.items, doc::HandoverState::planned, &doc::HandoverItem::state) != 0;
+  if (has_work && !seen_plan.empty() && seen_plan != out.plan_id) {
+    co_return Error(Errc::conflict, "the plan has changed, so nothing was done; review it again");
+  }
+  CO_TRY(out.items, co_await walk_handover(parts, parties, true));
+  co_return doc::write(out);
+}
+
+}  // namespace gabion::serve

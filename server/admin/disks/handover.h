@@ -1,0 +1,17 @@
+// A handover disables a leaver and passes the leaver's disks and links to a successor. It keeps no state of its own: the plan
+// follows from the accounts, members and links, and each step is one atomic change of them. So it can be repeated at any time.
+// References must outlive the task.
+#pragma once
+
+#include "gateway/iam/tenant_view.h"
+#include "gateway/objects/call.h"
+#include "server/admin/disks/disks_api.h"
+
+namespace gabion::serve {
+
+// From doc::HandoverRequest to doc::Handover. `leaver_name` may be an id. It acts with the rights of the caller.
+task<Result<boost::json::object>> hand_over(const DisksApi::Parts& parts, const gateway::objects::Call& call,
+                                            const gateway::iam::TenantView& tenant, std::string leaver_name,
+                                            const boost::json::object& body);
+
+}  // namespace gabion::serve
