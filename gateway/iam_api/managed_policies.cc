@@ -24,6 +24,9 @@ void write_entities(s3::XmlWriter& out, std::string_view kind, const Named<T>& e
     out.open("member");
     out.text(fmt::format("{}Name", kind), entity->name());
     out.text(fmt::format("{}Id", kind), entity->id());
+    if constexpr (!std::is_same_v<T, Role>) {
+      if (!entity->display_name().empty()) out.text("DisplayName", entity->display_name());
+    }
     out.close("member");
   }
   out.close(list);

@@ -61,7 +61,8 @@ task<ApiResult<>> list_users(const Backend&, Call& call) {
 // An extension of UpdateUser and UpdateGroup.
 task<ApiResult<>> update_display_name(const Backend& backend, Call& call) {
   for (const std::string_view other : {"Status", "NewUserName", "NewGroupName", "NewPath"}) {
-    if (!call.get(other).empty()) co_return ApiError(kValidationError, fmt::format("DisplayName cannot be combined with {}.", other));
+    if (call.get(other).empty()) continue;
+    co_return ApiError(kValidationError, fmt::format("DisplayName cannot be combined with {}.", other));
   }
   const bool is_group = call.about == About::group;
   const Holder holder{is_group ? Holder::Kind::group : Holder::Kind::user, call.get(is_group ? "GroupName" : "UserName")};

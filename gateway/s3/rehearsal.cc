@@ -41,7 +41,10 @@ task<objects::Outcome<>> authorize_rehearsed(const objects::Buckets& buckets, ob
   if (action.starts_with("s3:ListBucket") && !intent.key.empty())
     request.given.add("s3:prefix", std::string(std::exchange(intent.key, {})));
   intent.actions.back() = accompanying_action(action);
-  co_return co_await buckets.rehearse(call, bucket, intent);
+  auto allowed = co_await buckets.rehearse(call, bucket, intent);
+  const std::string& owner = call.bucket.record.id() != 0 ? call.bucket.record.owner() : bucket.tenant;
+  if (!owner.empty() && owner != call.identity->tenant) request.missing.clear();  // they would reveal the bucket and its policy
+  co_return allowed;
 }
 
 }  // namespace
@@ -54,8 +57,6 @@ task<Result<policy::Decision>> rehearse(const objects::Layer& layer, Context ctx
   call.state.rehearsal = &request;
   const auto allowed = co_await authorize_rehearsed(layer.buckets, call, request);
   if (!allowed && allowed.error().code->status >= 500) co_return Error(Errc::unavailable, allowed.error().message);
-  // They would reveal another tenant's bucket and its policy.
-  if (call.bucket.record.id() != 0 && !objects::is_own(call, call.bucket.record)) request.missing.clear();
   co_return allowed ? policy::Decision::allowed : request.refusal;
 }
 

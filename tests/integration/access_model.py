@@ -2,8 +2,8 @@
 same files and changes the user's rights. After each step, access_invariants.py compares what happened with what the model in
 access_rights.py lets the user do directly. access_minio.py does the same for MinIO's admin API, once for each server.
 
-Each seed is one round with a new tenant, and every fourth has another with shared folders. GABION_ACCESS_SEEDS chooses them, as
-in "7" or "3,100-199", and GABION_ACCESS_STEPS the length of a round.
+Each seed is one round with a new tenant, and every fourth has one with shared folders and one of access_people.py.
+GABION_ACCESS_SEEDS chooses them, as in "7" or "3,100-199", and GABION_ACCESS_STEPS the length of a round.
 With GABION_ACCESS_KEEP_GOING=1 a violation does not end the run.
 """
 
@@ -13,6 +13,7 @@ import shutil
 from collections import Counter
 
 import access_minio
+import access_people
 import access_steps_disk
 import access_steps_owner
 import access_steps_s3
@@ -165,6 +166,7 @@ def main(directory):
                 Round(near, far, seed, results).play(random_steps)
                 if seeds.index(seed) % 4 == 0:
                     Round(near, far, f"{seed}-shares", results).play(share_steps)
+                    access_people.play(near, f"people-{seed}", random.Random(seed), LENGTH)
             if seed == seeds[-1] and results.missing():
                 say(f"with every right: {' '.join(step.name for step in results.missing())}")
                 Round(near, far, "last", results).play(missing_steps)

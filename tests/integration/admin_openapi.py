@@ -106,6 +106,10 @@ def accounts(api, _tenant):
     for holder in holders:
         api("DetachPolicy", "acme", "all", **holder)
         api("DeleteInlinePolicy", "acme", "own", **holder)
+    api("ChangeUser", "acme", "bob", displayName="Bob O'Brien")
+    api("ChangeGroup", "acme", "team", displayName="销售部")
+    api("CreateUser", "acme", name="leaver", displayName="张伟")
+    api("HandOver", "acme", "leaver", to="bob", planId=api("HandOver", "acme", "leaver", to="bob", dryRun=True)["planId"])
     api("RemoveFromGroup", "acme", "bob", "team")
     api("RenameUser", "acme", api("RenameUser", "acme", "bob", name="robert")["name"], name="bob")
     for name in ("GetUser", "DisableUser", "EnableUser", "InviteUser", "ResetPassword", "CreateResetLink", "DeleteUser"):

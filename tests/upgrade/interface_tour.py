@@ -91,7 +91,10 @@ def accounts(tour):
         user reset: {ACME} bob
         user invite: {ACME} guest
         user rename: {ACME} guest visitor
+        user set: {ACME} visitor --display-name Visitor
+        user handover: {ACME} visitor --to bob --yes
         group create: {ACME} staff
+        group set: {ACME} staff --display-name Staff
         group add: {ACME} staff bob
         role create: {ACME} auditor trust.json
         policy create: {ACME} all policy.json

@@ -1,8 +1,11 @@
 // Reads bytes as a policy of each kind and asks it about a few requests. Nothing may crash or take long, and a policy that only
 // denies must never allow.
 #include <cstdlib>
+#include <tuple>
 
 #include "gateway/policy/policy.h"
+#include "gateway/policy/statement.h"
+#include "gateway/policy/user_principals.h"
 
 using namespace gabion::gateway::policy;
 
@@ -33,6 +36,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       }
     }
     (*policy)->is_public();
+    std::ignore = (*policy)->check_condition_keys();
+    const auto numbered = [](std::string_view arn, std::string_view) { return std::string(arn) + "#2"; };
+    const auto replaced = parse(replace_user_principals(std::string(text), numbered), kind);
+    if (replaced && (*replaced)->principals().size() != (*policy)->principals().size()) std::abort();
   }
   return 0;
 }

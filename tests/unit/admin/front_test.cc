@@ -86,6 +86,7 @@ constexpr std::pair<char, const char*> kRequests[] = {
     {'-', "POST tenants/acme/keys"}, {'-', "POST tenants/acme/keys/k/rotate"}, {'-', "GET tenants/acme/policies"},
     {'-', "POST tenants/acme/policies/p/attach"}, {'-', "POST tenants/acme/roles/r/revoke"},
     {'-', "POST tenants/acme/groups"}, {'-', "POST tenants/acme/users/bob/groups/g/add"}, {'-', "POST tenants/acme/roles"},
+    {'v', "POST tenants/acme/users/bob/handover"}, {'-', "POST tenants/other/users/bob/handover"},
     {'-', "POST tenants/acme/policy-test"}, {'-', "GET nothing"}};
 
 class Person final : public gateway::iam::FixedCredentials {

@@ -32,7 +32,7 @@ function Profile({ server, session, onChanged }: { server: Server; session: Sess
     <Card title={t("profile")} actions={change}>
       <Facts
         facts={[
-          [t("user"), <Name>{session.user}</Name>],
+          [t("user"), <Name>{session.display_name ? `${session.display_name} (${session.user})` : session.user}</Name>],
           [t("tenant"), session.tenant],
           [t("method"), t(session.second_factor ? "passwordAndCode" : session.method)],
           [t("expires"), formatDateTime(session.expires)],

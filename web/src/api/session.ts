@@ -7,6 +7,7 @@ export interface Session {
   tenant: string;
   /** "root" for a tenant's root. */
   user: string;
+  display_name?: string;
   arn: string;
   root: boolean;
   /** Whether the whole admin API is available. Never on the public port. */
@@ -17,7 +18,14 @@ export interface Session {
   must_change_password: boolean;
   expires: string;
   /** Hints for the navigation. The APIs decide each request themselves. */
-  may: { list_buckets: boolean; list_users: boolean; view_usage: boolean; change_password: boolean; create_disks?: boolean };
+  may: {
+    list_buckets: boolean;
+    list_users: boolean;
+    view_usage: boolean;
+    change_password: boolean;
+    create_disks?: boolean;
+    hand_over?: boolean;
+  };
 }
 
 export interface Server {

@@ -128,10 +128,10 @@ export function Shell({ server, session }: { server: Server; session: Session })
         <footer>
           <a href="#/account" aria-current={area === "account" ? "page" : undefined} title={t("account")}>
             <span class="avatar" aria-hidden="true">
-              {[...session.user][0]}
+              {[...(session.display_name ?? session.user)][0]}
             </span>
             <span class="grow">
-              <Name>{session.user}</Name>
+              <Name>{session.display_name ?? session.user}</Name>
               <small>
                 {t("account")} · {session.tenant}
               </small>

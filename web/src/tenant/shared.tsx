@@ -63,9 +63,9 @@ export function Group({ title, children }: { title: string; children: ComponentC
   );
 }
 
-export const LinkTo = ({ part, name }: { part: string; name: string }) => (
+export const LinkTo = ({ part, name, label }: { part: string; name: string; label?: string }) => (
   <a href={pageOf(part, name)}>
-    <Name>{name}</Name>
+    <Name>{label ?? name}</Name>
   </a>
 );
 
@@ -88,7 +88,13 @@ interface ListingProps<Row> {
 const FILTER_FROM_ROWS = 8;
 
 /** A table of named things, with a filter once it is long. */
-export function Listing<Row extends { name: string; arn?: string }>({ label, link, of, columns, empty }: ListingProps<Row>) {
+export function Listing<Row extends { name: string; arn?: string; label?: string }>({
+  label,
+  link,
+  of,
+  columns,
+  empty,
+}: ListingProps<Row>) {
   const [filter, setFilter] = useState("");
   const text = filter.trim();
   return (
@@ -111,7 +117,7 @@ export function Listing<Row extends { name: string; arn?: string }>({ label, lin
             <Table
               label={label}
               columns={[{ title: common("name"), cell: link }, ...columns]}
-              rows={rows.filter((row) => row.name.toLowerCase().includes(text.toLowerCase()))}
+              rows={rows.filter((row) => (row.label ?? row.name).toLowerCase().includes(text.toLowerCase()))}
               rowKey={(row) => row.arn ?? row.name}
               empty={text ? <Empty icon={SearchX} title={t("noMatch", { text })} /> : empty}
             />

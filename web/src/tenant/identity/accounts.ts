@@ -23,10 +23,15 @@ const textsAt = (from: Element, path: string) => xmlAll(from, path).map(({ textC
 /** IAM percent-encodes policy documents. */
 export const documentAt = (from: Element, path: string) => decodeURIComponent(xmlText(from, path));
 
-function entityOf(kind: Kind, from: Element) {
+export function entityOf(kind: Kind, from: Element) {
+  const [name, displayName] = [xmlText(from, `${kind}Name`), xmlText(from, "DisplayName")];
   return {
     kind,
-    name: xmlText(from, `${kind}Name`),
+    name,
+    id: xmlText(from, `${kind}Id`),
+    displayName,
+    /** Display names need not be unique, so administrators see both. */
+    label: displayName && displayName !== name ? `${displayName} (${name})` : name,
     arn: xmlText(from, "Arn"),
     created: xmlText(from, "CreateDate"),
     disabled: xmlText(from, "Status") === "Inactive",
@@ -56,9 +61,11 @@ export async function listDetails(
   const request = iamList("GetAccountAuthorizationDetails", `${kind}DetailList`, { "Filter.member.1": kind }, signal);
   const members = await orElse(request, "AccessDenied", undefined);
   if (!members) return listEntities(kind, signal);
+  const groups = kind === "User" ? await orElse(listEntities("Group", signal), "AccessDenied", []) : [];
+  const displayNames = new Map(groups.map(({ name, displayName }) => [name, displayName]));
   return members.map((member) => ({
     ...entityOf(kind, member),
-    groups: textsAt(member, "GroupList/member"),
+    groups: textsAt(member, "GroupList/member").map((name) => displayNames.get(name) || name),
     policies: ["AttachedManagedPolicies", `${kind}PolicyList`].flatMap((list) => textsAt(member, `${list}/member/PolicyName`)),
   }));
 }
@@ -114,9 +121,9 @@ export async function policiesOf(holder: Holder, signal?: AbortSignal) {
 }
 
 /** The groups of a user, or the members of a group. */
-export async function membershipsOf(holder: Holder, signal?: AbortSignal): Promise<string[]> {
-  const [action, other] = holder.kind === "User" ? ["ListGroupsForUser", "Group"] : ["GetGroup", "User"];
-  return (await iamList(action, `${other}s`, named(holder), signal)).map((member) => xmlText(member, `${other}Name`));
+export async function membershipsOf(holder: Holder, signal?: AbortSignal): Promise<Entity[]> {
+  const [action, other]: [string, Kind] = holder.kind === "User" ? ["ListGroupsForUser", "Group"] : ["GetGroup", "User"];
+  return (await iamList(action, `${other}s`, named(holder), signal)).map((member) => entityOf(other, member));
 }
 
 /** The parameters that name a user and a group, of which `holder` is one. */
@@ -144,13 +151,15 @@ export async function deleteHolder(holder: Holder): Promise<void> {
   const who = named(holder);
   const { attached, inline } = await policiesOf(holder);
   if (kind === "User") {
+    // A later handover goes by the rights that the user had until this moment.
+    await orElse(iam("UpdateUser", { ...who, Status: "Inactive" }), "AccessDenied", undefined);
     await orElse(iam("DeleteLoginProfile", who), "NoSuchEntity", undefined);
     for (const key of await iamList("ListAccessKeys", "AccessKeyMetadata", who))
       await iam("DeleteAccessKey", { ...who, AccessKeyId: xmlText(key, "AccessKeyId") });
     await removeSecondFactors(name);
   }
   if (kind !== "Role")
-    for (const other of await membershipsOf(holder)) await iam("RemoveUserFromGroup", membership(holder, other));
+    for (const other of await membershipsOf(holder)) await iam("RemoveUserFromGroup", membership(holder, other.name));
   for (const PolicyArn of attached) await iam(`Detach${kind}Policy`, { ...who, PolicyArn });
   for (const PolicyName of inline) await iam(`Delete${kind}Policy`, { ...who, PolicyName });
   await iam(`Delete${kind}`, who);

@@ -7,6 +7,8 @@ import { common, confirm, navigate, openDialog, toast, useLoad } from "../../kit
 import { LinkTo, Listing, caller, createdColumn, pageOf } from "../shared";
 import { t as shared } from "../texts";
 import { type Entity, type Holder, type Kind, PART, deleteHolder, getEntity, listDetails } from "./accounts";
+import { DisplayNameButton } from "./display_name";
+import { HandoverButton } from "./handover";
 import { t } from "./texts";
 import { DisableButton, UserBadges } from "./user_state";
 
@@ -17,6 +19,12 @@ function Names({ names }: { names: string[] | undefined }) {
   const more = names.length - NAMES_SHOWN;
   return <span class="name">{names.slice(0, NAMES_SHOWN).join(", ") + (more > 0 ? t("andMore", { count: more }) : "")}</span>;
 }
+
+export const EntityLink = ({ entity }: { entity: Entity }) => (
+  <>
+    <LinkTo part={PART[entity.kind]} name={entity.name} label={entity.label} /> <UserBadges user={entity} />
+  </>
+);
 
 export function HolderList({
   kind,
@@ -47,11 +55,7 @@ export function HolderList({
     >
       <Listing
         label={t(part)}
-        link={(holder) => (
-          <>
-            <LinkTo part={part} name={holder.name} /> <UserBadges user={holder} />
-          </>
-        )}
+        link={(holder) => <EntityLink entity={holder} />}
         of={holders}
         columns={columns}
         empty={
@@ -113,15 +117,16 @@ export function HolderPage({
   const loaded = useLoad((signal) => getEntity({ kind, name }, signal), [kind, name]);
   const entity = loaded.data;
   // Callers cannot delete themselves, as the first step would end their session.
-  const actions = entity && entity.arn !== caller().arn && (
+  const endings = entity && entity.arn !== caller().arn && (
     <>
+      {kind === "User" && caller().may.hand_over && <HandoverButton leaver={entity} reload={loaded.reload} />}
       {kind === "User" && <DisableButton user={entity} reload={loaded.reload} />}
       <DeleteButton part={part} name={entity.name} body={t(`delete${kind}`)} action={() => deleteHolder(entity)} />
     </>
   );
   return (
     <Page
-      title={entity?.name ?? name}
+      title={entity?.label ?? name}
       subtitle={
         entity && (
           <>
@@ -130,7 +135,14 @@ export function HolderPage({
         )
       }
       breadcrumb={[{ label: t(part), href: pageOf(part) }]}
-      actions={actions}
+      actions={
+        entity && (
+          <>
+            {kind !== "Role" && !entity.fromDirectory && <DisplayNameButton entity={entity} reload={loaded.reload} />}
+            {endings}
+          </>
+        )
+      }
     >
       <Loaded of={loaded}>{(found) => children(found, loaded.reload)}</Loaded>
     </Page>

@@ -5,11 +5,11 @@ import { iam } from "../../api/iam";
 import { Badge, Button, Card, Loaded, Menu, type MenuItems, Table, TextField } from "../../kit";
 import { common, confirm, openDialog, useLoad } from "../../kit";
 import { PolicyDialog, editPolicy } from "../policy_editor";
-import { LinkTo, pageOf } from "../shared";
+import { pageOf } from "../shared";
 import { t as shared } from "../texts";
-import { BUILTIN_PREFIX, type Entity, type Holder, PART, checkedName, documentAt, listEntities, listPolicies } from "./accounts";
+import { BUILTIN_PREFIX, type Entity, type Holder, checkedName, documentAt, listEntities, listPolicies } from "./accounts";
 import { membership, membershipsOf, named, policiesOf, policyId, policyName } from "./accounts";
-import { choose } from "./holder";
+import { EntityLink, choose } from "./holder";
 import { t } from "./texts";
 
 export const PolicyLink = ({ arn }: { arn: string }) => (
@@ -142,29 +142,30 @@ export function Boundary({ entity, reload }: { entity: Entity; reload: () => voi
 }
 
 /** The groups of a user, or the members of a group. */
-export function Memberships({ holder }: { holder: Holder }) {
+export function Memberships({ holder }: { holder: Entity }) {
   const ofUser = holder.kind === "User";
   const other = ofUser ? "Group" : "User";
   const [title, adding] = ofUser ? [t("groups"), t("addToGroup")] : [t("members"), t("addMember")];
   const loaded = useLoad((signal) => membershipsOf(holder, signal), [holder.kind, holder.name]);
-  const present = new Set(loaded.data);
+  const present = new Set(loaded.data?.map(({ name }) => name));
   const add = () =>
     void choose({
       title: adding,
       label: t(other),
       submit: common("add"),
       options: async (signal) =>
-        (await listEntities(other, signal)).flatMap(({ name }) => (present.has(name) ? [] : [[name, name] as const])),
+        (await listEntities(other, signal)).flatMap(({ name, label, disabled }) =>
+          disabled || present.has(name) ? [] : [[name, label] as const],
+        ),
       action: (name) => iam("AddUserToGroup", membership(holder, name)),
     }).then(loaded.reload);
-  const remove = (name: string) => {
-    const both = membership(holder, name);
+  const remove = ({ name, label }: Entity) => {
     void confirm({
-      title: t("leaveGroup", { user: both.UserName, group: both.GroupName }),
+      title: t("leaveGroup", ofUser ? { user: holder.label, group: label } : { user: label, group: holder.label }),
       body: t("leaveGroupHint"),
       submit: common("remove"),
       danger: true,
-      action: () => iam("RemoveUserFromGroup", both),
+      action: () => iam("RemoveUserFromGroup", membership(holder, name)),
     }).then(loaded.reload);
   };
   const button = loaded.data && (
@@ -175,17 +176,19 @@ export function Memberships({ holder }: { holder: Holder }) {
   return (
     <Card title={title} actions={button}>
       <Loaded of={loaded}>
-        {(names) => (
+        {(rows) => (
           <Table
             label={title}
-            rows={names}
-            rowKey={(name) => name}
+            rows={rows}
+            rowKey={({ name }) => name}
             columns={[
-              { title: common("name"), cell: (name) => <LinkTo part={PART[other]} name={name} /> },
+              { title: common("name"), cell: (entity) => <EntityLink entity={entity} /> },
               {
                 title: common("actions"),
                 kind: "actions",
-                cell: (name) => <Button kind="quiet" icon={X} label={t("removeNamed", { name })} onClick={() => remove(name)} />,
+                cell: (entity) => (
+                  <Button kind="quiet" icon={X} label={t("removeNamed", { name: entity.label })} onClick={() => remove(entity)} />
+                ),
               },
             ]}
             empty={<p class="muted">{t(ofUser ? "inNoGroup" : "noMembers")}</p>}

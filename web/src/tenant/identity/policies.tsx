@@ -6,7 +6,7 @@ import { attempt, common, confirm, formatDateTime, formatNumber, navigate, openD
 import { PolicyDialog, PolicyText, editPolicy } from "../policy_editor";
 import { LinkTo, Listing, Sections, explained, pageOf } from "../shared";
 import { t as shared } from "../texts";
-import { type Kind, PART, checkedName, create, documentAt, listPolicies, policyId } from "./accounts";
+import { type Kind, PART, checkedName, create, documentAt, entityOf, listPolicies, policyId } from "./accounts";
 import { Arn, DeleteButton } from "./holder";
 import { PolicyKind, PolicyLink } from "./permissions";
 import { Tester } from "./tester";
@@ -143,8 +143,7 @@ function Attachments({ arn }: { arn: string }) {
   const holders = useLoad(
     async (signal) => {
       const result = await iam("ListEntitiesForPolicy", { PolicyArn: arn }, signal);
-      const ofKind = (kind: Kind) =>
-        xmlAll(result, `Policy${kind}s/member/${kind}Name`).map(({ textContent }) => ({ kind, name: textContent }));
+      const ofKind = (kind: Kind) => xmlAll(result, `Policy${kind}s/member`).map((member) => entityOf(kind, member));
       return [...ofKind("User"), ...ofKind("Group"), ...ofKind("Role")];
     },
     [arn],
@@ -158,7 +157,7 @@ function Attachments({ arn }: { arn: string }) {
             rows={rows}
             rowKey={({ kind, name }) => `${kind}/${name}`}
             columns={[
-              { title: common("name"), cell: ({ kind, name }) => <LinkTo part={PART[kind]} name={name} /> },
+              { title: common("name"), cell: ({ kind, name, label }) => <LinkTo part={PART[kind]} name={name} label={label} /> },
               { title: t("kind"), cell: ({ kind }) => t(kind) },
             ]}
             empty={<p class="muted">{t("notAttached")}</p>}

@@ -2,8 +2,8 @@
 import { useState } from "preact/hooks";
 import type { Query } from "../../api/http";
 import { iamList } from "../../api/iam";
-import { xmlText } from "../../api/xml";
-import { Badge, Card, Form, Loaded, Name, Select, Table, TextArea, TextField, useDraft, useLoad } from "../../kit";
+import { xmlAll, xmlText } from "../../api/xml";
+import { Badge, Card, Form, Loaded, Name, Notice, Select, Table, TextArea, TextField, useDraft, useLoad } from "../../kit";
 import { orElse } from "../shared";
 import { listEntities } from "./accounts";
 import { t } from "./texts";
@@ -32,14 +32,14 @@ function parametersOf({ actions, resource, context }: typeof FIRST_QUESTION): Qu
 function Who(bound: { value: string; onChange: (arn: string) => void }) {
   const loaded = useLoad(async (signal) => {
     const lists = (["User", "Role"] as const).map((kind) => orElse(listEntities(kind, signal), "AccessDenied", []));
-    return (await Promise.all(lists)).flat();
+    return (await Promise.all(lists)).flat().filter(({ disabled }) => !disabled);
   }, []);
   return (
     <Loaded of={loaded}>
       {(all) => (
         <Select
           label={t("who")}
-          options={[["", t("choose")], ...all.map(({ arn, kind, name }) => [arn, `${name} (${t(kind)})`] as const)]}
+          options={[["", t("choose")], ...all.map(({ arn, kind, label }) => [arn, `${label} (${t(kind)})`] as const)]}
           {...bound}
         />
       )}
@@ -59,6 +59,9 @@ function Decisions({ results }: { results: Element[] }) {
           ? "becauseDenied"
           : "becauseNothing",
     );
+  const missing = new Set(
+    results.flatMap((result) => xmlAll(result, "MissingContextValues/member").map((key) => key.textContent)),
+  );
   return (
     <Card title={t("result")} subtitle={results[0] && <Name>{xmlText(results[0], "EvalResourceName")}</Name>}>
       <Table
@@ -71,6 +74,7 @@ function Decisions({ results }: { results: Element[] }) {
           { title: t("reason"), cell: reason },
         ]}
       />
+      {missing.size > 0 && <Notice>{t("dependsOn", { keys: [...missing].join(", ") })}</Notice>}
     </Card>
   );
 }
@@ -81,13 +85,13 @@ export function Tester({ arn, document }: { arn?: string; document?: string }) {
   const [answer, setAnswer] = useState<{ to: object; results: Element[] } | undefined>(undefined);
   const test = async () => {
     if (!document && !question.who) throw new Error(t("mustChoose"));
-    const subject = document ? { "PolicyInputList.member.1": document } : { PolicySourceArn: question.who };
+    const subject = document ? { "PolicyInputList.member.1": document } : { PolicySourceArn: question.who, AsRequest: "true" };
     const action = document ? "SimulateCustomPolicy" : "SimulatePrincipalPolicy";
     setAnswer({ to: question, results: await iamList(action, "EvaluationResults", { ...subject, ...parametersOf(question) }) });
   };
   return (
     <>
-      <Card title={t(document ? "testPolicy" : "testHolder")} subtitle={t("testerHint")}>
+      <Card title={t(document ? "testPolicy" : "testHolder")} subtitle={t(document ? "policyTesterHint" : "testerHint")}>
         <Form submit={t("test")} onSubmit={test}>
           <div class="columns">
             {!arn && !document && <Who {...bind("who")} />}

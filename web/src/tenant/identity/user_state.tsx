@@ -14,7 +14,7 @@ export function DisableButton({ user, reload }: { user: Entity; reload: () => vo
   if (user.disabled) return <Button onClick={() => set("Active")}>{t("enable")}</Button>;
   const ask = () =>
     void confirm({
-      title: t("disableNamed", { name: user.name }),
+      title: t("disableNamed", { name: user.label }),
       body: t("disableHint"),
       submit: t("disable"),
       danger: true,

@@ -6,6 +6,7 @@ import { LimitsCard } from "../limits";
 import { Sections, caller, mayViewUsage, pageOf } from "../shared";
 import { BUILTIN_PREFIX, checkedName, create } from "./accounts";
 import { Credentials, randomPassword, setPassword, showSignIn } from "./credentials";
+import { DisplayNameField } from "./display_name";
 import { HolderList, HolderPage } from "./holder";
 import { createPasswordLink } from "./password_link";
 import { Boundary, Memberships, Policies, putInline } from "./permissions";
@@ -17,6 +18,7 @@ const LEVELS = ["AmazonS3ReadOnlyAccess", "AmazonS3FullAccess", "AdministratorAc
 function NewUser({ onClose }: { onClose: () => void }) {
   const [draft, bind] = useDraft(() => ({
     name: "",
+    displayName: "",
     level: "",
     signsIn: true,
     invites: true,
@@ -29,7 +31,7 @@ function NewUser({ onClose }: { onClose: () => void }) {
   const submit = async () => {
     const { level, signsIn, invites, password } = draft;
     const name = checkedName(draft.name);
-    if (!done.user) await create("User", name);
+    if (!done.user) await create("User", name, { DisplayName: draft.displayName.trim() });
     setDone({ ...done, user: true });
     try {
       if (signsIn && !invites) {
@@ -49,6 +51,7 @@ function NewUser({ onClose }: { onClose: () => void }) {
   return (
     <FormDialog title={t("createUser")} submit={common(done.user ? "save" : "create")} onSubmit={submit} onClose={onClose}>
       <TextField label={common("name")} hint={t("nameHint")} required disabled={done.user} {...bind("name")} />
+      <DisplayNameField disabled={done.user} {...bind("displayName")} />
       <Select
         label={t("access")}
         options={[["", t("ownFiles")], ...LEVELS.map((level) => [level, t(level)] as const)]}

@@ -1,0 +1,174 @@
+"""`gabion admin user handover` passes on what is the leaver's, gives nobody more than that, and survives a crash and a repeat."""
+
+import threading
+
+from disk_api import DiskApi
+from disk_tenant import allow
+from link_visitor import new_link
+from outcome import check, check_equal, run_test, say, wait_until
+from people import Office, home, works
+from server import Server
+from swift_rights import deny, policy
+from tenancy import Admin
+
+PARTIAL, CONFLICT = 8, 6
+HAND_OVER = ("user", "handover", "gus", "--to", "ann")
+
+
+class Team(Office):
+    """Gus is going to leave, and Ann to succeed him."""
+
+    def __init__(self, server, name):
+        super().__init__(server, name)
+        self.gus, self.ann, self.eve = (self.user(each) for each in ("gus", "ann", "eve"))
+        self.home = home(self.gus)
+        self.home.fill({"offers/a": b"offer", "offers/secret/b": b"margin"})
+
+    def disk(self, name, **roles):
+        disk = self.api.create(name)
+        disk.put("file", b"x")
+        for user, role in roles.items():
+            disk.share(role, user=user)
+        return disk
+
+    def link(self, path="offers/a", disk="home-gus", by=None, **fields):
+        return new_link(self.server, (by or self.gus).disk(disk), path, **fields)
+
+    def hand_over(self, *flags, code=0):
+        """The obstacle of each item, or else its state."""
+        return {f"{each['type']} {each['name']}/{each.get('path', '')}": each.get("obstacle", each["state"])
+                for each in self.json(*HAND_OVER, *flags or ["--yes"], code=code)["items"]}
+
+
+def alive(*visitors):
+    return [each.get("info").ok for each in visitors]
+
+
+def whole_story(team):
+    team.admin("user", "set", "gus", "--display-name", "Gus O'Brien")
+    team.home.share("reader", user="eve", path="offers")
+    home(team.eve).put("review", b"private")
+    home(team.eve).share("reader", user="gus", path="review")
+    team.disk("own", gus="manager")
+    board = team.disk("board", gus="manager", eve="manager")
+    offer, inbox, minutes = team.link(code="open sesame").unlock("open sesame"), team.link("offers", access="upload"), team.link("file", "board")
+    plan = {"account gus/": "planned", "home home-gus/": "planned", "disk own/": "planned", "share home-gus/offers/": "planned",
+            "link home-gus/offers/a": "planned", "link home-gus/offers/": "planned", "link board/file": "successor-denied",
+            "access board/": "skipped", "access home-eve/review": "skipped"}
+    check_equal(team.hand_over("--dry-run"), plan, "the plan")
+    team.refuses("Gus O'Brien (gus) to ann", *HAND_OVER)
+    check(works(team.gus) and len(team.ann.disks()) == 1, "a plan changed something")
+    check_equal(team.hand_over(code=PARTIAL), {item: state.replace("planned", "done") for item, state in plan.items()}, "the result")
+    check_equal((works(team.gus), alive(minutes)), (False, [False]), "the leaver, and the blocked link")
+    check_equal({each["name"]: each["role"] for each in team.ann.disks()}, dict.fromkeys(["home-ann", "home-gus", "own"], "manager"),
+                "the successor's disks")
+    team.admin("user", "delete", "gus", "--yes")
+    board.share("editor", user="ann")
+    check_equal(team.hand_over()["link board/file"], "done", "the link after following the advice")
+    check(offer.get("content").body == b"offer" and inbox.upload("order", b"x").ok and alive(minutes)[0], "the links of a deleted user")
+    inherited = team.ann.disk("home-gus")
+    check_equal(inherited.must("GET", f"links/{offer.link['id']}")["url"], offer.link["url"], "the address that Ann is shown")
+    check_equal([team.eve.disk(each["name"]).read("a") for each in team.eve.disks() if each.get("shared")], [b"offer"], "the share")
+
+    newcomer = team.user("gus")
+    team.refuses("Gus O'Brien, gus, deleted", *HAND_OVER, "--yes")
+    check_equal([newcomer.disk(each["name"]).contents() for each in newcomer.disks()], [{}], "what a namesake has")
+    (version,) = inherited.history("offers/a")
+    check_equal([version.get(f"author{each}") for each in ("", "_display_name", "_departed")], ["gus", "Gus O'Brien", True], "the author")
+    team.admin("user", "handover", "ann", "--to", "eve", "--yes")
+    check(all(alive(inbox, minutes)) and team.eve.disk("home-gus").read("offers/a"), "a second handover")
+
+
+def ended_links_stay_ended(team):
+    team.admin("group", "create", "sales")
+    team.admin("group", "add", "sales", "gus")
+    team.disk("sales", ann="editor").share("editor", group="sales")
+    former = team.disk("former", gus="editor", ann="editor")
+    team.set_password("gus", "Correct-horse-1")
+    stolen, returned = (team.device("gus", "Correct-horse-1") for _ in range(2))
+    links = [team.link(by=stolen), team.link("file", "former"), team.link(by=returned), team.link("file", "sales")]
+    team.admin("key", "delete", stolen.s3.credentials.access_key, "--yes")
+    former.must("DELETE", "members", user="gus")
+    team.admin("user", "disable", "gus")
+    team.admin("key", "delete", returned.s3.credentials.access_key, "--yes")
+    team.admin("group", "remove", "sales", "gus")
+    team.hand_over()
+    check_equal(alive(*links), [False, False, True, True], "links that ended before and after the departure")
+
+
+def visitors_gain_nothing(team):
+    team.home.fill({"office/a": b"x", "narrow/a": b"x", "narrow/b": b"x", "common/a": b"x", "common/b": b"x"})
+    elsewhere = {"NotIpAddress": {"aws:SourceIp": "127.0.0.1/32"}}
+    limits = policy(deny("s3:GetObject", "home-gus/offers/secret/*"), deny("s3:GetObject", "home-gus/office/*", Condition=elsewhere))
+    team.admin("policy", "put-inline", "limits", limits, "--user", "gus")
+    team.admin("policy", "create", "common", policy(deny("s3:GetObject", "home-gus/common/b")))
+    for user in ("gus", "ann"):
+        team.admin("policy", "attach", "common", "--user", user)
+    narrowing = policy(allow("s3:*", "*"), deny("s3:GetObject", "home-gus/narrow/b"))
+    narrow = DiskApi.of(team.server, Admin(team.server).key("key", "create", "--tenant", team.name, "gus", "--policy", narrowing))
+    limited, common = [team.link("offers"), team.link("office/a"), team.link("narrow", by=narrow)], team.link("common")
+    team.admin("user", "delete", "gus", "--yes")
+    check_equal(list(team.hand_over(code=PARTIAL).values()), ["done", *["leaver-limited"] * 3, "done"], "the home and the links")
+    check_equal(alive(*limited) + [common.get("content", path=each).ok for each in "ab"], [False] * 3 + [True, False], "the visits")
+    for each in limited:
+        team.ann.disk("home-gus").must("DELETE", f"links/{each.link['id']}")
+    team.hand_over()
+
+
+def refusals(team):
+    team.admin("user", "disable", "eve")
+    for text, leaver, successor in (("is disabled", "gus", "eve"), ("another user", "gus", "GUS"), ("no user", "gus", "x"),
+                                    ("no user", "x", "ann")):
+        team.refuses(text, "user", "handover", leaver, "--to", successor, "--yes")
+    seen = team.json(*HAND_OVER, "--dry-run")["planId"]
+    team.link()
+    team.command(*HAND_OVER, "--plan-id", seen, code=CONFLICT)
+
+    def run_as(credentials, code):
+        Admin(team.server, credentials).run(*HAND_OVER, "--yes", "--tenant", team.name, code=code)
+
+    everything = {"Effect": "Allow", "Action": "*", "Resource": "*"}
+    run_as(team.ann.s3.credentials, 3)
+    run_as(Office(team.server, "other").root, 3)
+    run_as(team.user("clerk", {**everything, "Action": "gabion:HandOver"}).s3.credentials, 5)
+    check(works(team.gus), "a refused handover disabled the leaver")
+    run_as(team.user("blind", everything, deny("s3:GetObject", "home-*")).s3.credentials, PARTIAL)
+    team.admin("policy", "put-inline", "no", policy(deny("s3:*", "home-gus", "home-gus/*")), "--user", "ann")
+    check_equal(set(team.hand_over(code=PARTIAL).values()), {"successor-denied"}, "a successor who is denied the home")
+    team.admin("policy", "delete-inline", "no", "--user", "ann")
+    check_equal(len(team.ann.disks()), 1, "the successor's disks after the refusals")
+    run_as(team.user("chief", everything).s3.credentials, 0)
+
+
+def crashes(team):
+    links, interrupted = [team.link() for _ in range(150)], 0
+    team.admin("user", "disable", "gus")
+
+    def creators():
+        listed = DiskApi.of(team.server, team.root).disk("home-gus").pages("links", "links")
+        check_equal(sorted(each["id"] for each in listed), sorted(each.link["id"] for each in links), "the listed links")
+        return [each["creator"] for each in listed]
+
+    while interrupted < 4 and (passed := creators().count("ann")) < len(links):
+        command = threading.Thread(target=lambda: team.command(*HAND_OVER, "--yes", code=None))
+        command.start()
+        wait_until(lambda: alive(links[passed])[0], 60, "a link passes", step=0)
+        team.server.kill()
+        command.join()
+        team.server.start()
+        interrupted += "gus" in creators()
+    check(interrupted, "no crash came during the handover")
+    team.hand_over()
+    check(set(creators()) == {"ann"} and all(alive(*links)), "the links after the repeat")
+    check_equal(team.hand_over(), {"home home-gus/": "done"}, "one more repeat")
+
+
+def body(directory):
+    with Server(directory / "server", drives=1) as server:
+        for case in (whole_story, ended_links_stay_ended, visitors_gain_nothing, refusals, crashes):
+            say(case.__name__)
+            case(Team(server, case.__name__.replace("_", "-")))
+
+
+if __name__ == "__main__":
+    run_test(body)

@@ -1,0 +1,91 @@
+// Shows the plan of a handover, and applies exactly that plan.
+import { useState } from "preact/hooks";
+import { admin } from "../../api/admin";
+import { ApiError } from "../../api/http";
+import type { components } from "../../generated/admin";
+import { Badge, Button, Dialog, FormDialog, Loaded, Notice, Select, Table, openDialog, useLoad } from "../../kit";
+import { caller } from "../shared";
+import { type Entity, listEntities } from "./accounts";
+import { t } from "./handover_texts";
+import { t as identity } from "./texts";
+
+type Handover = components["schemas"]["Handover"];
+
+const TONES = { planned: "info", done: "good", skipped: undefined, blocked: "bad" } as const;
+
+function Items({ handover }: { handover: Handover }) {
+  const { items } = handover;
+  const successor = { name: handover.successorDisplayName ?? handover.successor };
+  const describe = ({ type, name, path, obstacle, detail }: Handover["items"][number]) => (
+    <>
+      <strong>{t(type)}</strong> <span class="name">{path ? `${name}/${path}` : name}</span>
+      <div class="muted small">{obstacle === "failed" ? detail : t(obstacle ?? `${type}Effect`, successor)}</div>
+    </>
+  );
+  return (
+    <Table
+      label={t("plan")}
+      rows={items}
+      rowKey={(item) => items.indexOf(item)}
+      columns={[
+        { title: t("item"), cell: describe },
+        { title: t("state"), cell: ({ state }) => <Badge tone={TONES[state]}>{t(state)}</Badge> },
+      ]}
+      empty={<p class="muted">{t("nothing")}</p>}
+    />
+  );
+}
+
+function HandoverDialog({ leaver, onClose }: { leaver: Entity; onClose: () => void }) {
+  const [to, setTo] = useState("");
+  const [result, setResult] = useState<Handover | undefined>(undefined);
+  const send = (more: object, signal?: AbortSignal) =>
+    admin<Handover>("POST", `tenants/${caller().tenant}/users/${leaver.id}/handover`, { to, ...more }, signal);
+  const candidates = useLoad(
+    async (signal) => (await listEntities("User", signal)).filter(({ id, disabled }) => !disabled && id !== leaver.id),
+    [],
+  );
+  const plan = useLoad(async (signal) => (to ? send({ dryRun: true }, signal) : null), [to]);
+  const apply = async () => {
+    if (!to) throw new Error(identity("mustChoose"));
+    try {
+      if (plan.data) setResult(await send({ planId: plan.data.planId }));
+    } catch (error) {
+      plan.reload();
+      throw error instanceof ApiError && error.code === "conflict" ? new Error(t("planChanged")) : error;
+    }
+    return false;
+  };
+  const title = t("title", { name: leaver.label });
+  if (result) {
+    const blocked = result.items.some(({ state }) => state === "blocked");
+    return (
+      <Dialog title={title} size="wide" onClose={onClose}>
+        <Notice tone={blocked ? "warning" : "good"}>{t(blocked ? "incomplete" : "complete")}</Notice>
+        <Items handover={result} />
+      </Dialog>
+    );
+  }
+  return (
+    <FormDialog title={title} size="wide" submit={t("handOver")} onSubmit={apply} onClose={onClose}>
+      <Loaded of={candidates}>
+        {(users) => (
+          <Select
+            label={t("successor")}
+            hint={t("successorHint")}
+            options={[["", identity("choose")], ...users.map(({ name, label }) => [name, label] as const)]}
+            value={to}
+            onChange={setTo}
+          />
+        )}
+      </Loaded>
+      <Loaded of={plan}>{(found) => found && <Items handover={found} />}</Loaded>
+    </FormDialog>
+  );
+}
+
+export const HandoverButton = ({ leaver, reload }: { leaver: Entity; reload: () => void }) => (
+  <Button onClick={() => void openDialog((close) => <HandoverDialog leaver={leaver} onClose={close} />).then(reload)}>
+    {t("handOver")}
+  </Button>
+);
