@@ -125,7 +125,7 @@ LAYERS = {
     "maintenance/import/minio": BASE + ["gateway/policy/minio_meaning.h"],
     "gateway/edge": DIALECT,
     "gateway/files": DIALECT,
-    "gateway/moves": DIALECT + ["gateway/files", "gateway/usage/books.h"],
+    "gateway/moves": DIALECT + ["metadata/move_deletion.h", "gateway/files", "gateway/usage/books.h"],
     "gateway/favorites": ["common", "gateway/iam", "gateway/usage/books.h", "metadata/metadata.h"],
     "gateway/disk": DIALECT + ["gateway/favorites", "gateway/moves", "metadata/state/name_matcher.h",
                                "gateway/files", "gateway/iam_api", "gateway/links", "gateway/usage/books.h"],
