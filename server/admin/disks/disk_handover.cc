@@ -78,7 +78,12 @@ bool DiskHandover::has_other_manager() const {
 
 void DiskHandover::make_manager(objects::Members& members) const {
   const std::string& id = parties_.successor.id();
-  if (direct_role(members, id) == objects::ROLE_NONE) members.add_members()->set_id(id);
+  if (direct_role(members, id) == objects::ROLE_NONE) {
+    objects::Member& added = *members.add_members();
+    added.set_id(id);
+    added.set_joined(layer_.clock().wall());
+    added.set_added_by(call_.identity->id);
+  }
   gateway::links::record_role_change(members, id, objects::ROLE_MANAGER, parties_.tenant.data().tenant);
   std::ranges::find(*members.mutable_members(), id, &objects::Member::id)->set_role(objects::ROLE_MANAGER);
 }
