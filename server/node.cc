@@ -131,7 +131,7 @@ class Front {
   std::optional<gateway::audit::Refusals> refusals_;  // nullopt: there is no audit log
   NodeLdap ldap_;
   const gateway::iam::api::Backend backend_;
-  PeopleApi people_api_{backend_};
+  PeopleApi people_api_{backend_, config_};
   EdgeStore edges_{storage_.metadata(), storage_.blocks().core().deps.keys, clock_};
   EdgesApi edges_api_{{edges_, storage_.metadata(), storage_.tenancy().directory(), storage_.blocks().core().deps.keys, rng_,
                        config_.web_url}};
@@ -248,7 +248,7 @@ Front::Front(const Config& config, Storage& storage, IoThreads& threads, Clock& 
   restore_.emplace(NodeRestore::Needs{config, storage, backup_->backups(), replication_->remotes(), clock, rng,
                                       backup_->blocking(), threads.executors()});
   links_.emplace(NodeLinks::Needs{config, storage, *layer_, clock, rng, bundle, names_bucket()}, registry);
-  storage.administer_disks(*layer_, links_->links());
+  storage.administer_disks(*layer_, links_->links(), backend_);
   mover_.emplace(*layer_, storage.metadata(), storage.data());
   favorites_.emplace(storage.metadata(), storage.data(), clock, rng);
   favorites_sweeper_.emplace(*favorites_, storage.metadata(), storage.tenancy().directory(), clock);
@@ -312,6 +312,7 @@ Result<void> Front::start(const Certificates& certificates) {
   backup_->start();
   restore_->start();
   ldap_.start(threads_.executors().front());
+  if (console_->openid_checks()) console_->openid_checks()->start(threads_.executors().front());
   serving_ = true;
   return {};
 }
@@ -354,7 +355,7 @@ Result<void> Front::open_console() {
   options.on_sign_in = [this, create](gateway::http::Exchange& exchange, gateway::iam::IdentityPtr user) -> task<void> {
     if (storage_.level() >= metadata::kLevelDisks) co_await create(exchange, std::move(user));
   };
-  TRY(console_, NodeConsole::open({config_, backend_, web_, std::move(options), *admin_iam_}));
+  TRY(console_, NodeConsole::open({config_, backend_, web_, std::move(options), *admin_iam_, storage_}));
   return {};
 }
 
@@ -436,6 +437,7 @@ void Front::stop(Duration grace) {
   block_on(executor, mover_->stop());
   links_->previews().stop();
   block_on(executor, ldap_.stop());
+  if (console_ && console_->openid_checks()) block_on(executor, console_->openid_checks()->stop());
   if (port_ != 0) block_on(executor, s3_server_->stop(grace));
   if (web_port_ != 0) block_on(executor, web_server_->stop(grace));
   block_on(executor, links_->stop());

@@ -8,7 +8,8 @@
 namespace gabion::serve {
 namespace {
 
-constexpr std::chrono::seconds kLdapTick(2), kLdapLeaseTimeout(5), kLdapRetry(60);
+constexpr std::chrono::seconds kLdapTick(2), kLdapLeaseTimeout(5), kLdapRetry(60), kLdapPoll(30);
+constexpr int kLdapPollRest = 20;  // a large directory is left alone for so many times as long as it took to list
 
 }  // namespace
 
@@ -48,10 +49,16 @@ task<Result<void>> NodeLdap::synchronize_if_due(gateway::iam::TenantPtr tenant) 
   const gateway::iam::Tenant& record = tenant->data().tenant;
   const std::chrono::seconds interval(record.ldap().interval_seconds()), retry = std::min(interval, kLdapRetry);
   const TimePoint now = clock_.now();
-  Pass& last = last_pass_.try_emplace(record.id(), Pass{now, false}).first->second;
-  if (!holds_lease || now - last.time < (last.succeeded && record.ldap_problem().empty() ? interval : retry))
-    co_return Result<void>();
-  last = {now, false};
+  Pass& last = last_pass_.try_emplace(record.id(), Pass{now, false, now + kLdapPoll}).first->second;
+  if (!holds_lease) co_return Result<void>();
+  if (now - last.time < (last.succeeded && record.ldap_problem().empty() ? interval : retry)) {
+    if (now < last.next_poll) co_return Result<void>();
+    const auto outdated = co_await service_.is_access_outdated(tenant);
+    last.next_poll = now + std::max<Duration>(kLdapPoll, (clock_.now() - now) * kLdapPollRest);
+    if (outdated && !*outdated) co_return Result<void>();
+  }
+  last.time = now;
+  last.succeeded = false;
   CO_CHECK(co_await service_.synchronize(tenant, {}));
   last.succeeded = true;
   co_return Result<void>();

@@ -26,6 +26,7 @@ class NodeLdap {
   struct Pass {
     TimePoint time;
     bool succeeded = false;
+    TimePoint next_poll;  // for people who have left
   };
 
   task<void> run();

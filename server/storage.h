@@ -90,8 +90,9 @@ class Storage {
   ClusterControl& cluster_control() { return administration_->control(); }
   void add_admin_part(AdminPart& part) { admin_parts_.add(part); }
   const AskNode& ask_other_node() const { return administration_->ask_node(); }
-  void administer_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links) {
-    administration_->serve_disks(layer, links);
+  void administer_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links,
+                        const gateway::iam::api::Backend& people) {
+    administration_->serve_disks(layer, links, people);
   }
   erasure::Profile profile() const { return layout_->profile(); }
   std::size_t drives_up() const { return layout_->placement().view()->up_count(); }

@@ -9,13 +9,14 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/log.h"
+#include "gateway/iam/people.h"
 
 namespace gabion::gateway::console {
 namespace {
 
 constexpr s3::ErrorCode kProviderFailed{"ProviderFailed", 502,
                                         "The identity provider did not confirm the sign-in. The server's log has the reason."};
-constexpr std::size_t kSecretBytes = 32;
+constexpr std::size_t kSecretBytes = 32, kRefreshTokenBytesMax = 8 * KiB;
 // The operator has chosen the provider, so it may be on a private network.
 constexpr net::Reach kProviderReach = net::Reach::everywhere;
 
@@ -43,14 +44,11 @@ std::string form_of(std::initializer_list<std::pair<std::string_view, std::strin
   return out;
 }
 
-curl::Request token_request(const OpenId::Settings& settings, const OpenId::Flow& flow, std::string_view code) {
+curl::Request token_request(const OpenId::Settings& settings, std::string form) {
   curl::Request request;
   request.method = "POST";
   request.headers.push_back({"Content-Type", "application/x-www-form-urlencoded"});
-  request.body = form_of({{"grant_type", "authorization_code"},
-                          {"code", code},
-                          {"redirect_uri", flow.redirect_uri},
-                          {"code_verifier", flow.secret}});
+  request.body = std::move(form);
   const std::string client = percent_encode(settings.client_id, Slash::encode);
   if (settings.client_secret.empty()) {
     request.body += "&client_id=" + client;
@@ -61,10 +59,28 @@ curl::Request token_request(const OpenId::Settings& settings, const OpenId::Flow
   return request;
 }
 
-// Some providers send the flag as a text.
+// Entra ID has its own claim. Some providers send the flag as a text.
 bool has_verified_email(const json::object& claims) {
-  const json::value* const flag = claims.if_contains("email_verified");
-  return flag != nullptr && (*flag == true || *flag == "true");
+  const json::value* const flag = claims.if_contains(claims.contains("email_verified") ? "email_verified" : "xms_edov");
+  return flag != nullptr && (*flag == true || *flag == "true" || *flag == "1");
+}
+
+// The end of an authorization request. A refresh token takes a scope and a consent: OpenID Connect Core, section 11.
+std::string scope_parameters(const json::object& discovery, bool wants_refresh_token) {
+  std::string out = form_of({{"scope", "openid email profile"}});
+  if (!wants_refresh_token) return out;
+  const json::value* const scopes = discovery.if_contains("scopes_supported");
+  const bool lacks_scope =
+      scopes != nullptr && scopes->is_array() && std::ranges::count(scopes->get_array(), json::value("offline_access")) == 0;
+  out += lacks_scope ? "&access_type=offline" : "%20offline_access";  // the first is Google's
+  // Entra ID needs no prompt, and with one turns away the users who may not consent for themselves.
+  return discovery.contains("cloud_instance_name") ? out : out + "&prompt=consent";
+}
+
+Result<std::string> refresh_token_in(const json::object& tokens) {
+  std::string token = text_in(tokens, "refresh_token");
+  if (token.size() > kRefreshTokenBytesMax) return Error(Errc::too_large, "the refresh token is longer than 8 KiB");
+  return token;
 }
 
 }  // namespace
@@ -101,22 +117,30 @@ task<Outcome<json::object>> OpenId::begin(Flow flow) const {
   const std::string query = form_of({{"response_type", "code"},
                                      {"client_id", settings_.client_id},
                                      {"redirect_uri", flow.redirect_uri},
-                                     {"scope", "openid email profile"},
                                      {"state", state},
                                      {"nonce", nonce_of(flow)},
                                      {"code_challenge", url_safe(sha256(as_bytes(flow.secret)))},
                                      {"code_challenge_method", "S256"}});
   json::object out;
-  out["url"] = fmt::format("{}{}{}", endpoint, endpoint.find('?') == std::string::npos ? '?' : '&', query);
+  out["url"] = fmt::format("{}{}{}&{}", endpoint, endpoint.find('?') == std::string::npos ? '?' : '&', query,
+                           scope_parameters(*document, !settings_.token_holder.empty()));
   out["state"] = state;
   co_return out;
 }
 
-task<Result<json::object>> OpenId::claims_for(Flow flow, std::string code) const {
+task<Result<json::object>> OpenId::claims_for(Flow flow, std::string code, std::string& refresh_token) const {
   CO_TRY(const json::object document, co_await discover());
   std::string endpoint = text_in(document, "token_endpoint");
-  curl::Request redemption = token_request(settings_, flow, code);
+  curl::Request redemption = token_request(settings_, form_of({{"grant_type", "authorization_code"},
+                                                               {"code", code},
+                                                               {"redirect_uri", flow.redirect_uri},
+                                                               {"code_verifier", flow.secret}}));
   CO_TRY(const json::object tokens, co_await ask(endpoint, std::move(redemption)));
+  if (!settings_.token_holder.empty()) {
+    CO_TRY(refresh_token, refresh_token_in(tokens));
+    if (refresh_token.empty())
+      co_return Error(Errc::invalid, "no refresh token: allow the client offline_access, or set openid.check_interval to 0");
+  }
   iam::api::IdentityProvider provider;
   provider.url = settings_.issuer;
   provider.clients = {settings_.client_id};
@@ -141,16 +165,36 @@ task<Result<json::object>> OpenId::claims_for(Flow flow, std::string code) const
 
 task<Outcome<OpenId::Person>> OpenId::finish(Flow flow, std::string code) const {
   CO_CHECK(check_secret(flow.secret));
-  const auto claims = co_await claims_for(std::move(flow), std::move(code));
+  Person person;
+  const auto claims = co_await claims_for(std::move(flow), std::move(code), person.refresh_token);
   if (!claims) co_return provider_failure(claims.error());
-  std::string name = text_in(*claims, settings_.user_claim);
-  if (name.empty()) {
-    co_return Failure(s3::kAccessDenied, fmt::format("The identity provider sent no claim '{}'.", settings_.user_claim));
+  person.name = text_in(*claims, settings_.user_claim);
+  if (person.name.empty() || person.name.size() > iam::kDisplayNameMax) {
+    co_return Failure(s3::kAccessDenied, fmt::format("The identity provider sent no usable claim '{}'. See openid.user_claim.",
+                                                     settings_.user_claim));
   }
   if (settings_.user_claim == "email" && !has_verified_email(*claims)) {
-    co_return Failure(s3::kAccessDenied, "The identity provider has not verified your email address.");
+    co_return Failure(s3::kAccessDenied,
+                      "The identity provider has not verified your email address. An administrator can make it "
+                      "send email_verified or xms_edov, or choose another openid.user_claim.");
   }
-  co_return Person{std::move(name), text_in(*claims, "sub")};
+  person.subject = text_in(*claims, "sub");
+  person.display_name = iam::clean_display_name(text_in(*claims, "name"));
+  // A private Google account can have a company's address, and outlasts the job.
+  person.is_private =
+      settings_.issuer == "https://accounts.google.com" && !claims->contains("hd") && !person.name.ends_with("@gmail.com");
+  co_return person;
+}
+
+task<Result<std::optional<std::string>>> OpenId::refresh(std::string token) const {
+  CO_TRY(const json::object document, co_await discover());
+  curl::Request request = token_request(settings_, form_of({{"grant_type", "refresh_token"}, {"refresh_token", token}}));
+  const auto tokens = co_await ask(text_in(document, "token_endpoint"), std::move(request));
+  if (!tokens && tokens.error().code == Errc::not_found) co_return std::optional<std::string>();
+  if (!tokens) co_return tokens.error();
+  if (!tokens->contains("access_token")) co_return Error(Errc::invalid, "the provider sent no access token");
+  CO_TRY(const std::string next, refresh_token_in(*tokens));
+  co_return std::optional(next.empty() ? token : next);
 }
 
 }  // namespace gabion::gateway::console

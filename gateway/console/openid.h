@@ -24,9 +24,11 @@ class OpenId {
     std::string user_claim;    // its value is the name of a user of the tenant
     std::string name;          // shown on the sign-in page
     std::string create_users;  // at their first sign-in: "yes", "no", or "@DOMAIN" for the names that end so
+    std::string token_holder;  // as in iam::OpenIdAccount; empty: no refresh tokens are requested
   };
   struct Person {
-    std::string name, subject;
+    std::string name, subject, display_name, refresh_token;
+    bool is_private = false;  // the owner of the address's domain does not manage the account
   };
   struct Flow {
     std::string secret, redirect_uri;
@@ -41,11 +43,13 @@ class OpenId {
   task<Outcome<json::object>> begin(Flow flow) const;
   // Redeems the code that the browser came back with.
   task<Outcome<Person>> finish(Flow flow, std::string code) const;
+  // Redeems a refresh token, and returns the one to use next; nullopt if the provider rejects it.
+  task<Result<std::optional<std::string>>> refresh(std::string token) const;
 
  private:
   task<Result<json::object>> ask(std::string url, curl::Request request) const;
   task<Result<json::object>> discover() const;
-  task<Result<json::object>> claims_for(Flow flow, std::string code) const;
+  task<Result<json::object>> claims_for(Flow flow, std::string code, std::string& refresh_token) const;
   Failure provider_failure(const Error& error) const;
 
   const Settings settings_;

@@ -9,8 +9,8 @@
 
 namespace gabion::gateway::console {
 
-// Returns the user's id. A user that was created here is matched by the subject, and any other by name. denied says why there is
-// none.
+// Returns the user's id. A user is matched by name at the first sign-in, and by the subject from then on. denied says why there
+// is none.
 task<Result<std::string>> find_vouched_user(const iam::api::Backend& backend, Context ctx, OpenId::Settings settings,
                                             OpenId::Person person);
 

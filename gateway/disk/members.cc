@@ -3,6 +3,7 @@
 
 #include "gateway/disk/routes.h"
 #include "gateway/disk/sharing.h"
+#include "gateway/iam_api/directory_people.h"
 #include "gateway/links/links.h"
 
 namespace gabion::gateway::disk {
@@ -46,6 +47,14 @@ task<Outcome<>> put_member(const Service& service, Request& request) {
   if (body.contains("node") || body.contains("path")) {
     CO_TRY(member.of, fields.node_ref());
   }
+  // Only a manager learns who is in the directory.
+  if (service.layer.disks.role(request) == objects::ROLE_MANAGER && objects::is_own(request, request.bucket.record)) {
+    const auto name =
+        co_await iam::api::enroll_user(service.accounts, request.context, request.bucket.record.owner(), member.user);
+    if (!name)
+      co_return Failure(name.error().code == Errc::denied ? kNoSuchMember : s3::kServiceUnavailable, name.error().message);
+    member.user = *name;
+  }
   co_return co_await change_member(service, request, std::move(member), role);
 }
 
@@ -64,7 +73,14 @@ task<Outcome<>> find_people(const Service& service, Request& request) {
   CO_TRY(std::string text, request.required("q"));
   const Sharing sharing(service.links.service());
   json::object body;
-  CO_TRY(body["people"], co_await sharing.find_people(request, std::move(text)));
+  CO_TRY(json::array people, co_await sharing.find_people(request, text));
+  const auto newcomers = co_await iam::api::find_newcomers(service.accounts, request.bucket.record.owner(), std::move(text));
+  for (const iam::api::Newcomer& each : newcomers) {
+    json::object item{{"kind", "user"}, {"name", each.name}};
+    if (!each.display_name.empty()) item["display_name"] = each.display_name;
+    people.push_back(std::move(item));
+  }
+  body["people"] = std::move(people);
   co_return co_await request.respond(std::move(body));
 }
 

@@ -44,6 +44,12 @@ task<Result<void>> Accounts::check_upgraded(Context ctx, std::string what) {
   co_return co_await check_level(*options_.metadata, ctx, metadata::kLevelClients, what);
 }
 
+task<Result<bool>> Accounts::has_people_level(Context ctx) {
+  const auto checked = co_await check_level(*options_.metadata, ctx, metadata::kLevelPeople, "");
+  if (!checked && checked.error().code != Errc::conflict) co_return checked.error();
+  co_return checked.has_value();
+}
+
 Result<SwiftAccount> Directory::swift_account(std::string_view tenant_name) const {
   const TenantPtr known = tenant(tenant_name);
   if (!known) return Error(Errc::not_found, fmt::format("there is no tenant '{}'", tenant_name));

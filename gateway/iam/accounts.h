@@ -126,6 +126,8 @@ class Accounts {
   // The same for nodes of release 0.2.0.
   task<Result<void>> check_rights_level(Context ctx, std::string what);
 
+  task<Result<bool>> has_people_level(Context ctx);
+
   // --- Tenants: for those who operate the cluster ---
   // With a key of its root.
   task<Result<NewKey>> create_tenant(Context ctx, IdentityPtr by, std::string name, NewTenant more = NewTenant());

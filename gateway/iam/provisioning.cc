@@ -28,11 +28,36 @@ Result<void> check_local_password(const Tenant& tenant, const User& user) {
   return Error(Errc::invalid, fmt::format("The password of {} is kept in the LDAP directory. Change it there.", user.name()));
 }
 
-std::string source_of(const User& user) { return user.external_id().substr(0, user.external_id().find(':')); }
+std::string source_of(const User& user) {
+  if (user.external_id().empty() && user.has_openid()) return "openid";
+  return user.external_id().substr(0, user.external_id().find(':'));
+}
+
+std::string_view openid_of(const User& user) {
+  return !user.has_openid() && user.external_id().starts_with(kOpenIdPrefix) ? user.external_id() : user.openid().id();
+}
+
+std::string user_name_for(std::string_view text) {
+  std::string name;
+  for (const char& c : text.substr(0, kUserNameMax)) {
+    if (check_name({&c, 1}, 1, "")) {
+      name += c;
+    } else if (!name.ends_with('_')) {
+      name += '_';
+    }
+  }
+  return name.empty() || (name == "_" && name != text) ? "user" : name;
+}
+
+std::string unused_user_name(const TenantData& data, const std::string& name) {
+  std::string unused = name;
+  for (int number = 2; data.users.find(unused) != nullptr; ++number) unused = fmt::format("{:.56}-{}", name, number);
+  return unused;
+}
 
 const User* find_external_user(const TenantData& data, std::string_view external_id) {
   for (const auto& [name, user] : data.users.all()) {
-    if (user->external_id() == external_id) return user.get();
+    if (user->external_id() == external_id || user->openid().id() == external_id) return user.get();
   }
   return nullptr;
 }

@@ -10,6 +10,7 @@ namespace gabion::gateway::iam {
 inline std::string swift_owner(const Tenant& tenant) { return "swift/" + tenant.id(); }
 inline std::string document_key_owner(const Tenant& tenant) { return "documents/" + tenant.id(); }
 inline std::string ldap_owner(const Tenant& tenant) { return "ldap/" + tenant.id(); }
+inline std::string openid_owner(const User& user) { return "openid/" + user.id(); }
 
 // Calls visit(secret, owner) for each sealed field that is set. Master key rotation and backups rely on this list being complete.
 template <class Visit>
@@ -24,6 +25,7 @@ template <class Visit>
 void for_each_secret(User& user, const Visit& visit) {
   for (AccessKey& key : *user.mutable_keys()) visit(*key.mutable_secret(), key.id());
   if (user.has_password()) visit(*user.mutable_password()->mutable_verifier(), user.id());
+  if (!user.openid().refresh_token().empty()) visit(*user.mutable_openid()->mutable_refresh_token(), openid_owner(user));
 }
 
 template <class Visit>

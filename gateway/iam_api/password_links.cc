@@ -8,6 +8,7 @@
 #include "gateway/iam/names.h"
 #include "gateway/iam/one_time.h"
 #include "gateway/iam/provisioning.h"
+#include "gateway/iam_api/directory_people.h"
 #include "gateway/iam_api/second_factor.h"
 
 namespace gabion::gateway::iam::api {
@@ -64,6 +65,7 @@ std::string digest_of_grounds(const TenantData& data, const std::string& creator
 task<Result<PasswordLink>> create_password_link(const Backend& backend, Context ctx, Actor actor, std::string user,
                                                 LinkPurpose purpose) {
   CO_CHECK(co_await backend.accounts.check_rights_level(ctx, "a one-time link"));
+  if (purpose == LinkPurpose::invite) CO_CHECK(co_await check_invitable(backend, ctx, actor.tenant, user));
   PasswordLink link{actor.tenant + "." + make_secret(backend.rng)};
   const Accounts::Edit edit = [&](TenantData& data) -> Result<void> {
     if (purpose == LinkPurpose::invite && data.users.find(user) == nullptr) {

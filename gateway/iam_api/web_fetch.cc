@@ -27,7 +27,9 @@ task<Result<std::string>> NetworkFetch::ask(std::string url, curl::Request reque
   request.headers.push_back({"Accept", "application/json, application/jwk-set+json"});
   CO_TRY(curl::Response answer, co_await client_.fetch(std::move(request)));
   if (answer.status == 200) co_return std::move(answer.body);
-  co_return Error(Errc::unavailable, fmt::format("{} answered {}: {}", url, answer.status, answer.body.substr(0, 200)));
+  const bool is_rejected = answer.status / 100 == 4 && answer.body.find(R"("invalid_grant")") != std::string::npos;
+  co_return Error(is_rejected ? Errc::not_found : Errc::unavailable,
+                  fmt::format("{} answered {}: {}", url, answer.status, answer.body.substr(0, 200)));
 }
 
 }  // namespace gabion::gateway::iam::api

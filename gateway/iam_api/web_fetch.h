@@ -19,7 +19,7 @@ struct WebAddress : http::Address {
 class WebFetch {
  public:
   virtual ~WebFetch() = default;
-  // The body of a 200.
+  // The body of a 200. not_found: the OAuth error invalid_grant.
   virtual task<Result<std::string>> ask(std::string url, curl::Request request, net::Reach reach) = 0;
   task<Result<std::string>> get(std::string url, net::Reach reach) { return ask(std::move(url), curl::Request(), reach); }
 };

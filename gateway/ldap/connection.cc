@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <array>
@@ -17,7 +18,7 @@
 namespace gabion::gateway::ldap {
 namespace {
 
-constexpr int kPageEntries = 500;
+constexpr int kPageEntries = 500, kEmptyPagesMax = 100;
 constexpr ber_len_t kMessageBytesMax = 64 << 10;
 
 std::string take_text(const Library& api, char* text) {
@@ -37,7 +38,7 @@ Connection::~Connection() {
 }
 
 Error Connection::failure(std::string_view step, int code, const Watchdog& watchdog) {
-  if (watchdog.has_fired()) return {Errc::unavailable, fmt::format("{}: no response within {} seconds", step, kTimeout.count())};
+  if (watchdog.has_fired()) return {Errc::unavailable, fmt::format("{}: no response in time", step)};
   char* diagnostic = nullptr;
   api_->ldap_get_option(handle_, LDAP_OPT_DIAGNOSTIC_MESSAGE, static_cast<void*>(&diagnostic));
   std::string detail = take_text(*api_, diagnostic);
@@ -101,6 +102,7 @@ Result<bool> Connection::bind(const std::string& dn, std::string password) {
     case LDAP_SUCCESS: return true;
     case LDAP_INVALID_CREDENTIALS:
     case LDAP_INAPPROPRIATE_AUTH:
+    case LDAP_INSUFFICIENT_ACCESS:  // Authentik: the person may not use the application
     case LDAP_CONSTRAINT_VIOLATION:
     case LDAP_UNWILLING_TO_PERFORM: return false;
     default: return failure("bind as " + dn, code, watchdog);
@@ -160,7 +162,10 @@ Entry Connection::read_entry(LDAPMessage* message, const Search& search) {
 Result<void> Connection::search(Search search, const Visit& visit) {
   std::string cookie;
   std::size_t messages = 0;
+  int empty_pages = 0;
   do {
+    if (++empty_pages > kEmptyPagesMax)
+      return Error(Errc::unavailable, fmt::format("search of {}: the pages do not end", search.base));
     const Watchdog watchdog(socket_, stop_);
     TRY_OK(request_page(search, cookie, watchdog));
     for (int type = 0; type != LDAP_RES_SEARCH_RESULT;) {
@@ -170,7 +175,14 @@ Result<void> Connection::search(Search search, const Visit& visit) {
       type = api_->ldap_result(handle_, LDAP_RES_ANY, LDAP_MSG_ONE, nullptr, &message);
       const std::unique_ptr<LDAPMessage, decltype(api_->ldap_msgfree)> owner(message, api_->ldap_msgfree);
       if (type <= 0 || watchdog.has_fired()) return failure("search of " + search.base, LDAP_SERVER_DOWN, watchdog);
-      if (type == LDAP_RES_SEARCH_ENTRY) TRY_OK(visit(read_entry(message, search)));
+      if (type == LDAP_RES_SEARCH_ENTRY) {
+        empty_pages = 0;
+        TRY_OK(visit(read_entry(message, search)));
+        if (search.limit != 0 && --search.limit == 0) {
+          ::shutdown(socket_, SHUT_RDWR);
+          return {};
+        }
+      }
       if (type == LDAP_RES_SEARCH_RESULT) {
         TRY(cookie, finish_page(message, search, watchdog));
       }

@@ -28,6 +28,7 @@ struct Search {
   std::string base;
   std::string filter;  // empty: only the base entry itself
   std::vector<std::string> attributes;
+  std::size_t limit = 0;  // if not 0, the search ends after so many entries, and the connection with it
 };
 
 class Connection {

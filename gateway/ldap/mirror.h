@@ -13,34 +13,47 @@
 namespace gabion::gateway::ldap {
 
 // In Tenant.ldap_problem while a synchronization waits for its confirmation.
-inline constexpr std::string_view kMassDeparture = "users are gone or disabled in the directory";
+inline constexpr std::string_view kMassDeparture = "users are gone";
 
 struct Change {
-  enum class Kind { disable, enable, join, leave };
+  enum class Kind { disable, enable, join, leave, name };
   std::string user;
   Kind kind = Kind::disable;
-  std::string detail;  // the group
+  std::string detail;  // the group, or the display name
 };
 
 // The names of the groups that `settings` maps, by id. Those that were deleted are left out.
 std::map<std::string, std::string> mapped_groups(const iam::TenantData& data, const iam::LdapSettings& settings);
 
+// Whether the user is to be disabled, or enabled again.
+inline bool changes_access(const iam::User& user, const Person& person) {
+  return person.disabled ? !user.disabled() : user.disabled_by_directory();
+}
+
 class Mirror {
  public:
-  explicit Mirror(iam::TenantData& data) : data_(data), groups_(mapped_groups(data, data.tenant.ldap())) {}
+  Mirror(iam::TenantData& data, bool has_people_level)
+      : data_(data), has_people_level_(has_people_level), groups_(mapped_groups(data, data.tenant.ldap())) {}
 
-  // Creates or updates the user of a person who has signed in, and returns its id. denied: a local user has the name.
+  // Creates or updates the user of a person, and returns its id. denied: a local user has the name.
   Result<std::string> admit(const Person& person, WallMicros now, Rng& rng);
   // Returns whether the user has changed.
   bool update(iam::User user, const Person& person);
+  // Leaves the display names that an administrator has chosen.
+  void name_groups(const Reader::GroupNames& names);
 
   const std::vector<Change>& changes() const { return changes_; }
 
  private:
-  void update_groups(iam::User& user, const Person& person);
+  // Returns whether the user was a member before.
+  bool set_membership(iam::User& user, const std::string& group, bool is_member);
+  void update_groups(iam::User& user, const std::set<std::string>& wanted);
+  void restore_unmapped_groups(iam::User& user);
+  void update_display_name(iam::User& user, const Person& person);
   Result<std::string> free_name(const std::string& name) const;
 
   iam::TenantData& data_;
+  const bool has_people_level_;
   const std::map<std::string, std::string> groups_;
   std::vector<Change> changes_;
 };

@@ -2,128 +2,146 @@
 
 #include <fmt/format.h>
 
-#include "common/encoding.h"
 #include "common/text.h"
-#include "gateway/iam/provisioning.h"
 #include "gateway/ldap/syntax.h"
 
 namespace gabion::gateway::ldap {
 namespace {
 
-constexpr std::size_t kIdBytesMax = 64;
-
-bool has_ended(const Entry& entry, WallMicros now) {
-  constexpr WallMicros kDayMicros = 86'400'000'000;
-  const std::uint64_t day = parse_u64(entry.values.at("shadowExpire")).value_or(0);  // -1: never
-  // A generalized time, taken for UTC, sorts as its digits do.
-  const std::string& end = entry.values.at("pwdEndTime");
-  const std::string digits = end.substr(0, end.find_first_not_of("0123456789"));
-  return (day != 0 && day <= now / kDayMicros) || (!digits.empty() && digits <= amz_date(now).erase(8, 1));
-}
-
-bool is_disabled(const Entry& entry, WallMicros now) {
-  constexpr std::uint64_t kAccountDisable = 2;                          // Active Directory
-  constexpr std::uint64_t kMicrosFrom1601 = 11'644'473'600'000'000;     // its times count 100 ns from that year
-  constexpr std::string_view kLockedByAdministrator = "000001010000Z";  // slapo-ppolicy(5)
-  const std::uint64_t expires = parse_u64(entry.values.at("accountExpires")).value_or(0);
-  return (parse_u64(entry.values.at("userAccountControl")).value_or(0) & kAccountDisable) != 0 ||
-         (expires != 0 && expires / 10 <= now + kMicrosFrom1601) || has_ended(entry, now) ||
-         entry.values.at("pwdAccountLockedTime") == kLockedByAdministrator ||
-         equals_ignoring_case(entry.values.at("nsAccountLock"), "true");
-}
+constexpr std::size_t kGroupsPerSearch = 100;
 
 // The object classes let a server use its index, where it has none for these attributes.
-std::string member_filter(std::string_view dn) {
-  return fmt::format("(|(member={0})(&(objectClass=groupOfUniqueNames)(uniqueMember={0})))", escape_value(dn));
+std::string member_conditions(std::string_view dn) {
+  return fmt::format("(member={0})(&(objectClass=groupOfUniqueNames)(uniqueMember={0}))", escape_value(dn));
 }
-std::string member_filter(const Person& person) {
-  return fmt::format("(|{}(&(objectClass=posixGroup)(memberUid={})))", member_filter(person.dn), escape_value(person.name));
+// A primary group does not list its members.
+std::string member_conditions(const Person& person) {
+  const std::string primary =
+      person.primary_group.empty() ? "" : fmt::format("(objectSid={})", escape_value(person.primary_group));
+  return fmt::format("{}(&(objectClass=posixGroup)(memberUid={})){}", primary, escape_value(person.name),
+                     member_conditions(person.dn));
 }
 
 }  // namespace
 
-Result<void> Reader::open() {
-  TRY_OK(connection_.open(settings_.url(), settings_.ca()));
-  TRY(const bool is_bound, connection_.bind(settings_.bind_dn(), settings_.password()));
-  if (!is_bound) return Error(Errc::unavailable, "the directory rejects the service account " + settings_.bind_dn());
-  if (settings_.groups().empty()) return {};
-  TRY(const auto base, find_dns(settings_.base(), ""));
-  group_base_ = base.empty() ? settings_.base() : base.front();
+Reader::Reader(const iam::TenantData& data, Spellings& spellings, WallMicros now, std::stop_token stop)
+    : settings_(data.tenant.ldap()), spellings_(spellings), now_(now), connection_(std::move(stop)) {
+  for (const auto& [name, user] : data.users.all()) known_ids_.insert(user->external_id());
+}
+
+Result<void> Reader::open(const std::string& url, const std::string& password) {
+  TRY(name_attribute_, name_attribute(settings_.user_filter()));
+  TRY_OK(connection_.open(url, settings_.ca()));
+  TRY(const bool is_bound, connection_.bind(settings_.bind_dn(), password));
+  if (is_bound) return {};
+  return Error(Errc::unavailable, "the directory rejects the service account " + settings_.bind_dn());
+}
+
+Result<std::optional<std::string>> Reader::look_up(const std::string& dn) {
+  std::optional<std::string> name;
+  const Connection::Visit note = [&](const Entry& entry) -> Result<void> {
+    spellings_[dn] = to_lower(name ? dn : entry.dn);  // lldap returns all entries for its root
+    name = display_name_of(entry);
+    return {};
+  };
+  const auto searched = connection_.search({dn, "", {"displayName", "cn"}}, note);
+  if (!searched && searched.error().code != Errc::not_found) return searched.error();
+  return name;
+}
+
+Result<Reader::GroupNames> Reader::read_groups() {
+  spellings_.clear();
+  GroupNames names;
   for (const iam::LdapSettings::Mapping& mapping : settings_.groups()) {
-    const auto found = find_dns(mapping.dn(), "");
-    if (!found && found.error().code != Errc::not_found) return found.error();
-    if (!found || found->empty()) {
-      missing_groups_.push_back(mapping.dn());
-      continue;
-    }
-    mapped_.emplace(found->front(), mapping.group());
-    group_base_ = std::string(common_ancestor(group_base_, found->front()));
+    TRY(const auto name, look_up(mapping.dn()));
+    if (name) names[mapping.dn()] = *name;
   }
+  return names;
+}
+
+Result<void> Reader::locate_groups() {
+  if (!spellings_.contains(settings_.base())) TRY_OK(look_up(settings_.base()));
+  std::string_view base = spellings_.try_emplace(settings_.base(), settings_.base()).first->second;
+  for (const iam::LdapSettings::Mapping& mapping : settings_.groups()) {
+    if (!spellings_.contains(mapping.dn())) TRY_OK(look_up(mapping.dn()));
+    if (spellings_.contains(mapping.dn())) base = common_ancestor(base, spellings_.at(mapping.dn()));
+  }
+  group_base_ = base;
   return {};
 }
 
-Result<std::vector<std::string>> Reader::find_dns(const std::string& base, std::string filter) {
-  std::vector<std::string> dns;
-  const Connection::Visit collect = [&dns](const Entry& entry) -> Result<void> {
-    if (dns.size() >= kGroupsMax) return Error(Errc::too_large, fmt::format("an entry is in more than {} groups", kGroupsMax));
-    dns.push_back(to_lower(entry.dn));
-    return {};
-  };
-  TRY_OK(connection_.search({base, std::move(filter), {}}, collect));
-  return dns;
-}
-
-Result<void> Reader::search_people(std::string_view pattern, const std::function<void(Person)>& visit) {
-  TRY(const std::string name, name_attribute(settings_.user_filter()));
-  Search search{settings_.base(),
-                fill_filter(settings_.user_filter(), pattern),
-                {name, "entryUUID", "objectGUID", "userAccountControl", "accountExpires", "pwdAccountLockedTime", "nsAccountLock",
-                 "pwdEndTime", "shadowExpire"}};
+Result<void> Reader::search_people(std::string base, std::string filter, std::size_t limit, const Visit& visit) {
+  Search search{std::move(base), std::move(filter), person_attributes(name_attribute_), limit};
   return connection_.search(std::move(search), [&](const Entry& entry) -> Result<void> {
-    const std::string& id = entry.values.at(entry.values.at("objectGUID").empty() ? "entryUUID" : "objectGUID");
-    if (id.empty() || id.size() > kIdBytesMax) {
-      return Error(Errc::unavailable, "the service account can read neither entryUUID nor objectGUID of " + entry.dn);
-    }
-    visit({std::string(iam::kLdapIdPrefix) + hex_encode(as_bytes(id)),
-           entry.dn,
-           entry.values.at(name),
-           is_disabled(entry, now_),
-           {}});
+    visit(read_person(entry, name_attribute_, known_ids_, now_));
     return {};
   });
 }
 
 Result<std::optional<Person>> Reader::find(std::string_view name) {
-  std::optional<Person> found;
-  std::size_t matches = 0;
-  const auto keep = [&](Person person) {
-    found = std::move(person);
-    ++matches;
+  std::vector<Person> found;
+  const auto keep = [&found](Person person) { found.push_back(std::move(person)); };
+  TRY_OK(search_people(settings_.base(), fill_filter(settings_.user_filter(), escape_value(name)), 2, keep));
+  return found.size() == 1 ? std::optional(found.front()) : std::nullopt;
+}
+
+Result<void> Reader::for_each(const Visit& visit) {
+  return search_people(settings_.base(), fill_filter(settings_.user_filter(), "*"), 0, visit);
+}
+
+Result<void> Reader::for_each_in_domain(const Visit& visit) {
+  return search_people(std::string(domain_of(settings_.base())), fmt::format("({}=*)", name_attribute_), 0, visit);
+}
+
+Result<void> Reader::for_each_containing(std::string_view text, std::size_t limit, const Visit& visit) {
+  std::string filter = fmt::format("(&{0}(|({1}=*{2}*)(displayName=*{2}*)(cn=*{2}*)))", fill_filter(settings_.user_filter(), "*"),
+                                   name_attribute_, escape_value(text));
+  return search_people(settings_.base(), std::move(filter), limit, visit);
+}
+
+// Those that meet any of the conditions.
+Result<Reader::Dns> Reader::find_groups(const std::string& conditions) {
+  if (!group_base_) TRY_OK(locate_groups());
+  Dns dns;
+  const Connection::Visit collect = [&dns](const Entry& entry) -> Result<void> {
+    if (dns.size() >= kGroupsMax) return Error(Errc::too_large, fmt::format("an entry is in more than {} groups", kGroupsMax));
+    dns.push_back(to_lower(entry.dn));
+    return {};
   };
-  TRY_OK(search_people(escape_value(name), keep));
-  return matches == 1 ? found : std::nullopt;
+  TRY_OK(connection_.search({group_base_.value_or(""), fmt::format("(|{})", conditions), {}}, collect));
+  return dns;
+}
+
+Result<Reader::Dns> Reader::find_parents(const Dns& groups) {
+  std::string conditions;
+  for (const std::string& group : groups) conditions += member_conditions(group);
+  TRY(Dns parents, find_groups(conditions));
+  if (parents.empty()) top_groups_.insert(groups.begin(), groups.end());
+  return parents;
 }
 
 // Walks upwards from the member. That needs no memberOf overlay, and Active Directory's limit on values does not apply.
 Result<void> Reader::add_groups(Person& person) {
-  if (mapped_.empty()) return {};
-  TRY(const auto direct, find_dns(group_base_, member_filter(person)));
-  std::vector<std::string> pending = direct;
-  std::set<std::string> seen(direct.begin(), direct.end());
+  Dns pending;
+  if (!settings_.groups().empty()) {
+    TRY(pending, find_groups(member_conditions(person)));
+  }
+  std::set<std::string> seen;
   while (!pending.empty()) {
+    Dns batch;
+    for (; !pending.empty() && batch.size() < kGroupsPerSearch; pending.pop_back()) {
+      if (seen.insert(pending.back()).second && !top_groups_.contains(pending.back())) batch.push_back(pending.back());
+    }
     if (seen.size() > kGroupsMax)
       return Error(Errc::too_large, fmt::format("{} is in more than {} groups", person.dn, kGroupsMax));
-    const std::string group = std::move(pending.back());
-    pending.pop_back();
-    if (!parents_.contains(group)) {
-      TRY(parents_[group], find_dns(group_base_, member_filter(group)));
-    }
-    for (const std::string& parent : parents_[group]) {
-      if (seen.insert(parent).second) pending.push_back(parent);
-    }
+    if (batch.empty()) break;
+    TRY(const Dns parents, find_parents(batch));
+    pending.insert(pending.end(), parents.begin(), parents.end());
   }
-  for (const auto& [dn, group] : mapped_) {
-    if (seen.contains(dn)) person.groups.insert(group);
+  std::set<std::string>& groups = person.groups.emplace();
+  for (const iam::LdapSettings::Mapping& mapping : settings_.groups()) {
+    const auto spelled = spellings_.find(mapping.dn());
+    if (spelled != spellings_.end() && seen.contains(spelled->second)) groups.insert(mapping.group());
   }
   return {};
 }

@@ -1,4 +1,5 @@
-// Reader finds people and their groups in a directory, as its service account. Calls block. For one thread.
+// Reader finds people and their groups at one server of a directory, as its service account. Calls block. For one thread; the
+// references must outlive it.
 #pragma once
 
 #include <map>
@@ -7,50 +8,56 @@
 #include <string>
 #include <vector>
 
-#include "common/clock.h"
-#include "gateway/iam/accounts.pb.h"
-#include "gateway/ldap/connection.h"
+#include "gateway/iam/tenant_data.h"
+#include "gateway/ldap/person.h"
 
 namespace gabion::gateway::ldap {
 
-struct Person {
-  std::string id;  // as User.external_id
-  std::string dn, name;
-  bool disabled = false;
-  std::set<std::string> groups;  // ids of the tenant's groups, after Reader::add_groups()
-};
+// How the directory spells the DNs in the settings, in lower case. It is kept between connections, to save a search for each.
+using Spellings = std::map<std::string, std::string>;
 
 class Reader {
  public:
   static constexpr std::size_t kGroupsMax = 2000;  // of one person, nested ones included
+  using Visit = std::function<void(Person)>;
+  using GroupNames = std::map<std::string, std::string>;  // display names, by the DN in the settings
 
-  // The password in `settings` is not sealed. `now` decides which accounts have expired.
-  Reader(iam::LdapSettings settings, WallMicros now, std::stop_token stop)
-      : settings_(std::move(settings)), now_(now), connection_(std::move(stop)) {}
+  // `now` decides which accounts have expired.
+  Reader(const iam::TenantData& data, Spellings& spellings, WallMicros now, std::stop_token stop);
 
-  Result<void> open();
-  // The mapped groups that the directory does not have. They count as empty.
-  const std::vector<std::string>& missing_groups() const { return missing_groups_; }
+  Result<void> open(const std::string& url, const std::string& password);
+  // The mapped groups that the directory has. The others count as empty.
+  Result<GroupNames> read_groups();
 
-  // nullopt unless exactly one entry matches.
+  // nullopt unless exactly one entry matches, and then it was the last call.
   Result<std::optional<Person>> find(std::string_view name);
-  Result<void> for_each(const std::function<void(Person)>& visit) { return search_people("*", visit); }
+  Result<void> for_each(const Visit& visit);
+  // Also those whom the base and the conditions of the user filter leave out.
+  Result<void> for_each_in_domain(const Visit& visit);
+  // The last call: up to `limit` people with the text in their name or display name.
+  Result<void> for_each_containing(std::string_view text, std::size_t limit, const Visit& visit);
   Result<void> add_groups(Person& person);
   // The last call: the connection then no longer has the rights of the service account.
   Result<bool> check_password(const Person& person, const std::string& password) { return connection_.bind(person.dn, password); }
 
  private:
-  Result<void> search_people(std::string_view pattern, const std::function<void(Person)>& visit);
-  // In lower case, and otherwise as the server spells them.
-  Result<std::vector<std::string>> find_dns(const std::string& base, std::string filter);
+  using Dns = std::vector<std::string>;  // in lower case
 
-  const iam::LdapSettings settings_;
+  Result<void> search_people(std::string base, std::string filter, std::size_t limit, const Visit& visit);
+  // Notes the entry's spelling, and returns its display name; nullopt if it does not exist.
+  Result<std::optional<std::string>> look_up(const std::string& dn);
+  Result<void> locate_groups();
+  Result<Dns> find_groups(const std::string& conditions);
+  Result<Dns> find_parents(const Dns& groups);
+
+  const iam::LdapSettings& settings_;
+  Spellings& spellings_;
   const WallMicros now_;
   Connection connection_;
-  std::string group_base_;
-  std::multimap<std::string, std::string> mapped_;  // ids of the tenant's groups, by DN
-  std::vector<std::string> missing_groups_;
-  std::map<std::string, std::vector<std::string>> parents_;  // the groups that contain a group, by DN
+  std::set<std::string_view> known_ids_;
+  std::string name_attribute_;
+  std::optional<std::string> group_base_;
+  std::set<std::string> top_groups_;  // known to be in no other group
 };
 
 }  // namespace gabion::gateway::ldap

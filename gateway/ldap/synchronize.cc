@@ -15,68 +15,79 @@ using PeopleById = std::map<std::string, Person>;
 // One command changes at most 1,000 records and 1 MiB.
 constexpr std::size_t kBatchUsersMax = 400, kBatchBytesMax = 256 * KiB;
 
-// Has only the users that existed before the search. Those without an entry count as disabled.
-Result<PeopleById> read_people(Reader& reader, const iam::TenantData& data) {
+// Has the users that exist before the search. Until an entry is found, each counts as disabled.
+PeopleById known_people(const iam::TenantData& data) {
   PeopleById people;
   for (const auto& [name, user] : data.users.all()) {
     if (iam::is_directory_user(data.tenant, *user)) people[user->external_id()].disabled = true;
   }
-  const auto keep = [&people](Person person) {
-    if (const auto known = people.find(person.id); known != people.end()) known->second = std::move(person);
-  };
-  TRY_OK(reader.for_each(keep));
-  for (auto& [id, person] : people) {
-    if (!person.disabled) TRY_OK(reader.add_groups(person));
-  }
   return people;
 }
 
-// So many departures are more likely a wrong filter, or a service account that has lost its rights.
-std::vector<std::string> hold_mass_departure(const iam::TenantData& data, PeopleById& people) {
-  std::vector<std::string> leaving;
+bool is_missing(const Person& person) { return person.id.empty(); }
+
+void keep_if_known(PeopleById& people, Person person) {
+  if (const auto known = people.find(person.id); known != people.end()) known->second = std::move(person);
+}
+
+// `only_marked`: those whose entries say that they are disabled, which neither a wrong filter nor lost rights can cause.
+PeopleById leavers(PeopleById people, bool only_marked) {
+  std::erase_if(people, [&](const auto& entry) { return !entry.second.disabled || (only_marked && is_missing(entry.second)); });
+  return people;
+}
+
+// The users without an entry, if they are so many that a wrong filter or lost rights are the likelier cause.
+std::vector<std::string> mass_departure(const iam::TenantData& data, const PeopleById& people) {
+  std::vector<std::string> missing;
   std::size_t enabled = 0;
   for (const auto& [name, user] : data.users.all()) {
     if (user->disabled() || !iam::is_directory_user(data.tenant, *user)) continue;
     ++enabled;
-    if (people.at(user->external_id()).disabled) leaving.push_back(user->name());
+    if (is_missing(people.at(user->external_id()))) missing.push_back(user->name());
   }
-  if (leaving.size() <= 1 || leaving.size() * 10 <= enabled) return {};
-  std::erase_if(people, [](const auto& entry) { return entry.second.disabled; });
-  return leaving;
+  if (missing.size() <= 1 || missing.size() * 2 <= enabled) missing.clear();
+  return missing;
 }
 
-// Makes as many changes as fit into one command; none once all are made.
-std::vector<Change> mirror_batch(iam::TenantData& data, const PeopleById& people) {
-  Mirror mirror(data);
+// Many filters leave disabled entries out, and many offices move them out of the base.
+Result<void> find_marked_elsewhere(Reader& reader, PeopleById& people) {
+  return reader.for_each_in_domain([&people](Person person) {
+    if (person.disabled) keep_if_known(people, std::move(person));
+  });
+}
+
+Result<void> read_people(Reader& reader, const iam::TenantData& data, PeopleById& people, std::vector<std::string>& problems) {
+  const auto keep = [&](Person person) {
+    const iam::User* const namesake = data.users.find(person.name);
+    if (person.id.empty() && namesake != nullptr && iam::is_directory_user(data.tenant, *namesake) && problems.empty())
+      problems.push_back(person.check_id().error().message);
+    keep_if_known(people, std::move(person));
+  };
+  return reader.for_each(keep);
+}
+
+// Makes as many changes as fit into one command. Returns whether there may be more.
+bool mirror_batch(Mirror& mirror, const iam::TenantData& data, const PeopleById& people) {
   const auto users = data.users.all();
   std::size_t count = 0, bytes = 0;
   for (const auto& [name, user] : users) {
     const auto person = people.find(user->external_id());
     if (person == people.end() || !mirror.update(*user, person->second)) continue;
-    bytes += user->ByteSizeLong();
+    bytes += data.users.find(name)->ByteSizeLong();
     constexpr std::size_t kBytesPerChange = 200;
-    if (++count >= kBatchUsersMax || bytes + mirror.changes().size() * kBytesPerChange >= kBatchBytesMax) break;
+    if (++count >= kBatchUsersMax || bytes + mirror.changes().size() * kBytesPerChange >= kBatchBytesMax) return true;
   }
-  return mirror.changes();
+  return false;
 }
 
-std::vector<Change> rehearse(iam::TenantData data, const PeopleById& people) {
-  std::vector<Change> all;
-  for (auto batch = mirror_batch(data, people); !batch.empty(); batch = mirror_batch(data, people)) {
-    all.insert(all.end(), batch.begin(), batch.end());
-  }
-  return all;
-}
-
-std::vector<std::string> mapping_problems(const Reader& reader, const iam::TenantData& data) {
-  std::vector<std::string> out;
+void add_mapping_problems(const iam::TenantData& data, const Reader::GroupNames& found, std::vector<std::string>& out) {
+  const std::size_t before = out.size();
   const auto groups = mapped_groups(data, data.tenant.ldap());
   for (const iam::LdapSettings::Mapping& mapping : data.tenant.ldap().groups()) {
     if (!groups.contains(mapping.group())) out.push_back(fmt::format("the group that {} maps to was deleted", mapping.dn()));
+    if (!found.contains(mapping.dn())) out.push_back("the directory has no group " + mapping.dn());
   }
-  for (const std::string& dn : reader.missing_groups()) out.push_back("the directory has no group " + dn);
-  if (!out.empty()) out.emplace_back("correct the groups with `gabion admin ldap set`");
-  return out;
+  if (out.size() != before) out.emplace_back("correct the groups with `gabion admin ldap set`");
 }
 
 // An administrator who acts on such a name would reach the wrong person.
@@ -88,7 +99,8 @@ void add_name_problems(const iam::TenantData& data, const PeopleById& people, st
     const iam::User* const other = data.users.find(person->second.name);
     if (other == nullptr || other->id() == user->id()) continue;
     problems.push_back(
-        fmt::format("the directory's {0} is the user {1}: give the user {0} another name with `gabion admin user rename`",
+        fmt::format("the directory's {0} is the user {1}: give the user {0} another name with `gabion admin user rename`, "
+                    "or run `gabion admin user bind {0}` if both are one person",
                     other->name(), user->name()));
   }
 }
@@ -101,48 +113,96 @@ Context Service::soon() const {
   return ctx;
 }
 
-task<Result<std::vector<Change>>> Service::apply(iam::TenantPtr tenant, People people) {
+task<Result<std::vector<Change>>> Service::apply(iam::TenantPtr tenant, People people, bool dry_run) {
+  CO_TRY(const bool has_level, co_await accounts_.has_people_level(soon()));
   std::vector<Change> all, batch;
+  bool has_more = true;
   const iam::Accounts::Edit edit = [&](iam::TenantData& data) -> Result<void> {
-    batch = mirror_batch(data, people);
+    Mirror mirror(data, has_level);
+    has_more = mirror_batch(mirror, data, people);
+    batch = mirror.changes();
     return {};
   };
-  do {
+  for (iam::TenantData trial = tenant->data(); has_more; all.insert(all.end(), batch.begin(), batch.end())) {
+    if (dry_run) {
+      CO_CHECK(edit(trial));
+      continue;
+    }
     CO_CHECK(co_await change(soon(), tenant, edit));
     for (const Change& each : batch) {
       if (each.kind == Change::Kind::disable)
         LOG(info, "ldap", "disabled a user", field("tenant", tenant->name()), field("user", each.user));
     }
-    all.insert(all.end(), batch.begin(), batch.end());
-  } while (!batch.empty());
+  }
   co_return all;
+}
+
+task<Result<bool>> Service::is_access_outdated(iam::TenantPtr tenant) {
+  const iam::TenantData& data = tenant->data();
+  People people = known_people(data);
+  const Work list = [&people](Reader& reader) {
+    return reader.for_each([&people](Person person) { keep_if_known(people, std::move(person)); });
+  };
+  if (!people.empty()) CO_CHECK(co_await read(data, kSyncTime, list));
+  co_return std::ranges::any_of(data.users.all(), [&people](const auto& entry) {
+    const auto person = people.find(entry.second->external_id());
+    return person != people.end() && changes_access(*entry.second, person->second);
+  });
+}
+
+task<Result<void>> Service::list_people(iam::TenantPtr tenant, SyncOptions options, People& people,
+                                        std::vector<std::string>& problems) {
+  const iam::TenantData& data = tenant->data();
+  const Work list = [&](Reader& reader) {
+    people = known_people(data);
+    problems.clear();
+    return read_people(reader, data, people, problems);
+  };
+  const auto listed = co_await read(data, kSyncTime, list);
+  if (!listed && !options.dry_run) CO_CHECK(co_await apply(tenant, leavers(people, true)));
+  if (!listed || options.confirmed || mass_departure(data, people).empty()) co_return listed;
+  const Work widen = [&people](Reader& reader) { return find_marked_elsewhere(reader, people); };
+  std::ignore = co_await read(data, kSyncTime, widen);  // the service account need not have the right; then they are held
+  co_return listed;
 }
 
 task<Result<SyncReport>> Service::run_pass(iam::TenantPtr tenant, SyncOptions options) {
   const iam::TenantData& data = tenant->data();
   People people;
   std::vector<std::string> problems;
-  const Work work = [&](Reader& reader) -> Result<void> {
-    problems = mapping_problems(reader, data);
-    TRY(people, read_people(reader, data));
-    return {};
-  };
-  CO_CHECK(co_await read(data.tenant, work));
+  CO_CHECK(co_await list_people(tenant, options, people, problems));
   add_name_problems(data, people, problems);
   SyncReport report;
-  if (!options.confirmed) report.held = hold_mass_departure(data, people);
+  if (!options.confirmed) report.held = mass_departure(data, people);
   if (!report.held.empty()) {
     problems.push_back(
-        fmt::format("{} {}, which is more than a tenth; they keep their "
+        fmt::format("{} {} from the directory, which is more than half; they keep their "
                     "access until `gabion admin ldap sync --tenant {} --yes`",
                     report.held.size(), kMassDeparture, tenant->name()));
   }
+  // First, because the groups can take long, or fail.
+  CO_TRY(report.changes, co_await apply(tenant, leavers(people, !report.held.empty()), options.dry_run));
+  std::erase_if(people, [](const auto& entry) { return entry.second.disabled; });
+
+  Reader::GroupNames groups;
+  const Work read_groups = [&](Reader& reader) -> Result<void> {
+    TRY(groups, reader.read_groups());
+    for (auto& [id, person] : people) TRY_OK(reader.add_groups(person));
+    return {};
+  };
+  CO_CHECK(co_await read(data, kSyncTime, read_groups));
+  CO_TRY(const auto updates, co_await apply(tenant, std::move(people), options.dry_run));
+  report.changes.insert(report.changes.end(), updates.begin(), updates.end());
+  CO_TRY(const bool has_level, co_await accounts_.has_people_level(soon()));
+  const iam::Accounts::Edit name_groups = [&](iam::TenantData& edited) -> Result<void> {
+    Mirror(edited, has_level).name_groups(groups);
+    return {};
+  };
+  if (!options.dry_run) CO_CHECK(co_await change(soon(), tenant, name_groups));
+  add_mapping_problems(data, groups, problems);
+  const std::vector<std::string> failures = co_await check_servers(data);
+  problems.insert(problems.end(), failures.begin(), failures.end());
   report.problem = fmt::format("{}", fmt::join(problems, "; "));
-  if (options.dry_run) {
-    report.changes = rehearse(data, people);
-  } else {
-    CO_TRY(report.changes, co_await apply(tenant, std::move(people)));
-  }
   co_return report;
 }
 

@@ -32,6 +32,19 @@ Result<http::Address> parse_url(std::string_view url) {
   return Error(Errc::invalid, "the directory's URL must be ldaps://HOST[:PORT] or ldap://HOST[:PORT]");
 }
 
+Result<std::vector<std::string>> split_urls(std::string text) {
+  constexpr std::size_t kUrlsMax = 8;
+  std::ranges::replace(text, ',', ' ');
+  std::vector<std::string> urls;
+  for (const std::string_view url : split(text, ' ')) {
+    if (url.empty()) continue;
+    TRY_OK(parse_url(url));
+    urls.emplace_back(url);
+  }
+  if (!urls.empty() && urls.size() <= kUrlsMax) return urls;
+  return Error(Errc::invalid, fmt::format("a directory has 1 to {} URLs", kUrlsMax));
+}
+
 std::string escape_value(std::string_view text) {
   std::string out;
   for (const char c : text) {
@@ -64,6 +77,13 @@ std::string_view common_ancestor(std::string_view first, std::string_view second
     longer = parent_of(longer);
   }
   return first;
+}
+
+std::string_view domain_of(std::string_view dn) {
+  for (std::string_view rest = dn; !rest.empty(); rest = trim(parent_of(rest))) {
+    if (equals_ignoring_case(rest.substr(0, 3), "dc=")) return rest;
+  }
+  return dn;
 }
 
 }  // namespace gabion::gateway::ldap

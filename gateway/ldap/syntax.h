@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/result.h"
 #include "gateway/http/address.h"
@@ -12,6 +13,8 @@ namespace gabion::gateway::ldap {
 
 // "ldaps://HOST[:PORT]" or "ldap://HOST[:PORT]".
 Result<http::Address> parse_url(std::string_view url);
+// The servers of one directory, separated by spaces or commas.
+Result<std::vector<std::string>> split_urls(std::string text);
 
 // Text that a filter matches literally.
 std::string escape_value(std::string_view text);
@@ -22,5 +25,7 @@ Result<std::string> name_attribute(std::string_view filter);
 
 // The nearest entry that has both at or below it. Both are spelled as the server spells them.
 std::string_view common_ancestor(std::string_view first, std::string_view second);
+// From the first dc= component on; the whole name if it has none.
+std::string_view domain_of(std::string_view dn);
 
 }  // namespace gabion::gateway::ldap

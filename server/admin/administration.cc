@@ -40,9 +40,11 @@ Administration::Administration(Options options)
   if (options.control.parts != nullptr) api_.serve_parts(*options.control.parts);
 }
 
-void Administration::serve_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links) {
+void Administration::serve_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links,
+                                 const gateway::iam::api::Backend& people) {
   disk_parts_.layer = &layer;
   disk_parts_.links = &links;
+  disk_parts_.people = &people;
   api_.serve_disks(disks_.emplace(disk_parts_));
 }
 

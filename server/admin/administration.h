@@ -32,8 +32,9 @@ class Administration final : public rpc::Handler {
   };
   explicit Administration(Options options);
 
-  // Adds the routes of disks, before the first request. Both must outlive the requests.
-  void serve_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links);
+  // Adds the routes of disks, before the first request. All must outlive the requests.
+  void serve_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links,
+                   const gateway::iam::api::Backend& people);
 
   // Sends a request to another node, which answers it itself.
   const AskNode& ask_node() const { return ask_; }

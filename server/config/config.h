@@ -135,6 +135,7 @@ struct Config {
   std::string openid_issuer;  // empty: no sign-in with OpenID Connect
   std::string openid_client_id, openid_client_secret_file, openid_name;
   std::string openid_tenant = "default", openid_user_claim = "email", openid_create_users = "no";
+  std::uint64_t openid_check_seconds = 0;
   std::string swift_api = "on";
   std::string swift_url;  // empty: the scheme and host of each request
   std::uint64_t swift_token_seconds = 86400;

@@ -1,7 +1,9 @@
-// `gabion admin ldap`: the directory whose users sign in to a tenant.
+// `gabion admin ldap`: the directory whose users sign in to a tenant; and `user bind`.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <memory>
+#include <optional>
 
 #include "common/encoding.h"
 #include "common/text_file.h"
@@ -12,8 +14,8 @@ namespace gabion::admin {
 namespace {
 
 struct LdapWords {
-  std::string tenant = "default", url, bind_dn, password_file = "-", base, user_filter = "(uid=%s)", ca_file, user;
-  std::vector<std::string> groups;
+  std::string tenant = "default", bind_dn, password_file = "-", base, user_filter = "(uid=%s)", ca_file, user;
+  std::vector<std::string> urls, groups;
   std::uint64_t interval = 900;
 
   std::string path(std::string_view verb = "") const {
@@ -24,7 +26,8 @@ struct LdapWords {
 int ldap_set(Session& session, const LdapWords& given) {
   const auto password = read_secret_input(session, given.password_file, "Password of the service account");
   if (!password) return session.fail(Exit::usage, password.error().message);
-  boost::json::object body{{"url", given.url}, {"bindDn", given.bind_dn}, {"password", *password}, {"base", given.base}};
+  boost::json::object body{{"bindDn", given.bind_dn}, {"password", *password}, {"base", given.base}};
+  body["url"] = fmt::format("{}", fmt::join(given.urls, " "));
   body["userFilter"] = given.user_filter;
   body["groups"] = boost::json::array(given.groups.begin(), given.groups.end());
   body["intervalSeconds"] = given.interval;
@@ -69,9 +72,42 @@ int ldap_remove(Session& session, const LdapWords& given) {
   return session.show(session.client.post(given.path("/delete"), {}), [](const boost::json::object&) { return std::string(); });
 }
 
+struct BindWords {
+  std::string user;
+  std::optional<std::string> ldap, openid;
+  bool local = false, replace = false;
+};
+
+int user_bind(Session& session, const std::string& tenant, const BindWords& given) {
+  boost::json::object body{{"source", given.openid ? "openid" : "ldap"}, {"replace", given.replace}};
+  if (given.local) body["source"] = "local";
+  body["name"] = given.openid.value_or(given.ldap.value_or(given.user));
+  const Answer answer = session.client.post(
+      fmt::format("tenants/{}/users/{}/bind", percent_encode(tenant, Slash::encode), percent_encode(given.user, Slash::encode)),
+      body);
+  if (answer.exit == Exit::ok) session.note("the user's sessions have ended; devices and access keys continue\n");
+  if (answer.body.contains("replaced")) session.note("pass on the replaced user's files with `gabion admin user handover`\n");
+  return session.show(answer, lines_of);
+}
+
+void add_bind_command(CLI::App* users, const AddVerb& verb) {
+  const auto given = std::make_shared<BindWords>();
+  CLI::App* const bind = verb(users, "bind", "Let a user sign in through LDAP or OpenID Connect, and keep the files",
+                              [given, tenant = users->get_option("--tenant")](Session& session) {
+                                return user_bind(session, tenant->as<std::string>(), *given);
+                              });
+  bind->add_option("USER", given->user)->required();
+  CLI::Option* const ldap = bind->add_option("--ldap", given->ldap, "the person's name in the directory; default: USER");
+  CLI::Option* const openid =
+      bind->add_option("--openid", given->openid, "the person's address, or other user claim, at the provider")->excludes(ldap);
+  bind->add_flag("--local", given->local, "remove the binding")->excludes(ldap, openid);
+  bind->add_flag("--replace", given->replace, "if the person has another user, disable that one");
+}
+
 }  // namespace
 
 void add_ldap_commands(CLI::App& app, Options& options, const AddVerb& verb) {
+  add_bind_command(app.get_subcommand("user"), verb);
   const auto given = std::make_shared<LdapWords>();
   CLI::App* const noun = app.add_subcommand("ldap", "Sign users in through LDAP or Active Directory")->require_subcommand(1);
   noun->fallthrough()->add_option("--tenant", given->tenant, "tenant name")->capture_default_str();
@@ -79,7 +115,7 @@ void add_ldap_commands(CLI::App& app, Options& options, const AddVerb& verb) {
     return verb(noun, name, help, [given, command](Session& session) { return command(session, *given); });
   };
   CLI::App* const set = add("set", "Test and store the directory's settings, replacing all earlier ones", ldap_set);
-  set->add_option("URL", given->url, "ldaps://HOST[:PORT], or ldap://HOST[:PORT] for StartTLS")->required();
+  set->add_option("URL", given->urls, "ldaps://HOST[:PORT], or ldap://HOST[:PORT] for StartTLS; one for each server")->required();
   set->add_option("--bind-dn", given->bind_dn, "service account that searches the directory")->required();
   set->add_option("--password-file", given->password_file, "file with its password; default: standard input");
   set->add_option("--base", given->base, "DN below which users are searched")->required();
@@ -95,7 +131,7 @@ void add_ldap_commands(CLI::App& app, Options& options, const AddVerb& verb) {
       ->add_option("USER", given->user, "name as typed at a sign-in");
   CLI::App* const sync = add("sync", "Update groups, and disable users who have left", ldap_sync);
   sync->add_flag("--dry-run", options.dry_run, "show the changes and make none");
-  sync->add_flag("-y,--yes", options.yes, "disable users even if they are more than a tenth");
+  sync->add_flag("-y,--yes", options.yes, "disable missing users even if they are more than half");
   add("rm", "Stop using the directory; its users stay", ldap_remove)
       ->add_flag("-y,--yes", options.yes, "do not ask for confirmation");
 }

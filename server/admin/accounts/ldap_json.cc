@@ -52,6 +52,7 @@ doc::LdapAction ldap_action(ldap::Change::Kind kind) {
     case ldap::Change::Kind::disable: return doc::LdapAction::disable;
     case ldap::Change::Kind::enable: return doc::LdapAction::enable;
     case ldap::Change::Kind::join: return doc::LdapAction::join;
+    case ldap::Change::Kind::name: return doc::LdapAction::name;
     case ldap::Change::Kind::leave: break;
   }
   return doc::LdapAction::leave;
@@ -63,7 +64,7 @@ Result<void> put_ldap_settings(const boost::json::object& body, const iam::api::
   const auto required = [&body](std::string_view name) { return ldap_text(trim(text_or_none(body, name)), name); };
   iam::LdapSettings settings;
   TRY(*settings.mutable_url(), required("url"));
-  TRY_OK(ldap::parse_url(settings.url()));
+  TRY_OK(ldap::split_urls(settings.url()));
   TRY(*settings.mutable_bind_dn(), required("bindDn"));
   TRY(*settings.mutable_base(), required("base"));
   TRY(*settings.mutable_user_filter(), required("userFilter"));

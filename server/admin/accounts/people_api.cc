@@ -1,15 +1,21 @@
 #include "server/admin/accounts/people_api.h"
 
+#include <fmt/ranges.h>
+
 #include <array>
 
 #include "gateway/http/address.h"
+#include "gateway/iam/people.h"
 #include "gateway/iam/provisioning.h"
+#include "gateway/iam_api/binding.h"
 #include "gateway/iam_api/password_links.h"
+#include "gateway/ldap/syntax.h"
 #include "server/admin/accounts/account_documents.h"
 #include "server/admin/accounts/ldap_json.h"
 #include "server/admin/accounts/policy_test_json.h"
 #include "server/admin/cluster_view.h"
 #include "server/admin/operation.h"
+#include "server/config/config.h"
 
 namespace gabion::serve {
 namespace {
@@ -20,6 +26,7 @@ using boost::json::object;
 
 struct PeopleCall {
   const iam::api::Backend& backend;
+  const Config& config;
   Context ctx;
   iam::TenantPtr tenant;
   std::string user;  // in the routes that have one
@@ -51,38 +58,80 @@ task<Result<object>> rename_tenant_user(PeopleCall& call) {
   co_return doc::write(doc::UserName{name});
 }
 
+task<Result<object>> bind_tenant_user(PeopleCall& call) {
+  using Source = iam::api::Binding::Source;
+  iam::api::Binding binding;
+  CO_TRY(const std::string source, text_in(call.body, "source"));
+  CO_TRY(const std::string name, text_in(call.body, "name"));
+  CO_TRY(binding.replace, flag_in(call.body, "replace"));
+  binding.name = call.body.contains("name") ? trim(name) : call.user;
+  if (binding.name.empty() || binding.name != iam::clean_display_name(binding.name))
+    co_return Error(Errc::invalid, "the person's name must have 1 to 256 bytes, without control characters");
+  if (source == "openid") {
+    if (call.config.openid_issuer.empty() || call.config.openid_tenant != call.tenant->name())
+      co_return Error(Errc::not_found, "the tenant has no OpenID provider; see the settings openid.issuer and openid.tenant");
+    binding.source = Source::openid;
+  } else if (source == "local") {
+    binding.source = Source::local;
+    binding.name.clear();
+  } else if (source != "ldap") {
+    co_return Error(Errc::invalid, R"("source" must be ldap, openid or local)");
+  }
+  CO_TRY(const std::string replaced, co_await iam::api::bind_user(call.backend, call.ctx, call.actor(), call.user, binding));
+  co_return doc::write(doc::BoundUser{call.user, source, doc::text_if_set(binding.name), doc::text_if_set(replaced)});
+}
+
 task<Result<object>> show_ldap(PeopleCall& call) {
   CO_CHECK(call.require_ldap());
   co_return doc::write(ldap_json(call.tenant->data()));
 }
 
+struct LdapSurvey {
+  std::uint64_t entries = 0;  // that have an id
+  ldap::Reader::GroupNames groups;
+};
+
 // Fails where a synchronization would.
-task<Result<std::uint64_t>> count_ldap_entries(ldap::Service& service, iam::Tenant tenant) {
-  std::uint64_t entries = 0;
-  const ldap::Service::Work count = [&entries](ldap::Reader& reader) -> Result<void> {
-    if (!reader.missing_groups().empty())
-      return Error(Errc::not_found, "the directory has no group " + reader.missing_groups().front());
+task<Result<LdapSurvey>> survey_ldap(ldap::Service& service, const iam::TenantData& data) {
+  LdapSurvey out;
+  const ldap::Service::Work count = [&](ldap::Reader& reader) -> Result<void> {
+    out.entries = 0;
+    TRY(out.groups, reader.read_groups());
+    for (const iam::LdapSettings::Mapping& mapping : data.tenant.ldap().groups()) {
+      if (!out.groups.contains(mapping.dn())) return Error(Errc::not_found, "the directory has no group " + mapping.dn());
+    }
     ldap::Person last;
     const auto visit = [&](ldap::Person person) {
+      if (!person.id.empty()) ++out.entries;
       last = std::move(person);
-      ++entries;
     };
     TRY_OK(reader.for_each(visit));
-    if (entries == 0) return Error(Errc::not_found, "no entry below the base matches the user filter");
-    return reader.add_groups(last);
+    if (out.entries != 0) return reader.add_groups(last);
+    return Error(Errc::not_found,
+                 last.dn.empty() ? "no entry below the base matches the user filter" : last.check_id().error().message);
   };
-  CO_CHECK(co_await service.read(std::move(tenant), count));
-  co_return entries;
+  CO_CHECK(co_await service.read(data, ldap::Service::kCheckTime, count));
+  co_return out;
 }
 
 task<Result<object>> set_ldap(PeopleCall& call) {
   CO_CHECK(co_await call.backend.accounts.check_rights_level(call.ctx, "an LDAP directory"));
-  const iam::Accounts::Edit edit = [&call](iam::TenantData& data) { return put_ldap_settings(call.body, call.backend, data); };
+  CO_TRY(const bool has_level, co_await call.backend.accounts.has_people_level(call.ctx));
   iam::TenantData trial = call.tenant->data();
-  CO_CHECK(edit(trial));
-  CO_CHECK(co_await count_ldap_entries(*call.backend.ldap, trial.tenant));
+  CO_CHECK(put_ldap_settings(call.body, call.backend, trial));
+  if (!has_level && !ldap::parse_url(trial.tenant.ldap().url()))
+    co_return Error(Errc::conflict, "several URLs need a finished upgrade: run `gabion admin upgrade finish`");
+  CO_TRY(const LdapSurvey survey, co_await survey_ldap(*call.backend.ldap, trial));
+  const iam::Accounts::Edit edit = [&](iam::TenantData& data) -> Result<void> {
+    TRY_OK(put_ldap_settings(call.body, call.backend, data));
+    ldap::Mirror(data, has_level).name_groups(survey.groups);
+    return {};
+  };
   CO_CHECK(co_await call.backend.accounts.change(call.ctx, call.actor(), edit));
-  co_return doc::write(ldap_json(trial));
+  doc::Ldap out = ldap_json(trial);
+  const std::vector<std::string> failures = co_await call.backend.ldap->check_servers(trial);
+  if (!failures.empty()) out.problem = fmt::format("{}", fmt::join(failures, "; "));
+  co_return doc::write(out);
 }
 
 // Goes through a sign-in on a copy of the tenant, without the password.
@@ -92,7 +141,7 @@ Result<doc::LdapCheck> rehearse_ldap_sign_in(const PeopleCall& call, ldap::Reade
   if (person->disabled) return Error(Errc::conflict, person->dn + " is disabled or has expired in the directory");
   TRY_OK(reader.add_groups(*person));
   iam::TenantData data = call.tenant->data();
-  const auto admitted = ldap::Mirror(data).admit(*person, call.backend.clock.wall(), call.backend.rng);
+  const auto admitted = ldap::Mirror(data, true).admit(*person, call.backend.clock.wall(), call.backend.rng);
   if (!admitted) return Error(Errc::conflict, admitted.error().message);
   const iam::User& user = *iam::find_external_user(data, person->id);
   if (user.disabled()) return Error(Errc::conflict, "the user is disabled here: gabion admin user enable " + user.name());
@@ -102,17 +151,18 @@ Result<doc::LdapCheck> rehearse_ldap_sign_in(const PeopleCall& call, ldap::Reade
 task<Result<object>> check_ldap(PeopleCall& call) {
   CO_CHECK(call.require_ldap());
   CO_TRY(const std::string name, text_in(call.body, "user"));
-  const iam::Tenant& tenant = call.tenant->data().tenant;
+  const iam::TenantData& data = call.tenant->data();
   doc::LdapCheck out;
   if (name.empty()) {
-    CO_TRY(out.entries, co_await count_ldap_entries(*call.backend.ldap, tenant));
+    CO_TRY(const LdapSurvey survey, co_await survey_ldap(*call.backend.ldap, data));
+    out.entries = survey.entries;
     co_return doc::write(out);
   }
   const ldap::Service::Work rehearse = [&](ldap::Reader& reader) -> Result<void> {
     TRY(out, rehearse_ldap_sign_in(call, reader, name));
     return {};
   };
-  CO_CHECK(co_await call.backend.ldap->read(tenant, rehearse));
+  CO_CHECK(co_await call.backend.ldap->read(data, ldap::Service::kSignInTime, rehearse));
   co_return doc::write(out);
 }
 
@@ -157,6 +207,10 @@ constexpr std::array kPeopleRoutes = {
                 reset_user},
     PeopleRoute{http_post<doc::UserName, doc::UserName>("tenants/{tenant}/users/{user}/rename", "RenameUser", "Rename a user."),
                 rename_tenant_user},
+    PeopleRoute{
+        http_post<doc::BoundUser, doc::BindRequest>("tenants/{tenant}/users/{user}/bind", "BindUser",
+                                                    "Bind a user to a person in the directory or at the OpenID provider."),
+        bind_tenant_user},
     PeopleRoute{http_get<doc::Ldap>("tenants/{tenant}/ldap", "GetLdap", "A tenant's LDAP directory."), show_ldap},
     PeopleRoute{http_post<doc::Ldap, doc::LdapRequest>("tenants/{tenant}/ldap", "SetLdap",
                                                        "Test and store the settings of the directory."),
@@ -180,12 +234,17 @@ task<Result<object>> PeopleApi::answer(Context ctx, std::string method, std::str
   CO_TRY(const auto found, find_route(kPeopleRoutes, method, path));
   CO_CHECK(check_body(found.route->operation, body));
   CO_TRY(iam::TenantPtr tenant, co_await backend_.accounts.tenant(ctx, found.names.front()));
-  PeopleCall call{backend_, ctx, std::move(tenant), found.names.back(), std::move(body)};
+  PeopleCall call{backend_, config_, ctx, std::move(tenant), found.names.back(), std::move(body)};
   co_return co_await found.route->run(call);
 }
 
 task<Result<void>> PeopleApi::report(Context, ClusterView& view) {
   for (const iam::TenantPtr& tenant : backend_.directory.tenants()) {
+    const std::string& unchecked = tenant->data().tenant.openid_problem();
+    if (!unchecked.empty() && config_.openid_check_seconds != 0 && config_.openid_tenant == tenant->name()) {
+      view.reported.push_back(
+          {Health::warn, "OPENID_NOT_CHECKED", unchecked, "remove the cause; the next check ends the warning"});
+    }
     const std::string& problem = tenant->data().tenant.ldap_problem();
     if (problem.empty()) continue;
     view.reported.push_back({Health::warn, "LDAP_NOT_SYNCED",

@@ -1,5 +1,5 @@
-// The routes of `gabion admin ldap`, `user invite`, `user reset` and `policy test`, and LDAP_NOT_SYNCED. The backend must outlive
-// it.
+// The routes of `gabion admin ldap`, `user invite`, `user reset`, `user bind` and `policy test`, and LDAP_NOT_SYNCED and
+// OPENID_NOT_CHECKED. The references must outlive it.
 #pragma once
 
 #include <vector>
@@ -13,10 +13,11 @@ struct Backend;
 namespace gabion::serve {
 
 struct AdminOperation;
+struct Config;
 
 class PeopleApi final : public AdminPart {
  public:
-  explicit PeopleApi(const gateway::iam::api::Backend& backend) : backend_(backend) {}
+  PeopleApi(const gateway::iam::api::Backend& backend, const Config& config) : backend_(backend), config_(config) {}
 
   static std::vector<AdminOperation> operations();
   bool serves(std::string_view path) const override;
@@ -25,6 +26,7 @@ class PeopleApi final : public AdminPart {
 
  private:
   const gateway::iam::api::Backend& backend_;
+  const Config& config_;
 };
 
 }  // namespace gabion::serve

@@ -17,7 +17,21 @@ struct UserName {
 };
 BOOST_DESCRIBE_STRUCT(UserName, (), (name))
 
-// A group is written as DN=GROUP.
+// `source` is ldap, openid or local. `name` is the person's name there, by default the user's.
+struct BindRequest {
+  std::string source;
+  std::optional<std::string> name;
+  std::optional<bool> replace;
+};
+BOOST_DESCRIBE_STRUCT(BindRequest, (), (source, name, replace))
+
+struct BoundUser {
+  std::string user, source;
+  std::optional<std::string> name, replaced;
+};
+BOOST_DESCRIBE_STRUCT(BoundUser, (), (user, source, name, replaced))
+
+// A group is written as DN=GROUP. Several URLs are separated by spaces.
 struct LdapRequest {
   std::string url, bind_dn, password, base, user_filter;
   std::optional<std::vector<std::string>> groups;
@@ -53,8 +67,8 @@ struct LdapSyncRequest {
 };
 BOOST_DESCRIBE_STRUCT(LdapSyncRequest, (), (dry_run, confirm))
 
-enum class LdapAction { disable, enable, join, leave, hold };
-BOOST_DESCRIBE_ENUM(LdapAction, disable, enable, join, leave, hold)
+enum class LdapAction { disable, enable, join, leave, hold, name };
+BOOST_DESCRIBE_ENUM(LdapAction, disable, enable, join, leave, hold, name)
 
 struct LdapChange {
   std::string user;

@@ -10,6 +10,7 @@
 #include "gateway/files/buried.h"
 #include "gateway/files/trash.h"
 #include "gateway/iam/accounts.h"
+#include "gateway/iam_api/directory_people.h"
 #include "gateway/links/links.h"
 #include "gateway/usage/stock.h"
 #include "metadata/level.h"
@@ -177,6 +178,10 @@ task<Result<object>> list_disk_members(DisksRequest& request) {
 task<Result<object>> change_disk_member(DisksRequest& request, objects::Role role) {
   gateway::disk::MemberRef member;
   CO_TRY(member.user, text_in(request.body, "user"));
+  if (role != objects::ROLE_NONE) {
+    CO_TRY(member.user,
+           co_await iam::api::enroll_user(*request.parts.people, request.call.context, request.tenant->name(), member.user));
+  }
   CO_TRY(member.group, text_in(request.body, "group"));
   CO_TRY(member.id, text_in(request.body, "id"));
   if (request.body.contains("path")) {

@@ -19,6 +19,9 @@ namespace gabion::gateway::iam {
 class Accounts;
 class Directory;
 }  // namespace gabion::gateway::iam
+namespace gabion::gateway::iam::api {
+struct Backend;
+}
 namespace gabion::gateway::objects {
 class Layer;
 }
@@ -36,6 +39,7 @@ class DisksApi {
     const gateway::iam::Directory* directory = nullptr;
     const gateway::objects::Layer* layer = nullptr;
     const gateway::links::Links* links = nullptr;
+    const gateway::iam::api::Backend* people = nullptr;
   };
   explicit DisksApi(Parts parts) : parts_(parts) {}
 

@@ -1,0 +1,103 @@
+#include "gateway/iam_api/binding.h"
+
+#include <fmt/format.h>
+
+#include "gateway/iam/provisioning.h"
+#include "gateway/iam_api/sign_outs.h"
+#include "gateway/ldap/service.h"
+
+namespace gabion::gateway::iam::api {
+namespace {
+
+task<Result<ldap::Person>> find_entry_to_bind(const Backend& backend, TenantPtr tenant, std::string name) {
+  if (backend.ldap == nullptr || !tenant->data().tenant.has_ldap())
+    co_return Error(Errc::not_found, "the tenant has no directory; see `gabion admin ldap set`, or pass --openid");
+  CO_TRY(auto person, co_await backend.ldap->find(tenant, name));
+  if (!person) co_return Error(Errc::not_found, fmt::format("no entry, or more than one, matches '{}'", name));
+  if (person->disabled) co_return Error(Errc::conflict, person->dn + " is disabled or has expired in the directory");
+  if (const auto has_id = person->check_id(); !has_id) co_return Error(Errc::conflict, has_id.error().message);
+  co_return *std::move(person);
+}
+
+const User* other_openid_user(const TenantData& data, const User& user, std::string_view name) {
+  for (const auto& [key, other] : data.users.all()) {
+    if (other->id() == user.id() || (!other->has_openid() && openid_of(*other).empty())) continue;
+    if (equals_ignoring_case(other->has_openid() ? other->openid().name() : other->name(), name)) return other.get();
+  }
+  return nullptr;
+}
+
+Result<User*> unbind(TenantData& data, const std::string& name, WallMicros now) {
+  Identity who;
+  who.kind = Identity::Kind::user;
+  who.name = name;
+  who.id = data.users.find(name)->id();
+  TRY_OK(count_sign_out(data, who, nullptr, now));
+  User* const user = data.users.edit(name);
+  user->clear_disabled_by_directory();
+  user->clear_external_id();
+  user->clear_openid();
+  return user;
+}
+
+// Takes the identity from the user who has it, if that is another one, and returns that user's name.
+Result<std::string> release_identity(TenantData& data, const User& user, const Binding& binding, const ldap::Person& entry,
+                                     WallMicros now) {
+  const bool is_ldap = binding.source == Binding::Source::ldap;
+  const User* const holder = is_ldap ? find_external_user(data, entry.id) : other_openid_user(data, user, binding.name);
+  if (holder == nullptr || holder->id() == user.id()) return std::string();
+  std::string name = holder->name();
+  if (!binding.replace) {
+    return Error(
+        Errc::conflict,
+        fmt::format("{} signs in as the user {}; pass --replace to disable that user, who keeps its files", binding.name, name));
+  }
+  TRY(User* const replaced, unbind(data, name, now));
+  replaced->set_disabled(true);
+  if (is_ldap) replaced->set_external_id(std::string(kLdapIdPrefix));  // as a local user, it would hide the entry of its name
+  return name;
+}
+
+Result<std::string> apply_binding(TenantData& data, const std::string& name, const Binding& binding, const ldap::Person& entry,
+                                  WallMicros now) {
+  if (data.users.find(name) == nullptr) return Error(Errc::not_found, fmt::format("there is no user named '{}'", name));
+  const bool has_left = data.users.find(name)->disabled_by_directory();
+  TRY(User* const user, unbind(data, name, now));
+  if (binding.source == Binding::Source::local) return std::string();
+  TRY(std::string replaced, release_identity(data, *user, binding, entry, now));
+  if (has_left) user->clear_disabled();
+  user->clear_password();
+  user->clear_password_link();
+  if (binding.source == Binding::Source::openid) {
+    user->mutable_openid()->set_name(binding.name);
+    return replaced;
+  }
+  user->set_external_id(entry.id);
+  if (const User* const namesake = data.users.find(entry.name);
+      namesake != nullptr && !is_directory_user(data.tenant, *namesake)) {
+    return Error(Errc::conflict, fmt::format("the local user {} hides that entry; rename or delete it first", namesake->name()));
+  }
+  ldap::Mirror(data, true).update(*user, entry);
+  return replaced;
+}
+
+}  // namespace
+
+task<Result<std::string>> bind_user(const Backend& backend, Context ctx, Actor actor, std::string user, Binding binding) {
+  CO_TRY(const bool has_level, co_await backend.accounts.has_people_level(ctx));
+  if (!has_level) co_return Error(Errc::conflict, "binding a user needs a finished upgrade: run `gabion admin upgrade finish`");
+  ldap::Person entry;
+  if (binding.source == Binding::Source::ldap) {
+    CO_TRY(const TenantPtr tenant, co_await backend.accounts.tenant(ctx, actor.tenant));
+    CO_TRY(entry, co_await find_entry_to_bind(backend, tenant, binding.name));
+  }
+  std::string replaced;
+  const Accounts::Edit edit = [&](TenantData& data) -> Result<void> {
+    TRY(replaced, apply_binding(data, user, binding, entry, backend.clock.believed()));
+    return {};
+  };
+  CO_CHECK(co_await backend.accounts.change(ctx, actor, edit));
+  co_return replaced;
+}
+
+}  // namespace gabion::gateway::iam::api

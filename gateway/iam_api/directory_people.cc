@@ -1,0 +1,108 @@
+#include "gateway/iam_api/directory_people.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "common/encoding.h"
+#include "common/log.h"
+#include "gateway/iam/people.h"
+#include "gateway/iam/provisioning.h"
+#include "gateway/ldap/service.h"
+
+namespace gabion::gateway::iam::api {
+namespace {
+
+constexpr std::size_t kNewcomersMax = 10, kNewcomerEntriesMax = 200;
+
+bool has_directory(const Backend& backend, const TenantPtr& tenant) {
+  return backend.ldap != nullptr && tenant && tenant->data().tenant.has_ldap();
+}
+
+// No user has the name, or one who has left the directory.
+bool is_vacant_name(const TenantData& data, std::string_view name) {
+  const User* const user = data.users.find(name);
+  return user == nullptr || (user->disabled() && is_directory_user(data.tenant, *user));
+}
+
+bool is_newcomer(const TenantData& data, const ldap::Person& person) {
+  return !person.disabled && !person.id.empty() && !person.name.empty() && is_valid_utf8(person.name) &&
+         is_vacant_name(data, person.name) && find_external_user(data, person.id) == nullptr;
+}
+
+void log_search_failure(const std::string& tenant, const Error& error) {
+  LOG(warn, "ldap", "cannot search for a person", field("tenant", tenant), field("error", error.message));
+}
+
+}  // namespace
+
+task<std::vector<Newcomer>> find_newcomers(const Backend& backend, std::string tenant_name, std::string text) {
+  const TenantPtr tenant = backend.directory.tenant(tenant_name);
+  const std::string_view wanted = trim(text);
+  std::vector<Newcomer> found;
+  if (!has_directory(backend, tenant) || wanted.empty() || wanted != clean_display_name(wanted)) co_return found;
+  const ldap::Service::Work search = [&](ldap::Reader& reader) {
+    found.clear();
+    return reader.for_each_containing(wanted, kNewcomerEntriesMax, [&](const ldap::Person& person) {
+      if (is_newcomer(tenant->data(), person)) found.push_back({person.name, person.display_name});
+    });
+  };
+  const auto searched = co_await backend.ldap->suggest(tenant->data(), search);
+  if (!searched) log_search_failure(tenant_name, searched.error());
+  std::ranges::sort(found, {},
+                    [wanted](const Newcomer& each) { return std::pair(!equals_ignoring_case(each.name, wanted), each.name); });
+  found.resize(std::min(found.size(), kNewcomersMax));
+  co_return found;
+}
+
+task<Result<std::string>> enroll_user(const Backend& backend, Context ctx, std::string tenant_name, std::string name) {
+  const std::string typed(trim(name));
+  if (typed.empty()) co_return name;
+  CO_TRY(TenantPtr tenant, co_await backend.accounts.tenant(ctx, tenant_name));
+  if (!has_directory(backend, tenant) || !is_vacant_name(tenant->data(), typed)) co_return name;
+  const auto found = co_await backend.ldap->find(tenant, typed);
+  if (!found) {
+    log_search_failure(tenant_name, found.error());
+    co_return directory_down();
+  }
+  const std::optional<ldap::Person>& person = *found;
+  if (!person || person->disabled) co_return name;
+  // Once the new holder of a name has a user, the name means the former holder again.
+  if (tenant->data().users.find(typed) != nullptr && !is_newcomer(tenant->data(), *person)) co_return name;
+  CO_TRY(const std::string id, co_await backend.ldap->admit(ctx, tenant, *person));
+  CO_TRY(tenant, co_await backend.accounts.tenant(ctx, tenant_name));
+  const User* const user = tenant->user(id);
+  co_return user != nullptr ? user->name() : name;
+}
+
+task<Result<void>> check_name_not_reused(const Backend& backend, TenantPtr tenant, std::string name) {
+  const User* const user = tenant->data().users.find(name);
+  if (!has_directory(backend, tenant) || user == nullptr || !is_directory_user(tenant->data().tenant, *user))
+    co_return Result<void>();
+  CO_TRY(const auto person, co_await backend.ldap->find(tenant, name));
+  if (!person || person->id == user->external_id()) co_return Result<void>();
+  co_return Error(Errc::denied, fmt::format("The user '{}' is another person. An administrator must rename that user.", name));
+}
+
+task<Result<void>> check_invitable(const Backend& backend, Context ctx, std::string tenant_name, std::string name) {
+  CO_TRY(const TenantPtr tenant, co_await backend.accounts.tenant(ctx, tenant_name));
+  const User* const user = tenant->data().users.find(name);
+  if (!has_directory(backend, tenant) || (user != nullptr && is_directory_user(tenant->data().tenant, *user)))
+    co_return Result<void>();
+  const auto person = co_await backend.ldap->find(tenant, name);
+  if (!person) {
+    log_search_failure(tenant_name, person.error());
+    co_return Error(Errc::invalid,
+                    "The LDAP directory is not available, and may have somebody of this name. "
+                    "Try again later, or create the user and set a password.");
+  }
+  if (!person->has_value()) co_return Result<void>();
+  const std::string advice =
+      user == nullptr
+          ? "For another person, choose another name."
+          : fmt::format("The local user prevents that: rename or delete it, or run `gabion admin user bind {}`.", name);
+  co_return Error(Errc::invalid,
+                  fmt::format("{} is in the LDAP directory, and signs in without an invitation. {}", name, advice));
+}
+
+}  // namespace gabion::gateway::iam::api
