@@ -7,7 +7,6 @@
 #include "gateway/http/address.h"
 #include "server/config/addresses.h"
 #include "server/config/authorization_file.h"
-#include "server/storage.h"
 
 namespace gabion::serve {
 namespace {
@@ -44,9 +43,7 @@ Result<std::unique_ptr<NodeConsole>> NodeConsole::open(Needs needs) {
   if (!config.openid_issuer.empty()) {
     TRY(auto settings, openid_settings(config));
     const std::chrono::seconds interval(config.openid_check_seconds);
-    // A cluster that was restored from a backup must not use up the tokens of the original.
-    if (interval.count() != 0)
-      settings.token_holder = sha256(as_bytes(needs.storage.cluster().hex() + settings.issuer + " " + settings.client_id));
+    if (interval.count() != 0) settings.token_holder = sha256(as_bytes(settings.issuer + " " + settings.client_id));
     options.openid = &out->openid_.emplace(std::move(settings), needs.web, needs.backend.providers);
     if (interval.count() != 0)
       out->openid_checks_ = std::make_unique<OpenIdChecks>(needs.storage, needs.backend, *options.openid, interval);

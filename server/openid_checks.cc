@@ -74,7 +74,7 @@ task<Result<void>> OpenIdChecks::check_all() {
   std::vector<std::string> problems, without_token;
   for (const auto& [name, user] : tenant->data().users.all()) {
     if (!depends_on_provider(tenant->data().tenant, *user)) continue;
-    if (user->openid().token_holder() != openid_.settings().token_holder) {
+    if (user->openid().refresh_token().empty() || user->openid().token_holder() != openid_.settings().token_holder) {
       if (!user->disabled()) without_token.push_back(user->name());
       continue;
     }

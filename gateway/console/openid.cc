@@ -9,6 +9,7 @@
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/log.h"
+#include "gateway/http/exchange.h"
 #include "gateway/iam/people.h"
 
 namespace gabion::gateway::console {

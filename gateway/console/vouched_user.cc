@@ -41,7 +41,7 @@ void note_sign_in(const iam::api::Backend& backend, const OpenId::Settings& sett
   iam::OpenIdAccount& account = *user.mutable_openid();
   account.set_name(person.name);
   if (iam::is_directory_user(tenant, user)) return;
-  if (user.disabled_by_directory() && !account.refresh_token().empty()) {
+  if (user.disabled_by_directory() && !account.token_holder().empty()) {
     user.clear_disabled();
     user.clear_disabled_by_directory();
   }

@@ -1,5 +1,6 @@
 // Source: https://docs.aws.amazon.com/IAM/latest/APIReference/API_CreateUser.html and its kin
 #include "gateway/iam_api/answers.h"
+#include "gateway/iam_api/directory_people.h"
 #include "gateway/iam_api/holders.h"
 #include "gateway/iam_api/operations.h"
 
@@ -30,6 +31,8 @@ task<ApiResult<>> set_user_status(const Backend& backend, Call& call, std::strin
 
 task<ApiResult<>> create_user(const Backend& backend, Call& call) {
   CO_TRY(NewEntity user, call.new_entity("UserName"));
+  CO_TRY(const bool is_invited, call.boolean("Link"));
+  if (is_invited) CO_CHECK(for_api(co_await check_invitable(backend, call.context, call.tenant->name(), user.name)));
   CO_TRY(const User made, for_api(co_await backend.accounts.create_user(call.context, call.actor(), std::move(user))));
   write_entity(call.out, "User", *call.tenant, made);
   co_return ApiResult<>();

@@ -123,16 +123,18 @@ task<Result<std::vector<Change>>> Service::apply(iam::TenantPtr tenant, People p
     batch = mirror.changes();
     return {};
   };
-  for (iam::TenantData trial = tenant->data(); has_more; all.insert(all.end(), batch.begin(), batch.end())) {
+  iam::TenantData trial = tenant->data();
+  while (has_more) {
     if (dry_run) {
       CO_CHECK(edit(trial));
-      continue;
+    } else {
+      CO_CHECK(co_await change(soon(), tenant, edit));
     }
-    CO_CHECK(co_await change(soon(), tenant, edit));
     for (const Change& each : batch) {
-      if (each.kind == Change::Kind::disable)
+      if (each.kind == Change::Kind::disable && !dry_run)
         LOG(info, "ldap", "disabled a user", field("tenant", tenant->name()), field("user", each.user));
     }
+    all.insert(all.end(), batch.begin(), batch.end());
   }
   co_return all;
 }

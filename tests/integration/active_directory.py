@@ -48,7 +48,8 @@ def body(directory):
         samba.tool("group", "addmembers", group, member)
     (directory / "password").write_text(PASSWORD)
     settings = ["--bind-dn=gabion@corp.example.com", f"--password-file={directory / 'password'}", f"--base={DOMAIN}",
-                f"--user-filter={FILTER}", f"--group=CN=All Staff,CN=Users,{DOMAIN}=staff", f"--ldap-ca-file={samba.ca}"]
+                f"--user-filter={FILTER}", f"--group=CN=All Staff,CN=Users,{DOMAIN}=staff", f"--ldap-ca-file={samba.ca}",
+                f"--group=CN=Domain Users,CN=Users,{DOMAIN}=all"]
     with Server(directory / "server", drives=1) as server:
         office = Office(server, "corp")
         for url in ("ldap://127.0.0.1", "ldaps://127.0.0.1"):
@@ -56,7 +57,9 @@ def body(directory):
             check_equal([office.attempt("ann@corp.example.com", each) for each in ("", "wrong", PASSWORD)],
                         [REJECTED, REJECTED, ACCEPTED], f"passwords at {url}")
         ann, *others = (office.device(name, PASSWORD) for name in ("ann", "bob", "cid", "dan"))
-        check_equal((office.groups("ann"), office.groups("bob")), (["staff"], []), "nested groups")
+        check_equal((office.groups("ann"), office.groups("bob")), (["all", "staff"], ["all"]), "nested and primary groups")
+        samba.tool("user", "add", "eve", PASSWORD, "--given-name=Eve", "--surname=O'Brien")
+        check_equal([office.offered(text) for text in ("o'b", "Lee (")], [{"eve": "Eve O'Brien"}, {"ann": "Änn Lee (Design)"}], "names")
         for device, change in zip(others, (["disable", "bob"], ["setexpiry", "cid", "--days=0"], ["delete", "dan"])):
             check(works(device), f"no access before {change}")
             samba.tool("user", *change)

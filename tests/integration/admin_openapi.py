@@ -127,6 +127,7 @@ def directories(api, tenant):
     check_equal((api("GetLdap", "default"), api("CheckLdap", "default", user="lee")["groups"]), (stored, ["staff"]), "the directory")
     tenant.api.log_in("lee", password_of("lee"), "laptop")
     check_equal(api("GetUser", "default", "lee")["source"], "ldap", "the user's source")
+    api("BindUser", "default", "lee", source="ldap", name="lee", replace=False)
     ldap.delete(user_dn("lee"))
     api("SyncLdap", "default", dryRun=True, confirm=True)
     api("DeleteLdap", "default")

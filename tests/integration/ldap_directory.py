@@ -47,7 +47,7 @@ def passwords(office, ldap):
         check_equal(office.attempt(user, password), REJECTED, f"{user[:20]!r} with {password!r}")
     check_equal(office.attempt("ｌocal", password_of("local")), (403, "AccessDenied"), "another spelling of a local user")
     office.refuses("rename or delete", "ldap", "check", "local")
-    office.refuses("letters, digits", "ldap", "check", "two words")
+    check_equal(office.json("ldap", "check", "two words")["user"], "two_words", "a name that no user can have")
     check_equal(office.attempt("local", "Local-password-1"), ACCEPTED, "the local user")
     check_equal((office.json("ldap", "check", "ann")["dn"], list(office.states())), (user_dn("ann"), ["local"]), "before a sign-in")
     office.iam("UpdateUser", UserName="local", NewUserName="former")

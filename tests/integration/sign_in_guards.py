@@ -1,60 +1,18 @@
 """Sign-ins: a secret in the user field reaches no log, new credentials end a lockout, and an ID token must name this client."""
 
-import base64
 import hashlib
-import http.server
 import json
-import subprocess
-import threading
-import urllib.parse
 
 from console_api import Console
 from disk_api import DiskApi
 from disk_dav import Dav
 from disk_tenant import Tenant
-from outcome import check, check_equal, need, run_test, say, wait_until
+from mock_openid import MockProvider
+from outcome import check, check_equal, run_test, say, wait_until
 from s3 import S3, Credentials, sign
 from server import Server
 from swift_api import send, sign_in
 from tenancy import Admin, client
-
-
-def base64url(data):
-    return base64.urlsafe_b64encode(data).decode().rstrip("=")
-
-
-def openssl(*arguments, data=None):
-    return subprocess.run(["openssl", *map(str, arguments)], input=data, capture_output=True, check=True).stdout
-
-
-class Provider(http.server.BaseHTTPRequestHandler):
-    """An OpenID Connect provider whose next ID token has `claims`."""
-
-    key, issuer, claims = None, "", {}
-
-    def do_GET(self):
-        if self.path == "/keys":
-            modulus = bytes.fromhex(openssl("rsa", "-in", self.key, "-noout", "-modulus").decode().partition("=")[2])
-            self.answer({"keys": [{"kty": "RSA", "kid": "a", "n": base64url(modulus), "e": "AQAB"}]})
-        else:
-            paths = {"authorization_endpoint": "/auth", "token_endpoint": "/token", "jwks_uri": "/keys", "issuer": ""}
-            self.answer({name: self.issuer + path for name, path in paths.items()})
-
-    def do_POST(self):
-        self.rfile.read(int(self.headers["Content-Length"]))
-        claims = {"iss": self.issuer, "sub": "1", "exp": 4_000_000_000, "email": "ann@example.com", "email_verified": True, **self.claims}
-        text = ".".join(base64url(json.dumps(part).encode()) for part in ({"alg": "RS256", "kid": "a"}, claims))
-        self.answer({"id_token": f"{text}.{base64url(openssl('dgst', '-sha256', '-sign', self.key, data=text.encode()))}"})
-
-    def answer(self, document):
-        text = json.dumps(document).encode()
-        self.send_response(200)
-        self.send_header("Content-Length", str(len(text)))
-        self.end_headers()
-        self.wfile.write(text)
-
-    def log_message(self, *_):
-        pass
 
 
 def secrets_in_the_user_field(tenant):
@@ -97,17 +55,9 @@ def lockouts(tenant):
     check_equal(sign_in(server, "acme:bob", new.secret_key).status, 200, "Swift with a new access key")
 
 
-def vouched_user(server, **claims):
-    """The name of the user whom an ID token with these claims signs in, or None."""
-    console, flow = Console(server.admin_port), {"openid_secret": "5" * 64}
-    query = urllib.parse.urlsplit(console.must("POST", "openid", flow)["url"]).query
-    Provider.claims = {"nonce": urllib.parse.parse_qs(query)["nonce"][0], "aud": "gabion", **claims}
-    return console.session()["user"] if console.sign_in(openid_code="code", **flow).ok else None
-
-
-def created_users(tenant):
+def created_users(tenant, provider):
     def user_of(subject, email, **claims):
-        return vouched_user(tenant.server, sub=subject, email=email, **claims)
+        return provider.user_of(tenant.server, subject, email, **claims)
 
     check_equal([user_of("2", "bob@notexample.com"), user_of("2", "bob@example.com", email_verified=False)], [None, None], "strangers")
     check_equal([user_of("2", "bob@example.com"), user_of("2", "robert@example.com")], ["bob@example.com"] * 2, "a changed address")
@@ -118,32 +68,25 @@ def created_users(tenant):
     check_equal(user_of("3", "bob@example.com"), "bob@example.com", "the address once its user is deleted")
 
 
-def audiences(tenant):
+def audiences(tenant, provider):
     Admin(tenant.server).run("user", "create", "ann@example.com")
 
     def is_accepted(**claims):
-        return vouched_user(tenant.server, **claims) is not None
+        return provider.user_of(tenant.server, "1", "ann@example.com", **claims) is not None
 
     check_equal([is_accepted(aud="gabion"), is_accepted(aud=["other", "gabion"], azp="gabion"), is_accepted(aud="other", azp="gabion"),
                  is_accepted(aud="gabion", azp="other")], [True, True, False, False], "ID tokens")
 
 
 def body(directory):
-    Provider.key = directory / "provider.pem"
-    openssl("genrsa", "-out", Provider.key, "2048")
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Provider) as provider:
-        threading.Thread(target=provider.serve_forever, daemon=True).start()
-        Provider.issuer = f"http://127.0.0.1:{provider.server_port}"
-        arguments = ["--openid-issuer", Provider.issuer, "--openid-client-id", "gabion", "--log-level", "debug",
-                     "--openid-create-users", "@example.com"]
-        with Server(directory / "server", drives=1, arguments=arguments) as server:
-            tenant = Tenant(server, "acme")
-            for case in (secrets_in_the_user_field, lockouts, audiences, created_users):
-                say(case.__name__)
-                case(tenant)
-        provider.shutdown()
+    provider = MockProvider(directory)
+    arguments = [*provider.arguments, "--log-level", "debug", "--openid-create-users", "@example.com"]
+    with Server(directory / "server", drives=1, arguments=arguments) as server:
+        tenant = Tenant(server, "acme")
+        for case, *more in ((secrets_in_the_user_field,), (lockouts,), (audiences, provider), (created_users, provider)):
+            say(case.__name__)
+            case(tenant, *more)
 
 
 if __name__ == "__main__":
-    need("openssl")
     run_test(body)

@@ -40,6 +40,11 @@ class Office(Tenant):
     def states(self):
         return {user["name"]: user["state"] for user in self.json("user", "ls")["items"]}
 
+    def offered(self, text):
+        """The display names of those whom the Share dialog suggests, by name. The tenant needs a disk."""
+        disk = self.api.disk(self.json("disk", "ls")["items"][0]["name"])
+        return {each["name"]: each.get("display_name") for each in disk.must("GET", "people", q=text)["people"]}
+
     def groups(self, user):
         return sorted(self.json("user", "show", user)["groups"])
 

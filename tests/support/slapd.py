@@ -13,6 +13,7 @@ SERVICE_PASSWORD = "the service's secret"
 CONFIG = """include /etc/ldap/schema/core.schema
 include /etc/ldap/schema/cosine.schema
 include /etc/ldap/schema/nis.schema
+include /etc/ldap/schema/inetorgperson.schema
 modulepath /usr/lib/ldap
 moduleload back_mdb
 moduleload ppolicy
@@ -91,6 +92,9 @@ class Slapd:
     def add_users(self, *names):
         self.change(*(f"dn: {user_dn(name)}\nobjectClass: account\nobjectClass: simpleSecurityObject\n"
                       f"userPassword: {password_of(name)}" for name in names))
+
+    def add_person(self, name, full_name):
+        self.change(f"dn: {user_dn(name)}\nobjectClass: inetOrgPerson\nsn: x\ncn: {full_name}\nuserPassword: {password_of(name)}")
 
     def add_group(self, name, *members):
         self.change(f"dn: {group_dn(name)}\nobjectClass: groupOfNames\n" + "\n".join(f"member: {dn}" for dn in members))

@@ -269,6 +269,7 @@ def directory_users(tour):
         ldap sync: --dry-run
         ldap sync: --yes
         ldap show
+        user bind: leo --ldap lena --replace
         user ls
         ldap rm: --yes
         """)

@@ -87,6 +87,9 @@ async function employee() {
 async function contractor() {
   const admin = await open(given.ida, "/tenant/users");
   await press(admin, "New user");
+  await submit(admin, { Name: "joe" });
+  await admin.getByText("signs in without an invitation").waitFor();
+  await inspect(admin, "in-the-directory");
   await submit(admin, { Name: "wei" });
   const [invitation] = await takeSecrets(admin, "Link for wei", "invitation");
   await admin.getByRole("row", { name: "ida LDAP" }).waitFor();

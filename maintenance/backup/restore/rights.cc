@@ -215,10 +215,7 @@ void keep_common_user(gateway::iam::User& user, const gateway::iam::User& later,
   // A binding that was corrected must not let the other person in again.
   user.set_external_id(later.external_id());
   user.clear_openid();
-  if (later.has_openid()) {
-    user.mutable_openid()->set_id(later.openid().id());
-    user.mutable_openid()->set_name(later.openid().name());
-  }
+  if (later.has_openid()) (*user.mutable_openid() = later.openid()).clear_refresh_token();
   if (user.has_password() && user.password().verifier() != later.password().verifier()) {
     user.clear_password();
     notes.push_back(fmt::format("the user {} needs a new password, as it was changed later", user.name()));

@@ -14,6 +14,7 @@ void drop_transient(gateway::iam::User& user) {
   user.clear_password_link();
   user.clear_recovery_codes();
   user.clear_sessions();
+  if (user.has_openid()) user.mutable_openid()->clear_refresh_token();
 }
 void drop_transient(gateway::iam::MfaDevice&) {}
 

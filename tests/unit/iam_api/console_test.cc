@@ -78,7 +78,8 @@ struct ConsoleWorld : ApiWorld {
   }
   static console::OpenId::Settings openid_settings() {
     console::OpenId::Settings out;
-    out.issuer = "https://id.example.com";
+    out.issuer = "https://accounts.google.com";
+    out.create_users = "@corp.example";
     out.client_id = "gabion";
     out.tenant = "default";
     out.user_claim = "email";
@@ -316,6 +317,10 @@ TEST_CASE("an identity provider signs in an existing user, by a verified claim o
   Browser thief = browser;
   CHECK(browser.send("DELETE", "session").empty());
   CHECK_FALSE(thief.is_in());
+
+  // Only an account that the company manages gets as far as the creation, for which this cluster's level is too low.
+  CHECK(finish({{"sub", "8"}, {"email", "bob@corp.example"}}, signer) == "AccessDenied");
+  CHECK(finish({{"sub", "8"}, {"email", "bob@corp.example"}, {"hd", "corp.example"}}, signer) == "InvalidRequest");
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ function NewUser({ onClose }: { onClose: () => void }) {
   const submit = async () => {
     const { level, signsIn, invites, password } = draft;
     const name = checkedName(draft.name);
-    if (!done.user) await create("User", name, { DisplayName: draft.displayName.trim() });
+    if (!done.user) await create("User", name, { DisplayName: draft.displayName.trim(), Link: String(signsIn && invites) });
     setDone({ ...done, user: true });
     try {
       if (signsIn && !invites) {

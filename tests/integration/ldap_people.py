@@ -1,0 +1,179 @@
+"""People in OpenLDAP: their names, choosing them early, binding local users, many leavers, and mistakes that are corrected."""
+
+import sys
+
+from disk_api import failure
+from link_visitor import death_of, new_link
+from outcome import check, check_equal, run_test, say, wait_until
+from people import ACCEPTED, REJECTED, Office, home, works
+from server import Server
+from slapd import Slapd, group_dn, password_of, user_dn
+
+LOCAL = "Local-password-1"
+
+
+def device(office, name):
+    return office.device(name, password_of(name))
+
+
+def lock(ldap, *names):
+    for name in names:
+        ldap.replace(user_dn(name), "pwdAccountLockedTime", "000001010000Z")
+
+
+def names(office, ldap):
+    ldap.add_person("wei", "张伟")
+    ldap.add_users("o'brien@example.com", "o_brien@example.com", "李娜")
+    ldap.add_group("Sales Team", user_dn("wei"))
+    office.command("ldap", "set", *ldap.settings(group=group_dn("Sales Team") + "=sales"))
+    devices = [device(office, name) for name in ("wei", "o'brien@example.com", "o_brien@example.com", "李娜")]
+    check_equal(len({home(each).name for each in devices}), 4, "different homes")
+    check_equal([office.offered(text) for text in ("伟", "o'b", "娜", "Team")],
+                [{"wei": "张伟"}, {"o_brien@example.com": "o'brien@example.com"}, {"user": "李娜"}, {"sales": "Sales Team"}], "names")
+    office.command("user", "rename", "o_brien@example.com", "obrien")
+    ldap.replace(user_dn("wei"), "displayName", "Wei Zhang")
+    check("wei\tname\tWei Zhang\n" in office.command("ldap", "sync").stdout, "the new name is not reported")
+    check_equal((office.offered("wei"), office.json("ldap", "sync")["items"]), ({"wei": "Wei Zhang"}, []), "after the change")
+
+
+def newcomers(office, ldap):
+    for name in ("nia", "ned", "nora", "nils"):
+        ldap.add_person(name, f"{name.title()} Newman")
+    lock(ldap, "ned")
+    ann = office.browser("ann", password_of("ann"))
+    check_equal([sorted(office.offered(text)) for text in ("newm", "*", "n)(uid=*")], [["nia", "nils", "nora"], [], []], "suggestions")
+    team = office.api.create("team")
+    team.share("editor", user="ann")
+    for name in ("nia", "nobody"):
+        check_equal(ann.send("PUT", "disk/team/members", {"user": name, "role": "reader"}).status, 403, "sharing by an editor")
+    check_equal(failure(team.call("PUT", "members", {"user": "ned", "role": "reader"})), (404, "NoSuchMember"), "a disabled person")
+    office.refuses("without an invitation", "user", "invite", "nils")
+    check_equal(list(office.states()), ["ann"], "the users before anybody is chosen")
+    team.put("plan", b"1")
+    team.share("reader", user="nia")
+    office.command("disk", "share", "team", "--user", "nora", "--role", "reader")
+    check_equal([device(office, name).disk("team").read("plan") for name in ("nia", "nora")], [b"1"] * 2, "at the first sign-in")
+
+    ldap.delete(user_dn("nia"))
+    office.command("ldap", "sync")
+    check_equal(office.offered("nia"), {}, "somebody who has left")
+    ldap.add_person("nia", "Nia Second")
+    check_equal(office.offered("nia"), {"nia": "Nia Second"}, "a namesake")
+    office.api.create("welcome").share("reader", user="nia")
+    check_equal([disk["name"] for disk in device(office, "nia").disks() if not disk["home"]], ["welcome"], "the namesake's disks")
+    ldap.stop()
+    check_equal(office.offered("newm"), {"nora": "Nora Newman"}, "suggestions during an outage")
+    check_equal(team.call("PUT", "members", {"user": "nils", "role": "reader"}).status, 503, "choosing during an outage")
+    ldap.start()
+
+
+def binding(office, ldap):
+    ldap.add_users("bea", "robert")
+    for name in ("bea", "bob"):
+        office.user(name)
+        office.set_password(name, LOCAL)
+        home(office.device(name, LOCAL)).put("diary", name.encode())
+    laptop, browser = office.device("bea", LOCAL), office.browser("bea", LOCAL)
+    link = new_link(office.server, home(laptop), "diary")
+    office.refuses("user bind bea", "ldap", "check", "bea")
+    for text, *arguments in (("no entry", "bob"), ("hides", "bob", "--ldap=bea"), ("no user", "robert"), ("1 to 256", "bob", "--ldap", " "),
+                             ("no OpenID provider", "bob", "--openid=bob@example.com")):
+        office.refuses(text, "user", "bind", *arguments)
+    office.command("user", "bind", "bea")
+    check_equal((home(device(office, "bea")).read("diary"), death_of(home(laptop), link)), (b"bea", None), "files, device and link")
+    check_equal((office.attempt("bea", LOCAL), browser.session()), (REJECTED, None), "the former password and its session")
+
+    second = device(office, "robert")
+    office.refuses("--replace", "user", "bind", "bob", "--ldap=robert")
+    check_equal(office.json("user", "bind", "bob", "--ldap=robert", "--replace")["replaced"], "robert", "the second user")
+    check_equal((home(device(office, "robert")).read("diary"), works(second)), (b"bob", False), "after the replacement")
+    browser = office.browser("robert", password_of("robert"))
+    office.command("user", "bind", "bob", "--local")
+    office.set_password("bob", LOCAL)
+    check_equal((office.attempt("bob", LOCAL), browser.session()), (ACCEPTED, None), "a local user again")
+
+
+def entry_made_again(office, ldap):
+    ldap.add_users("eva")
+    laptop = device(office, "eva")
+    home(laptop).put("offer", b"1")
+    link = new_link(office.server, home(laptop), "offer")
+    ldap.delete(user_dn("eva"))
+    office.command("ldap", "sync")
+    ldap.add_users("eva")
+    check_equal((works(laptop), home(device(office, "eva")).contents()), (False, {}), "with a new id")
+    office.refuses("user bind eva", "ldap", "sync")
+    office.command("user", "bind", "eva", "--replace")
+    office.command("ldap", "sync")
+    check_equal((home(device(office, "eva")).read("offer"), death_of(home(laptop), link)), (b"1", None), "after the advice")
+
+
+def wrong_groups(office, ldap):
+    ldap.add_users("max")
+    ldap.add_group("staff", user_dn("ann"))
+    ldap.add_group("interns", user_dn("max"))
+
+    def apply(*groups, **more):
+        office.command("ldap", "set", *ldap.settings(*groups, **more))
+        office.command("ldap", "sync", "--yes")
+
+    apply("staff")
+    ann = device(office, "ann")
+    device(office, "max")
+    office.admin("group", "create", "board")
+    office.admin("group", "add", "board", "ann")
+    links = {}
+    for group in ("staff", "board"):
+        office.api.create(group).share("manager", group=group)
+        ann.disk(group).put("offer", b"1")
+        links[group] = new_link(office.server, ann.disk(group), "offer")
+
+    def empty_group():
+        ldap.replace(group_dn("staff"), "member", user_dn("nobody"))
+        apply("staff")
+
+    for harmed, mistake in (("staff", empty_group), ("staff", apply), ("staff", lambda: apply(group=group_dn("interns") + "=staff")),
+                            ("board", lambda: apply("staff", group=group_dn("interns") + "=board")),
+                            ("board", lambda: apply("staff", user_filter="(&(uid=%s)(uid=max))"))):
+        mistake()
+        check(death_of(office.api.disk(harmed), links[harmed]), "a link outlasts its creator's rights")
+        ldap.replace(group_dn("staff"), "member", user_dn("ann"))
+        apply("staff")
+        check_equal([death_of(ann.disk(group), link) for group, link in links.items()], [None, None], "links after the correction")
+        check_equal((office.groups("ann"), office.groups("max"), office.offered("board")), (["board", "staff"], [], {"board": None}), "groups")
+    office.iam("RemoveUserFromGroup", GroupName="board", UserName="ann")
+    apply(group=group_dn("staff") + "=board")
+    check_equal(death_of(ann.disk("board"), links["board"]), "creator_removed", "a link that an administrator has ended")
+
+
+def leavers(office, ldap):
+    people = [f"leaver{number}" for number in range(12)]
+    ldap.add_users(*people)
+    devices = [device(office, name) for name in people]
+    ldap.delete(*map(user_dn, people[:2]))
+    lock(ldap, *people[2:8])
+    office.command("ldap", "sync")
+    check_equal(list(map(works, devices)), [False] * 8 + [True] * 4, "two deleted and six disabled")
+    office.command("ldap", "set", *ldap.settings(user_filter="(&(uid=%s)(!(pwdAccountLockedTime=*)))"))
+    lock(ldap, *people[8:11])
+    office.command("ldap", "sync")
+    check_equal(list(map(works, devices[8:])), [False] * 3 + [True], "disabled people whom the filter hides")
+    for is_locked in (True, False):  # the first pass on a node could explain one of these, but not both
+        ldap.replace(user_dn(people[-1]), "pwdAccountLockedTime", *["000001010000Z"] * is_locked)
+        wait_until(lambda locked=is_locked: works(devices[-1]) != locked, 200, "a change between synchronizations", step=0.5)
+
+
+def body(directory):
+    ldap = Slapd(directory / "slapd")
+    ldap.add_users("ann")
+    with Server(directory / "server", drives=1) as server:
+        for case in (names, newcomers, binding, entry_made_again, wrong_groups, leavers):
+            if case.__name__ in (sys.argv[1:] or [case.__name__]):
+                say(case.__name__)
+                office = Office(server, case.__name__.replace("_", "-"))
+                office.command("ldap", "set", *ldap.settings())
+                case(office, ldap)
+
+
+if __name__ == "__main__":
+    run_test(body)
