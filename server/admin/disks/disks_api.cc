@@ -285,7 +285,11 @@ task<Result<object>> change_link_rules(DisksRequest& request) {
 }
 
 task<Result<object>> hand_over_user(DisksRequest& request) {
-  return hand_over(request.parts, request.call, *request.tenant, request.names[1], request.body);
+  const Context ctx = request.call.context;
+  CO_TRY(const std::string to, text_in(request.body, "to"));
+  CO_TRY(request.body["to"], co_await iam::api::enroll_user(*request.parts.people, ctx, request.tenant->name(), to));
+  CO_TRY(request.tenant, co_await request.parts.accounts->tenant(ctx, request.tenant->name()));
+  co_return co_await hand_over(request.parts, request.call, *request.tenant, request.names[1], request.body);
 }
 
 // --- Devices ---
