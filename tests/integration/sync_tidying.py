@@ -102,6 +102,20 @@ def moved_to_another_disk(scene, laptop):
 
 
 @in_both_kinds
+def moved_between_synced_disks(scene, laptop):
+    scene.disk.fill(dict.fromkeys(["hr/a/pay", "hr/b", "junk/copied", "junk/edited"], b"x"))
+    scene.tenant.api.create(scene.disk.name + "-private")
+    laptop.add(scene.url + "-private", scene.tenant.root, folder=laptop.home / "Private")
+    laptop.sync()
+    colleague = added(scene, name=scene.disk.name)
+    colleague.write(dict.fromkeys(["hr/a/pay", "hr/new", "junk/edited"], b"unsent"))
+    shell(laptop, "mv hr ../Private; cp -p junk/copied ../Private; rm -r junk")
+    laptop.sync()
+    check("moved to another disk" in colleague.sync(code=1), "the changes are not listed")
+    check_equal(files(scene.disk.contents()), {"junk/edited": b"unsent"}, "the disk")
+
+
+@in_both_kinds
 def moved_under_ignore_rule(scene, laptop):
     def listed():
         return sorted(each["path"] for each in laptop.status()["folders"][0]["unsyncable"]["first"])
@@ -164,4 +178,5 @@ def edit_in_deleted_folder(scene):
 if __name__ == "__main__":
     need_mounts()
     run_cases([folder_moved_after_deletions, file_moved_after_replacement, filed_while_successor_waits, moved_under_ignore_rule,
-               key_between_synced_disks, damaged_key_database, edit_in_deleted_folder, moved_to_another_disk])
+               key_between_synced_disks, damaged_key_database, edit_in_deleted_folder, moved_to_another_disk,
+               moved_between_synced_disks])

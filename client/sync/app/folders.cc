@@ -62,7 +62,7 @@ json::array servers_json(const Settings& settings) {
 }  // namespace
 
 Folders::Folders(const Profile& profile, bool is_daemon, std::function<void()> wake, bool mounts)
-    : surroundings_{profile, clock_, rng_, traffic_, is_daemon, std::move(wake), mounts} {}
+    : surroundings_{profile, clock_, rng_, traffic_, arrivals_, is_daemon, std::move(wake), mounts} {}
 
 Folders::~Folders() {
   for (const auto& worker : workers_) worker->stop();

@@ -197,8 +197,9 @@ Result<> Worker::open() {
   Jobs& jobs = on_demand_ ? *opened->placeholder_jobs : session.jobs();
   if (is_active_ && server_)
     opened->keys = open_key_database(surroundings_.profile.state_directory() + "/file-keys.db", server_->origin);
-  opened->engine.emplace(
-      Ports{store, *opened->files, session.feed(), jobs, opened->filter, surroundings_.clock, opened->keys.get()}, engine);
+  opened->engine.emplace(Ports{store, *opened->files, session.feed(), jobs, opened->filter, surroundings_.clock,
+                               opened->keys.get(), &surroundings_.arrivals},
+                         engine);
   awaits_first_rest_ = true;
   const std::lock_guard lock(mutex_);
   report_.cursor = opened->store->setting("cursor");

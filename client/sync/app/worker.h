@@ -23,6 +23,7 @@ struct Surroundings {
   const Clock& clock;
   Rng& rng;
   remote::Traffic& traffic;
+  Arrivals& arrivals;
   bool is_daemon = false;        // otherwise requests are answered, but nothing is synced
   std::function<void()> wake{};  // called from any thread when a report has changed
   bool mounts = false;           // on-demand folders

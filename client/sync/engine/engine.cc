@@ -38,7 +38,7 @@ struct Engine::Parts {
                     flow == Flow::upload || flow == Flow::add ? UINT64_MAX : options.deletes_max),
         approvals(ports.store, ports.feed, local_guard, ports.clock),
         observer(tree, ports.feed, remote_guard, ports.clock),
-        scanner(tree, git, ports.files, ports.clock, options.page_size),
+        scanner(tree, git, ports.files, ports.arrivals, ports.clock, options.page_size),
         failures(ports.clock),
         executor(ports, tree, scanner, failures, local_guard, options.device),
         scheduler(tree, scanner, executor, failures, {remote_guard, local_guard}, ports.clock, options),

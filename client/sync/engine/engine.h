@@ -18,6 +18,8 @@
 
 namespace gabion::sync {
 
+class Arrivals;
+
 struct Ports {
   Store& store;
   Files& files;
@@ -25,7 +27,9 @@ struct Ports {
   Jobs& jobs;
   const Filter& filter;
   const Clock& clock;
+  // Shared with the other folders; may be null.
   FileKeys* keys = nullptr;
+  Arrivals* arrivals = nullptr;
 };
 
 struct EngineOptions {

@@ -65,7 +65,7 @@ class Executor {
   void bind(const Item& item, const Item& local);
   void prepare_job(const Op& op);
   void describe_change(const Op& op, Item& item, Job& job);
-  std::string deletion_of(const Item& item) const;
+  void describe_deletion(const Item& item, Job& job) const;
   void prepare_local_change(const Op& op);
   ItemPtr leaving_namesake(const Item& item) const;
   void apply(const LocalChange& change);

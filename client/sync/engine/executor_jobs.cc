@@ -131,7 +131,7 @@ void Executor::describe_change(const Op& op, Item& item, Job& job) {
     }
   } else if (type == Op::Type::delete_remotely) {
     job.action = Job::Action::remove;
-    job.deletion = deletion_of(item);
+    describe_deletion(item, job);
     if (!planted(Bug::sync_delete_without_cursor)) job.seen = ports_.store.setting("cursor");
     sent.change = Sent::Change::remove;
     if (planted(Bug::sync_delete_unconditionally)) {
@@ -157,13 +157,15 @@ void Executor::describe_change(const Op& op, Item& item, Job& job) {
 }
 
 // The same for everything below one deleted folder.
-std::string Executor::deletion_of(const Item& item) const {
-  std::string revision = item.remote->revision;
+void Executor::describe_deletion(const Item& item, Job& job) const {
+  job.deletion = item.remote->revision;
+  Key top = item.key;
   for (ItemPtr above = tree_.get(item.remote->place.parent); above && above->queue == Queue::gone_locally;
        above = tree_.get(above->remote->place.parent)) {
-    revision = above->remote->revision;
+    job.deletion = above->remote->revision;
+    top = above->key;
   }
-  return revision;
+  job.moves_away = has_left_for_another_disk(tree_, top);
 }
 
 bool Executor::collect() {

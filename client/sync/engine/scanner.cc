@@ -63,10 +63,11 @@ Result<std::vector<std::string>> read_ignore_files(Files& files, const std::stri
 
 }  // namespace
 
-Scanner::Scanner(Tree& tree, GitActivity& git, Files& files, const Clock& clock, std::size_t swept_per_round)
+Scanner::Scanner(Tree& tree, GitActivity& git, Files& files, Arrivals* arrivals, const Clock& clock, std::size_t swept_per_round)
     : tree_(tree),
       git_(git),
       files_(files),
+      arrivals_(arrivals),
       clock_(clock),
       swept_per_round_(swept_per_round),
       withholds_(tree.store().setting("withholds") == "1"),
@@ -429,6 +430,7 @@ void Scanner::attach(Key folder, const Entry& entry) {
   } else {
     item.key = tree_.store().new_key();
     item.kind = entry.kind;
+    if (arrivals_ != nullptr && entry.kind == Kind::file) arrivals_->note(tree_, entry, clock_.now());
   }
   const bool is_new = !item.local;
   if (is_new) item.local = Local();
@@ -505,6 +507,7 @@ void Scanner::conclude(const std::vector<Key>& missing) {
   for (const Key key : missing) {
     if (missing_[key] + kMissingGrace > round_began_ && !is_hasty) continue;
     missing_.erase(key);
+    if (arrivals_ != nullptr) arrivals_->judge_departure(tree_, key, clock_.now());
     tree_.drop_local(key, Tree::Base::keep);
   }
 }

@@ -19,6 +19,7 @@
 #include <unordered_set>
 #include <vector>
 
+#include "client/sync/engine/arrivals.h"
 #include "client/sync/engine/git_activity.h"
 #include "client/sync/engine/tree.h"
 #include "client/sync/engine/withheld.h"
@@ -28,7 +29,7 @@ namespace gabion::sync {
 
 class Scanner {
  public:
-  Scanner(Tree& tree, GitActivity& git, Files& files, const Clock& clock, std::size_t swept_per_round);
+  Scanner(Tree& tree, GitActivity& git, Files& files, Arrivals* arrivals, const Clock& clock, std::size_t swept_per_round);
 
   void mark(Key folder);
   void mark_everything();
@@ -84,6 +85,7 @@ class Scanner {
   Tree& tree_;
   GitActivity& git_;
   Files& files_;
+  Arrivals* const arrivals_;
   const Clock& clock_;
   const std::size_t swept_per_round_;  // entries
 

@@ -16,6 +16,11 @@ Outcome<std::string> read_small_file(Files& files, const Job& job) {
   return data;
 }
 
+// The disk API knows a move by the prefix.
+std::string deletion_id(const Job& job) {
+  return id_text(((job.moves_away ? "diskmove" : "") + sha256(as_bytes(job.deletion))).substr(0, kIdBytes));
+}
+
 json::object describe_operation(JobContext& context, const Job& job) {
   json::object operation;
   if (job.action == Job::Action::upload) {
@@ -29,7 +34,7 @@ json::object describe_operation(JobContext& context, const Job& job) {
     if (!job.seen.empty()) operation["seen"] = job.seen;
     if (!removes) operation["parent"] = id_text(job.parent);
     if (!removes) operation["name"] = job.name;
-    if (removes && !job.deletion.empty()) operation["deletion"] = id_text(sha256(as_bytes(job.deletion)).substr(0, kIdBytes));
+    if (removes && !job.deletion.empty()) operation["deletion"] = deletion_id(job);
   }
   operation["token"] = id_text(context.tokens.next());
   return operation;

@@ -20,6 +20,7 @@ Item full_item(Key key, const std::string& name) {
   item.queue = Queue::changed;
   item.remote = Remote{{kRoot, name}, "revision", "content", "remote digest", 5'000'000'000, {-7, true}};
   item.local = Local{{kMissing, "\xFF" + name}, 9, Skip::none, {{~0ull, 11}, 12, 13, {14, false}}, "local digest"};
+  item.local->is_refused = item.local->is_moved_away = item.local->is_successor = true;
   item.synced = Synced{{0, ""}, "old content", "old digest", {15, false}, {16, true}};
   item.sent = {{Sent::Change::move, {17, "there"}, "sent digest", {18, true}, 19}};
   item.placing = Placing{{20, 21}, {{22, "place"}, "new content", "new digest", {23, true}, {24, false}}};
