@@ -1,27 +1,29 @@
-// Creates or updates one policy, group or user of another server in a tenant. They have the path /imported/, and an entity with
-// another path is never taken over: already_exists. A repeated import replaces policies, groups and state. Thread-safe.
+// Creates or updates one policy, group, user or key of another server in a tenant. They have the path /imported/, and an entity
+// with another path is never taken over: already_exists. A repeated import replaces the imported policies, groups and state,
+// unless they were changed here. Thread-safe.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "gateway/iam/accounts.h"
+#include "maintenance/health_records.h"
 
 namespace gabion::importer {
 
 struct ImportedAccount {
   ImportedAccount() = default;
+  std::string type;  // policy, group, user or key
   std::string name;
-  std::string document;               // of a policy
-  std::vector<std::string> policies;  // of a group or user: names of imported policies
-  std::vector<std::string> groups;    // of a user: names of imported groups
-  bool disabled = false;              // of a user or group
+  std::string document;                   // of a policy or key
+  std::vector<std::string> policies;      // of a group or user: names of imported policies
+  std::vector<std::string> groups;        // of a user: names of imported groups
+  std::string user, secret, description;  // of a key
+  bool disabled = false;
 };
 
-// `accounts` must outlive the tasks.
-task<Result<void>> import_policy(gateway::iam::Accounts& accounts, Context ctx, gateway::iam::Actor actor,
-                                 ImportedAccount policy);
-task<Result<void>> import_group(gateway::iam::Accounts& accounts, Context ctx, gateway::iam::Actor actor, ImportedAccount group);
-task<Result<void>> import_user(gateway::iam::Accounts& accounts, Context ctx, gateway::iam::Actor actor, ImportedAccount user);
+// Gives a note for the operator if the account was changed here since its last import.
+task<Result<std::string>> import_account(gateway::iam::Accounts& accounts, gateway::data::HealthRecords& records, Context ctx,
+                                         gateway::iam::Actor actor, ImportedAccount account);
 
 }  // namespace gabion::importer

@@ -204,7 +204,15 @@ task<Result<void>> BucketSetup::copy_versioning(std::string status) {
 
 // Without it nothing is imported, as the locks of the versions could be neither read nor changed.
 task<Result<void>> BucketSetup::copy_lock() {
-  if (pair_.record.object_lock() && !(copies_settings() && was_created())) co_return Result<void>();
+  if (pair_.record.object_lock() && !copies_settings()) co_return Result<void>();
+  if (pair_.record.object_lock() && !was_created()) {
+    const auto theirs = co_await read("object-lock");
+    if (!theirs) co_return theirs.error().code == Errc::denied ? Result<void>() : theirs.error();
+    CO_TRY(const std::string ours, co_await read_here("object-lock"));
+    if (!is_same_setting(theirs->value_or(""), ours, kLockSetting.root))
+      note("object-lock", "the bucket here keeps a different one");
+    co_return Result<void>();
+  }
   CO_TRY(Text configuration, co_await read("object-lock"));
   if (!configuration) co_return Result<void>();
   const auto document = gateway::s3::XmlDocument::parse(*configuration, "ObjectLockConfiguration");

@@ -50,6 +50,7 @@ class Imports {
   task<Result<Import>> order_step(Context ctx, Order wanted);
   // Forgets the import. What it has copied stays.
   task<Result<Import>> cancel(Context ctx, std::string remote);
+  gateway::data::HealthRecords& records() { return records_; }  // for import_account()
 
  private:
   class Worker;

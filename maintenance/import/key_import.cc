@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "common/crypto/digest.h"
 #include "common/storage_classes.h"
 #include "gateway/iam/directory.h"
 #include "gateway/objects/disk_restore.h"
@@ -23,19 +24,31 @@ namespace gabion::importer {
 namespace {
 
 constexpr int kVersionAttempts = 3;
+constexpr std::size_t kTagsDigestBytes = 6;
 constexpr std::uint64_t kLargeVersion = 1 * MiB;
 constexpr Duration kComparisonTime = std::chrono::hours(48);
 constexpr WallMicros kClockSkewMax = 900'000'000;  // beyond it, a server rejects signatures
 
 using Pairs = google::protobuf::RepeatedPtrField<metadata::Pair>;
 
-bool same_pairs(const Pairs& one, const Pairs& other) {
-  const auto sorted = [](const Pairs& pairs) {
-    std::multiset<std::pair<std::string, std::string>> out;
-    for (const metadata::Pair& pair : pairs) out.emplace(pair.name(), pair.value());
-    return out;
-  };
-  return sorted(one) == sorted(other);
+std::multiset<std::pair<std::string, std::string>> sorted_pairs(const Pairs& pairs) {
+  std::multiset<std::pair<std::string, std::string>> out;
+  for (const metadata::Pair& pair : pairs) out.emplace(pair.name(), pair.value());
+  return out;
+}
+
+bool same_pairs(const Pairs& one, const Pairs& other) { return sorted_pairs(one) == sorted_pairs(other); }
+
+// For VersionSource.imported_tags.
+std::string tags_digest(const metadata::Version& version) {
+  std::string text;
+  for (const auto& [name, value] : sorted_pairs(version.tags())) text.append(name).append(1, '\0').append(value).append(1, '\0');
+  return sha256(as_bytes(text + version.acl())).substr(0, kTagsDigestBytes);
+}
+
+bool is_locked_longer(const metadata::Version& one, const metadata::Version& other, WallMicros now) {
+  return (one.lock().legal_hold() && !other.lock().legal_hold()) ||
+         one.lock().until_us() > std::max(other.lock().until_us(), now);
 }
 
 bool same_retention(const metadata::Version& one, const metadata::Version& other) {
@@ -153,6 +166,7 @@ task<Result<void>> KeyImport::copy(SourceVersion& source, const s3client::Listed
   metadata::Version& version = item.version;
   version.mutable_source()->set_origin(bucket_.origin);
   version.mutable_source()->set_version(listed.version);
+  version.mutable_source()->set_imported_tags(tags_digest(version));
   if (!listed.delete_marker) {
     const bool is_standard = class_text(listed.storage_class) == kStandardClass;
     const bool has_class = !is_standard && services.data.has_class(listed.storage_class);
@@ -303,11 +317,27 @@ task<Result<void>> KeyImport::compare_content(SourceVersion& source, metadata::O
   co_return Result<void>();
 }
 
+Error KeyImport::dispute(std::string_view differing) {
+  auto& disputed = *job_.progress.mutable_pass()->mutable_disputed();
+  if (std::ranges::count(disputed, bucket_.name) == 0) *disputed.Add() = bucket_.name;
+  return {Errc::conflict, fmt::format("it differs in {}, and was written or changed here; make both sides equal", differing)};
+}
+
+// A replica has other metadata than its original, and its lock may be rounded to seconds.
+task<Result<void>> KeyImport::compare_replica(SourceVersion& source, const metadata::ListedVersion& listed) {
+  CO_TRY(auto object, co_await read_local(listed));
+  if (!object) co_return Result<void>();
+  metadata::Version& here = object->version;
+  here.mutable_lock()->set_until_us(here.lock().until_us() + 1'000'000);
+  CO_TRY(const metadata::Version there, co_await source.attributes());
+  if (is_locked_longer(there, here, job_.services.clock.wall())) co_return dispute("its lock");
+  if (!same_pairs(here.tags(), there.tags())) co_return dispute("tags");
+  co_return Result<void>();
+}
+
 task<Result<void>> KeyImport::update(const metadata::Version& have, const metadata::Version& want, bool is_current) {
   // It may have been set here.
-  const bool is_weaker = (have.lock().legal_hold() && !want.lock().legal_hold()) ||
-                         (want.lock().until_us() < have.lock().until_us() && have.lock().until_us() > job_.services.clock.wall());
-  if (is_weaker) {
+  if (is_locked_longer(have, want, job_.services.clock.wall())) {
     co_return Error(Errc::conflict, fmt::format("it differs in {}, and it is locked here", differences(have, want)));
   }
   metadata::Command command;
@@ -346,7 +376,11 @@ task<Result<void>> KeyImport::compare(SourceVersion& source, const metadata::Lis
     if (!bucket_.has_acls) want.set_acl(object->version.acl());
     const std::string differing = differences(object->version, want);
     if (!differing.empty() && job_.step() == STEP_VERIFY) co_return Error(Errc::conflict, "it differs in " + differing);
-    if (!differing.empty() && is_import(object->version)) CO_CHECK(co_await update(object->version, want, listed.current));
+    const std::string& imported = object->version.source().imported_tags();
+    const std::string present = tags_digest(object->version);
+    const bool would_undo = !imported.empty() && present != imported && present != tags_digest(want);
+    if (!differing.empty() && (would_undo || !is_import(object->version))) co_return dispute(differing);
+    if (!differing.empty()) CO_CHECK(co_await update(object->version, want, listed.current));
   }
   if (job_.step() != STEP_VERIFY || !job_.order.reads_content() || listed.size == 0) co_return Result<void>();
   co_return co_await compare_content(source, *std::move(object));
@@ -367,12 +401,25 @@ task<Result<void>> KeyImport::remove(const metadata::Version& version) {
   co_return Result<void>();
 }
 
+// The source lacks this version, and the import may not remove it.
+void KeyImport::name_foreign(const metadata::Version& version, bool is_current) {
+  if (remotes::is_import_of(version.source().origin(), bucket_.name)) {
+    job_.note(
+        bucket_.name, {},
+        "it keeps objects that were imported from another server, or from a bucket of this name that the source has deleted; "
+        "if they are obsolete, delete the bucket here and start again");
+  } else if (is_current && !source_.empty() && imports_.back() && !job_.order.was_finished()) {
+    job_.note(bucket_.name, key_, "it was written or deleted here, which hides the source's version");
+  }
+}
+
 // A long listing can miss a version, so the source is asked again for just this key.
 task<Result<void>> KeyImport::remove_surplus() {
   std::optional<std::set<std::string>> at_source;
   for (std::size_t i = 0; i < local_.size(); ++i) {
     if (is_matched_[i]) continue;
     CO_TRY(const auto object, co_await read_local(local_[i]));
+    if (object && !is_import(object->version)) name_foreign(object->version, local_[i].current);
     if (!object || !is_import(object->version)) continue;
     if (!at_source) {
       CO_TRY(const SourceVersions now, co_await source_versions(job_, bucket_, key_));
@@ -407,11 +454,14 @@ task<Result<void>> KeyImport::run() {
     co_return Result<void>();
   }
   const bool compares = job_.step() != STEP_COPY && (!job_.order.skips_attributes() || job_.order.reads_content());
-  for (std::size_t i = 0; compares && i < source_.size(); ++i) {
-    const Work work = [this, i](SourceVersion& source) { return compare(source, local_[*imports_[i]]); };
-    if (imports_[i] && !source_[i].delete_marker) CO_CHECK(co_await attempt(source_[i], work));
-  }
+  const auto listed_alike = imports_;
   CO_CHECK(co_await match_replicas());
+  for (std::size_t i = 0; compares && i < source_.size(); ++i) {
+    if (!imports_[i] || source_[i].delete_marker || (!listed_alike[i] && job_.order.skips_attributes())) continue;
+    const auto comparison = listed_alike[i] ? &KeyImport::compare : &KeyImport::compare_replica;
+    const Work work = [this, i, comparison](SourceVersion& source) { return (this->*comparison)(source, local_[*imports_[i]]); };
+    CO_CHECK(co_await attempt(source_[i], work));
+  }
   CO_CHECK(co_await copy_missing());
   const bool keeps_all = has_undone_ || job_.step() == STEP_COPY || (job_.step() == STEP_FINISH && source_has_gone_back());
   if (!keeps_all) CO_CHECK(co_await remove_surplus());

@@ -35,7 +35,7 @@ class KeyImport {
   // Absent: the version has changed or gone since it was listed.
   task<Result<std::optional<metadata::Object>>> read_local(const metadata::ListedVersion& listed) const;
   bool is_import(const metadata::Version& version) const {
-    return remotes::is_same_origin(version.source().origin(), bucket_.origin);
+    return remotes::is_same_bucket(version.source().origin(), bucket_.origin);
   }
 
   // Matches the source's versions that are replicas of versions written here.
@@ -52,7 +52,11 @@ class KeyImport {
   task<Result<void>> explain_gap(SourceVersion& source, const s3client::Listed& listed);
   task<Result<void>> compare(SourceVersion& source, const metadata::ListedVersion& listed);
   task<Result<void>> compare_content(SourceVersion& source, metadata::Object object);
+  task<Result<void>> compare_replica(SourceVersion& source, const metadata::ListedVersion& listed);
+  // The finding for a difference that only a person can settle. It keeps the bucket's lifecycle rules off.
+  Error dispute(std::string_view differing);
   task<Result<void>> update(const metadata::Version& have, const metadata::Version& want, bool is_current);
+  void name_foreign(const metadata::Version& version, bool is_current);
   task<Result<void>> remove_surplus();
   task<Result<void>> remove(const metadata::Version& version);
 

@@ -125,6 +125,7 @@ task<Result<Import>> Imports::order_step(Context ctx, Order wanted) {
   if (wanted.step() == STEP_VERIFY && import.is_busy() && order.step() != STEP_VERIFY) {
     co_return Error(Errc::conflict, "the import is still copying: wait for it with `gabion admin import status --wait`");
   }
+  CO_CHECK(co_await remotes_.find(ctx, order.remote()));
   order.set_was_finished(import.is_finished());
   order.set_step(wanted.step());
   order.set_reads_content(wanted.reads_content());

@@ -164,6 +164,36 @@ task<Result<std::vector<std::string>>> bucket_names(Job& job) {
   co_return names;
 }
 
+// Looks at the first keys of the bucket.
+task<Result<bool>> was_imported(const Job& job, const BucketPair& bucket) {
+  constexpr int kKeysSampled = 1000;
+  auto listing = list_local(job, bucket, {});
+  for (int sampled = 0; sampled < kKeysSampled; ++sampled) {
+    CO_TRY(const LocalVersions versions, co_await listing.next());
+    if (versions.empty()) break;
+    const auto oldest = co_await job.services.metadata.version(job.soon(), bucket.record.id(), versions.front().key,
+                                                               versions.front().version_id, metadata::Metadata::With::version);
+    if (!oldest && oldest.error().code != Errc::not_found) co_return oldest.error();
+    if (oldest && remotes::is_same_bucket(oldest->version.source().origin(), bucket.origin)) co_return true;
+  }
+  co_return false;
+}
+
+task<Result<void>> name_deleted_buckets(Job& job) {
+  CO_TRY(const auto records, co_await job.services.metadata.buckets(job.soon()));
+  for (const metadata::Bucket& record : records) {
+    BucketPair bucket;
+    bucket.name = record.name().substr(record.name().find(':') + 1);
+    if (record.owner() != job.order.tenant() || metadata::is_disk(record.id()) || job.source_buckets.contains(bucket.name))
+      continue;
+    bucket.record = record;
+    bucket.origin = origin_of(job, bucket.name);
+    CO_TRY(const bool is_left, co_await was_imported(job, bucket));
+    if (is_left) job.note(bucket.name, {}, "the source no longer has this bucket; it stays here until you delete it");
+  }
+  co_return Result<void>();
+}
+
 }  // namespace
 
 task<Result<void>> run_pass(Job& job) {
@@ -176,8 +206,13 @@ task<Result<void>> run_pass(Job& job) {
     auto passed = co_await pass_bucket(job, name);
     if (!passed) co_return Error(passed.error().code, "bucket " + name + ": " + passed.error().message);
   }
+  if (job.step() != STEP_COPY && job.order.buckets().empty()) CO_CHECK(co_await name_deleted_buckets(job));
   if (job.step() != STEP_FINISH || progress.pass().changing() != 0) co_return Result<void>();
   for (const std::string& name : names) {
+    if (std::ranges::count(progress.pass().disputed(), name) != 0) {
+      job.note(name, {}, "its lifecycle rules are not copied while tags or locks differ; then run `start` and `finish` again");
+      continue;
+    }
     const auto enabled = co_await enable_lifecycle(job, name);
     if (!enabled && !concerns_only_the_bucket(enabled.error())) co_return enabled;
   }

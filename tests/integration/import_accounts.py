@@ -5,7 +5,7 @@ import zipfile
 from concurrent.futures import ThreadPoolExecutor
 
 from import_rig import Target, boto, error_of, in_days
-from minio_admin import MinioAdmin
+from minio_admin import ATTACH, MinioAdmin
 from operator_cli import admin
 from outcome import check, check_equal, run_test, say, wait_until
 from s3 import S3, Credentials
@@ -123,6 +123,36 @@ def second_import(target):
     check_equal(len(rights(target.server, "app", "another secret")), 3, "the rights with the changed secret")
 
 
+def changes_made_here(target):
+    server, folder, names = target.server, target.server.directory / "third", ("off", "rekeyed", "denied", "grouped", "gone", "same")
+    files = {name: {} for name in export()}
+    files["policies.json"]["readwrite"] = policy("Allow", "s3:*")
+    for name in names:
+        files["users.json"][name] = {"secretKey": secret(name), "status": "enabled"}
+        files["user_mappings.json"][name] = {"policy": "readwrite"}
+    folder.mkdir()
+    for name, content in files.items():
+        (folder / name).write_text(json.dumps(content))
+    mc = MinioAdmin(server, ROOT)
+    for name in ("readwrite", "nothing"):
+        mc.must("PUT", "add-canned-policy", policy("Deny", "s3:*"), name=name)
+    with Server(server.directory / "source", drives=1) as source:
+        target.add_remote("empty", source.endpoint, ROOT)
+        command = ("start", "empty", "--tenant", "default", "--iam", folder)
+        check("'readwrite-imported'" in target.run(*command).stderr, "the policy whose name is taken")
+        target.run(*command)
+        mc.must("PUT", "set-user-status", accessKey="off", status="disabled")
+        mc.must("PUT", "add-user", {"secretKey": "a new secret", "status": "enabled"}, accessKey="rekeyed")
+        mc.must("PUT", "update-group-members", {"group": "fence", "members": ["grouped"]})
+        for holder in ({"user": "denied"}, {"group": "fence"}):
+            mc.must("POST", ATTACH, {"policies": ["nothing"], **holder})
+        mc.must("DELETE", "remove-user", accessKey="gone")
+        told = target.run(*command, code=10).stderr
+    named = [line.split(": ")[1] for line in told.splitlines() if "after an earlier import" in line]
+    check_equal(named, ["user off", "key rekeyed", "user gone", "key gone"], "what is named")
+    check_equal([name for name in names if rights(server, name)], ["gone", "same"], "who has rights")
+
+
 def one_tenant_gets_a_key(target):
     def put(tenant, **account):
         body = json.dumps({"tenant": tenant, **account}).encode()
@@ -147,7 +177,7 @@ def body(directory):
         own.create_bucket(Bucket="data")
         own.put_object(Bucket="data", Key="a", Body=b"a")
         target.add_remote("self", server.endpoint, ROOT)
-        for case in (first_import, second_import, one_tenant_gets_a_key):
+        for case in (first_import, second_import, changes_made_here, one_tenant_gets_a_key):
             say(case.__name__)
             case(target)
 

@@ -2,7 +2,6 @@
 
 import contextlib
 import hashlib
-import json
 import os
 import threading
 import urllib.parse
@@ -249,28 +248,6 @@ def odd_source(target):
     server.shutdown()
 
 
-def repeats_after_a_rehearsal(s3, target):
-    def kept(status):
-        return sorted(it["reason"].split()[1] for it in status["notes"] if "was here before" in it["reason"])
-
-    public = {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::twice/*"}
-    s3.create_bucket(Bucket="twice")
-    s3.put_bucket_policy(Bucket="twice", Policy=json.dumps({"Version": "2012-10-17", "Statement": [public]}))
-    s3.put_bucket_lifecycle_configuration(Bucket="twice", LifecycleConfiguration={"Rules": [EXPIRY_RULE]})
-    target.add_remote("again", s3.meta.endpoint_url, ROOT)
-    target.start("again", "--bucket", "twice", "--wait")
-    target.run("finish", "again", "--yes", "--wait")
-    check_equal(kept(target.start("again", "--bucket", "twice", "--wait")), [], "notes about equal settings")
-    s3.delete_bucket_policy(Bucket="twice")
-    s3.delete_bucket_lifecycle(Bucket="twice")
-    for step in (["verify"], ["finish", "--yes"]):
-        status = json.loads(admin(target.server, "import", *step, "again", "--wait", "--json", code=10).stdout)
-        check_equal(kept(status), ["lifecycle", "policy"], f"what {step[0]} names")
-    target.s3.delete_bucket_policy(Bucket="twice")
-    target.s3.delete_bucket_lifecycle(Bucket="twice")
-    check_equal(kept(target.start("again", "--bucket", "twice", "--wait")), [], "notes after the advice was followed")
-
-
 def body(directory):
     with Server(directory / "source", drives=1) as source, Server(directory / "target", drives=3) as server:
         s3, target, relay = boto(source.endpoint, ROOT), Target(server), Relay(source.port)
@@ -282,7 +259,6 @@ def body(directory):
             (follows, [s3, target]),
             (cuts_over, [source, s3, target]),
             (odd_source, [target]),
-            (repeats_after_a_rehearsal, [s3, target]),
         ):
             say(case.__name__)
             case(*arguments)

@@ -67,6 +67,7 @@ def keep_a_way_back(server, old, url, credentials):
     say("a copy of a replica is a new write, although it has the stamp")
     must(here.multipart(BUCKET, "doc", [b"first"]))
     must(here.put(BUCKET, "doc", b"second"))
+    must(here.put(BUCKET, "late", b"x"))
     set_tags(here, BUCKET, "tagged", {"set": "here"})
     drain(server, BUCKET)
     first = histories(old, BUCKET)["doc"][0][2]
@@ -75,6 +76,10 @@ def keep_a_way_back(server, old, url, credentials):
     ledger |= {"doc": [b"first", b"second", b"first"], "renamed": [b"first"], "tagged": [b"x"]}
     settle(server)
     check_equal(tags_of(old, BUCKET, "tagged"), {"set": "here"}, "the tags of an imported version's original")
+
+    set_tags(old, BUCKET, "late", {"set": "there"})
+    check("late" in admin(server, "import", "verify", "--wait", code=10).stdout, "a replica's new tags are not named")
+    set_tags(here, BUCKET, "late", {"set": "there"})
 
     say("the switch, and a resync through another address")
     admin(server, "import", "finish", "--wait", "--yes", "--accept-notes")

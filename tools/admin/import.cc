@@ -176,9 +176,15 @@ Answer name_leftover_keys(Session& session, const ImportWish& wish, const minio:
 // Exit::job_failed if some were not carried over. The report goes to standard error, as the import's document follows it.
 Answer import_accounts(Session& session, const ImportWish& wish, const minio::IamExport& files) {
   Answer last;
+  bool has_local_changes = false;
   const auto report = minio::carry_over(files, session.clock.wall(), [&](boost::json::object account) -> Result<void> {
     account["tenant"] = wish.tenant;
     last = session.client.post("imported-accounts", account);
+    if (const std::string note = text_of(last.body, "note"); !note.empty()) {
+      session.terminal.err(printable(fmt::format("note: {} {}: {}", text_of(account, "type"), text_of(account, "name"), note)) +
+                           "\n");
+      has_local_changes = true;
+    }
     if (last.exit == Exit::ok) return {};
     const bool is_refused = last.exit == Exit::usage || last.exit == Exit::conflict || last.exit == Exit::not_found;
     return Error(is_refused ? Errc::invalid : Errc::unavailable, last.message);
@@ -193,6 +199,9 @@ Answer import_accounts(Session& session, const ImportWish& wish, const minio::Ia
     session.terminal.err(printable(fmt::format("{}: {} {}: {}", label, note.type, note.name, note.text)) + "\n");
   }
   Answer leftovers = name_leftover_keys(session, wish, files, report->notes);
+  if (leftovers.exit == Exit::ok && has_local_changes && !wish.accept_notes) {
+    leftovers = {Exit::job_failed, "some accounts were changed here; review the notes, then pass --accept-notes", {}};
+  }
   if (std::ranges::none_of(report->notes, &minio::AccountNote::is_missing)) return leftovers;
   return {Exit::job_failed, "some accounts were not carried over", {}};
 }
@@ -247,19 +256,29 @@ int import_verify(Session& session, const ImportWish& wish) {
 }
 
 int import_finish(Session& session, const ImportWish& wish) {
-  if (const Answer import = meant_import(session, wish); import.exit != Exit::ok) return session.fail(import);
+  const Answer import = meant_import(session, wish);
+  if (import.exit != Exit::ok) return session.fail(import);
+  boost::json::object request;
+  request["skipAttributes"] = wish.skip_attributes;
+  // Another pass could bring back what applications have deleted here since the switch.
+  if (text_of(import.body, "state") == "finished") {
+    session.terminal.err(
+        "note: the import is finished already, so this copies nothing. For later changes, run `import start` again\n");
+    const Answer comparing = post_import_step(session, wish, "verify", request);
+    if (comparing.exit != Exit::not_found) return show_or_await(session, wish, comparing, "verification");
+  }
   constexpr std::string_view kQuestion =
       "Imported versions that the source no longer has are deleted, and lifecycle rules take effect. Have all writers stopped?";
   if (!session.options.yes && !session.terminal.confirm(kQuestion)) {
     return session.fail(Exit::no_change, "the import was not finished; pass --yes to confirm without a terminal");
   }
-  boost::json::object request;
-  request["skipAttributes"] = wish.skip_attributes;
   return show_or_await(session, wish, post_import_step(session, wish, "finish", request), "lastCopy");
 }
 
 int import_cancel(Session& session, const ImportWish& wish) {
-  return show_import(session, post_import_step(session, wish, "cancel", {}));
+  const Answer cancelled = post_import_step(session, wish, "cancel", {});
+  if (cancelled.exit == Exit::ok) session.note("What was copied stays. Lifecycle rules are copied only by `import finish`.\n");
+  return show_import(session, cancelled);
 }
 
 }  // namespace

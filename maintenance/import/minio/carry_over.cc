@@ -87,7 +87,8 @@ class Carrier {
   const WallMicros now_;
   const PutAccount& put_;
   AccountsReport report_;
-  Names policies_, denying_policies_, users_, roots_;       // `denying_policies_` may be missing here; the others are imported
+  std::map<std::string, std::string> policies_;             // their names here
+  Names denying_policies_, users_, roots_;                  // `denying_policies_` may be missing here; the others are imported
   std::map<std::string, Rights, std::less<>> memberships_;  // by user
 };
 
@@ -118,7 +119,7 @@ Carrier::Rights Carrier::rights_of(std::string_view mappings, std::string_view h
   Rights rights;
   for (const std::string& name : mapped(mappings, holder)) {
     if (policies_.contains(name)) {
-      rights.policies.insert(name);
+      rights.policies.insert(policies_.at(name));
     } else if (denying_policies_.contains(name)) {
       rights.lost_denial = fmt::format("policy '{}'", name);
     }
@@ -142,8 +143,18 @@ Result<void> Carrier::put_policy(const std::string& name, const boost::json::val
   if (policy->statements.empty()) return {};
   boost::json::object account = account_of("policy", name);
   account["document"] = policy_text(policy->statements);
-  TRY(const bool is_there, put(std::move(account)));
-  if (is_there) policies_.insert(name);
+  TRY(bool is_there, put(account));
+  if (is_there) policies_[name] = name;
+  // The name may be taken, as after a set-up script has attached `readwrite`.
+  const std::string other = name + "-imported";
+  if (is_there || file("policies.json").contains(other)) return {};
+  account["name"] = other;
+  TRY(is_there, put(std::move(account)));
+  report_.notes.pop_back();
+  if (!is_there) return {};
+  policies_[name] = other;
+  if (policy->denies) denying_policies_.insert(other);
+  note("policy", name, fmt::format("its name is taken, so it is '{}' here", other), false);
   return {};
 }
 

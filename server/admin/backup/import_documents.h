@@ -85,7 +85,8 @@ BOOST_DESCRIBE_STRUCT(ImportedAccountRequest, (),
 
 struct ImportedAccount {
   std::string tenant, type, name;
+  std::optional<std::string> note;
 };
-BOOST_DESCRIBE_STRUCT(ImportedAccount, (), (tenant, type, name))
+BOOST_DESCRIBE_STRUCT(ImportedAccount, (), (tenant, type, name, note))
 
 }  // namespace gabion::serve::doc

@@ -171,7 +171,6 @@ ImportAnswer import_account(ImportCall call) {
   namespace iam = gateway::iam;
   doc::ImportedAccount out;
   importer::ImportedAccount account;
-  iam::GivenKey key;
   CO_TRY(out.tenant, text_in(call.body, "tenant"));
   CO_TRY(out.type, text_in(call.body, "type"));
   CO_TRY(out.name, text_in(call.body, "name"));
@@ -179,24 +178,15 @@ ImportAnswer import_account(ImportCall call) {
   CO_TRY(account.policies, names_in(call.body, "policies"));
   CO_TRY(account.groups, names_in(call.body, "groups"));
   CO_TRY(account.disabled, flag_in(call.body, "disabled"));
-  CO_TRY(key.user, text_in(call.body, "user"));
-  CO_TRY(key.secret, text_in(call.body, "secretKey"));
-  CO_TRY(key.description, text_in(call.body, "description"));
-  account.name = key.id = out.name;
-  key.policy = account.document;
-  key.inactive = account.disabled;
+  CO_TRY(account.user, text_in(call.body, "user"));
+  CO_TRY(account.secret, text_in(call.body, "secretKey"));
+  CO_TRY(account.description, text_in(call.body, "description"));
+  account.type = out.type;
+  account.name = out.name;
   const iam::Actor actor(iam::root_of(std::string(iam::kDefaultTenant)), out.tenant);
-  if (out.type == "policy") {
-    CO_CHECK(co_await importer::import_policy(call.accounts, call.ctx, actor, std::move(account)));
-  } else if (out.type == "group") {
-    CO_CHECK(co_await importer::import_group(call.accounts, call.ctx, actor, std::move(account)));
-  } else if (out.type == "user") {
-    CO_CHECK(co_await importer::import_user(call.accounts, call.ctx, actor, std::move(account)));
-  } else if (out.type == "key" && !key.user.empty()) {
-    CO_CHECK(co_await call.accounts.import_key(call.ctx, actor, std::move(key)));
-  } else {
-    co_return Error(Errc::invalid, "'type' must be policy, group, user or key, and a key needs a user");
-  }
+  CO_TRY(const std::string note,
+         co_await importer::import_account(call.accounts, call.imports.records(), call.ctx, actor, std::move(account)));
+  out.note = doc::text_if_set(note);
   co_return doc::write(out);
 }
 
