@@ -159,9 +159,11 @@ task<Result<LinkSummaries>> Store::read_summaries(Context ctx, std::uint64_t buc
     std::vector<task<Result<Record>>> reads;
     reads.reserve(entries.size());
     for (const IndexEntry& entry : entries) reads.push_back(read(ctx, entry.id));
-    for (const Result<Record>& link : co_await gather(std::move(reads))) {
+    const auto records = co_await gather(std::move(reads));
+    for (std::size_t i = 0; i < entries.size(); ++i) {
+      const Result<Record>& link = records[i];
       if (!link && link.error().code != Errc::not_found) co_return link.error();
-      if (link && link->bucket() == bucket) links.emplace_back(*link);
+      if (link && entries[i].lists(*link)) links.emplace_back(*link);
     }
     if (entries.size() < kReadsAtOnce) co_return std::make_shared<const std::vector<LinkSummary>>(std::move(links));
     after = entries.back().name;
