@@ -117,7 +117,7 @@ def clone_of_stopped_cluster(server, far, proxy, repository):
         check_other_name_is_held(clone, far)
         check_equal(held(clone), ALL, "what the clone holds")
         admin(clone, "backup", "prune", "main", code=FAILED)
-        check("take-over" in admin(clone, "backup", "drill", "main", code=REFUSED).stderr, "the refusal of a drill")
+        check("is held" in admin(clone, "backup", "drill", "main", code=REFUSED).stderr, "the refusal of a drill")
         admin(clone, "backup", "passphrase", "main", "--passphrase-file", str(repository.passphrase), code=REFUSED)
         admin(clone, "backup", "rm", "main", "--yes")
         must(clone.s3().delete("data", "cold"))

@@ -3,7 +3,7 @@ a recovery or a restore of production itself, or a rehearsal beside it."""
 
 import tiers
 from backed_up_site import Site, left_out
-from backups import contents
+from backups import JOB_FAILED, contents
 from operator_cli import admin
 from outcome import check, check_equal, wait_until
 from replication import add_remote, drain, must, put_rules, rule, versioned_bucket
@@ -109,10 +109,15 @@ def last_minute_is_lost(office):
 def recovery_to_before_an_attack(office):
     objects = dict(office.objects)
     then, written = office.attack()
+    (undone,) = office.objects.keys() - objects.keys()
     office.objects = objects
     office.recover(office.last_backup(), "--at", then)
     office.check_set_aside(written)
     office.resume_service()
+    said = admin(office.server, "replication", "status", "records", "--wait", code=JOB_FAILED).stderr
+    check_equal([line for line in said.splitlines() if line.startswith("undone")], [f"undone\t{undone}"], "the attack's replicas")
+    must(office.server.s3().delete("records", undone))
+    del office.replicated[undone]
 
 
 def disk_is_destroyed(office):
