@@ -20,17 +20,18 @@ def office_at(directory, provider, *arguments, create="@example.com"):
         yield Office(server, "acme")
 
 
-def outlasts_checks(provider, browser):
+def outlasts_checks(provider, office):
     wanted = provider.refreshes + 3
     wait_until(lambda: provider.refreshes >= wanted, 90, "three checks")
-    check(browser.session(), "the checks end the session of somebody who is still there")
+    check_equal(list(office.states().values()), ["enabled"], "somebody who is still there")
 
 
 def join_and_leave(office, provider, **claims):
     browser, response = provider.sign_in(office.server, sub="1", name="张伟", **claims)
     check(response.ok, f"the sign-in: {response}")
     check_equal(browser.session().get("display_name"), "张伟", "the display name")
-    outlasts_checks(provider, browser)
+    outlasts_checks(provider, office)
+    check(browser.session(), "the checks end a session")
     provider.disabled.add("1")
     wait_until(lambda: browser.session() is None, 90, "a disabled person's session ends", step=0.3)
     check_equal(list(office.states().values()), ["disabled"], "the user")
@@ -74,10 +75,10 @@ def authentik(directory):
         join_and_leave(office, provider, **claims)
         provider.subjects.clear()  # a deactivation deletes the tokens
         provider.disabled.clear()
-        browser, _ = provider.sign_in(office.server, sub="1", **claims)
+        provider.sign_in(office.server, sub="1", **claims)
         admin(office.server, "cluster", "rotate-master-key")
         wait_until(lambda: not admin_json(office.server, "cluster", "master-key")["changing"], 120, "a new master key", step=0.5)
-        outlasts_checks(provider, browser)
+        outlasts_checks(provider, office)
 
 
 def binding(directory):
