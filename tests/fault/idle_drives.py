@@ -21,7 +21,7 @@ def body(directory):
     quiet_steps = 0
     while clock.seconds < 14 * HOUR and len(written_at) < 40:
         # What follows a write within seconds must not be spread over hours.
-        clock.set(clock.seconds + (STEP if quiet_steps >= 3 else 11))
+        clock.set(clock.seconds + (STEP if quiet_steps >= 8 else 11))
         pause(0.5)
         now = changes_of(server)
         quiet_steps = quiet_steps + 1 if now == seen else 0
