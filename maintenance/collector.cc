@@ -12,6 +12,7 @@ constexpr std::size_t kKeysPerRemove = 4096;
 constexpr std::uint32_t kRowsAtOnce = 1000;
 // A long trim is interrupted after this time and continues after the next pass over the queue.
 constexpr Duration kCleanUpTime = std::chrono::seconds(30);
+constexpr Duration kIdleCleanUpInterval = std::chrono::hours(7);
 
 WallMicros micros_of(Duration duration) { return static_cast<WallMicros>(duration / std::chrono::microseconds(1)); }
 
@@ -163,7 +164,8 @@ task<void> Collector::drop_slices(Context ctx) {
 task<Result<void>> Collector::clean_up(Context ctx, metadata::GroupId group, TimePoint until) {
   const WallMicros now = core_.deps.clock.believed();
   const WallMicros last = cleaned_up_at_[group];
-  if (now >= last && now < last + micros_of(options_.loan_age) / 4) co_return Result<void>();
+  const Duration interval = options_.is_idle && options_.is_idle() ? kIdleCleanUpInterval : options_.loan_age / 4;
+  if (now >= last && now < last + micros_of(interval)) co_return Result<void>();
   const auto before = [now](Duration age) { return now - std::min(now, micros_of(age)); };
   metadata::Command trim;
   trim.mutable_trim_journal()->set_before_us(before(options_.journal_age));

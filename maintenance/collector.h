@@ -48,6 +48,8 @@ class Collector {
     // Each tier has a collector of its own, which takes only that tier's entries, so that a slow remote delays nothing else.
     std::uint64_t tier = 0;
     std::function<task<bool>(Context, std::vector<Discard>)> erase_in_tier = {};
+    // Whether nothing else is being written. Journals are then trimmed rarely, so that drives can spin down.
+    std::function<bool()> is_idle = {};
   };
 
   Collector(BlockStore& store, CollectorOptions options);

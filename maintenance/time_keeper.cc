@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::int64_t kTimeSavedEvery = 600'000'000;            // microseconds
 constexpr Duration kIdleTimeSavedEvery = std::chrono::hours(7);  // it usually goes along with the usage ledger, after six
+constexpr Duration kIdleAfter = std::chrono::minutes(2);
 constexpr Duration kTimeSavingTime = std::chrono::seconds(1);
 
 }  // namespace
@@ -58,6 +59,8 @@ task<Result<void>> TimeKeeper::save(Context ctx) {
   co_return Result<void>();
 }
 
+bool TimeKeeper::is_idle() const { return clock_.now() - active_at_.load() > kIdleAfter; }
+
 // Only while time passes as it should.
 bool TimeKeeper::can_postpone_saving(WallMicros believed) const {
   const Duration elapsed = clock_.now() - saved_at_.load();
@@ -70,12 +73,11 @@ task<void> TimeKeeper::poll(bool leads) {
   if (const auto record = std::exchange(at_start_, {}); record && record->accepts() == accepts_) restore(*record);
   clock_.judge().observe(clock_.reading());
   const WallMicros believed = clock_.judge().memory(clock_.reading()).believed;
-  if (!is_active_.exchange(false) && can_postpone_saving(believed)) co_return;
+  if (is_idle() && can_postpone_saving(believed)) co_return;
   if (!leads || !loaded_ || std::abs(static_cast<std::int64_t>(believed - saved_)) < kTimeSavedEvery) co_return;
   Context ctx;
   ctx.deadline = clock_.now() + kTimeSavingTime;
   const auto saved = co_await save(ctx);
-  if (!saved) note_activity();
   if (!saved) LOG(debug, "clock", "cannot store the believed time, will retry", field("error", saved.error().message));
 }
 

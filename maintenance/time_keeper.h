@@ -19,7 +19,9 @@ class TimeKeeper {
   // Call it every few seconds, from one task. The leader also stores the believed time now and then: rarely while
   // nothing else is written, so that drives can spin down.
   task<void> poll(bool leads);
-  void note_activity() { is_active_ = true; }
+  void note_activity() { active_at_ = clock_.now(); }
+  // No node has set a run mark for a few minutes, so nothing was written.
+  bool is_idle() const;
   // Any record of group 0 that has changed.
   void follow(const metadata::Record& record);
   // All nodes believe the wall clock from here on.
@@ -40,9 +42,8 @@ class TimeKeeper {
   std::atomic<bool> loaded_{false};
   std::optional<ClockRecord> at_start_;  // from load() until the first poll()
   std::atomic<std::uint64_t> accepts_{0};
-  std::atomic<WallMicros> saved_{0};   // the believed time in the record
-  std::atomic<bool> is_active_{true};  // since the last poll()
-  std::atomic<TimePoint> saved_at_{};
+  std::atomic<WallMicros> saved_{0};  // the believed time in the record
+  std::atomic<TimePoint> active_at_{clock_.now()}, saved_at_{};
 };
 
 }  // namespace gabion::gateway::data

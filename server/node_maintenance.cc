@@ -76,6 +76,7 @@ gateway::data::Collector::CollectorOptions NodeMaintenance::collector_options() 
   collect.interval = std::min(collect.interval, collect.grace);
   collect.collects_here = [this] { return needs_.duties().collects_here(); };
   collect.led_groups = [this] { return needs_.duties().led_groups(); };
+  collect.is_idle = needs_.is_idle;
   collect.is_full = [this] { return needs_space(); };
   collect.pinned_elsewhere = [this](Context ctx) { return needs_.duties().pinned_elsewhere(ctx); };
   return collect;

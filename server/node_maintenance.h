@@ -39,6 +39,7 @@ class NodeMaintenance {
     Executor background;                     // for the garbage collector
     Executor accounts;                       // for work that must never wait for a drive
     std::function<ClusterDuties&()> duties;  // not called before start()
+    std::function<bool()> is_idle;           // as TimeKeeper has it
   };
   explicit NodeMaintenance(Needs needs);
 

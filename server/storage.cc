@@ -111,7 +111,8 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   keys_ = std::make_unique<gateway::data::KeyStore>(secrets_.master_key, metadata(), clock_, rng_);
   maintenance_ = std::make_unique<NodeMaintenance>(NodeMaintenance::Needs{
       config_, self(), *metadata_, metadata(), *keys_, version_ids_, clock_, rng_, moving_.executors(), background_.executor(),
-      accounts_thread_.executor(), [this]() -> ClusterDuties& { return *duties_; }});
+      accounts_thread_.executor(), [this]() -> ClusterDuties& { return *duties_; },
+      [this] { return time_keeper_->is_idle(); }});
   TRY_OK(open_administration());
   layout_ = std::make_unique<ClusterLayout>(*port_, drives_, self(), clock_);
   duties_ = std::make_unique<ClusterDuties>(

@@ -1,5 +1,6 @@
 """An idle server writes to none of its drives for hours. Its clocks are moved on in steps."""
 
+from disk_tenant import Tenant
 from load import KIB
 from outcome import check, run_test, say
 from scenario import filled
@@ -17,12 +18,13 @@ def changes_of(server):
 def body(directory):
     clock = SharedShift(directory / "clock")
     server, _ = filled(directory / "server", sizes=(300, 100 * KIB), environment=clock.environment | {"CLOCK_SHIFT_STEADY": "1"})
+    Tenant(server, "acme").api.create("photos")
     seen, written_at = set(), []
     quiet_steps = 0
     while clock.seconds < 14 * HOUR and len(written_at) < 40:
-        # What follows a write within seconds must not be spread over hours.
-        clock.set(clock.seconds + (STEP if quiet_steps >= 8 else 11))
-        pause(0.5)
+        # What follows a write within minutes must not be spread over hours.
+        clock.set(clock.seconds + (STEP if quiet_steps >= 6 else 25))
+        pause(0.6)
         now = changes_of(server)
         quiet_steps = quiet_steps + 1 if now == seen else 0
         if now != seen:
