@@ -67,7 +67,7 @@ def whole_story(team):
     check_equal(team.hand_over()["link board/file"], "done", "the link after following the advice")
     check(offer.get("content").body == b"offer" and inbox.upload("order", b"x").ok and alive(minutes)[0], "the links of a deleted user")
     inherited = team.ann.disk("home-gus")
-    check_equal(inherited.must("GET", f"links/{offer.link['id']}")["url"], offer.link["url"], "the address that Ann is shown")
+    check_equal(inherited.must("GET", "link", id=offer.link["id"])["url"], offer.link["url"], "the address that Ann is shown")
     check_equal([team.eve.disk(each["name"]).read("a") for each in team.eve.disks() if each.get("shared")], [b"offer"], "the share")
 
     newcomer = team.user("gus")
@@ -111,7 +111,7 @@ def visitors_gain_nothing(team):
     check_equal(list(team.hand_over(code=PARTIAL).values()), ["done", *["leaver-limited"] * 3, "done"], "the home and the links")
     check_equal(alive(*limited) + [common.get("content", path=each).ok for each in "ab"], [False] * 3 + [True, False], "the visits")
     for each in limited:
-        team.ann.disk("home-gus").must("DELETE", f"links/{each.link['id']}")
+        team.ann.disk("home-gus").must("DELETE", "links", id=each.link["id"])
     team.hand_over()
 
 

@@ -57,8 +57,8 @@ def other_tenants(firm):
     grant = allow("s3:GetObject", "open/*", Principal=partner.principal("gus"))
     for _ in range(2):
         firm.set_policy("open", grant)
-        check(reads(partner.user("gus", EVERYTHING), f"{firm.name}:")[0], "a grant that was made before its user")
-        check(not reads(partner.replace("gus", EVERYTHING), f"{firm.name}:")[0], "a namesake in another tenant reads")
+        check(reads(partner.user("gus", EVERYTHING), f"{firm.name}%3A")[0], "a grant that was made before its user")
+        check(not reads(partner.replace("gus", EVERYTHING), f"{firm.name}%3A")[0], "a namesake in another tenant reads")
         partner.admin("user", "delete", "gus", "--yes")
         check_equal(firm.statements("open"), [grant], "what a tenant learns of another's users")
 

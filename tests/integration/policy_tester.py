@@ -1,5 +1,7 @@
 """`gabion admin policy test` answers as real requests do, and a condition cannot fail to guard because of its spelling."""
 
+from urllib.parse import quote
+
 from disk_tenant import allow, succeeds
 from outcome import check, check_equal, run_test, say
 from people import home
@@ -36,7 +38,7 @@ def agrees_with_requests(firm):
               f"{share}/a": "r", "team/shared/a": ""}
     for path, right in rights.items():
         for letter, method in (("r", "GET"), ("w", "PUT")):
-            answers = [ask(firm, f"s3:{method}object", path)["allowed"], ann.s3.request(method, f"/{path}").ok]
+            answers = [ask(firm, f"s3:{method}object", path)["allowed"], ann.s3.request(method, quote(f"/{path}")).ok]
             check_equal(answers, [letter in right] * 2, f"the tester and the request for {method} {path}")
     for prefix in ("ann/", "bob/"):
         answers = [ask(firm, "s3:ListBucket", f"payroll/{prefix}")["allowed"], ann.s3.request("GET", "/payroll", [("prefix", prefix)]).ok]
