@@ -126,7 +126,7 @@ task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
     co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
   }
   if (disks_ != nullptr && DisksApi::serves(request.path)) {
-    auto done = co_await answer_at_this_node(*disks_, ctx, request, request.by);
+    auto done = co_await answer_at_this_node(*disks_, ctx, request, &request);
     co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
   }
   if (accounts_ != nullptr && AccountsApi::serves(request.path)) {

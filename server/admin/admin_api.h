@@ -15,6 +15,10 @@
 #include "server/admin/cluster_view.h"
 #include "server/admin/range_view.h"
 
+namespace gabion::gateway::http {
+struct RequestHead;
+}
+
 namespace gabion::serve {
 
 // Thread-safe; a call resumes on the caller's executor. Errors: not_found for what is not there, denied when a safety check
@@ -88,7 +92,10 @@ struct AdminRequest {
   std::string method;
   std::string path;  // "/admin/v1/nodes"
   std::string body;  // JSON, or empty
-  gateway::iam::IdentityPtr by;  // the root user of another tenant; nullptr: who operates the cluster
+  gateway::iam::IdentityPtr by;  // an administrator of a tenant; nullptr: who operates the cluster
+  // With `by`, for the conditions of policies. The head outlives the answer.
+  const gateway::http::RequestHead* head = nullptr;
+  std::string access_key;
 };
 
 struct AdminAnswer {

@@ -181,7 +181,11 @@ task<void> AdminFront::handle(gateway::http::Exchange& exchange) {
     request.method = exchange.head().method;
     request.path = exchange.head().path();
     request.body = std::move(*body);
-    if (!who.identity->operates) request.by = who.identity;
+    if (!who.identity->operates) {
+      request.by = who.identity;
+      request.head = &exchange.head();
+      request.access_key = who.access_key;
+    }
     answered = co_await answer(exchange, request);
   }
   const auto recorded = co_await record(exchange, who, request.body, answered);

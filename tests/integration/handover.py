@@ -137,7 +137,11 @@ def refusals(team):
     check_equal(set(team.hand_over(code=PARTIAL).values()), {"successor-denied"}, "a successor who is denied the home")
     team.admin("policy", "delete-inline", "no", "--user", "ann")
     check_equal(len(team.ann.disks()), 1, "the successor's disks after the refusals")
-    run_as(team.user("chief", everything).s3.credentials, 0)
+    here = {"aws:SourceIp": "127.0.0.1/32"}
+    run_as(team.user("remote", everything, deny("s3:*", "*", Condition={"IpAddress": here})).s3.credentials, PARTIAL)
+    team.admin("user", "enable", "gus")
+    run_as(team.user("chief", {**everything, "Condition": {"IpAddress": here}}).s3.credentials, 0)
+    check("together with ann" in team.admin("user", "handover", "gus", "--to", "chief", "--dry-run"), "the earlier successor")
 
 
 def crashes(team):

@@ -53,6 +53,9 @@ async function pages() {
       await look(`${route.replace("/", "-")}-dialog`);
       await page.keyboard.press("Escape");
     }
+    await go(page, "/tenant/policies/aws:AdministratorAccess");
+    await page.getByRole("link", { name: "Ida Novák (ida)" }).scrollIntoViewIfNeeded();
+    await look("policy");
     await go(page, "/tenant/users/gus?tab=tester");
     await submit(page, { [resource]: "board/minutes.txt" });
     await eventually(() => page.getByText(allowed, { exact: true }).count(), 3); // as a member of the disk

@@ -10,7 +10,8 @@ from server import Server
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         office = Office(server, "acme")
-        ida = person(office, "ida", {"Effect": "Allow", "Action": "*", "Resource": "*"})
+        ida = person(office, "ida")
+        office.admin("policy", "attach", "AdministratorAccess", "--user", "ida")
         office.admin("user", "set", "ida", "--display-name", "Ida Novák")
         gus, board = office.user("gus"), office.api.create("board")
         path = "Customers/Müller & Söhne/Offer for the new warehouse, final.txt"

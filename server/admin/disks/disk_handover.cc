@@ -1,6 +1,7 @@
 #include "server/admin/disks/disk_handover.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -46,7 +47,7 @@ class DiskHandover {
   doc::HandoverItem& add(Kind type, State state, std::string detail) {
     return items_.emplace_back(handover_item(type, state, name_, std::move(detail)));
   }
-  bool has_other_manager() const;
+  std::vector<std::string> other_managers() const;
   void make_manager(objects::Members& members) const;
   task<Result<std::optional<std::string>>> path_of(std::string node);
   task<Result<void>> pass_all();
@@ -65,15 +66,17 @@ class DiskHandover {
   objects::Members members_;  // as they are after the handover
 };
 
-// An enabled user besides the leaver and the successor.
-bool DiskHandover::has_other_manager() const {
+// The enabled users besides the leaver. The successor counts only in its own home, so that a repeat finds the same.
+std::vector<std::string> DiskHandover::other_managers() const {
   const auto manages = [&](const std::string& id) { return direct_role(members_, id) == objects::ROLE_MANAGER; };
-  return std::ranges::any_of(parties_.tenant.data().users.all(), [&](const auto& named) {
-    const gateway::iam::IdentityPtr who = parties_.tenant.identity(named.second->id());
-    if (!who || who->id == parties_.leaver.id()) return false;
-    if (who->id == record_.home_of()) return true;
-    return who->id != parties_.successor.id() && (manages(who->id) || std::ranges::any_of(who->groups, manages));
-  });
+  std::vector<std::string> names;
+  for (const auto& [key, user] : parties_.tenant.data().users.all()) {
+    const gateway::iam::IdentityPtr who = parties_.tenant.identity(user->id());
+    if (!who || who->id == parties_.leaver.id()) continue;
+    const bool is_manager = manages(who->id) || std::ranges::any_of(who->groups, manages);
+    if (who->id == record_.home_of() || (is_manager && who->id != parties_.successor.id())) names.push_back(user->name());
+  }
+  return names;
 }
 
 void DiskHandover::make_manager(objects::Members& members) const {
@@ -114,7 +117,11 @@ task<Result<void>> DiskHandover::pass_disk() {
   if (applies_ && !is_passed) CO_CHECK(for_admin(co_await layer_.disks.change_members(call_, edit)));
   members_ = std::move(changed);
   const State state = is_passed ? State::done : progress();
-  add(kind(), state, fmt::format("{} manages it", successor));
+  doc::HandoverItem& item = add(kind(), state, fmt::format("{} manages it", successor));
+  if (auto others = other_managers(); !others.empty()) {
+    item.detail += fmt::format(", together with {}", fmt::join(others, ", "));
+    item.other_managers = std::move(others);
+  }
   for (const objects::Share& share : members_.shares()) {
     CO_TRY(auto path, co_await path_of(share.node()));
     if (path) add(Kind::share, state, "its members keep their access").path = std::move(path);
@@ -189,7 +196,7 @@ task<Result<void>> DiskHandover::pass_all() {
   const std::string& leaver = parties_.leaver.id();
   const std::string prefix = gateway::links::index_prefix(record_.id(), leaver);
   CO_TRY(const auto links, co_await parties_.links.store.list(call_.context, prefix, std::string(), SIZE_MAX));
-  const bool passes = is_home() || (direct_role(members_, leaver) == objects::ROLE_MANAGER && !has_other_manager());
+  const bool passes = is_home() || (direct_role(members_, leaver) == objects::ROLE_MANAGER && other_managers().empty());
   if (layer_.disks.role(call_) != objects::ROLE_MANAGER) {
     co_return passes || !links.empty() ? Error(Errc::denied, "you may not manage this disk") : Result<void>();
   }
@@ -213,7 +220,7 @@ task<void> DiskHandover::run() {
 }  // namespace
 
 doc::HandoverItem handover_item(doc::HandoverKind type, doc::HandoverState state, std::string name, std::string detail) {
-  return {type, state, std::move(name), {}, {}, {}, std::move(detail)};
+  return {type, state, std::move(name), {}, {}, {}, std::move(detail), {}};
 }
 
 task<void> hand_over_disk(const HandoverParties& parties, const metadata::Bucket& disk, bool applies, HandoverItems& items) {

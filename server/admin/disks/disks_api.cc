@@ -14,6 +14,7 @@
 #include "gateway/links/links.h"
 #include "gateway/usage/stock.h"
 #include "metadata/level.h"
+#include "server/admin/admin_api.h"
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/disks/disk_call.h"
 #include "server/admin/disks/disks_json.h"
@@ -386,14 +387,15 @@ task<Result<void>> check_disks_level(metadata::Metadata& metadata, Context ctx) 
 }
 
 task<Result<object>> run_disks_route(const DisksApi::Parts& parts, const DisksRoute& route, Context ctx,
-                                     std::vector<std::string> names, object body, iam::IdentityPtr by) {
+                                     std::vector<std::string> names, object body, const AdminRequest& sent) {
   CO_CHECK(co_await check_disks_level(*parts.metadata, ctx));
   CO_CHECK(check_body(route.operation, body));
   CO_TRY(const iam::TenantPtr tenant, co_await parts.accounts->tenant(ctx, names[0]));
   if (route.about != DisksRoute::About::devices) CO_CHECK(check_not_suspended(*tenant));
   const bool of_disk = route.about == DisksRoute::About::one_disk;
-  DiskCall call(*parts.layer, ctx, by ? by : root_of_view(*tenant),
-                objects::Step("AdministerDisks", route.operation.method, of_disk ? names[1] : ""));
+  DiskCall call(*parts.layer, ctx, sent.by ? sent.by : root_of_view(*tenant),
+                objects::Step("AdministerDisks", route.operation.method, of_disk ? names[1] : ""), sent.head);
+  (*call).access_key = sent.access_key;
   if (of_disk) CO_CHECK(co_await open_disk(*parts.layer, *call, names[1]));
   DisksRequest request{parts, *parts.layer, tenant, std::move(names), std::move(body), *call};
   co_return co_await route.run(request);
@@ -415,9 +417,9 @@ bool DisksApi::is_handover_in(std::string_view tenant, std::string_view path) {
   return names && names->front() == tenant;
 }
 
-task<Result<object>> DisksApi::answer(Context ctx, std::string method, std::string path, object body, iam::IdentityPtr by) {
+task<Result<object>> DisksApi::answer(Context ctx, std::string method, std::string path, object body, const AdminRequest* sent) {
   CO_TRY(auto found, find_route(kDisksRoutes, method, path));
-  co_return co_await run_disks_route(parts_, *found.route, ctx, std::move(found.names), std::move(body), std::move(by));
+  co_return co_await run_disks_route(parts_, *found.route, ctx, std::move(found.names), std::move(body), *sent);
 }
 
 }  // namespace gabion::serve

@@ -9,7 +9,6 @@
 #include "common/context.h"
 #include "common/result.h"
 #include "common/task.h"
-#include "gateway/iam/identity.h"
 #include "server/admin/operation.h"
 
 namespace gabion::metadata {
@@ -31,6 +30,8 @@ class Links;
 
 namespace gabion::serve {
 
+struct AdminRequest;
+
 class DisksApi {
  public:
   struct Parts {
@@ -47,9 +48,9 @@ class DisksApi {
   static bool serves(std::string_view path);
   // The one route that the tenant's own administrators may use.
   static bool is_handover_in(std::string_view tenant, std::string_view path);
-  // `by`: such an administrator, with whose rights it acts; nullptr: an operator.
+  // It acts with the rights of such an administrator if `sent` is by one. `sent` must outlive the task.
   task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body,
-                                           gateway::iam::IdentityPtr by);
+                                           const AdminRequest* sent);
 
  private:
   const Parts parts_;

@@ -59,7 +59,10 @@ Result<const iam::User*> find_successor(const iam::TenantView& tenant, const iam
 Result<void> check_may_disable(const HandoverParties& parties) {
   const iam::Identity& caller = *parties.call.identity;
   if (caller.id == parties.leaver.id()) return Error(Errc::denied, "you cannot hand over your own account");
-  const iam::api::CallerFacts facts(caller, parties.links.layer.clock().wall());
+  gateway::http::RequestHead head;
+  head.peer = parties.call.transport().peer;
+  head.encrypted = parties.call.transport().encrypted;
+  const iam::api::RequestFacts facts(head, &caller, parties.call.access_key, parties.links.layer.clock().wall());
   const std::string arn = iam::make_arn(caller.tenant, "user", parties.leaver.path(), parties.leaver.name());
   if (iam::api::decide_in_tenant(parties.tenant, caller, facts, "iam:UpdateUser", arn) == gateway::policy::Decision::allowed)
     return {};

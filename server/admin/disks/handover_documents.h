@@ -25,8 +25,9 @@ struct HandoverItem {
   std::optional<std::string> path, link;
   std::optional<HandoverObstacle> obstacle;
   std::string detail;
+  std::optional<std::vector<std::string>> other_managers;  // of a home, such as an earlier successor
 };
-BOOST_DESCRIBE_STRUCT(HandoverItem, (), (type, state, name, path, link, obstacle, detail))
+BOOST_DESCRIBE_STRUCT(HandoverItem, (), (type, state, name, path, link, obstacle, detail, other_managers))
 
 struct Handover {
   std::string leaver, leaver_id, successor, plan_id;

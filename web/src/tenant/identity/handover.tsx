@@ -16,10 +16,11 @@ const TONES = { planned: "info", done: "good", skipped: undefined, blocked: "bad
 function Items({ handover }: { handover: Handover }) {
   const { items } = handover;
   const successor = { name: handover.successorDisplayName ?? handover.successor };
-  const describe = ({ type, name, path, obstacle, detail }: Handover["items"][number]) => (
+  const describe = ({ type, name, path, obstacle, detail, otherManagers }: Handover["items"][number]) => (
     <>
       <strong>{t(type)}</strong> <span class="name">{path ? `${name}/${path}` : name}</span>
       <div class="muted small">{obstacle === "failed" ? detail : t(obstacle ?? `${type}Effect`, successor)}</div>
+      {otherManagers && <div class="small">{t("otherManagers", { names: otherManagers.join(", ") })}</div>}
     </>
   );
   return (

@@ -25,6 +25,7 @@ export const t = defineTexts({
   accountEffect: ["Is disabled, with all sessions, devices and access keys.", "停用账户及其所有会话、设备和访问密钥。"],
   home: ["Home disk", "个人网盘"],
   homeEffect: ["{name} manages it, and sees all its files.", "由 {name} 管理，并可查看其中所有文件。"],
+  otherManagers: ["Also managed by {names}.", "其他管理员：{names}。"],
   disk: ["Disk", "网盘"],
   diskEffect: ["{name} manages it, as it has no other manager.", "没有其他管理员，由 {name} 管理。"],
   share: ["Share", "共享"],
