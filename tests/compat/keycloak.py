@@ -37,7 +37,7 @@ class Keycloak:
             process = subprocess.Popen(
                 ["env", "JAVA_OPTS_APPEND=-XX:TieredStopAtLevel=1", program, "start", "--optimized", "--http-enabled=true",
                  "--http-host=127.0.0.1", f"--http-port={self.port}", "--hostname-strict=false", "--cache=local",
-                 f"--db-url=jdbc:h2:file:{directory}/keycloak", "--bootstrap-admin-username=admin",
+                 f"--db-url=jdbc:h2:file:{directory}/keycloak;NON_KEYWORDS=VALUE", "--bootstrap-admin-username=admin",
                  f"--bootstrap-admin-password={PASSWORD}"], stdout=output, stderr=output)
         at_end.extend([process.kill, process.wait])
         wait_until(lambda: "Listening on" in log.read_text() or process.poll() is not None, 600, "Keycloak listens", step=1)
