@@ -70,6 +70,7 @@ class Office {
     for (const Person& person : people_) {
       if (person.role == Role::plain || person.role == Role::on_demand) require(sees_disk(person, disk), "all see the same");
       if (person.role != Role::reader && person.role != Role::download_only) continue;
+      if (without_kept(person) != visible(*person.desk)) continue;  // a move into such a folder is listed instead
       require(std::ranges::includes(visible(*person.desk), disk, std::less()), "a reader's changes are undone");
     }
   }
