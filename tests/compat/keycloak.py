@@ -2,7 +2,9 @@
 
 import html
 import json
+import os
 import re
+import signal
 import subprocess
 import sys
 import urllib.parse
@@ -38,8 +40,8 @@ class Keycloak:
                 ["env", "JAVA_OPTS_APPEND=-XX:TieredStopAtLevel=1", program, "start", "--optimized", "--http-enabled=true",
                  "--http-host=127.0.0.1", f"--http-port={self.port}", "--hostname-strict=false", "--cache=local",
                  f"--db-url=jdbc:h2:file:{directory}/keycloak;NON_KEYWORDS=VALUE", "--bootstrap-admin-username=admin",
-                 f"--bootstrap-admin-password={PASSWORD}"], stdout=output, stderr=output)
-        at_end.extend([process.kill, process.wait])
+                 f"--bootstrap-admin-password={PASSWORD}"], stdout=output, stderr=output, start_new_session=True)
+        at_end.extend([lambda: process.poll() is None and os.killpg(process.pid, signal.SIGKILL), process.wait])  # Java is a child
         wait_until(lambda: "Listening on" in log.read_text() or process.poll() is not None, 600, "Keycloak listens", step=1)
         check(process.poll() is None, log.read_text())
 

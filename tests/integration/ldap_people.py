@@ -41,7 +41,7 @@ def newcomers(office, ldap):
         ldap.add_person(name, f"{name.title()} Newman")
     lock(ldap, "ned")
     ann = office.browser("ann", password_of("ann"))
-    check_equal([sorted(office.offered(text)) for text in ("newm", "*", "n)(uid=*")], [["nia", "nils", "nora"], [], []], "suggestions")
+    check_equal([sorted(office.offered(text)) for text in ("newm", "n*s", "n)(uid=*")], [["nia", "nils", "nora"], [], []], "suggestions")
     team = office.api.create("team")
     team.share("editor", user="ann")
     for name in ("nia", "nobody"):
