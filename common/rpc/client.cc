@@ -35,7 +35,7 @@ struct PeerTable::Thread {
 
 class PeerTable::PeerChannel final : public Channel {
  public:
-  PeerChannel(PeerTable& table, NodeId node) : table_(table) {
+  PeerChannel(PeerTable& table, NodeId node) : table_(table), reads_(table.threads_.size()) {
     for (const auto& thread : table.threads_) links_.push_back(std::make_unique<Link>(thread->host, node, address_));
   }
 
@@ -43,13 +43,21 @@ class PeerTable::PeerChannel final : public Channel {
     if (!table_.gate_.enter()) co_return Error(Errc::unavailable, "this node is stopping");
     const Executor home = co_await asio::this_coro::executor;
     const std::size_t own = thread_of(home);
-    const std::size_t used = own < links_.size() && !(method == Method::drive_status && table_.is_apart(own)) ? own : 0;
+    std::size_t used = own < links_.size() && !(method == Method::drive_status && table_.is_apart(own)) ? own : 0;
+    const bool may_spread = method == Method::shard_read && !table_.is_apart(used);
+    const TimePoint began = may_spread ? table_.clock_.now() : TimePoint();
+    if (may_spread && are_reads_slow_.load()) used = least_busy_from(used);
+    if (may_spread) ++reads_[used];
     auto asked = links_[used]->call(ctx, method, std::move(header), std::move(payload));
     std::optional<Result<Reply>> reply;
     if (own == used) {
       reply.emplace(co_await std::move(asked));
     } else {
       reply.emplace(co_await run_on(table_.threads_[used]->executor(), std::move(asked)));
+    }
+    if (may_spread) {
+      --reads_[used];
+      if (*reply) are_reads_slow_ = (*reply)->payload.size() >= kLargeReply && table_.clock_.now() - began >= kSlowReply;
     }
     table_.gate_.leave();
     co_return std::move(*reply);
@@ -88,6 +96,21 @@ class PeerTable::PeerChannel final : public Channel {
   Link& link(std::size_t thread) { return *links_[thread]; }
 
  private:
+  // A connection carries at most one TCP window, a few megabytes, in a round trip. So while large reads are slow, a thread
+  // also uses the connections of the next threads.
+  static constexpr std::size_t kSpreadLinks = 4;
+  static constexpr std::size_t kLargeReply = 256 * KiB;
+  static constexpr Duration kSlowReply = std::chrono::milliseconds(10);
+
+  std::size_t least_busy_from(std::size_t own) const {
+    const std::size_t count = links_.size() - table_.options_.background.size();
+    std::size_t best = own;
+    for (std::size_t i = 1; i < std::min(kSpreadLinks, count); ++i) {
+      if (const std::size_t other = (own + i) % count; reads_[other] < reads_[best]) best = other;
+    }
+    return best;
+  }
+
   std::size_t thread_of(const Executor& executor) const {
     std::size_t i = 0;
     while (i < links_.size() && table_.threads_[i]->executor() != executor) ++i;
@@ -97,6 +120,8 @@ class PeerTable::PeerChannel final : public Channel {
   PeerTable& table_;
   CurrentAddress address_;
   std::vector<std::unique_ptr<Link>> links_;  // one for each thread, used there
+  std::vector<std::atomic<unsigned>> reads_;  // of shards, under way on each link
+  std::atomic<bool> are_reads_slow_{false};
   std::atomic<std::size_t> handed_over_{0};
 };
 

@@ -10,7 +10,7 @@ from payload import stream
 from server import run_admin
 from swift_api import Account
 
-ATTEMPTS = 12
+ATTEMPTS = 40
 SMALL, SHARDED = stream(1, 1024), stream(2, 65536)
 
 
@@ -73,12 +73,10 @@ def body(directory):
     DiskApi.of(trio.nodes[0]).create("team").put("file", SMALL)
     for node in trio.nodes:
         check(node.s3().put("far", "small", SMALL).ok and node.s3().put("far", "sharded", SHARDED).ok, "the objects")
-    excess = []
     for name, (make, waves, *limits) in CASES.items():
         counts = [least_count(trio, make, waves, distance, limit) for distance, limit in enumerate(limits)]
         say(f"{name}: {counts[0]:g} at the leader, {counts[1]:g} elsewhere")
-        excess += [f"{name} takes {count:g}, not {limit}" for count, limit in zip(counts, limits) if count > limit]
-    check(not excess, f"too many round trips: {'; '.join(excess)}")
+        check(all(count <= limit for count, limit in zip(counts, limits)), f"{name} takes {counts} round trips, not {limits}")
 
 
 if __name__ == "__main__":

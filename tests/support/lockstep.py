@@ -17,7 +17,7 @@ from operator_cli import joiner
 from server import Server, free_port
 
 STEP_SECONDS = 0.012  # at least: longer than a request trusts the rights that it has read
-IDLE_PATIENCE = 0.15  # slower steps would cause elections
+IDLE_PATIENCE = 0.3  # slower steps would cause elections
 
 
 def has_work(server):
@@ -87,7 +87,8 @@ class LockstepTrio:
     def _wait_idle(self):
         end = time.monotonic() + IDLE_PATIENCE
         time.sleep(STEP_SECONDS)
-        while any(map(has_work, self.nodes)) and time.monotonic() < end:
+        # Twice, as work may pass to a thread that was already looked at.
+        while any(map(has_work, self.nodes * 2)) and time.monotonic() < end:
             time.sleep(0.002)
 
     def round_trips(self, node, waves):

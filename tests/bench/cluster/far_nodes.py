@@ -11,6 +11,7 @@ import collections
 import contextlib
 import ctypes
 import fcntl
+import http.client
 import json
 import os
 import statistics
@@ -95,7 +96,22 @@ def takes_objects(client):
     return False
 
 
+def download_seconds(client, content):
+    """Compares piece by piece, as memory for the whole object would cost the client more than the download."""
+    target, headers = client.head_of("GET", f"/far/{len(content)}/0")
+    with contextlib.closing(http.client.HTTPConnection(client.host, client.port, timeout=60)) as connection:
+        began, piece = time.monotonic(), bytearray(1 << 18)
+        connection.request("GET", target, headers=headers)
+        response = connection.getresponse()
+        for offset in range(0, len(content), len(piece)):
+            check(response.readinto(piece) == len(piece) and content.startswith(piece, offset), "the download differs")
+        return time.monotonic() - began
+
+
 def seconds_per_request(client, method, content, connections, requests):
+    if method == "GET" and len(content) == SIZES["64 MiB"]:
+        return download_seconds(client, content)
+
     def run(number):
         times = []
         with contextlib.closing(client.clone()) as own:

@@ -8,8 +8,10 @@ import argparse
 import collections
 import contextlib
 import os
+import shutil
 import statistics
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -66,36 +68,45 @@ def small_puts(directory, options, nodes, groups):
         server.kill()
 
 
-def uploads(directory, options):
-    def node(threads):
-        return Server(directory / str(threads), arguments=["--threads", str(threads)])
+def upload_cost(directory, threads, flags):
+    """Per MiB, in the middle of a run: at its start the kernel's cost of fresh memory outweighs everything else."""
+    with Server(directory, arguments=["--threads", str(threads)]) as server, ThreadPoolExecutor(1) as pool:
+        running = pool.submit(put, server, "large", "32MiB", 64, 16, *flags)
 
-    with node(1) as one, node(options.threads) as many:
-        for payload, flags in (("unsigned", ["--unsigned-payload"]), ("signed", [])):
-            rounds = {one: [], many: []}
-            for _ in range(options.rounds):
-                for server, results in rounds.items():
-                    before = microseconds_by_thread(server)
-                    put(server, "large", "32MiB", 16, 16, *flags)
-                    results.append(microseconds_by_thread(server) - before)
-            for server, results in rounds.items():
-                report(f"a MiB of 16 {payload} uploads (threads: {server.arguments[1]})", results, 16 * 32)
-            ratios = [b.total() / a.total() for a, b in zip(rounds[one], rounds[many])]
-            say(f"  ratio {statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})")
+        def sample_at(mib):
+            while (written := server.metric_sum("gabion_data_written_bytes_total") / 2**20) < mib:
+                check(not running.done(), "the uploads ended before they were measured")
+                time.sleep(0.1)
+            return written, microseconds_by_thread(server)
+
+        (first, before), (last, after) = sample_at(512), sample_at(1536)
+        running.result()
+    shutil.rmtree(directory)
+    return collections.Counter({kind: cost / (last - first) for kind, cost in (after - before).items()})
+
+
+def uploads(directory, options):
+    for payload, flags in (("unsigned", ["--unsigned-payload"]), ("signed", [])):
+        counts = (1, options.threads)
+        rounds = [[upload_cost(directory, threads, flags) for threads in counts] for _ in range(options.rounds)]
+        for threads, results in zip(counts, zip(*rounds)):
+            report(f"a MiB of 16 {payload} uploads (threads: {threads})", results, 1)
+        ratios = [many.total() / one.total() for one, many in rounds]
+        say(f"  ratio {statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})")
 
 
 def body(directory):
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--threads", type=int, default=16, help="request threads; the other pools follow from them")
     parser.add_argument("--connections", type=int, default=64, help="for small PUTs")
-    parser.add_argument("--rounds", type=int, default=3, help="each takes 3 GiB of space")
+    parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--only", choices=("small", "large"))
     options = parser.parse_args()
     if options.only != "large":
         for nodes, groups in ((1, 1), (1, 4), (3, 1)):
             small_puts(directory / f"small-{nodes}-{groups}", options, nodes, groups)
     if options.only != "small":
-        uploads(directory, options)
+        uploads(directory / "large", options)
 
 
 if __name__ == "__main__":
