@@ -64,7 +64,7 @@ void Marks::load_members(const iam::TenantView& tenant) {
   // The one member of a disk that is nobody's home is its owner.
   const bool is_private = request_.bucket.record.home_of().empty() && members_->members_size() == 1 &&
                           members_->members(0).id() == request_.identity->id;
-  if (!is_private && std::ranges::any_of(members_->members(), is_present)) marks_[{}] = kSharedMark;
+  if (!is_private && std::ranges::any_of(members_->members(), is_present)) marks_[std::string_view()] = kSharedMark;
   for (const objects::Share& share : members_->shares()) {
     if (std::ranges::any_of(share.members(), is_present)) marks_[share.node()] = kSharedMark;
   }
@@ -78,8 +78,11 @@ task<Outcome<>> Marks::load_links(const iam::TenantView& tenant) {
   links_ = *read;
   const WallMicros now = links.layer.clock().wall();
   int traced = 0;
+  marks_.reserve(marks_.size() + links_->size());
+  iam::IdentityPtr creator;
   for (const links::LinkSummary& link : *links_) {
-    if (link.ends > now && tenant.identity(link.creator)) marks_[link.node] |= link.takes_uploads ? kUploadLinkMark : kLinkMark;
+    if (!creator || creator->id != link.creator) creator = tenant.identity(link.creator);
+    if (link.ends > now && creator) marks_[link.node] |= link.takes_uploads ? kUploadLinkMark : kLinkMark;
     if (link.last_arrival == 0 || link.last_arrival <= seen_in(link.node)) continue;
     marks_[link.node] |= kNewMark;
     if (link.creator != request_.identity->id || ++traced > kTracedLinksMax) continue;
@@ -142,7 +145,7 @@ task<json::object> Marks::describe(const objects::Entry& entry) {
   unsigned marks = is_outside ? 0 : marks_of(in_whole_disk(state.node())) | (is_new(entry) ? kNewMark : 0);
   if (!marks_.empty() && (share || !state.node().empty())) {
     const auto [known, is_first] = inherited_.try_emplace(state.parent(), inherited_from(marks_of({})));
-    if (is_first && marks_.size() > marks_.count({})) known->second |= co_await read_inherited(state.parent());
+    if (is_first && marks_.size() > marks_.count(std::string_view())) known->second |= co_await read_inherited(state.parent());
     marks |= known->second;
   }
   set_marks(marks | (is_incomplete_ ? kUnknownMark : 0), out);

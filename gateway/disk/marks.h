@@ -2,6 +2,7 @@
 // folder. It belongs to one request, which must outlive it.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <forward_list>
 #include <string>
@@ -51,8 +52,8 @@ class Marks {
   std::shared_ptr<const objects::Members> members_;
   links::LinkSummaries links_;
   std::forward_list<std::string> folders_with_news_;
-  std::unordered_map<std::string_view, unsigned> marks_;  // by node
-  std::unordered_map<std::string, unsigned> inherited_;   // by parent
+  boost::unordered_flat_map<std::string_view, unsigned, std::hash<std::string_view>> marks_;  // by node
+  std::unordered_map<std::string, unsigned> inherited_;                                       // by parent
   std::uint64_t newest_listed_ = 0;
 };
 

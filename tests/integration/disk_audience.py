@@ -1,9 +1,10 @@
-"""Who can see what on a disk: the marks of listings, the reasons for access, what is new, leaving, quotas, and names in WebDAV."""
+"""Who can see what on a disk: marks, the reasons for access, what is new, leaving, quotas, and names in WebDAV."""
 
 import json
 import urllib.parse
 import xml.etree.ElementTree as ET
 
+from browser import PASSWORD
 from disk_api import DiskApi, failure, parsed
 from disk_dav import Dav
 from disk_tenant import Tenant, allow, succeeds
@@ -108,7 +109,8 @@ def reasons(office):
     bob = {"AWS": f"arn:aws:iam::{office.tenant.name}:user/bob"}
     office.set_policy(allow("s3:GetObject", f"{home.name}/Work/Clients/*", Principal=bob, Effect="Deny"),
                       allow("s3:GetObject", f"{home.name}/Work/salary.txt", Principal="*"))
-    check_equal([each["name"] for each in home.must("GET", "access", path=DEEP)["grants"] if "restricted" in each], ["bob"], "Deny")
+    restricted = [each["name"] for each in home.must("GET", "access", path=DEEP)["grants"] if "restricted" in each]
+    check_equal(restricted, ["bob"], "a member under a Deny")
     check(home.must("GET", "access", path="Work/salary.txt")["public"], "a file that a policy publishes")
     office.set_policy(allow("s3:GetBucketAcl", home.name, Principal="*", Effect="Deny"))
     check_equal(grants(home, DEEP), ([owner], 3), "under a Deny on listing the members")
@@ -135,9 +137,11 @@ def arrivals(office):
     unseen = home.must("GET", "children", path="Work/Inbox", marks="true")["unseen"]
     succeeds(visitor.upload("large", bytes(65 << 20)))
     home.must("PUT", "seen", path="Work/Inbox", up_to=unseen)
-    check_equal([marked(home), marked(home, "Work/Inbox")], [{"Work": ["new"]}, {"large": ["new"]}], "what came after the listing")
-    events = [(each["action"], each["node"]["name"], each.get("author"), "visitor" in each) for each in share.pages("activity", "events")]
-    check_equal(events, [("created", "large", None, True), ("created", "first", None, True), ("created", "own", "ann", False)], "activity")
+    check_equal([marked(home), marked(home, "Work/Inbox")], [{"Work": ["new"]}, {"large": ["new"]}], "a later arrival")
+    events = [(each["action"], each["node"]["name"], each.get("author"), "visitor" in each)
+              for each in share.pages("activity", "events")]
+    check_equal(events, [("created", "large", None, True), ("created", "first", None, True), ("created", "own", "ann", False)],
+                "activity")
     home.delete("Work/Inbox/large")
     home.must("PUT", "seen", path="Work/Inbox", up_to=home.must("GET", "children", path="Work/Inbox", marks="true")["unseen"])
     check_equal(marked(home), {}, "after an arrival was deleted unseen")
@@ -148,15 +152,16 @@ def arrivals(office):
     home.move("Work/Inbox/first", "filed")
     check_equal(marked(home), {}, "a file that was filed")
     home.put("filed", b"edited")
-    check_equal([(each.get("author"), "visitor" in each) for each in home.history("filed")], [("ann", False), (None, True)], "history")
+    check_equal([(each.get("author"), "visitor" in each) for each in home.history("filed")], [("ann", False), (None, True)],
+                "history")
     check_equal(failure(home.call("PUT", "seen", up_to="soon")), (400, "InvalidArgument"), "a bad position")
 
 
 def leaving(office):
     share = office.share("Work")
     office.home.share("reader", group="sales", path="Work")
-    office.tenant.set_password("bob", "correct horse battery")
-    device = DiskApi.of(office.server, office.bob.log_in("bob", "correct horse battery", "laptop", tenant=office.tenant.name))
+    office.tenant.set_password("bob", PASSWORD)
+    device = DiskApi.of(office.server, office.bob.log_in("bob", PASSWORD, "laptop", tenant=office.tenant.name))
     check_equal(failure(device.disk(share.name).call("DELETE", "membership")), DENIED, "a device")
     share.must("DELETE", "membership")
     check_equal(failure(share.call("GET", "children")), (404, "NoSuchDisk"), "after leaving")
@@ -179,8 +184,8 @@ def administrators(office):
     check_equal(failure(ida.disk("home-ann").call("POST", "inspection", {"reason": " "})), (400, "InvalidArgument"), "no reason")
     check_equal(failure(office.bob.disk("home-ann").call("POST", "inspection", {"reason": "curious"})), DENIED, "a colleague")
     ida.disk("home-ann").must("POST", "inspection", {"reason": "Ann is ill"})
-    parts = ("InspectDisk", "user/ida", "home-ann", "Ann is ill")
-    wait_until(lambda: any(all(part in line for part in parts) for line in Admin(office.server).run("audit", "export").splitlines()),
+    operator, parts = Admin(office.server), ("InspectDisk", "user/ida", "home-ann", "Ann is ill")
+    wait_until(lambda: any(all(part in line for part in parts) for line in operator.run("audit", "export").splitlines()),
                30, "the audit log has the reason", step=0.5)
 
 
@@ -194,7 +199,8 @@ def quota(office):
     space = share.must("GET", "space", path="Clients")
     check_equal([space[part]["bytes"] for part in ("files", "trash")], [5, 900_000], "the size of a folder")
     share.must("DELETE", "membership")
-    held = [{"name": "home-ann", "owner": "ann", "bytes": 900_000}, {"name": "home-bob", "owner": "bob", "bytes": 4, "role": "manager"}]
+    held = [{"name": "home-ann", "owner": "ann", "bytes": 900_000},
+            {"name": "home-bob", "owner": "bob", "bytes": 4, "role": "manager"}]
     wait_until(lambda: parsed(office.bob.call("GET", "usage")).get("held") == held, 30, "Bob learns what holds his quota")
     check(not own.s3.put(own.name, "mine", bytes(300_000)).ok, "the quota is not full")
     office.home.must("DELETE", "trash", path="Work/Clients/film")
@@ -206,6 +212,7 @@ def deleted_folder(office):
     home.fill({"Work/Clients/earlier": b"e", "Work/Clients/Acme/bill.txt": b"bill"})
     home.delete("Work/Clients/earlier")
     share, before = office.share("Work"), home.contents()
+    link = office.link("Work/Clients")
     home.delete("Work/Clients")
     deletion = share.trash()[0]["deletion"]
     check_equal([each["path"] for each in home.trash(path="Work/Clients/")], ["Work/Clients/Acme/"], "what was deleted with it")
@@ -215,6 +222,7 @@ def deleted_folder(office):
     check_equal([each["id"] for each in share.trash(path="Clients/Acme/", deletion=deletion)], [bill["id"]], "the rest")
     share.do("restore", path="Clients/", deletion=deletion)
     check_equal(home.contents(), before, "after restoring the rest")
+    check_equal(link.names(), ["Acme/"], "the folder's link")
     check_equal(failure(office.bob.disk(home.name).call("GET", "trash", path="Work/")), DENIED, "the trash of the whole disk")
 
 

@@ -7,7 +7,7 @@ import { given } from "./harness.mjs";
 export function admin(...words) {
   const { access_key: GABION_ROOT_ACCESS_KEY, secret_key: GABION_ROOT_SECRET_KEY } = given.root;
   const env = { HOME: given.directory, GABION_ROOT_ACCESS_KEY, GABION_ROOT_SECRET_KEY };
-  return execFileSync(given.gabion, ["admin", "--endpoint", given.console, ...words], { env, encoding: "utf8" });
+  return execFileSync(given.gabion, ["admin", "--endpoint", given.console, ...words], { env, encoding: "utf8", stdio: "pipe" });
 }
 
 /** Signs somebody of the directory in, and returns their home as a key of theirs sees it. */

@@ -213,7 +213,7 @@ async function namesChange() {
 async function gusLeaves() {
   changeDirectory(`dn: ${gus.dn}\nchangetype: delete`);
   await eventually(async () => (await fetch(`${customerLink}/info`)).status, 404);
-  admin("user", "handover", "gus", "--to", ann.user, "--yes");
+  admin("user", "handover", "gus", "--to", "ann", "--yes");
   await see(await open(null, customerLink), "Shared by Ann Müller");
   const page = await open(ann, "/disks");
   await page.getByRole("link", { name: "Files of Gus O'Brien (has left)" }).click();
@@ -236,6 +236,8 @@ async function aNamesakeArrives() {
   await page.goto(acmeAddress);
   await see(page, "It is not shared with you");
   const anns = await open(ann, acmeAddress);
+  await entry(anns, "Sent").waitFor();
+  await anns.reload();
   await choose(anns, FOLDER_MENU, "Share");
   await dialog(anns).getByLabel("Name").fill("gus");
   await eventually(() => suggestions(anns).locator(".name").allTextContents(), ["Gus Tanaka"]);

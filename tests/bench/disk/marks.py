@@ -6,6 +6,7 @@ Listings with and without marks take turns. The figures are medians of the serve
 """
 
 import statistics
+import time
 
 from benchmark import DISK, cpu_seconds
 from disk_api import DiskApi
@@ -15,14 +16,14 @@ from shares import user
 
 FOLDER = "Work/Clients/Acme/"
 PATHS = [f"{FOLDER}offer {number:04}.pdf" for number in range(1000)]
-ROUNDS, LISTINGS = 21, 20
+ROUNDS = 401
 
 
-def cost(server, disk, marks, count=LISTINGS):
+def cost(server, disk, marks):
     before = cpu_seconds(server)
-    for _ in range(count):
-        check(disk.call("GET", "children", path=FOLDER, marks=marks).ok, "a listing failed")
-    return (cpu_seconds(server) - before) / count * 1000
+    check(disk.call("GET", "children", path=FOLDER, marks=marks).ok, "a listing failed")
+    time.sleep(0.005)  # the kernel counts a thread's time when it stops running
+    return (cpu_seconds(server) - before) * 1000
 
 
 def body(directory):
@@ -37,7 +38,7 @@ def body(directory):
                 disk.share("reader", user="bob", path=PATHS[2 * number])
                 disk.must("POST", "links", {"path": PATHS[2 * number + 1], "access": "view"})
             done = count
-            first = cost(server, disk, "true", 1)
+            first = cost(server, disk, "true")
             check_equal(sum("marks" in each for each in disk.children(FOLDER, marks="true")), 2 * count, "marked entries")
             pairs = [(cost(server, disk, None), cost(server, disk, "true")) for _ in range(ROUNDS)]
             plain, added = statistics.median(a for a, _ in pairs), statistics.median(b / a - 1 for a, b in pairs)

@@ -1,7 +1,7 @@
 // The routes files, shared[/NAME], disks[/NAME], buckets[/NAME] and trash.
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { server, session } from "../api/session";
-import { attempt, Failure, Loaded, Loading, Page, route, useLoad } from "../kit";
+import { attempt, Failure, href, Loaded, Loading, navigate, Page, route, useLoad } from "../kit";
 import { ALL_NODES, useRedirect } from "./address";
 import { Browser } from "./browser";
 import { BucketStore } from "./bucket_store";
@@ -29,11 +29,16 @@ function Pages({ loaded }: { loaded: DiskStore[] }) {
   }, [area, name]);
   const disk = disks.find((one) => (name ? one.name === name : area === "files" && one.mine));
   const store = disk ?? bucket;
-  const isLost = disk ? disk.closed : !bucket && (!!name || query.has("folder"));
+  // "My files" in a colleague's address is one of the user's other disks.
+  const isColleagues = area === "files" && !!disk && !disk.mine;
+  useEffect(() => {
+    if (isColleagues) navigate(href(["disks", disk.name], { ...Object.fromEntries(query), disk: undefined }), true);
+  }, [isColleagues]);
+  const isLost = disk ? disk.closed && !isColleagues : !bucket && (!!name || query.has("folder"));
   const isLooking = useRedirect(isLost ? ALL_NODES : [], reload);
 
   if (area === "trash") return <Trash disks={disks.filter(({ closed }) => !closed)} />;
-  if (isLooking) return <Loading />;
+  if (isLooking || isColleagues) return <Loading />;
   if (disk?.closed) return <ClosedHome disk={disk} />;
   if (store) return <Browser key={store.name} {...{ store, disks }} />;
   if (area === "buckets") return <Buckets disks={disks} />;

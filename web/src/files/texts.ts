@@ -252,5 +252,9 @@ export const t = defineTexts({
   sizeOf: ["Size of {name}", "{name} 的大小"],
   restoreAll: ["Restore all", "全部恢复"],
   restoredAll: ["Restored the folder", "已恢复文件夹"],
-  nothingDeleted: ["Nothing of this folder is left in the trash", "回收站中没有此文件夹的其他内容"],
+  nothingDeleted: ["Nothing to restore here", "此处没有可恢复的内容"],
+  nothingDeletedHint: [
+    "What is left of a partly restored folder is listed under Trash.",
+    "已部分恢复的文件夹，其余内容列在“回收站”中。",
+  ],
 });

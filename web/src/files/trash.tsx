@@ -83,7 +83,15 @@ function TrashOf({ disk, disks }: { disk: DiskStore; disks: DiskStore[] }) {
         withPaths
         dateTitle={t("deletedAt")}
         tools={<p class="muted">{days ? t("trashDays", { count: days }) : t("trashEmptyHint")}</p>}
-        empty={path ? <Empty icon={FolderOpen} title={t("nothingDeleted")} /> : <EmptyTrash />}
+        empty={
+          path ? (
+            <Empty icon={FolderOpen} title={t("nothingDeleted")}>
+              {t("nothingDeletedHint")}
+            </Empty>
+          ) : (
+            <EmptyTrash />
+          )
+        }
         actions={(items) => [
           items.length === 1 && items[0]!.folder && { label: t("open"), icon: FolderOpen, run: () => open(items[0]!) },
           disk.writable && { label: t("restore"), icon: ArchiveRestore, prominent: true, run: () => restore(items) },
