@@ -69,6 +69,7 @@ def entering(root, user, folder, place, mode="rw"):
 
 
 def run_without_network(*arguments):
-    """Runs this script again with the arguments, in a network namespace that has only loopback."""
-    command = ["unshare", "--net", "sh", "-ec", 'ip link set lo up; exec "$@"', "sh", sys.executable, "-B", sys.argv[0], *arguments]
+    """Runs this script again with the arguments, with only loopback and with its own /dev/shm, where servers note their ports."""
+    script = 'ip link set lo up; mount -t tmpfs tmpfs /dev/shm; exec "$@"'
+    command = ["unshare", "--net", "--mount", "sh", "-ec", script, "sh", sys.executable, "-B", sys.argv[0], *arguments]
     check(subprocess.run(command, check=False).returncode == 0, "the part without a network failed")
