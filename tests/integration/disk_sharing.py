@@ -145,7 +145,8 @@ def recreated_user(tenant):
     check(home["home"] and home["name"] != "home-dan", f"the successor gets a home of its own: {home}")
     check_equal((rights(second, "home-dan"), rights(second, "team")), (set(), set()), "the successor's rights")
     check_equal(tenant.api.disk("home-dan").read("doc"), b"secret", "the old home stays, for the tenant's root")
-    check_equal(team.must("GET", "members")["members"], [{"id": member["id"], "kind": "user", "role": "editor"}],
+    check_equal(team.must("GET", "members")["members"],
+                [{"id": member["id"], "kind": "user", "role": "editor", "display_name": "dan", "departed": True}],
                 "a deleted member")
     check_equal(failure(team.call("DELETE", "members", user="dan")), (404, "NoSuchMember"), "the successor is no member")
     check_equal(team.must("DELETE", "members", id=member["id"])["members"], [], "removing it by id")

@@ -2,6 +2,7 @@
 
 import json
 
+from disaster import Repository
 from disk_api import failure
 from disk_tenant import allow, succeeds
 from outcome import check, check_equal, run_test, say
@@ -112,9 +113,20 @@ def display_names(firm):
     disk.must("DELETE", "members", user="e1001")
 
 
+def recovery(firm):
+    firm.user("gus")
+    firm.set_policy("open", allow("s3:GetObject", "open/*", Principal=firm.principal("gus")))
+    firm.admin("user", "delete", "gus", "--yes")
+    repository = Repository(firm.server.directory)
+    repository.add(firm.server)
+    with Server(firm.server.directory / "recovered", drives=1) as firm.server:
+        repository.restore(firm.server, "--yes", "--wait")
+        check_equal(firm.user("gus").s3.request("GET", "/open/1").status, 403, "a namesake in the recovered cluster")
+
+
 def body(directory):
     with Server(directory / "server", drives=1) as server:
-        for case in (bucket_policies, other_tenants, trust_policies, swift_acls, display_names):
+        for case in (bucket_policies, other_tenants, trust_policies, swift_acls, display_names, recovery):
             say(case.__name__)
             case(Firm(server, case.__name__.replace("_", "-")))
 

@@ -118,6 +118,14 @@ async function contractor() {
   await inspect(admin, "disabled-user-phone");
   await guest.reload();
   await heading(guest, "登录");
+
+  await press(admin, "Hand over");
+  await admin.getByLabel("Successor").selectOption({ label: "Somebody who has not signed in yet…" });
+  await submit(admin, { "User name in the directory": "noa" });
+  await admin.getByText("noa manages it").waitFor();
+  await inspect(admin, "handover-to-newcomer-phone");
+  await press(admin.getByRole("dialog"), "Hand over");
+  await admin.getByText("The handover is complete").waitFor();
 }
 
 await run(employee, contractor);

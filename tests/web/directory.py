@@ -11,7 +11,7 @@ from sync_client import sync_binary
 
 def body(directory):
     ldap = Slapd(directory / "slapd")
-    ldap.add_users("ann", "ida", "joe")
+    ldap.add_users("ann", "ida", "noa", "joe")
     ldap.add_group("staff", user_dn("ann"))
     ldap.add_group("admins", user_dn("ida"))
     with Server(directory / "server", drives=1) as server:

@@ -3,13 +3,16 @@ import { useState } from "preact/hooks";
 import { admin } from "../../api/admin";
 import { ApiError } from "../../api/http";
 import type { components } from "../../generated/admin";
-import { Badge, Button, Dialog, FormDialog, Loaded, Notice, Select, Table, openDialog, useLoad } from "../../kit";
+import { Badge, Button, Dialog, FormDialog, Loaded, Notice, Select, Table, TextField, openDialog, useLoad } from "../../kit";
 import { caller } from "../shared";
 import { type Entity, listEntities } from "./accounts";
 import { t } from "./handover_texts";
 import { t as identity } from "./texts";
 
 type Handover = components["schemas"]["Handover"];
+
+/** The choice for somebody who has no user yet. No name has a colon. */
+const NEWCOMER = ":directory";
 
 const TONES = { planned: "info", done: "good", skipped: undefined, blocked: "bad" } as const;
 
@@ -38,7 +41,11 @@ function Items({ handover }: { handover: Handover }) {
 }
 
 function HandoverDialog({ leaver, onClose }: { leaver: Entity; onClose: () => void }) {
-  const [to, setTo] = useState("");
+  const [chosen, setChosen] = useState("");
+  // A plan creates the newcomer's user, so it waits until the name is submitted.
+  const [newcomer, setNewcomer] = useState({ name: "", submitted: false });
+  const isTyping = chosen === NEWCOMER && !newcomer.submitted;
+  const to = chosen !== NEWCOMER ? chosen : isTyping ? "" : newcomer.name.trim();
   const [result, setResult] = useState<Handover | undefined>(undefined);
   const send = (more: object, signal?: AbortSignal) =>
     admin<Handover>("POST", `tenants/${caller().tenant}/users/${leaver.id}/handover`, { to, ...more }, signal);
@@ -48,6 +55,10 @@ function HandoverDialog({ leaver, onClose }: { leaver: Entity; onClose: () => vo
   );
   const plan = useLoad(async (signal) => (to ? send({ dryRun: true }, signal) : null), [to]);
   const apply = async () => {
+    if (isTyping) {
+      setNewcomer({ ...newcomer, submitted: true });
+      return false;
+    }
     if (!to) throw new Error(identity("mustChoose"));
     try {
       if (plan.data) setResult(await send({ planId: plan.data.planId }));
@@ -68,18 +79,30 @@ function HandoverDialog({ leaver, onClose }: { leaver: Entity; onClose: () => vo
     );
   }
   return (
-    <FormDialog title={title} size="wide" submit={t("handOver")} onSubmit={apply} onClose={onClose}>
+    <FormDialog title={title} size="wide" submit={t(isTyping ? "showPlan" : "handOver")} onSubmit={apply} onClose={onClose}>
       <Loaded of={candidates}>
         {(users) => (
           <Select
             label={t("successor")}
             hint={t("successorHint")}
-            options={[["", identity("choose")], ...users.map(({ name, label }) => [name, label] as const)]}
-            value={to}
-            onChange={setTo}
+            options={[
+              ["", identity("choose")],
+              ...users.map(({ name, label }) => [name, label] as const),
+              ...([leaver, ...users].some(({ fromDirectory }) => fromDirectory) ? [[NEWCOMER, t("newcomer")] as const] : []),
+            ]}
+            value={chosen}
+            onChange={setChosen}
           />
         )}
       </Loaded>
+      {chosen === NEWCOMER && (
+        <TextField
+          label={t("directoryName")}
+          required
+          value={newcomer.name}
+          onChange={(name) => setNewcomer({ name, submitted: false })}
+        />
+      )}
       <Loaded of={plan}>{(found) => found && <Items handover={found} />}</Loaded>
     </FormDialog>
   );

@@ -5,6 +5,9 @@ export const t = defineTexts({
   title: ["Handover from {name}", "{name} 的交接"],
   successor: ["Successor", "接手人"],
   successorHint: ["Nothing changes until you confirm the plan.", "确认计划之前不会做任何更改。"],
+  newcomer: ["Somebody who has not signed in yet…", "尚未登录过的人…"],
+  directoryName: ["User name in the directory", "目录中的用户名"],
+  showPlan: ["Show plan", "查看计划"],
   plan: ["Plan", "计划"],
   nothing: ["This user has no disk or link to pass on.", "该用户没有需要交接的网盘或链接。"],
   planChanged: [
