@@ -199,8 +199,8 @@ bool NodeGroup::has_base() const { return id_ == 0 || (library_.snapshot() && li
 void NodeGroup::send(NodeId to, const Message& message) {
   if (transport_ == nullptr || failure_) return;
   if (message.kind == Message::Kind::vote && !has_base()) return;
-  // While the drive of its state hangs, a replica is silent, so that another one leads.
-  if (state_.blocked_for() > timing_.heartbeat * 2 && (leads_ || message.kind == Message::Kind::vote)) return;
+  // While the drive of its state hangs, a replica is silent, so that it neither keeps nor is handed the leadership.
+  if (state_.blocked_for() > timing_.election / 2) return;
   guard_.sent(message);
   std::string bytes = encode_message(message);
   const bool early = (planted(Bug::send_vote_early) && message.kind == Message::Kind::vote_result) ||

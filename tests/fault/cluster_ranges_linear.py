@@ -28,7 +28,7 @@ def split_all(cluster, keys, end):
 def body(directory):
     selftest()
     seconds = how_many("GABION_LINEAR_SECONDS", 40)
-    with Cluster(directory / "cluster", nodes=5, partitions=can_partition()) as cluster:
+    with Cluster(directory / "cluster", nodes=5, partitions=can_partition(), settings=["threads=4"]) as cluster:
         check(cluster.s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
         end = time.monotonic() + seconds
         rng = random.Random(how_many("GABION_LINEAR_SEED", 5))

@@ -1,6 +1,7 @@
 // LocalMetadata as a member among others: from a single node to three, with their states on simulated drives.
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
+#include <boost/asio/io_context.hpp>
 #include <catch2/catch_test_macros.hpp>
 
 #include "tests/unit/raft/trio.h"
@@ -19,6 +20,31 @@ TEST_CASE("a single node is a group of one, and reads without asking anybody") {
   trio.node(1).start({{NodeId{1}}});
   CHECK(trio.node(1).all().status().applied == applied);
   CHECK(trio.value(trio.node(1), bucket, 4) == "value4");
+}
+
+TEST_CASE("a leader whose applier hangs is replaced, and catches up afterwards") {
+  asio::io_context applier;  // runs only when it is polled
+  Trio trio;
+  Node& first = trio.node(1);
+  first.stop();
+  first.appliers = {applier.get_executor()};
+  first.start({{NodeId{1}}});
+  const auto bucket = trio.commit(first, create_bucket("b")).bucket().id();
+  trio.join(2);
+  trio.join(3);
+  Command deletion;  // large enough for the applier
+  for (int i = 0; i < 20; ++i) {
+    DeleteObject& object = *deletion.mutable_delete_objects()->add_objects();
+    object.set_bucket(bucket);
+    object.set_key(std::string(900, 'k') + std::to_string(i));
+  }
+  const auto send = [](Node& at, Command command) -> task<void> { CHECK((co_await at->commit(Context(), command)).has_value()); };
+  asio::co_spawn(trio.world().executor(), send(first, deletion), asio::detached);
+  trio.world().run_for(10s);
+  CHECK(!first.status().leads);
+  CHECK(applier.poll() == 1);
+  trio.fill(trio.leader(), bucket, 0, 3);
+  trio.settle();
 }
 
 TEST_CASE("who reads while the state moves to another drive sees all that was acknowledged") {

@@ -56,6 +56,7 @@ class Node {
       options.drives.emplace_back(drives_[i], disks_[i].get(), "", world_.executor());
     }
     options.commit = options.readers = options.background = world_.executor();
+    options.appliers = appliers;
     options.clock = &world_.clock();
     options.rng = &world_.rng();
     options.metrics = &metrics_;
@@ -100,6 +101,7 @@ class Node {
     return *images[drive];
   }
   std::uint64_t entry_memory_bytes = 32 * MiB;
+  std::vector<Executor> appliers;
   raft::GroupStatus status() const { return metadata_->status().group; }
 
  private:
