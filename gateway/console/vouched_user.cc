@@ -35,6 +35,14 @@ Result<const iam::User*> match_by_name(const iam::TenantData& data, std::string_
                            name));
 }
 
+// Only the latest holder of a name is matched by it after a change of the issuer.
+void forget_former_holders(iam::TenantData& data, const iam::User& holder) {
+  for (const auto& [key, user] : data.users.all()) {
+    if (user->id() == holder.id() || user->openid().id().empty()) continue;
+    if (equals_ignoring_case(user->openid().name(), holder.openid().name())) data.users.edit(key)->mutable_openid()->clear_name();
+  }
+}
+
 // A directory has the last word on its own users.
 void note_sign_in(const iam::api::Backend& backend, const OpenId::Settings& settings, const OpenId::Person& person,
                   const iam::Tenant& tenant, iam::User& user) {
@@ -80,6 +88,7 @@ task<Result<std::string>> find_vouched_user(const iam::api::Backend& backend, Co
       iam::User& changed = *data.users.edit(std::string(user->name()));
       changed.mutable_openid()->set_id(external_id);
       note_sign_in(backend, settings, person, data.tenant, changed);
+      forget_former_holders(data, changed);
       user = &changed;
     }
     if (user == nullptr || user->disabled() || data.tenant.suspended()) return no_active_user(person.name);

@@ -117,12 +117,14 @@ def binding(directory):
 def another_provider(directory):
     old, new = MockProvider(directory), MockProvider(directory, is_offline=lambda _: True)
     with office_at(directory, old) as office:
+        office.command("user", "rename", old.user_of(office.server, "0", "o'brien@example.com"), "predecessor")
         server, user = office.server, old.user_of(office.server, "1", "o'brien@example.com")
         server.stop()
         server.arguments = [*new.arguments, "--openid-tenant=acme", CHECKED]
         server.start()
         wait_code(server, "OPENID_NOT_CHECKED")
         check_equal([new.user_of(server, subject, "o'brien@example.com") for subject in "23"], [user, None], "at the new provider")
+        office.command("user", "disable", "predecessor")
         wait_code_gone(server, "OPENID_NOT_CHECKED")
 
 
