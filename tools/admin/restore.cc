@@ -201,7 +201,12 @@ int act_on_restore(Session& session, std::string name, bool cancels) {
     Answer all = session.client.get("restores");
     auto list = read_answer<doc::RestoreList>(all);
     if (!list) return session.fail(all);
+    const bool have_ended = !list->items.empty() && std::ranges::none_of(list->items, is_running);
     std::erase_if(list->items, std::not_fn(cancels ? is_running : holds_rules));
+    if (!cancels && have_ended && list->items.empty()) {
+      session.note("No restore keeps rules off.\n");
+      return 0;
+    }
     const std::string_view which = cancels ? "are running" : "keep rules off";
     if (list->items.empty()) return session.fail(Exit::not_found, fmt::format("there are no restores that {}", which));
     if (list->items.size() > 1) {
