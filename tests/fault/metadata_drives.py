@@ -6,6 +6,7 @@ import shutil
 from health import codes, survives, wait_settled
 from load import KIB, Load, check_sweep, put_all
 from lossy import LossyDisk
+from operator_cli import founder, joiner
 from outcome import check, check_equal, run_test, say, wait_until
 from scenario import BUCKET, filled
 from server import Server, run_admin
@@ -95,6 +96,7 @@ def existing_node(directory):
     check_equal(ledger.unknowns, 0, "requests that failed during the move")
     admin(server, "range", "split", "--bucket", BUCKET, "--key", "t", "--yes", "--wait")
     wait_moved(server)
+    admin(server, "cluster", "rotate-master-key", "--yes", "--wait")
 
     say("a data drive stands in for a sick one")
     for ssd in ssds:
@@ -143,6 +145,22 @@ def existing_node(directory):
     server.stop()
 
 
+def in_a_cluster(directory):
+    first = founder(directory / "n1", 2)
+    second = joiner(first, directory / "n2", 2, *flag(make_ssds(directory / "n2"))).start()
+    third = joiner(first, directory / "n3", 2).start()
+    wait_moved(second)
+    check(first.s3().create_bucket(BUCKET).ok and first.s3().put(BUCKET, "kept", bytes(SIZES[1])).ok, "a PUT failed")
+    third.arguments += flag(make_ssds(directory / "n3"))
+    wait_moved(third.restart())
+    for node in (first, third):
+        node.kill()
+    third.start()
+    wait_until(lambda: third.s3().get(BUCKET, "kept").body == bytes(SIZES[1]), 60, "the two nodes serve", step=0.5)
+    for node in (second, third):
+        node.kill()
+
+
 def power_cuts(directory):
     with LossyDisk(directory) as disk:
         ssds = make_ssds(disk.path)
@@ -169,7 +187,7 @@ def power_cuts(directory):
 
 
 def body(directory):
-    for part in (new_node, existing_node, power_cuts):
+    for part in (new_node, existing_node, in_a_cluster, power_cuts):
         say(part.__name__)
         part(directory / part.__name__)
 

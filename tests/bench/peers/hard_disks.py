@@ -51,7 +51,6 @@ def running(name, program):
         disks = stack.enter_context(HardDisks(home))
         if name == "minio":
             stack.callback(node.stop)
-            node.environment["MINIO_API_DELETE_CLEANUP_INTERVAL"] = "2s"
             node.serve([node.port], disks.drives)
         else:
             arguments = ["--gc-grace", "1"]
@@ -89,7 +88,8 @@ def one_round(node, disks, options):
         node.evict_page_cache()
         GabionBench().bench(node, Cell("cached", "get", 64 * KIB, 1, 1), 1)  # must not make the cold reads look late
         yield cell.name.replace("put", "cold-get"), transfer(node, disks, cell._replace(operation="get"), options.slowdown)
-    yield "free-64m", free_every_second(node, disks, LARGE[-1])
+    if isinstance(node, GabionNode):  # MinIO frees the space minutes later, amid other work
+        yield "free-64m", free_every_second(node, disks, LARGE[-1])
 
 
 def print_table(results):

@@ -219,7 +219,7 @@ TEST_CASE("what a drive alone was left with, and showed, is not dropped") {
   machine.run_with({0, 1, 2}, "one", true);
   {
     const auto log = machine.open({0, 1, 2}).value();
-    machine.disks[0]->cut_power_after(2);  // it writes and syncs, and the power fails
+    machine.disks[0]->cut_power_after(3);  // it writes, prefills and syncs, and the power fails
     for (const std::size_t drive : {1, 2}) machine.disks[drive]->cut_power_after(0);
     REQUIRE_FALSE(machine.world.run(log->append({"in doubt"})).has_value());
   }
