@@ -14,6 +14,7 @@ void DriveMetrics::register_in(MetricsRegistry& registry, const std::string& lab
   add("batches_total", "Group commits.", batches);
   add("sliced_batches_total", "Group commits written in slices because tenants share the drive.", sliced_batches);
   add("passing_batches_total", "Group commits written between two slices of another.", passing_batches);
+  add("deferred_batches_total", "Group commits that waited to share the sync of a later one.", deferred_batches);
   add("syncs_total", "Syncs of segments.", syncs);
   add("sync_seconds", "Latency of syncs.", sync_latency);
   add("corrupt_reads_total", "Reads that hit a bad checksum or an unreadable sector.", corrupt_reads);

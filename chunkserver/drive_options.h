@@ -35,6 +35,8 @@ struct DriveOptions {
   // A drive whose syncs all take this long is treated as a hard disk: zeros are written ahead of its small appends.
   Duration slow_sync = std::chrono::milliseconds(3);
   std::size_t prefill_bytes = 2 * MiB;
+  // On such a drive, a put with more to come waits at most so long for a later one to share its sync with.
+  Duration sync_deferral = std::chrono::milliseconds(500);
   // Shards of at least this size are freed by punching holes. Smaller holes would fragment the file system.
   std::size_t hole_bytes = 512 * KiB;
   std::function<bool()> may_punch = [] { return false; };  // the cluster has the level for it. Thread-safe
@@ -59,7 +61,7 @@ struct DriveOptions {
 };
 
 struct DriveMetrics {
-  Counter puts, removes, reads, read_bytes, written_bytes, batches, sliced_batches, passing_batches, syncs;
+  Counter puts, removes, reads, read_bytes, written_bytes, batches, sliced_batches, passing_batches, deferred_batches, syncs;
   Counter corrupt_reads, refused_full, index_rebuilds;
   Counter compacted_segments, compacted_bytes, freed_bytes, punched_bytes, prefilled_bytes;
   Gauge compacting_segment, compaction_paused;

@@ -66,7 +66,21 @@ task<Result<void>> DriveWriter::put(Context ctx, NewShard shard) {
   // A batch costs far more than a small shard in it. Only the threads of clients are sure to get back to this soon.
   const bool gather = shard.length < options_.direct_bytes && ctx.tenant != 0 && !ctx.shared;
   work->shard = std::move(shard);
-  return submit(std::move(work), gather);
+  return ctx.may_lag ? submit_deferrable(std::move(work)) : submit(std::move(work), gather);
+}
+
+task<Result<void>> DriveWriter::submit_deferrable(std::shared_ptr<Work> work) {
+  work->settled = std::make_shared<Event>();
+  CO_CHECK(co_await submit(work));
+  if (!work->is_deferred) co_return Result<void>();
+  co_await clock_.wait(work->settled, options_.sync_deferral);
+  if (!work->is_durable) {
+    auto sync = std::make_shared<Work>();
+    sync->kind = Kind::sync;
+    CO_CHECK(co_await submit(std::move(sync)));
+  }
+  if (!work->is_durable) co_return Error(Errc::unavailable, "the index of the drive was rebuilt during the write");
+  co_return Result<void>();
 }
 
 task<Result<void>> DriveWriter::remove(std::vector<ShardKey> keys) {
@@ -173,6 +187,7 @@ void DriveWriter::process(const Works& works) {
   // A sliced batch is finished even if nobody waits for it, because the drive may return to service.
   if ((calls_.given_up() && !is_sliced(works)) || condition_.failed()) {
     if (is_sliced(works)) sliced_.reset();
+    if (condition_.failed()) unsynced_.clear();
     return answer(condition_.error());
   }
   Result<void> result = attempt(works);
@@ -190,6 +205,7 @@ void DriveWriter::process(const Works& works) {
 
 Result<void> DriveWriter::attempt(const Works& works) {
   if (is_sliced(works)) return write_slice();
+  if (!unsynced_.empty() && !can_share_sync(works)) TRY_OK(sync_deferred());
   const Kind kind = works.front()->kind;
   if (kind == Kind::rebuild) calls_.take_time(*works.front());
   const bool writes = kind == Kind::put || kind == Kind::remove || kind == Kind::move;
@@ -236,9 +252,42 @@ Result<void> DriveWriter::write_batch(const Works& works) {
   TRY(Batch batch, make_batch(accepted, place, from));
   if (batch.empty()) return {};
   position_.next_sequence = batch.end().next_sequence;  // numbers of a failed write are not used again
+  const auto has_more = [](const auto& work) { return work->settled != nullptr; };
+  const bool defers = !sliced_ && !shared_ && log_.has_slow_syncs() && std::ranges::all_of(accepted, has_more);
+  if (defers || !unsynced_.empty()) {
+    TRY_OK(log_.append_unsynced(batch.pieces()));
+    for (const auto& work : accepted) work->is_deferred = defers;
+    unsynced_.push_back({std::move(accepted), place, from});
+    if (!defers) return sync_deferred();
+    metrics_.deferred_batches.add();
+    return {};
+  }
   if (sliced_ || !shared_ || !has_room_to_spare() || !log_.begin_sliced(batch.pieces())) return commit(batch);
   sliced_.emplace(Sliced{works, std::move(accepted), place, from, std::move(batch)});
   return write_slice();
+}
+
+bool DriveWriter::can_share_sync(const Works& works) const {
+  const auto is_put = [](const auto& work) { return work->kind == Kind::put; };
+  return !shared_ && std::ranges::all_of(works, is_put) && log_.has_room_for(bytes_of(works));
+}
+
+// The changes to the index are worked out anew, each batch's after those of the one before. Its records come out the same.
+Result<void> DriveWriter::sync_deferred() {
+  const std::vector<Unsynced> batches = std::exchange(unsynced_, {});
+  if (!planted(Bug::acknowledge_early)) TRY_OK(log_.sync());
+  for (const Unsynced& written : batches) {
+    TRY(Batch batch, make_batch(written.puts, written.place, written.from));
+    LogPosition end = batch.end();
+    end.next_sequence = position_.next_sequence;
+    metrics_.batches.add();
+    TRY_OK(publish(batch.index_batch(end, end.offset)));
+    for (const auto& work : written.puts) {
+      work->is_durable = true;
+      if (work->is_deferred) work->settled->set();
+    }
+  }
+  return {};
 }
 
 Result<void> DriveWriter::write_slice() {
@@ -313,6 +362,7 @@ Result<void> DriveWriter::publish(const IndexBatch& changes) {
 
 Result<void> DriveWriter::control(const Work& work) {
   switch (work.kind) {
+    case Kind::sync: return {};  // attempt() has done it
     case Kind::punch: return punch_now(work.segment);
     case Kind::retire: return retire_now(work.segment, work.tombstone_bytes);
     case Kind::end_segment: return end_segment_now();
@@ -325,6 +375,7 @@ Result<void> DriveWriter::control(const Work& work) {
 // remove anything: that happens here, after this, and only when the index made anew points to nothing in the segment.
 Result<void> DriveWriter::rebuild_now() {
   if (!condition_.index_damaged()) return {};
+  unsynced_.clear();
   TRY_OK(log_.seal(position_.next_sequence));
   TRY_OK(index_.clear());
   TRY(const Recovered recovered, recover(drive_, disk_, index_, table_, options_.may_punch()));

@@ -3,6 +3,8 @@
 // sync, brings the index up to date, and only then answers. Thread-safe but for open_at().
 //
 // While tenants share the drive, batches are small, and a large shard is written in slices, between which smaller ones pass it.
+// Otherwise, on a drive with slow syncs, the shards of a long upload are written as they come, and several share a sync. Until
+// then they are neither in the index nor acknowledged, and nothing but further puts is done.
 //
 // What fails past repair fails the drive: a write, a sync or an index that cannot be trusted is never tried again. Only a
 // full drive is an answer (`exhausted`) that leaves the drive in use, and a damaged index is made anew from the segments.
@@ -65,9 +67,15 @@ class DriveWriter {
     LogPosition from;
     Batch batch;
   };
+  struct Unsynced {
+    Works puts;
+    LogPlace place;
+    LogPosition from;
+  };
 
   // `gather`: an idle writer is woken only after the other tasks that are ready on this thread have had their turn.
   task<Result<void>> submit(std::shared_ptr<Work> work, bool gather = false);
+  task<Result<void>> submit_deferrable(std::shared_ptr<Work> work);
   void drain();
   Works take_batch();
   void process(const Works& works);
@@ -77,6 +85,8 @@ class DriveWriter {
   Result<void> write_slice();
   Result<void> publish_sliced(const Sliced& sliced);
   Result<Batch> make_batch(const Works& works, const LogPlace& place, const LogPosition& from);
+  bool can_share_sync(const Works& works) const;
+  Result<void> sync_deferred();
   Result<void> commit(Batch& batch);
   Result<void> publish(const IndexBatch& changes);
   bool has_room_to_spare();
@@ -107,6 +117,7 @@ class DriveWriter {
   LogPosition position_;
   bool shared_ = false;  // when the batch was taken
   std::optional<Sliced> sliced_;
+  std::vector<Unsynced> unsynced_;  // in the order of the log
   std::uint64_t unflushed_bytes_ = 0;
   std::atomic<SegmentNumber> newest_{0};
   std::atomic<std::uint64_t> next_sequence_{1};  // behind what is durable and in the index

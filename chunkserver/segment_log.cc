@@ -59,7 +59,7 @@ Result<void> SegmentLog::cut_failed_write() {
 Result<LogPlace> SegmentLog::reserve(std::uint64_t bytes, std::uint64_t next_sequence) {
   if (drop_if_cut_short()) return Error(Errc::corrupt, "the newest segment was cut short");
   TRY_OK(cut_failed_write());
-  if (file_ && offset_ != 0 && gap_.bytes == 0 && offset_ + bytes > segment_bytes_) TRY_OK(seal(next_sequence));
+  if (file_ && offset_ != 0 && gap_.bytes == 0 && !has_room_for(bytes)) TRY_OK(seal(next_sequence));
   if (!file_) TRY_OK(start_segment());
   // A direct write would drop zeros around it from the page cache, and the next append would have to read them.
   direct_ = bytes >= options_.direct_bytes && (offset_ + bytes > prefilled_ || bytes >= options_.hole_bytes);
@@ -108,6 +108,7 @@ Result<void> SegmentLog::sync() {
   auto synced = file_->sync();
   if (!synced && planted(Bug::retry_sync)) synced = file_->sync();
   if (!synced) return fatal(std::move(synced).error());
+  has_unsynced_ = false;
   metrics_.syncs.add();
   const Duration took = clock_.now() - before;
   metrics_.sync_latency.observe(took);
@@ -128,13 +129,20 @@ Result<void> SegmentLog::prefill() {
 }
 
 Result<void> SegmentLog::append(std::vector<ByteView> pieces) {
+  const std::uint64_t zeros_end = prefilled_;
+  TRY_OK(append_unsynced(std::move(pieces)));
+  if (planted(Bug::skip_overwrite_sync) && offset_ <= zeros_end) return {};
+  return sync();
+}
+
+Result<void> SegmentLog::append_unsynced(std::vector<ByteView> pieces) {
   GABION_CHECK(file_ != nullptr, "an append without a reserved place");
   if (offset_ == 0) pieces.insert(pieces.begin(), as_bytes(header_));
   TRY_OK(write(pieces, direct_));
-  if (planted(Bug::skip_overwrite_sync) && offset_ <= prefilled_) return {};
+  has_unsynced_ = true;
   small_appends_ = total_of(pieces) <= options_.prefill_bytes / kAppendsPerPrefillMin ? small_appends_ + 1 : 0;
   if (offset_ > prefilled_ && small_appends_ >= kSmallAppendsMin && has_slow_syncs()) TRY_OK(prefill());
-  return sync();
+  return {};
 }
 
 // Its space is taken at once, as it cannot be cut off again when others stand behind it.
@@ -172,6 +180,7 @@ Result<std::uint64_t> SegmentLog::seal(std::uint64_t sequence) {
     file_.reset();
     return 0;
   }
+  if (has_unsynced_) TRY_OK(sync());  // the seal vouches for all before it
   std::array<std::byte, kRecordHeadBytes> bytes;
   encode_head(name_, offset_, RecordHead{.kind = RecordKind::seal, .sequence = sequence}, {}, bytes.data());
   const ByteView piece(bytes);

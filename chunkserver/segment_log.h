@@ -43,6 +43,11 @@ class SegmentLog {
   Result<LogPlace> reserve(std::uint64_t bytes, std::uint64_t next_sequence);
   // Appends at the reserved place. Durable on success.
   Result<void> append(std::vector<ByteView> pieces);
+  // The same in two steps, so that several appends share a sync.
+  Result<void> append_unsynced(std::vector<ByteView> pieces);
+  Result<void> sync();
+  // Whether reserve() would stay in this segment.
+  bool has_room_for(std::uint64_t bytes) const { return offset_ + bytes <= segment_bytes_; }
   // In place of append(): sets the place aside. False, and nothing is done, when it is small or there is no space.
   // The memory of the pieces stays until none is left.
   bool begin_sliced(const std::vector<ByteView>& pieces);
@@ -66,7 +71,6 @@ class SegmentLog {
   Result<void> cut_failed_write();
   Result<void> start_segment();
   Result<void> write(std::span<const ByteView> pieces, bool direct);
-  Result<void> sync();
   Result<void> prefill();
 
   const DriveOptions& options_;
@@ -88,6 +92,7 @@ class SegmentLog {
   std::shared_ptr<File> file_;  // null until there is something to append
   std::uint64_t offset_ = 0;    // its end; 0 while not even the header is written
   bool cut_due_ = false;        // the file may have a part of a failed write beyond offset_
+  bool has_unsynced_ = false;
   bool direct_ = false;         // how the reserved append goes out
 };
 

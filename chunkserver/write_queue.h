@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <deque>
 #include <memory>
 #include <vector>
@@ -14,7 +15,7 @@
 namespace gabion::chunkserver {
 
 struct Work : DriveCalls::Call {
-  enum class Kind { put, remove, move, punch, retire, end_segment, rebuild, close };
+  enum class Kind { put, remove, move, sync, punch, retire, end_segment, rebuild, close };
   void add_record(std::uint32_t length);
 
   Kind kind = Kind::put;
@@ -29,6 +30,10 @@ struct Work : DriveCalls::Call {
   std::uint64_t due = 0;      // by the queue's clock, which counts the bytes that each tenant has had
   Result<void> result;
   bool answered = false;  // by the writer: the result counts
+  // A put whose caller has more to come may be answered when it is only written. The caller then waits for `settled`.
+  std::shared_ptr<Event> settled;
+  bool is_deferred = false;
+  std::atomic<bool> is_durable{false};
 };
 using Works = std::vector<std::shared_ptr<Work>>;
 

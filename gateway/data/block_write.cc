@@ -35,8 +35,9 @@ BlockWrite::BlockWrite(Core& core, Context ctx, const Executor& executor, const 
 }
 
 std::shared_ptr<BlockWrite> BlockWrite::start(Core& core, Context ctx, const Executor& executor, const BlockRef& block,
-                                              std::vector<Bytes> shards) {
+                                              std::vector<Bytes> shards, std::optional<BlockRef> next) {
   auto self = std::make_shared<BlockWrite>(core, ctx, executor, block, std::move(shards));
+  self->next_ = next;
   self->begin();
   return self;
 }
@@ -106,7 +107,9 @@ void BlockWrite::send(unsigned index, std::size_t drive) {
 task<void> BlockWrite::put_shard(std::shared_ptr<BlockWrite> self, unsigned index, SharedView view, std::size_t drive) {
   std::vector<Bytes> pieces(1, self->shards_[index].bytes);
   const chunkserver::ShardKey key{self->block_.id, static_cast<std::uint8_t>(index)};
-  const auto result = co_await view->drives[drive].store->put(self->ctx_, key, std::move(pieces));
+  Context ctx = self->ctx_;
+  for (unsigned i = 0; self->next_ && i < self->shards_.size(); ++i) ctx.may_lag |= view->home(*self->next_, i) == drive;
+  const auto result = co_await view->drives[drive].store->put(ctx, key, std::move(pieces));
   self->put_done(index, view, drive, result);
 }
 
@@ -115,7 +118,7 @@ void BlockWrite::put_done(unsigned index, const SharedView& view, std::size_t dr
   --shard.pending;
   if (block_.length == kBlockBytes) --core_.large_puts;
   if (shard.asked == view->drives[drive].id) shard.asked.reset();
-  if (block_.length == kBlockBytes && pending() == 0) core_.large_put_latency = core_.deps.clock.now() - started_;
+  if (block_.length == kBlockBytes && !next_ && pending() == 0) core_.large_put_latency = core_.deps.clock.now() - started_;
   // By the ring that the block goes by now. A drive that is not in it any more does not count.
   const auto now = view == view_ ? std::optional(drive) : view_->find(view->drives[drive].id);
   if (result && now) {

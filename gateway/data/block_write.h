@@ -18,9 +18,10 @@ namespace gabion::gateway::data {
 
 class BlockWrite : public std::enable_shared_from_this<BlockWrite> {
  public:
-  // `shards` has layout.shards() slices. The writes begin at once.
+  // `shards` has layout.shards() slices. The writes begin at once. `next`: a block that the caller will start without waiting
+  // for this one, so that a drive which gets a shard of both may sync them together.
   static std::shared_ptr<BlockWrite> start(Core& core, Context ctx, const Executor& executor, const BlockRef& block,
-                                           std::vector<Bytes> shards);
+                                           std::vector<Bytes> shards, std::optional<BlockRef> next = std::nullopt);
   BlockWrite(Core& core, Context ctx, const Executor& executor, const BlockRef& block, std::vector<Bytes> shards);
 
   // Returns when all shards are written, or when the block is safe and the rest is late. Gives the shards that are not at
@@ -70,6 +71,7 @@ class BlockWrite : public std::enable_shared_from_this<BlockWrite> {
   const Context ctx_;
   const Executor executor_;
   const BlockRef block_;
+  std::optional<BlockRef> next_;
   const BlockLayout layout_;
   SharedView view_;
   const std::uint64_t begun_by_;

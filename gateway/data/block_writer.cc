@@ -100,12 +100,26 @@ void BlockWriter::begin_placing() {
 // Shards that queue while a drive syncs share its next sync. So a writer that is faster than the drives goes on for a few blocks,
 // unless other writers keep the queues filled, or the blocks would wait so long that they count as late.
 bool BlockWriter::may_begin_block() const {
-  if (in_flight_.empty()) return true;
+  if (in_flight_.size() <= deferred_) return true;
   if (in_flight_.size() == 1 && core_.large_puts <= 2 * core_.deps.placement.view()->drives.size()) return true;
   if (in_flight_.size() >= kBlocksInMemory || in_flight_.front().write->pending() == 0) return false;
+  return are_drives_timely() && core_.has_spare_memory();
+}
+
+bool BlockWriter::are_drives_timely() const {
   const Duration latency = core_.large_put_latency;
-  const bool are_drives_timely = latency != Duration::zero() && latency < core_.options.straggler_wait / int{kBlocksInMemory};
-  return are_drives_timely && ctx_.priority == Priority::interactive && core_.has_spare_memory();
+  return ctx_.priority == Priority::interactive && latency != Duration::zero() &&
+         latency < core_.options.straggler_wait / int{kBlocksInMemory};
+}
+
+// Several uploads share their syncs without this.
+bool BlockWriter::may_announce_next() const {
+  if (finished_ || size_hint_.value_or(0) <= size_ + kCopiesMax || deferred_ + 1 >= kBlocksPerSync || ctx_.shared) return false;
+  const std::size_t used = core_.deps.memory.used(), block = filling_->buffer.size();
+  std::size_t own_puts = 0;
+  for (const InFlight& each : in_flight_) own_puts += each.write->pending();
+  const bool is_alone = core_.large_puts == own_puts && used < (in_flight_.size() + 3) * block;
+  return is_alone && are_drives_timely() && used + block < core_.deps.memory.capacity() / 3;
 }
 
 task<Result<void>> BlockWriter::begin_block() {
@@ -113,7 +127,7 @@ task<Result<void>> BlockWriter::begin_block() {
   if (!mark_) begin_placing();
   Filling filling;
   filling.capacity = next_capacity();
-  filling.block.id = BlockId::random(core_.deps.rng);
+  filling.block.id = next_id_ ? *next_id_ : BlockId::random(core_.deps.rng);
   filling.block.ordinal = planted(Bug::reuse_nonces) ? 0 : ordinal_;
   filling.block.profile = profile_;
   ++ordinal_;
@@ -137,9 +151,13 @@ task<Result<void>> BlockWriter::end_block() {
   const std::size_t sealed = filling_->sealer->finish();
   GABION_CHECK(sealed == BlockLayout(block).sealed(), "a block is sealed to the size of its layout");
   auto shards = encode_block(core_, block, filling_->buffer, filling_->places);
+  std::optional<BlockRef> next;
+  if (may_announce_next()) next.emplace(block).id = BlockId::random(core_.deps.rng);
+  next_id_ = next ? std::optional(next->id) : std::nullopt;
+  deferred_ = next ? deferred_ + 1 : 0;
   filling_.reset();  // the shards hold the buffer now
   const Executor executor = co_await asio::this_coro::executor;
-  in_flight_.push_back({BlockWrite::start(core_, ctx_, executor, block, std::move(shards)), block});
+  in_flight_.push_back({BlockWrite::start(core_, ctx_, executor, block, std::move(shards), next), block});
   co_return Result<void>();
 }
 

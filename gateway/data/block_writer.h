@@ -14,6 +14,7 @@ namespace gabion::gateway::data {
 class BlockWriter final : public Writer {
  public:
   static constexpr std::size_t kBlocksInMemory = 6;  // usually two: one being filled and one being written
+  static constexpr std::size_t kBlocksPerSync = 4;
 
   // `reserved`: memory that it need not wait for.
   BlockWriter(Core& core, Context ctx, std::optional<std::uint64_t> size_hint, KeyStore::DataKey key,
@@ -41,6 +42,8 @@ class BlockWriter final : public Writer {
   std::size_t next_capacity() const;
   task<Result<void>> seal(ByteView plaintext);
   void begin_placing();
+  bool are_drives_timely() const;
+  bool may_announce_next() const;
   bool may_begin_block() const;
   task<Result<void>> begin_block();
   task<Result<void>> end_block();
@@ -66,6 +69,8 @@ class BlockWriter final : public Writer {
   bool staging_ = true;
   std::optional<Filling> filling_;
   std::deque<InFlight> in_flight_;
+  std::size_t deferred_ = 0;        // the last blocks, which drives may sync only with the next one
+  std::optional<BlockId> next_id_;  // of that one
   std::vector<std::shared_ptr<BlockWrite>> stragglers_;
   Written written_;
   std::optional<Error> failed_;  // nothing is taken any more

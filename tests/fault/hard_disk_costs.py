@@ -30,6 +30,16 @@ def small_puts(server, disks, size, syncs):
     check_cost(f"a PUT of {size} bytes", min(costs, key=lambda cost: cost["seeks"]), count, seeks=1.5 * syncs, flushes=1.5 * syncs)
 
 
+def large_puts(server, disks):
+    """Four blocks share one sync of two flushes on each disk. On a busy machine, not every upload is quick enough for that."""
+    costs = []
+    for number in range(LARGE_OBJECTS):
+        with disks.measured() as cost:
+            check(server.s3().put(BUCKET, f"large/{number}", LARGE).ok, "a PUT failed")
+        costs.append(cost)
+    check_cost("a PUT of four blocks", min(costs, key=lambda cost: cost["flushes"]), 1, flushes=40)
+
+
 def crowded_downloads(server, disks):
     """Reads from memory do not teach the gateway that reads from the disks are late."""
     client = server.s3()
@@ -59,8 +69,7 @@ def body(directory):
         check(server.s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
         small_puts(server, disks, KIB, syncs=3)
         small_puts(server, disks, 64 * KIB, syncs=9)
-        for number in range(LARGE_OBJECTS):
-            check(server.s3().put(BUCKET, f"large/{number}", LARGE).ok, "a PUT failed")
+        large_puts(server, disks)
         crowded_downloads(server, disks)
         free_every_second(server, disks)
 

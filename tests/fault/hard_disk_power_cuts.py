@@ -1,5 +1,5 @@
-"""Power cuts on slow drives, while shards and the log overwrite prefilled zeros and while holes are punched. The same rounds must
-find each bug that is planted in these mechanisms. GABION_POWER_CUTS asks for more rounds."""
+"""Power cuts on slow drives: over prefilled zeros, after syncs that several blocks share, and among holes. The same rounds must
+find a bug that is planted in each of these mechanisms. GABION_POWER_CUTS asks for more rounds."""
 
 from concurrent.futures import ThreadPoolExecutor
 
@@ -17,6 +17,16 @@ def cut_over_zeros(server, ledger, number):
     put_all(ledger, server.s3(), BUCKET, (200, 20 * KIB), prefix=f"small{number}", count=2)
     server.kill()
     load.stop()
+
+
+def cut_after_shared_sync(server, ledger, number):
+    put_all(ledger, server.s3(), BUCKET, (20 * KIB,), count=8)  # from which the drive learns that it is slow
+
+    def was_shared():
+        put_all(ledger, server.s3(), BUCKET, (8 * MIB + 20 * KIB,), prefix="long")
+        return server.metric_sum("gabion_drive_deferred_batches_total")
+    wait_until(was_shared, 120, "two blocks share a sync")
+    server.kill()
 
 
 def cut_among_holes(server, ledger, number):
@@ -56,8 +66,9 @@ def problems_of(directory, cuts, bug=None):
 
 
 def body(directory):
-    rounds = [cut_among_holes if number % 7 == 4 else cut_over_zeros for number in range(how_many("GABION_POWER_CUTS", 7))]
-    bugs = {"skip_overwrite_sync": cut_over_zeros, "skip_prefilled_sync": cut_over_zeros, "punch_too_far": cut_among_holes}
+    bugs = {"skip_overwrite_sync": cut_over_zeros, "skip_prefilled_sync": cut_over_zeros,
+            "skip_deferred_sync": cut_after_shared_sync, "punch_too_far": cut_among_holes}
+    rounds = [list(bugs.values())[number % len(bugs)] for number in range(how_many("GABION_POWER_CUTS", 7))]
     with ThreadPoolExecutor() as pool:
         planted = {bug: pool.submit(problems_of, directory / bug, [cut] * 2, bug) for bug, cut in bugs.items()}
         problems = problems_of(directory / "product", rounds)

@@ -96,7 +96,7 @@ def existing_node(directory):
     check_equal(ledger.unknowns, 0, "requests that failed during the move")
     admin(server, "range", "split", "--bucket", BUCKET, "--key", "t", "--yes", "--wait")
     wait_moved(server)
-    admin(server, "cluster", "rotate-master-key", "--yes", "--wait")
+    admin(server, "cluster", "rotate-master-key", "--wait")
 
     say("a data drive stands in for a sick one")
     for ssd in ssds:

@@ -94,9 +94,10 @@ DriveLife::Change DriveLife::random_change() {
 
 task<Result<void>> DriveLife::change(Change change) {
   Context ctx;
-  if (is_shared()) {
-    ctx.tenant = static_cast<std::uint32_t>(rng_.below(4));
-    // So that it may come between two slices of another.
+  ctx.may_lag = rng_.below(2) == 0;
+  if (is_shared()) ctx.tenant = static_cast<std::uint32_t>(rng_.below(4));
+  if (is_shared() || drive_.options.slow_sync == Duration::zero()) {
+    // So that it may come between two slices of another, or between its write and its sync.
     for (auto i = rng_.below(8); i > 0; --i) co_await asio::post(world_.executor(), asio::use_awaitable);
     if (rng_.below(100) == 0) drive_.index.damage();
   }
@@ -119,7 +120,7 @@ void DriveLife::change_group() {
     changes.push_back(random_change());
     tasks.push_back(change(changes.back()));
   }
-  if (is_shared() && rng_.below(4) == 0) tasks.push_back(compact_meanwhile(*drive_.engine));
+  if (rng_.below(4) == 0) tasks.push_back(compact_meanwhile(*drive_.engine));
   const auto results = world_.run(gather(std::move(tasks)));
   std::map<ShardKey, std::vector<Value>> possible;
   std::map<ShardKey, bool> acknowledged;
@@ -255,6 +256,7 @@ void DriveLife::add_to(Coverage& coverage) const {
   coverage["batches that passed them"] += metrics.passing_batches.value();
   coverage["segments compacted"] += metrics.compacted_segments.value();
   coverage["bytes moved by compaction"] += metrics.compacted_bytes.value();
+  coverage["batches with a deferred sync"] += metrics.deferred_batches.value();
   coverage["bytes punched"] += metrics.punched_bytes.value();
   coverage["bytes prefilled"] += metrics.prefilled_bytes.value();
   coverage["puts refused by a full drive"] += metrics.refused_full.value();
