@@ -54,6 +54,8 @@ def newcomers(office, ldap):
     office.command("disk", "share", "team", "--user", "nora", "--role", "reader")
     check_equal([device(office, name).disk("team").read("plan") for name in ("nia", "nora")], [b"1"] * 2, "at the first sign-in")
 
+    left = home(device(office, "nia"))
+    left.put("notes", b"2")
     ldap.delete(user_dn("nia"))
     office.command("ldap", "sync")
     check_equal(office.offered("nia"), {}, "somebody who has left")
@@ -63,7 +65,7 @@ def newcomers(office, ldap):
     check_equal([disk["name"] for disk in device(office, "nia").disks() if not disk["home"]], ["welcome"], "the namesake's disks")
     ldap.add_users("heir")
     office.command("user", "handover", "nia", "--to=heir", "--yes")
-    check_equal(device(office, "heir").disk("team").read("plan"), b"1", "a successor who had not signed in")
+    check_equal(device(office, "heir").disk(left.name).read("notes"), b"2", "a successor who had not signed in")
     ldap.stop()
     check_equal(office.offered("newm"), {"nora": "Nora Newman"}, "suggestions during an outage")
     check_equal(team.call("PUT", "members", {"user": "nils", "role": "reader"}).status, 503, "choosing during an outage")
