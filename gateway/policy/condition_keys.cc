@@ -35,7 +35,7 @@ constexpr std::string_view kKnownConditionKeys =
     "s3:x-amz-object-ownership s3:x-amz-server-side-encryption s3:x-amz-server-side-encryption-aws-kms-key-id "
     "s3:x-amz-server-side-encryption-customer-algorithm s3:x-amz-storage-class s3:x-amz-website-redirect-location "
     "iam:PermissionsBoundary iam:PolicyARN iam:ResourceTag sts:ExternalId sts:RoleSessionName sts:SourceIdentity "
-    "sts:TransitiveTagKeys gabion:BucketRole";
+    "sts:TransitiveTagKeys gabion:BucketRole gabion:MinioAction";
 
 constexpr std::size_t kTyposMax = 2;
 

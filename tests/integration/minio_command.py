@@ -42,7 +42,7 @@ def check_defaults(server, like_minio):
     s3.put("box", "/a", b"a", PUBLIC)
     seen = {
         "slash": list(s3.list("box")) == ["a"],
-        "slash in Swift": Account.of(server).request("PUT", "box//a", body=b"a").status in (400, 412),
+        "slash in Swift": Account.of(server).request("PUT", "box//swift", body=b"").status in (400, 412),
         "object ACL": anonymous(s3, "GET", "/box//a").status == 403,
         "bucket ACL": anonymous(s3, "GET", "/box").status == 403,
         "later ACL": s3.request("PUT", "/box//a", [("acl", "")], PUBLIC).status == 501,
@@ -55,7 +55,7 @@ def check_defaults(server, like_minio):
     check_equal([name for name, value in seen.items() if value != like_minio], [], "defaults that differ")
     check(s3.copy("box", "/b", "box", "/a").ok and s3.multipart("box", "//c", [b"c"]).ok, "a copy and an upload with slashes")
     check(s3.request("PUT", "/box//d", [("renameObject", "")], {"x-amz-rename-source": "/b"}).ok, "a rename with slashes")
-    s3.delete_many("box", ["/a", "//c", "/d"])
+    s3.delete_many("box", ["/a", "/swift", "//c", "/d"])
     s3.delete("box", "/")
     check_equal(s3.list("box"), {}, "the objects are deleted, and the bucket is not")
     rule = b"<CORSRule><AllowedOrigin>http://own.test</AllowedOrigin><AllowedMethod>PUT</AllowedMethod></CORSRule>"
