@@ -12,6 +12,8 @@ namespace gabion::sync {
 class FileKeys {
  public:
   virtual ~FileKeys() = default;
+  // Whether this folder has never committed, as after a change of the server's address. It must then remember all its files.
+  virtual bool lacks_folder() const = 0;
   virtual void remember(const Local& file) = 0;
   // The key of the same file, or of one with the same bytes and modification time. Empty if there is none.
   virtual std::string find(const Local& file) = 0;

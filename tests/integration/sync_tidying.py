@@ -144,19 +144,14 @@ def key_between_synced_disks(scene, laptop):
     other.put("over", b"old", mtime_ns=1)
     laptop.add(scene.url + "-archive", scene.tenant.root, folder=laptop.home / "Archive")
     laptop.sync()
+    if laptop.daemon is None:
+        (laptop.state / "file-keys.db").write_bytes(b"damaged" * 1000)
+        laptop.sync(code=(0, 9))
+        laptop.sync()
     shell(laptop, "mv hr over ../Archive; mv renamed ../Archive/new")
     laptop.sync()
     keyed = {path: header in other.s3.head(other.name, path).headers for path in files(other.contents())}
     check_equal(keyed, {"hr/a/pay": True, "hr/plain": False, "new": True, "over": True}, "which files have the key")
-
-
-def damaged_key_database(scene):
-    laptop = added(scene)
-    (laptop.state / "file-keys.db").write_bytes(b"damaged" * 1000)
-    laptop.write({"new": b"x"})
-    laptop.sync(code=(0, 9))
-    laptop.sync()
-    check_equal(scene.disk.contents(), {"new": b"x"}, "the disk")
 
 
 def edit_in_deleted_folder(scene):
@@ -178,5 +173,4 @@ def edit_in_deleted_folder(scene):
 if __name__ == "__main__":
     need_mounts()
     run_cases([folder_moved_after_deletions, file_moved_after_replacement, filed_while_successor_waits, moved_under_ignore_rule,
-               key_between_synced_disks, damaged_key_database, edit_in_deleted_folder, moved_to_another_disk,
-               moved_between_synced_disks])
+               key_between_synced_disks, edit_in_deleted_folder, moved_to_another_disk, moved_between_synced_disks])

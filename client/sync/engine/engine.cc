@@ -290,14 +290,12 @@ Status Engine::status() {
   }
   // Items that wait are only worth listing if nothing else explains why they do.
   if (status.agrees()) status.failures = findings.waiting;
-  if (status.phase == Phase::idle) {
-    for (const ItemPtr& item : ignored_work(parts.tree)) {
-      add_problem(status.unsyncable, parts.tree, *item,
-                  "Your changes are not uploaded, as its folder was moved to where an ignore rule matches it. Move it, or change "
-                  "the rule.");
-    }
-    return status;
+  for (const ItemPtr& item : ignored_work(parts.tree)) {
+    add_problem(status.unsyncable, parts.tree, *item,
+                "Your changes are not uploaded, as its folder was moved to where an ignore rule matches it. Move it, or change "
+                "the rule.");
   }
+  if (status.phase == Phase::idle) return status;
   status.remaining = parts.ports.store.size_of(Queue::changed);
   for (const DeleteGuard* guard : {&parts.remote_guard, &parts.local_guard}) {
     if (!guard->holds()) status.remaining.items += parts.ports.store.size_of(guard->queue()).items;

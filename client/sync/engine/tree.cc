@@ -61,6 +61,11 @@ Synced agreed_base(const Item& item) {
 
 Tree::Tree(Store& store, const Filter& filter, std::string top_id, bool has_executable_bit, FileKeys* keys)
     : store_(store), filter_(filter), top_id_(std::move(top_id)), has_executable_bit_(has_executable_bit), keys_(keys) {
+  if (keys_ != nullptr && keys_->lacks_folder()) {
+    for_below(Side::local, kRoot, [&](const Item& item) {
+      if (!item.local->kms_key.empty()) keys_->remember(*item.local);
+    });
+  }
   if (store_.get(kRoot)) return;
   Item root;
   root.key = kRoot;

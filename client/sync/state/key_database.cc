@@ -17,14 +17,18 @@ constexpr const char* kKeySchema = R"(
 CREATE TABLE IF NOT EXISTS version(server BLOB NOT NULL, mtime INTEGER NOT NULL, size INTEGER NOT NULL, identity BLOB NOT NULL,
                                    digest BLOB NOT NULL, name BLOB NOT NULL, UNIQUE(mtime, size, identity, server));
 CREATE INDEX IF NOT EXISTS version_identity ON version(identity);
+CREATE TABLE IF NOT EXISTS folder(id BLOB PRIMARY KEY, server BLOB NOT NULL) WITHOUT ROWID;
 )";
 
 class KeyDatabase final : public FileKeys {
  public:
-  KeyDatabase(std::string path, std::string server) : path_(std::move(path)), server_(std::move(server)), sqlite_(path_) {
+  KeyDatabase(std::string path, std::string server, std::string folder)
+      : path_(std::move(path)), server_(std::move(server)), folder_(std::move(folder)), sqlite_(path_) {
     sqlite_->execute(kKeySchema);
+    lacks_folder_ = !sqlite_->query("SELECT 1 FROM folder WHERE id = ? AND server = ?").bind(folder_).bind(server_).next();
   }
 
+  bool lacks_folder() const override { return lacks_folder_; }
   void remember(const Local& file) override { pending_.push_back(file); }
 
   std::string find(const Local& file) override {
@@ -38,10 +42,11 @@ class KeyDatabase final : public FileKeys {
   }
 
   Result<> commit() override {
-    if (!pending_.empty()) {
+    if (std::exchange(lacks_folder_, false) || !pending_.empty()) {
       sqlite_->execute("BEGIN IMMEDIATE");
       for (const Local& file : std::exchange(pending_, {})) insert(file);
       sqlite_->query("DELETE FROM version WHERE rowid <= last_insert_rowid() - ?").bind(kKeyedVersionsMax).next();
+      sqlite_->query("REPLACE INTO folder VALUES(?, ?)").bind(folder_).bind(server_).next();
       sqlite_->execute("COMMIT");
     }
     const Result<> state = sqlite_->state();
@@ -68,16 +73,17 @@ class KeyDatabase final : public FileKeys {
     query.bind(is_stand_in(file.digest) ? std::string_view() : file.digest).bind(file.kms_key).next();
   }
 
-  const std::string path_, server_;
+  const std::string path_, server_, folder_;
   std::optional<Sqlite> sqlite_;
   std::vector<Local> pending_;
+  bool lacks_folder_ = false;
   bool is_damaged_ = false;
 };
 
 }  // namespace
 
-std::unique_ptr<FileKeys> open_key_database(std::string path, std::string server) {
-  return std::make_unique<KeyDatabase>(std::move(path), std::move(server));
+std::unique_ptr<FileKeys> open_key_database(std::string path, std::string server, std::string folder) {
+  return std::make_unique<KeyDatabase>(std::move(path), std::move(server), std::move(folder));
 }
 
 }  // namespace gabion::sync

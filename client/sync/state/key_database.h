@@ -9,6 +9,6 @@
 namespace gabion::sync {
 
 // The first commit reports a failure to open it. A damaged database is removed then.
-std::unique_ptr<FileKeys> open_key_database(std::string path, std::string server);
+std::unique_ptr<FileKeys> open_key_database(std::string path, std::string server, std::string folder);
 
 }  // namespace gabion::sync

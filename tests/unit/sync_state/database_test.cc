@@ -20,7 +20,6 @@ Item full_item(Key key, const std::string& name) {
   item.queue = Queue::changed;
   item.remote = Remote{{kRoot, name}, "revision", "content", "remote digest", 5'000'000'000, {-7, true}};
   item.local = Local{{kMissing, "\xFF" + name}, 9, Skip::none, {{~0ull, 11}, 12, 13, {14, false}}, "local digest"};
-  item.local->is_refused = item.local->is_moved_away = item.local->is_successor = true;
   item.synced = Synced{{0, ""}, "old content", "old digest", {15, false}, {16, true}};
   item.sent = {{Sent::Change::move, {17, "there"}, "sent digest", {18, true}, 19}};
   item.placing = Placing{{20, 21}, {{22, "place"}, "new content", "new digest", {23, true}, {24, false}}};
@@ -125,9 +124,10 @@ TEST_CASE("other files and later formats are refused") {
   CHECK(open_database(file.path).error().code == Errc::invalid);
 }
 
-TEST_CASE("a record keeps the locator of an on-demand folder") {
+TEST_CASE("a record keeps the locator of an on-demand folder, and the marks of a local file") {
   Item item = full_item(2, "n");
   item.remote->locator = "locator";
+  item.local->is_refused = item.local->is_moved_away = item.local->is_successor = true;
   CHECK(decode_item({2, item.id, Queue::changed, kRoot, "n", kMissing, item.local->place.name, ~0ull}, encode_item(item)) ==
         item);
 }
