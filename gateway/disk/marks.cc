@@ -61,8 +61,8 @@ void Marks::load_members(const iam::TenantView& tenant) {
     const auto person = iam::find_person(tenant, member.id());
     return person && !person->departed;
   };
-  // The one member of a disk that is nobody's home is its owner.
-  const bool is_private = request_.bucket.record.home_of().empty() && members_->members_size() == 1 &&
+  // The one member of a disk that is no present user's home is its owner.
+  const bool is_private = !tenant.identity(request_.bucket.record.home_of()) && members_->members_size() == 1 &&
                           members_->members(0).id() == request_.identity->id;
   if (!is_private && std::ranges::any_of(members_->members(), is_present)) marks_[std::string_view()] = kSharedMark;
   for (const objects::Share& share : members_->shares()) {

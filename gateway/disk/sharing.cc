@@ -192,7 +192,7 @@ task<Outcome<>> Sharing::leave(const objects::Call& call) const {
     return member.role() == objects::ROLE_MANAGER && person && !person->departed;
   };
   const std::function<Outcome<>(objects::Members&)> edit = [&](objects::Members& all) -> Outcome<> {
-    const bool had_manager = call.bucket.record.home_of().empty() && std::ranges::any_of(all.members(), can_manage);
+    const bool had_manager = !tenant->identity(call.bucket.record.home_of()) && std::ranges::any_of(all.members(), can_manage);
     const iam::Tenant* const history = links_.settings.rights_level_reached() ? &tenant->data().tenant : nullptr;
     Outcome<> removed = left.node().empty() ? set_member_role(all, objects::Member(), who->id, objects::ROLE_NONE, history)
                                             : set_share_role(all, left, who->id, objects::ROLE_NONE);

@@ -107,6 +107,7 @@ def own_rights(w):
 
     succeeds(fetch(ann.presign("upload", "home-ann", "note"), "PUT", bytes(300)))
     expected = {"disks": [{"name": "home-ann", "bytes": 300, "objects": 1}], "user_quota": {"bytes": 1000, "used": 300}}
+    expected["held"] = [{"name": "home-ann", "owner": "ann", "role": "manager", "bytes": 300}]
     wait_until(lambda: ann.must("GET", "disk/usage") == expected, 30, "the usage against the quota", step=0.2)
 
     def audited():

@@ -175,6 +175,10 @@ def leaving(office):
     anns.must("DELETE", "membership")
     team.share("manager", user="ann")
     check_equal(link.get("info").status, 404, "the link of somebody who left and returned")
+    office.tenant.admin("user", "handover", "ann", "--to", "bob", "--yes")
+    inherited = office.bob.disk(office.home.name)
+    check_equal(failure(inherited.call("DELETE", "membership")), (409, "LastManager"), "a home that was handed over")
+    check_equal(marks(inherited, ""), [], "a home that only the successor can open")
 
 
 def administrators(office):

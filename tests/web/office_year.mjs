@@ -165,6 +165,8 @@ async function idaAdministers() {
     await page.locator(".file-list > footer:not(:has(.spinner))").waitFor();
     assert.deepEqual(await shownNames(page), ["agenda.txt"]);
   }
+  await go(page, "/account");
+  await eventually(() => page.locator(".account-amounts .name").allTextContents(), ["My files"]);
 }
 
 async function aFolderIsDeleted() {

@@ -14,10 +14,7 @@ async function knownUser() {
   const page = await continueAs("ann@example.com");
   await page.getByText("Identity provider").waitFor();
   assert.equal(page.url(), `${given.console}/console/#/account`);
-  await page
-    .getByRole("group", { name: "Storage" })
-    .getByText(/^home-/)
-    .waitFor();
+  await page.getByRole("group", { name: "Storage" }).getByText("My files").waitFor();
   await page.getByRole("button", { name: "Sign out" }).click();
   await page.getByRole("heading", { name: "Sign in" }).waitFor();
 }

@@ -113,7 +113,7 @@ async function offline() {
   await page.context().setOffline(true);
   await drop(page, localFiles({ "a.txt": "a" }));
   await eventually(async () => {
-    await page.clock.fastForward(20_000);
+    await page.clock.fastForward(3000);
     return tray(page).getByText("The connection was lost").isVisible();
   });
   await page.context().setOffline(false);

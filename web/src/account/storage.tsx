@@ -1,23 +1,17 @@
 import { ChartPie, HardDrive } from "lucide";
 import { disk } from "../api/disk";
 import { session } from "../api/session";
+import { type DiskStore, listDisks } from "../files/disk_store";
 import { personIn } from "../files/person";
+import { showSpace } from "../files/space";
 import { t as files } from "../files/texts";
 import type * as Disk from "../generated/disk";
-import { Button, Card, Empty, formatBytes, Loaded, Meter, Name, navigate, useLoad } from "../kit";
+import { Button, Card, Empty, formatBytes, Loaded, Meter, Name, useLoad } from "../kit";
 import { t } from "./texts";
 
-// An administrator sees the disks of all users.
 const LARGEST_SHOWN = 100;
 
-async function showSpaceOf(name: string) {
-  const [{ listDisks }, { showSpace }] = await Promise.all([import("../files/disk_store"), import("../files/space")]);
-  const store = (await listDisks(false)).find((one) => one.name === name);
-  if (store?.closed) navigate(store.href({ path: "" }));
-  else if (store) void showSpace(store);
-}
-
-function Amount({ label, bytes, quota }: { label: string; bytes?: number; quota?: Disk.Quota }) {
+function Amount({ label, bytes, quota, store }: { label: string; store?: DiskStore; bytes?: number; quota?: Disk.Quota }) {
   const fill = quota && (quota.bytes ? quota.used / quota.bytes : 1);
   return (
     <div class="stack tight">
@@ -28,8 +22,14 @@ function Amount({ label, bytes, quota }: { label: string; bytes?: number; quota?
         <span class="muted">
           {quota ? t("usedOf", { used: formatBytes(quota.used), quota: formatBytes(quota.bytes) }) : formatBytes(bytes ?? 0)}
         </span>
-        {bytes !== undefined && (
-          <Button kind="quiet" small icon={ChartPie} label={t("spaceOf", { name: label })} onClick={() => showSpaceOf(label)} />
+        {store && (
+          <Button
+            kind="quiet"
+            small
+            icon={ChartPie}
+            label={t("spaceOf", { name: label })}
+            onClick={() => void showSpace(store)}
+          />
         )}
       </div>
       {fill !== undefined && (
@@ -56,7 +56,18 @@ function Held({ held }: { held: NonNullable<Disk.Usage["held"]>[number] }) {
   );
 }
 
-function Amounts({ disks, held = [], user_quota, tenant_quota }: Disk.Usage) {
+/** Without the disks that the user can open only as an administrator. */
+async function loadUsage(signal: AbortSignal) {
+  const stores = new Map((await listDisks(!!session.value?.root, signal)).map((one) => [one.name, one]));
+  const usage = await disk<Disk.Usage>("GET", "usage", { signal });
+  const disks = usage.disks.flatMap((one) => {
+    const store = stores.get(one.name);
+    return store && !store.administered ? { ...one, store } : [];
+  });
+  return { ...usage, disks };
+}
+
+function Amounts({ disks, held = [], user_quota, tenant_quota }: Awaited<ReturnType<typeof loadUsage>>) {
   const hasQuota = !!user_quota || !!tenant_quota || disks.some(({ quota }) => quota);
   if (disks.length === 0 && !hasQuota) {
     return (
@@ -80,8 +91,8 @@ function Amounts({ disks, held = [], user_quota, tenant_quota }: Disk.Usage) {
       {[...disks]
         .sort((a, b) => b.bytes - a.bytes)
         .slice(0, LARGEST_SHOWN)
-        .map(({ name, bytes, quota }) => (
-          <Amount key={name} label={name} bytes={bytes} quota={quota} />
+        .map(({ name, bytes, quota, store }) => (
+          <Amount key={name} label={store.title} {...{ bytes, quota, store }} />
         ))}
       {disks.length > LARGEST_SHOWN && <p class="muted small">{t("moreDisks", { count: disks.length - LARGEST_SHOWN })}</p>}
       {hasQuota && <p class="muted small">{t("quotaHint")}</p>}
@@ -90,7 +101,7 @@ function Amounts({ disks, held = [], user_quota, tenant_quota }: Disk.Usage) {
 }
 
 export function Storage() {
-  const usage = useLoad((signal) => disk<Disk.Usage>("GET", "usage", { signal }), []);
+  const usage = useLoad(loadUsage, []);
   return (
     <Card title={t("storage")}>
       <Loaded of={usage}>{(data) => <Amounts {...data} />}</Loaded>

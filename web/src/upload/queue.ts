@@ -97,6 +97,7 @@ function interrupt() {
   for (const upload of active) interrupted.add(upload);
   clearTimeout(reconnection);
   reconnection = setTimeout(reconnect, RECONNECT_MS);
+  publish();
 }
 
 function settle(upload: Upload, error: unknown, aborted: boolean) {
