@@ -23,7 +23,8 @@ template <class T>
 Result<const T*> find_imported(const iam::Named<T>& entities, std::string_view kind, const std::string& name) {
   const T* const entity = entities.find(name);
   if (entity == nullptr || (entity->path() == kImportedPath && entity->name() == name)) return entity;
-  return Error(Errc::already_exists, fmt::format("the tenant has another {} named '{}'", kind, entity->name()));
+  return Error(Errc::already_exists,
+               fmt::format("the tenant has another {} named '{}'; delete it here to take the export's", kind, entity->name()));
 }
 
 template <class T>

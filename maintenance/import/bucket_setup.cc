@@ -92,7 +92,7 @@ class BucketSetup {
   bool was_created() const { return pair_.record.created_us() >= job_.order.started_us(); }
   bool has(metadata::DocumentKind kind) const { return gateway::objects::document_revision(pair_.record, kind) != 0; }
   void note(std::string_view query, std::string_view why) const {
-    job_.note(pair_.name, {}, fmt::format("its {} configuration is not copied: {}", query, why));
+    job_.note_difference(pair_.name, {}, fmt::format("its {} configuration is not copied: {}", query, why));
   }
 
   task<Result<Text>> read(std::string_view query, std::string* server = nullptr) const;
@@ -144,7 +144,7 @@ task<Result<BucketSetup::Text>> BucketSetup::read_carried(Setting setting) const
     note(setting.query, carried.error().message);
     co_return text;
   }
-  for (const std::string& each : carried->notes) job_.note(pair_.name, {}, each);
+  for (const std::string& each : carried->notes) job_.note_difference(pair_.name, {}, each);
   co_return carried->text.empty() ? Text() : Text(carried->text);
 }
 
@@ -364,7 +364,8 @@ task<Result<BucketPair>> BucketSetup::run() {
     if (!document) co_return Error(Errc::unavailable, "the source's answer to GetBucketVersioning cannot be read");
     status = document->root().child("Status").text();
     if (document->root().child("ExcludedPrefixes").exists() || document->root().child("ExcludeFolders").text() == "true") {
-      job_.note(pair_.name, {}, "what its versioning excludes is versioned here: let a lifecycle rule expire those versions");
+      job_.note_difference(pair_.name, {},
+                           "what its versioning excludes is versioned here: let a lifecycle rule expire those versions");
     }
     if (document->root().child("MfaDelete").text() == "Enabled") note("MFA delete", "set it up again here");
   }

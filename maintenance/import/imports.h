@@ -48,6 +48,8 @@ class Imports {
   task<Result<Import>> begin(Context ctx, Order wanted);
   // Takes remote, step, reads_content and skips_attributes.
   task<Result<Import>> order_step(Context ctx, Order wanted);
+  // Replaces Order.accounts_note, without a new pass.
+  task<Result<void>> note_accounts(Context ctx, std::string remote, std::string text);
   // Forgets the import. What it has copied stays.
   task<Result<Import>> cancel(Context ctx, std::string remote);
   gateway::data::HealthRecords& records() { return records_; }  // for import_account()

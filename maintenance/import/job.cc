@@ -43,8 +43,9 @@ task<Result<void>> Job::pause(Duration duration) const {
   co_return check_running();
 }
 
-void Job::note(std::string_view bucket, std::string_view key, std::string_view reason) {
-  const Finding finding = finding_of(bucket, key, {}, reason);
+void Job::note(std::string_view bucket, std::string_view key, std::string_view reason, bool is_rechecked) {
+  Finding finding = finding_of(bucket, key, {}, reason);
+  finding.set_is_rechecked(is_rechecked);
   Findings& notes = *progress.mutable_notes();
   const auto is_same = [&](const Finding& other) {
     return other.bucket() == finding.bucket() && other.key() == finding.key() && other.reason() == finding.reason();

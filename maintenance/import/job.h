@@ -41,7 +41,11 @@ struct Job {
   Context soon() const;
   Result<void> check_running() const;                 // cancelled once it is to stop
   task<Result<void>> pause(Duration duration) const;  // likewise
-  void note(std::string_view bucket, std::string_view key, std::string_view reason);
+  void note(std::string_view bucket, std::string_view key, std::string_view reason, bool is_rechecked = false);
+  // For a difference that the operator can remove. The next `start` or `finish` forgets the note.
+  void note_difference(std::string_view bucket, std::string_view key, std::string_view reason) {
+    note(bucket, key, reason, true);
+  }
   // Also logs it, unless the pass only follows: the records name only the first findings.
   void report(Tally& tally, const Finding& finding) const;
 

@@ -404,12 +404,12 @@ task<Result<void>> KeyImport::remove(const metadata::Version& version) {
 // The source lacks this version, and the import may not remove it.
 void KeyImport::name_foreign(const metadata::Version& version, bool is_current) {
   if (remotes::is_import_of(version.source().origin(), bucket_.name)) {
-    job_.note(
+    job_.note_difference(
         bucket_.name, {},
         "it keeps objects that were imported from another server, or from a bucket of this name that the source has deleted; "
         "if they are obsolete, delete the bucket here and start again");
   } else if (is_current && !source_.empty() && imports_.back() && !job_.order.was_finished()) {
-    job_.note(bucket_.name, key_, "it was written or deleted here, which hides the source's version");
+    job_.note_difference(bucket_.name, key_, "it was written or deleted here, which hides the source's version");
   }
 }
 

@@ -1,6 +1,7 @@
 #include "maintenance/import/local_s3.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/json.hpp>
@@ -89,6 +90,21 @@ void add_leaves(const s3::XmlElement& element, const std::string& path, std::mul
   if (children.empty() && !text.empty() && !equals_ignoring_case(text, "false") && element.name() != "ID") {
     leaves.insert(fmt::format("{}={}", path, equals_ignoring_case(text, "true") ? "true" : text));
   }
+}
+
+// Neither the order of a policy's members and lists nor the names of its statements matter.
+std::string policy_form(const boost::json::value& value) {
+  if (!value.is_structured()) return boost::json::serialize(value);
+  std::set<std::string> parts;
+  if (value.is_array()) {
+    for (const boost::json::value& item : value.get_array()) parts.insert(policy_form(item));
+    if (parts.size() == 1) return *parts.begin();
+  } else {
+    for (const auto& member : value.get_object()) {
+      if (member.key() != "Sid") parts.insert(boost::json::serialize(member.key()) + policy_form(member.value()));
+    }
+  }
+  return fmt::format("({})", fmt::join(parts, ","));
 }
 
 // The Deny must hold whatever s3.policy_rules says.
@@ -248,7 +264,10 @@ Result<bool> read_acl(std::string body, const std::string& owner, metadata::Vers
 }
 
 bool is_same_setting(const std::string& one, const std::string& other, std::string_view root) {
-  if (root.empty()) return trim(one) == trim(other);
+  if (root.empty()) {
+    boost::system::error_code absent;
+    return policy_form(boost::json::parse(one, absent)) == policy_form(boost::json::parse(other, absent));
+  }
   std::multiset<std::string> leaves[2];
   for (const bool second : {false, true}) {
     const std::string& text = second ? other : one;

@@ -112,6 +112,7 @@ task<Result<Import>> Imports::begin(Context ctx, Order wanted) {
   }
   CO_CHECK(add_buckets(wanted, goes_on ? import.order : Order::default_instance()));
   wanted.set_started_us(goes_on ? import.order.started_us() : services_.clock.wall());
+  if (import.order.tenant() == wanted.tenant()) wanted.set_accounts_note(import.order.accounts_note());
   wanted.set_serial(import.order.serial());
   if (!goes_on) import.progress.Clear();
   import.order = std::move(wanted);
@@ -132,6 +133,13 @@ task<Result<Import>> Imports::order_step(Context ctx, Order wanted) {
   order.set_skips_attributes(wanted.skips_attributes());
   if (wanted.step() == STEP_FINISH) order.clear_follow_seconds();
   co_return co_await write(ctx, std::move(import));
+}
+
+task<Result<void>> Imports::note_accounts(Context ctx, std::string remote, std::string text) {
+  CO_TRY(Import import, co_await find(ctx, remote));
+  import.order.set_accounts_note(text.substr(0, 1 * KiB));
+  co_return co_await records_.replace(ctx, std::string(kOrderRecords) + remote, import.order_revision,
+                                      import.order.SerializeAsString());
 }
 
 task<Result<Import>> Imports::cancel(Context ctx, std::string remote) {

@@ -189,7 +189,7 @@ task<Result<void>> name_deleted_buckets(Job& job) {
     bucket.record = record;
     bucket.origin = origin_of(job, bucket.name);
     CO_TRY(const bool is_left, co_await was_imported(job, bucket));
-    if (is_left) job.note(bucket.name, {}, "the source no longer has this bucket; it stays here until you delete it");
+    if (is_left) job.note_difference(bucket.name, {}, "the source no longer has this bucket; it stays here until you delete it");
   }
   co_return Result<void>();
 }
@@ -210,7 +210,8 @@ task<Result<void>> run_pass(Job& job) {
   if (job.step() != STEP_FINISH || progress.pass().changing() != 0) co_return Result<void>();
   for (const std::string& name : names) {
     if (std::ranges::count(progress.pass().disputed(), name) != 0) {
-      job.note(name, {}, "its lifecycle rules are not copied while tags or locks differ; then run `start` and `finish` again");
+      job.note_difference(name, {},
+                          "its lifecycle rules are not copied while tags or locks differ; then run `start` and `finish` again");
       continue;
     }
     const auto enabled = co_await enable_lifecycle(job, name);

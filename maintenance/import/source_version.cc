@@ -113,7 +113,9 @@ task<Result<s3client::Answer>> SourceVersion::ask(const char* method, std::strin
 
 task<Result<std::unique_ptr<s3client::Download>>> SourceVersion::send(s3client::Request request) {
   CO_TRY(auto download, noted(co_await job_.source->send(std::move(request))));
-  if (s3client::object_info(download->answer).etag == listed_.etag) co_return download;
+  const auto served = s3client::object_info(download->answer);
+  // MinIO serves the folder markers of an encrypted bucket with a sealed ETag.
+  if (served.etag == listed_.etag || (served.size == 0 && listed_.size == 0)) co_return download;
   has_failed_ = true;
   co_return Error(Errc::conflict, "the source serves it with another ETag than it lists");
 }

@@ -76,6 +76,7 @@ def first_import(target):
     expected = {"policy unreadable", "user App", "user fenced", "user taken", "user a b", "user uid=x,dc=example", "key ldap"}
     check_equal(missing, expected | {"key stray", f"key {ROOT.access_key}"}, "what is named")
     check("admin:*" in told and "key expired: it has expired" in told, f"the notes: {told}")
+    check("(accounts)" in admin(server, "import", "verify", "--wait", code=10).stdout, "a later step forgets the accounts")
     everything = ["list", "get", "put"]
     allowed = {
         "app": everything,

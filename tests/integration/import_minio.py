@@ -167,6 +167,7 @@ def body(directory):
     s3.put_bucket_versioning(Bucket="many", VersioningConfiguration={"Status": "Suspended"})
     s3.put_object(Bucket="many", Key="d0/0 +", Body=b"null")
     s3.delete_object(Bucket="many", Key="d1/1 +")
+    s3.put_object(Bucket="encrypted", Key="folder/", Body=b"", ServerSideEncryption="AES256")
     s3.create_bucket(Bucket="hidden")
     for name in HIDDEN_KEYS:
         s3.put_object(Bucket="hidden", Key=name, Body=name.encode())
@@ -197,6 +198,9 @@ def body(directory):
         )
         status = target.document("finish", "--yes", "--wait")
         check_equal((findings(status["lastCopy"]), status["notes"]), ({}, []), "what was not carried over")
+        target.s3.head_object(Bucket="encrypted", Key="folder/")
+        for side in (s3, target.s3):
+            side.delete_object(Bucket="encrypted", Key="folder/")
         for bucket in ("plain", "history", "locked", "encrypted", "many"):
             check_same(s3, target.s3, bucket)
         check_equal(target.s3.get_bucket_lifecycle_configuration(Bucket="plain")["Rules"], [EXPIRY_RULE], "the lifecycle rules")

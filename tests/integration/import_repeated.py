@@ -22,6 +22,7 @@ def rehearse(s3, target):
     for _ in range(2):
         target.start("old", "--wait")
         check_equal(target.document("finish", "--yes", "--wait")["notes"], [], "the notes while nothing differs")
+        target.s3.put_bucket_policy(Bucket="settings", Policy=json.dumps({"Statement": public | {"Sid": ""}, "Version": "2012-10-17"}))
     target.run("finish", "--yes", "--wait")
     s3.put_object(Bucket="shrunk", Key="late", Body=b"late")
     check("shrunk/late" in target.run("finish", "--yes", "--wait", code=10).stdout, "a second finish does not name a late write")
@@ -51,6 +52,7 @@ def diverge(s3, target):
 
 
 def follow_the_advice(s3, target):
+    check(target.start("renamed", "--wait")["notes"], "a new import does not name the settings")
     target.s3.delete_bucket_policy(Bucket="settings")
     target.s3.delete_bucket_lifecycle(Bucket="settings")
     for bucket in ("gone", "again"):
@@ -59,7 +61,6 @@ def follow_the_advice(s3, target):
     [marker] = target.s3.list_object_versions(Bucket="tested")["DeleteMarkers"]
     target.s3.delete_object(Bucket="tested", Key="a", VersionId=marker["VersionId"])
     s3.put_object_tagging(Bucket="tagged", Key="a", Tagging={"TagSet": FINAL})
-    target.start("renamed", "--wait")
     admin(target.server, "import", "finish", "--yes", "--wait")
     check_equal(target.s3.get_bucket_lifecycle_configuration(Bucket="tagged")["Rules"], [EXPIRY_RULE], "the rules")
 

@@ -226,6 +226,12 @@ int import_start(Session& session, const ImportWish& wish) {
   const Answer started = session.client.post("imports", request);
   if (started.exit != Exit::ok) return session.fail(started);
   const Answer accounts = files ? import_accounts(session, wish, *files) : Answer();
+  if (files) {
+    const std::string text = accounts.exit == Exit::ok ? "" : accounts.message + ". For the details, repeat `start --iam`";
+    const Answer noted =
+        session.client.post("imported-accounts", {{"type", "note"}, {"name", wish.remote}, {"description", text}});
+    if (noted.exit != Exit::ok && noted.exit != Exit::usage) return session.fail(noted);  // usage: an older server
+  }
   if (accounts.exit != Exit::ok && accounts.exit != Exit::job_failed) return session.fail(accounts);
   const int exit = show_or_await(session, wish, started, "lastCopy");
   return exit == 0 && accounts.exit != Exit::ok ? session.fail(accounts.exit, accounts.message) : exit;

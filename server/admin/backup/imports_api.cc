@@ -97,6 +97,10 @@ doc::Import shown_import(const importer::Import& import) {
   }
   out.note_count = progress.notes().count();
   out.notes = shown_findings(progress.notes());
+  if (!order.accounts_note().empty()) {
+    out.notes.push_back({"(accounts)", {}, {}, printable(order.accounts_note())});
+    ++out.note_count;
+  }
   if (progress.serial() != order.serial()) return out;
   out.bucket = doc::text_if_set(printable(progress.bucket()));
   if (out.bucket) out.pass = shown_pass(progress.pass());
@@ -181,6 +185,10 @@ ImportAnswer import_account(ImportCall call) {
   CO_TRY(account.user, text_in(call.body, "user"));
   CO_TRY(account.secret, text_in(call.body, "secretKey"));
   CO_TRY(account.description, text_in(call.body, "description"));
+  if (out.type == "note") {
+    CO_CHECK(co_await call.imports.note_accounts(call.ctx, out.name, account.description));
+    co_return doc::write(out);
+  }
   account.type = out.type;
   account.name = out.name;
   const iam::Actor actor(iam::root_of(std::string(iam::kDefaultTenant)), out.tenant);
@@ -205,7 +213,9 @@ constexpr std::array<ImportRoute, 7> kImportRoutes = {{
      finish_import},
     {http_post<doc::Import>("imports/{remote}/cancel", "CancelImport", "Stop and forget an import."), cancel_import},
     {http_post<doc::ImportedAccount, doc::ImportedAccountRequest>(
-         "imported-accounts", "ImportAccount", "Create or update a policy, group, user or key of another server."),
+         "imported-accounts", "ImportAccount",
+         "Create or update a policy, group, user or key of another server. The type `note` sets the named import's note about "
+         "accounts."),
      import_account},
 }};
 
