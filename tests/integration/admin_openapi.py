@@ -85,7 +85,7 @@ def buckets(api, tenant):
 def accounts(api, _tenant):
     policy = api("CreatePolicy", "acme", name="all", document=POLICY, description="Everything")
     api("CreateUser", "acme", name="bob", path="/staff/", boundary=policy["arn"])
-    api("CreateGroup", "acme", name="team")
+    api("CreateGroup", "acme", name="team", displayName="Team")
     api("CreateRole", "acme", name="robot", trust=TRUST)
     api("AddToGroup", "acme", "bob", "team")
     holders = [{"user": "bob"}, {"group": "team"}, {"role": "robot"}]
@@ -93,7 +93,8 @@ def accounts(api, _tenant):
         api("AttachPolicy", "acme", "all", **holder)
         api("PutInlinePolicy", "acme", "own", document=POLICY, **holder)
     check(api("TestPolicies", "acme", user="bob", action="s3:GetObject", resource="arn:aws:s3:::a/b")["allowed"], "a policy test")
-    check(api("TestPolicies", "acme", user="bob", action="iam:GetUser", resource="*")["reason"], "no reason for a denial")
+    check(api("TestPolicies", "acme", user="bob", action="iam:GetUser", resource="*", conditions=["aws:SourceIp=::1"])["reason"],
+          "no reason for a denial")
     key = api("CreateKey", "acme", user="bob", policy=POLICY, description="laptop")["accessKey"]
     api("CreateKey", "acme", root=True)
     api("RevokeSessions", "acme", "robot")
