@@ -96,9 +96,9 @@ def takes_objects(client):
     return False
 
 
-def download_seconds(client, content):
+def download_seconds(client, folder, content):
     """Compares piece by piece, as memory for the whole object would cost the client more than the download."""
-    target, headers = client.head_of("GET", f"/far/{len(content)}/0")
+    target, headers = client.head_of("GET", f"/far/{folder}/0")
     with contextlib.closing(http.client.HTTPConnection(client.host, client.port, timeout=60)) as connection:
         began, piece = time.monotonic(), bytearray(1 << 18)
         connection.request("GET", target, headers=headers)
@@ -108,9 +108,9 @@ def download_seconds(client, content):
         return time.monotonic() - began
 
 
-def seconds_per_request(client, method, content, connections, requests):
+def seconds_per_request(client, method, folder, content, connections, requests):
     if method == "GET" and len(content) == SIZES["64 MiB"]:
-        return download_seconds(client, content)
+        return download_seconds(client, folder, content)
 
     def run(number):
         times = []
@@ -118,9 +118,9 @@ def seconds_per_request(client, method, content, connections, requests):
             for _ in range(requests):
                 began = time.monotonic()
                 if method == "LIST":
-                    response = own.request("GET", "/far", [("list-type", "2"), ("prefix", f"{len(content)}/")])
+                    response = own.request("GET", "/far", [("list-type", "2"), ("prefix", f"{folder}/")])
                 else:
-                    response = own.request(method, f"/far/{len(content)}/{number}", body=content if method == "PUT" else b"",
+                    response = own.request(method, f"/far/{folder}/{number}", body=content if method == "PUT" else b"",
                                            payload_hash="UNSIGNED-PAYLOAD")
                 times.append(time.monotonic() - began)
                 check(response.ok and (method != "GET" or response.body == content), f"{method}: status {response.status}")
@@ -135,11 +135,12 @@ def compare(stores, hosts, options):
     contents = {name: os.urandom(size) for name, size in SIZES.items()}
     for method, size, connections in CELLS:
         content, is_large, results = contents[size], "MiB" in size, collections.defaultdict(list)
-        for _ in range(options.rounds):
+        for number in range(options.rounds):
+            folder = f"{len(content)}-{number}"  # MinIO places an object by its name
             for name, clients in stores.items():
                 for host, client in zip(hosts, clients):
                     host.enter()
-                    seconds = seconds_per_request(client, method, content, connections, 1 if is_large else 5)
+                    seconds = seconds_per_request(client, method, folder, content, connections, 1 if is_large else 5)
                     results[name, host].append(len(content) / seconds / 1e6 if is_large else seconds * 1000 / options.rtt)
         style = ".0f" if is_large else ".1f"
         columns = [f"{statistics.median(r):{style}} ({min(r):{style}} to {max(r):{style}})" for r in results.values()]
@@ -150,7 +151,7 @@ def body(directory):
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("minio", type=Path, help="the folder in which MinIO is installed, or is to be")
     parser.add_argument("--rtt", type=float, default=20, help="milliseconds for a round trip between two nodes")
-    parser.add_argument("--rounds", type=int, default=5, help="each takes 400 MiB of memory")
+    parser.add_argument("--rounds", type=int, default=5, help="each takes 512 MiB of memory")
     options = parser.parse_args()
     minio, line = installed(options.minio) / "minio", Path(binary()).with_name("delay_line")
     check(line.exists(), "build the target delay_line first")

@@ -28,7 +28,7 @@ def microseconds_by_thread(server):
     for thread in Path(f"/proc/{server.pid()}/task").iterdir():
         with contextlib.suppress(OSError):
             name = (thread / "comm").read_text().strip()
-            kind = name if name.startswith("apply") else name.rstrip("0123456789")
+            kind = name if name.startswith(("apply", "moving")) else name.rstrip("0123456789")
             used[kind] += int((thread / "schedstat").read_text().split()[0]) / 1000
     return used
 
@@ -95,18 +95,35 @@ def uploads(directory, options):
         say(f"  ratio {statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})")
 
 
+def rebuild(directory, options):
+    server, rounds = Server(directory, arguments=["--threads", str(options.threads)]), []
+    with server:
+        put(server, "large", "32MiB", 32, 4, "--unsigned-payload")
+    drive = server.drives[-1]
+    for _ in range(options.rounds):
+        shutil.rmtree(drive)
+        drive.mkdir()
+        with server:
+            before = microseconds_by_thread(server)
+            admin(server, "drive", "replace", f"n1/{drive.name}", "--with", str(drive), "--yes", "--wait")
+            rounds.append(microseconds_by_thread(server) - before)
+    report("a MiB of a rebuilt drive", rounds, 32 * 32 / 4)
+
+
 def body(directory):
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--threads", type=int, default=16, help="request threads; the other pools follow from them")
     parser.add_argument("--connections", type=int, default=64, help="for small PUTs")
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--only", choices=("small", "large"))
+    parser.add_argument("--only", choices=("small", "large", "rebuild"))
     options = parser.parse_args()
-    if options.only != "large":
+    if options.only in (None, "small"):
         for nodes, groups in ((1, 1), (1, 4), (3, 1)):
             small_puts(directory / f"small-{nodes}-{groups}", options, nodes, groups)
-    if options.only != "small":
+    if options.only in (None, "large"):
         uploads(directory / "large", options)
+    if options.only in (None, "rebuild"):
+        rebuild(directory / "rebuild", options)
 
 
 if __name__ == "__main__":

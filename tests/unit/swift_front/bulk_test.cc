@@ -42,18 +42,18 @@ TEST_CASE("the list of a bulk deletion is bounded") {
 TEST_CASE("a slow bulk deletion sends heartbeats that keep its report well-formed") {
   FrontWorld w;
   w.core.latency = 6s;
-  const auto json = w.serve(w.route, bulk_head(w, "POST", "/v1/AUTH_a?bulk-delete", "application/json"), {numbered_objects(64)});
+  const auto json = w.serve(w.route, bulk_head(w, "POST", "/v1/AUTH_a?bulk-delete", "application/json"), {numbered_objects(256)});
   CHECK(json->body().starts_with("  \r\n\r\n{"));
   CHECK(json->content_length() == json->body().size());
-  CHECK(boost::json::parse(json->body()).at("Number Deleted") == 64);
-  const auto xml = w.serve(w.route, bulk_head(w, "DELETE", "/v1/AUTH_a?bulk-delete", "text/xml"), {numbered_objects(64)});
-  CHECK(xml->body().starts_with("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n \r\n\r\n<delete>\n<number_deleted>64<"));
+  CHECK(boost::json::parse(json->body()).at("Number Deleted") == 256);
+  const auto xml = w.serve(w.route, bulk_head(w, "DELETE", "/v1/AUTH_a?bulk-delete", "text/xml"), {numbered_objects(256)});
+  CHECK(xml->body().starts_with("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n \r\n\r\n<delete>\n<number_deleted>256<"));
 
   w.core.requests.clear();
   FakeExchange gone(bulk_head(w, "POST", "/v1/AUTH_a?bulk-delete"), {numbered_objects(640)});
   gone.hang_up();
   w.run(w.route.handle(gone));
-  CHECK(w.core.requests.size() == 32);
+  CHECK(w.core.requests.size() == 128);
 }
 
 TEST_CASE("a bulk deletion waits for the rate limit, and stops after 1000 failures") {
