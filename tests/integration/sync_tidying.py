@@ -3,6 +3,7 @@ and moves to another disk. Arguments choose cases."""
 
 import shlex
 
+from disk_dav import Dav
 from disk_tenant import succeeds
 from outcome import check, check_equal
 from sync_choices import added
@@ -154,6 +155,79 @@ def key_between_synced_disks(scene, laptop):
     check_equal(keyed, {"hr/a/pay": True, "hr/plain": False, "new": True, "over": True}, "which files have the key")
 
 
+def secrets(scene):
+    return sorted(path for path, data in scene.disk.contents().items() if data == b"secret")
+
+
+@in_both_kinds
+def moved_by_both(scene, laptop):
+    scene.disk.fill(dict.fromkeys(["pub/a", "pub/d/x/b", "pub/e/b"], b"x") | {"own/z": b"secret"})
+    offline(laptop, "mv pub/* own; cd own; mv z d/x; for f in a d/x/b d/n e/b; do printf secret > $f; done")
+    for old, new in ("a", "a2"), ("d", "sub/d"), ("e", "e2"):
+        scene.disk.move("pub/" + old, "pub/" + new)
+    check("Move them out of it" in online(laptop, code=1), "the folders are not listed")
+    check_equal(secrets(scene), ["own/a", "own/z"], "the files while the folders wait")
+    shell(laptop, "cd own; mv d/x/b d/x/z d/n .")
+    laptop.run("include", laptop.folder / "own/e")
+    laptop.sync()
+    check_equal(secrets(scene), ["own/a", "own/b", "own/n", "own/z", "pub/e2/b"], "the files after both remedies")
+
+
+def move_waits_for_lock(scene):
+    scene.disk.fill({"pub/d/open": b"x", "pub/d/x/b": b"x", "own/z": b"secret"})
+    laptop = added(scene)
+    Dav(scene.disk.s3, scene.disk.name).lock("pub/d/open")
+    shell(laptop, "mv pub/d own; cd own/d; mv ../z .; printf secret | tee n > x/b")
+    laptop.sync(code=1)
+    check_equal(secrets(scene), ["own/z"], "the files while the move waits")
+    scene.disk.must("DELETE", "locks", path="pub/d/open")
+    laptop.sync()
+    check_equal(secrets(scene), ["own/d/n", "own/d/x/b", "own/d/z"], "the files after the move")
+
+
+@in_both_kinds
+def saved_after_move_away(scene, laptop):
+    scene.disk.fill({"a": b"x", "hr/b": b"x"})
+    laptop.sync()
+    move_away(scene, "a", "hr")
+    laptop.sync()
+    laptop.write(dict.fromkeys(["a", "hr/b", "other"], b"secret"))
+    laptop.sync(code=1)
+    check_equal(secrets(scene), ["other"], "the uploads")
+
+
+def one_way_into_lost_folder(scene):
+    scene.disk.fill({"add/pub/x": b"x", "upload/pub/x": b"x"})
+    computers = {top: added(scene, f"--{top}-only", path="/" + top, name=top) for top in ("add", "upload")}
+    for top, computer in computers.items():
+        computer.write({f"{top}/a": b"x", "draft/a": b"x"})
+        computer.sync()
+        computer.write(dict.fromkeys([f"{top}/a", f"{top}/n", "draft/a", "draft/n"], b"secret"))
+        scene.disk.delete(f"{top}/draft")
+        scene.disk.move(f"{top}/pub", f"{top}/draft")
+    move_away(scene, "add/add", "upload/upload")
+    for computer in computers.values():
+        computer.sync(code=1)
+    check_equal(secrets(scene), [], "the uploads")
+    for top, computer in computers.items():
+        for name in top, "draft":
+            computer.run("include", computer.folder / name)
+        computer.sync()
+    check_equal(len(secrets(scene)), 8, "the number of included files")
+
+
+def subfolder_moved_away(scene):
+    scene.disk.fill({"hr/a": b"x"})
+    laptop = added(scene, path="/hr")
+    move_away(scene, "hr")
+    laptop.write({"new": b"mine"})
+    check("moved to another disk" in laptop.sync(code=9), "the move is not named")
+    laptop.run("remove", laptop.folder)
+    laptop.add(scene.url + "-private/hr", scene.tenant.root)
+    laptop.sync()
+    check_equal(scene.tenant.api.disk(scene.disk.name + "-private").read("hr/new"), b"mine", "the unsent file")
+
+
 def edit_in_deleted_folder(scene):
     scene.disk.fill({f"top/{name}/{path}": b"old" for name in "pqr" for path in ("edited", "a/b")})
     laptop = added(scene, path="/top")
@@ -173,4 +247,5 @@ def edit_in_deleted_folder(scene):
 if __name__ == "__main__":
     need_mounts()
     run_cases([folder_moved_after_deletions, file_moved_after_replacement, filed_while_successor_waits, moved_under_ignore_rule,
-               key_between_synced_disks, edit_in_deleted_folder, moved_to_another_disk, moved_between_synced_disks])
+               key_between_synced_disks, edit_in_deleted_folder, moved_to_another_disk, moved_between_synced_disks,
+               moved_by_both, move_waits_for_lock, saved_after_move_away, one_way_into_lost_folder, subfolder_moved_away])

@@ -57,6 +57,7 @@ class AddPlanner : PlanChecks {
     for (ItemPtr above = file; !above->synced || (above->key != kRoot && must_part(*above));
          above = tree_.get(above->local->place.parent)) {
       if (must_part(*above)) return {Type::unsync, above};
+      if (above->local->is_moved_away) return left_behind(file);
       if (Op refusal = check_refusal(above); refusal.type != Type::rest) return refusal;
       next = above;
     }

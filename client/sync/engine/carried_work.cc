@@ -13,13 +13,6 @@ namespace {
 // Words of the form KEY:PATH, with the path in hexadecimal.
 constexpr const char* kCarriedSetting = "carried";
 
-bool is_unsent_file(const Item& item) {
-  if (item.kind != Kind::file) return false;
-  if (!item.synced) return true;
-  const Local& local = *item.local;
-  return local.digest.empty() ? local.stamp.attributes != item.synced->local_attributes : local.digest != item.synced->digest;
-}
-
 // The file, or the skipped entry above it.
 ItemPtr carried_entry(const Tree& tree, std::string_view word) {
   const auto parts = split(word, ':');
@@ -37,6 +30,13 @@ bool is_ignored_here(const Tree& tree, const Item& item) {
 }
 
 }  // namespace
+
+bool is_unsent_file(const Item& item) {
+  if (item.kind != Kind::file) return false;
+  if (!item.synced) return true;
+  const Local& local = *item.local;
+  return local.digest.empty() ? local.stamp.attributes != item.synced->local_attributes : local.digest != item.synced->digest;
+}
 
 void note_carried_work(Tree& tree, Key folder) {
   std::string words;

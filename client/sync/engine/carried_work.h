@@ -8,6 +8,8 @@
 
 namespace gabion::sync {
 
+// Of a local item: it is a new or edited file.
+bool is_unsent_file(const Item& item);
 // Before the local folder follows a move.
 void note_carried_work(Tree& tree, Key folder);
 // The ignored entries that are, or contain, such files.

@@ -37,7 +37,7 @@ struct Engine::Parts {
         local_guard(ports.store, git, ports.clock, Queue::gone_remotely,
                     flow == Flow::upload || flow == Flow::add ? UINT64_MAX : options.deletes_max),
         approvals(ports.store, ports.feed, local_guard, ports.clock),
-        observer(tree, ports.feed, remote_guard, ports.clock),
+        observer(tree, ports.feed, remote_guard, ports.clock, flow),
         scanner(tree, git, ports.files, ports.arrivals, ports.clock, options.page_size),
         failures(ports.clock),
         executor(ports, tree, scanner, failures, local_guard, options.device),

@@ -34,6 +34,13 @@ Op PlanChecks::check_refusal(const ItemPtr& item) const {
           "include PATH"};
 }
 
+Op PlanChecks::left_behind(const ItemPtr& item) {
+  return {
+      Type::refused, item, nullptr,
+      "It or its folder was moved to another disk or replaced, so your changes stay on this computer. Move them to where they "
+      "belong, or upload them here with: gabion-sync include PATH"};
+}
+
 bool PlanChecks::lacks_rules(const Item& item) const {
   for (ItemPtr folder = tree_.get(item.local->place.parent); folder && folder->local;
        folder = folder->key == kRoot ? nullptr : tree_.get(folder->local->place.parent)) {

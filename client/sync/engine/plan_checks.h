@@ -23,6 +23,8 @@ class PlanChecks {
   static Op check_local_path(const ItemPtr& item, const Location& here);
   // The same for a new item that the server has forbidden, or whose folder it has.
   Op check_refusal(const ItemPtr& item) const;
+  // For Local::is_moved_away.
+  static Op left_behind(const ItemPtr& item);
   bool is_in_refused_folder(const Item& item) const;
   // The disk has ignore rules that have not reached this computer, so what is new here may have to stay here.
   bool lacks_rules(const Item& item) const;

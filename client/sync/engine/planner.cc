@@ -4,6 +4,7 @@
 
 #include "client/sync/engine/add_planner.h"
 #include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/move_rule.h"
 #include "client/sync/engine/plan_checks.h"
 #include "client/sync/engine/restore_rule.h"
 #include "client/sync/names.h"
@@ -32,12 +33,6 @@ bool pushes_move(const Item& item) {
 
 Op left_on_server(const ItemPtr& item) {
   return {Type::unsyncable, item, nullptr, "It was changed, moved or deleted on the server, and this folder only uploads."};
-}
-
-Op left_behind(const ItemPtr& item) {
-  return {Type::refused, item, nullptr,
-          "It or its folder was moved to another disk, so your changes stay on this computer. Move them there, or upload them to "
-          "this disk with: gabion-sync include PATH"};
 }
 
 class Planner : PlanChecks {
@@ -295,13 +290,29 @@ class Planner : PlanChecks {
     return {agreed == base ? Type::rest : Type::agree_on_content, item};
   }
 
+  // Of two moves the server's wins, but it must not take along what the user has written in another folder.
+  Op keep_work_in_place(const ItemPtr& item) const {
+    if (flow_ == Flow::download || !is_move_contested(*item)) return {Type::rest, item};
+    if (item->kind == Kind::file) {
+      if (item->local->digest.empty()) return {Type::hash, item};
+      return {is_edited(Side::local, *item) && item->local->digest != item->remote->digest ? Type::unsync : Type::rest, item};
+    }
+    if (!has_unsent_contents(tree_, *item)) return {Type::rest, item};
+    return {
+        Type::refused, item, nullptr,
+        "Someone else has moved or renamed it too, so your changes in it stay on this computer. Move them out of it, or let them "
+        "follow it with: gabion-sync include PATH"};
+  }
+
   Op merge_place(const ItemPtr& item, const Location& here) const {
     if (item->local->place == item->remote->place) return {remote_moved(*item) ? Type::agree_on_place : Type::rest, item};
+    if (Op contest = keep_work_in_place(item); contest.type != Type::rest) return contest;
     if (remote_moved(*item)) return flow_ == Flow::upload ? left_on_server(item) : pull_move(item);
     return flow_ == Flow::download ? Op{Type::forget_place, item} : push_move(item, here);
   }
 
   bool can_move(Side side, const Item& item, const Place& target) const {
+    if (side == Side::remote && move_awaits_move(tree_, item)) return false;
     return is_on_both_sides(target.parent) && !tree_.is_within(side, target.parent, item.key) && !tree_.at(side, target);
   }
 
@@ -312,7 +323,7 @@ class Planner : PlanChecks {
     const Place& target = item->local->place;
     if (is_in_refused_folder(*item)) return {Type::forget_place, item};
     if (is_in_moved_away_folder(*item)) return left_behind(item);
-    if (!is_on_both_sides(target.parent)) return {Type::wait, item};
+    if (!is_on_both_sides(target.parent) || move_awaits_move(tree_, *item)) return {Type::wait, item};
     if (tree_.is_within(Side::remote, target.parent, item->key)) {
       // On the server the target is still inside the item. If no local move will change that, the two sides' moves form a cycle.
       for (ItemPtr above = tree_.get(target.parent); above && above->key != item->key;
@@ -393,6 +404,8 @@ Op plan(const Tree& tree, const ItemPtr& item, WallMicros now, Flow flow) {
   if (!item->sent.empty() && item->sent.back().at + kSentLifetime < now) return {Type::expire_sent, item};
   if (std::optional<Op> op = plan_left_out(tree, item, flow)) return *std::move(op);
   Op op = flow == Flow::add ? plan_addition(tree, item, now) : Planner(tree, flow).plan(item);
+  const bool sends_file = (op.type == Type::create || op.type == Type::upload) && op.item->kind == Kind::file;
+  if (sends_file && flow != Flow::add && upload_awaits_move(tree, *op.item)) op.type = Type::wait;
   if (op.type == Type::rest && !item->sent.empty()) op.type = Type::idle;
   return op;
 }

@@ -32,11 +32,12 @@ Error another_disk() {
 
 }  // namespace
 
-RemoteObserver::RemoteObserver(Tree& tree, Feed& feed, DeleteGuard& guard, const Clock& clock)
+RemoteObserver::RemoteObserver(Tree& tree, Feed& feed, DeleteGuard& guard, const Clock& clock, Flow flow)
     : tree_(tree),
       feed_(feed),
       guard_(guard),
       clock_(clock),
+      flow_(flow),
       cursor_(tree.store().setting("cursor")),
       is_listing_(tree.store().setting("listed").empty()),
       is_foreign_(!tree.store().setting("foreign").empty()) {}
@@ -332,6 +333,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
   Item item = known ? *known : Item();
   if (node.deleted) {
     if (!known) return;
+    if (node.id == tree_.top_id()) tree_.store().set("top_moved_away", node.moved_away ? "1" : "");
     const bool is_own = std::ranges::any_of(item.sent, [](const Sent& sent) { return sent.change == Sent::Change::remove; });
     if (is_own) {
       tree_.store().record({clock_.wall(), Event::What::deleted_remotely, tree_.shown_path(item), {}});
@@ -372,11 +374,21 @@ void RemoteObserver::apply(const RemoteNode& node) {
   if (!item.remote || item.remote->revision != remote.revision) confirm_sent(item, remote);
   // Without a merge base, the folder will not show that it was moved.
   if (!item.synced && item.remote && item.remote->place != remote.place) spare_below(tree_, Side::remote, item.key);
+  if (item.kind == Kind::folder && item.remote && item.remote->place != remote.place) note_replaced_folder(remote.place);
   const bool is_filed = item.remote && item.remote->place != remote.place && item.synced && item.synced->place != remote.place;
   const Key key = item.key;
   item.remote = std::move(remote);
   tree_.save(std::move(item));
   if (is_filed) note_filing(tree_, key);
+}
+
+// A folder that does not download would take the one that was moved there for its own, which the server has deleted.
+void RemoteObserver::note_replaced_folder(const Place& place) {
+  const ItemPtr own = flow_ == Flow::upload || flow_ == Flow::add ? tree_.at(Side::local, place) : nullptr;
+  if (!own || own->kind != Kind::folder || own->remote) return;
+  Item folder = *own;
+  folder.local->is_moved_away = true;
+  tree_.save(std::move(folder));
 }
 
 // Every request names the revision that it changes. So one of them made this revision, or none, and the others will fail.

@@ -17,7 +17,7 @@ namespace gabion::sync {
 
 class RemoteObserver {
  public:
-  RemoteObserver(Tree& tree, Feed& feed, DeleteGuard& guard, const Clock& clock);
+  RemoteObserver(Tree& tree, Feed& feed, DeleteGuard& guard, const Clock& clock, Flow flow);
 
   // Reads a few pages if there is anything new. Returns whether the tree has every change from before the call.
   Result<bool> observe();
@@ -52,6 +52,7 @@ class RemoteObserver {
   Result<> merge_with_foreign_disk();
   void note_if_earlier(const Item& item, const RemoteNode& node);
   void apply(const RemoteNode& node);
+  void note_replaced_folder(const Place& place);
   void confirm_sent(Item& item, const Remote& remote);
   Key key_of_folder(const std::string& id);
 
@@ -59,6 +60,7 @@ class RemoteObserver {
   Feed& feed_;
   DeleteGuard& guard_;
   const Clock& clock_;
+  const Flow flow_;
   std::string cursor_;  // empty until the listing is complete
   std::string next_page_;
   std::string listed_at_;  // the cursor of the listing's first page

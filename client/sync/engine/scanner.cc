@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/move_rule.h"
 #include "client/sync/engine/vacated_keys.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
@@ -122,13 +123,15 @@ void Scanner::withhold_below(Key folder) {
 }
 
 void Scanner::release_below(Key key) {
-  const auto allow = [](Item& item) { item.local->is_refused = item.local->is_moved_away = false; };
+  const auto allow = [](Item& item) {
+    item.local->is_refused = item.local->is_moved_away = false;
+    if (is_move_contested(item)) item.synced->place = Place();
+  };
   tree_.edit_below(Side::local, key, allow);
   for (ItemPtr above = tree_.get(key); above && above->local; above = tree_.get(above->local->place.parent)) {
-    if (!above->local->is_refused && !above->local->is_moved_away) continue;
     Item item = *above;
     allow(item);
-    tree_.save(std::move(item));
+    if (item != *above) tree_.save(std::move(item));
   }
   for (const ItemPtr& item : skipped_below(key, Skip::withheld)) {
     mark(item->local->place.parent);
@@ -439,6 +442,8 @@ void Scanner::attach(Key folder, const Entry& entry) {
   item.local->skip = entry.skip;
   set_stamp(*item.local, entry.stamp);
   if (is_new && !withheld_.text().empty()) item.local->is_refused = withheld_.was_refused(tree_.shown_path(item), entry.stamp);
+  if (item.kind == Kind::file && !item.synced && was_vacated_by_move(tree_, item, clock_.wall()))
+    item.local->is_moved_away = true;
   missing_.erase(item.key);
   if (item.kind == Kind::folder) visit(item.key);
   tree_.save(std::move(item));

@@ -76,6 +76,12 @@ Result<Scope::Rules> Scope::load_outer_rules() {
   if (tree_.top_id() == kRootId) return Rules::same;
   const ItemPtr top = tree_.store().with_id(tree_.top_id());
   const auto path = top ? tree_.outer_path(*top) : std::nullopt;
+  if (!path && !tree_.store().setting("top_moved_away").empty()) {
+    return Error(
+        Errc::not_found,
+        "The folder on the server was moved to another disk. Run \"gabion-sync remove\", and then \"gabion-sync add\" with "
+        "its new address if you have access to it.");
+  }
   if (!path) {
     return Error(Errc::not_found,
                  "The folder on the server was deleted. Restore it from the disk's trash, or run \"gabion-sync remove\" and "

@@ -1,13 +1,17 @@
 // A program may save a document long after its name was vacated. So the Store remembers the named encryption keys of the files
-// that have left their places in the last hour, in a fixed number of slots.
+// that have left their places in the last hour, in a fixed number of slots. For a day it also remembers the paths of those that
+// went to another disk.
 #pragma once
 
-#include "client/sync/store.h"
+#include "client/sync/engine/tree.h"
 
 namespace gabion::sync {
 
 void note_vacated_key(Store& store, const Local& file, WallMicros now);
 // Empty if there is none.
 std::string vacated_key(Store& store, const Place& place, WallMicros now);
+
+void note_vacated_by_move(Store& store, const std::string& path, WallMicros now);
+bool was_vacated_by_move(const Tree& tree, const Item& file, WallMicros now);
 
 }  // namespace gabion::sync

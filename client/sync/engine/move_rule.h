@@ -1,0 +1,22 @@
+// A folder decides who can read what is in it. So nothing is sent into a folder, or a file, that the server has in another folder
+// than the one in which the user has put it.
+#pragma once
+
+#include "client/sync/engine/tree.h"
+
+namespace gabion::sync {
+
+// Whether the user has put it into another folder, where the server does not have it.
+bool has_unsent_parent(const Item& item);
+// Whether the server has also moved or renamed it.
+bool is_move_contested(const Item& item);
+
+// Whether the local file's bytes must wait for such a move.
+bool upload_awaits_move(const Tree& tree, const Item& file);
+// Likewise the item's own move.
+bool move_awaits_move(const Tree& tree, const Item& item);
+
+// Whether the local folder contains something that the server's does not.
+bool has_unsent_contents(const Tree& tree, const Item& folder);
+
+}  // namespace gabion::sync
