@@ -94,10 +94,10 @@ def moved_to_another_disk(scene, laptop):
     shell(laptop, "sed -i s/s/again/ v/saved; echo more >> v/hr/new; echo later > v/hr/later")
     laptop.sync(code=1)
     check_equal(files(scene.disk.contents()), {}, "the disk")
-    check_equal(sorted(files(laptop.tree())), ["v/hr/a/edited", "v/hr/later", "v/hr/new", "v/saved"], "the folder")
+    check_equal(sorted(files(laptop.tree())), ["renamed", "v/hr/a/edited", "v/hr/later", "v/hr/new", "v/saved"], "the folder")
     laptop.run("include", laptop.folder / "v/hr/a/edited")
     laptop.sync(code=1)
-    shell(laptop, "rm v/saved v/hr/new v/hr/later")
+    shell(laptop, "rm renamed v/saved v/hr/new v/hr/later")
     laptop.sync()
     check_equal(files(scene.disk.contents()), {"v/hr/a/edited": b"e\n"}, "what was included")
 
@@ -171,6 +171,32 @@ def moved_by_both(scene, laptop):
     laptop.run("include", laptop.folder / "own/e")
     laptop.sync()
     check_equal(secrets(scene), ["own/a", "own/b", "own/n", "own/z", "pub/e2/b"], "the files after both remedies")
+
+
+def removed_before_publishing(scene):
+    scene.disk.fill({f"own/{name}/x/y": b"secret" for name in "abc"} | {"pub/": None})
+    laptop = added(scene)
+    shell(laptop, "cd own; mv a/x/y 1; mv b/x/y 2; rm -r c/x; mv a b c ../pub")
+    for name in "ac":
+        scene.disk.put(f"own/{name}/x/y", b"edited")
+    scene.disk.move("own/b/x/y", "own/b/z")
+    check("Move it back" in laptop.sync(code=1), "the folders are not listed")
+    check_equal(scene.disk.children("pub"), [], "what is published")
+    shell(laptop, "mv pub/a pub/b own")
+    laptop.run("include", laptop.folder / "pub/c")
+    laptop.sync()
+    check_equal(sorted(files(scene.disk.contents())), ["own/1", "own/a/x/y", "own/b/z", "pub/c/x/y"], "the files")
+
+
+def moved_into_lost_folder(scene):
+    scene.disk.fill({"hr/a": b"x", "team/b": b"x"})
+    laptop = added(scene)
+    shell(laptop, "mv team hr")
+    move_away(scene, "hr")
+    check("deletes it for everyone" in laptop.sync(code=1), "the folder is not said to be synced")
+    shell(laptop, "mv hr/team .; rmdir hr")
+    laptop.sync()
+    check_equal(files(scene.disk.contents()), {"team/b": b"x"}, "the disk")
 
 
 def move_waits_for_lock(scene):
@@ -248,4 +274,5 @@ if __name__ == "__main__":
     need_mounts()
     run_cases([folder_moved_after_deletions, file_moved_after_replacement, filed_while_successor_waits, moved_under_ignore_rule,
                key_between_synced_disks, edit_in_deleted_folder, moved_to_another_disk, moved_between_synced_disks,
-               moved_by_both, move_waits_for_lock, saved_after_move_away, one_way_into_lost_folder, subfolder_moved_away])
+               moved_by_both, move_waits_for_lock, saved_after_move_away, one_way_into_lost_folder, subfolder_moved_away,
+               removed_before_publishing, moved_into_lost_folder])

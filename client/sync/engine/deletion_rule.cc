@@ -68,7 +68,7 @@ bool is_displaced(Side keeping, const Item& item) {
 
 bool deletion_covers(const Tree& tree, Side keeping, const Item& item) {
   if (item.kind == Kind::file && is_edited(keeping, item) && !planted(Bug::sync_delete_beats_edit)) return false;
-  if (was_moved_away(item)) return true;
+  if (was_moved_away(item)) return item.kind == Kind::folder || !is_displaced(keeping, item);
   const auto folders = tree.ancestors(keeping, item);
   const auto is_moved = [&](const ItemPtr& folder) {
     return is_displaced(keeping, *folder) && (keeping == Side::remote || (!folder->remote && is_rescue(tree, *folder)));

@@ -3,8 +3,28 @@
 #include <algorithm>
 
 #include "client/sync/engine/carried_work.h"
+#include "client/sync/engine/deletion_rule.h"
 
 namespace gabion::sync {
+namespace {
+
+std::string allowance_setting(const Item& folder) { return "may_carry " + std::to_string(folder.key); }
+
+bool is_move_undecided(const Tree& tree, const Item& folder) {
+  return folder.kind == Kind::folder && has_unsent_parent(folder) && !is_move_contested(folder) &&
+         tree.store().setting(allowance_setting(folder)) != folder.remote->revision;
+}
+
+bool is_changed_on_server(const Item& item) {
+  if (!item.synced || !item.remote) return false;
+  return item.remote->place != item.synced->place || (item.kind == Kind::file && is_edited(Side::remote, item));
+}
+
+bool was_removed_from(const Tree& tree, const Item& item, Key folder) {
+  return tree.is_within(Side::remote, item.synced->place.parent, folder) && !tree.is_within(Side::local, item.key, folder);
+}
+
+}  // namespace
 
 bool has_unsent_parent(const Item& item) {
   if (!item.synced || !item.remote || !item.local || item.synced->place.parent == 0) return false;
@@ -34,6 +54,32 @@ bool has_unsent_contents(const Tree& tree, const Item& folder) {
     found = found || is_unsent_file(item) || (has_unsent_parent(item) && !tree.is_within(Side::remote, item.key, folder.key));
   });
   return found;
+}
+
+bool carries_removed_item(const Tree& tree, const Item& folder) {
+  if (!is_move_undecided(tree, folder)) return false;
+  bool found = false;
+  tree.for_below(Side::remote, folder.key, [&](const Item& item) {
+    found = found || (is_changed_on_server(item) && was_removed_from(tree, item, folder.key));
+  });
+  return found;
+}
+
+bool blocks_move(const Tree& tree, const Item& item) {
+  if (!is_changed_on_server(item)) return false;
+  const auto folders = tree.ancestors(Side::remote, item).value_or(std::vector<ItemPtr>());
+  return std::ranges::any_of(folders, [&](const ItemPtr& folder) {
+    return is_move_undecided(tree, *folder) && was_removed_from(tree, item, folder->key);
+  });
+}
+
+void allow_move(Tree& tree, const Item& item) {
+  const bool follows = item.kind == Kind::folder && is_move_contested(item);
+  if (!follows && !carries_removed_item(tree, item)) return;
+  Item folder = item;
+  if (follows) folder.synced->place = Place();
+  if (!follows) tree.store().set(allowance_setting(folder), folder.remote->revision);
+  tree.save(std::move(folder));
 }
 
 }  // namespace gabion::sync

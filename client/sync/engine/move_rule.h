@@ -19,4 +19,11 @@ bool move_awaits_move(const Tree& tree, const Item& item);
 // Whether the local folder contains something that the server's does not.
 bool has_unsent_contents(const Tree& tree, const Item& folder);
 
+// Whether the folder's move would take along something that the user has removed from it, because someone else has changed that.
+bool carries_removed_item(const Tree& tree, const Item& folder);
+// Whether it is such an item. It is not merged until the user decides, as nothing would show the removal afterwards.
+bool blocks_move(const Tree& tree, const Item& item);
+// The user's decision: the folder follows the server's move, or carries those items.
+void allow_move(Tree& tree, const Item& item);
+
 }  // namespace gabion::sync

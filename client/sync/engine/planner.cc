@@ -50,6 +50,7 @@ class Planner : PlanChecks {
       return item->local ? only_local(item, here) : only_remote(item, there);
     }
     if (there.state == State::ignored && here.state == State::ignored) return {Type::detach, item};
+    if (flow_ != Flow::download && blocks_move(tree_, *item)) return {Type::wait, item};
     const bool is_there = there.state == State::included;
     if (!item->local) return is_there ? gone_locally(item) : Op{Type::unsync, item};
     if (!is_there) return gone_remotely(item);
@@ -322,7 +323,18 @@ class Planner : PlanChecks {
     if (Op refusal = check_local_path(item, here); refusal.type != Type::rest) return refusal;
     const Place& target = item->local->place;
     if (is_in_refused_folder(*item)) return {Type::forget_place, item};
-    if (is_in_moved_away_folder(*item)) return left_behind(item);
+    if (is_in_moved_away_folder(*item)) {
+      return {
+          Type::refused, item, nullptr,
+          "You moved it into a folder that has gone to another disk. It is still synced with its old place, so deleting it here "
+          "deletes it for everyone. Move it out of that folder."};
+    }
+    if (carries_removed_item(tree_, *item)) {
+      return {
+          Type::refused, item, nullptr,
+          "Someone else has changed a file that you had removed from it, so its move would take that file along. Move it back, "
+          "or go ahead with: gabion-sync include PATH"};
+    }
     if (!is_on_both_sides(target.parent) || move_awaits_move(tree_, *item)) return {Type::wait, item};
     if (tree_.is_within(Side::remote, target.parent, item->key)) {
       // On the server the target is still inside the item. If no local move will change that, the two sides' moves form a cycle.

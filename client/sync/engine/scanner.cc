@@ -123,11 +123,10 @@ void Scanner::withhold_below(Key folder) {
 }
 
 void Scanner::release_below(Key key) {
-  const auto allow = [](Item& item) {
-    item.local->is_refused = item.local->is_moved_away = false;
-    if (is_move_contested(item)) item.synced->place = Place();
-  };
+  const auto allow = [](Item& item) { item.local->is_refused = item.local->is_moved_away = false; };
   tree_.edit_below(Side::local, key, allow);
+  tree_.for_below(Side::local, key, [&](const Item& item) { allow_move(tree_, item); });
+  if (const ItemPtr top = tree_.get(key)) allow_move(tree_, *top);
   for (ItemPtr above = tree_.get(key); above && above->local; above = tree_.get(above->local->place.parent)) {
     Item item = *above;
     allow(item);

@@ -58,6 +58,7 @@ class Office {
     }
     work();
     settle();
+    while (std::ranges::any_of(people_, [this](const Person& each) { return confirm_move(each); })) settle();
     // A reader who becomes an editor.
     for (SimClient& computer : computers_) {
       if (std::exchange(computer.is_reader, false)) computer.kill();
@@ -95,13 +96,25 @@ class Office {
 
   void observe() { expected_.observe(visible(*protocols_)); }
 
+  std::vector<Problem> failures_of(const Person& person) {
+    if (person.computer == nullptr && person.role != Role::on_demand) return {};
+    return engine_of(person).status().failures.first;
+  }
+  Engine& engine_of(const Person& person) {
+    return person.computer != nullptr ? person.computer->engine() : mount_->process().engine;
+  }
+
+  // Returns whether the computer has asked about a folder's move.
+  bool confirm_move(const Person& person) {
+    return std::ranges::any_of(failures_of(person), [&](const Problem& problem) {
+      return problem.reason.starts_with("Someone else") && engine_of(person).release(problem.path).value();
+    });
+  }
+
   // The person's view without what their computer says it keeps back after a move to another disk.
   Picture without_kept(const Person& person) {
     Picture picture = visible(*person.desk);
-    if (!has_moved_away_ || (person.computer == nullptr && person.role != Role::on_demand)) return picture;
-    Engine& engine = person.computer != nullptr ? person.computer->engine() : mount_->process().engine;
-    const Status status = engine.status();
-    for (const Problem& problem : status.failures.first) {
+    for (const Problem& problem : failures_of(person)) {
       if (problem.reason.find("another disk") == std::string::npos) continue;
       const std::string top = join_path(person.role == Role::subfolder ? kSubfolder : "", problem.path);
       std::erase_if(picture, [&](const auto& each) { return is_at_or_below(each.first, top); });
@@ -176,7 +189,7 @@ class Office {
   }
 
   bool is_at_rest(const Person& person) {
-    if (person.role == Role::on_demand) return has_moved_away_ ? mount_->is_at_rest() : mount_->agrees();
+    if (person.role == Role::on_demand) return mount_->is_at_rest();
     return person.computer == nullptr || (person.computer->engine().phase() == Phase::idle && !person.computer->is_woken());
   }
 
@@ -268,7 +281,7 @@ class Office {
   }
 
   void move_away(const Picture& view, const std::string& top) {
-    server_.moves_away = has_moved_away_ = true;
+    server_.moves_away = true;
     if (protocols_->remove(top)) expected_.moved_away(view, top);
     server_.moves_away = false;
   }
@@ -317,7 +330,6 @@ class Office {
   Expectations expected_;
   std::optional<Node> opened_;
   std::set<Token> of_camera_;
-  bool has_moved_away_ = false;
   Token tokens_ = 0;
 };
 
