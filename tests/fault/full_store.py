@@ -18,7 +18,7 @@ def reclaimable(server):
 
 
 def compacts_on_request(directory):
-    with Server(directory, drives=3, arguments=["--gc-grace", "1"]) as server:
+    with Server(directory, drives=6, arguments=["--gc-grace", "1"]) as server:
         s3 = server.s3()
         check(s3.create_bucket("data").ok and all(s3.put("data", str(i), BLOB).ok for i in range(30)), "cannot store objects")
         check(all(s3.delete("data", str(i)).ok for i in range(0, 30, 10)), "cannot delete objects")

@@ -8,7 +8,7 @@ from health import codes, survives, wait_settled
 from load import KIB, check_sweep, put_all
 from operator_cli import admin, wait_status
 from outcome import check, check_equal, run_test, say, wait_until
-from scenario import BUCKET, filled
+from scenario import BUCKET, filled, written_size
 from trio import Snapshot
 
 SIZES = (300, 6 * KIB, 200 * KIB)
@@ -42,7 +42,7 @@ def missing_at_start(server, ledger, _):
     for segment in segments(server.drives[4]):
         segment.unlink()
     oldest = segments(server.drives[5])[0]
-    os.truncate(oldest, oldest.stat().st_size // 2)
+    os.truncate(oldest, written_size(oldest) // 2)
     check_claim(server.start(), ledger, server.drives[2:4], "segments were missing at the start")
 
 
@@ -51,7 +51,7 @@ def missing_while_running(server, ledger, _):
     for segment in segments(server.drives[4]):
         segment.unlink()
     for segment in segments(server.drives[5]):
-        os.truncate(segment, segment.stat().st_size // 2)
+        os.truncate(segment, written_size(segment) // 2)
     put_all(ledger, server.s3(), BUCKET, SIZES, prefix="behind-the-cut")
     wait_until(lambda: server.metric_sum("gabion_drive_index_rebuilds_total") >= 2, 30, "the node has noticed")
     wait_until(lambda: server.metric_sum("gabion_repair_shards_total") > 0, 30, "the node rebuilds")

@@ -38,6 +38,11 @@ def files_of(drive):
     return {str(path.relative_to(drive)): path for path in sorted(drive.rglob("*")) if path.is_file()}
 
 
+def written_size(path):
+    """Of a segment or a log, without the zeros that are written ahead."""
+    return len(path.read_bytes().rstrip(b"\0"))
+
+
 def kind_of(name):
     """The kind of a file: its path with numbers taken out, so that all segments are one kind."""
     return re.sub(r"[0-9a-f]{8,}|\d+", "#", name)

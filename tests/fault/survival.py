@@ -22,6 +22,7 @@ from ledger import Ledger
 from load import KIB, check_sweep, perform, sweep
 from operator_cli import admin, wait_status
 from outcome import check, run_test, say, wait_until
+from scenario import written_size
 from server import ROOT, Server, pause
 from shifted import DAY, SharedShift, ShiftedClient
 from sickness import Sickness, wait_named
@@ -140,7 +141,7 @@ def damage_segments(store, drive):
         if remove:
             segment.unlink()
         else:
-            os.truncate(segment, int(segment.stat().st_size * share))
+            os.truncate(segment, int(written_size(segment) * share))
 
 
 def segments_lost_while_stopped(store, drive):

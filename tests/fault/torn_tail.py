@@ -6,7 +6,7 @@ import random
 
 from load import check_sweep, put_all
 from outcome import check, run_test, say
-from scenario import BUCKET, files_of, filled
+from scenario import BUCKET, files_of, filled, written_size
 
 
 def newest(drive, part):
@@ -25,7 +25,7 @@ def body(directory):
             for part in (".seg", "metadata/log"):
                 path = newest(drive, part)
                 if path is not None:
-                    os.truncate(path, max(0, len(path.read_bytes().rstrip(b"\0")) - cut))
+                    os.truncate(path, max(0, written_size(path) - cut))
                     torn.append(path)
         for drive in server.drives[2:]:  # a write that was never acknowledged: bytes behind the last record
             path = newest(drive, ".seg")

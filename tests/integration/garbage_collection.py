@@ -15,7 +15,7 @@ def segment_bytes(server):
     total = 0
     for path in (server.drives[0] / "segments").iterdir():
         try:
-            total += path.stat().st_size
+            total += len(path.read_bytes().rstrip(b"\0"))  # without zeros that are written ahead
         except FileNotFoundError:  # compacted meanwhile
             continue
     return total

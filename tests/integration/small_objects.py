@@ -16,8 +16,8 @@ INDEX_BYTES = 6 * 64  # of one object's shards, in the indexes of the drives
 
 
 def segment_bytes(server):
-    """With the headers and the padding of records and appends."""
-    return sum(path.stat().st_size for drive in server.drives for path in (drive / "segments").iterdir())
+    """With the headers and the padding of records and appends, but without zeros that are written ahead."""
+    return sum(len(path.read_bytes().rstrip(b"\0")) for drive in server.drives for path in (drive / "segments").iterdir())
 
 
 def put_all(server, size):

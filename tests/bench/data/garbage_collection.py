@@ -64,7 +64,7 @@ def body(directory):
 
 
 def drive_bytes(drive):
-    listed = subprocess.run(["du", "-sb", drive / "segments"], check=False, capture_output=True, text=True)
+    listed = subprocess.run(["du", "-sB1", drive / "segments"], check=False, capture_output=True, text=True)
     return int(listed.stdout.split()[0])
 
 
