@@ -57,7 +57,7 @@ class Host:
 
 
 def spawn(cleanup, command, **options):
-    process = cleanup.enter_context(subprocess.Popen(command, stdin=subprocess.DEVNULL, **options))
+    process = cleanup.enter_context(subprocess.Popen(command, stdin=subprocess.DEVNULL, start_new_session=True, **options))
     cleanup.callback(process.kill)
 
 
