@@ -36,7 +36,7 @@ struct FeedPage {
   std::string cursor;
   bool more = false;
   std::optional<RestorePoint> restore = {};          // of a foreign cursor
-  std::vector<std::string> deleted_by_restore = {};  // ids of nodes
+  std::vector<std::string> changed_by_restore = {};  // ids of nodes
 };
 
 class Feed {

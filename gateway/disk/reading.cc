@@ -98,13 +98,13 @@ task<Outcome<>> list_changes(const Service& service, Request& request) {
   for (const metadata::JournalEntry& entry : page.changes) {
     json::object node = located_json(request, before && entry.has_before() ? entry.before() : entry.node(), locators);
     if (before && !entry.has_before()) node["deleted"] = true;
-    if (entry.node().deleted() && entry.origin().cause() == metadata::CAUSE_RESTORE) undone.push_back(node["id"]);
+    if (entry.has_before() && entry.origin().cause() == metadata::CAUSE_RESTORE) undone.push_back(node["id"]);
     marks.add_own(entry, node);
     changes.push_back(std::move(node));
   }
   json::object body;
   body["changes"] = std::move(changes);
-  if (!undone.empty()) body["deleted_by_restore"] = std::move(undone);
+  if (!undone.empty()) body["changed_by_restore"] = std::move(undone);
   body["cursor"] = page.cursor;
   body["more"] = page.more;
   co_return co_await request.respond(std::move(body));

@@ -35,6 +35,7 @@ bool is_undone(const DiskRestore& restore, std::string_view key, WallMicros time
 // The same for a time from another server's listing, which may lack the fraction of the second.
 bool may_be_undone(const DiskRestore& restore, std::string_view key, WallMicros listed);
 // Whether the stamp is of such a write to this bucket, whose Stamp.origin is `origin`, or to a predecessor.
+// Another site's write counts up to the backup's last point.
 bool is_undone_replica(const DiskRestore& restore, std::string_view origin, std::string_view key, const Stamp& stamp);
 
 // For a cursor whose later changes were left out: the prefixes to which that is limited, as the caller sees them. The other

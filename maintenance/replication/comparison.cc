@@ -19,13 +19,17 @@ constexpr int kKeysAskedInPage = 25;  // one by one, so this bounds the time of 
 // Some servers list whole seconds.
 bool is_earlier_second(WallMicros one, WallMicros other) { return one / 1'000'000 < other / 1'000'000; }
 
-// `there` is nullptr if the target lists no such object. A target that encrypts has other ETags.
-bool listings_agree(const metadata::ListedVersion& here, const s3client::Listed* there) {
-  if (there == nullptr || here.delete_marker) return there == nullptr && here.delete_marker;
+bool has_etag(const metadata::ListedVersion& here, const s3client::Listed& there) {
   metadata::Version version;
   version.set_etag(here.etag);
   version.set_etag_parts(here.etag_parts);
-  return there->etag == gateway::objects::etag_text(version) || (there->size == here.size && there->modified >= here.modified);
+  return there.etag == gateway::objects::etag_text(version);
+}
+
+// `there` is nullptr if the target lists no such object. A target that encrypts has other ETags.
+bool listings_agree(const metadata::ListedVersion& here, const s3client::Listed* there) {
+  if (there == nullptr || here.delete_marker) return there == nullptr && here.delete_marker;
+  return has_etag(here, *there) || (there->size == here.size && there->modified >= here.modified);
 }
 
 // A later write or deletion at the target is no loss.
@@ -126,7 +130,8 @@ task<Result<bool>> is_ahead(Context ctx, metadata::Metadata& metadata, metadata:
   CO_TRY(const metadata::VersionPage page, co_await metadata.list_versions(ctx, request));
   if (page.versions.empty() || page.versions.front().key != there.key) co_return !there.delete_marker;
   const metadata::ListedVersion& here = page.versions.front();
-  co_return !(here.delete_marker && there.delete_marker) && !is_earlier_second(there.modified, here.modified);
+  const bool is_same = there.delete_marker ? here.delete_marker : !here.delete_marker && has_etag(here, there);
+  co_return !is_same && !is_earlier_second(there.modified, here.modified);
 }
 
 // A delete marker has no stamp at other servers, so every one of that period counts.
@@ -138,12 +143,15 @@ task<Result<ComparedPage>> find_undone(Context ctx, metadata::Metadata& metadata
   options.after = std::move(after);
   if (standing.route.rules.size() == 1) options.prefix = standing.route.rules.front().prefix();
   CO_TRY(s3client::Listing theirs, co_await client.list_versions(standing.route.target, std::move(options)));
+  gateway::objects::DiskRestore with_lost = restores;
+  *with_lost.add_undone() = restores.lost();
   std::ranges::stable_sort(theirs.entries, {}, &s3client::Listed::key);
   if (theirs.truncated && !theirs.entries.empty()) out.next = theirs.entries.back().key;
   int asked = 0;
   for (const s3client::Listed& there : theirs.entries) {
     ++out.listed;
-    if (!there.latest || !gateway::objects::may_be_undone(restores, there.key, there.modified)) continue;
+    if (!there.latest || !gateway::objects::may_be_undone(there.delete_marker ? restores : with_lost, there.key, there.modified))
+      continue;
     CO_TRY(const bool differs, co_await is_ahead(ctx, metadata, standing.progress.bucket(), there));
     if (!differs) continue;
     if (there.delete_marker) {
@@ -155,7 +163,9 @@ task<Result<ComparedPage>> find_undone(Context ctx, metadata::Metadata& metadata
     const auto head = co_await client.call(std::move(request));
     if (!head && s3client::retry_helps(head.error())) co_return head.error();
     const auto stamp = head ? gateway::objects::stamp_in(*head) : std::nullopt;
-    if (stamp && gateway::objects::is_undone_replica(restores, origin, there.key, *stamp)) out.undone.push_back(there.key);
+    if (stamp && gateway::objects::is_undone_replica(with_lost, origin, there.key, *stamp)) {
+      (gateway::objects::is_undone_replica(restores, origin, there.key, *stamp) ? out.undone : out.newer).push_back(there.key);
+    }
     if (++asked < kKeysAskedInPage) continue;
     out.next = there.key;
     break;
@@ -170,7 +180,7 @@ task<Result<ComparedPage>> compare_page(Context ctx, metadata::Metadata& metadat
   CO_TRY(ComparedPage out, co_await find_losses(ctx, metadata, remotes, standing, after));
   CO_TRY(const metadata::Bucket bucket, co_await metadata.bucket(ctx, standing.progress.bucket_name()));
   CO_TRY(const auto restores, co_await gateway::upkeep::read_restore_state(ctx, metadata, bucket));
-  if (restores.undone().empty() || !out.refusal.empty()) co_return out;
+  if ((restores.undone().empty() && !restores.has_lost()) || !out.refusal.empty()) co_return out;
   CO_TRY(const auto client, co_await remotes.client(ctx, standing.route.remote));
   std::string origin = gateway::objects::stamp_of(ids, bucket.id(), {}).origin;
   auto ahead = co_await find_undone(ctx, metadata, *client, standing, restores, std::move(origin), std::move(after));
@@ -180,11 +190,14 @@ task<Result<ComparedPage>> compare_page(Context ctx, metadata::Metadata& metadat
     co_return out;
   }
   out.undone = std::move(ahead->undone);
+  out.newer = std::move(ahead->newer);
   if (!ahead->next.empty() && (out.next.empty() || ahead->next < out.next)) {
     out.next = ahead->next;
     out.listed = ahead->listed;
   }
-  std::erase_if(out.undone, [&](const std::string& key) { return !out.next.empty() && key > out.next; });
+  for (auto* keys : {&out.undone, &out.newer}) {
+    std::erase_if(*keys, [&](const std::string& key) { return !out.next.empty() && key > out.next; });
+  }
   co_return out;
 }
 

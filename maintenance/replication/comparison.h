@@ -20,6 +20,7 @@ struct ComparedPage {
   std::vector<std::string> missing;  // keys whose current version the target had, and has lost
   bool lacks_own = false;            // one of those versions was written there
   std::vector<std::string> undone;   // keys whose current version there is a change that a restore has undone here
+  std::vector<std::string> newer;    // or a write that a recovery has lost here
   std::string next;                  // `after` of the next page; empty: there is none
   std::string refusal;               // why the target cannot be listed
 };

@@ -2,14 +2,14 @@
 brings them back."""
 
 from backups import JOB_FAILED, contents
-from disaster import Repository, moment
+from disaster import Repository, flush, moment
 from operator_cli import admin
 from outcome import check, check_equal, run_test, say
 from replication import MIB, add_remote, drain, must, put_rules, remove_versions, rule, standing, versioned_bucket
 from server import Server
 
 GOOD = {"deleted": b"good", "overwritten": b"good", "same": b"good"}
-ATTACKED = ["deleted", "note", "overwritten"]
+ATTACKED = ["by-b", "deleted", "note", "overwritten"]
 OTHERS = {f"from-b/{number}": b"good" for number in range(30)}  # more than a page of the comparison asks for
 
 
@@ -18,7 +18,7 @@ def objects(server):
 
 
 def attack(directory, b):
-    """Returns a backup that lacks the attack, and a time before it."""
+    """Returns a backup that has only the start of the attack, and a time before it."""
     repository, copy = Repository(directory), Repository(directory / "copy")
     with Server(directory / "lost", drives=1) as a:
         must(a.s3().create_bucket("zzz"))  # so that the recovery gives "app" another number
@@ -30,8 +30,11 @@ def attack(directory, b):
         for key, data in GOOD.items():
             must(a.s3().put("app", key, data))
         repository.add(a)
-        repository.snapshot(a, copy.path)
         before = moment()
+        must(b.s3().put("app", "by-b", b"evil"))
+        drain(b, "app")
+        flush(a)
+        repository.snapshot(a, copy.path)
         must(a.s3().delete("app", "deleted"))
         must(a.s3().put("app", "overwritten", b"evil"))
         must(a.s3().multipart("app", "note", [bytes(5 * MIB), b"evil"]))
@@ -52,18 +55,18 @@ def in_place(a, repository, before):
     admin(a, "backup", "restore", "old", "--bucket", "app", "--in-place", "--at", before, "--yes", "--wait")
 
 
-def check_stays_undone(a, b):
+def check_stays_undone(a, b, attacked):
     admin(a, "backup", "restore", "enable-rules")
     admin(a, "place", "take-over", "--yes")
     for verb in ("status", "resync"):
         said = admin(a, "replication", verb, "app", "--wait", code=JOB_FAILED).stderr
-        check_equal([line[7:] for line in said.splitlines() if line.startswith("undone\t")], ATTACKED, f"what {verb} names")
+        check_equal([line[7:] for line in said.splitlines() if line.startswith("undone\t")], attacked, f"what {verb} names")
     add_remote(b, "other", a.endpoint, verb="set")
-    admin(b, "replication", "resync", "app", "--wait")
+    admin(b, "replication", "resync", "app", "--wait", code=JOB_FAILED if "by-b" in attacked else 0)
     drain(b, "app", code=JOB_FAILED)
     admin(b, "replication", "resync", "app", "--replicas", "--wait", code=JOB_FAILED)
     failures = standing(b, "app")["failures"]
-    check(sorted(each["key"] for each in failures if "has undone" in each["reason"]) == ATTACKED, f"the failures: {failures}")
+    check(sorted(each["key"] for each in failures if "has undone" in each["reason"]) == attacked, f"the failures: {failures}")
     check_equal(objects(a), GOOD | OTHERS, "the restored site")
 
 
@@ -80,12 +83,13 @@ def write_again(a, b):
 
 
 def body(directory):
-    for restore, remedy in ((recovery, delete_there), (in_place, write_again)):
+    # A restore in place deletes the key that the backup has, and that is replicated.
+    for restore, attacked, remedy in ((recovery, ATTACKED, delete_there), (in_place, ATTACKED[1:], write_again)):
         say(restore.__name__)
         folder = directory / restore.__name__
         with Server(folder / "b", drives=1) as b, Server(folder / "a", drives=1) as a:
             restore(a, *attack(folder, b))
-            check_stays_undone(a, b)
+            check_stays_undone(a, b, attacked)
             remedy(a, b)
             admin(a, "replication", "retry", "app", "--wait")
             for site in (a, b):

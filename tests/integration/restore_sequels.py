@@ -1,6 +1,7 @@
 """A restore stays in force through what follows it: another recovery, a restore in place, or a folder that is added again.
 Arguments: the cases to run; by default all."""
 
+import shutil
 import sys
 
 from backed_up_site import AFTER, GOOD, LATER, change, files_of, left_out, run_sites
@@ -200,6 +201,55 @@ def removed_and_added_again(site):
     site.check_settled({**GOOD, "sent": b"later"}, sender)
 
 
+def replace_by_copy(computer, copy=None):
+    copy = copy or shutil.copytree(computer.folder, computer.home / "copy")
+    shutil.rmtree(computer.folder)
+    copy.rename(computer.folder)
+
+
+def folders_without_merge_bases(site):
+    site.disk.fill(GOOD)
+    copied, put_back, ignoring, unmarked = (site.computer() for _ in range(4))
+    sender = site.computer("--upload-only")
+    sender.write({"sent": b"good"})
+    sender.sync()
+    good, then = {**GOOD, "sent": b"good"}, site.point()
+    sender.write({"sent": b"later"})
+    site.disk.put("note", b"later")
+    for computer in (sender, copied, put_back, ignoring, unmarked):
+        computer.sync()
+    earlier = shutil.copytree(put_back.folder, put_back.home / "earlier")
+    site.recover(site.repository, "--at", then)
+    (ignoring.folder / ".gabion/ignore").write_text("note\nsent\n")
+    for computer in (put_back, ignoring, sender):
+        computer.sync()
+    (ignoring.folder / ".gabion/ignore").write_text("")
+    for computer, copy in ((copied, None), (sender, None), (put_back, earlier)):
+        replace_by_copy(computer, copy)
+    sender.says("gabion-sync include", "run", "--once")
+    site.check_settled(good, copied, put_back, ignoring)
+    for computer in (copied, put_back, ignoring):
+        check_equal(left_out(computer), {"note": b"later", "sent": b"later"}, "what was set aside")
+    (copied.folder / ".gabion/left-out/note").rename(copied.folder / "note")
+    site.check_settled({**good, "note": b"later"}, copied)
+    sender.run("include", sender.folder / "sent")
+    sender.sync()
+    check_equal(site.disk.read("sent"), b"later", "the included file")
+    shutil.rmtree(unmarked.folder / ".gabion")
+    check("must not come back" in unmarked.add(f"{site.server.endpoint}/team", site.tenant.root, code=2), "the refusal")
+
+
+def copied_after_a_restore_in_place(site):
+    site.disk.fill(GOOD)
+    laptop, then = site.computer(), site.point()
+    for path in ("same", "note"):
+        site.disk.put(path, b"later")
+    laptop.sync()
+    site.restore(then)
+    replace_by_copy(laptop)
+    site.check_settled(GOOD, laptop)
+
+
 def time_after_the_last_change(site):
     site.disk.fill(GOOD)
     flush(site.server)
@@ -228,7 +278,8 @@ def dry_run_knows_the_history(site):
 
 CASES = (bucket_with_many_settings, held_rules_are_backed_up, incomplete_disk_stays_closed, lifecycle_waits_for_closed_disk,
          false_alarm, prefix_after_a_recovery, prefix_after_a_snapshot, restore_in_place_is_undone,
-         files_that_a_restore_in_place_deletes, removed_and_added_again, time_after_the_last_change, dry_run_knows_the_history)
+         files_that_a_restore_in_place_deletes, removed_and_added_again, time_after_the_last_change, dry_run_knows_the_history,
+         folders_without_merge_bases, copied_after_a_restore_in_place)
 
 need_mounts()
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:], ["--lifecycle-interval", "1"]))

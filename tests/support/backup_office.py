@@ -101,9 +101,12 @@ def last_minute_is_lost(office):
     backup, objects = office.last_backup(), dict(office.objects)
     office.work(deletes=False)  # computers do not repeat a lost deletion
     office.edit_offline()
-    office.objects = objects
+    (lost,) = office.objects.keys() - objects.keys()
     office.recover(backup)
     office.resume_service()
+    said = admin(office.server, "replication", "status", "records", "--wait", code=JOB_FAILED).stderr
+    check(f"newer\t{lost}\n" in said, f"the replica's only copy is not named: {said}")
+    must(office.server.s3().put("records", lost, must(office.far.s3().get("replica", lost)).body))
 
 
 def recovery_to_before_an_attack(office):

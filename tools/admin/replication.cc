@@ -177,9 +177,9 @@ Table replication_table(Session& session, const boost::json::object& body) {
   return table;
 }
 
-// Stops at the first page that shows a loss, if it looks for those. Prints and counts the keys with undone changes.
+// Stops at the first page that shows a loss, if it looks for those. Prints and counts the keys with undone and lost changes.
 int compare_pages(Session& session, const ReplicationWish& wish, const doc::Replication& one, bool finds_losses,
-                  std::size_t& undone) {
+                  std::size_t& undone, std::size_t& newer) {
   ReplicationWish of = wish;
   of.tenant = one.tenant;
   of.bucket = one.bucket;
@@ -196,6 +196,8 @@ int compare_pages(Session& session, const ReplicationWish& wish, const doc::Repl
     }
     for (const std::string& key : page->undone) session.note(fmt::format("undone\t{}\n", escaped_text(key)));
     undone += page->undone.size();
+    for (const std::string& key : page->newer) session.note(fmt::format("newer\t{}\n", escaped_text(key)));
+    newer += page->newer.size();
     if (finds_losses && !page->missing.empty()) {
       for (const std::string& key : page->missing) session.note(fmt::format("missing\t{}\n", escaped_text(key)));
       return session.fail(
@@ -215,8 +217,13 @@ int compare_pages(Session& session, const ReplicationWish& wish, const doc::Repl
 }
 
 int compare_replicas(Session& session, const ReplicationWish& wish, const doc::Replication& one, bool finds_losses) {
-  std::size_t undone = 0;
-  const int code = compare_pages(session, wish, one, finds_losses, undone);
+  std::size_t undone = 0, newer = 0;
+  int code = compare_pages(session, wish, one, finds_losses, undone, newer);
+  if (newer != 0) {
+    code = session.fail(Exit::job_failed, fmt::format("{} has the only copies of {} writes that the recovery has lost here. Copy "
+                                                      "these keys back, or delete those versions there",
+                                                      one.destination, newer));
+  }
   if (undone == 0) return code;
   return session.fail(
       Exit::job_failed,

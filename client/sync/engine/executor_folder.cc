@@ -5,6 +5,7 @@
 
 #include "client/sync/engine/carried_work.h"
 #include "client/sync/engine/executor.h"
+#include "client/sync/engine/left_out_versions.h"
 #include "client/sync/engine/vacated_keys.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
@@ -156,6 +157,7 @@ Result<> Executor::change_folder(const LocalChange& change, Item& item) {
     return {};
   } else if (change.type == Op::Type::set_aside) {
     TRY_OK(ports_.files.set_aside(*current));
+    allow_left_out(ports_.store, current->path, *item.local);
     item.local.reset();
     item.synced.reset();
     event = {event.at, Event::What::moved_locally, join_path(kLeftOutFolder, current->path), current->path};

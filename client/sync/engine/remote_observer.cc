@@ -1,10 +1,12 @@
 #include "client/sync/engine/remote_observer.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "client/sync/engine/approvals.h"
 #include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/left_out_versions.h"
 #include "client/sync/engine/restore_rule.h"
 #include "common/planted_bugs.h"
 
@@ -81,8 +83,9 @@ Result<> RemoteObserver::read_feed() {
     list_again(page.refusal, page.restore.has_value());
     return {};
   }
+  for (const std::string& id : page.changed_by_restore) remember_replaced(tree_, id);
   for (const RemoteNode& node : page.changes) apply(node);
-  for (const std::string& id : page.deleted_by_restore) note_deleted_by_restore(tree_, id);
+  for (const std::string& id : page.changed_by_restore) note_deleted_by_restore(tree_, id);
   if (page.cursor != cursor_) tree_.store().set("cursor", page.cursor);
   cursor_ = page.cursor;
   const bool keeps_bases = is_foreign_ && tree_.store().setting("foreign") == kForeignButRestored;
@@ -235,19 +238,23 @@ Result<> RemoteObserver::finish_restore(Comparison& comparison) {
 // A change is left out if the node's path before or after it is, and paths are known only while the tree has a whole state.
 void RemoteObserver::rebase(const std::vector<RemoteNode>& nodes, const RestorePoint& restore) {
   using enum RestorePoint::Later;
-  std::vector<std::pair<ItemPtr, RestorePoint::Later>> known;
+  std::vector<std::tuple<ItemPtr, RestorePoint::Later, std::optional<std::string>>> known;
   known.reserve(nodes.size());
   for (const RemoteNode& node : nodes) {
     const ItemPtr item = tree_.store().with_id(node.id);
-    known.emplace_back(item, item ? fate_of(tree_, *item, restore) : none);
+    known.emplace_back(item, item ? fate_of(tree_, *item, restore) : none, item ? tree_.path(Side::remote, *item) : std::nullopt);
   }
   for (const RemoteNode& node : nodes) apply(node);
   std::vector<std::string> undeleted;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    const auto& [before, fate] = known[i];
+    const auto& [before, fate, path] = known[i];
     const ItemPtr after = tree_.store().with_id(nodes[i].id);
+    const RestorePoint::Later later = after ? std::max(fate, fate_of(tree_, *after, restore)) : fate;
+    if (later == left_out && path && before->kind == Kind::file) {
+      const bool is_same = after && tree_.path(Side::remote, *after) == path && after->remote->content == before->remote->content;
+      if (!is_same) remember_left_out(tree_.store(), *path, *before->remote);
+    }
     if (!after) continue;
-    const RestorePoint::Later later = std::max(fate, fate_of(tree_, *after, restore));
     if (later == lost && restore.cursor.empty()) continue;
     if (later == lost && !before) undeleted.push_back(nodes[i].id);
     if (!before || !before->remote || !after->synced) continue;

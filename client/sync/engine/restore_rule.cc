@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/left_out_versions.h"
 #include "client/sync/source.h"
 
 namespace gabion::sync {
@@ -35,6 +36,13 @@ void take_content_as_base(Item& item, const Remote& remote) {
   const Place place = item.synced->place;
   item.synced = base_of(remote);
   item.synced->place = place;
+}
+
+Op leave_out(const ItemPtr& file, bool follows) {
+  if (file->local->digest.empty()) return {Op::Type::hash, file};
+  if (follows) return {Op::Type::set_aside, file};
+  return {Op::Type::unsyncable, file, nullptr,
+          "A restore of the disk left this version out. To upload it again, run: gabion-sync include PATH"};
 }
 
 }  // namespace
@@ -103,8 +111,12 @@ bool is_left_out(const Item& item) {
 }
 
 std::optional<Op> plan_left_out(const Tree& tree, const ItemPtr& item, Flow flow) {
-  if (!is_left_out(*item) || !tree.path(Side::local, *item)) return std::nullopt;
   const bool follows = flow == Flow::both || flow == Flow::download;
+  if (is_remembered_left_out(tree, *item)) return leave_out(item, follows);
+  // It must not become a conflict copy of the restored file.
+  const ItemPtr occupant = item->remote ? tree.at(Side::local, item->remote->place) : nullptr;
+  if (occupant && is_remembered_left_out(tree, *occupant)) return Op{follows ? Op::Type::wait : Op::Type::idle, item};
+  if (!is_left_out(*item) || !tree.path(Side::local, *item)) return std::nullopt;
   if (follows && item->synced->content == kDeletedByRestoreContent &&
       (item->remote || deletion_covers(tree, Side::local, *item))) {
     return std::nullopt;
@@ -112,12 +124,17 @@ std::optional<Op> plan_left_out(const Tree& tree, const ItemPtr& item, Flow flow
   if (item->local->digest.empty()) return Op{Op::Type::hash, item};
   if (item->remote && item->remote->digest == item->local->digest) return Op{Op::Type::agree_on_content, item};
   if (item->local->digest != item->synced->digest) return Op{Op::Type::unsync, item};
-  if (follows) return Op{Op::Type::set_aside, item};
-  return Op{Op::Type::unsyncable, item, nullptr,
-            "A restore of the disk left this version out. To upload it again, run: gabion-sync include PATH"};
+  return leave_out(item, follows);
 }
 
 void release_left_out(Tree& tree, const Item& top) {
+  bool was_remembered = false;
+  const auto allow = [&](const Item& item) {
+    was_remembered |= allow_left_out(tree.store(), tree.shown_path(item), *item.local);
+  };
+  tree.for_below(Side::local, top.key, allow);
+  if (top.kind == Kind::file) allow(top);
+  if (was_remembered) tree.save(top);  // for another pass
   const auto release = [](Item& item) {
     if (!is_left_out(item)) return;
     if (item.remote) return take_content_as_base(item, *item.remote);

@@ -5,6 +5,13 @@
 #include "gateway/objects/trees.h"
 
 namespace gabion::gateway::objects {
+namespace {
+
+bool span_covers(const UndoneSpan& span, std::string_view key, WallMicros time) {
+  return span.from_us() < time && time < span.to_us() && (span.exact() ? key == span.prefix() : key.starts_with(span.prefix()));
+}
+
+}  // namespace
 
 std::shared_ptr<const DiskRestore> decode_disk_restore(std::string_view text) {
   auto out = std::make_shared<DiskRestore>();
@@ -26,9 +33,7 @@ std::string cursor_key(const OpaqueIds& ids, std::uint64_t disk, const DiskResto
 }
 
 bool is_undone(const DiskRestore& restore, std::string_view key, WallMicros time) {
-  return std::ranges::any_of(restore.undone(), [&](const UndoneSpan& span) {
-    return span.from_us() < time && time < span.to_us() && (span.exact() ? key == span.prefix() : key.starts_with(span.prefix()));
-  });
+  return std::ranges::any_of(restore.undone(), [&](const UndoneSpan& span) { return span_covers(span, key, time); });
 }
 
 bool may_be_undone(const DiskRestore& restore, std::string_view key, WallMicros listed) {
@@ -38,7 +43,9 @@ bool may_be_undone(const DiskRestore& restore, std::string_view key, WallMicros 
 
 bool is_undone_replica(const DiskRestore& restore, std::string_view origin, std::string_view key, const Stamp& stamp) {
   const bool is_own = stamp.origin == origin || std::ranges::count(restore.former_origins(), stamp.origin) != 0;
-  return is_own && is_undone(restore, key, stamp.time);
+  return std::ranges::any_of(restore.undone(), [&](const UndoneSpan& span) {
+    return span_covers(span, key, stamp.time) && (is_own || stamp.time <= span.saved_until_us());
+  });
 }
 
 }  // namespace gabion::gateway::objects

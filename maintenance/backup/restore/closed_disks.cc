@@ -45,7 +45,7 @@ DiskRestore saved_state(const metadata::Bucket& saved) {
 }
 
 // Going back to before another restore undoes that one too.
-void add_span(const Job& job, DiskRestore& restore) {
+void add_span(const Job& job, const SourceBucket& bucket, DiskRestore& restore) {
   auto& spans = *restore.mutable_undone();
   const auto is_replaced = [&](const UndoneSpan& span) {
     return span.to_us() > job.at_us() &&
@@ -61,6 +61,7 @@ void add_span(const Job& job, DiskRestore& restore) {
   span.set_to_us(job.started_us());
   span.set_prefix(job.prefix());
   span.set_exact(job.exact());
+  span.set_saved_until_us(bucket.last_point);
 }
 
 Result<void> add_former_origin(const Snapshot& then, const metadata::Bucket& saved, DiskRestore& restore) {
@@ -137,7 +138,9 @@ task<Result<void>> describe_point(const Services& services, Pass& pass, metadata
 
 }  // namespace
 
-task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& job, const Snapshot& then, metadata::Bucket saved) {
+task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& job, const Snapshot& then,
+                                         const SourceBucket& bucket) {
+  metadata::Bucket saved = bucket.saved;
   auto& documents = *saved.mutable_documents();
   const DiskRestore earlier = saved_state(saved);
   const auto found = std::ranges::find(documents, metadata::DOCUMENT_RESTORE, &metadata::Document::kind);
@@ -151,7 +154,11 @@ task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& jo
     restore.set_started_us(job.started_us());
   } else {
     restore = earlier;
-    add_span(job, restore);
+    add_span(job, bucket, restore);
+    if (!job.leaves_out()) {
+      restore.mutable_lost()->set_from_us(bucket.last_point);
+      restore.mutable_lost()->set_to_us(job.started_us());
+    }
     CO_CHECK(add_former_origin(then, saved, restore));
   }
   if (is_disk && is_successor) {
@@ -199,7 +206,7 @@ task<Result<void>> record_undone_span(const Services& services, const Job& job, 
   if (!keeps_points || job.dry_run() || (job.exact() && metadata::is_disk(target))) co_return Result<void>();
   CO_TRY(DiskState state, co_await read_disk_state(services, target));
   if (!job.leaves_out() && state.restore.undone().empty()) co_return Result<void>();
-  add_span(job, state.restore);
+  add_span(job, source.buckets.front(), state.restore);
   CO_CHECK(add_former_origin(source.then, source.buckets.front().saved, state.restore));
   co_return co_await write_disk_state(services, std::move(state));
 }

@@ -7,8 +7,9 @@
 
 namespace gabion::backup::restore {
 
-// `saved` with the document that names its predecessor, and makes a disk begin closed.
-task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& job, const Snapshot& then, metadata::Bucket saved);
+// The saved bucket with the document that names its predecessor, and makes a disk begin closed.
+task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& job, const Snapshot& then,
+                                         const SourceBucket& bucket);
 // For a restore in place, or one that continues after it had ended.
 task<Result<void>> close_disk(const Services& services, Jobs& jobs, Tracker& tracker, metadata::BucketId target);
 // For a restore in place.

@@ -278,7 +278,7 @@ task<Result<void>> Run::restore_configuration(const Source& source) {
 
 task<Result<void>> Run::make_bucket(const Source& source, const SourceBucket& bucket) {
   if (job_.kind() == KIND_COPY) CO_CHECK(co_await create_keys(services_, source.newest, bucket.saved.owner(), job_.undeletes()));
-  CO_TRY(const metadata::Bucket model, co_await as_closed(services_, job_, source.then, bucket.saved));
+  CO_TRY(const metadata::Bucket model, co_await as_closed(services_, job_, source.then, bucket));
   const auto made =
       co_await create_bucket(services_, model, target_name(bucket), creation_time(job_, bucket.saved), job_.progress().repeats());
   if (!made && (is_passing(made.error()) || job_.kind() == KIND_COPY)) co_return made.error();

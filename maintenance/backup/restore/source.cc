@@ -48,6 +48,7 @@ SourceBucket describe_bucket(metadata::Bucket saved, const repository::SavedBuck
     if (out.problem.empty()) out.problem = "the repository has no complete pass of this bucket";
     return out;
   }
+  out.last_point = stored->points.back().to_us();
   const auto has_it = [at](const repository::Interval& each) { return each.from_us() <= at && at <= each.to_us(); };
   if (at > stored->points.back().to_us() || std::ranges::any_of(stored->points, has_it))
     out.id = stored->id;

@@ -28,6 +28,7 @@ struct SourceBucket {
   std::string problem;          // why not
   bool is_damaged = false;      // as opposed to not backed up yet
   bool may_be_partial = false;  // it was backed up during an unfinished restore
+  WallMicros last_point = 0;
 };
 
 struct Source {

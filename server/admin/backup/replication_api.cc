@@ -154,7 +154,7 @@ task<Result<boost::json::object>> ReplicationApi::answer(Context ctx, std::strin
     const auto page = co_await replication::compare_page(ctx, metadata_, remotes_, ids_, standings.front(), std::move(after));
     if (!page) co_return Error(Errc::conflict, fmt::format("cannot compare with {}: {}", destination, page.error().message));
     co_return doc::write(doc::ReplicaComparison{page->listed, page->missing, page->lacks_own, doc::text_if_set(page->next),
-                                                doc::text_if_set(page->refusal), page->undone});
+                                                doc::text_if_set(page->refusal), page->undone, page->newer});
   }
   doc::ReplicationList out;
   for (replication::Standing& standing : standings) {

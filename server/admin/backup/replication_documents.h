@@ -109,7 +109,8 @@ struct ReplicaComparison {
   std::optional<std::string> next;
   std::optional<std::string> refusal;  // the remote's key may not list the target, so nothing was compared
   std::vector<std::string> undone;     // keys whose current version there is a change that a restore has undone here
+  std::vector<std::string> newer;      // or a write that a recovery has lost here
 };
-BOOST_DESCRIBE_STRUCT(ReplicaComparison, (), (listed, missing, needs_replicas, next, refusal, undone))
+BOOST_DESCRIBE_STRUCT(ReplicaComparison, (), (listed, missing, needs_replicas, next, refusal, undone, newer))
 
 }  // namespace gabion::serve::doc

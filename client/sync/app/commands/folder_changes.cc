@@ -13,6 +13,7 @@
 #include "client/sync/file_path.h"
 #include "client/sync/mount/conversion.h"
 #include "client/sync/names.h"
+#include "client/sync/platform/marker.h"
 #include "client/sync/state/database.h"
 
 namespace gabion::sync::app {
@@ -117,6 +118,20 @@ Result<> check_nothing_left_out(const FolderSettings& folder, const remote::Serv
                            "Sync the disk into a new, empty folder, and copy over what you want to keep. To upload them all the "
                            "same, first delete {}",
                            folder.path, path));
+}
+
+Result<> check_repair(const Profile& profile, const FolderSettings& folder, const remote::Server& server) {
+  const auto marker = read_marker(folder.path);
+  if ((marker && *marker == folder.id) || folder.is_on_demand() || has_on_demand_state(profile, folder)) return {};
+  const auto response = ask(profile, {Request::Command::cursor, folder.id});
+  const std::string cursor = response ? text_of(*response, "cursor") : "";
+  if (cursor.empty()) return {};
+  TRY(const FeedPage page, account_at(server).changes(folder.disk, cursor));
+  if (!page.restore || page.restore->later != RestorePoint::Later::left_out) return {};
+  return Error(Errc::invalid,
+               fmt::format("The disk was restored to an earlier time, and {0} has later changes that must not come back. "
+                           "Run \"gabion-sync remove {0}\", and sync the disk into a new, empty folder.",
+                           folder.path));
 }
 
 std::string describe_left_files(const Profile& profile, const FolderSettings& folder) {

@@ -21,6 +21,9 @@ void note_last_sync(const Profile& profile, const FolderSettings& folder);
 // deletes the note.
 Result<> check_nothing_left_out(const FolderSettings& folder, const remote::Server& server);
 
+// The same for a synced folder whose state is about to be dropped, because it has lost its marker.
+Result<> check_repair(const Profile& profile, const FolderSettings& folder, const remote::Server& server);
+
 // For a plain folder that is closed: a sentence that says where its files are.
 std::string describe_left_files(const Profile& profile, const FolderSettings& folder);
 

@@ -338,7 +338,8 @@ Result<Exit> add_folder(const Profile& profile, const Arguments& arguments) {
   TRY(const FolderSettings* const known, check_place(current, wanted));
   const bool has_new_address = known != nullptr && known->origin != wanted.origin;
   TRY(AccessKey key, choose_key(current, address, arguments.create && !has_new_address));
-  if (known == nullptr) TRY_OK(check_nothing_left_out(wanted, current.server(key)));
+  TRY_OK(known == nullptr ? check_nothing_left_out(wanted, current.server(key))
+                          : check_repair(profile, *known, current.server(key)));
   if (has_new_address) TRY_OK(check_same_disk(profile, *known, current.server(key)));
   if (!wanted.subfolder.empty()) {
     TRY(wanted.subfolder_id, find_subfolder(current.server(key), wanted, arguments.create));
