@@ -76,6 +76,11 @@ task<Outcome<>> find_people(const Service& service, Request& request) {
   CO_TRY(json::array people, co_await sharing.find_people(request, text));
   const auto newcomers = co_await iam::api::find_newcomers(service.accounts, request.bucket.record.owner(), std::move(text));
   for (const iam::api::Newcomer& each : newcomers) {
+    // The directory also finds users, by the names that they sign in with.
+    const auto is_same = [&](const json::value& known) {
+      return known.at("kind") == "user" && known.at("name").get_string() == each.name;
+    };
+    if (std::ranges::any_of(people, is_same)) continue;
     json::object item{{"kind", "user"}, {"name", each.name}};
     if (!each.display_name.empty()) item["display_name"] = each.display_name;
     people.push_back(std::move(item));

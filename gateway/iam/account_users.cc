@@ -30,6 +30,14 @@ Result<void> remove_devices(TenantData& data, const User& user, Accounts::Belong
   return {};
 }
 
+// The next synchronization would undo the change.
+Result<void> check_not_mapped(const Tenant& tenant, const Group& group, const User& user) {
+  const auto mapping = std::ranges::find(tenant.ldap().groups(), group.id(), &LdapSettings::Mapping::group);
+  if (mapping == tenant.ldap().groups().end() || !is_directory_user(tenant, user)) return {};
+  return Error(Errc::invalid, fmt::format("the LDAP directory decides whether {} is in this group: change {} there, and run "
+                                          "`gabion admin ldap sync`", user.name(), mapping->dn()));
+}
+
 task<Result<std::string>> checked_display_name(metadata::Metadata& metadata, Context ctx, std::string text) {
   CO_TRY(std::string name, parse_display_name(text));
   if (!name.empty()) CO_CHECK(co_await check_level(metadata, ctx, metadata::kLevelPeople, "a display name"));
@@ -92,6 +100,10 @@ task<Result<void>> Accounts::enable_user(Context ctx, Actor actor, std::string n
   co_return co_await change(ctx, actor, [&](TenantData& data) -> Result<void> {
     TRY(const User* const user, find(data.users, "user", name));
     if (user->disabled() != enabled && !user->disabled_by_directory()) return {};
+    if (enabled && user->disabled_by_directory() && is_directory_user(data.tenant, *user)) {
+      return Error(Errc::invalid, "the person is disabled or missing in the LDAP directory: correct that, or detach the user "
+                                  "with `gabion admin user bind --local`");
+    }
     User& changed = *data.users.edit(name);
     changed.set_disabled(!enabled);
     changed.clear_disabled_by_directory();
@@ -140,9 +152,10 @@ task<Result<void>> Accounts::delete_group(Context ctx, Actor actor, std::string 
 
 task<Result<void>> Accounts::add_to_group(Context ctx, Actor actor, std::string group, std::string user) {
   co_return co_await change(ctx, actor, [&](TenantData& data) -> Result<void> {
-    TRY_OK(find(data.groups, "group", group));
+    TRY(const Group* const joined, find(data.groups, "group", group));
     TRY(const User* const member, find(data.users, "user", user));
     if (contains(member->groups(), to_lower(group))) return {};
+    TRY_OK(check_not_mapped(data.tenant, *joined, *member));
     if (member->groups_size() >= static_cast<int>(kGroupsOfUserMax)) return over_limit("groups of a user", kGroupsOfUserMax);
     data.users.edit(user)->add_groups(to_lower(group));
     return {};
@@ -151,9 +164,10 @@ task<Result<void>> Accounts::add_to_group(Context ctx, Actor actor, std::string 
 
 task<Result<void>> Accounts::remove_from_group(Context ctx, Actor actor, std::string group, std::string user) {
   co_return co_await change(ctx, actor, [&](TenantData& data) -> Result<void> {
-    TRY_OK(find(data.groups, "group", group));
+    TRY(const Group* const left, find(data.groups, "group", group));
     TRY(const User* const member, find(data.users, "user", user));
     if (!contains(member->groups(), to_lower(group))) return Error(Errc::not_found, "the user is not in the group");
+    if (!member->disabled()) TRY_OK(check_not_mapped(data.tenant, *left, *member));  // IAM deletes only users without groups
     remove(*data.users.edit(user)->mutable_groups(), to_lower(group));
     return {};
   });

@@ -14,6 +14,8 @@ namespace gabion::gateway::iam::api {
 namespace {
 
 constexpr std::size_t kNewcomersMax = 10, kNewcomerEntriesMax = 200;
+// Before a name, it means the person in the directory, although a renamed colleague's user still has that name.
+constexpr std::string_view kInDirectory = "ldap:";
 
 bool has_directory(const Backend& backend, const TenantPtr& tenant) {
   return backend.ldap != nullptr && tenant && tenant->data().tenant.has_ldap();
@@ -25,9 +27,12 @@ bool is_vacant_name(const TenantData& data, std::string_view name) {
   return user == nullptr || (user->disabled() && is_directory_user(data.tenant, *user));
 }
 
-bool is_newcomer(const TenantData& data, const ldap::Person& person) {
-  return !person.disabled && !person.id.empty() && !person.name.empty() && is_valid_utf8(person.name) &&
-         is_vacant_name(data, person.name) && find_external_user(data, person.id) == nullptr;
+// Empty if the person cannot be chosen.
+std::string name_for_choosing(const TenantData& data, const ldap::Person& person) {
+  if (person.disabled || person.id.empty() || person.name.empty() || !is_valid_utf8(person.name)) return {};
+  if (const User* const own = find_external_user(data, person.id)) return own->disabled() ? std::string() : own->name();
+  if (is_vacant_name(data, person.name)) return person.name;
+  return is_directory_user(data.tenant, *data.users.find(person.name)) ? std::string(kInDirectory) + person.name : std::string();
 }
 
 void log_search_failure(const std::string& tenant, const Error& error) {
@@ -44,22 +49,25 @@ task<std::vector<Newcomer>> find_newcomers(const Backend& backend, std::string t
   const ldap::Service::Work search = [&](ldap::Reader& reader) {
     found.clear();
     return reader.for_each_containing(wanted, kNewcomerEntriesMax, [&](const ldap::Person& person) {
-      if (is_newcomer(tenant->data(), person)) found.push_back({person.name, person.display_name});
+      std::string name = name_for_choosing(tenant->data(), person);
+      if (!name.empty()) found.push_back({std::move(name), person.display_name});
     });
   };
   const auto searched = co_await backend.ldap->suggest(tenant->data(), search);
   if (!searched) log_search_failure(tenant_name, searched.error());
-  std::ranges::sort(found, {},
-                    [wanted](const Newcomer& each) { return std::pair(!equals_ignoring_case(each.name, wanted), each.name); });
+  std::ranges::sort(found, {}, [&](const Newcomer& each) {
+    return std::tuple(!equals_ignoring_case(each.name, wanted), !is_vacant_name(tenant->data(), each.name), each.name);
+  });
   found.resize(std::min(found.size(), kNewcomersMax));
   co_return found;
 }
 
 task<Result<std::string>> enroll_user(const Backend& backend, Context ctx, std::string tenant_name, std::string name) {
-  const std::string typed(trim(name));
+  const bool is_explicit = trim(name).starts_with(kInDirectory);
+  const std::string typed(trim(name).substr(is_explicit ? kInDirectory.size() : 0));
   if (typed.empty()) co_return name;
   CO_TRY(TenantPtr tenant, co_await backend.accounts.tenant(ctx, tenant_name));
-  if (!has_directory(backend, tenant) || !is_vacant_name(tenant->data(), typed)) co_return name;
+  if (!has_directory(backend, tenant) || (!is_explicit && !is_vacant_name(tenant->data(), typed))) co_return name;
   const auto found = co_await backend.ldap->find(tenant, typed);
   if (!found) {
     log_search_failure(tenant_name, found.error());
@@ -68,7 +76,7 @@ task<Result<std::string>> enroll_user(const Backend& backend, Context ctx, std::
   const std::optional<ldap::Person>& person = *found;
   if (!person || person->disabled) co_return name;
   // Once the new holder of a name has a user, the name means the former holder again.
-  if (tenant->data().users.find(typed) != nullptr && !is_newcomer(tenant->data(), *person)) co_return name;
+  if (!is_explicit && tenant->data().users.find(typed) && find_external_user(tenant->data(), person->id)) co_return name;
   CO_TRY(const std::string id, co_await backend.ldap->admit(ctx, tenant, *person));
   CO_TRY(tenant, co_await backend.accounts.tenant(ctx, tenant_name));
   const User* const user = tenant->user(id);
