@@ -94,10 +94,10 @@ def moved_to_another_disk(scene, laptop):
     shell(laptop, "sed -i s/s/again/ v/saved; echo more >> v/hr/new; echo later > v/hr/later")
     laptop.sync(code=1)
     check_equal(files(scene.disk.contents()), {}, "the disk")
-    check_equal(sorted(files(laptop.tree())), ["renamed", "v/hr/a/edited", "v/hr/later", "v/hr/new", "v/saved"], "the folder")
+    check_equal(sorted(files(laptop.tree())), ["v/hr/a/edited", "v/hr/later", "v/hr/new", "v/saved"], "the folder")
     laptop.run("include", laptop.folder / "v/hr/a/edited")
     laptop.sync(code=1)
-    shell(laptop, "rm renamed v/saved v/hr/new v/hr/later")
+    shell(laptop, "rm v/saved v/hr/new v/hr/later")
     laptop.sync()
     check_equal(files(scene.disk.contents()), {"v/hr/a/edited": b"e\n"}, "what was included")
 
@@ -199,6 +199,20 @@ def moved_into_lost_folder(scene):
     check_equal(files(scene.disk.contents()), {"team/b": b"x"}, "the disk")
 
 
+@in_both_kinds
+def whose_node_stays(scene, laptop):
+    """Links and members belong to the node."""
+    disk = scene.disk
+    disk.fill({name: name.encode() for name in ("draft", "master", "remade/a", "copied/a", "leaving", "kept")})
+    before = {name: disk.entry(name)["id"] for name in ("master", "remade", "copied", "kept")}
+    offline(laptop, "mv draft master; mv leaving kept; rm -r remade copied; mkdir remade copied; touch remade/n copied/a")
+    move_away(scene, "leaving")
+    online(laptop)
+    check_equal([name for name, node in before.items() if disk.entry(name)["id"] != node], ["remade"], "the new nodes")
+    for tree in disk.contents(), laptop.tree():
+        check_equal(files(tree), {"master": b"draft", "kept": b"kept", "remade/n": b"", "copied/a": b""}, "the files")
+
+
 def move_waits_for_lock(scene):
     scene.disk.fill({"pub/d/open": b"x", "pub/d/x/b": b"x", "own/z": b"secret"})
     laptop = added(scene)
@@ -275,4 +289,4 @@ if __name__ == "__main__":
     run_cases([folder_moved_after_deletions, file_moved_after_replacement, filed_while_successor_waits, moved_under_ignore_rule,
                key_between_synced_disks, edit_in_deleted_folder, moved_to_another_disk, moved_between_synced_disks,
                moved_by_both, move_waits_for_lock, saved_after_move_away, one_way_into_lost_folder, subfolder_moved_away,
-               removed_before_publishing, moved_into_lost_folder])
+               removed_before_publishing, moved_into_lost_folder, whose_node_stays])

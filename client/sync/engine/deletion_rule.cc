@@ -68,7 +68,7 @@ bool is_displaced(Side keeping, const Item& item) {
 
 bool deletion_covers(const Tree& tree, Side keeping, const Item& item) {
   if (item.kind == Kind::file && is_edited(keeping, item) && !planted(Bug::sync_delete_beats_edit)) return false;
-  if (was_moved_away(item)) return item.kind == Kind::folder || !is_displaced(keeping, item);
+  if (was_moved_away(item)) return true;
   const auto folders = tree.ancestors(keeping, item);
   const auto is_moved = [&](const ItemPtr& folder) {
     return is_displaced(keeping, *folder) && (keeping == Side::remote || (!folder->remote && is_rescue(tree, *folder)));
@@ -89,6 +89,17 @@ bool is_filed_away(const Tree& tree, const Item& item) {
   const auto folders = tree.ancestors(Side::remote, item).value_or(std::vector<ItemPtr>());
   const auto moved = std::ranges::find_if(folders, took_it_along);
   return is_displaced(Side::remote, item) || (moved != folders.end() && std::none_of(folders.begin(), moved + 1, is_repository));
+}
+
+bool continues(const Tree& tree, const Item& item, const Item& successor) {
+  if (item.kind != Kind::folder || !item.remote || successor.local->stamp.identity.inode == 0) return true;
+  if (item.local && !tree.has_children(Side::remote, item.key) && !tree.has_children(Side::local, successor.key)) return true;
+  bool shares_name = false;
+  tree.store().for_children(Side::local, successor.key, [&](const ItemPtr& child) {
+    shares_name = tree.at(Side::remote, {item.key, child->local->place.name}) != nullptr;
+    return !shares_name;
+  });
+  return shares_name;
 }
 
 void note_filing(Tree& tree, Key key) {

@@ -46,6 +46,7 @@ Result<> Executor::commit() const {
 void Executor::change_state(const Op& op) {
   if (op.type == Op::Type::unsync) return unsync(*op.item);
   if (op.type == Op::Type::bind) return bind(*op.item, *op.other);
+  if (op.type == Op::Type::take_over) return take_over(*op.item, *op.other);
   if (op.type == Op::Type::keep_name) {
     Item aside;
     aside.local = op.item->local;
@@ -81,6 +82,14 @@ void Executor::unsync(Item item) {
   }
   const Key local = tree_.split_off_local(item);
   if (item.kind == Kind::folder) scanner_.mark(local);
+}
+
+void Executor::take_over(Item item, Item moved) {
+  item.local = std::exchange(moved.local, std::nullopt);
+  item.local->is_successor = true;
+  item.synced->local_attributes.mtime_ns = 0;  // an older file is no sign of an old copy of the folder here
+  tree_.save(std::move(moved));
+  tree_.save(std::move(item));
 }
 
 void Executor::bind(const Item& item, const Item& local) {

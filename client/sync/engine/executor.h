@@ -60,6 +60,7 @@ class Executor {
 
   bool is_downloaded(const Item& item) const;
   Result<> commit() const;
+  void take_over(Item item, Item moved);
   void change_state(const Op& op);
   void unsync(Item item);
   void bind(const Item& item, const Item& local);

@@ -126,6 +126,7 @@ void Executor::describe_change(const Op& op, Item& item, Job& job) {
         type == Op::Type::create ? job.kms_key.empty() : item.local->is_successor && item.local->kms_key.empty();
     if (may_be_moved_in && item.kind == Kind::file && ports_.keys != nullptr) job.kms_key = ports_.keys->find(*item.local);
     if (type == Op::Type::upload) {
+      if (item.local->is_successor && item.remote->kms_key.empty() && job.kms_key.empty()) job.kms_key = item.local->kms_key;
       job.replaced_digest = item.remote->digest.empty() ? item.synced->digest : item.remote->digest;
       if (planted(Bug::sync_upload_unconditionally)) job.revision = "*";
     }

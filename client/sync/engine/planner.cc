@@ -201,12 +201,21 @@ class Planner : PlanChecks {
     return found;
   }
 
+  // As on the server, the replaced file keeps its node, and with it its links and members.
+  bool is_moved_over(const Item& file) const {
+    return file.kind == Kind::file && pushes_move(file) && file.sent.empty() && is_on_server(file) &&
+           !is_aside_name(file.synced->place.name, file.local->place.name);
+  }
+
   Op gone_locally(const ItemPtr& item) const {
     const ItemPtr successor = item->synced->place.parent == 0 ? nullptr : tree_.at(Side::local, item->remote->place);
-    const bool is_back = successor && successor->kind == item->kind && !successor->synced && !successor->remote;
+    const bool is_back = successor && successor->kind == item->kind && !successor->synced && !successor->remote &&
+                         continues(tree_, *item, *successor);
     if (is_back && !is_filed_away(tree_, *item) && !planted(Bug::sync_no_rebind)) return {Type::bind, item, successor};
     if (flow_ == Flow::download || !deletion_covers(tree_, Side::remote, *item)) return {Type::unsync, item};
-    if (item->kind == Kind::file) return {Type::delete_remotely, item};
+    if (item->kind == Kind::file) {
+      return successor && is_moved_over(*successor) ? Op{Type::take_over, item, successor} : Op{Type::delete_remotely, item};
+    }
 
     Type type = Type::delete_remotely;
     ItemPtr clutter;

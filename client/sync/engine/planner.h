@@ -32,6 +32,7 @@ struct Op {
     detach,         // an ignored item stays on both sides without a merge base
     bind,           // `other` is the local side of the item
     keep_name,      // likewise, and its former local side becomes a new item
+    take_over,      // likewise, and `other` counts as deleted
     wake_children,  // the local ones
 
     // Jobs

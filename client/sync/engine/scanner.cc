@@ -542,15 +542,17 @@ bool Scanner::rebind(const Item& item, std::vector<Key>& missing) {
   }
   if (!successor) successor = tree_.at(Side::local, {item.local->former_parent, item.local->place.name});
   is_skipped |= successor && successor->kind == Kind::other;
+  is_skipped |= successor && successor->synced && successor->local->is_moved_away;
 
   if (is_skipped && !planted(Bug::sync_skipped_is_deleted)) {
-    // It is ignored now, or a symbolic link has replaced it. The server keeps its copy.
+    // It is ignored now, or a symbolic link or what has left the disk has replaced it. The server keeps its copy.
     tree_.drop_local(item.key, Tree::Base::drop);
     return true;
   }
   // Without a place in the merge base, it may have been the client that took the entry away.
   if (!item.synced || item.synced->place.parent == 0 || !is_new(successor) || planted(Bug::sync_no_rebind)) return false;
   const Stamp &was = item.local->stamp, &is = successor->local->stamp;
+  if (was.identity != is.identity && !continues(tree_, item, *successor)) return false;
   const bool is_copy = item.kind == Kind::file && was.size == is.size && was.attributes.mtime_ns == is.attributes.mtime_ns;
   if (!is_copy && successor->local->place == item.synced->place && is_filed_away(tree_, item)) {
     tree_.pass_on_key(item.local->kms_key, successor->local->place);

@@ -145,8 +145,10 @@ bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) 
   }
 
   const Item& item = *op.item;
-  const bool takes_other = op.type == Op::Type::bind || op.type == Op::Type::keep_name;
+  const bool takes_other = op.type == Op::Type::bind || op.type == Op::Type::keep_name || op.type == Op::Type::take_over;
   if (executor_.is_busy(item.key) || (takes_other && executor_.is_busy(op.other->key))) return false;
+  if (op.type == Op::Type::take_over && (is_held({Op::Type::delete_remotely, op.item}) || scanner_.unlisted_folder()))
+    return false;
   const bool changes_state_only = op.type < Op::Type::hash;
   if (!changes_state_only) {
     if (const auto retry = failures_.find(item); retry && retry->at > clock_.now()) {
