@@ -57,7 +57,7 @@ void SetAside::note(const Resource& from, const std::string& to, TimePoint now) 
   std::erase_if(files_, [now](const auto& each) { return each.second.expires < now; });
   if (files_.size() == kAsideFilesMax) files_.erase(files_.begin());
   files_[{from.call.bucket.record.id(), from.call.bucket.full_key(from.at.path)}] = {
-      from.entry->state().node(), to, now + kAsideRemembered, from.entry->version().encryption()};
+      from.entry->state().node(), to, now + kAsideRemembered, from.entry->version().encryption(), from.call.identity->id};
 }
 
 std::optional<SetAside::File> SetAside::take(const Resource& vacant, TimePoint now) {
@@ -76,7 +76,7 @@ objects::EncryptionChoice inherited_key(const Service& service, const Resource& 
 
 task<void> bring_back(const Service& service, const Resource& vacant, metadata::Preconditions& conditions, std::string incoming) {
   const auto file = service.set_aside.take(vacant, service.layer.clock().now());
-  if (!file || file->path.empty() || vacant.entry || file->node == incoming) co_return;
+  if (!file || file->path.empty() || vacant.entry || file->node == incoming || file->user != vacant.call.identity->id) co_return;
   const auto moved = co_await move_node(service, vacant.call, file->node, file->path, vacant.at.path);
   if (!moved) co_return;
   const auto revision = co_await leave_copy(service, vacant, file->path);

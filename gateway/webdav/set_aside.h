@@ -20,6 +20,7 @@ class SetAside {
     std::string path;  // where it is now; empty: it was deleted
     TimePoint expires;
     std::string encryption;  // as in its version
+    std::string user;        // the write of another is no part of this save
   };
 
   // After a file was moved within the disk of `from`.

@@ -213,6 +213,17 @@ def whose_node_stays(scene, laptop):
         check_equal(files(tree), {"master": b"draft", "kept": b"kept", "remade/n": b"", "copied/a": b""}, "the files")
 
 
+def archived_over_webdav(scene):
+    """A colleague's upload does not complete a save by rename."""
+    disk, colleague = scene.disk, scene.tenant.user("bob")
+    disk.share("editor", user="bob")
+    disk.put("z", b"mine")
+    node = disk.entry("z")["id"]
+    Dav(disk.s3, disk.name).transfer("MOVE", "z", "z.2025")
+    succeeds(Dav(colleague.s3, disk.name).request("PUT", "z", body=b"theirs"))
+    check_equal(disk.entry("z.2025")["id"], node, "the node of the archived file")
+
+
 def move_waits_for_lock(scene):
     scene.disk.fill({"pub/d/open": b"x", "pub/d/x/b": b"x", "own/z": b"secret"})
     laptop = added(scene)
@@ -289,4 +300,4 @@ if __name__ == "__main__":
     run_cases([folder_moved_after_deletions, file_moved_after_replacement, filed_while_successor_waits, moved_under_ignore_rule,
                key_between_synced_disks, edit_in_deleted_folder, moved_to_another_disk, moved_between_synced_disks,
                moved_by_both, move_waits_for_lock, saved_after_move_away, one_way_into_lost_folder, subfolder_moved_away,
-               removed_before_publishing, moved_into_lost_folder, whose_node_stays])
+               removed_before_publishing, moved_into_lost_folder, whose_node_stays, archived_over_webdav])
