@@ -18,15 +18,16 @@ def reclaimable(server):
 
 
 def compacts_on_request(directory):
-    with Server(directory, drives=6, arguments=["--gc-grace", "1"]) as server:
+    blob = BLOB[:1_000_000]  # its shards are too small for holes
+    with Server(directory, drives=3, arguments=["--gc-grace", "1"]) as server:
         s3 = server.s3()
-        check(s3.create_bucket("data").ok and all(s3.put("data", str(i), BLOB).ok for i in range(30)), "cannot store objects")
+        check(s3.create_bucket("data").ok and all(s3.put("data", str(i), blob).ok for i in range(30)), "cannot store objects")
         check(all(s3.delete("data", str(i)).ok for i in range(0, 30, 10)), "cannot delete objects")
-        wait_until(lambda: (reclaimable(server) or 0) > 4 * len(BLOB), 30, "the garbage is reported", 0.3)
+        wait_until(lambda: (reclaimable(server) or 0) > 4 * len(blob), 30, "the garbage is reported", 0.3)
         admin(server, "compact")
         check(server.metric_sum("gabion_drive_compacted_segments_total") >= 3, "nothing was compacted")
         wait_until(lambda: reclaimable(server) == 0, 30, "no garbage is left", 0.3)
-        check(all(s3.get("data", str(i)).body == BLOB for i in range(30) if i % 10), "an object has changed")
+        check(all(s3.get("data", str(i)).body == blob for i in range(30) if i % 10), "an object has changed")
         check(all(s3.delete("data", str(i)).ok for i in range(30) if i % 10), "cannot delete objects")
         used = admin_json(server, "capacity")["total"]["usedBytes"]
         check(s3.put("data", "small", BLOB[:200_000]).ok and s3.delete("data", "small").ok, "cannot store and delete")
@@ -34,8 +35,9 @@ def compacts_on_request(directory):
         check_equal(admin_json(server, "capacity")["storedBytes"], 100_000, "the size of the inline objects")
         wait_until(lambda: server.metric_sum("gabion_drive_shards") == 0, 30, "the garbage is collected", 0.3)
         check_equal(admin_json(server, "compact")["items"][0]["reclaimableBytes"] < 50_000, True, "a small store is compacted")
-        wait_until(lambda: 100_000 < admin_json(server, "capacity")["total"]["usedBytes"] < min(used, len(BLOB)), 30,
-                   "the inline objects count as used", 0.3)
+        # Each of its two copies has up to 1 MiB of zeros ahead of the log.
+        wait_until(lambda: 100_000 < admin_json(server, "capacity")["total"]["usedBytes"] < min(used, 3 * len(BLOB)), 30,
+                   "the metadata counts as used", 0.3)
         shutil.rmtree(server.drives[2])
         wait_status(server, lambda status: "DRIVE_DOWN" in codes(status), "the drive is down")
         check("too few drives are up" in admin(server, "status").stdout, "the status does not say that writes fail")
