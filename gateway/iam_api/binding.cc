@@ -58,11 +58,26 @@ Result<std::string> release_identity(TenantData& data, const User& user, const B
   return name;
 }
 
+// Takes back the groups and the display name that the user has from its entry, which may be another person's.
+void undo_directory_entry(const TenantData& data, User& user) {
+  for (const auto& [key, group] : data.groups.all()) {
+    const auto record = std::ranges::find(user.mapped_groups(), group->id(), &MappedGroup::group);
+    if (record == user.mapped_groups().end()) continue;
+    auto& groups = *user.mutable_groups();
+    groups.erase(std::remove(groups.begin(), groups.end(), key), groups.end());
+    if (record->was_member()) user.add_groups(key);
+  }
+  user.clear_mapped_groups();
+  user.clear_display_name();
+}
+
 Result<std::string> apply_binding(TenantData& data, const std::string& name, const Binding& binding, const ldap::Person& entry,
                                   WallMicros now) {
   if (data.users.find(name) == nullptr) return Error(Errc::not_found, fmt::format("there is no user named '{}'", name));
   const bool has_left = data.users.find(name)->disabled_by_directory();
+  const bool had_entry = is_directory_user(data.tenant, *data.users.find(name));
   TRY(User* const user, unbind(data, name, now));
+  if (had_entry && binding.source != Binding::Source::openid) undo_directory_entry(data, *user);
   if (binding.source == Binding::Source::local) return std::string();
   TRY(std::string replaced, release_identity(data, *user, binding, entry, now));
   if (has_left) user->clear_disabled();

@@ -192,7 +192,7 @@ task<Result<LinkSummaries>> Store::summaries(Context ctx, std::uint64_t bucket, 
   co_return links;
 }
 
-task<Result<void>> Store::reassign(Context ctx, IndexEntry from, Record passed) {
+task<Result<void>> Store::reassign(Context ctx, IndexEntry from, Record passed, bool keeps_page) {
   const IndexEntry to(passed);
   const auto indexed = co_await books_.write(ctx, to.name, std::string(), 0);
   if (!indexed && indexed.error().code != Errc::conflict) co_return indexed.error();
@@ -206,6 +206,7 @@ task<Result<void>> Store::reassign(Context ctx, IndexEntry from, Record passed) 
   };
   CO_CHECK(co_await update(ctx, from.id, edit));
   if (!is_passed) co_return Error(Errc::conflict, "the link was passed to another user meanwhile");
+  if (keeps_page) co_return Result<void>();
   std::vector<std::string> index(1, from.name);
   co_return co_await books_.erase(ctx, std::move(index));
 }

@@ -36,6 +36,7 @@ class Link:
     disk: str
     has_ended: bool = False
     would_have_ended: bool = False  # also had the creator kept its last groups
+    leavers: set = field(default_factory=set)  # from whom it has passed
 
 
 class Staff:
@@ -144,12 +145,14 @@ class Staff:
         for disk, roles in self.members.items():
             others = [each for each in self.those("enabled")
                       if self.role(each, disk) == MANAGER and (each is not successor or each is self.homes.get(disk))]
-            if self.homes.get(disk) is leaver or (roles.get(leaver) == MANAGER and not others):
+            if self.homes.get(disk) is leaver or (self.role(leaver, disk, leaver.last_groups) == MANAGER and not others):
                 roles[successor] = MANAGER
-        wanted = [link for link in self.links if link.creator is leaver and not link.would_have_ended]
+        wanted = [link for link in self.links
+                  if leaver in {link.creator, *link.leavers} and link.creator is not successor and not link.would_have_ended]
         passing = [link for link in wanted if self.role(successor, link.disk) >= EDITOR]
         self.office.command("user", "handover", leaver.id, "--to", successor.name, "--yes", code=0 if passing == wanted else 8)
         for link in passing:
+            link.leavers = link.leavers - {link.creator} | {leaver}
             link.creator, link.has_ended = successor, False
 
     def settle(self):

@@ -115,6 +115,24 @@ def visitors_gain_nothing(team):
     team.hand_over()
 
 
+def wrong_successor(team):
+    link = team.link()
+    team.admin("user", "handover", "gus", "--to", "eve", "--yes")
+    check("gave it to eve" in team.admin(*HAND_OVER, "--yes"), "the earlier successor is not named")
+    team.ann.disk("home-gus").must("DELETE", "members", user="eve")
+    listed = team.ann.disk("home-gus").pages("links", "links")
+    check_equal((alive(link), [each["creator"] for each in listed]), ([True], ["ann"]), "the link after the correction")
+
+
+def last_manager_by_group(team):
+    team.admin("group", "create", "finance")
+    team.admin("group", "add", "finance", "gus")
+    team.disk("books").share("manager", group="finance")
+    check_equal(team.hand_over("--dry-run").get("disk books/"), "planned", "the disk of an enabled leaver")
+    team.admin("user", "delete", "gus", "--yes")
+    check_equal(team.hand_over().get("disk books/"), "done", "the disk of a deleted leaver")
+
+
 def refusals(team):
     team.admin("user", "disable", "eve")
     for text, leaver, successor in (("is disabled", "gus", "eve"), ("another user", "gus", "GUS"), ("no user", "gus", "x"),
@@ -169,7 +187,8 @@ def crashes(team):
 
 def body(directory):
     with Server(directory / "server", drives=1) as server:
-        for case in (whole_story, ended_links_stay_ended, visitors_gain_nothing, refusals, crashes):
+        for case in (whole_story, ended_links_stay_ended, visitors_gain_nothing, wrong_successor, last_manager_by_group,
+                     refusals, crashes):
             say(case.__name__)
             case(Team(server, case.__name__.replace("_", "-")))
 

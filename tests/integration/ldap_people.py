@@ -151,6 +151,60 @@ def wrong_groups(office, ldap):
     check_equal(death_of(ann.disk("board"), links["board"]), "creator_removed", "a link that an administrator has ended")
 
 
+def name_of_renamed_colleague(office, ldap):
+    ldap.add_person("una", "Una First")
+    first, team = device(office, "una"), office.api.create("team")
+    ldap.change(f"dn: {user_dn('una')}\nchangetype: modrdn\nnewrdn: uid=una.new\ndeleteoldrdn: 1")
+    ldap.add_person("una", "Una Second")
+    check_equal([office.offered(text) for text in ("una.new", "Una Sec")], [{"una": "Una First"}, {"ldap:una": "Una Second"}], "offers")
+    check_equal(len(team.must("GET", "people", q="una")["people"]), 2, "the offers for the common name")
+    team.share("reader", user="ldap:una")
+    check_equal([len(each.disks()) for each in (first, device(office, "una"))], [1, 2], "the disks of the two")
+
+
+def changes_by_hand(office, ldap):
+    ldap.add_users("hal")
+    ldap.add_group("hr", user_dn("hal"))
+    office.command("ldap", "set", *ldap.settings("hr"))
+    hal, _ = device(office, "hal"), device(office, "ann")
+    office.refuses(group_dn("hr"), "group", "remove", "hr", "hal")
+    office.refuses(group_dn("hr"), "group", "add", "hr", "ann")
+    office.command("user", "create", "robot")
+    office.command("group", "add", "hr", "robot")
+    ldap.delete(user_dn("hal"))
+    office.command("ldap", "sync")
+    office.refuses("bind --local", "user", "enable", "hal")
+    office.command("group", "remove", "hr", "hal")
+    office.command("user", "bind", "--local", "hal")
+    office.command("user", "enable", "hal")
+    office.command("ldap", "sync")
+    check(works(hal), "a user who was detached from the directory")
+
+
+def wrong_binding(office, ldap):
+    ldap.add_person("lee", "Lee Other")
+    ldap.add_group("payroll", user_dn("lee"))
+    ldap.add_group("crew", user_dn("ann"))
+    office.command("ldap", "set", *ldap.settings("payroll", "crew"))
+    office.command("user", "create", "lee")
+    office.command("group", "add", "crew", "lee")
+    for flags, wanted in (((), (["payroll"], "Lee Other")), (("--local",), (["crew"], None))):
+        office.command("user", "bind", "lee", *flags)
+        office.command("ldap", "sync")
+        check_equal((office.groups("lee"), office.json("user", "show", "lee").get("displayName")), wanted, f"after bind {flags}")
+
+
+def return_after_handover(office, ldap):
+    ldap.add_users("kim")
+    kim = device(office, "kim")
+    lock(ldap, "kim")
+    office.command("ldap", "sync")
+    office.command("user", "handover", "kim", "--to", "ann", "--yes")
+    ldap.replace(user_dn("kim"), "pwdAccountLockedTime")
+    office.command("ldap", "sync")
+    check(not works(kim), "the directory enabled somebody who was handed over")
+
+
 def leavers(office, ldap):
     people = [f"leaver{number}" for number in range(12)]
     ldap.add_users(*people)
@@ -172,7 +226,8 @@ def body(directory):
     ldap = Slapd(directory / "slapd")
     ldap.add_users("ann")
     with Server(directory / "server", drives=1) as server:
-        for case in (names, newcomers, binding, entry_made_again, wrong_groups, leavers):
+        for case in (names, newcomers, binding, entry_made_again, wrong_groups, name_of_renamed_colleague, changes_by_hand,
+                     wrong_binding, return_after_handover, leavers):
             if case.__name__ in (sys.argv[1:] or [case.__name__]):
                 say(case.__name__)
                 office = Office(server, case.__name__.replace("_", "-"))

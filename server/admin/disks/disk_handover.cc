@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 
 #include "gateway/disk/sharing.h"
 #include "gateway/links/store.h"
@@ -48,6 +49,7 @@ class DiskHandover {
     return items_.emplace_back(handover_item(type, state, name_, std::move(detail)));
   }
   std::vector<std::string> other_managers() const;
+  bool was_manager() const;
   void make_manager(objects::Members& members) const;
   task<Result<std::optional<std::string>>> path_of(std::string node);
   task<Result<void>> pass_all();
@@ -63,7 +65,8 @@ class DiskHandover {
   const bool applies_;
   HandoverItems& items_;
   objects::InnerCall call_;
-  objects::Members members_;  // as they are after the handover
+  std::map<std::string, gateway::links::Succession> from_holders_;  // by the id of an earlier successor
+  objects::Members members_;                                        // as they are after the handover
 };
 
 // The enabled users besides the leaver. The successor counts only in its own home, so that a repeat finds the same.
@@ -77,6 +80,18 @@ std::vector<std::string> DiskHandover::other_managers() const {
     if (who->id == record_.home_of() || (is_manager && who->id != parties_.successor.id())) names.push_back(user->name());
   }
   return names;
+}
+
+// The leaver, by name or through a group that it had when it left.
+bool DiskHandover::was_manager() const {
+  const gateway::iam::User& leaver = parties_.leaver;
+  const auto manages = [&](const std::string& id) { return direct_role(members_, id) == objects::ROLE_MANAGER; };
+  if (manages(leaver.id())) return true;
+  if (leaver.has_at_departure()) return std::ranges::any_of(leaver.at_departure().groups(), manages);
+  return std::ranges::any_of(leaver.groups(), [&](const std::string& name) {
+    const gateway::iam::Group* const group = parties_.tenant.data().groups.find(name);
+    return group != nullptr && manages(group->id());
+  });
 }
 
 void DiskHandover::make_manager(objects::Members& members) const {
@@ -171,17 +186,25 @@ doc::HandoverItem& DiskHandover::add_link(const gateway::links::Succession::Judg
 task<Result<void>> DiskHandover::pass_link(gateway::links::IndexEntry entry) {
   gateway::links::Store& store = parties_.links.store;
   CO_TRY(const auto link, co_await store.read(call_.context, entry.id));
-  if (!entry.lists(link)) {
-    // An interrupted handover has left only its index page.
-    if (applies_) CO_CHECK(co_await store.reassign(call_.context, entry, link));
-    co_return Result<void>();
-  }
+  const gateway::iam::TenantView& tenant = parties_.tenant;
+  const std::string &creator = link.creator().id(), &successor = parties_.successor.id();
+  const gateway::iam::User* const holder = tenant.user(creator) ? tenant.user(creator) : tenant.data().former.find(creator);
+  if (creator == successor || holder == nullptr) co_return Result<void>();
+  const bool is_leavers = entry.lists(link);
+  const gateway::links::Succession& succession =
+      is_leavers ? parties_.succession
+                 : from_holders_.try_emplace(creator, parties_.links, tenant, *holder, successor).first->second;
   CO_TRY(auto path, co_await path_of(link.node()));
-  CO_TRY(const auto judged, for_admin(co_await parties_.succession.judge(call_, members_, link)));
+  CO_TRY(const auto judged, for_admin(co_await succession.judge(call_, members_, link)));
   if (applies_ && judged.obstacle == gateway::links::Succession::Obstacle::none) {
-    CO_CHECK(co_await store.reassign(call_.context, entry, judged.passed));
+    const gateway::links::IndexEntry from(link);
+    CO_CHECK(co_await store.reassign(call_.context, from, judged.passed, is_leavers));
   }
   doc::HandoverItem& item = add_link(judged);
+  if (!is_leavers) {
+    item.holder = holder->name();
+    item.detail = fmt::format("an earlier handover gave it to {}; {}", holder->name(), item.detail);
+  }
   item.path = std::move(path);
   item.link = link.id();
   co_return Result<void>();
@@ -196,7 +219,7 @@ task<Result<void>> DiskHandover::pass_all() {
   const std::string& leaver = parties_.leaver.id();
   const std::string prefix = gateway::links::index_prefix(record_.id(), leaver);
   CO_TRY(const auto links, co_await parties_.links.store.list(call_.context, prefix, std::string(), SIZE_MAX));
-  const bool passes = is_home() || (direct_role(members_, leaver) == objects::ROLE_MANAGER && other_managers().empty());
+  const bool passes = is_home() || (was_manager() && other_managers().empty());
   if (layer_.disks.role(call_) != objects::ROLE_MANAGER) {
     co_return passes || !links.empty() ? Error(Errc::denied, "you may not manage this disk") : Result<void>();
   }
@@ -220,7 +243,7 @@ task<void> DiskHandover::run() {
 }  // namespace
 
 doc::HandoverItem handover_item(doc::HandoverKind type, doc::HandoverState state, std::string name, std::string detail) {
-  return {type, state, std::move(name), {}, {}, {}, std::move(detail), {}};
+  return {type, state, std::move(name), {}, {}, {}, {}, std::move(detail), {}};
 }
 
 task<void> hand_over_disk(const HandoverParties& parties, const metadata::Bucket& disk, bool applies, HandoverItems& items) {

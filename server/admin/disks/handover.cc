@@ -75,6 +75,7 @@ task<Result<void>> disable_leaver(iam::Accounts& accounts, const HandoverParties
     iam::User* const user = data.users.edit(leaver.name());
     if (user == nullptr || user->id() != leaver.id()) return Error(Errc::conflict, "the leaver was renamed or deleted meanwhile");
     user->set_disabled(true);
+    user->clear_disabled_by_directory();
     user->clear_password_link();
     return {};
   };
@@ -85,8 +86,10 @@ task<Result<void>> disable_leaver(iam::Accounts& accounts, const HandoverParties
 // Plans, or with `applies` acts.
 task<Result<HandoverItems>> walk_handover(const DisksApi::Parts& parts, const HandoverParties& parties, bool applies) {
   HandoverItems items;
-  const bool is_enabled = parties.tenant.user(parties.leaver.id()) != nullptr && !parties.leaver.disabled();
-  if (is_enabled) {
+  // The directory may enable those whom it has disabled.
+  const bool may_return = parties.tenant.user(parties.leaver.id()) != nullptr &&
+                          (!parties.leaver.disabled() || parties.leaver.disabled_by_directory());
+  if (may_return) {
     CO_CHECK(check_may_disable(parties));
     if (applies) CO_CHECK(co_await disable_leaver(*parts.accounts, parties));
     items.push_back(handover_item(doc::HandoverKind::account, applies ? doc::HandoverState::done : doc::HandoverState::planned,

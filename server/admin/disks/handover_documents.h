@@ -23,11 +23,12 @@ struct HandoverItem {
   HandoverState state{};
   std::string name;  // of the user, disk or group
   std::optional<std::string> path, link;
+  std::optional<std::string> holder;  // an earlier successor who has the link
   std::optional<HandoverObstacle> obstacle;
   std::string detail;
   std::optional<std::vector<std::string>> other_managers;  // of a home, such as an earlier successor
 };
-BOOST_DESCRIBE_STRUCT(HandoverItem, (), (type, state, name, path, link, obstacle, detail, other_managers))
+BOOST_DESCRIBE_STRUCT(HandoverItem, (), (type, state, name, path, link, holder, obstacle, detail, other_managers))
 
 struct Handover {
   std::string leaver, leaver_id, successor, plan_id;

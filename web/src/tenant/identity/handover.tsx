@@ -19,10 +19,11 @@ const TONES = { planned: "info", done: "good", skipped: undefined, blocked: "bad
 function Items({ handover }: { handover: Handover }) {
   const { items } = handover;
   const successor = { name: handover.successorDisplayName ?? handover.successor };
-  const describe = ({ type, name, path, obstacle, detail, otherManagers }: Handover["items"][number]) => (
+  const describe = ({ type, name, path, obstacle, detail, holder, otherManagers }: Handover["items"][number]) => (
     <>
       <strong>{t(type)}</strong> <span class="name">{path ? `${name}/${path}` : name}</span>
       <div class="muted small">{obstacle === "failed" ? detail : t(obstacle ?? `${type}Effect`, successor)}</div>
+      {holder && <div class="small">{t("holder", { name: holder })}</div>}
       {otherManagers && <div class="small">{t("otherManagers", { names: otherManagers.join(", ") })}</div>}
     </>
   );

@@ -35,6 +35,7 @@ export const t = defineTexts({
   shareEffect: ["Its members keep their access.", "成员保留访问权限。"],
   link: ["Link", "链接"],
   linkEffect: ["Keeps its address, with the rights of {name}.", "地址不变，改用 {name} 的权限。"],
+  holder: ["An earlier handover gave it to {name}.", "此前已交接给 {name}。"],
   access: ["Access", "访问权限"],
   accessEffect: ["Its managers decide whether {name} gets it.", "由其管理员决定是否授予 {name}。"],
   group: ["Group", "用户组"],
