@@ -5,6 +5,7 @@
 
 #include "common/text.h"
 #include "gateway/disk/person.h"
+#include "gateway/disk/policy_readers.h"
 #include "gateway/disk/routes.h"
 #include "gateway/iam/directory.h"
 #include "gateway/iam/people.h"
@@ -25,6 +26,7 @@ class Audience {
         tenant_(tenant),
         entry_(entry),
         trial_(request),
+        readers_(layer_, request),
         role_(layer_.disks.role(request)) {
     trial_.bucket = request.bucket;
     trial_.bucket.share = nullptr;
@@ -56,15 +58,16 @@ class Audience {
   }
 
   void add_policies() {
-    if (role_ != objects::ROLE_MANAGER) return;
+    if (is_admitted(nullptr)) return;  // everybody would be listed
     std::size_t count = 0;
     for (const auto& [key, user] : tenant_.data().users.all()) {
       const iam::IdentityPtr who = tenant_.identity(user->id());
-      if (!who || who->id == request_.bucket.record.home_of() || !allows(who, "s3:GetObject", probe())) continue;
-      if (++count > kNamedPeopleMax) {
+      if (!who || who->id == request_.bucket.record.home_of() || !is_admitted(who)) continue;
+      if (who->id != request_.identity->id && (role_ != objects::ROLE_MANAGER || ++count > kNamedPeopleMax)) {
         unnamed_.insert(who->id);
       } else {
-        add_grant(who->id, allows(who, "s3:PutObject", probe()) ? objects::ROLE_EDITOR : objects::ROLE_READER, "policy");
+        const objects::Role writer = allows(who, "s3:PutBucketAcl", {}) ? objects::ROLE_MANAGER : objects::ROLE_EDITOR;
+        add_grant(who->id, allows(who, "s3:PutObject", probe()) ? writer : objects::ROLE_READER, "policy");
       }
     }
   }
@@ -73,12 +76,37 @@ class Audience {
     for (const json::value& grant : grants_) unnamed_.erase(std::string(grant.at("id").get_string()));
     json::object out;
     out["grants"] = std::move(grants_);
+    add_outsiders(out);
     out["unnamed"] = unnamed_.size();
-    out["public"] = allows(nullptr, "s3:GetObject", probe());
     return out;
   }
 
  private:
+  bool is_admitted(const iam::IdentityPtr& who) { return readers_.admits(who, entry_.path(), entry_.version()); }
+
+  void add_outsiders(json::object& out) {
+    const bool is_public = is_admitted(nullptr);
+    out["public"] = is_public;
+    if (is_public) return;
+    std::set<std::string> outsiders;
+    for (const auto& [key, role] : tenant_.data().roles.all()) {
+      if (const iam::IdentityPtr who = tenant_.identity(role->id()); who && is_admitted(who)) outsiders.insert(who->arn);
+    }
+    const bool has_conditions = request_.bucket.policy && !request_.bucket.policy->condition_keys().empty();
+    for (const iam::IdentityPtr& who : readers_.candidates()) {
+      if (!who || !is_admitted(who)) {
+        if (has_conditions) out["conditional"] = true;
+      } else if (who->tenant != tenant_.name()) {
+        outsiders.insert(who->arn);
+      }
+    }
+    if (role_ != objects::ROLE_MANAGER) {
+      unnamed_.merge(outsiders);
+    } else if (!outsiders.empty()) {
+      out["outsiders"] = json::array(outsiders.begin(), outsiders.end());
+    }
+  }
+
   // Any name stands for the files of a folder.
   std::string probe() const { return request_.bucket.full_key(entry_.path()) + (entry_.state().is_folder() ? "_" : ""); }
 
@@ -108,10 +136,13 @@ class Audience {
     if (people_of_groups_.empty()) {
       for (const auto& [key, user] : tenant_.data().users.all()) {
         const iam::IdentityPtr who = tenant_.identity(user->id());
-        for (std::size_t i = 0; who && i < who->groups.size(); ++i) people_of_groups_[who->groups[i]].push_back(user.get());
+        if (!who || !(allows_owner(who, "s3:GetObject", probe()) || allows_owner(who, "s3:GetObjectVersion", probe()))) continue;
+        for (const std::string& id : who->groups) people_of_groups_[id].push_back(user.get());
       }
     }
     const auto& users = people_of_groups_[group.id()];
+    const auto& mapped = tenant_.data().tenant.ldap().groups();
+    if (std::ranges::count(mapped, group.id(), &iam::LdapSettings::Mapping::group) != 0) grant["from_directory"] = true;
     grant["people_count"] = users.size();
     json::array& names = grant["people"].emplace_array();
     for (const iam::User* user : std::span(users).first(std::min(users.size(), kNamedPeopleMax))) {
@@ -124,6 +155,7 @@ class Audience {
   const iam::TenantView& tenant_;
   const objects::Entry& entry_;
   links::TrialVisit trial_;
+  PolicyReaders readers_;
   objects::Role role_;
   json::array grants_;
   std::set<std::string> unnamed_;

@@ -12,8 +12,11 @@ namespace gabion::gateway::disk {
 namespace {
 
 // In the order of their bits.
-constexpr std::string_view kMarkNames[] = {"shared", "link", "shared_above", "link_above", "upload_link", "new", "unknown"};
+constexpr std::string_view kMarkNames[] = {"shared", "link",    "shared_above", "link_above", "upload_link",
+                                           "new",    "unknown", "public",       "policy"};
 constexpr unsigned kSharedMark = 1, kLinkMark = 2, kUploadLinkMark = 16, kNewMark = 32, kUnknownMark = 64;
+constexpr unsigned kPublicMark = 128, kPolicyMark = 256;
+constexpr std::size_t kAskedPrincipalsMax = 16;  // for each entry
 constexpr int kSeenFoldersMax = 1000;
 constexpr int kTracedLinksMax = 16;             // whose new files also mark the folders further up
 constexpr std::size_t kTracedFoldersMax = 500;  // of one page of a search
@@ -49,6 +52,7 @@ task<Outcome<>> Marks::load() {
   if (!tenant) co_return Failure(objects::kNoSuchDisk);
   is_wanted_ = true;
   load_members(*tenant);
+  if (request_.bucket.policy) readers_.emplace(service_.layer, request_);
   if (auto seen = co_await read_favorites(service_, request_); seen && service_.layer.disks.has_marks()) seen_ = *std::move(seen);
   is_incomplete_ = !co_await load_links(*tenant);
   co_return Outcome<>();
@@ -101,6 +105,16 @@ unsigned Marks::marks_of(std::string_view node) const {
   return found == marks_.end() ? 0 : found->second;
 }
 
+unsigned Marks::policy_marks(const std::string& path, const metadata::Version& version) {
+  if (!readers_) return 0;
+  std::size_t asked = 0;
+  for (const iam::IdentityPtr& who : readers_->candidates()) {
+    if (++asked > kAskedPrincipalsMax) return kUnknownMark;
+    if (readers_->admits(who, path, version)) return who ? kPolicyMark : kPublicMark;
+  }
+  return 0;
+}
+
 std::uint64_t Marks::seen_in(std::string_view folder) const {
   if (!seen_) return UINT64_MAX;
   const auto found = std::ranges::find(seen_->seen_folders(), folder, &favorites::SeenFolder::node);
@@ -118,13 +132,14 @@ void Marks::add_own(const objects::Entry& entry, json::object& out) {
   if (!is_wanted_) return;
   const bool has_arrived = is_new(entry);
   if (has_arrived) newest_listed_ = std::max(newest_listed_, entry.state().content());
-  set_marks(marks_of(entry.state().node()) | (has_arrived ? kNewMark : 0), out);
+  set_marks(marks_of(entry.state().node()) | policy_marks(entry.path(), entry.version()) | (has_arrived ? kNewMark : 0), out);
 }
 
-void Marks::add_own(const metadata::JournalEntry& change, json::object& out) const {
+void Marks::add_own(const metadata::JournalEntry& change, json::object& out) {
   if (change.node().deleted()) return;
   const bool has_arrived = seen_ && change.origin().author() == objects::kVisitorAuthor;
-  set_marks(marks_of(change.node().node()) | (has_arrived ? kNewMark : 0), out);
+  const unsigned by_policy = policy_marks(change.key(), metadata::Version::default_instance());
+  set_marks(marks_of(change.node().node()) | by_policy | (has_arrived ? kNewMark : 0), out);
 }
 
 task<unsigned> Marks::read_inherited(std::string folder) const {
@@ -143,6 +158,7 @@ task<json::object> Marks::describe(const objects::Entry& entry) {
   const auto share = request_.bucket.share;
   const bool is_outside = state.node().empty() && share && share->is_file;  // the folder of a shared file
   unsigned marks = is_outside ? 0 : marks_of(in_whole_disk(state.node())) | (is_new(entry) ? kNewMark : 0);
+  if (!is_outside) marks |= policy_marks(entry.path(), entry.version());
   if (!marks_.empty() && (share || !state.node().empty())) {
     const auto [known, is_first] = inherited_.try_emplace(state.parent(), inherited_from(marks_of({})));
     if (is_first && marks_.size() > marks_.count(std::string_view())) known->second |= co_await read_inherited(state.parent());

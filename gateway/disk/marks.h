@@ -9,6 +9,7 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "gateway/disk/policy_readers.h"
 #include "gateway/disk/routes.h"
 #include "gateway/favorites/store.h"
 #include "gateway/iam/tenant_view.h"
@@ -29,7 +30,7 @@ class Marks {
 
   // These set the member "marks" of `out`, without what the node has from the folders above it.
   void add_own(const objects::Entry& entry, json::object& out);
-  void add_own(const metadata::JournalEntry& change, json::object& out) const;
+  void add_own(const metadata::JournalEntry& change, json::object& out);
   // entry_json() with all marks.
   task<json::object> describe(const objects::Entry& entry);
   // After the children of `folder`: sets "unseen" if something is new there.
@@ -41,6 +42,7 @@ class Marks {
   task<unsigned> read_inherited(std::string folder) const;
   std::string_view in_whole_disk(const std::string& node) const;
   unsigned marks_of(std::string_view node) const;
+  unsigned policy_marks(const std::string& path, const metadata::Version& version);
   std::uint64_t seen_in(std::string_view folder) const;
   bool is_new(const objects::Entry& entry) const;
 
@@ -48,6 +50,7 @@ class Marks {
   const Request& request_;
   bool is_wanted_ = false, is_incomplete_ = false;
   std::optional<favorites::Record> seen_;  // absent: nothing is new to this caller
+  std::optional<PolicyReaders> readers_;   // absent: the disk has no bucket policy
   // These three own the keys of `marks_`.
   std::shared_ptr<const objects::Members> members_;
   links::LinkSummaries links_;

@@ -99,13 +99,13 @@ def reasons(office):
     audience = home.must("GET", "access", path=DEEP)
     check_equal([audience["grants"][3][field] for field in ("people", "added_by")], [["cy"], "ann"], "the group")
     check_equal(([each["path"] for each in audience["links"]], audience["public"]), (["Work/"], False), "the links")
-    check_equal(grants(share, "Acme/offer.txt"), ([owner, direct, ("bob", "folder", "")], 1), "what an editor learns")
+    check_equal(grants(share, "Acme/offer.txt"), ([owner, direct, ("bob", "folder", "")], 2), "what an editor learns")
     audience = share.must("GET", "access")
     check(audience["other_links"] == 1 and not audience["links"] and "Work" not in json.dumps(audience), f"a share: {audience}")
     check_equal(failure(share.call("GET", "access", node=home.entry("Work")["id"])), (404, "NoSuchKey"), "outside the share")
     check_equal(failure(office.bob.disk(home.name).call("GET", "access")), DENIED, "the whole disk")
     office.share("Work/Clients", "reader")
-    check_equal(grants(share, "Acme/offer.txt"), ([owner, ("bob", "folder", "")], 2), "what a reader learns")
+    check_equal(grants(share, "Acme/offer.txt"), ([owner, ("bob", "folder", "")], 3), "what a reader learns")
     bob = {"AWS": f"arn:aws:iam::{office.tenant.name}:user/bob"}
     office.set_policy(allow("s3:GetObject", f"{home.name}/Work/Clients/*", Principal=bob, Effect="Deny"),
                       allow("s3:GetObject", f"{home.name}/Work/salary.txt", Principal="*"))
@@ -113,7 +113,34 @@ def reasons(office):
     check_equal(restricted, ["bob"], "a member under a Deny")
     check(home.must("GET", "access", path="Work/salary.txt")["public"], "a file that a policy publishes")
     office.set_policy(allow("s3:GetBucketAcl", home.name, Principal="*", Effect="Deny"))
-    check_equal(grants(home, DEEP), ([owner], 3), "under a Deny on listing the members")
+    check_equal(grants(home, DEEP), ([owner], 4), "under a Deny on listing the members")
+
+
+def policies(office):
+    home, clients = office.home, f"{office.home.name}/Work/Clients/*"
+    Tenant(office.server, "partner").user("pat")
+    for arn in ("arn:aws:iam::partner:root", "arn:aws:iam::partner:user/pat"):
+        office.set_policy(allow("s3:GetObject", clients, Principal={"AWS": arn}),
+                          allow("s3:GetObject", f"{home.name}/Work/*.md", Principal="*"))
+        outsiders = [home.must("GET", "access", path=path).get("outsiders") for path in (DEEP, "Work/salary.txt")]
+        check_equal((outsiders, marked(home, "Work")), ([[arn], None], {"Clients": ["policy"]}), "another tenant")
+    share = office.share("Work")
+    cursor = share.head()
+    home.put("Work/news.md", b"news")
+    check_equal([marked(share)["news.md"], share.changes(cursor, marks="true")[0][-1]["marks"]], [["public"]] * 2, "a public file")
+    check_equal(grants(share, "Clients")[1], 1, "an editor counts the other tenant")
+    office.tenant.user("eve", allow("s3:GetObjectVersion", "*"))
+    office.tenant.user("ida", allow("s3:*", "*"))
+    home.share("reader", group="sales")
+    office.set_policy(allow("s3:GetObject", clients, Principal="*", Condition={"IpAddress": {"aws:SourceIp": "192.0.2.0/24"}}),
+                      allow("s3:Get*", clients, Effect="Deny", Principal={"AWS": "arn:aws:iam::policies:user/cy"}))
+    audience = home.must("GET", "access", path=DEEP)
+    sales, eve, ida = audience["grants"][2:]
+    check_equal([sales["people"], eve["role"], ida["role"], audience["conditional"]], [[], "reader", "manager", True], "policies")
+    trust = {"Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": "arn:aws:iam::policies:root"}}]}
+    office.tenant.iam("CreateRole", RoleName="audit", AssumeRolePolicyDocument=json.dumps(trust))
+    office.tenant.iam("AttachRolePolicy", RoleName="audit", PolicyArn="arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess")
+    check_equal(home.must("GET", "access", path=DEEP)["outsiders"], ["arn:aws:iam::policies:role/audit"], "a role")
 
 
 def new_shares(office):
@@ -283,8 +310,8 @@ def second_gateway(office):
             check_equal(marked(disk, "Work"), {"Clients": ["link"]}, "at once after a change")
 
 
-CASES = [sharing_marks, reasons, new_shares, arrivals, leaving, administrators, quota, deleted_folder, dead_links, webdav_names,
-         second_gateway]
+CASES = [sharing_marks, reasons, policies, new_shares, arrivals, leaving, administrators, quota, deleted_folder, dead_links,
+         webdav_names, second_gateway]
 
 
 def body(directory):

@@ -69,7 +69,7 @@ async function gusShares() {
   await page.waitForURL(/node=/);
   acmeAddress = page.url();
   await entry(page, "offer.txt").locator(".mark").first().click();
-  await see(row(page, "sales"), /Through the folder Clients.*Ann Lee, Gus O'Brien/);
+  await see(row(page, "sales"), /Through the folder Clients.*Ann Lee, Gus O'Brien.*not signed in yet/);
   await see(row(page, "View and download"), "Through the folder Acme");
   await inspectBoth(page, gus, "share", async (phone) => {
     await choose(phone, "此文件夹的操作", "分享");

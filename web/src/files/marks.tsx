@@ -1,12 +1,13 @@
 // Whether a file or folder is new, and who else can see it.
-import { CircleHelp, Inbox, Link, Users } from "lucide";
+import { CircleHelp, Globe, Inbox, Link, Users } from "lucide";
 import type { Mark } from "../generated/disk";
 import { Badge, Icon } from "../kit";
 import { t } from "./texts";
 
 /** Each icon shows the first of its marks that applies. */
 const ICONS = [
-  [Users, "shared", "shared_above"],
+  [Globe, "public"],
+  [Users, "shared", "policy", "shared_above"],
   [Link, "link", "link_above"],
   [Inbox, "upload_link"],
   [CircleHelp, "unknown"],

@@ -29,7 +29,8 @@ function reasons(disk: DiskStore, grant: Disk.Grant): string[] {
       ? via !== "item" && t(`via_${via}`)
       : t("throughFolder", { name: formatName(baseName(path) || disk.title) }),
     addedBy && t("addedBy", { name: addedBy }),
-    count !== undefined && (count ? t("groupPeople", { count, names }) : t("emptyGroup")),
+    count !== undefined && (count ? t("groupPeople", { count, names }) : !grant.from_directory && t("emptyGroup")),
+    grant.from_directory && t("fromDirectory"),
     grant.restricted && t("restricted"),
   ].flatMap((text) => text || []);
 }
@@ -69,9 +70,11 @@ export function ShareDialog({ disk, item, onClose, ...outer }: Props & { onClose
     return <NewLink {...{ disk, item }} onClose={close} />;
   }
   const props = { disk, node: item.path ? item.id : undefined, changed };
-  const lists = ({ grants, unnamed, links, other_links, public: isPublic }: Disk.Audience) => (
+  const lists = ({ grants, unnamed, links, other_links, public: isPublic, outsiders, conditional }: Disk.Audience) => (
     <>
       {isPublic && <Notice tone="warning">{t("publicByPolicy")}</Notice>}
+      {outsiders && <Notice tone="warning">{t("outsiders", { names: outsiders.join(", ") })}</Notice>}
+      {conditional && <Notice>{t("conditional")}</Notice>}
       <section class="audience">
         <h3>{t("whoHasAccess")}</h3>
         <ul>
