@@ -175,7 +175,7 @@ def changes_by_hand(office, ldap):
     office.command("ldap", "sync")
     office.refuses("bind --local", "user", "enable", "hal")
     office.command("group", "remove", "hr", "hal")
-    office.command("user", "bind", "--local", "hal")
+    check("user enable" in office.command("user", "bind", "--local", "hal").stderr, "no note that the user stays disabled")
     office.command("user", "enable", "hal")
     office.command("ldap", "sync")
     check(works(hal), "a user who was detached from the directory")

@@ -82,10 +82,13 @@ int user_bind(Session& session, const std::string& tenant, const BindWords& give
   boost::json::object body{{"source", given.openid ? "openid" : "ldap"}, {"replace", given.replace}};
   if (given.local) body["source"] = "local";
   body["name"] = given.openid.value_or(given.ldap.value_or(given.user));
-  const Answer answer = session.client.post(
-      fmt::format("tenants/{}/users/{}/bind", percent_encode(tenant, Slash::encode), percent_encode(given.user, Slash::encode)),
-      body);
-  if (answer.exit == Exit::ok) session.note("the user's sessions have ended; devices and access keys continue\n");
+  const std::string path =
+      fmt::format("tenants/{}/users/{}", percent_encode(tenant, Slash::encode), percent_encode(given.user, Slash::encode));
+  const Answer answer = session.client.post(path + "/bind", body);
+  if (answer.exit != Exit::ok) return session.fail(answer);
+  const bool is_disabled = text_of(session.client.get(path).body, "state") == "disabled";
+  session.note(is_disabled ? "the user is disabled until you run `gabion admin user enable`\n"
+                           : "the user's sessions have ended; devices and access keys continue\n");
   if (answer.body.contains("replaced")) session.note("pass on the replaced user's files with `gabion admin user handover`\n");
   return session.show(answer, lines_of);
 }
