@@ -453,6 +453,17 @@ void Storage::stop() {
     co_await advance_mark();
   };
   spawn(executor, needing_the_lead, "stop", last_mark());
+  // The next start goes by the level on the drives, and an upgrade may have been finished a moment ago.
+  const auto last_level = [this]() -> task<void> {
+    if (level_ == metadata::kNewestLevel) co_return;
+    Context ctx;
+    ctx.deadline = clock_.now() + kAskInterval;
+    auto current = co_await metadata().cluster_state(ctx);
+    if (!current || current->state.level() <= level_) co_return;
+    co_await keep_state(*std::move(current));
+    (void)co_await write_membership_up(membership_);  // it logs its failures
+  };
+  spawn(executor, needing_the_lead, "stop", last_level());
   block_on(executor, needing_the_lead.close());
   blocks_->core().work_limit.set(0);  // nobody waits for his turn any more
   block_on(executor, metadata_->hand_over());
