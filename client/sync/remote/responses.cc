@@ -216,7 +216,7 @@ Outcome<FeedPage> read_changes(const json::object& document) {
   TRY(page.changes, read_nodes(document, "changes"));
   TRY(page.cursor, position_in(document, "cursor", true));
   page.more = flag_in(document, "more");
-  TRY(page.changed_by_restore, texts_in(document, "deleted_by_restore"));
+  TRY(page.changed_by_restore, texts_in(document, "changed_by_restore"));
   for (std::string& id : page.changed_by_restore) {
     TRY(id, checked_id(id));
   }
