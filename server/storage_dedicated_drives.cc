@@ -31,12 +31,17 @@ Result<void> move_secrets(Disk& from, const std::vector<LocalDrive*>& keepers) {
 
 Result<void> Storage::format_dedicated_drives(std::vector<OpenDrive> empty, const GetEnv& getenv) {
   const metadata::ClusterState& state = membership_.state();
+  const auto is_dedicated = [](const auto& drive) { return drive->open.metadata_only; };
+  const auto is_known = [this](const auto& info) { return NodeId{info.node()} == self() && info.metadata_only(); };
+  const bool has_any = std::ranges::any_of(drives_.all(), is_dedicated) || std::ranges::any_of(state.drives(), is_known);
+  if (!config_.metadata_drives.empty() && empty.empty() && !has_any) return Error(Errc::invalid, kTooFewMetadataDrives);
   for (const metadata::DriveInfo& info : state.drives()) {
     if (NodeId{info.node()} != self() || info.replaced()) continue;
     const LocalDrive* const drive = drives_.find(DriveId::from_raw(info.id()).value_or(DriveId{}));
     if (drive != nullptr && drive->open.metadata_only && !info.metadata_only()) {
-      return Error(Errc::invalid,
-                   drive->open.path + " is a data drive: drain, remove and empty it before you list it in metadata.drives");
+      return Error(Errc::invalid, drive->open.path +
+                                      " is a data drive, but is listed in metadata.drives: is the right disk mounted there? "
+                                      "To reuse a data drive, start without listing it, then drain and remove it");
     }
     if (drive != nullptr || empty.empty()) continue;
     if (!info.metadata_only() && std::ranges::count(empty, info.path(), &OpenDrive::path) == 0) continue;
@@ -46,10 +51,10 @@ Result<void> Storage::format_dedicated_drives(std::vector<OpenDrive> empty, cons
   }
   if (empty.empty()) return {};
   if (state.level() < metadata::kLevelHardDisks) {
-    return Error(Errc::invalid,
-                 "metadata.drives needs a finished upgrade: start without it, and run: gabion admin upgrade finish");
+    // No refusal: after a crash this level can be out of date, and only a start renews it.
+    LOG(error, "serve", "metadata.drives is not used yet: restart this node once `gabion admin upgrade finish` has run");
+    return {};
   }
-  const auto is_dedicated = [](const auto& drive) { return drive->open.metadata_only; };
   if (empty.size() == 1 && std::ranges::none_of(drives_.all(), is_dedicated)) return Error(Errc::invalid, kTooFewMetadataDrives);
   for (OpenDrive& drive : empty) TRY_OK(make_drive(drive, cluster_, true, clock_, rng_));
   drives_.adopt(std::move(empty));

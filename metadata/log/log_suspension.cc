@@ -52,7 +52,7 @@ task<void> MirroredLog::suspend(std::size_t drive) {
     replicas_[drive].late = false;
     co_return;
   }
-  set_suspended(drive, "the drive is full, read-only or slow");
+  set_suspended(drive, "the drive is full, read-only or slow, or the metadata is moving off it");
   tight_ = false;
   std::vector<std::size_t> left(1, drive);
   co_await exclude(std::move(left));

@@ -36,7 +36,8 @@ void StateHost::add_drive() {
 }
 
 void StateHost::set_failed(std::size_t drive, std::string why) {
-  if (copies_[drive].healthy || copies_[drive].error.empty()) {
+  const bool follows_log = copies_[drive].healthy && copies_[drive].suspended;  // the log has said why
+  if (!follows_log && (copies_[drive].healthy || copies_[drive].error.empty())) {
     LOG(error, "metadata", "the state on a drive cannot be used", field("group", options_.group), field("drive", drive),
         field("error", why));
   }
