@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "client/sync/engine/move_rule.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
 
@@ -85,6 +86,7 @@ void Executor::unsync(Item item) {
 }
 
 void Executor::take_over(Item item, Item moved) {
+  note_moved_over(tree_, moved);
   item.local = std::exchange(moved.local, std::nullopt);
   item.local->is_successor = true;
   item.synced->local_attributes.mtime_ns = 0;  // an older file is no sign of an old copy of the folder here

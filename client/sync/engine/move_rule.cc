@@ -4,11 +4,14 @@
 
 #include "client/sync/engine/carried_work.h"
 #include "client/sync/engine/deletion_rule.h"
+#include "common/text.h"
 
 namespace gabion::sync {
 namespace {
 
 std::string allowance_setting(const Item& folder) { return "may_carry " + std::to_string(folder.key); }
+
+std::string moved_over_setting(const Item& file) { return "moved_over " + std::to_string(file.key); }
 
 bool is_move_undecided(const Tree& tree, const Item& folder) {
   return folder.kind == Kind::folder && has_unsent_parent(folder) && !is_move_contested(folder) &&
@@ -80,6 +83,21 @@ void allow_move(Tree& tree, const Item& item) {
   if (follows) folder.synced->place = Place();
   if (!follows) tree.store().set(allowance_setting(folder), folder.remote->revision);
   tree.save(std::move(folder));
+}
+
+void note_moved_over(Tree& tree, const Item& file) {
+  tree.store().set(moved_over_setting(file), std::to_string(file.local->stamp.identity.inode));
+}
+
+bool awaits_upload_of_bytes(const Tree& tree, const Item& file) {
+  const auto inode = parse_u64(tree.store().setting(moved_over_setting(file)));
+  return inode && std::ranges::any_of(tree.store().with_inode(*inode), [&](const ItemPtr& heir) {
+           if (!is_unsent_file(*heir) || heir->local->is_refused || upload_awaits_move(tree, *heir)) return false;
+           if (heir->synced) return true;
+           // As a new file it may itself be waiting for a name that a deletion frees.
+           const ItemPtr folder = tree.get(heir->local->place.parent), occupant = tree.at(Side::remote, heir->local->place);
+           return folder && folder->synced && (!occupant || !occupant->synced);
+         });
 }
 
 }  // namespace gabion::sync

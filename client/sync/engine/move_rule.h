@@ -26,4 +26,9 @@ bool blocks_move(const Tree& tree, const Item& item);
 // The user's decision: the folder follows the server's move, or carries those items.
 void allow_move(Tree& tree, const Item& item);
 
+// When a file that was moved over another becomes an edit of that. Its node may have the only copy of its bytes, so it stays
+// until that edit is uploaded.
+void note_moved_over(Tree& tree, const Item& file);
+bool awaits_upload_of_bytes(const Tree& tree, const Item& file);
+
 }  // namespace gabion::sync

@@ -208,6 +208,7 @@ class Planner : PlanChecks {
   }
 
   Op gone_locally(const ItemPtr& item) const {
+    if (flow_ != Flow::download && awaits_upload_of_bytes(tree_, *item)) return {Type::wait, item};
     const ItemPtr successor = item->synced->place.parent == 0 ? nullptr : tree_.at(Side::local, item->remote->place);
     const bool is_back = successor && successor->kind == item->kind && !successor->synced && !successor->remote &&
                          continues(tree_, *item, *successor);

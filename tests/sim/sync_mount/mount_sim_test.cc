@@ -254,6 +254,7 @@ class MountWorld {
       for (MountClient& client : clients_) {
         client.step();
         client.process().engine.approve_deletes().value();
+        client.process().engine.release("").value();
         client.step();
         if (client.process().engine.status().obstacle.code != Errc::conflict) continue;
         client.kill();  // the restored disk has none of its files
