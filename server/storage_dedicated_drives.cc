@@ -49,6 +49,12 @@ Result<void> Storage::format_dedicated_drives(std::vector<OpenDrive> empty, cons
         field("drive", empty.front().path), field("absent", metadata::cluster::drive_name(info)));
     empty.clear();
   }
+  for (const metadata::DriveInfo& info : state.drives()) {
+    const auto is_there = [&](const OpenDrive& drive) { return drive.path == info.path(); };
+    if (NodeId{info.node()} != self() || std::erase_if(empty, is_there) == 0) continue;
+    LOG(error, "serve", "the drive that was here has been replaced or moved: take the path out of metadata.drives",
+        field("drive", info.path()));
+  }
   if (empty.empty()) return {};
   if (state.level() < metadata::kLevelHardDisks) {
     // No refusal: after a crash this level can be out of date, and only a start renews it.

@@ -45,6 +45,30 @@ DriveQuorum drive_quorum_of(const metadata::ClusterState& state, NodeId node) {
   return quorum;
 }
 
+// The drives that stay and that the node could start from.
+std::vector<LocalDrive*> keepers_of(const metadata::ClusterState& state, NodeId node, LocalDrives& drives) {
+  std::vector<LocalDrive*> keepers;
+  for (const DriveId& id : staying_drives_of(state, node)) {
+    LocalDrive* const drive = drives.find(id);
+    const bool has_copy = drive != nullptr && drive->is_well() && drive->open.identity.metadata;
+    if (has_copy && !drive->missed_mark && drive->marked != 0) keepers.push_back(drive);
+  }
+  return keepers;
+}
+
+// A drive for metadata only that was removed and still has its copy. `seen` tells it from one that is not yet in the state.
+LocalDrive* find_removed(const metadata::ClusterState& state, LocalDrives& drives, std::set<DriveId>& seen) {
+  LocalDrive* removed = nullptr;
+  for (const auto& drive : drives.all()) {
+    if (!drive->open.metadata_only || !drive->open.identity.metadata || !drive->is_well()) continue;
+    if (metadata::cluster::find_drive(state, drive->id()) != nullptr)
+      seen.insert(drive->id());
+    else if (seen.contains(drive->id()))
+      removed = &*drive;
+  }
+  return removed;
+}
+
 }  // namespace
 
 Result<void> Storage::check_absent_drives(const std::vector<OpenDrive>& unwritable) {
@@ -213,7 +237,21 @@ task<void> Storage::keep_metadata_copies() {
     if (member == nullptr) return drive.open.is_late;
     return std::ranges::count(member->status().log, drive.id(), &metadata::LogReplicaStatus::drive) == 0;
   };
+  std::set<DriveId> seen;
+  const auto release_removed = [&]() -> task<void> {
+    LocalDrive* const drive = find_removed(membership_.state(), drives_, seen);
+    if (!started_ || drive == nullptr || clock_.now() < drive->next_copy) co_return;
+    std::vector<LocalDrive*> keepers = keepers_of(membership_.state(), self(), drives_);
+    if (keepers.size() < metadata::cluster::metadata_copies_for(membership_.state(), self())) co_return;
+    const Result<void> released = co_await release_data_drive(*drive, std::move(keepers));
+    if (released) LOG(info, "serve", "the metadata has left a removed drive", field("drive", drive->open.path));
+    if (released || released.error().code == Errc::would_block) co_return;
+    drive->next_copy = clock_.now() + kCopyRetry;
+    LOG(error, "serve", "cannot take the metadata off a removed drive, will retry", field("drive", drive->open.path),
+        field("error", released.error().message));
+  };
   for (; !stopping_; co_await stopping_.sleep(clock_, kCopiesInterval)) {
+    if (member != nullptr) co_await release_removed();
     if (member != nullptr) co_await release_data_drives();
     const LocalDrive* const further = co_await review_metadata_copies();
     for (std::size_t i = 0; i < drives_.all().size(); ++i) {  // a drive may be added meanwhile

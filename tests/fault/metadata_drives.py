@@ -36,10 +36,14 @@ def holders(server):
     return [drive for drive in server.drives if "metadata=yes" in (drive / "gabion.drive").read_text()]
 
 
+def check_emptied(drives):
+    left = [path for drive in drives for path in (*drive.glob("metadata/**/*"), *drive.glob("*.key")) if path.is_file()]
+    check_equal(left, [], "metadata and keys left behind")
+
+
 def wait_moved(server):
     wait_until(lambda: not holders(server), 120, "the metadata has left the data drives", step=0.2)
-    left = [path for drive in server.drives for path in (*drive.glob("metadata/**/*"), *drive.glob("*.key")) if path.is_file()]
-    check_equal(left, [], "metadata and keys on the data drives")
+    check_emptied(server.drives)
     return wait_settled(server, seconds=90)
 
 
@@ -151,6 +155,32 @@ def existing_node(directory):
     server.stop()
 
 
+def other_ssds(directory):
+    ssds = make_ssds(directory, 5)
+    server, ledger = filled(directory / "server", sizes=SIZES, arguments=flag(ssds[:2]))
+    server.arguments = flag(ssds[:4])
+    wait_moved(server.restart())
+    for ssd in ssds[:2]:
+        admin(server, "drive", "drain", f"n1/{ssd.name}", "--yes", "--wait")
+        admin(server, "drive", "remove", f"n1/{ssd.name}", "--yes")
+    wait_until(lambda: all("metadata=no" in (ssd / "gabion.drive").read_text() for ssd in ssds[:2]), 40, "they are released")
+    admin(server, "cluster", "rotate-master-key", "--wait")
+    put_all(ledger, server.s3(), BUCKET, SIZES, prefix="later")
+    server.kill()
+    wait_moved(server.start())
+    check_emptied(ssds[:2])
+
+    say("the bare mount point of a replaced drive")
+    server.stop()
+    unmount(ssds[2])
+    wait_settled(server.start(), lambda status: "DRIVE_DOWN" in codes(status), healthy=False)
+    admin(server, "drive", "replace", "n1/ssd3", "--with", str(ssds[4]), "--yes")
+    wait_moved(server)
+    check_sweep(ledger, server.restart().s3(), "on other drives")
+    check(not (ssds[2] / "gabion.drive").exists(), "the mount point was formatted")
+    server.stop()
+
+
 def in_a_cluster(directory):
     first = founder(directory / "n1", 2)
     second = joiner(first, directory / "n2", 2, *flag(make_ssds(directory / "n2"))).start()
@@ -193,7 +223,7 @@ def power_cuts(directory):
 
 
 def body(directory):
-    for part in (new_node, existing_node, in_a_cluster, power_cuts):
+    for part in (new_node, existing_node, other_ssds, in_a_cluster, power_cuts):
         say(part.__name__)
         part(directory / part.__name__)
 

@@ -262,10 +262,13 @@ Result<void> check_metadata_stays(const ClusterState& state, const Change& chang
     if (other.node() != drive->node() || other.draining() || other.out() || other.id() == drive->id()) continue;
     copies += std::ranges::count(facts.with_log, DriveId::from_raw(other.id()).value_or(DriveId{}));
   }
+  if (drive->metadata_only()) warnings.emplace_back("take the path out of metadata.drives and restart before you unmount it");
   if (copies >= cluster::metadata_copies_for(state, NodeId{drive->node()})) return {};
-  std::string effect =
-      fmt::format("{} holds a copy of the metadata, and {} of the drives that stay do: restart {} with all its drives to copy it",
-                  cluster::drive_name(*drive), copies, to_string(NodeId{drive->node()}));
+  const std::string node = to_string(NodeId{drive->node()});
+  const std::string remedy =
+      drive->metadata_only() ? "wait until " + node + " has copied it" : "restart " + node + " with all its drives to copy it";
+  std::string effect = fmt::format("{} holds a copy of the metadata, and {} of the drives that stay do: {}",
+                                   cluster::drive_name(*drive), copies, remedy);
   if (copies == 0) return Error(Errc::denied, std::move(effect));
   warnings.push_back(std::move(effect));
   return {};
