@@ -14,18 +14,15 @@ namespace gabion::gateway::iam::api {
 namespace {
 
 constexpr std::size_t kNewcomersMax = 10, kNewcomerEntriesMax = 200;
-// Before a name, it means the person in the directory, although a renamed colleague's user still has that name.
+// Before a name, it means the person in the directory, although another person's user still has that name.
 constexpr std::string_view kInDirectory = "ldap:";
 
 bool has_directory(const Backend& backend, const TenantPtr& tenant) {
   return backend.ldap != nullptr && tenant && tenant->data().tenant.has_ldap();
 }
 
-// No user has the name, or one who has left the directory.
-bool is_vacant_name(const TenantData& data, std::string_view name) {
-  const User* const user = data.users.find(name);
-  return user == nullptr || (user->disabled() && is_directory_user(data.tenant, *user));
-}
+// A name that a user has always means that user, even a disabled one.
+bool is_vacant_name(const TenantData& data, std::string_view name) { return data.users.find(name) == nullptr; }
 
 // Empty if the person cannot be chosen.
 std::string name_for_choosing(const TenantData& data, const ldap::Person& person) {
@@ -75,8 +72,6 @@ task<Result<std::string>> enroll_user(const Backend& backend, Context ctx, std::
   }
   const std::optional<ldap::Person>& person = *found;
   if (!person || person->disabled) co_return name;
-  // Once the new holder of a name has a user, the name means the former holder again.
-  if (!is_explicit && tenant->data().users.find(typed) && find_external_user(tenant->data(), person->id)) co_return name;
   CO_TRY(const std::string id, co_await backend.ldap->admit(ctx, tenant, *person));
   CO_TRY(tenant, co_await backend.accounts.tenant(ctx, tenant_name));
   const User* const user = tenant->user(id);

@@ -36,7 +36,9 @@ constexpr CauseText kCauseTexts[] = {
     {"target_deleted", "The file or folder is deleted."},
     {"creator_deleted", "The creator is deleted."},
     {"creator_disabled", "The creator is disabled."},
-    {"creator_removed", "The creator lost the role that the link needs. A new membership does not bring the link back."},
+    {"creator_removed",
+     "The creator lost the role that the link needs. Only a return to a group of the LDAP directory brings the link back. Revoke "
+     "it to prevent that."},
     {"key_revoked", "The device or key that made the link is revoked or inactive."},
     {"denied", "A policy denies the creator what the link allows."},
     {"disk_rules", "The link rules of the disk do not allow the link."},

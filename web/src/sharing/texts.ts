@@ -73,7 +73,10 @@ export const t = defineTexts({
   target_deleted: ["The file or folder is deleted.", "文件或文件夹已被删除。"],
   creator_deleted: ["Its creator is deleted.", "创建者已被删除。"],
   creator_disabled: ["Its creator is disabled.", "创建者已被停用。"],
-  creator_removed: ["Its creator lost the role that it needs. Make a new link.", "创建者失去了所需的角色，请重新创建链接。"],
+  creator_removed: [
+    "Its creator lost the role that it needs. Only a return to a directory group brings it back. Revoke it, or make a new link.",
+    "创建者失去了所需的角色。只有重新加入目录中的用户组才会使其恢复。请撤销它，或重新创建链接。",
+  ],
   key_revoked: ["The device or key that made it is revoked.", "创建它的设备或密钥已被撤销。"],
   denied: ["A policy denies its creator access.", "策略拒绝了创建者的访问。"],
   disk_rules: ["The link rules of the disk forbid it.", "网盘的链接规则不允许此链接。"],
