@@ -77,7 +77,8 @@ bool record_group_changes(const TenantData& before, TenantData& after) {
     if (had == has) continue;
     User& edited = changed.emplace_back(*user);
     const auto by_directory = [&](const std::string& group) {
-      return is_directory_user(after.tenant, edited) && (is_mapped(*old, group) || is_mapped(edited, group));
+      return (is_directory_user(after.tenant, edited) || is_directory_user(after.tenant, *old)) &&
+             (is_mapped(*old, group) || is_mapped(edited, group));
     };
     for (const std::string& group : had) {
       if (!has.contains(group)) end_stay(edited, group, change, by_directory(group));

@@ -96,6 +96,24 @@ Result<std::string> apply_binding(TenantData& data, const std::string& name, con
   return replaced;
 }
 
+// A user must not pass from one person to another while both are in the directory.
+task<Result<void>> check_not_bound_to_other(const Backend& backend, TenantPtr tenant, std::string name, std::string entry_id) {
+  const User* const user = tenant->data().users.find(name);
+  if (user == nullptr || !is_directory_user(tenant->data().tenant, *user) || user->external_id() == entry_id)
+    co_return Result<void>();
+  std::string owner;
+  const ldap::Service::Work search = [&](ldap::Reader& reader) {
+    return reader.for_each([&](const ldap::Person& person) {
+      if (person.id == user->external_id()) owner = person.dn;
+    });
+  };
+  CO_CHECK(co_await backend.ldap->read(tenant->data(), ldap::Service::kCheckTime, search));
+  if (owner.empty()) co_return Result<void>();
+  co_return Error(
+      Errc::conflict,
+      fmt::format("the user {0} belongs to {1}; if that is wrong, first run `gabion admin user bind {0} --local`", name, owner));
+}
+
 }  // namespace
 
 task<Result<std::string>> bind_user(const Backend& backend, Context ctx, Actor actor, std::string user, Binding binding) {
@@ -105,6 +123,7 @@ task<Result<std::string>> bind_user(const Backend& backend, Context ctx, Actor a
   if (binding.source == Binding::Source::ldap) {
     CO_TRY(const TenantPtr tenant, co_await backend.accounts.tenant(ctx, actor.tenant));
     CO_TRY(entry, co_await find_entry_to_bind(backend, tenant, binding.name));
+    CO_CHECK(co_await check_not_bound_to_other(backend, tenant, user, entry.id));
   }
   std::string replaced;
   const Accounts::Edit edit = [&](TenantData& data) -> Result<void> {

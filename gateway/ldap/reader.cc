@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include "common/text.h"
+#include "gateway/iam/accounts.h"
 #include "gateway/ldap/syntax.h"
+#include "gateway/policy/policy.h"
 
 namespace gabion::gateway::ldap {
 namespace {
@@ -22,11 +24,31 @@ std::string member_conditions(const Person& person) {
                      member_conditions(person.dn));
 }
 
+bool has_deny(const iam::TenantData& data, const iam::Group& group) {
+  const auto denies = [](const auto& stored) {
+    const auto parsed = policy::parse_large(stored.document());
+    return !parsed || (*parsed)->has_deny();
+  };
+  return std::ranges::any_of(group.policies(), denies) || std::ranges::any_of(group.attached(), [&](const std::string& arn) {
+           const iam::ManagedPolicy* const managed = iam::find_policy(data, arn);
+           return managed != nullptr && std::ranges::any_of(managed->versions(), [&](const iam::PolicyVersion& version) {
+                    return version.number() == managed->current() && denies(version);
+                  });
+         });
+}
+
 }  // namespace
 
 Reader::Reader(const iam::TenantData& data, Spellings& spellings, WallMicros now, std::stop_token stop)
     : settings_(data.tenant.ldap()), spellings_(spellings), now_(now), connection_(std::move(stop)) {
   for (const auto& [name, user] : data.users.all()) known_ids_.insert(user->external_id());
+  for (const auto& [key, group] : data.groups.all()) {
+    if (std::ranges::count(settings_.groups(), group->id(), &iam::LdapSettings::Mapping::group) == 0 || !has_deny(data, *group))
+      continue;
+    for (const auto& [name, user] : data.users.all()) {
+      if (std::ranges::count(user->groups(), key) != 0) denied_.emplace(group->id(), user->external_id());
+    }
+  }
 }
 
 Result<void> Reader::open(const std::string& url, const std::string& password) {
@@ -142,6 +164,10 @@ Result<void> Reader::add_groups(Person& person) {
   for (const iam::LdapSettings::Mapping& mapping : settings_.groups()) {
     const auto spelled = spellings_.find(mapping.dn());
     if (spelled != spellings_.end() && seen.contains(spelled->second)) groups.insert(mapping.group());
+    if (groups.contains(mapping.group()) || !denied_.contains({mapping.group(), person.id})) continue;
+    // Renaming the directory's group must not lift its Deny.
+    TRY(const auto present, look_up(mapping.dn()));
+    if (!present) groups.insert(mapping.group());
   }
   return {};
 }

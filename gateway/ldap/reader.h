@@ -26,7 +26,7 @@ class Reader {
   Reader(const iam::TenantData& data, Spellings& spellings, WallMicros now, std::stop_token stop);
 
   Result<void> open(const std::string& url, const std::string& password);
-  // The mapped groups that the directory has. The others count as empty.
+  // The mapped groups that the directory has. The others count as empty, unless they have a Deny.
   Result<GroupNames> read_groups();
 
   // nullopt unless exactly one entry matches, and then it was the last call.
@@ -55,6 +55,7 @@ class Reader {
   const WallMicros now_;
   Connection connection_;
   std::set<std::string_view> known_ids_;
+  std::set<std::pair<std::string_view, std::string_view>> denied_;  // ids of a mapped group with a Deny, and of a member
   std::string name_attribute_;
   std::optional<std::string> group_base_;
   std::set<std::string> top_groups_;  // known to be in no other group

@@ -100,7 +100,7 @@ void add_name_problems(const iam::TenantData& data, const PeopleById& people, st
     if (other == nullptr || other->id() == user->id()) continue;
     problems.push_back(
         fmt::format("the directory's {0} is the user {1}: give the user {0} another name with `gabion admin user rename`, "
-                    "or run `gabion admin user bind {0}` if both are one person",
+                    "or run `gabion admin user bind {0}` if its entry was deleted and made again",
                     other->name(), user->name()));
   }
 }

@@ -122,12 +122,18 @@ def wrong_successor(team):
     team.ann.disk("home-gus").must("DELETE", "members", user="eve")
     listed = team.ann.disk("home-gus").pages("links", "links")
     check_equal((alive(link), [each["creator"] for each in listed]), ([True], ["ann"]), "the link after the correction")
+    team.admin("user", "rename", "gus", "gustav")
+    team.user("gus")
+    team.refuses("gustav, disabled", *HAND_OVER, "--yes")
 
 
 def last_manager_by_group(team):
     team.admin("group", "create", "finance")
     team.admin("group", "add", "finance", "gus")
     team.disk("books").share("manager", group="finance")
+    team.admin("group", "remove", "finance", "gus")
+    check_equal(team.hand_over("--dry-run").get("disk books/"), "no-manager", "a disk that the leaver has lost")
+    team.admin("group", "add", "finance", "gus")
     check_equal(team.hand_over("--dry-run").get("disk books/"), "planned", "the disk of an enabled leaver")
     team.admin("user", "delete", "gus", "--yes")
     check_equal(team.hand_over().get("disk books/"), "done", "the disk of a deleted leaver")

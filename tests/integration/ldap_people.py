@@ -159,6 +159,7 @@ def name_of_renamed_colleague(office, ldap):
     ldap.add_person("una", "Una Second")
     check_equal([office.offered(text) for text in ("una.new", "Una Sec")], [{"una": "Una First"}, {"ldap:una": "Una Second"}], "offers")
     check_equal(len(team.must("GET", "people", q="una")["people"]), 2, "the offers for the common name")
+    office.refuses("belongs to uid=una.new", "user", "bind", "una")
     team.share("reader", user="ldap:una")
     check_equal([len(each.disks()) for each in (first, device(office, "una"))], [1, 2], "the disks of the two")
 
@@ -187,12 +188,33 @@ def wrong_binding(office, ldap):
     ldap.add_group("payroll", user_dn("lee"))
     ldap.add_group("crew", user_dn("ann"))
     office.command("ldap", "set", *ldap.settings("payroll", "crew"))
-    office.command("user", "create", "lee")
+    lee = office.user("lee")
     office.command("group", "add", "crew", "lee")
+    office.api.create("deck").share("editor", group="crew")
+    link = new_link(office.server, lee.disk("deck"), "")
     for flags, wanted in (((), (["payroll"], "Lee Other")), (("--local",), (["crew"], None))):
         office.command("user", "bind", "lee", *flags)
         office.command("ldap", "sync")
         check_equal((office.groups("lee"), office.json("user", "show", "lee").get("displayName")), wanted, f"after bind {flags}")
+    check_equal(death_of(lee.disk("deck"), link), None, "a link after the correction")
+
+
+def renamed_group_with_deny(office, ldap):
+    ldap.add_users("dan")
+    for group in ("temps", "guests"):
+        ldap.add_group(group, user_dn("dan"), user_dn("ann"))
+    office.command("ldap", "set", *ldap.settings("temps", "guests"))
+    denial = '{"Statement": {"Effect": "Deny", "Action": "s3:*", "Resource": "arn:aws:s3:::payroll/*"}}'
+    office.command("policy", "put-inline", "limit", denial, "--group", "temps")
+    device(office, "dan")
+    device(office, "ann")
+    ldap.replace(group_dn("temps"), "member", user_dn("dan"))
+    office.command("ldap", "sync")
+    for group in ("temps", "guests"):
+        ldap.change(f"dn: {group_dn(group)}\nchangetype: modrdn\nnewrdn: cn=new-{group}\ndeleteoldrdn: 1")
+    device(office, "dan")
+    office.command("ldap", "sync", code=8)
+    check_equal([office.groups("dan"), office.groups("ann")], [["temps"], []], "the groups after both were renamed")
 
 
 def return_after_handover(office, ldap):
@@ -228,7 +250,7 @@ def body(directory):
     ldap.add_users("ann")
     with Server(directory / "server", drives=1) as server:
         for case in (names, newcomers, binding, entry_made_again, wrong_groups, name_of_renamed_colleague, changes_by_hand,
-                     wrong_binding, return_after_handover, leavers):
+                     wrong_binding, renamed_group_with_deny, return_after_handover, leavers):
             if case.__name__ in (sys.argv[1:] or [case.__name__]):
                 say(case.__name__)
                 office = Office(server, case.__name__.replace("_", "-"))

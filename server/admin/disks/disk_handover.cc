@@ -50,6 +50,7 @@ class DiskHandover {
   }
   std::vector<std::string> other_managers() const;
   bool was_manager() const;
+  bool is_left_unmanaged() const;
   void make_manager(objects::Members& members) const;
   task<Result<std::optional<std::string>>> path_of(std::string node);
   task<Result<void>> pass_all();
@@ -92,6 +93,16 @@ bool DiskHandover::was_manager() const {
     const gateway::iam::Group* const group = parties_.tenant.data().groups.find(name);
     return group != nullptr && manages(group->id());
   });
+}
+
+// The leaver had lost a managing group before it left, and nobody manages the disk.
+bool DiskHandover::is_left_unmanaged() const {
+  const gateway::iam::User& leaver = parties_.leaver;
+  const auto manages = [&](const std::string& id) { return direct_role(members_, id) == objects::ROLE_MANAGER; };
+  const gateway::iam::IdentityPtr successor = parties_.tenant.identity(parties_.successor.id());
+  const auto& stays = leaver.has_at_departure() ? leaver.at_departure().stays() : leaver.stays();
+  return std::ranges::any_of(stays, manages, &gateway::iam::GroupStay::group) && !manages(successor->id) &&
+         std::ranges::none_of(successor->groups, manages) && other_managers().empty();
 }
 
 void DiskHandover::make_manager(objects::Members& members) const {
@@ -227,6 +238,10 @@ task<Result<void>> DiskHandover::pass_all() {
     CO_CHECK(co_await pass_disk());
   } else {
     CO_CHECK(co_await list_access());
+    if (is_left_unmanaged()) {
+      add(Kind::disk, State::skipped, "it has had no manager since the leaver left a group; add one").obstacle =
+          Obstacle::no_manager;
+    }
   }
   for (const gateway::links::IndexEntry& entry : links) {
     const auto passed = co_await pass_link(entry);

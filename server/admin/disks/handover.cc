@@ -9,6 +9,7 @@
 #include "common/encoding.h"
 #include "gateway/iam/accounts.h"
 #include "gateway/iam/names.h"
+#include "gateway/iam/namesakes.h"
 #include "gateway/iam_api/authorize.h"
 #include "gateway/iam_api/facts.h"
 #include "metadata/level.h"
@@ -40,6 +41,11 @@ Result<const iam::User*> find_leaver(const iam::TenantView& tenant, const std::s
     if (!equals_ignoring_case(user->name(), text)) continue;
     deleted = user.get();
     candidates.push_back(describe_candidate(tenant, *user));
+  }
+  const auto is_wanted = [&](const std::string& arn) { return equals_ignoring_case(iam::NumberedArn(arn).name, text); };
+  for (const auto& [name, user] : data.users.all()) {
+    if (present != nullptr && user.get() != present && std::ranges::any_of(user->former_arns(), is_wanted))
+      candidates.push_back(describe_candidate(tenant, *user));
   }
   if (candidates.empty()) return Error(Errc::not_found, fmt::format("there is no user named '{}'", text));
   if (present == nullptr && candidates.size() == 1) return deleted;

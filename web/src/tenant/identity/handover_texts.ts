@@ -47,5 +47,6 @@ export const t = defineTexts({
     "离职人在此受策略限制，交接后访客可能获得更多权限。请撤销该链接并重新创建。",
   ],
   "successor-denied": ["{name} lacks the access that this needs.", "{name} 没有所需的访问权限。"],
+  "no-manager": ["It has had no manager since the leaver left a group. Add one.", "离职人退出用户组后已没有管理员，请添加一位。"],
   "disk-rules": ["The disk's link rules do not let {name} have this link.", "该网盘的链接规则不允许 {name} 持有此链接。"],
 });
