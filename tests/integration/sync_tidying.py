@@ -193,13 +193,29 @@ def moved_into_lost_folder(scene):
     laptop = added(scene)
     shell(laptop, "mv team hr")
     move_away(scene, "hr")
-    check("deletes it for everyone" in laptop.sync(code=1), "the folder is not said to be synced")
-    shell(laptop, "mv hr/team .; rmdir hr")
+    check("keeps it in its old place" in laptop.sync(code=1), "the folder is not listed")
+    shell(laptop, "rm -r hr")
     laptop.sync()
-    check_equal(files(scene.disk.contents()), {"team/b": b"x"}, "the disk")
+    for tree in scene.disk.contents(), laptop.tree():
+        check_equal(files(tree), {"team/b": b"x"}, "the files")
 
 
-@in_both_kinds
+def edit_cannot_follow(scene):
+    disk, edited = scene.disk, ["pub/deleted/a/b", "pub/over", "pub/out/a/b", "pub/file"]
+    disk.fill({"top/" + path: b"x" for path in [*edited, "own/z"]})
+    laptop = added(scene, path="/top")
+    shell(laptop, f"printf secret | tee {' '.join(edited)} > pub/out/new")
+    for old, new in ("deleted", "top/own/deleted"), ("out", "out"), ("file", "file"):
+        disk.move("top/pub/" + old, new)
+    disk.delete("top/own/deleted")
+    disk.move("top/pub/over", "top/own/z", replace="*")
+    laptop.sync(code=1)
+    check_equal(secrets(scene), [], "the uploads")
+    laptop.run("include", laptop.folder / "pub")
+    laptop.sync()
+    check_equal(len(secrets(scene)), 5, "the number of included files")
+
+
 def whose_node_stays(scene, laptop):
     """Links and members belong to the node."""
     disk = scene.disk
@@ -300,4 +316,4 @@ if __name__ == "__main__":
     run_cases([folder_moved_after_deletions, file_moved_after_replacement, filed_while_successor_waits, moved_under_ignore_rule,
                key_between_synced_disks, edit_in_deleted_folder, moved_to_another_disk, moved_between_synced_disks,
                moved_by_both, move_waits_for_lock, saved_after_move_away, one_way_into_lost_folder, subfolder_moved_away,
-               removed_before_publishing, moved_into_lost_folder, whose_node_stays, archived_over_webdav])
+               removed_before_publishing, moved_into_lost_folder, whose_node_stays, archived_over_webdav, edit_cannot_follow])

@@ -176,7 +176,7 @@ struct Engine::Parts {
     Problems problems;
     for (const ItemPtr& item : ports.store.queued(queue, 0, kListedMax)) {
       std::string_view otherwise = is_reverted(*item) ? "It was replaced by an older file." : "";
-      if (item->local && item->local->is_moved_away) otherwise = "It was moved to another disk.";
+      if (item->local && item->local->is_moved_away) otherwise = "It was moved to another disk or place.";
       add_problem(problems, tree, *item, queue == Queue::unsyncable ? describe(item->local->skip) : otherwise);
     }
     if (problems.count == kListedMax) problems.count = ports.store.size_of(queue).items;

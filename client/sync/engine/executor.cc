@@ -61,12 +61,14 @@ void Executor::change_state(const Op& op) {
     return tree_.drop_local(op.item->key, Tree::Base::drop);
   }
   Item item = *op.item;
+  if (op.type == Op::Type::leave_behind) {
+    item.local->is_moved_away = true;
+    return unsync(std::move(item));
+  }
   if (op.type == Op::Type::expire_sent) {
     item.sent.clear();
   } else if (op.type == Op::Type::refuse) {
     item.local->is_refused = true;
-  } else if (op.type == Op::Type::leave_behind) {
-    item.local->is_moved_away = true;
   } else if (op.type == Op::Type::agree_on_content) {
     item.synced = agreed_base(item);
     item.synced->place = op.item->synced->place;

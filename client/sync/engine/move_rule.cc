@@ -1,6 +1,7 @@
 #include "client/sync/engine/move_rule.h"
 
 #include <algorithm>
+#include <set>
 
 #include "client/sync/engine/carried_work.h"
 #include "client/sync/engine/deletion_rule.h"
@@ -83,6 +84,25 @@ void allow_move(Tree& tree, const Item& item) {
   if (follows) folder.synced->place = Place();
   if (!follows) tree.store().set(allowance_setting(folder), folder.remote->revision);
   tree.save(std::move(folder));
+}
+
+bool has_unseen_parent(const Tree& tree, const Item& item) {
+  const auto is_elsewhere = [](const Item& each) {
+    if (!each.synced || !each.remote || !each.local) return false;
+    return each.remote->place.parent != each.synced->place.parent && each.remote->place.parent != each.local->place.parent;
+  };
+  const auto folders = tree.ancestors(Side::local, item).value_or(std::vector<ItemPtr>());
+  return is_elsewhere(item) || std::ranges::any_of(folders, [&](const ItemPtr& folder) { return is_elsewhere(*folder); });
+}
+
+bool is_leftover(const Tree& tree, Key key) {
+  for (std::set<Key> visited; visited.insert(key).second;) {
+    const ItemPtr item = tree.get(key);
+    if (!item || !item->local) break;
+    if (item->local->is_moved_away) return true;
+    key = item->local->place.parent == kMissing ? item->local->former_parent : item->local->place.parent;
+  }
+  return false;
 }
 
 void note_moved_over(Tree& tree, const Item& file) {

@@ -26,6 +26,12 @@ bool blocks_move(const Tree& tree, const Item& item);
 // The user's decision: the folder follows the server's move, or carries those items.
 void allow_move(Tree& tree, const Item& item);
 
+// Whether the server has it, or a folder above it, in another folder than this computer has seen.
+bool has_unseen_parent(const Tree& tree, const Item& item);
+// Whether the local entry is or was at or below a folder that has left the disk. Clearing that away deletes nothing on the
+// server.
+bool is_leftover(const Tree& tree, Key key);
+
 // When a file that was moved over another becomes an edit of that. Its node may have the only copy of its bytes, so it stays
 // until that edit is uploaded.
 void note_moved_over(Tree& tree, const Item& file);

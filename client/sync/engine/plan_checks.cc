@@ -37,8 +37,8 @@ Op PlanChecks::check_refusal(const ItemPtr& item) const {
 Op PlanChecks::left_behind(const ItemPtr& item) {
   return {
       Type::refused, item, nullptr,
-      "It or its folder was moved to another disk or replaced, so your changes stay on this computer. Move them to where they "
-      "belong, or upload them here with: gabion-sync include PATH"};
+      "It or its folder was moved to another disk or place, or was replaced, so your changes stay on this computer. Move them "
+      "to where they belong, or upload them here with: gabion-sync include PATH"};
 }
 
 bool PlanChecks::lacks_rules(const Item& item) const {

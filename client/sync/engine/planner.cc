@@ -235,7 +235,8 @@ class Planner : PlanChecks {
   // Also for an item that the server has moved out of what is synced. Its place there wins, and only an edit keeps it here.
   Op gone_remotely(const ItemPtr& item) const {
     if (item->kind == Kind::file && item->local->digest.empty()) return {Type::hash, item};
-    if (item->remote ? is_edited(Side::local, *item) : !deletion_covers(tree_, Side::local, *item)) return {Type::unsync, item};
+    const Type keep = flow_ == Flow::both && tree_.outer_path(*item) ? Type::leave_behind : Type::unsync;
+    if (item->remote ? is_edited(Side::local, *item) : !deletion_covers(tree_, Side::local, *item)) return {keep, item};
     if (item->kind == Kind::file) return flow_ == Flow::upload ? left_on_server(item) : Op{Type::delete_locally, item};
     bool stays = false;
     bool waits = false;
@@ -252,7 +253,7 @@ class Planner : PlanChecks {
       return !stays;
     });
     if (has_resting && !stays) return {Type::wake_children, item};
-    if (stays) return {Type::unsync, item};
+    if (stays) return {keep, item};
     if (flow_ == Flow::upload) return left_on_server(item);
     if (waits) return {Type::wait, item};
     return {Type::delete_locally, clutter ? clutter : item};
@@ -334,10 +335,8 @@ class Planner : PlanChecks {
     const Place& target = item->local->place;
     if (is_in_refused_folder(*item)) return {Type::forget_place, item};
     if (is_in_moved_away_folder(*item)) {
-      return {
-          Type::refused, item, nullptr,
-          "You moved it into a folder that has gone to another disk. It is still synced with its old place, so deleting it here "
-          "deletes it for everyone. Move it out of that folder."};
+      return {Type::refused, item, nullptr,
+              "You moved it into a folder that has gone to another disk, so the server keeps it in its old place. Move it out."};
     }
     if (carries_removed_item(tree_, *item)) {
       return {

@@ -27,7 +27,7 @@ struct Op {
     forget_place,  // of the merge base, so that the server's place wins
     expire_sent,
     refuse,         // like its folder: see Local::is_refused
-    leave_behind,   // likewise: see Local::is_moved_away
+    leave_behind,   // as unsync, but see Local::is_moved_away
     unsync,         // the two sides become unrelated items, so that each is copied to the other
     detach,         // an ignored item stays on both sides without a merge base
     bind,           // `other` is the local side of the item

@@ -7,6 +7,7 @@
 #include "client/sync/engine/approvals.h"
 #include "client/sync/engine/deletion_rule.h"
 #include "client/sync/engine/left_out_versions.h"
+#include "client/sync/engine/move_rule.h"
 #include "client/sync/engine/restore_rule.h"
 #include "common/planted_bugs.h"
 
@@ -348,7 +349,8 @@ void RemoteObserver::apply(const RemoteNode& node) {
       // If it has come back meanwhile, it is uploaded again.
       if (!planted(Bug::sync_trust_own_delete)) item.synced.reset();
     }
-    if (item.local) item.local->is_moved_away = node.moved_away && !planted(Bug::sync_ignore_moved_away);
+    const bool has_left = node.moved_away || (flow_ == Flow::both && has_unseen_parent(tree_, item));
+    if (item.local) item.local->is_moved_away = has_left && !planted(Bug::sync_ignore_moved_away);
     item.remote.reset();
     item.sent.clear();
     return tree_.save(std::move(item));

@@ -508,11 +508,15 @@ void Scanner::conclude(const std::vector<Key>& missing) {
   const bool is_hasty = planted(Bug::sync_missing_at_once);
   if ((!is_complete_ || round_began_ < concludes_at_) && !is_hasty) return;
   drop_intents();
+  std::set<Key> leftovers;
+  for (const Key key : missing) {
+    if (is_leftover(tree_, key)) leftovers.insert(key);
+  }
   for (const Key key : missing) {
     if (missing_[key] + kMissingGrace > round_began_ && !is_hasty) continue;
     missing_.erase(key);
     if (arrivals_ != nullptr) arrivals_->judge_departure(tree_, key, clock_.now());
-    tree_.drop_local(key, Tree::Base::keep);
+    tree_.drop_local(key, leftovers.contains(key) ? Tree::Base::drop : Tree::Base::keep);
   }
 }
 
