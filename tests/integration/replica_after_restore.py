@@ -61,6 +61,8 @@ def check_stays_undone(a, b, attacked):
     for verb in ("status", "resync"):
         said = admin(a, "replication", verb, "app", "--wait", code=JOB_FAILED).stderr
         check_equal([line[7:] for line in said.splitlines() if line.startswith("undone\t")], attacked, f"what {verb} names")
+    if "by-b" not in attacked:  # it was recovered to the last point
+        check(all(f"newer\t{key}\n" in said for key in OTHERS), f"the other site's lost writes are not named: {said}")
     add_remote(b, "other", a.endpoint, verb="set")
     admin(b, "replication", "resync", "app", "--wait", code=JOB_FAILED if "by-b" in attacked else 0)
     drain(b, "app", code=JOB_FAILED)

@@ -6,7 +6,7 @@ import sys
 
 from backed_up_site import AFTER, GOOD, LATER, change, files_of, left_out, run_sites
 from disaster import flush, moment
-from disk_api import failure
+from disk_api import DiskApi, failure
 from operator_cli import admin, admin_json, problems
 from outcome import check, check_equal, run_test, wait_until
 from replication import must, put_document, versioned_bucket
@@ -106,13 +106,16 @@ def false_alarm(site):
     new = site.computer()
     for computer in (idle, busy):
         computer.sync()
-    work = {"same": b"work", "more/work": b"more"}
+    work = {"more/work": b"more"}
     busy.write({**work, "both": b"3"})
     busy.sync()
     site.recover(backup)
     site.check_settled({**AFTER, "both": b"2"}, idle, new)
     check(not {"gone/", "moved/"} & set(site.disk.walk()), "a folder is back")
-    site.check_settled({**AFTER, **work, "both": b"3"}, busy, idle)
+    busy.sync()
+    copies = [path for path in site.disk.walk() if path.startswith("both (conflict")]
+    check_equal(len(copies), 1, "the conflict copies of two independent edits")
+    site.check_settled({**AFTER, **work, "both": b"2", copies[0]: b"3"}, busy, idle)
 
 
 def check_only_prefix_left_out(site, laptop, folder):
@@ -201,6 +204,21 @@ def removed_and_added_again(site):
     site.check_settled({**GOOD, "sent": b"later"}, sender)
 
 
+def shared_again(site):
+    site.disk.fill(GOOD)
+    bob, then = site.tenant.user("bob"), site.point()
+
+    def share():
+        site.disk.share("editor", user="bob", path="docs")
+        return next(disk["name"] for disk in DiskApi.of(site.server, bob.s3.credentials).disks() if "--" in disk["name"])
+
+    laptop = site.computer(disk=share(), key=bob.s3.credentials)
+    change(site, laptop)
+    site.recover(site.repository, "--at", then)
+    laptop.run("remove", laptop.folder)
+    check("must not come back" in laptop.add(f"{site.server.endpoint}/{share()}", bob.s3.credentials, code=2), "the refusal")
+
+
 def replace_by_copy(computer, copy=None):
     copy = copy or shutil.copytree(computer.folder, computer.home / "copy")
     shutil.rmtree(computer.folder)
@@ -279,7 +297,7 @@ def dry_run_knows_the_history(site):
 CASES = (bucket_with_many_settings, held_rules_are_backed_up, incomplete_disk_stays_closed, lifecycle_waits_for_closed_disk,
          false_alarm, prefix_after_a_recovery, prefix_after_a_snapshot, restore_in_place_is_undone,
          files_that_a_restore_in_place_deletes, removed_and_added_again, time_after_the_last_change, dry_run_knows_the_history,
-         folders_without_merge_bases, copied_after_a_restore_in_place)
+         folders_without_merge_bases, copied_after_a_restore_in_place, shared_again)
 
 need_mounts()
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:], ["--lifecycle-interval", "1"]))

@@ -75,6 +75,8 @@ Result<> RemoteObserver::read_listing() {
 
 Result<> RemoteObserver::read_feed() {
   TRY(const FeedPage page, feed_.changes(cursor_));
+  // After another restore of the same backup, an earlier version on the server may be one that this computer's edit never saw.
+  if (page.restore) tree_.store().set("diverged", !page.restore->is_complete && page.restore->prefixes.empty() ? "1" : "");
   if (is_listing_ && page.restore && page.restore->later == RestorePoint::Later::left_out) abandon_listing();
   if ((page.refusal == FeedPage::Refusal::list_again || page.restore) && !is_listing_) {
     comparison_.emplace().restore = page.restore;
@@ -297,6 +299,7 @@ Result<> RemoteObserver::merge_with_foreign_disk() {
   if (is_another_disk_ && !planted(Bug::sync_fill_other_disk)) {
     return another_disk();
   }
+  if (tree_.store().setting("foreign") == kForeignButRestored && !tree_.store().setting("diverged").empty()) earlier_.clear();
   tree_.edit_all([&](Item& item) {
     if (known_bases_.contains(item.key)) return;
     const std::optional<Synced> base = std::exchange(item.synced, std::nullopt);

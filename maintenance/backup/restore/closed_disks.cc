@@ -158,6 +158,7 @@ task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& jo
     if (!job.leaves_out()) {
       restore.mutable_lost()->set_from_us(bucket.last_point);
       restore.mutable_lost()->set_to_us(job.started_us());
+      restore.mutable_lost()->set_saved_until_us(job.started_us());  // so that it covers all writes of other sites
     }
     CO_CHECK(add_former_origin(then, saved, restore));
   }

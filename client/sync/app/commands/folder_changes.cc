@@ -103,8 +103,11 @@ void note_last_sync(const Profile& profile, const FolderSettings& folder) {
 Result<> check_nothing_left_out(const FolderSettings& folder, const remote::Server& server) {
   const std::string path = join_path(folder.path, kLastSyncFile);
   const auto note = read_whole_file(path, 4 * KiB, path);
-  if (!note || !note->starts_with(folder.disk + "\n")) return {};
-  const std::string position = note->substr(folder.disk.size() + 1);
+  const std::size_t name_end = note ? note->find('\n') : std::string::npos;
+  // A folder that is shared again gets another suffix.
+  const auto disk_of = [](const std::string& name) { return name.substr(0, name.find("--")); };
+  if (name_end == std::string::npos || disk_of(note->substr(0, name_end)) != disk_of(folder.disk)) return {};
+  const std::string position = note->substr(name_end + 1);
   if (position != kHasLeftOutFiles) {
     TRY(const FeedPage page, account_at(server).changes(folder.disk, position));
     if (!page.restore || page.restore->later != RestorePoint::Later::left_out) {
