@@ -178,10 +178,11 @@ Result<void> Connection::search(Search search, const Visit& visit) {
       if (type == LDAP_RES_SEARCH_ENTRY) {
         empty_pages = 0;
         TRY_OK(visit(read_entry(message, search)));
-        if (search.limit != 0 && --search.limit == 0) {
+        if (search.limit == 1) {
           ::shutdown(socket_, SHUT_RDWR);
           return {};
         }
+        if (search.limit != 0) --search.limit;
       }
       if (type == LDAP_RES_SEARCH_RESULT) {
         TRY(cookie, finish_page(message, search, watchdog));
