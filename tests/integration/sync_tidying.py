@@ -216,6 +216,7 @@ def edit_cannot_follow(scene):
     check_equal(len(secrets(scene)), 5, "the number of included files")
 
 
+@in_both_kinds
 def whose_node_stays(scene, laptop):
     """Links and members belong to the node."""
     disk = scene.disk
