@@ -165,7 +165,7 @@ def name_of_another_server(server, far, proxy, directory):
         versioned_bucket(other.s3(), "mirror")
         admin(server, *start)
         admin(server, "remote", "set", "far", "--url", other.endpoint)
-        admin(server, "import", "finish", "--wait", "--yes")
+        check("another server" in admin(server, "import", "finish", "--wait", "--yes", code=FAILED).stdout, "the mix is not named")
         check_equal(sorted(server.s3().list("site-data")), ["first", "second"], "the objects of both servers")
         wait_until(lambda: sorted(other.s3().list("mirror")) == sorted(server.s3().list("mirror")), 30, "the new target is filled")
     admin(server, "remote", "set", "far", "--url", proxy.url)
