@@ -11,6 +11,16 @@
 namespace gabion::gateway::iam {
 namespace {
 
+void record_active_keys(const User& user, User& out) {
+  out.clear_keys();
+  for (const AccessKey& key : user.keys()) {
+    if (key.inactive() || key.policy().empty()) continue;
+    AccessKey& kept = *out.add_keys();
+    kept.set_id(key.id());
+    if (!key.device()) kept.set_policy(key.policy());
+  }
+}
+
 // It has no secrets, and names groups by their ids.
 User rights_at_departure(const TenantData& data, const User& user) {
   if (user.has_at_departure()) return user.at_departure();
@@ -23,12 +33,7 @@ User rights_at_departure(const TenantData& data, const User& user) {
   *out.mutable_attached() = user.attached();
   *out.mutable_tags() = user.tags();
   out.set_boundary(user.boundary());
-  for (const AccessKey& key : user.keys()) {
-    if (key.inactive() || key.policy().empty()) continue;
-    AccessKey& kept = *out.add_keys();
-    kept.set_id(key.id());
-    if (!key.device()) kept.set_policy(key.policy());
-  }
+  record_active_keys(user, out);
   return out;
 }
 
@@ -55,6 +60,7 @@ User with_history(const TenantData& before, const User* old, User user) {
   }
   if (user.disabled()) {
     *user.mutable_at_departure() = rights_at_departure(before, *old);
+    record_active_keys(user, *user.mutable_at_departure());  // a stolen device is often revoked after the user is locked out
   } else {
     user.clear_at_departure();
   }

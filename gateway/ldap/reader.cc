@@ -3,14 +3,15 @@
 #include <fmt/format.h>
 
 #include "common/text.h"
-#include "gateway/iam/accounts.h"
+#include "gateway/ldap/denials.h"
 #include "gateway/ldap/syntax.h"
-#include "gateway/policy/policy.h"
 
 namespace gabion::gateway::ldap {
 namespace {
 
 constexpr std::size_t kGroupsPerSearch = 100;
+// Stands for the id of anybody who has no user yet, and so may belong to any group.
+constexpr std::string_view kAnyNewcomer = "newcomer";
 
 // The object classes let a server use its index, where it has none for these attributes.
 std::string member_conditions(std::string_view dn) {
@@ -24,19 +25,6 @@ std::string member_conditions(const Person& person) {
                      member_conditions(person.dn));
 }
 
-bool has_deny(const iam::TenantData& data, const iam::Group& group) {
-  const auto denies = [](const auto& stored) {
-    const auto parsed = policy::parse_large(stored.document());
-    return !parsed || (*parsed)->has_deny();
-  };
-  return std::ranges::any_of(group.policies(), denies) || std::ranges::any_of(group.attached(), [&](const std::string& arn) {
-           const iam::ManagedPolicy* const managed = iam::find_policy(data, arn);
-           return managed != nullptr && std::ranges::any_of(managed->versions(), [&](const iam::PolicyVersion& version) {
-                    return version.number() == managed->current() && denies(version);
-                  });
-         });
-}
-
 }  // namespace
 
 Reader::Reader(const iam::TenantData& data, Spellings& spellings, WallMicros now, std::stop_token stop)
@@ -45,6 +33,7 @@ Reader::Reader(const iam::TenantData& data, Spellings& spellings, WallMicros now
   for (const auto& [key, group] : data.groups.all()) {
     if (std::ranges::count(settings_.groups(), group->id(), &iam::LdapSettings::Mapping::group) == 0 || !has_deny(data, *group))
       continue;
+    denied_.emplace(group->id(), kAnyNewcomer);
     for (const auto& [name, user] : data.users.all()) {
       if (std::ranges::count(user->groups(), key) != 0) denied_.emplace(group->id(), user->external_id());
     }
@@ -161,13 +150,20 @@ Result<void> Reader::add_groups(Person& person) {
     pending.insert(pending.end(), parents.begin(), parents.end());
   }
   std::set<std::string>& groups = person.groups.emplace();
+  const std::string_view member = known_ids_.contains(person.id) ? std::string_view(person.id) : kAnyNewcomer;
   for (const iam::LdapSettings::Mapping& mapping : settings_.groups()) {
     const auto spelled = spellings_.find(mapping.dn());
     if (spelled != spellings_.end() && seen.contains(spelled->second)) groups.insert(mapping.group());
-    if (groups.contains(mapping.group()) || !denied_.contains({mapping.group(), person.id})) continue;
+    if (groups.contains(mapping.group()) || !denied_.contains({mapping.group(), member})) continue;
     // Renaming the directory's group must not lift its Deny.
     TRY(const auto present, look_up(mapping.dn()));
-    if (!present) groups.insert(mapping.group());
+    if (present) continue;
+    if (member == kAnyNewcomer) {
+      return Error(Errc::conflict, fmt::format("the directory has no group {}, whose Deny may apply to this new person; "
+                                               "correct the groups with `gabion admin ldap set`",
+                                               mapping.dn()));
+    }
+    groups.insert(mapping.group());
   }
   return {};
 }

@@ -5,6 +5,7 @@
 #include "common/encoding.h"
 #include "common/log.h"
 #include "gateway/iam/provisioning.h"
+#include "gateway/ldap/denials.h"
 #include "gateway/ldap/service.h"
 
 namespace gabion::gateway::ldap {
@@ -85,7 +86,10 @@ void add_mapping_problems(const iam::TenantData& data, const Reader::GroupNames&
   const auto groups = mapped_groups(data, data.tenant.ldap());
   for (const iam::LdapSettings::Mapping& mapping : data.tenant.ldap().groups()) {
     if (!groups.contains(mapping.group())) out.push_back(fmt::format("the group that {} maps to was deleted", mapping.dn()));
-    if (!found.contains(mapping.dn())) out.push_back("the directory has no group " + mapping.dn());
+    if (found.contains(mapping.dn())) continue;
+    out.push_back("the directory has no group " + mapping.dn());
+    if (groups.contains(mapping.group()) && has_deny(data, *data.groups.find(groups.at(mapping.group()))))
+      out.back() += ", which has a Deny, so nobody can sign in for the first time";
   }
   if (out.size() != before) out.emplace_back("correct the groups with `gabion admin ldap set`");
 }

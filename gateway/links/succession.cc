@@ -20,7 +20,13 @@ iam::IdentityPtr strictest_identity(const iam::IdentityPtr& leaver, const iam::I
   return who;
 }
 
-Succession::Judgement ended_link(const Death& death) { return {Succession::Obstacle::ended, death.reason, {}}; }
+Succession::Judgement ended_link(const Death& death) {
+  // The usual advice does not help here: a leaver's groups count as they were at the departure.
+  const bool is_removed = death.cause == Cause::creator_removed;
+  return {Succession::Obstacle::ended,
+          is_removed ? "The creator lost the role that the link needs. Make a new link." : death.reason,
+          {}};
+}
 
 bool reaches_whole_folder(const objects::Layer& layer, const objects::Call& call, const objects::Entry& folder,
                           Record::Right right) {

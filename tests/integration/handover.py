@@ -85,15 +85,17 @@ def ended_links_stay_ended(team):
     team.disk("sales", ann="editor").share("editor", group="sales")
     former = team.disk("former", gus="editor", ann="editor")
     team.set_password("gus", "Correct-horse-1")
-    stolen, returned = (team.device("gus", "Correct-horse-1") for _ in range(2))
-    links = [team.link(by=stolen), team.link("file", "former"), team.link(by=returned), team.link("file", "sales")]
+    stolen, kept, returned = (team.device("gus", "Correct-horse-1") for _ in range(3))
+    links = [team.link(by=stolen), team.link("file", "former"), team.link(by=kept), team.link(by=returned), team.link("file", "sales")]
     team.admin("key", "delete", stolen.s3.credentials.access_key, "--yes")
     former.must("DELETE", "members", user="gus")
     team.admin("user", "disable", "gus")
-    team.admin("key", "delete", returned.s3.credentials.access_key, "--yes")
+    team.admin("key", "delete", kept.s3.credentials.access_key, "--yes")
     team.admin("group", "remove", "sales", "gus")
+    check("Make a new link" in team.admin(*HAND_OVER, "--yes"), "no advice for the link whose creator lost the role")
+    team.admin("user", "delete", "gus", "--yes")
     team.hand_over()
-    check_equal(alive(*links), [False, False, True, True], "links that ended before and after the departure")
+    check_equal(alive(*links), [False, False, False, True, True], "links that ended before and after the departure")
 
 
 def visitors_gain_nothing(team):

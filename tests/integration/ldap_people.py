@@ -16,6 +16,10 @@ def device(office, name):
     return office.device(name, password_of(name))
 
 
+def user_id(office, name):
+    return office.json("user", "show", name)["id"]
+
+
 def lock(ldap, *names):
     for name in names:
         ldap.replace(user_dn(name), "pwdAccountLockedTime", "000001010000Z")
@@ -65,7 +69,7 @@ def newcomers(office, ldap):
     office.api.create("welcome").share("reader", user="ldap:nia")
     check_equal([disk["name"] for disk in device(office, "nia").disks() if not disk["home"]], ["welcome"], "the namesake's disks")
     ldap.add_users("heir")
-    office.command("user", "handover", "nia", "--to=heir", "--yes")
+    office.command("user", "handover", user_id(office, "nia"), "--to=heir", "--yes")
     check_equal(device(office, "heir").disk(left.name).read("notes"), b"2", "a successor who had not signed in")
     ldap.stop()
     check_equal(office.offered("newm"), {"nora": "Nora Newman"}, "suggestions during an outage")
@@ -164,6 +168,32 @@ def name_of_renamed_colleague(office, ldap):
     check_equal([len(each.disks()) for each in (first, device(office, "una"))], [1, 2], "the disks of the two")
 
 
+def handover_among_namesakes(office, ldap):
+    ldap.add_users("jo")
+    first, ann = device(office, "jo"), device(office, "ann")
+    ldap.change(f"dn: {user_dn('jo')}\nchangetype: modrdn\nnewrdn: uid=joan\ndeleteoldrdn: 1")
+    ldap.add_users("jo")
+
+    def asks_for_id(user):
+        for leaver, successor in (("jo", "ann"), ("ann", "JO")):
+            refused = office.command("user", "handover", leaver, "--to", successor, "--yes", code=6)
+            check(user_id(office, user) in refused.stderr, f"{user} is not offered: {refused}")
+
+    asks_for_id("jo")
+    second = device(office, "jo")
+    asks_for_id("jo-2")
+    ldap.stop()
+    asks_for_id("jo-2")
+    ldap.start()
+    check(all(map(works, (first, second, ann))), "a refused handover disabled somebody")
+    office.command("user", "handover", "ann", "--to", user_id(office, "jo"), "--yes")
+    check_equal([len(each.disks()) for each in (first, second)], [2, 1], "the disks after a handover to an id")
+    check("jo-2 stays enabled" in office.command("user", "disable", "jo").stderr, "no note about the namesake")
+    ldap.delete(user_dn("jo"))
+    office.refuses(user_id(office, "jo-2"), "user", "handover", "jo", "--to", "ann", "--yes")
+    check("only once" not in office.command("user", "passwd", "jo", code=None).stderr, "a note about a refused password")
+
+
 def changes_by_hand(office, ldap):
     ldap.add_users("hal")
     ldap.add_group("hr", user_dn("hal"))
@@ -208,6 +238,7 @@ def renamed_group_with_deny(office, ldap):
     office.command("policy", "put-inline", "limit", denial, "--group", "temps")
     device(office, "dan")
     device(office, "ann")
+    office.refuses("Deny of the group temps", "ldap", "set", *ldap.settings("guests"))
     ldap.replace(group_dn("temps"), "member", user_dn("dan"))
     office.command("ldap", "sync")
     for group in ("temps", "guests"):
@@ -215,6 +246,11 @@ def renamed_group_with_deny(office, ldap):
     device(office, "dan")
     office.command("ldap", "sync", code=8)
     check_equal([office.groups("dan"), office.groups("ann")], [["temps"], []], "the groups after both were renamed")
+    ldap.add_users("tim")
+    check_equal(office.attempt("tim", password_of("tim"))[0], 503, "a first sign-in while the Deny's group is missing")
+    office.refuses("has a Deny", "ldap", "sync")
+    office.command("ldap", "set", *ldap.settings(group=group_dn("new-temps") + "=temps"))
+    check(works(device(office, "tim")), "a first sign-in after the correction")
 
 
 def return_after_handover(office, ldap):
@@ -250,7 +286,7 @@ def body(directory):
     ldap.add_users("ann")
     with Server(directory / "server", drives=1) as server:
         for case in (names, newcomers, binding, entry_made_again, wrong_groups, name_of_renamed_colleague, changes_by_hand,
-                     wrong_binding, renamed_group_with_deny, return_after_handover, leavers):
+                     handover_among_namesakes, wrong_binding, renamed_group_with_deny, return_after_handover, leavers):
             if case.__name__ in (sys.argv[1:] or [case.__name__]):
                 say(case.__name__)
                 office = Office(server, case.__name__.replace("_", "-"))

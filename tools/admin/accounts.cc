@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "common/encoding.h"
+#include "common/text.h"
 #include "common/text_file.h"
 #include "common/typed.h"
 #include "tools/admin/commands.h"
@@ -54,6 +55,18 @@ Result<std::string> document_of(const std::string& given) {
   constexpr std::size_t kDocumentBytesMax = 1 << 20;
   if (given.empty() || strip(given).starts_with('{')) return std::string(strip(given));
   return read_text_file(given, kDocumentBytesMax);
+}
+
+// The directory's later holders of a name are the users NAME-2, NAME-3 and so on.
+void note_enabled_namesakes(Session& session, const std::string& tenant, const std::string& name) {
+  const Answer users = session.client.get(account_path(tenant, "users"));
+  for (const auto& item : list_of(users.body, "items")) {
+    const auto* const user = item.if_object();
+    if (user == nullptr || text_of(*user, "source") != "ldap" || text_of(*user, "state") != "enabled") continue;
+    const std::string other = text_of(*user, "name");
+    if (equals_ignoring_case(other.substr(0, other.find_last_not_of("0123456789") + 1), name + "-"))
+      session.note(fmt::format("the user {} stays enabled, and may be the person who signs in as {}\n", other, name));
+  }
 }
 
 }  // namespace
@@ -138,8 +151,10 @@ int user_act(Session& session, const std::string& tenant, const std::string& nam
   const std::string path = account_path(tenant, "users", name, action);
   if (action == "delete") return remove(session, path, fmt::format("user {} with all access keys", name));
   if (action == "reset") return show_password_link(session, session.client.post(path, {}));
-  if (action == "passwd") session.note("the password is shown only once\n");
-  return show_lines(session, session.client.post(path, {}));
+  const Answer answer = session.client.post(path, {});
+  if (answer.exit == Exit::ok && action == "passwd") session.note("the password is shown only once\n");
+  if (action == "disable" && text_of(answer.body, "source") == "ldap") note_enabled_namesakes(session, tenant, name);
+  return show_lines(session, answer);
 }
 
 int user_rename(Session& session, const std::string& tenant, const std::string& name, const std::string& new_name) {

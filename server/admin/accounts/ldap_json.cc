@@ -4,6 +4,7 @@
 
 #include "gateway/iam/names.h"
 #include "gateway/iam/tenant_secrets.h"
+#include "gateway/ldap/denials.h"
 #include "gateway/ldap/syntax.h"
 #include "server/admin/json_texts.h"
 
@@ -88,6 +89,7 @@ Result<void> put_ldap_settings(const boost::json::object& body, const iam::api::
       TRY(*settings.add_groups(), map_ldap_group(group, backend, data));
     }
   }
+  TRY_OK(ldap::check_denials_mapped(data, settings));
   *data.tenant.mutable_ldap() = std::move(settings);
   return {};
 }

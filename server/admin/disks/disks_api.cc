@@ -288,7 +288,10 @@ task<Result<object>> change_link_rules(DisksRequest& request) {
 task<Result<object>> hand_over_user(DisksRequest& request) {
   const Context ctx = request.call.context;
   CO_TRY(const std::string to, text_in(request.body, "to"));
-  CO_TRY(request.body["to"], co_await iam::api::enroll_user(*request.parts.people, ctx, request.tenant->name(), to));
+  CO_CHECK(co_await check_handover_names(*request.parts.people, request.tenant, request.names[1], to));
+  if (request.tenant->user(to) == nullptr) {
+    CO_TRY(request.body["to"], co_await iam::api::enroll_user(*request.parts.people, ctx, request.tenant->name(), to));
+  }
   CO_TRY(request.tenant, co_await request.parts.accounts->tenant(ctx, request.tenant->name()));
   co_return co_await hand_over(request.parts, request.call, *request.tenant, request.names[1], request.body);
 }

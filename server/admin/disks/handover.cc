@@ -10,7 +10,9 @@
 #include "gateway/iam/accounts.h"
 #include "gateway/iam/names.h"
 #include "gateway/iam/namesakes.h"
+#include "gateway/iam/provisioning.h"
 #include "gateway/iam_api/authorize.h"
+#include "gateway/iam_api/directory_people.h"
 #include "gateway/iam_api/facts.h"
 #include "metadata/level.h"
 #include "server/admin/disks/disk_handover.h"
@@ -26,6 +28,30 @@ std::string describe_candidate(const iam::TenantView& tenant, const iam::User& u
                      state);
 }
 
+// Describes the users NAME-2, NAME-3 and so on, which the directory's later holders of a name get.
+std::vector<std::string> numbered_namesakes(const iam::TenantView& tenant, std::string_view name) {
+  const std::string prefix = to_lower(fmt::format("{:.56}-", name));
+  std::vector<std::string> found;
+  for (const auto& [key, user] : tenant.data().users.all()) {
+    const bool has_entry = user->external_id().starts_with(iam::kLdapIdPrefix) && user->external_id() != iam::kLdapIdPrefix;
+    if (has_entry && key.starts_with(prefix) && key.find_last_not_of("0123456789") + 1 == prefix.size())
+      found.push_back(describe_candidate(tenant, *user));
+  }
+  return found;
+}
+
+// While the directory is down, only the users' names can tell.
+task<Result<void>> check_one_person(const iam::api::Backend& people, iam::TenantPtr tenant, std::string name,
+                                    std::string_view party) {
+  const auto checked = co_await iam::api::check_name_not_reused(people, tenant, name);
+  if (checked) co_return checked;
+  std::vector<std::string> candidates = numbered_namesakes(*tenant, name);
+  if (checked.error().code != Errc::denied && candidates.empty()) co_return Result<void>();
+  candidates.insert(candidates.begin(), describe_candidate(*tenant, *tenant->data().users.find(name)));
+  co_return Error(Errc::conflict, fmt::format("the directory has given the name '{}' to another person, so give the {}'s id: {}",
+                                              name, party, fmt::join(candidates, "; ")));
+}
+
 // A name that several users have had is not enough, unless its present holder is disabled: a repeated command must not hand over
 // the newcomer.
 Result<const iam::User*> find_leaver(const iam::TenantView& tenant, const std::string& text) {
@@ -33,9 +59,9 @@ Result<const iam::User*> find_leaver(const iam::TenantView& tenant, const std::s
   if (const iam::User* const user = tenant.user(text)) return user;
   if (const iam::User* const user = data.former.find(text)) return user;
   const iam::User* const present = data.users.find(text);
-  if (present != nullptr && (present->disabled() || present->namesakes() == 0)) return present;
+  std::vector<std::string> candidates = numbered_namesakes(tenant, text);
+  if (present != nullptr && candidates.empty() && (present->disabled() || present->namesakes() == 0)) return present;
   const iam::User* deleted = nullptr;
-  std::vector<std::string> candidates;
   if (present != nullptr) candidates.push_back(describe_candidate(tenant, *present));
   for (const auto& [id, user] : data.former.all()) {
     if (!equals_ignoring_case(user->name(), text)) continue;
@@ -48,14 +74,14 @@ Result<const iam::User*> find_leaver(const iam::TenantView& tenant, const std::s
       candidates.push_back(describe_candidate(tenant, *user));
   }
   if (candidates.empty()) return Error(Errc::not_found, fmt::format("there is no user named '{}'", text));
-  if (present == nullptr && candidates.size() == 1) return deleted;
+  if (deleted != nullptr && candidates.size() == 1) return deleted;
   return Error(Errc::conflict, fmt::format("several users have had the name '{}', so give the leaver's id: {}", text,
                                            fmt::join(candidates, "; ")));
 }
 
 Result<const iam::User*> find_successor(const iam::TenantView& tenant, const iam::User& leaver, std::string_view name) {
   if (name.empty()) return Error(Errc::invalid, R"("to" is missing)");
-  const iam::User* const user = tenant.data().users.find(name);
+  const iam::User* const user = tenant.user(name) != nullptr ? tenant.user(name) : tenant.data().users.find(name);
   if (user == nullptr) return Error(Errc::not_found, fmt::format("there is no user named '{}'", name));
   if (user == &leaver) return Error(Errc::invalid, "the successor must be another user than the leaver");
   if (!tenant.identity(user->id())) return Error(Errc::conflict, fmt::format("the successor '{}' is disabled", user->name()));
@@ -130,6 +156,13 @@ std::string handover_plan_id(const HandoverParties& parties, const HandoverItems
 }
 
 }  // namespace
+
+task<Result<void>> check_handover_names(const iam::api::Backend& people, iam::TenantPtr tenant, std::string leaver,
+                                        std::string successor) {
+  CO_CHECK(co_await check_one_person(people, tenant, leaver, "leaver"));
+  successor = std::string(trim(successor));
+  co_return co_await check_one_person(people, tenant, successor, "successor");
+}
 
 task<Result<boost::json::object>> hand_over(const DisksApi::Parts& parts, const gateway::objects::Call& call,
                                             const iam::TenantView& tenant, std::string leaver_name,

@@ -9,6 +9,10 @@
 
 namespace gabion::serve {
 
+// conflict if a name means one person among the users and another in the directory.
+task<Result<void>> check_handover_names(const gateway::iam::api::Backend& people, gateway::iam::TenantPtr tenant,
+                                        std::string leaver, std::string successor);
+
 // From doc::HandoverRequest to doc::Handover. `leaver_name` may be an id. It acts with the rights of the caller.
 task<Result<boost::json::object>> hand_over(const DisksApi::Parts& parts, const gateway::objects::Call& call,
                                             const gateway::iam::TenantView& tenant, std::string leaver_name,
