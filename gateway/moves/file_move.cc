@@ -15,7 +15,7 @@ namespace {
 
 using objects::NodeRef;
 
-constexpr int kFileAttempts = 8;  // while others save the file
+constexpr int kFileAttempts = 8;  // while others save or move the file
 constexpr std::size_t kErasedPerCommit = 500;
 
 // A copy names its original in Version.source.
@@ -76,6 +76,16 @@ struct FileMove {
     co_return out;
   }
 
+  // Why a write on top of this revision of the copy has failed. kSourceChanged asks for another attempt, as when another move
+  // of the file to the same place has written first.
+  task<Outcome<>> explain(const Failure& failure, std::uint64_t revision) const {
+    if (job.is_transient(failure)) co_return failure;
+    CO_TRY(const auto copy, co_await job.find(job.target, NodeRef::by_id(item.new_node())));
+    const std::uint64_t current = copy ? copy->state().revision() : 0;
+    if (current != revision || failure.code == &objects::kParentMoved) co_return Failure(files::kSourceChanged);
+    co_return failure;
+  }
+
   task<Outcome<>> copy_versions(const Entry& file) const {
     CO_TRY(const auto copy, co_await job.find(job.target, NodeRef::by_id(item.new_node())));
     CO_TRY(const Arrived arrived, co_await read_arrived(job, copy));
@@ -104,7 +114,7 @@ struct FileMove {
       std::optional<std::string> id;
       if (&version != &versions.front()) id = objects::version_text(job.source.version_ids, version.version().version_id());
       const auto made = co_await files::copy_file(job.layer, job.target, from, version, std::move(id), path, std::move(write));
-      if (!made) co_return made.error().code == &objects::kParentMoved ? Failure(files::kSourceChanged) : made.error();
+      if (!made) co_return co_await explain(made.error(), revision);
       revision = made->sequence();
     }
     co_return Outcome<>();
@@ -119,17 +129,20 @@ struct FileMove {
       if (moved) moved = co_await delete_entry(job, job.source, *file);
       if (moved || attempt == kFileAttempts) co_return moved;
       const s3::ErrorCode* const code = moved.error().code;
-      if (code != &objects::kStaleRevision && code != &files::kSourceChanged && code != &s3::kNoSuchVersion) co_return moved;
+      const bool is_gone = code == &s3::kNoSuchKey || code == &s3::kNoSuchVersion;
+      if (code != &objects::kStaleRevision && code != &files::kSourceChanged && !is_gone) co_return moved;
     }
   }
 
   // The file stays in the source, so a copy that nobody has edited must not look like it.
-  task<Outcome<>> withdraw() const {
+  task<Outcome<>> withdraw(const Entry& listed) const {
     CO_TRY(const auto copy, co_await job.find(job.target, NodeRef::by_id(item.new_node())));
     CO_TRY(const Arrived arrived, co_await read_arrived(job, copy));
     CO_CHECK(co_await files::keep_client_waiting(job.source));
     CO_TRY(const auto original, co_await job.find(job.source, NodeRef::by_id(item.node())));
     if (!original || !copy || !arrived.is_all || item.replaces() != 0) co_return Outcome<>();
+    // Another move may have seen that the copy is complete, and be about to delete the original.
+    if (arrived.newest == stamp_of(*original) && original->path() == listed.path()) co_return Outcome<>();
     co_return co_await delete_entry(job, job.target, *copy);
   }
 };
@@ -197,7 +210,7 @@ task<Outcome<>> move_file(const Job& job, Entry listed, const Item& item, const 
   const FileMove move{job, item, folder};
   const Outcome<> moved = co_await move.copy_and_delete(listed);
   if (moved && job.record.erases()) co_return co_await erase_original(job, listed, item.new_node());
-  if (!moved && moved.error().code != &s3::kInternalError && !job.is_transient(moved.error())) co_await move.withdraw();
+  if (!moved && moved.error().code != &s3::kInternalError && !job.is_transient(moved.error())) co_await move.withdraw(listed);
   co_return moved;
 }
 

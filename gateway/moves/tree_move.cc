@@ -91,7 +91,9 @@ class TreeMove {
       const auto made =
           co_await files::copy_folder_itself(job_.layer, job_.target, disk, original, path, item.new_node(), folder);
       if (made) co_return Outcome<>();
-      if (made.error().code != &objects::kParentMoved || attempt == kPassesMax) co_return made.error();
+      const s3::ErrorCode* const code = made.error().code;
+      const bool is_taken = code == &objects::kNameTaken || code == &objects::kNodeIdTaken;  // perhaps by another move of it
+      if ((code != &objects::kParentMoved && !is_taken) || attempt == kPassesMax) co_return made.error();
     }
   }
 

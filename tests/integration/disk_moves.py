@@ -4,6 +4,7 @@ import contextlib
 import json
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 from disk_api import DiskApi, failure, put_operation
 from disk_dav import Dav
@@ -205,6 +206,25 @@ def colleagues(office):
     check_equal(late, [b"saved under the old path", b"file 10"], "a file and its conflict copy")
 
 
+def simultaneous_moves(office):
+    """Any request may be told that another was first. In every order, each file and version arrives once."""
+    old, new = office.old, office.new
+    movers = [office.ann, office.member("max", "manager"), office.member("bob", "editor")]
+    for number in range(12):
+        top = f"round{number}"
+        wanted = {f"{top}/{path}": data for path, data in MANY.items()}
+        old.fill(dict.fromkeys(wanted, b"earlier"))
+        old.run(*(put_operation(data, path=path, if_revision="*") for path, data in wanted.items()))
+        order = office.order(top)
+        with ThreadPoolExecutor() as pool:
+            requests = [pool.submit(mover.call, "POST", "moves", order) for mover in movers]
+        responses = [request.result().body for request in requests]
+        differences = sorted(files_of(new).items() ^ wanted.items())
+        check_equal((differences, files_of(old)), ([], {}), f"the missing, extra and unmoved files after {responses}")
+        check_equal({len(new.history(path)) for path in wanted}, {2}, "each version has arrived once")
+        new.delete(top)
+
+
 def crash(office):
     wanted = MANY | {"second": b"another item"}
     office.old.fill(dict.fromkeys(wanted, b"earlier"))
@@ -240,7 +260,8 @@ def other_metadata_group(office):
     check_no_trace(office.old)
 
 
-CASES = [history_and_keys, quotas, rights, out_of_a_share, constant_saves, colleagues, crash, member_removed, other_metadata_group]
+CASES = [history_and_keys, quotas, rights, out_of_a_share, constant_saves, colleagues, simultaneous_moves, crash,
+         member_removed, other_metadata_group]
 
 
 def body(directory):
