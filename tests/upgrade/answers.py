@@ -30,6 +30,12 @@ STORED_HEADERS = re.compile(
     r"|x-(object|container|symlink|static-large|delete-at|account-meta|account-access|versions|storage-policy).*"
 )
 GRANT = re.compile(r"(.*\.Grant)\[\d+\]")
+# Sentences of a release that are no longer true, with their replacements.
+CORRECTED = {
+    "The creator lost the role that the link needs. A new membership does not bring the link back.":
+        "The creator lost the role that the link needs. Only a return to a group of the LDAP directory brings the link back. "
+        "Revoke it to prevent that.",
+}
 
 
 def leaves(value, path=""):
@@ -126,7 +132,7 @@ def meaning(answer):
         if grant := GRANT.match(path):
             grants.setdefault(grant[0], []).extend([] if path.endswith(".length") else [value])
         else:
-            kept[path] = value
+            kept[path] = CORRECTED.get(value, value) if isinstance(value, str) else value
     return kept | {f"grant {sorted(values)}": "present" for values in grants.values()}
 
 
