@@ -93,7 +93,7 @@ def tidy_unit(names: list[str], build: Path) -> bool:
 def unit_of(name: str) -> str:
     if name.startswith("tests/fuzz/"):
         return "tests/fuzz"
-    is_own_program = is_for_windows(name) or name.startswith(("tests/", "client/sync/tray/"))
+    is_own_program = is_for_windows(name) or name.startswith(("tests/", "client/sync/tray/", "tools/portable/"))
     return os.path.dirname(name) if is_own_program else name.split("/")[0]
 
 
