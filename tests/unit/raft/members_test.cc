@@ -26,10 +26,10 @@ TEST_CASE("a leader whose applier hangs is replaced, and catches up afterwards")
   asio::io_context applier;  // runs only when it is polled
   Trio trio;
   Node& first = trio.node(1);
+  const auto bucket = trio.commit(first, create_bucket("b")).bucket().id();
   first.stop();
   first.appliers = {applier.get_executor()};
   first.start({{NodeId{1}}});
-  const auto bucket = trio.commit(first, create_bucket("b")).bucket().id();
   trio.join(2);
   trio.join(3);
   Command deletion;  // large enough for the applier
