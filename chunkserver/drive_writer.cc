@@ -272,7 +272,7 @@ bool DriveWriter::can_share_sync(const Works& works) const {
   return !shared_ && std::ranges::all_of(works, is_put) && log_.has_room_for(bytes_of(works));
 }
 
-// The changes to the index are worked out anew, each batch's after those of the one before. Its records come out the same.
+// Recomputes the index updates in batch order, as each depends on the previous batch. The records do not change.
 Result<void> DriveWriter::sync_deferred() {
   const std::vector<Unsynced> batches = std::exchange(unsynced_, {});
   if (!planted(Bug::acknowledge_early)) TRY_OK(log_.sync());

@@ -30,7 +30,7 @@ class Office:
         self.home.fill({DEEP: b"offer", "Work/salary.txt": b"salary", "Work/Inbox/": None})
 
     def share(self, path, role="editor"):
-        """With Bob, and as he sees it."""
+        """Shares the path with Bob, and returns the share with Bob's credentials."""
         shares = self.home.must("PUT", "members", {"role": role, "user": "bob", "path": path})["shares"]
         return self.bob.disk(next(each["name"] for each in shares if each["path"].rstrip("/") == path))
 
@@ -232,7 +232,7 @@ def quota(office):
     share.must("DELETE", "membership")
     held = [{"name": "home-ann", "owner": "ann", "bytes": 900_000},
             {"name": "home-bob", "owner": "bob", "bytes": 4, "role": "manager"}]
-    wait_until(lambda: parsed(office.bob.call("GET", "usage")).get("held") == held, 30, "Bob learns what holds his quota")
+    wait_until(lambda: parsed(office.bob.call("GET", "usage")).get("held") == held, 30, "the usage report lists the disks that use Bob's quota")
     check(not own.s3.put(own.name, "mine", bytes(300_000)).ok, "the quota is not full")
     office.home.must("DELETE", "trash", path="Work/Clients/film")
     wait_until(lambda: own.s3.put(own.name, "mine", bytes(300_000)).ok, 30, "asking Ann has made room", step=0.2)
