@@ -2,7 +2,7 @@
 
     GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/cluster/repair_rate.py --mib 2048
 
-A cluster of processes on this machine is filled, a drive is wiped and replaced at its path: once with nobody else there, once
+A cluster of processes on this machine is filled, a drive is wiped and replaced at its path: in each round without load, then once
 while clients read at a steady rate. For comparison the same directories are written (with fdatasync) and read past the page
 cache. One rebuilt byte takes k bytes read, one written, and one read back; `possible` is the rate at which that would keep
 the drives busy. Everything shares the machine's processors, the clients too: hence rates per CPU-second of all nodes as well.
@@ -13,12 +13,14 @@ serves clients on any node, as it does on its own node where each has a machine.
 import argparse
 import mmap
 import os
+import statistics
 import subprocess
 import threading
 import time
 from pathlib import Path
 
 from cluster import Cluster
+from markdown_table import say_table
 from outcome import check, run_test, say, wait_until
 from server import binary
 
@@ -35,6 +37,7 @@ def parse():
     parser.add_argument("--read-kib", type=int, default=1024, help="size of the objects that clients read")
     parser.add_argument("--reads", type=int, default=40, help="per second, by all clients")
     parser.add_argument("--clients", type=int, default=4)
+    parser.add_argument("--rounds", type=int, default=1, help="rebuilds without load")
     parser.add_argument("--set", action="append", default=[])
     return parser.parse_args()
 
@@ -199,6 +202,7 @@ def report(what, seen, possible):
     say(f"{what}: {seen[-1][1] / 1e6:.0f} MB rebuilt, {whole:.1f} s from the order to the end; while moving {rate:.0f} MB/s, "
         f"{100 * rate / possible:.0f}% of what the drives can do; {moved / 1e6 / cpu:.0f} MB/CPU-s, "
         f"{cpu / seconds:.2f} of {os.cpu_count()} cores")
+    return rate
 
 
 def body(directory):
@@ -213,7 +217,7 @@ def body(directory):
         fill(cluster, "fill/", "64MiB", options.mib // 64)
         fill(cluster, "read/", f"{options.read_kib}KiB", 200)
         path = cluster.nodes["n2"]["drives"][1]
-        report("alone", rebuild(cluster, lose(cluster, "n2", 2), path), possible)
+        alone = [report("alone", rebuild(cluster, lose(cluster, "n2", 2), path), possible) for _ in range(options.rounds)]
         clients = Clients(cluster, options)
         victim = lose(cluster, "n3", 2)
         time.sleep(5)
@@ -223,10 +227,14 @@ def body(directory):
         seen = rebuild(cluster, victim, cluster.nodes["n3"]["drives"][1])
         during = clients.take()
         clients.stop()
-        report(f"with {options.reads} reads of {options.read_kib} KiB a second", seen, possible)
+        load = f"{options.reads} reads of {options.read_kib:,} KiB a second"
+        loaded = report(f"with {load}", seen, possible)
         say(f"reads: p50 {percentile(quiet, 0.5):.1f} ms, p99 {percentile(quiet, 0.99):.1f} ms with the drive lost; p50 "
             f"{percentile(during, 0.5):.1f} ms, p99 {percentile(during, 0.99):.1f} ms while it is rebuilt "
             f"({len(quiet)}, {len(during)} reads)")
+        say_table(["Client load", "Rebuilds", "Rate", "Clients' p99 before", "Clients' p99 meanwhile"],
+                  [["None", options.rounds, f"{statistics.median(alone):.0f} MB/s", "", ""],
+                   [load, 1, f"{loaded:.0f} MB/s", *(f"{percentile(each, 0.99):.1f} ms" for each in (quiet, during))]])
 
 
 if __name__ == "__main__":

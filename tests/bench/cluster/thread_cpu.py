@@ -15,12 +15,15 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from markdown_table import say_table
 from operator_cli import admin
 from outcome import check, run_test, say
 from server import ROOT, Server, binary
 from trio import start_trio
 
 SMALL_PUTS = 12_000
+PARTS = ("small", "large", "rebuild")
+SERIAL_THREADS = {"Committer": "commit", "Busiest applier": "apply", "Busiest rebuild thread": "moving"}  # by prefix of the name
 
 
 def microseconds_by_thread(server):
@@ -42,10 +45,13 @@ def put(server, bucket, size, count, connections, *more):
 
 
 def report(title, rounds, units):
+    """Prints every kind of thread, and returns the row of the table."""
     total = statistics.median(each.total() for each in rounds) / units
     kinds = collections.Counter({kind: statistics.median(each[kind] for each in rounds) / units for kind in rounds[0]})
     shares = [f"{kind} {cost:.1f} ({cost / total:.1%})" for kind, cost in kinds.most_common() if cost > total / 100]
     say(f"{title}: {total:.0f} µs; {', '.join(shares)}")
+    busiest = [max((kinds[kind] for kind in kinds if kind.startswith(prefix)), default=0) for prefix in SERIAL_THREADS.values()]
+    return [title, f"{total:,.0f}", *(f"{cost:,.1f}" for cost in busiest)]
 
 
 def small_puts(directory, options, nodes, groups):
@@ -63,9 +69,9 @@ def small_puts(directory, options, nodes, groups):
             for running in [pool.submit(put, first, bucket, *load) for bucket in buckets]:
                 running.result()
         rounds.append(microseconds_by_thread(first) - before)
-    report(f"a PUT of 1 KiB (nodes: {nodes}, groups: {groups})", rounds, SMALL_PUTS)
     for server in servers:
         server.kill()
+    return report(f"A PUT of 1 KiB (nodes: {nodes}, groups: {groups})", rounds, SMALL_PUTS)
 
 
 def upload_cost(directory, threads, flags):
@@ -90,7 +96,7 @@ def uploads(directory, options):
         counts = (1, options.threads)
         rounds = [[upload_cost(directory, threads, flags) for threads in counts] for _ in range(options.rounds)]
         for threads, results in zip(counts, zip(*rounds)):
-            report(f"a MiB of 16 {payload} uploads (threads: {threads})", results, 1)
+            yield report(f"A MiB of 16 {payload} uploads (threads: {threads})", results, 1)
         ratios = [many.total() / one.total() for one, many in rounds]
         say(f"  ratio {statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})")
 
@@ -107,7 +113,7 @@ def rebuild(directory, options):
             before = microseconds_by_thread(server)
             admin(server, "drive", "replace", f"n1/{drive.name}", "--with", str(drive), "--yes", "--wait")
             rounds.append(microseconds_by_thread(server) - before)
-    report("a MiB of a rebuilt drive", rounds, 32 * 32 / 4)
+    return report("A MiB of a rebuilt drive", rounds, 32 * 32 / 4)
 
 
 def body(directory):
@@ -115,15 +121,16 @@ def body(directory):
     parser.add_argument("--threads", type=int, default=16, help="request threads; the other pools follow from them")
     parser.add_argument("--connections", type=int, default=64, help="for small PUTs")
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--only", choices=("small", "large", "rebuild"))
-    options = parser.parse_args()
-    if options.only in (None, "small"):
+    parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS)
+    options, rows = parser.parse_args(), []
+    if "small" in options.only:
         for nodes, groups in ((1, 1), (1, 4), (3, 1)):
-            small_puts(directory / f"small-{nodes}-{groups}", options, nodes, groups)
-    if options.only in (None, "large"):
-        uploads(directory / "large", options)
-    if options.only in (None, "rebuild"):
-        rebuild(directory / "rebuild", options)
+            rows.append(small_puts(directory / f"small-{nodes}-{groups}", options, nodes, groups))
+    if "large" in options.only:
+        rows.extend(uploads(directory / "large", options))
+    if "rebuild" in options.only:
+        rows.append(rebuild(directory / "rebuild", options))
+    say_table(["CPU time in µs", "All threads", *SERIAL_THREADS], rows)
 
 
 if __name__ == "__main__":

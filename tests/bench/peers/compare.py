@@ -3,7 +3,7 @@
     GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/peers/compare.py
 
 For each cell it prints the work per second and per CPU-second of the server's processes and Gabion's ratio to the best peer, as
-medians with quartiles. A ratio is taken within each round, which cancels the machine's drift. A cold cell reads each object once,
+medians. A ratio is taken within each round, which cancels the machine's drift. A cold cell reads each object once,
 after the server's files have left the page cache. The load generator shares the machine with the server.
 The peers are installed from conda-forge.
 
@@ -31,11 +31,13 @@ from typing import NamedTuple
 
 import peer_servers
 from generators import TOO_SHORT, GabionBench, Wrk
+from markdown_table import say_table
 from outcome import Failed, check, need, run_test, say
 from server import binary
 
 KIB, MIB = 1 << 10, 1 << 20
 IDLE_SECONDS = 3
+TITLES = {"gabion": "Gabion", "minio": "MinIO", "seaweedfs": "SeaweedFS", "garage": "Garage", "baseline": "Baseline"}
 INSIDE = "GABION_PEERS_NAMESPACE"
 
 
@@ -45,8 +47,6 @@ class Cell(NamedTuple):
     size: int
     connections: int
     objects: int
-    target: float | None = None  # per CPU-second, against the best peer
-    clock_target: float | None = None
     nodes: int = 1
     tls: bool = False
     cold: bool = False
@@ -56,29 +56,40 @@ class Cell(NamedTuple):
     def in_megabytes(self):
         return self.size >= MIB
 
+    @property
+    def conditions(self):
+        """Empty for the main cells."""
+        holds = {"cold": self.cold, "first read": self.unread, "TLS": self.tls, f"{self.nodes} nodes": self.nodes > 1}
+        return [text for text in holds if holds[text]]
+
+    @property
+    def title(self):
+        size = f"{self.size // MIB} MiB" if self.in_megabytes else f"{self.size // KIB} KiB"
+        return ", ".join(["LIST 1,000 keys" if self.operation == "list" else f"{self.operation.upper()} {size}", *self.conditions])
+
 
 CELLS = {cell.name: cell for cell in (
-    Cell("put1k", "put", KIB, 64, 200_000, 8),
-    Cell("get1k", "get", KIB, 64, 2000, 2),
+    Cell("put1k", "put", KIB, 64, 200_000),
+    Cell("get1k", "get", KIB, 64, 2000),
     Cell("put1k-1", "put", KIB, 1, 200_000),
-    Cell("put64k", "put", 64 * KIB, 32, 20_000, 4),
+    Cell("put64k", "put", 64 * KIB, 32, 20_000),
     Cell("get64k", "get", 64 * KIB, 32, 1000),
-    Cell("put1m", "put", MIB, 16, 2000),
-    Cell("get1m", "get", MIB, 16, 200, 2),
-    Cell("put64m", "put", 64 * MIB, 8, 16, 1.6),
-    Cell("get64m", "get", 64 * MIB, 8, 8, 0.8),
-    Cell("put64m-1", "put", 64 * MIB, 1, 8, 1.1, 1.5),
-    Cell("get64m-1", "get", 64 * MIB, 1, 8, 0.8),
     Cell("list", "list", 1, 4, 10_000),
-    Cell("get64k-cold", "get", 64 * KIB, 32, 2000, 1, cold=True),
-    Cell("get64m-cold", "get", 64 * MIB, 8, 8, 1, cold=True),
-    Cell("get64m-first", "get", 64 * MIB, 8, 8, 1, cold=True, unread=True),
-    Cell("put1k-tls", "put", KIB, 64, 200_000, 1, tls=True),
-    Cell("get1k-tls", "get", KIB, 64, 2000, 1, tls=True),
-    Cell("put64m-tls", "put", 64 * MIB, 8, 16, 1, tls=True),
-    Cell("get64m-tls", "get", 64 * MIB, 8, 8, 1, tls=True),
-    Cell("put64m-4nodes", "put", 64 * MIB, 8, 16, 1.2, nodes=4),
-    Cell("get64m-4nodes", "get", 64 * MIB, 8, 8, 0.9, nodes=4),
+    Cell("put1m", "put", MIB, 16, 2000),
+    Cell("get1m", "get", MIB, 16, 200),
+    Cell("put64m", "put", 64 * MIB, 8, 16),
+    Cell("get64m", "get", 64 * MIB, 8, 8),
+    Cell("put64m-1", "put", 64 * MIB, 1, 8),
+    Cell("get64m-1", "get", 64 * MIB, 1, 8),
+    Cell("get64k-cold", "get", 64 * KIB, 32, 2000, cold=True),
+    Cell("get64m-cold", "get", 64 * MIB, 8, 8, cold=True),
+    Cell("get64m-first", "get", 64 * MIB, 8, 8, cold=True, unread=True),
+    Cell("put1k-tls", "put", KIB, 64, 200_000, tls=True),
+    Cell("get1k-tls", "get", KIB, 64, 2000, tls=True),
+    Cell("put64m-tls", "put", 64 * MIB, 8, 16, tls=True),
+    Cell("get64m-tls", "get", 64 * MIB, 8, 8, tls=True),
+    Cell("put64m-4nodes", "put", 64 * MIB, 8, 16, nodes=4),
+    Cell("get64m-4nodes", "get", 64 * MIB, 8, 8, nodes=4),
 )}
 
 
@@ -101,7 +112,7 @@ def parse():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     servers = ["gabion", *peer_servers.PEERS]
     parser.add_argument("--cells", type=names_among(CELLS),
-                        help=f"of {', '.join(CELLS)}; default: all, and with wrk the warm ones that have a target")
+                        help=f"of {', '.join(CELLS)}; default: the warm ones on one node without TLS")
     parser.add_argument("--servers", type=names_among(servers), default=servers, help=f"of {', '.join(servers)}; default: all")
     parser.add_argument("--baseline", type=Path, metavar="BINARY", help="a second Gabion to compare with")
     parser.add_argument("--generator", choices=("gabion", "wrk"), default="gabion",
@@ -110,10 +121,10 @@ def parse():
     parser.add_argument("--rounds", type=positive, default=5, help="measurements of each cell on each server")
     parser.add_argument("--peers", type=Path, default=Path(__file__).resolve().parents[3] / "build" / "peers",
                         metavar="DIRECTORY", help="where the peers are installed, and kept for later runs")
-    parser.add_argument("--json", type=Path, metavar="FILE", help="for the figures of all rounds")
+    parser.add_argument("--json", type=Path, metavar="FILE", help="for the figures of all rounds, with latencies and start times")
     options = parser.parse_args()
     with_wrk = options.generator == "wrk"
-    usual = [name for name, cell in CELLS.items() if not with_wrk or (cell.target and not cell.cold)]
+    usual = [name for name, cell in CELLS.items() if not cell.conditions and not (with_wrk and cell.operation == "list")]
     options.cells = [CELLS[name] for name in options.cells or usual]
     if with_wrk and any(cell.operation == "list" or cell.cold for cell in options.cells):
         parser.error("wrk has no cell 'list' and no cold cells")
@@ -183,48 +194,28 @@ def values_of(rounds, row, figure):
     return [] if None in values else values
 
 
-def spread_text(values, digits):
-    if len(set(values)) < 2:
-        return f"{values[0]:,.{digits}f}" if values else "-"
-    low, middle, high = (f"{value:,.{digits}f}" for value in statistics.quantiles(values, method="inclusive"))
-    return f"{middle} ({low}-{high})"
-
-
-def ratio_text(results, cell, figure, others, target=None):
+def ratio_text(results, cell, figure, others):
     ours = values_of(results.get("gabion", []), cell.name, figure)
     theirs = {name: values_of(results.get(name, []), cell.name, figure) for name in others}
     best = max(filter(theirs.get, theirs), key=lambda name: statistics.median(theirs[name]), default=None)
     if not ours or best is None:
         return "-"
     ratios = [one / other for one, other in zip(ours, theirs[best], strict=True)]
-    verdict = f", target {target} {'met' if statistics.median(ratios) >= target else 'MISSED'}" if target else ""
-    return f"{spread_text(ratios, 2)} of {best}{verdict}"
+    return f"{statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"
 
 
-def print_table(rows):
-    widths = [max(map(len, column)) for column in zip(*rows)]
-    say("")
-    for row in rows:
-        say("  ".join(text.ljust(width) if i == 0 else text.rjust(width) for i, (text, width) in enumerate(zip(row, widths))))
+def report(cells, results):
+    def medians(row, figure):
+        columns = [values_of(rounds, row, figure) for rounds in results.values()]
+        return [f"{statistics.median(values):,.0f}" if values else "-" for values in columns]
 
-
-def report(nodes, cells, results):
-    def shown(row, figure, digits):
-        return [spread_text(values_of(rounds, row, figure), digits) for rounds in results.values()]
-
-    for figure, title in (("per_cpu_second", "per CPU-second"), ("per_second", "per second")):
-        rows = [[title, *results, "gabion against the best peer"] + ["against the baseline"] * ("baseline" in results)]
-        for cell in cells:
-            target = cell.target if figure == "per_cpu_second" else cell.clock_target
-            rows.append([f"{cell.name} ({'MB' if cell.in_megabytes else 'requests'})", *shown(cell.name, figure, 0),
-                         ratio_text(results, cell, figure, peer_servers.PEERS, target)])
-            if "baseline" in results:
-                rows[-1].append(ratio_text(results, cell, figure, ["baseline"]))
-        print_table(rows)
-    rows = [["one node" if nodes == 1 else f"{nodes} nodes", *results]]
-    rows += [[f"{cell.name} p99 (ms)", *shown(cell.name, "p99_ms", 1)] for cell in cells]
-    rows += [[figure, *shown("server", figure, 1)] for figure in ("ready_seconds", "idle_core_percent", "idle_mib", "peak_mib")]
-    print_table(rows)
+    servers = [TITLES[name] for name in results]
+    ratios = {"Ratio (range)": peer_servers.PEERS} | ({"Ratio to the baseline": ["baseline"]} if "baseline" in results else {})
+    for figure, title in (("per_cpu_second", "Per CPU-second"), ("per_second", "Per second")):
+        say_table([title, "Connections", *servers, *ratios],
+                  [[cell.title + " (MB)" * cell.in_megabytes, cell.connections, *medians(cell.name, figure),
+                    *(ratio_text(results, cell, figure, others) for others in ratios.values())] for cell in cells])
+    say_table(["Memory in MiB", *servers], [["Idle", *medians("server", "idle_mib")], ["Peak", *medians("server", "peak_mib")]])
 
 
 def run_in_namespace(options):
@@ -255,7 +246,7 @@ def compare(options, directory):
         results = everything[f"nodes={nodes}{',tls' * tls}"] = measure_servers(servers, generator, cells, options)
         errors += [f"{name} {cell}: {figures['error']}"
                    for name, rounds in results.items() for cell, figures in rounds[0].items() if "error" in figures]
-        report(nodes, cells, results)
+        report(cells, results)
     if options.json:
         options.json.write_text(json.dumps(everything, indent=1) + "\n")
     check(not errors, "cells without a result:\n" + "\n".join(errors))
