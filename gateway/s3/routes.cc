@@ -19,14 +19,14 @@ using enum Support;
 
 constexpr std::string_view kAbsentNote = "answers that there is none";
 constexpr std::string_view kNoneListed = "also the list of them, which is empty";
-constexpr std::string_view kNoClasses = "no classes that have to be restored";
+constexpr std::string_view kLocalOnly = "not directly into a remote class";
 
 // The rows that plain requests select come first, as most requests are plain.
 constexpr Route kRoutes[] = {
     {"GetObject", object, "GET", "", "", full, &get_object, "", "s3:GetObject"},
     {"HeadObject", object, "HEAD", "", "", full, &head_object, "", "s3:GetObject"},
-    {"CopyObject", object, "PUT", "", "x-amz-copy-source", partial, &copy_object, kNoClasses, "s3:PutObject"},
-    {"PutObject", object, "PUT", "", "", partial, &put_object, kNoClasses, "s3:PutObject"},
+    {"CopyObject", object, "PUT", "", "x-amz-copy-source", partial, &copy_object, kLocalOnly, "s3:PutObject"},
+    {"PutObject", object, "PUT", "", "", partial, &put_object, kLocalOnly, "s3:PutObject"},
     {"DeleteObject", object, "DELETE", "", "", full, &delete_object, "", "s3:DeleteObject"},
     {"ListObjectsV2", bucket, "GET", "list-type", "", full, &list_objects_v2, "", "s3:ListBucket"},
     {"ListObjects", bucket, "GET", "", "", full, &list_objects, "", "s3:ListBucket"},
@@ -35,7 +35,7 @@ constexpr Route kRoutes[] = {
     {"DeleteBucket", bucket, "DELETE", "", "", full, &delete_bucket, "", "s3:DeleteBucket"},
     {"ListBuckets", service, "GET", "", "", full, &list_buckets, "", "s3:ListAllMyBuckets"},
 
-    {"CreateMultipartUpload", object, "POST", "uploads", "", partial, &create_multipart_upload, kNoClasses, "s3:PutObject"},
+    {"CreateMultipartUpload", object, "POST", "uploads", "", partial, &create_multipart_upload, kLocalOnly, "s3:PutObject"},
     {"UploadPartCopy", object, "PUT", "uploadId", "x-amz-copy-source", full, &upload_part_copy, "with partNumber",
      "s3:PutObject"},
     {"UploadPart", object, "PUT", "uploadId", "", full, &upload_part, "with partNumber", "s3:PutObject"},
