@@ -1,5 +1,6 @@
 """The manual's references hold: every relative link and anchor in a Markdown file, and every page that another file names as
-docs/....md, exists, and the manual's index lists every page. Fails with every broken reference."""
+docs/....md, exists. So does every test in a table's last column "Tests", and the manual's index lists every page.
+Fails with every broken reference."""
 
 import functools
 import os
@@ -12,6 +13,7 @@ CODE_BLOCK = re.compile(r"^ *```.*?^ *```", re.M | re.S)
 # An inline link, the definition of a reference, or an HTML attribute.
 LINK = re.compile(r"""(?:\]\(|^\[[^]^]+\]: +|\b(?:src|href)=["'])(?![a-z]+:)([^)\s"']+)""", re.M)
 NAMED_PAGE = re.compile(rb"docs/(?:guide|operate|reference|design|develop)/[\w-]+\.md(?:#[\w-]*\w)?")
+TABLE_OF_TESTS = re.compile(r"\| Tests \|\n((?:\|.*\n)+)")
 
 
 def source_files(root):
@@ -42,12 +44,27 @@ def references(root, file):
         yield text, (base / path).resolve() if path else file, anchor
 
 
+@functools.cache
+def test_names(tests):
+    scripts = re.findall(r"^(\w\S+)", (tests / "scripts.txt").read_text(), re.M)
+    builds = "".join(path.read_text() for kind in ("unit", "sim") for path in tests.glob(f"{kind}/**/CMakeLists.txt"))
+    return {*scripts, *(name.removeprefix("integration.") for name in scripts), *re.findall(r"gabion_\w+\(\s*(\w+)", builds),
+            *(f"arm64.{path.stem}" for path in tests.glob("arm64/*.py"))}
+
+
+def unknown_tests(root, page):
+    cells = [row.split("|")[-2] for table in TABLE_OF_TESTS.findall(page.read_text()) for row in table.splitlines()]
+    return [name for name in re.findall(r"`([^`]+)`", "".join(cells)) if name not in test_names(root / "tests")]
+
+
 def main(root):
     bad = []
     for file in source_files(root):
         for text, target, anchor in references(root, file):
             if not target.exists() or (anchor and anchor not in anchors(target)):
                 bad.append(f"{file.relative_to(root)}: {text} does not exist")
+    for page in sorted(root.glob("docs/develop/*.md")):
+        bad += [f"{page.relative_to(root)}: there is no test {name}" for name in unknown_tests(root, page)]
     index = root / "docs/README.md"
     listed = {index} | {target for _, target, _ in references(root, index)}
     bad += [f"docs/README.md does not list {page.relative_to(root)}" for page in sorted(set(index.parent.rglob("*.md")) - listed)]
