@@ -14,8 +14,10 @@ def body(site):
     indexed = {entry["location"] for entry in json.loads((site / "search/search_index.json").read_text())["docs"]}
     check("guide/quickstart.html" in pages and pages <= indexed, f"pages that the search lacks: {pages - indexed}")
     for page in site.rglob("*.html"):
-        outside = re.findall(r'<(?:script|link|img|iframe)\b[^>]*(?:src|href)="(?:https?:)?//[^"]*|class="mermaid"', page.read_text())
+        outside = re.findall(r'<(?:script|link|img|iframe)\b[^>]*(?:src|href)="(?:https?:)?//[^"]*', page.read_text())
         check_equal(outside, [], f"what {page.name} loads from elsewhere")
+    for page in REPOSITORY.glob("docs/**/*.md"):
+        check("```mermaid" not in page.read_text(), f"the site cannot draw the Mermaid diagram in {page.name}: use text or SVG")
 
 
 run_test(body)
