@@ -34,10 +34,12 @@ struct Local {
   bool is_refused = false;
   // The named encryption key that it has had on the server, or has inherited. It is uploaded with that key as a new file too.
   std::string kms_key = {};
-  // It or its folder was moved to another disk, or replaced. It is not uploaded until the user includes it.
+  // It or its folder has left this place by a move, or was replaced. It is not uploaded until the user includes it.
   bool is_moved_away = false;
   // It has taken the name of the file in the merge base, and is not uploaded yet. It may be unrelated to that file.
   bool is_successor = false;
+  // With is_moved_away: the server has not said why the node is gone, so this may be its only copy outside the trash.
+  bool is_fate_unknown = false;
   bool operator==(const Local&) const = default;
 };
 

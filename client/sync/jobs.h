@@ -42,7 +42,8 @@ struct Job {
   std::string path;     // in the disk
   std::string kms_key;  // of a new file
   std::string deletion;
-  bool moves_away = false;  // the deletion is part of a move to another disk
+  bool moves_away = false;        // the deletion is part of a move to another disk
+  bool is_bound_to_path = false;  // the upload may be another document, so it must fail if a folder above it has moved
 
   std::string seen;  // of a removal: the feed's cursor. The server refuses it if a folder above the node was moved after that
   // What a placeholder needs of a download, with its `name`.

@@ -62,7 +62,7 @@ struct RemoteNode {
   std::int64_t stored_us = 0;  // by the server's clock; only in a listing, and 0 if the server does not tell
   std::string locator = {};    // finds the content also in the trash; only for a folder that fetches on demand
   std::string kms_key = {};    // the name of its encryption key, if it has one
-  bool moved_away = false;     // it was deleted by a move to another disk
+  bool moved_away = false;     // it was deleted by a move, as to another disk or out of a share
 };
 
 }  // namespace gabion::sync

@@ -55,6 +55,21 @@ task<Outcome<Arrived>> read_arrived(const Job& job, const std::optional<Entry>& 
   co_return out;
 }
 
+// The id of the copy that the move makes of an entry where that is now; empty if it has left what is being moved.
+task<Outcome<std::string>> copy_id_of(const Job& job, Entry entry) {
+  const metadata::NodeState& state = entry.state();
+  for (const Item& top : job.record.items()) {
+    if (top.node() == state.node())
+      co_return state.is_folder() || top.parent() == state.parent() ? top.new_node() : std::string();
+  }
+  if (state.parent().empty()) co_return std::string();
+  CO_TRY(auto parent, co_await job.find(job.source, NodeRef::by_id(state.parent())));
+  if (!parent) co_return Failure(files::kSourceChanged);
+  CO_TRY(const std::string folder, co_await copy_id_of(job, *std::move(parent)));
+  if (folder.empty()) co_return folder;
+  co_return job.new_node(state.is_folder() ? std::string() : state.node(), folder, state.name());
+}
+
 struct FileMove {
   const Job& job;
   const Item& item;
@@ -142,7 +157,11 @@ struct FileMove {
     CO_TRY(const auto original, co_await job.find(job.source, NodeRef::by_id(item.node())));
     if (!original || !copy || !arrived.is_all || item.replaces() != 0) co_return Outcome<>();
     // Another move may have seen that the copy is complete, and be about to delete the original.
-    if (arrived.newest == stamp_of(*original) && original->path() == listed.path()) co_return Outcome<>();
+    if (arrived.newest == stamp_of(*original)) {
+      if (original->path() == listed.path()) co_return Outcome<>();
+      CO_TRY(const std::string wanted, co_await copy_id_of(job, *original));
+      if (wanted == item.new_node()) co_return Outcome<>();
+    }
     co_return co_await delete_entry(job, job.target, *copy);
   }
 };

@@ -38,6 +38,7 @@ Sight confine_change(const TreeEntry& top, JournalEntry& entry) {
   if (!now) {
     *entry.mutable_node() = entry.before();
     entry.mutable_node()->set_deleted(true);
+    entry.mutable_node()->set_moved_away(true);
     entry.mutable_node()->set_revision(entry.sequence());
   }
   const auto is_in_root = [&top](const NodeState& node) {

@@ -225,6 +225,26 @@ def simultaneous_moves(office):
         new.delete(top)
 
 
+def renamed_during_moves(office):
+    """A move that meets the rename must not withdraw a copy on which another relies."""
+    old, new = office.old, office.new
+    movers = [office.ann, office.member("max", "manager"), office.member("bob", "editor")]
+    for number in range(20):
+        old.fill({f"{number}-0/{path}": data for path, data in MANY.items()})
+        order, renames = office.order(f"{number}-0/top"), 0
+        with ThreadPoolExecutor() as pool:
+            requests = [pool.submit(mover.call, "POST", "moves", order) for mover in movers]
+            while not all(request.done() for request in requests):
+                old.move(f"{number}-{renames % 2}", f"{number}-{(renames + 1) % 2}")
+                renames += 1
+        check_equal(set(MANY.values()) - {*files_of(old).values(), *files_of(new).values()}, set(), "what is in neither disk")
+        check_equal([each["path"] for each in new.trash() if each["path"].startswith("top/")], [], "the withdrawn copies")
+        old.delete(f"{number}-{renames % 2}")
+        if "top/" in new.walk():
+            new.move("top", f"done{number}")
+            new.delete(f"done{number}")
+
+
 def crash(office):
     wanted = MANY | {"second": b"another item"}
     office.old.fill(dict.fromkeys(wanted, b"earlier"))
@@ -260,8 +280,8 @@ def other_metadata_group(office):
     check_no_trace(office.old)
 
 
-CASES = [history_and_keys, quotas, rights, out_of_a_share, constant_saves, colleagues, simultaneous_moves, crash,
-         member_removed, other_metadata_group]
+CASES = [history_and_keys, quotas, rights, out_of_a_share, constant_saves, colleagues, simultaneous_moves,
+         renamed_during_moves, crash, member_removed, other_metadata_group]
 
 
 def body(directory):

@@ -177,7 +177,7 @@ def rights_change(scene):
     disk.share("reader", user="member", path="top")
     (share,) = [each["name"] for each in api.disks() if each.get("shared")]
     laptop = mounted(scene, url=f"{scene.server.endpoint}/{share}", key=api.s3.credentials)
-    check_equal((sorted(os.listdir(laptop.folder)), laptop.read("a")), (["a", "b", "denied"], b"a"), "the share")
+    check_equal((sorted(os.listdir(laptop.folder)), laptop.read("a")), ([".gabion", "a", "b", "denied"], b"a"), "the share")
     check_fails(lambda: laptop.read("denied"), "EACCES", "reading under a Deny")
     for change in (lambda: laptop.write({"a": b"edit"}), lambda: laptop.write({"new": b"new"}), (laptop.folder / "a").unlink,
                    lambda: (laptop.folder / "a").rename(laptop.folder / "c"), (laptop.folder / "dir").mkdir):

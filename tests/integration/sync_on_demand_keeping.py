@@ -168,12 +168,12 @@ def removal_onto_full_drive(scene):
 def trash_is_shown(scene):
     scene.disk.fill({"dir/a": b"a"})
     laptop = mounted(scene)
-    laptop.write({"dir/draft.part": b"draft"})
+    laptop.write({"dir/Thumbs.db": b"draft"})
     laptop.sync()
     check(".gabion/trash" not in laptop.run("status"), "an empty trash is shown")
     scene.disk.delete("dir/")
     laptop.sync()
-    laptop.says(".gabion/trash/dir/draft.part", "why", laptop.folder / "dir/draft.part")
+    laptop.says(".gabion/trash/dir/Thumbs.db", "why", laptop.folder / "dir/Thumbs.db")
     laptop.says(".gabion/trash", "status")
 
 

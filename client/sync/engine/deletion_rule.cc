@@ -34,7 +34,7 @@ bool is_repository_state(const Tree& tree, Side keeping, const Item& item) {
   return false;
 }
 
-bool was_moved_away(const Item& item) { return item.local && item.local->is_moved_away; }
+bool was_moved_away(const Item& item) { return item.local && item.local->is_moved_away && !item.local->is_fate_unknown; }
 
 // Whether moving this local folder has rescued what the server had already deleted from it.
 bool is_rescue(const Tree& tree, const Item& folder) {
@@ -91,6 +91,15 @@ bool is_filed_away(const Tree& tree, const Item& item) {
   return is_displaced(Side::remote, item) || (moved != folders.end() && std::none_of(folders.begin(), moved + 1, is_repository));
 }
 
+bool is_moved_within_repository(const Tree& tree, const Item& item) {
+  std::vector<ItemPtr> folders = tree.ancestors(Side::remote, item).value_or(std::vector<ItemPtr>());
+  if (tree.is_within(Side::remote, item.key, kRoot)) folders.push_back(tree.get(kRoot));
+  return std::ranges::any_of(folders, [&](const ItemPtr& folder) {
+    return folder && repository_in(tree, Side::remote, folder) &&
+           tree.is_within(Side::remote, item.synced->place.parent, folder->key);
+  });
+}
+
 bool continues(const Tree& tree, const Item& item, const Item& successor) {
   if (item.kind != Kind::folder || !item.remote || successor.local->stamp.identity.inode == 0) return true;
   if (item.local && !tree.has_children(Side::remote, item.key) && !tree.has_children(Side::local, successor.key)) return true;
@@ -102,10 +111,14 @@ bool continues(const Tree& tree, const Item& item, const Item& successor) {
   return shares_name;
 }
 
+bool is_unrelated_successor(const Tree& tree, const Item& file) {
+  const bool is_replaced = file.local && file.local->is_successor && file.local->place == file.synced->place;
+  return is_replaced && is_filed_away(tree, file) && !planted(Bug::sync_forget_successor);
+}
+
 void note_filing(Tree& tree, Key key) {
   const auto part_from_successor = [&](const Item& file) {
-    const bool is_replaced = file.local && file.local->is_successor && file.local->place == file.synced->place;
-    if (is_replaced && is_filed_away(tree, file) && !planted(Bug::sync_forget_successor)) tree.split_off_local(file);
+    if (is_unrelated_successor(tree, file)) tree.split_off_local(file);
   };
   const ItemPtr item = tree.get(key);
   if (!item) return;

@@ -17,9 +17,13 @@ bool deletion_covers(const Tree& tree, Side keeping, const Item& item);
 // Whether the server has moved or renamed the item, or a folder above it, and this computer has not followed. Replacing a file
 // deletes it, so another file at its local path must then leave it alone.
 bool is_filed_away(const Tree& tree, const Item& item);
+// Whether one git repository contains both the server's place of the item and that of its merge base.
+bool is_moved_within_repository(const Tree& tree, const Item& item);
 // Whether a new local entry in the item's place stands for it. A folder with other contents must not inherit its links and
 // members.
 bool continues(const Tree& tree, const Item& item, const Item& successor);
+// Whether the local file has only taken the name of one that is filed away, and so must not replace it.
+bool is_unrelated_successor(const Tree& tree, const Item& file);
 // When the server has moved a synced item. What this computer adds to a folder afterwards was not filed away with it.
 void note_filing(Tree& tree, Key key);
 

@@ -161,6 +161,11 @@ struct Engine::Parts {
     return std::max(std::min({scanner.next_round(), scheduler.next_page(), now + kWaitMax}), now) - now;
   }
 
+  bool is_reading() const { return !obstacle && scanner.has_unread_folders(); }
+  void tell_arrivals(bool reads) const {
+    if (ports.arrivals != nullptr) ports.arrivals->set_reading(tree, reads);
+  }
+
   Result<bool> first_obstacle() const {
     TRY_OK(ports.files.check_root());
     return false;
@@ -176,7 +181,8 @@ struct Engine::Parts {
     Problems problems;
     for (const ItemPtr& item : ports.store.queued(queue, 0, kListedMax)) {
       std::string_view otherwise = is_reverted(*item) ? "It was replaced by an older file." : "";
-      if (item->local && item->local->is_moved_away) otherwise = "It was moved to another disk or place.";
+      if (item->local && item->local->is_moved_away && !item->local->is_fate_unknown)
+        otherwise = "It was moved to another disk or place.";
       add_problem(problems, tree, *item, queue == Queue::unsyncable ? describe(item->local->skip) : otherwise);
     }
     if (problems.count == kListedMax) problems.count = ports.store.size_of(queue).items;
@@ -210,11 +216,13 @@ struct Engine::Parts {
 };
 
 Engine::Engine(Ports ports, const EngineOptions& options) : parts_(std::make_unique<Parts>(ports, options)) {}
-Engine::~Engine() = default;
+Engine::~Engine() { parts_->tell_arrivals(false); }
 
 Result<Duration> Engine::step() {
   const bool was_idle = phase() == Phase::idle;
+  parts_->tell_arrivals(parts_->is_reading());
   Result<Duration> wait = parts_->step();
+  parts_->tell_arrivals(parts_->is_reading());
   parts_->git.close_files();
   if (!was_idle || phase() != Phase::idle) ++parts_->busy_steps;
   return wait;

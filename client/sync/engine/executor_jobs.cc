@@ -127,6 +127,7 @@ void Executor::describe_change(const Op& op, Item& item, Job& job) {
     if (may_be_moved_in && item.kind == Kind::file && ports_.keys != nullptr) job.kms_key = ports_.keys->find(*item.local);
     if (type == Op::Type::upload) {
       if (item.local->is_successor && item.remote->kms_key.empty() && job.kms_key.empty()) job.kms_key = item.local->kms_key;
+      job.is_bound_to_path = item.local->is_successor;
       job.replaced_digest = item.remote->digest.empty() ? item.synced->digest : item.remote->digest;
       if (planted(Bug::sync_upload_unconditionally)) job.revision = "*";
     }
@@ -160,13 +161,12 @@ void Executor::describe_change(const Op& op, Item& item, Job& job) {
 // The same for everything below one deleted folder.
 void Executor::describe_deletion(const Item& item, Job& job) const {
   job.deletion = item.remote->revision;
-  Key top = item.key;
+  job.moves_away = has_left_for_another_disk(tree_, item.key);
   for (ItemPtr above = tree_.get(item.remote->place.parent); above && above->queue == Queue::gone_locally;
        above = tree_.get(above->remote->place.parent)) {
     job.deletion = above->remote->revision;
-    top = above->key;
+    job.moves_away = job.moves_away || has_left_for_another_disk(tree_, above->key);
   }
-  job.moves_away = has_left_for_another_disk(tree_, top);
 }
 
 bool Executor::collect() {

@@ -22,7 +22,7 @@ std::string_view describe_inaction(const Tree& tree, const Item& item) {
 
 std::string_view describe(Skip skip) {
   switch (skip) {
-    case Skip::ignored: return "An ignore rule matches it.";
+    case Skip::ignored: return "An ignore rule matches it. Some temporary files are ignored by default.";
     case Skip::clutter: return "It is a temporary or system file, which is ignored by default.";
     case Skip::symlink: return "It is a symbolic link.";
     case Skip::special: return "It is a socket, a pipe or a device.";

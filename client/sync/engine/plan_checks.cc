@@ -35,10 +35,15 @@ Op PlanChecks::check_refusal(const ItemPtr& item) const {
 }
 
 Op PlanChecks::left_behind(const ItemPtr& item) {
+  if (item->local->is_fate_unknown) {
+    return {Type::refused, item, nullptr,
+            "It was deleted, or moved to another disk or place, so your copy stays on this computer. Delete it, or put it where "
+            "it belongs and run: gabion-sync include PATH"};
+  }
   return {
       Type::refused, item, nullptr,
-      "It or its folder was moved to another disk or place, or was replaced, so your changes stay on this computer. Move them "
-      "to where they belong, or upload them here with: gabion-sync include PATH"};
+      "It or its folder was moved to another disk or place, or was replaced, so your changes stay on this computer. To upload "
+      "them, put them where they belong and run: gabion-sync include PATH"};
 }
 
 bool PlanChecks::lacks_rules(const Item& item) const {

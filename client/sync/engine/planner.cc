@@ -4,6 +4,7 @@
 
 #include "client/sync/engine/add_planner.h"
 #include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/departure_rule.h"
 #include "client/sync/engine/move_rule.h"
 #include "client/sync/engine/plan_checks.h"
 #include "client/sync/engine/restore_rule.h"
@@ -61,6 +62,8 @@ class Planner : PlanChecks {
     Op for_place = merge_place(item, here);
     if (is_active(for_place) || item->kind == Kind::folder) return for_place;
     const Op for_content = merge_content(item);
+    // A conflict copy belongs beside the file, in its new place.
+    if (for_content.type == Type::unsync && for_place.type == Type::wait && remote_moved(*item)) return for_place;
     return is_active(for_content) || for_place.type == Type::rest ? for_content : for_place;
   }
 
@@ -99,7 +102,7 @@ class Planner : PlanChecks {
     return folder && folder->local && folder->local->is_moved_away;
   }
 
-  // The other disk may have fewer readers than this one.
+  // See departure_rule.h.
   Op check_moved_away(const ItemPtr& item) const {
     if (flow_ == Flow::download) return {Type::rest, item};
     if (!item->local->is_moved_away) return {is_in_moved_away_folder(*item) ? Type::leave_behind : Type::rest, item};
@@ -235,8 +238,7 @@ class Planner : PlanChecks {
   // Also for an item that the server has moved out of what is synced. Its place there wins, and only an edit keeps it here.
   Op gone_remotely(const ItemPtr& item) const {
     if (item->kind == Kind::file && item->local->digest.empty()) return {Type::hash, item};
-    const Type keep = flow_ == Flow::both && tree_.outer_path(*item) ? Type::leave_behind : Type::unsync;
-    if (item->remote ? is_edited(Side::local, *item) : !deletion_covers(tree_, Side::local, *item)) return {keep, item};
+    if (item->remote ? is_edited(Side::local, *item) : !deletion_covers(tree_, Side::local, *item)) return {Type::unsync, item};
     if (item->kind == Kind::file) return flow_ == Flow::upload ? left_on_server(item) : Op{Type::delete_locally, item};
     bool stays = false;
     bool waits = false;
@@ -253,7 +255,7 @@ class Planner : PlanChecks {
       return !stays;
     });
     if (has_resting && !stays) return {Type::wake_children, item};
-    if (stays) return {keep, item};
+    if (stays) return {Type::unsync, item};
     if (flow_ == Flow::upload) return left_on_server(item);
     if (waits) return {Type::wait, item};
     return {Type::delete_locally, clutter ? clutter : item};
@@ -336,7 +338,8 @@ class Planner : PlanChecks {
     if (is_in_refused_folder(*item)) return {Type::forget_place, item};
     if (is_in_moved_away_folder(*item)) {
       return {Type::refused, item, nullptr,
-              "You moved it into a folder that has gone to another disk, so the server keeps it in its old place. Move it out."};
+              "You moved it into a folder that has gone to another disk or place, so the server keeps it in its old place. Move "
+              "it out."};
     }
     if (carries_removed_item(tree_, *item)) {
       return {
@@ -425,6 +428,7 @@ Op plan(const Tree& tree, const ItemPtr& item, WallMicros now, Flow flow) {
   if (!item->sent.empty() && item->sent.back().at + kSentLifetime < now) return {Type::expire_sent, item};
   if (std::optional<Op> op = plan_left_out(tree, item, flow)) return *std::move(op);
   Op op = flow == Flow::add ? plan_addition(tree, item, now) : Planner(tree, flow).plan(item);
+  op = withhold_if_departed(tree, std::move(op), flow);
   const bool sends_file = (op.type == Type::create || op.type == Type::upload) && op.item->kind == Kind::file;
   if (sends_file && flow != Flow::add && upload_awaits_move(tree, *op.item)) op.type = Type::wait;
   if (op.type == Type::rest && !item->sent.empty()) op.type = Type::idle;

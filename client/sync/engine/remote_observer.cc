@@ -6,6 +6,7 @@
 
 #include "client/sync/engine/approvals.h"
 #include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/departure_rule.h"
 #include "client/sync/engine/left_out_versions.h"
 #include "client/sync/engine/move_rule.h"
 #include "client/sync/engine/restore_rule.h"
@@ -99,8 +100,8 @@ Result<> RemoteObserver::read_feed() {
   if (is_foreign_ && !page.more) TRY_OK(merge_with_foreign_disk());
   expects_news_ = page.more;
   if (is_listing_ && !page.more) {
-    // A listing does not say why a node is absent, so it is no reason to delete the local copy.
-    if (!keeps_bases) tree_.undo_deletions(Queue::gone_remotely);
+    // A listing does not say why a node is absent, so it is no reason to delete the local copy, or to upload it.
+    if (!keeps_bases) withhold_unlisted();
     for (const Key key : tree_.children(Side::local, kMissing)) {
       const ItemPtr item = tree_.get(key);
       if (!item || !item->synced || item->remote) continue;
@@ -113,6 +114,16 @@ Result<> RemoteObserver::read_feed() {
     is_listing_ = false;
   }
   return {};
+}
+
+void RemoteObserver::withhold_unlisted() {
+  for (const ItemPtr& absent : tree_.store().queued(Queue::gone_remotely, 0, SIZE_MAX)) {
+    if (flow_ == Flow::add && absent->kind == Kind::file) continue;  // it was added, and stays at rest
+    Item item = *absent;
+    item.synced.reset();
+    note_unknown_fate(item);
+    tree_.save(std::move(item));
+  }
 }
 
 // The merge after a listing would upload what was left out. That listing may be of a disk that had the name meanwhile, so the
@@ -171,7 +182,14 @@ Result<> RemoteObserver::finish_comparison(const Comparison& comparison) {
   TRY(const FeedPage check, feed_.changes(cursor_));
   if (check.refusal != FeedPage::Refusal::list_again) return {};
   // Their order is unknown, and a deletion must not seem to have known of a move.
-  for (const RemoteNode& node : absent_from(comparison)) apply(node);
+  for (const RemoteNode& node : absent_from(comparison)) {
+    apply(node);
+    const ItemPtr absent = tree_.store().with_id(node.id);
+    if (!absent) continue;
+    Item item = *absent;
+    note_unknown_fate(item);
+    tree_.save(std::move(item));
+  }
   for (const auto& [id, node] : comparison.nodes) {
     if (node && node->deleted) apply(*node);
   }
@@ -352,7 +370,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
       // If it has come back meanwhile, it is uploaded again.
       if (!planted(Bug::sync_trust_own_delete)) item.synced.reset();
     }
-    const bool has_left = node.moved_away || (flow_ == Flow::both && has_unseen_parent(tree_, item));
+    const bool has_left = node.moved_away || ((flow_ == Flow::both || flow_ == Flow::upload) && has_unseen_parent(tree_, item));
     if (item.local) item.local->is_moved_away = has_left && !planted(Bug::sync_ignore_moved_away);
     item.remote.reset();
     item.sent.clear();
@@ -388,9 +406,11 @@ void RemoteObserver::apply(const RemoteNode& node) {
   if (!item.synced && item.remote && item.remote->place != remote.place) spare_below(tree_, Side::remote, item.key);
   if (item.kind == Kind::folder && item.remote && item.remote->place != remote.place) note_replaced_folder(remote.place);
   const bool is_filed = item.remote && item.remote->place != remote.place && item.synced && item.synced->place != remote.place;
+  const bool departs = item.synced && item.synced->place.parent != parent && (is_filed || !item.remote);
   const Key key = item.key;
   item.remote = std::move(remote);
   tree_.save(std::move(item));
+  if (departs && flow_ != Flow::add && !is_foreign_) note_departure(tree_, key, clock_.wall());
   if (is_filed) note_filing(tree_, key);
 }
 

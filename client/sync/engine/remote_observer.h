@@ -45,6 +45,7 @@ class RemoteObserver {
   std::vector<RemoteNode> absent_from(const Comparison& comparison);
   void rebase(const std::vector<RemoteNode>& nodes, const RestorePoint& restore);
   void list_again(FeedPage::Refusal refusal, bool is_restored);
+  void withhold_unlisted();
   void abandon_listing();
   void note_return();
   void forget_server();

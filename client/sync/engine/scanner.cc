@@ -16,6 +16,7 @@ namespace {
 constexpr Duration kDebounce = std::chrono::milliseconds(100);
 constexpr Duration kMissingGrace = std::chrono::milliseconds(700);
 constexpr Duration kMissingGraceMax = std::chrono::seconds(10);
+constexpr Duration kArrivalWaitMax = std::chrono::minutes(1);
 constexpr Duration kUnreadableRetry = std::chrono::seconds(30);
 constexpr Duration kRulesSettle = std::chrono::seconds(1);
 constexpr Duration kRescanInterval = std::chrono::hours(1);
@@ -432,7 +433,7 @@ void Scanner::attach(Key folder, const Entry& entry) {
   } else {
     item.key = tree_.store().new_key();
     item.kind = entry.kind;
-    if (arrivals_ != nullptr && entry.kind == Kind::file) arrivals_->note(tree_, entry, clock_.now());
+    if (arrivals_ != nullptr && entry.kind != Kind::other) arrivals_->note(tree_, entry, clock_.now());
   }
   const bool is_new = !item.local;
   if (is_new) item.local = Local();
@@ -507,6 +508,9 @@ void Scanner::conclude(const std::vector<Key>& missing) {
   concludes_at_ = std::min(newest + kMissingGrace, oldest + kMissingGraceMax);
   const bool is_hasty = planted(Bug::sync_missing_at_once);
   if ((!is_complete_ || round_began_ < concludes_at_) && !is_hasty) return;
+  // They may have been moved to another synced folder.
+  if (arrivals_ != nullptr && !missing.empty() && round_ended_ < oldest + kArrivalWaitMax && arrivals_->is_another_reading(tree_))
+    return;
   drop_intents();
   std::set<Key> leftovers;
   for (const Key key : missing) {

@@ -47,6 +47,7 @@ class Scanner {
   bool awaits_feed() const { return awaits_feed_; }
   // Whether the tree has everything that has been reported.
   bool is_quiet() const { return !is_in_round_ && dirty_.empty() && !is_looking(); }
+  bool has_unread_folders() const { return !dirty_.empty() || !round_.empty(); }
   bool has_read_everything() const { return !reads_everything_; }
   TimePoint next_round() const;
   std::uint64_t rounds() const { return rounds_; }

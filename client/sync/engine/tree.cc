@@ -26,6 +26,7 @@ void update_marks(Item& item) {
   Local& local = *item.local;
   if (item.synced) local.is_refused = false;
   if (item.remote) local.is_moved_away = false;
+  if (!local.is_moved_away) local.is_fate_unknown = false;
   if (!item.synced || local.digest == item.synced->digest) local.is_successor = false;
   if (item.remote && (!item.remote->kms_key.empty() || is_settled(item))) local.kms_key = item.remote->kms_key;
 }
@@ -274,6 +275,7 @@ void Tree::transfer_local(const Item& from, Item to) {
       if (!found) continue;
       Item child = *found;
       child.local->place.parent = to.key;
+      if (!child.local->is_moved_away) child.local->is_fate_unknown = from.local->is_fate_unknown;
       child.local->is_moved_away |= from.local->is_moved_away;
       // It has not been moved out of the folder in which the server deleted it.
       if (child.synced && !child.remote && child.synced->place.parent == from.key) child.synced->place.parent = to.key;

@@ -6,6 +6,7 @@
 
 #include "client/sync/mount/confirmation.h"
 #include "client/sync/mount/conversion_steps.h"
+#include "client/sync/mount/file_system.h"
 #include "client/sync/mount/fuse_mount.h"
 #include "client/sync/mount/pin_fetcher.h"
 #include "client/sync/mount/placeholder_jobs.h"
@@ -86,6 +87,8 @@ class OnDemandFolder final : public OnDemand {
     Ports ports;
     ports.store = make_tracking_store(store, *volume_);
     if (!mount_ && !options_.mount_point.empty()) {
+      // For the user's own ignore rules. It may exist, and a full drive must not prevent the mount.
+      std::ignore = FileSystem(*volume_).create({kRootInode, std::string(kPrivateFolder)}, S_IFDIR | S_IRWXU);
       TRY(mount_, FuseMount::start(*volume_, options_.mount_point));
     }
     auto files = std::make_unique<VirtualFiles>(*volume_);

@@ -13,11 +13,12 @@
 namespace gabion::sync {
 namespace {
 
-constexpr std::array kClutterPatterns{"~$*",    ".~lock.*#", "*.swp", ".DS_Store",       "Thumbs.db",
-                                      "*.part", "*~",        ".#*",   ".goutputstream-*"};
-// Explorer's settings, and what Word, PowerPoint, Excel and ReplaceFile() leave during a save.
-constexpr std::array kWindowsClutterPatterns{"[Dd]esktop.ini", "~*.tmp", "ppt[0-9A-F]*.tmp", "*~RF*.TMP",
-                                             "[0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F].tmp"};
+// Lock files and a file manager's caches. They are deleted with their folder, so none of them may hold anybody's work.
+constexpr std::array kClutterPatterns{"~$*", ".~lock.*#", ".#*", ".DS_Store", "Thumbs.db"};
+constexpr std::array kDraftPatterns{"*.swp", "*.part", "*~", ".goutputstream-*"};
+// What Word, PowerPoint, Excel and ReplaceFile() leave during a save.
+constexpr std::array kWindowsDraftPatterns{"~*.tmp", "ppt[0-9A-F]*.tmp", "*~RF*.TMP",
+                                           "[0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F][0-9A-F].tmp"};
 
 std::optional<std::string> text_of_ignore_file(std::string_view bytes) {
   if (bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF")) return utf8_of_utf16(std::string(bytes));
@@ -43,10 +44,12 @@ RuleFilter::RuleFilter() { use(default_rules()); }
 
 std::vector<RuleFilter::Rule> RuleFilter::default_rules() {
   std::vector<Rule> rules;
-  rules.reserve(kClutterPatterns.size() + 2);
+  rules.reserve(kClutterPatterns.size() + kDraftPatterns.size());
   for (const char* text : kClutterPatterns) rules.push_back({*Pattern::parse(text), Verdict::clutter});
+  for (const char* text : kDraftPatterns) rules.push_back({*Pattern::parse(text), Verdict::ignored});
   if (kIsWindows) {
-    for (const char* text : kWindowsClutterPatterns) rules.push_back({*Pattern::parse(text), Verdict::clutter});
+    rules.push_back({*Pattern::parse("[Dd]esktop.ini"), Verdict::clutter});
+    for (const char* text : kWindowsDraftPatterns) rules.push_back({*Pattern::parse(text), Verdict::ignored});
     for (const char* text : {"/System Volume Information/", "/$RECYCLE.BIN/", "/$Recycle.Bin/"}) {
       rules.push_back({*Pattern::parse(text), Verdict::ignored});
     }

@@ -5,10 +5,11 @@ namespace {
 
 constexpr std::size_t kStoredSentMax = 64;
 constexpr unsigned kHasRemote = 1, kHasLocal = 2, kHasSynced = 4, kHasPlacing = 8, kHasLocator = 16, kIsRefused = 32,
-                   kHasKeys = 64, kIsMovedAway = 128, kIsSuccessor = 256;
+                   kHasKeys = 64, kIsMovedAway = 128, kIsSuccessor = 256, kIsFateUnknown = 512;
 
 unsigned flags_of(const Local& local) {
-  return (local.is_refused ? kIsRefused : 0) | (local.is_moved_away ? kIsMovedAway : 0) | (local.is_successor ? kIsSuccessor : 0);
+  return (local.is_refused ? kIsRefused : 0) | (local.is_moved_away ? kIsMovedAway : 0) |
+         (local.is_successor ? kIsSuccessor : 0) | (local.is_fate_unknown ? kIsFateUnknown : 0);
 }
 
 class ItemWriter {
@@ -164,6 +165,7 @@ std::optional<Item> decode_item(const ItemColumns& columns, std::string_view byt
     item->local->is_refused = (parts & kIsRefused) != 0;
     item->local->is_moved_away = (parts & kIsMovedAway) != 0;
     item->local->is_successor = (parts & kIsSuccessor) != 0;
+    item->local->is_fate_unknown = (parts & kIsFateUnknown) != 0;
   }
   if (parts & kHasSynced) item->synced.emplace();
   if (parts & kHasPlacing) item->placing.emplace();

@@ -72,6 +72,7 @@ class SimServer final : public Replica {
       return refused;
     }
     if (!job.seen.empty() && !was_seen(node->number, job.seen)) return refused;
+    if (job.is_bound_to_path && nodes.resolve(job.path) != node) return refused;
     if (!creates && holds_lock(node->number)) return Error(Errc::invalid, "locked");
     if (creates || job.action == Job::Action::move) {
       if (!parent || nodes.at(parent->number, job.name) || (node && nodes.is_within(parent->number, node->number)))

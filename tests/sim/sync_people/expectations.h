@@ -8,6 +8,7 @@
 //   P4  What a reader writes never reaches the disk.
 //   P5  Moving a folder does not bring back a part of it that has left the disk.
 //   P6  What was moved to another disk does not come back, not even with an edit.
+//   P7  What is written to a file that somebody else has moved to another folder does not reach the folder that it has left.
 #pragma once
 
 #include <set>
@@ -78,6 +79,9 @@ class Expectations {
       moved_away_.insert(first_name(name_of(path)));
     }
   }
+  void wrote_after_departure(const std::string& path, Token token) {
+    versions_[token].left_folder = first_name(name_of(folder_of(path)));
+  }
   // The person is told that it stays on their computer.
   void kept_back(Token token) { versions_[token].is_elsewhere = true; }
 
@@ -109,6 +113,8 @@ class Expectations {
       const bool is_undisturbed = !touched_.contains(name) && !moved_.contains(name);
       if (deleted_.contains(path) && is_undisturbed) throw Violation("P2: " + path + " has come back");
       if (of_readers_.contains(leaf.token)) throw Violation("P4: " + path + " is a reader's");
+      if (versions_.contains(leaf.token) && versions_.at(leaf.token).left_folder == first_name(name_of(folder_of(path))))
+        throw Violation("P7: " + path + " is in the folder that it has left");
       const bool is_contested = (writes_.contains(name) && writes_.at(name) > 1) || is_below_move(path);
       if (name_of(path).find("(conflict") != std::string::npos && !is_contested) throw Violation("P3: " + path + " is needless");
       if (moved_away_.contains(name) && !of_cameras_.contains(name) && !is_in_conflict(name))
@@ -132,6 +138,7 @@ class Expectations {
     bool has_arrived = false, has_left = false;  // the disk
     std::string filed_at;                        // empty: nobody who saw it has moved it
     std::set<std::string> deleted_at;
+    std::optional<std::string> left_folder;
   };
 
   struct Filing {

@@ -262,6 +262,7 @@ class Office {
     expected_.wrote(path, token);
     if (person.role == Role::add_only) of_camera_.insert(token);
     if (person.role == Role::add_only) expected_.added_by_camera(path);
+    if (person.role != Role::add_only && departures_.contains(path)) expected_.wrote_after_departure(path, token);
     if (!view.contains(path)) return;
     if (person.role == Role::add_only) return drop_unsent(view.at(path).token);
     expected_.replaced(view.at(path).token);
@@ -274,10 +275,17 @@ class Office {
     if (only_reads(person)) return;
     expected_.moved(view, from, to);
     const Token token = view.at(from).token;
+    if (server_.nodes.resolve(to) != nullptr) note_move_on_disk(view, from, to);
     if (view.at(from).kind != Kind::file) return;
-    if (server_.nodes.resolve(to) != nullptr) expected_.filed_before_successor(token);
     if (const Node* now = server_.nodes.resolve(from); now != nullptr && now->token > token)
       expected_.filed_after_replacement(token);
+  }
+
+  void note_move_on_disk(const Picture& view, const std::string& from, const std::string& to) {
+    if (view.at(from).kind == Kind::file && folder_of(from) != folder_of(to)) departures_.insert(from);
+    for (const auto& [path, leaf] : view) {
+      if (leaf.kind == Kind::file && is_at_or_below(path, from)) expected_.filed_before_successor(leaf.token);
+    }
   }
 
   void move_away(const Picture& view, const std::string& top) {
@@ -330,6 +338,7 @@ class Office {
   Expectations expected_;
   std::optional<Node> opened_;
   std::set<Token> of_camera_;
+  std::set<std::string> departures_;  // the paths that files have left for another folder of the disk
   Token tokens_ = 0;
 };
 
@@ -378,6 +387,10 @@ TEST_CASE("the people notice each planted bug") {
     const PlantedBug planted_bug(bug);
     INFO("planted bug " << static_cast<int>(bug));
     CHECK(finds(expectation));
+  }
+  {
+    const PlantedBug planted_bug(Bug::sync_ignore_moved_away);
+    CHECK(finds("P7"));
   }
   CHECK(finds("P1", Locks::bind_only_webdav));
 }

@@ -91,17 +91,19 @@ TEST_CASE("rules agree with git check-ignore") {
 
 TEST_CASE("clutter is left out unless a rule takes it back, and the machine's rules come last") {
   const RuleFilter defaults;
-  for (const char* name : {"~$report.docx", ".~lock.a.odt#", ".a.swp", ".DS_Store", "Thumbs.db", "film.part", "a.txt~", ".#a.txt",
-                           ".goutputstream-X1Y2Z3"}) {
+  for (const char* name : {"~$report.docx", ".~lock.a.odt#", ".DS_Store", "Thumbs.db", ".#a.txt"}) {
     CHECK(defaults.judge(join_path("folder", name), false) == Verdict::clutter);
+  }
+  for (const char* name : {".a.swp", "film.part", "a.txt~", ".goutputstream-X1Y2Z3"}) {
+    CHECK(defaults.judge(join_path("folder", name), false) == Verdict::ignored);
   }
   CHECK(defaults.judge(".gabionignore", false) == Verdict::included);
   CHECK(defaults.judge("nested/.gabion", true) == Verdict::ignored);
   CHECK(defaults.judge("lost+found", true) == Verdict::ignored);
 
-  RuleFilter filter = filter_of("!*.part\n*.iso\n*.swp\nvideos", "!debian.iso");
+  RuleFilter filter = filter_of("!*.part\n*.iso\n*.db\nvideos", "!debian.iso");
   CHECK(filter.judge("wheel.part", false) == Verdict::included);
-  CHECK(filter.judge("a.swp", false) == Verdict::ignored);
+  CHECK(filter.judge("Thumbs.db", false) == Verdict::ignored);
   CHECK(filter.judge("other.iso", false) == Verdict::ignored);
   CHECK(filter.judge("debian.iso", false) == Verdict::included);
   filter.set_exclusions({"videos", "photos/2019"});

@@ -127,7 +127,7 @@ TEST_CASE("other files and later formats are refused") {
 TEST_CASE("a record keeps the locator of an on-demand folder, and the marks of a local file") {
   Item item = full_item(2, "n");
   item.remote->locator = "locator";
-  item.local->is_refused = item.local->is_moved_away = item.local->is_successor = true;
+  item.local->is_refused = item.local->is_moved_away = item.local->is_successor = item.local->is_fate_unknown = true;
   CHECK(decode_item({2, item.id, Queue::changed, kRoot, "n", kMissing, item.local->place.name, ~0ull}, encode_item(item)) ==
         item);
 }

@@ -1,0 +1,50 @@
+#include "client/sync/engine/departure_rule.h"
+
+#include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/vacated_keys.h"
+#include "common/planted_bugs.h"
+
+namespace gabion::sync {
+namespace {
+
+bool has_departed(const Tree& tree, const Item& item, Flow flow) {
+  if (!item.synced || !item.local || !item.remote || planted(Bug::sync_ignore_moved_away)) return false;
+  if (tree.locate(Side::local, item).state != Location::State::included) return false;
+  const Location there = tree.locate(Side::remote, item);
+  if (item.kind == Kind::folder) return there.state != Location::State::included;
+  // A scanner uses a name again when its last file has been sorted away.
+  if (flow == Flow::add) return false;
+  if (there.state != Location::State::included && there.inherited) return true;
+  // A file that the user has moved too stays where the user has put it.
+  const Key folder = item.local->place.parent, base = item.synced->place.parent;
+  return item.remote->place.parent != folder && (base == folder || base == 0);
+}
+
+}  // namespace
+
+Op withhold_if_departed(const Tree& tree, Op op, Flow flow) {
+  const bool merges_folders = op.type == Op::Type::bind && op.item->kind == Kind::folder;
+  if (flow == Flow::download || (op.type != Op::Type::unsync && !merges_folders)) return op;
+  const ItemPtr parting = merges_folders ? op.other : op.item;
+  if (has_departed(tree, *parting, flow)) return {Op::Type::leave_behind, parting};
+  return op;
+}
+
+void note_departure(Tree& tree, Key key, WallMicros now) {
+  const ItemPtr item = tree.get(key);
+  // Git puts files back at their old paths whenever it switches branches.
+  if (!item || is_moved_within_repository(tree, *item) || planted(Bug::sync_ignore_moved_away)) return;
+  note_vacated_by_filing(tree.store(), *item, now);
+  const ItemPtr next = tree.at(Side::local, item->synced->place);
+  if (!next || next->kind != Kind::file) return;
+  Item saved = *next;
+  saved.local->is_moved_away = true;
+  if (!next->synced) return tree.save(std::move(saved));
+  if (next->key == key && is_unrelated_successor(tree, *next)) tree.split_off_local(saved);
+}
+
+void note_unknown_fate(Item& item) {
+  if (item.local && !item.local->is_moved_away) item.local->is_moved_away = item.local->is_fate_unknown = true;
+}
+
+}  // namespace gabion::sync

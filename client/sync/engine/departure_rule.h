@@ -1,0 +1,19 @@
+// Unsent work is never uploaded to a place that its file or folder has left by a move, as that place may have more readers. An
+// entry that loses its node is created again only if the node is known to be still there, or to have been deleted there.
+// Otherwise it gets Local::is_moved_away. Like the Tree, these functions belong to the engine's thread.
+#pragma once
+
+#include "client/sync/engine/planner.h"
+
+namespace gabion::sync {
+
+// Replaces an operation that would part a local entry from a node that has left its place. Every plan passes through here.
+Op withhold_if_departed(const Tree& tree, Op op, Flow flow);
+
+// When the server has moved a synced item to another folder. A new file in its place may be a save of it.
+void note_departure(Tree& tree, Key key, WallMicros now);
+
+// For an item that a listing lacks, which does not say why.
+void note_unknown_fate(Item& item);
+
+}  // namespace gabion::sync

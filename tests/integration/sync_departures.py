@@ -1,0 +1,169 @@
+"""Unsent work is never uploaded to a place that its file or folder has left by a move, and a folder takes only litter along.
+Arguments choose cases."""
+
+import json
+import random
+import threading
+
+from meddler import Meddler
+from outcome import check, check_equal
+from sync_choices import added
+from sync_client import run_cases
+from sync_mount import need_mounts
+from sync_people import files, shell
+from sync_tidying import in_both_kinds, move_away, offline, online, secrets
+
+
+def check_withheld(scene, computer, paths, uploaded=()):
+    """The files are listed and stay on the computer, until the user follows the advice."""
+    output = computer.sync(code=(0, 1))
+    check_equal(secrets(scene), sorted(uploaded), "the uploads")
+    computer.sync(code=1)
+    check(all(text in output for text in [*paths, "gabion-sync include"]), f"{paths} are not all listed in {output}")
+    for path in paths:
+        computer.run("include", computer.folder / path)
+    computer.sync()
+    check_equal(len(secrets(scene)), len(uploaded) + len(paths), "the number of files after include")
+
+
+@in_both_kinds
+def moved_out_of_sight(scene, laptop):
+    disk, places = scene.disk, ("excluded", "ignored")
+    edited = [f"pub/{place}-{name}" for place in places for name in ("file", "folder/a/b")]
+    disk.fill(dict.fromkeys([*edited, "pub/remade/a", "pub/open/a/b", "excluded/x"], b"x"))
+    shell(laptop, "echo ignored/ > .gabion/ignore")
+    laptop.sync()
+    laptop.run("exclude", laptop.folder / "excluded")
+    edited.append("pub/remade/new")
+    offline(laptop, f"printf secret | tee {' '.join(edited)} > /dev/null")
+    for name in "excluded-file", "excluded-folder", "remade", "open", "ignored-file", "ignored-folder":
+        disk.move(f"pub/{name}", f"{places[name.startswith('ignored')]}/{name}")
+    disk.mkdir("pub/remade")
+    online(laptop, code=1)
+    laptop.write({"pub/open/a/b": b"secret"})
+    check_withheld(scene, laptop, [*edited, "pub/open/a/b"])
+
+
+def one_way_out_of_subfolder(scene):
+    for flow in "upload", "add":
+        scene.disk.fill({f"{flow}/hr/old": b"x"})
+        computer = added(scene, f"--{flow}-only", path="/" + flow, name=flow)
+        computer.write({"hr/a": b"x"})
+        computer.sync()
+        scene.disk.move(f"{flow}/hr", f"own/{flow}")
+        computer.write(dict.fromkeys(["hr/a", "hr/new"], b"secret"))
+        check_withheld(scene, computer, ["hr/a", "hr/new"], secrets(scene))
+
+
+def moved_out_of_share(scene):
+    disk, member = scene.disk, scene.tenant.user("member")
+    disk.fill(dict.fromkeys(["pub/file", "pub/deleted", "pub/hr/a/b", "pub/hr/same"], b"x") | {"pub/filed": b"filed"})
+    disk.share("editor", user="member", path="pub")
+    (share,) = [each["name"] for each in member.disks() if each.get("shared")]
+    laptop = scene.bare_computer("laptop")
+    laptop.add(f"{scene.server.endpoint}/{share}", member.s3.credentials)
+    laptop.sync()
+    shell(laptop, "printf secret | tee file deleted hr/new > hr/a/b; mv filed kept")
+    disk.move("pub/file", "file")
+    disk.delete("pub/deleted")
+    disk.move("pub/hr", "hr")
+    disk.delete("pub/filed")
+    laptop.sync(code=1)
+    check_equal((laptop.folder / "kept").read_bytes(), b"filed", "a renamed file whose deletion only a listing shows")
+    shell(laptop, "rm kept")
+    check_withheld(scene, laptop, ["file", "hr/a/b", "hr/new"], ["pub/deleted"])
+
+
+def moved_before_expired_cursor(scene):
+    refusals = [json.dumps({"error": {"code": "CursorExpired", "message": "Expired."}}).encode()]
+
+    def expire(exchange):
+        if "/changes?" in exchange.target and refusals:
+            exchange.respond(410, {"Content-Type": "application/json"}, refusals.pop())
+        else:
+            exchange.forward()
+
+    scene.disk.fill({"hr/a": b"secret", "other": b"x"})
+    with Meddler(scene.disk.s3.port) as proxy:
+        laptop = scene.computer("laptop", proxy.url)
+        laptop.sync()
+        move_away(scene, "hr")
+        proxy.rule = expire
+        check_withheld(scene, laptop, ["hr/a"])
+
+
+@in_both_kinds
+def saved_at_old_path(scene, laptop):
+    disk, names = scene.disk, ["before", "after", "backup", "folder/a/b", "both", "renamed"]
+    disk.fill({"pub/" + name: b"x" for name in names})
+    offline(laptop, "cd pub; for f in before renamed; do printf secret > t; mv t $f; done; printf secret > backup; echo 1 > both")
+    for name in "before", "after", "folder", "both":
+        disk.move("pub/" + name, "own/deep/" + name)
+    disk.move("pub/backup", "own/backup.bak")
+    disk.move("pub/renamed", "pub/other name")
+    disk.put("own/deep/both", b"2")
+    online(laptop, code=1)
+    (copy,) = [path for path, data in disk.contents().items() if data == b"1\n"]
+    check(copy.startswith("own/deep/both (conflict"), f"the conflicting edit is {copy}")
+    laptop.write(dict.fromkeys(["pub/after", "pub/folder/a/b", "pub/folder/a/new"], b"secret"))
+    laptop.sync(code=1)
+    shell(laptop, "mv pub/before own/deep")
+    check_withheld(scene, laptop, ["pub/after", "pub/backup", "pub/folder/a/b"],
+                   ["own/deep/before", "pub/folder/a/new", "pub/renamed"])
+
+
+@in_both_kinds
+def changed_on_the_way_to_another_disk(scene, laptop):
+    scene.disk.fill({name: name.encode() for name in ("hr/pay", "hr/same", "letter")})
+    scene.tenant.api.create(scene.disk.name + "-private")
+    laptop.add(scene.url + "-private", scene.tenant.root, folder=laptop.home / "Private")
+    colleague = added(scene, name=scene.disk.name)
+    colleague.write(dict.fromkeys(["hr/pay", "letter"], b"secret"))
+    offline(laptop, "mv hr ../Private; echo more >> ../Private/hr/pay; mv letter ../Private/renamed")
+    online(laptop)
+    check_withheld(scene, colleague, ["hr/pay", "letter"])
+
+
+def save_in_flight(scene):
+    """A batch, a delta, and an upload by reference."""
+    large = random.Random(1).randbytes(3 << 20)
+    contents = {"small": (b"contract", b"menu"), "delta": (large, large + b"menu"), "instant": (b"contract", large)}
+    lock, moves = threading.Lock(), []
+
+    def move_first(exchange):
+        with lock:
+            if exchange.command != "GET" and moves:
+                scene.disk.move(*moves.pop())
+        exchange.forward()
+
+    with Meddler(scene.disk.s3.port) as proxy:
+        laptop = scene.computer("laptop", proxy.url)
+        for name, (old, new) in contents.items():
+            laptop.write({"in/a/scan": old})
+            laptop.sync()
+            laptop.write({"next": new})
+            shell(laptop, "mv next in/a/scan")
+            moves.append(("in", name))
+            proxy.rule = move_first
+            laptop.sync()
+            found = files(scene.disk.contents(name))
+            check(found.pop(f"{name}/a/scan") == old and list(found.values()) == [new], f"{name}: both versions are not kept")
+
+
+@in_both_kinds
+def drafts_stay(scene, laptop):
+    drafts = ["gear.part", "text~", ".text.swp"]
+    scene.disk.fill({"mine/a/x": b"x", "theirs/a/x": b"x"})
+    offline(laptop, f"rm -r mine; cd theirs/a; touch .DS_Store {' '.join(drafts)}")
+    scene.disk.fill({"mine/a/" + name: b"x" for name in drafts} | {"mine/Thumbs.db": b"x"})
+    scene.disk.delete("theirs")
+    online(laptop)
+    for top, tree in ("mine", scene.disk.contents()), ("theirs", laptop.tree()):
+        check({f"{top}/a/{name}" for name in drafts} <= tree.keys(), f"drafts are missing from {tree}")
+        check(all(path.startswith(top) and not path.endswith("/x") for path in tree), f"a deletion is undone in {tree}")
+
+
+if __name__ == "__main__":
+    need_mounts()
+    run_cases([moved_out_of_sight, one_way_out_of_subfolder, moved_out_of_share, moved_before_expired_cursor, saved_at_old_path,
+               changed_on_the_way_to_another_disk, save_in_flight, drafts_stay])
