@@ -248,7 +248,9 @@ std::uint64_t NodeGroup::entries_to_keep(std::uint64_t index) {
 void NodeGroup::limit_entry_memory(std::uint64_t bytes) { memory_max_ = std::min(bytes, kGroupMemoryMax); }
 
 void NodeGroup::trim_memory() {
-  if (memory_ <= (only_voter_ ? std::min(kAloneMemoryMax, memory_max_) : memory_max_)) return;
+  // The library sends a new member neither a snapshot of entry 1 nor that entry, so a later snapshot must replace it.
+  const bool blocks_joins = leads_ && members_.size() > 1 && library_.snapshot() && library_.snapshot()->index < kBaseIndex;
+  if (!blocks_joins && memory_ <= (only_voter_ ? std::min(kAloneMemoryMax, memory_max_) : memory_max_)) return;
   if (!library_.cut()) return;
   follow();
 }

@@ -22,14 +22,31 @@ TEST_CASE("a single node is a group of one, and reads without asking anybody") {
   CHECK(trio.value(trio.node(1), bucket, 4) == "value4");
 }
 
+TEST_CASE("nodes join a group whose only checkpoint precedes its first command") {
+  Trio trio;
+  Node& first = trio.node(1);
+  first.stop();
+  first.start({{NodeId{1}}});
+  REQUIRE(first.status().last_index == 1);
+  SECTION("before that command") {}
+  SECTION("after it") { trio.commit(first, create_bucket("early")); }
+  trio.join(2);
+  trio.join(3);
+  const auto bucket = trio.commit(first, create_bucket("b")).bucket().id();
+  trio.fill(first, bucket, 0, 3);
+  trio.settle();
+  first.stop();
+  CHECK(trio.value(trio.leader({2, 3}), bucket, 2) == "value2");
+}
+
 TEST_CASE("a leader whose applier hangs is replaced, and catches up afterwards") {
   asio::io_context applier;  // runs only when it is polled
   Trio trio;
   Node& first = trio.node(1);
-  const auto bucket = trio.commit(first, create_bucket("b")).bucket().id();
   first.stop();
   first.appliers = {applier.get_executor()};
   first.start({{NodeId{1}}});
+  const auto bucket = trio.commit(first, create_bucket("b")).bucket().id();
   trio.join(2);
   trio.join(3);
   Command deletion;  // large enough for the applier
