@@ -1,10 +1,10 @@
 """Gabion beside MinIO on three distant nodes with two drives each. Run by hand, as root, after building `delay_line`:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/cluster/far_nodes.py build/minio
+    GABION=build/release/gabion GABION_TOOLS=build/release PYTHONPATH=tests/support python3 tests/bench/cluster/far_nodes.py
 
 The network is a model. Each node has a network namespace whose only link is delay_line, so TCP's windows count, but nothing is
 lost. The drives are in memory. The client is beside the node that it asks. Both stores run throughout and take turns in each
-round. The table has the median of the rounds and their range, in round trips, or in MB/s for large objects."""
+round. It prints two Markdown tables with the medians of the rounds: round trips, and MB/s with their range for large objects."""
 
 import argparse
 import collections
@@ -22,11 +22,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from health import wait_settled
-from minio_server import OFFLINE_SETTINGS, installed
+from minio_server import OFFLINE_SETTINGS
 from operator_cli import admin
-from outcome import check, run_test, say, wait_until
+from outcome import check, run_test, wait_until
+from peer_servers import install
 from s3 import S3, Unknown
-from server import ROOT, Server, binary, clean_environment
+from server import ROOT, Server, clean_environment
 
 LIBC = ctypes.CDLL(None)
 NEW_NETWORK, NEW_MOUNTS = 0x40000000, 0x20000
@@ -35,7 +36,7 @@ CLUSTER_PORT, MINIO_PORT = 9002, 9100
 SIZES = {"1 KiB": 1 << 10, "64 KiB": 64 << 10, "64 MiB": 64 << 20}
 # The request, the object's size and the connections.
 CELLS = [("PUT", "1 KiB", 1), ("PUT", "1 KiB", 16), ("HEAD", "1 KiB", 1), ("GET", "1 KiB", 1), ("GET", "1 KiB", 16),
-         ("LIST", "1 KiB", 1), ("PUT", "64 KiB", 1), ("GET", "64 KiB", 1), ("PUT", "64 MiB", 1), ("GET", "64 MiB", 1)]
+         ("LIST", "1 KiB", 1), ("PUT", "64 KiB", 1), ("GET", "64 KiB", 1)]
 
 
 class Host:
@@ -73,7 +74,8 @@ def start_gabion(cleanup, directory, hosts):
         nodes[-1].start()
         hosts[0].enter()
     wait_settled(nodes[0], lambda status: status["redundancy"]["survivesNodes"] == 1)
-    say(f"Gabion's leader: {json.loads(admin(nodes[0], '--json', 'raft', 'status').stdout)['items'][0]['leader']}")
+    leader = json.loads(admin(nodes[0], "--json", "raft", "status").stdout)["items"][0]["leader"]
+    check(leader == hosts[0].name, f"the tables name the first node as the leader, but {leader} leads")
     return [node.s3() for node in nodes]
 
 
@@ -130,31 +132,53 @@ def seconds_per_request(client, method, folder, content, connections, requests):
         return statistics.median(each for times in pool.map(run, range(connections)) for each in times)
 
 
+def measure(stores, hosts, cell, rounds, requests):
+    """For each store and node, the seconds of a request in each round."""
+    method, content, connections = cell
+    results = collections.defaultdict(list)
+    for number in range(rounds):
+        folder = f"{len(content)}-{number}"  # MinIO places an object by its name
+        for name, clients in stores.items():
+            for host, client in zip(hosts, clients):
+                host.enter()
+                results[name, host].append(seconds_per_request(client, method, folder, content, connections, requests))
+    return results.values()
+
+
+def print_row(*cells):
+    print(f"| {' | '.join(cells)} |", flush=True)
+
+
+def print_header(unit):
+    print()
+    print_row(unit, "Gabion, node 1 (leader)", "Node 2", "Node 3", "MinIO, node 1", "Node 2", "Node 3")
+    print_row("---", *["--:"] * 6)
+
+
 def compare(stores, hosts, options):
-    say(f"| Request | Connections | {' | '.join(f'{name}, {host.name}' for name in stores for host in hosts)} |")
     contents = {name: os.urandom(size) for name, size in SIZES.items()}
+    print_header("Round trips")
     for method, size, connections in CELLS:
-        content, is_large, results = contents[size], "MiB" in size, collections.defaultdict(list)
-        for number in range(options.rounds):
-            folder = f"{len(content)}-{number}"  # MinIO places an object by its name
-            for name, clients in stores.items():
-                for host, client in zip(hosts, clients):
-                    host.enter()
-                    seconds = seconds_per_request(client, method, folder, content, connections, 1 if is_large else 5)
-                    results[name, host].append(len(content) / seconds / 1e6 if is_large else seconds * 1000 / options.rtt)
-        style = ".0f" if is_large else ".1f"
-        columns = [f"{statistics.median(r):{style}} ({min(r):{style}} to {max(r):{style}})" for r in results.values()]
-        say(f"| {method} {size} | {connections} | {' | '.join(columns)} |")
+        results = measure(stores, hosts, (method, contents[size], connections), options.rounds, 5)
+        name = f"{method} {size}" if method in ("PUT", "GET") else method
+        print_row(name if connections == 1 else f"{name}, {connections} connections",
+                  *(f"{statistics.median(times) * 1000 / options.rtt:.1f}" for times in results))
+    print_header("MB/s")
+    large = contents["64 MiB"]
+    for method in ("PUT", "GET"):
+        results = measure(stores, hosts, (method, large, 1), options.rounds, 1)
+        rates = [[len(large) / seconds / 1e6 for seconds in times] for times in results]
+        print_row(f"{method} 64 MiB", *(f"{statistics.median(r):.0f} ({min(r):.0f} to {max(r):.0f})" for r in rates))
 
 
 def body(directory):
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("minio", type=Path, help="the folder in which MinIO is installed, or is to be")
+    parser.add_argument("--peers", type=Path, default=Path("build/peers"), help="where MinIO is installed, or is to be")
     parser.add_argument("--rtt", type=float, default=20, help="milliseconds for a round trip between two nodes")
-    parser.add_argument("--rounds", type=int, default=5, help="each takes 512 MiB of memory")
+    parser.add_argument("--rounds", type=int, default=3, help="each takes 512 MiB of memory")
     options = parser.parse_args()
-    minio, line = installed(options.minio) / "minio", Path(binary()).with_name("delay_line")
-    check(line.exists(), "build the target delay_line first")
+    minio, line = install("minio", options.peers), Path(os.environ.get("GABION_TOOLS", "")).resolve() / "delay_line"
+    check(line.exists(), "build the target delay_line, and set GABION_TOOLS to its folder")
     check(LIBC.unshare(NEW_MOUNTS) == 0, "mount namespaces need root")
     drives = directory / "drives"
     drives.mkdir()
