@@ -7,6 +7,17 @@
 #include "chunkserver/shard_wire.h"
 
 namespace gabion::chunkserver {
+namespace {
+
+// A large call also waits for bandwidth, so it can only lower the estimate.
+void add_round_trip(RoundTrip& estimate, Duration elapsed, const ShardReply& reply, std::size_t bytes) {
+  if (reply.served_us() == 0) return;
+  const auto elapsed_us = static_cast<std::uint64_t>(elapsed / std::chrono::microseconds(1));
+  const Duration sample = elapsed - std::chrono::microseconds(std::min(reply.served_us(), elapsed_us));
+  if (bytes <= 64 * KiB || sample < estimate.get()) estimate.add(sample);
+}
+
+}  // namespace
 
 struct RemoteShardStore::Answer {
   Answer() = default;
@@ -49,7 +60,10 @@ Error RemoteShardStore::explain(const Context& ctx, const Error& error) const {
 task<Result<RemoteShardStore::Answer>> RemoteShardStore::ask(Context ctx, rpc::Method method, Duration patience,
                                                              std::string header, std::vector<Bytes> payload) {
   Context limited = ctx;
-  limited.deadline = std::min(ctx.deadline, clock_.now() + patience);
+  const TimePoint began = clock_.now();
+  limited.deadline = std::min(ctx.deadline, began + patience);
+  std::size_t sent = header.size();
+  for (const Bytes& piece : payload) sent += piece.size();
   auto got = co_await channel_.call(limited, method, std::move(header), std::move(payload));
   if (!got) co_return explain(ctx, got.error());
   Answer answer;
@@ -59,6 +73,7 @@ task<Result<RemoteShardStore::Answer>> RemoteShardStore::ask(Context ctx, rpc::M
   epochs_.hear(answer.reply.ring_epoch());
   if (answer.reply.error() != 0) co_return Error(wire::error_code(answer.reply.error()), answer.reply.message());
   slow_ = answer.reply.slow();
+  add_round_trip(channel_.round_trip(), clock_.now() - began, answer.reply, sent + got->header.size() + got->payload.size());
   answer.payload = std::move(got->payload);
   co_return answer;
 }

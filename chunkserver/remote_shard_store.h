@@ -37,6 +37,7 @@ class RemoteShardStore final : public ShardStore {
   task<Result<ShardPage>> list(Context ctx, ShardKey from, std::size_t limit) override;
   task<Result<DriveStatus>> status(Context ctx) override;
   bool is_slow() const override { return slow_; }
+  Duration round_trip() const override { return channel_.round_trip().get(); }
 
  private:
   struct Answer;

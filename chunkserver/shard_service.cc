@@ -51,7 +51,14 @@ task<Result<rpc::Reply>> ShardService::handle(Context ctx, rpc::Peer peer, rpc::
   epochs_.hear(request.ring_epoch());
   ctx.tenant = request.tenant();
   ctx.shared = request.shared();
+  const auto timing = watch();
+  const TimePoint began = timing ? timing->clock.now() : TimePoint();
   auto answered = co_await answer(ctx, method, std::move(request), std::move(payload));
+  if (answered && timing) {
+    ShardReply served;
+    served.set_served_us(static_cast<std::uint64_t>((timing->clock.now() - began) / std::chrono::microseconds(1)) + 1);
+    served.AppendToString(&answered->header);  // concatenated messages merge
+  }
   if (answered) co_return answered;
   // Errors travel in the answer, because every answer tells this node's ring.
   ShardReply refusal;

@@ -24,7 +24,7 @@ class ShardService final : public rpc::Handler {
 
   void add(const DriveId& drive, ShardStore& store);
   void remove(const DriveId& drive);
-  // Told how long each read for a client of another node took. From any thread.
+  // Told how long each read for a client of another node took. From any thread. The clock also times each answer for its caller.
   using ReadTaken = std::function<void(Duration)>;
   void watch_reads(Clock& clock, ReadTaken taken);
 

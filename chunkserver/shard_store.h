@@ -118,6 +118,8 @@ class ShardStore {
 
   // The drive is much slower than its peers, as far as is known here. It still accepts every call.
   virtual bool is_slow() const { return false; }
+  // Of the network to the drive's node, without the drive's own time. Zero if it is local or not measured yet.
+  virtual Duration round_trip() const { return Duration::zero(); }
 };
 
 }  // namespace gabion::chunkserver

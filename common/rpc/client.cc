@@ -46,7 +46,7 @@ class PeerTable::PeerChannel final : public Channel {
     std::size_t used = own < links_.size() && !(method == Method::drive_status && table_.is_apart(own)) ? own : 0;
     const bool may_spread = method == Method::shard_read && !table_.is_apart(used);
     const TimePoint began = may_spread ? table_.clock_.now() : TimePoint();
-    if (may_spread && are_reads_slow_.load()) used = least_busy_from(used);
+    if (may_spread && (are_reads_slow_.load() || round_trip().get() >= kDistantRoundTrip)) used = least_busy_from(used);
     if (may_spread) ++reads_[used];
     auto asked = links_[used]->call(ctx, method, std::move(header), std::move(payload));
     std::optional<Result<Reply>> reply;
@@ -96,8 +96,8 @@ class PeerTable::PeerChannel final : public Channel {
   Link& link(std::size_t thread) { return *links_[thread]; }
 
  private:
-  // A connection carries at most one TCP window, a few megabytes, in a round trip. So while large reads are slow, a thread
-  // also uses the connections of the next threads.
+  // A connection carries at most one TCP window, a few megabytes, in a round trip. So if the peer is distant or large reads
+  // are slow, a thread also uses the connections of the next threads.
   static constexpr std::size_t kSpreadLinks = 4;
   static constexpr std::size_t kLargeReply = 256 * KiB;
   static constexpr Duration kSlowReply = std::chrono::milliseconds(10);

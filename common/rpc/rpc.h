@@ -14,6 +14,7 @@
 #include "common/context.h"
 #include "common/ids.h"
 #include "common/result.h"
+#include "common/round_trip.h"
 #include "common/task.h"
 
 namespace gabion::rpc {
@@ -54,6 +55,11 @@ class Channel {
   virtual task<Result<Reply>> call(Context ctx, Method method, std::string header, std::vector<Bytes> payload) = 0;
   // One way: sent when the connection is up and not clogged, else dropped. Never waits. Thread-safe.
   virtual void post(Method method, std::string header, std::vector<Bytes> payload) = 0;
+  // Callers that learn the peer's share of a call's time add samples.
+  RoundTrip& round_trip() { return round_trip_; }
+
+ private:
+  RoundTrip round_trip_;
 };
 
 // Answers what peers ask. Called on the executor of the connection; many calls may be under way at once.

@@ -36,7 +36,13 @@ Result<Bytes> read_inline(const metadata::Manifest& manifest, const SecretKey& k
 }
 
 BlockReader::BlockReader(Core& core, Context ctx, std::deque<ReadSource> sources, std::vector<Pins::Pin> pins, KeyStore::Use use)
-    : session_(std::make_shared<Session>(core, ctx, std::move(pins), use)), sources_(std::move(sources)) {}
+    : session_(std::make_shared<Session>(core, ctx, std::move(pins), use)), sources_(std::move(sources)) {
+  std::uint64_t length = 0;
+  for (const ReadSource& source : sources_) length += source.length;
+  if (!Prefetcher::is_useful(core, ctx, length)) return;
+  prefetcher_.emplace(core, ctx, session_->avoided);
+  for (const ReadSource& source : sources_) prefetcher_->add(source.manifest, source.id, source.offset, source.length);
+}
 
 Result<void> BlockReader::open_source(ReadSource source) {
   TRY_OK(check_read_range(source.manifest, source.offset, source.length));
@@ -63,7 +69,13 @@ task<Result<std::shared_ptr<BlockReader::Piece>>> BlockReader::plan() {
     }
     CO_CHECK(open_source(std::move(source)));
   }
-  co_return cut_piece();
+  auto piece = cut_piece();
+  if (prefetcher_ && !piece->result) {
+    if (!entered_) entered_ = prefetcher_->enter(co_await asio::this_coro::executor, piece->block);
+    piece->prefetched = *entered_;
+    if (block_offset_ == 0 || left_ == 0) entered_.reset();
+  }
+  co_return piece;
 }
 
 std::size_t BlockReader::fetch_bytes(const BlockRef& block) const {
@@ -123,7 +135,7 @@ task<void> BlockReader::read_piece(std::shared_ptr<Session> session, std::shared
     co_return;
   }
   auto bytes = co_await read_segments(session->core, session->ctx, piece->open, piece->block, piece->range,
-                                      std::move(piece->lease), session->avoided);
+                                      std::move(piece->lease), session->avoided, std::move(piece->prefetched));
   if (bytes) piece->result = bytes->slice(piece->skip, piece->length);
   else piece->result = bytes.error();
   piece->done.set();

@@ -9,6 +9,7 @@
 #include <memory>
 
 #include "gateway/data/block_reads.h"
+#include "gateway/data/prefetch.h"
 
 namespace gabion::gateway::data {
 
@@ -43,6 +44,7 @@ class BlockReader final : public Reader {
   struct Piece {
     std::shared_ptr<OpenManifest> open;
     BlockRef block;
+    std::shared_ptr<PrefetchedBlock> prefetched;
     SegmentRange range;
     std::size_t skip = 0;  // plaintext bytes before and of interest in the range
     std::size_t length = 0;
@@ -63,6 +65,8 @@ class BlockReader final : public Reader {
 
   const std::shared_ptr<Session> session_;
   std::deque<ReadSource> sources_;
+  std::optional<Prefetcher> prefetcher_;                     // if some drives are distant
+  std::optional<std::shared_ptr<PrefetchedBlock>> entered_;  // its result for the block that is being cut
   // The source being read: where the next piece begins.
   std::shared_ptr<OpenManifest> open_;
   std::uint64_t left_ = 0;           // plaintext bytes of the source still to plan

@@ -41,6 +41,7 @@ struct SegmentRead {
   // Until a tag fails, the tags alone authenticate what comes from other nodes. From then on the transport does too, so that no
   // drive is blamed for a change on the way.
   bool by_tags_alone = true;
+  std::shared_ptr<PrefetchedBlock> prefetched = nullptr;
 };
 
 struct Fetched {
@@ -59,6 +60,7 @@ task<Result<Fetched>> fetch_and_open(std::shared_ptr<SegmentRead> read, std::set
   request.distrusted = std::move(distrusted);
   request.funded = read->funded;
   request.caller_verifies = read->by_tags_alone;
+  if (read->by_tags_alone) request.prefetched = read->prefetched;
   Fetched fetched;
   auto fetch = read->block.tier != 0 ? read->core.tiers->read(read->ctx, read->block, request.begin, request.end)
                                      : ShardFetch::fetch(read->core, read->ctx, std::move(request), std::move(lease));
@@ -161,10 +163,11 @@ std::size_t memory_for_segments(const BlockRef& block, SegmentRange range) {
 
 task<Result<Bytes>> read_segments(Core& core, Context ctx, std::shared_ptr<OpenManifest> open, BlockRef block,
                                   SegmentRange range, MemoryBudget::Lease lease,
-                                  std::shared_ptr<AvoidedDrives> avoided) {
+                                  std::shared_ptr<AvoidedDrives> avoided, std::shared_ptr<PrefetchedBlock> prefetched) {
   const std::size_t plain = plain_bytes(BlockLayout(block), range);
   const Buffer out = core.memory_for(block).allocate(lease.split(MemoryBudget::footprint(plain)), plain);
   auto read = std::make_shared<SegmentRead>(SegmentRead{core, ctx, std::move(open), block, range, std::move(avoided)});
+  read->prefetched = std::move(prefetched);
   const auto sealed = co_await read_verified(read, out.span(), std::move(lease));
   if (!sealed && sealed.error().code == Errc::deadline) co_return Error(Errc::unavailable, sealed.error().message);
   if (!sealed) co_return sealed.error();

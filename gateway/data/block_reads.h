@@ -33,7 +33,8 @@ std::size_t memory_for_segments(const BlockRef& block, SegmentRange range);
 // The plaintext of segments [first, end). `lease` is memory_for_segments() or more. The avoided drives are those of the
 // whole read.
 task<Result<Bytes>> read_segments(Core& core, Context ctx, std::shared_ptr<OpenManifest> open, BlockRef block,
-                                  SegmentRange range, MemoryBudget::Lease lease, std::shared_ptr<AvoidedDrives> avoided);
+                                  SegmentRange range, MemoryBudget::Lease lease, std::shared_ptr<AvoidedDrives> avoided,
+                                  std::shared_ptr<PrefetchedBlock> prefetched = nullptr);
 
 // The whole block, sealed and verified, in the pieces that came from the drives, and the memory that they take with as much more
 // as was asked for. Shards that are `doubtful` are read only when too few others are good. For repair.

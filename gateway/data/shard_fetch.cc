@@ -7,6 +7,7 @@
 
 #include "common/log.h"
 #include "common/planted_bugs.h"
+#include "gateway/data/prefetch.h"
 
 namespace gabion::gateway::data {
 
@@ -61,6 +62,13 @@ void ShardFetch::start(const Source& source, const ShardRange& range) {
   read->begin = range.begin;
   read->end = range.end;
   read->started = core_.deps.clock.now();
+  const auto* chosen = request_.prefetched ? request_.prefetched->find(source.shard, view_->drives[source.drive].id) : nullptr;
+  if (chosen != nullptr && chosen->is_distant) {
+    constexpr int kSlowStartTrips = 20;  // an idle connection needs about half of them to reach its rate
+    read->prefetched = true;
+    const Duration wait = kSlowStartTrips * chosen->store->round_trip() + core_.read_timing.delay(range.end - range.begin);
+    read->late_at = read->started + std::min(wait, core_.options.hedge_max);
+  }
   reads_.push_back(std::move(read));
   ++pending_;
   ++events_;
@@ -76,6 +84,10 @@ void ShardFetch::start(const Source& source, const ShardRange& range) {
 
 task<void> ShardFetch::read_shard(std::shared_ptr<ShardFetch> self, std::size_t index) {
   Read& read = *self->reads_[index];
+  if (read.prefetched) {
+    const ShardRange range{read.shard, read.begin, read.end};
+    if (auto bytes = co_await self->request_.prefetched->read(range)) co_return self->end_read(read, std::move(*bytes));
+  }
   const chunkserver::ShardKey key{self->request_.block.id, static_cast<std::uint8_t>(read.shard)};
   auto* store = self->view_->drives[read.drive].store;
   Context ctx = self->ctx_;
@@ -98,7 +110,7 @@ void ShardFetch::end_read(Read& read, Result<Bytes> bytes) {
     const DriveId& drive = view_->drives[read.drive].id;
     if (read.late && !view_->slow(read.drive)) request_.avoided->erase(drive);
     // What is read in the background gives way to clients, and says nothing of how long they wait.
-    if (ctx_.priority == Priority::interactive) {
+    if (ctx_.priority == Priority::interactive && !read.prefetched) {
       if (read.late_at) core_.read_timing.learn(drive, read.bytes.size(), latency);
       core_.pace.client_read(Pace::Where::gateway, latency);
     }
@@ -186,6 +198,30 @@ task<bool> ShardFetch::take_back_drives() {
 
 // --- Decisions ---
 
+bool ShardFetch::start_chosen(Target& target) {
+  if (!request_.prefetched) return false;
+  std::vector<Source> chosen;
+  for (const Source& source : sources_) {
+    const DriveId& drive = view_->drives[source.drive].id;
+    if (request_.prefetched->find(source.shard, drive) == nullptr || request_.avoided->contains(drive)) continue;
+    if (source.shard == target.range.shard) return false;
+    chosen.push_back(source);
+  }
+  if (chosen.size() < layout_.needed()) return false;
+  if (!widened_) {
+    auto extra = core_.deps.memory.try_acquire(ctx_, memory_for_reconstruction());
+    if (!extra) return false;
+    lease_.absorb(std::move(*extra));
+    widened_ = true;
+  }
+  for (const Source& source : chosen) {
+    if (!tried(source, target.range)) start(source, target.range);
+  }
+  const auto home = view_->home(request_.block, target.range.shard);
+  target.decoded_by_choice = home && view_->up(*home);
+  return true;
+}
+
 bool ShardFetch::start_home(const Target& target) {
   if (request_.distrusted.contains(target.range.shard)) return false;
   for (const Source& source : sources_) {
@@ -218,7 +254,7 @@ bool ShardFetch::advance(Target& target) {
   }
   const Read* pending = find(target.range.shard, target.range, Read::State::pending);
   if (pending != nullptr && !pending->late) return false;
-  if (pending == nullptr && start_former(target)) return false;
+  if (pending == nullptr && !target.decoded_by_choice && start_former(target)) return false;
   degraded_ = true;
   return widened_ && advance_by_others(target);
 }
@@ -280,7 +316,7 @@ bool ShardFetch::start_former(const Target& target) {
 }
 
 void ShardFetch::rebuild(Target& target, const std::vector<const Read*>& present) {
-  core_.metrics.reconstructions.add();
+  if (!target.decoded_by_choice) core_.metrics.reconstructions.add();
   const std::size_t length = target.range.end - target.range.begin;
   if (layout_.copies()) {
     target.bytes = cut(*present.front(), target.range);
@@ -348,7 +384,9 @@ Error ShardFetch::failure() const {
 task<Result<std::vector<Bytes>>> ShardFetch::run() {
   auto self = shared_from_this();
   const TimePoint give_up = std::min(ctx_.deadline, core_.deps.clock.now() + core_.options.read_patience);
-  for (const Target& target : targets_) start_home(target);
+  for (Target& target : targets_) {
+    if (!start_chosen(target)) start_home(target);
+  }
   for (;;) {
     mark_late(give_up);
     const std::uint64_t events = events_;

@@ -14,6 +14,8 @@ namespace gabion::gateway::data {
 // Drives that have failed during one read, or are late and have not answered yet: they are asked last. One executor.
 using AvoidedDrives = std::set<DriveId>;
 
+class PrefetchedBlock;  // prefetch.h
+
 class ShardFetch : public std::enable_shared_from_this<ShardFetch> {
  public:
   struct Request {
@@ -28,6 +30,8 @@ class ShardFetch : public std::enable_shared_from_this<ShardFetch> {
     bool funded = false;
     // As in Context: the bytes may have been changed between the nodes.
     bool caller_verifies = false;
+    // Optional, and only if the caller verifies: the shards to begin with.
+    std::shared_ptr<PrefetchedBlock> prefetched;
   };
 
   // Sealed bytes [begin, end) in order, in pieces. corrupt: every drive answered and too few shards are good;
@@ -47,6 +51,7 @@ class ShardFetch : public std::enable_shared_from_this<ShardFetch> {
     std::optional<TimePoint> late_at;  // set once it has to be waited for
     enum class State { pending, done, failed } state = State::pending;
     bool late = false;
+    bool prefetched = false;
     Bytes bytes;
   };
   struct Source {
@@ -57,10 +62,13 @@ class ShardFetch : public std::enable_shared_from_this<ShardFetch> {
   struct Target {
     ShardRange range;
     std::optional<Bytes> bytes;
+    bool decoded_by_choice = false;  // its shard is distant, not faulty
   };
 
   task<Result<std::vector<Bytes>>> run();
   void list_sources();
+  // Reads the shards that were chosen for the block in place of the target's own. False if that is not possible or needed.
+  bool start_chosen(Target& target);
   bool start_home(const Target& target);
   // The shard itself from where it was before the ring changed. False when it cannot be there or was looked for already.
   bool start_former(const Target& target);

@@ -30,6 +30,7 @@ class FakeShardStore final : public chunkserver::ShardStore {
     bool slow = false;                    // is_slow() says so
     bool hang = false;                    // calls wait until release()
     Duration delay_min{0}, delay_max{0};  // of every call
+    Duration round_trip{0};               // round_trip() says so
     unsigned put_failure_percent = 0;     // put is unavailable; it may have happened
     unsigned read_failure_percent = 0;    // read is unavailable
     bool changed_on_the_way = false;      // read gives a wrong byte to a caller that verifies the bytes itself
@@ -73,6 +74,7 @@ class FakeShardStore final : public chunkserver::ShardStore {
 
   // --- ShardStore ---
   bool is_slow() const override { return faults.slow; }
+  Duration round_trip() const override { return faults.round_trip; }
   task<Result<void>> put(Context, ShardKey key, std::vector<Bytes> pieces) override {
     ++calls.puts;
     const std::uint64_t generation = generation_;

@@ -76,6 +76,38 @@ class Liar final : public rpc::Handler {
 
 }  // namespace
 
+TEST_CASE("the round trip to a drive's node leaves out the drive's time, and follows a lasting change") {
+  using namespace std::chrono_literals;
+  struct Line final : rpc::Handler {
+    explicit Line(Pair& between) : pair(between) {}
+    task<Result<rpc::Reply>> handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) override {
+      co_await pair.world.clock().sleep(delay);
+      co_return co_await pair.service.handle(ctx, peer, method, std::move(header), std::move(payload));
+    }
+    Pair& pair;
+    Duration delay = 1ms;
+  };
+  Pair p;
+  Line line(p);
+  p.channel.connect(line);
+  FakeShardStore seeking(&p.world.clock(), &p.world.rng());
+  seeking.faults.delay_min = seeking.faults.delay_max = 50ms;
+  p.service.add(p.drive, seeking);
+  const auto after = [&p](std::size_t calls, std::size_t bytes) {
+    for (std::size_t i = 0; i < calls; ++i) REQUIRE(p.put(std::string(bytes, 'x')).has_value());
+    return std::chrono::round<std::chrono::milliseconds>(p.remote.round_trip());
+  };
+  CHECK(after(1, 10) == 0ms);  // as with a node of an older release
+  p.service.watch_reads(p.world.clock(), [](Duration) {});
+  CHECK(after(1, 10) == 1ms);
+  line.delay = 20ms;
+  CHECK(after(RoundTrip::kSamples, MiB) == 1ms);
+  CHECK(after(RoundTrip::kSamples - 1, 10) == 1ms);
+  CHECK(after(1, 10) == 20ms);
+  line.delay = 2ms;
+  CHECK(after(1, MiB) == 2ms);
+}
+
 TEST_CASE("the drive of another node learns that the gateway is shared") {
   RemoteStore remote;
   const Bytes shard = Bytes::copy_of(std::string(MiB, 'x'));
@@ -162,7 +194,7 @@ TEST_CASE("errors of the drive and of the way to it are told apart from each oth
   CHECK(pair.fake.has(key_of(1)));
   pair.channel.down = true;
   CHECK(pair.world.run(pair.remote.status({})).error().code == Errc::unavailable);
-  pair.channel = LoopbackChannel(pair.service, kHere);
+  pair.channel.down = pair.channel.lose_answers = false;
   pair.service.remove(pair.drive);
   CHECK(pair.put("x").error().code == Errc::unavailable);
 }
