@@ -312,9 +312,24 @@ def edit_in_deleted_folder(scene):
     check_equal(len(list(laptop.folder.glob("*/a/b"))), 3, "the restored files")
 
 
+def restored_before_sync(scene):
+    scene.disk.fill({"edited": b"old", "deleted": b"good"})
+    scene.disk.put("edited", b"good")
+    laptop = added(scene)
+    shell(laptop, "printf oops > edited; rm deleted")
+    for name in "edited", "deleted":
+        laptop.says("run --once", "restore", laptop.folder / name, code=1)
+    laptop.sync()
+    for name in "edited", "deleted":
+        laptop.run("restore", laptop.folder / name)
+    laptop.sync()
+    check_equal(laptop.tree(), {"edited": b"good", "deleted": b"good"}, "the folder")
+
+
 if __name__ == "__main__":
     need_mounts()
     run_cases([folder_moved_after_deletions, file_moved_after_replacement, filed_while_successor_waits, moved_under_ignore_rule,
                key_between_synced_disks, edit_in_deleted_folder, moved_to_another_disk, moved_between_synced_disks,
                moved_by_both, move_waits_for_lock, saved_after_move_away, one_way_into_lost_folder, subfolder_moved_away,
-               removed_before_publishing, moved_into_lost_folder, whose_node_stays, archived_over_webdav, edit_cannot_follow])
+               removed_before_publishing, moved_into_lost_folder, whose_node_stays, archived_over_webdav, edit_cannot_follow,
+               restored_before_sync])

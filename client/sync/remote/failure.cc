@@ -101,7 +101,8 @@ Failure explain_foreign(std::string_view origin, int status, std::string_view lo
             fmt::format("{} redirects to {}. {} Otherwise correct the server's address.", origin, printable(location), kPortal)};
   }
   return {Errc::unavailable, fmt::format("The answer from {} (HTTP {}) is not that of Gabion's disk API. {} Otherwise check that "
-                                         "the address has the server's S3 port, and https:// if it uses TLS.",
+                                         "the address has the server's S3 port, and https:// if it uses TLS. To change it, run "
+                                         "gabion-sync login and then gabion-sync add with the new address.",
                                          origin, status, kPortal)};
 }
 

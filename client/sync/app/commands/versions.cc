@@ -4,11 +4,14 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <chrono>
+#include <filesystem>
 
 #include "client/sync/app/commands/commands.h"
 #include "client/sync/app/commands/lookup.h"
 #include "client/sync/app/terminal.h"
 #include "client/sync/app/typed.h"
+#include "client/sync/file_path.h"
 #include "client/sync/platform/system.h"
 #include "common/text.h"
 
@@ -152,9 +155,29 @@ Error refer_to_earlier_folder(remote::Account& account, const Target& target, co
                                    target.folder, local_spelling(path))});
 }
 
+// Judged by the size and the time, which some file systems round.
+bool has_unsent_edit(const Target& target, const std::vector<Version>& versions) {
+  using namespace std::chrono_literals;
+  std::error_code no_size, no_time;
+  const std::uintmax_t size = std::filesystem::file_size(file_path(target.local_path), no_size);
+  const auto time = std::filesystem::last_write_time(file_path(target.local_path), no_time);
+  if (no_size || no_time) return false;
+  const std::chrono::nanoseconds written = std::chrono::file_clock::to_sys(time).time_since_epoch();
+  const std::chrono::microseconds rounding = written % 10ms == 0ns ? 2s : 1us;
+  return std::ranges::none_of(versions, [&](const Version& each) {
+    const std::chrono::nanoseconds stored(each.entry.node.attributes.mtime_ns);
+    return each.number != 0 && each.entry.node.size == size && written - rounding < stored && stored < written + rounding;
+  });
+}
+
 // The version with this number, or without one the newest whose content is not the current one's.
 Result<Version> choose_version(remote::Account& account, const Target& target, const std::string& typed) {
   TRY(const std::vector<Version> versions, versions_of(account, target));
+  if (typed.empty() && !versions.empty() && has_unsent_edit(target, versions)) {
+    return target.about({Errc::conflict,
+                         "Your copy differs from all versions on the server, so the previous one is unknown. Run \"gabion-sync "
+                         "run --once\" and restore again, or choose one with --version."});
+  }
   const std::optional<std::uint64_t> number = parse_u64(trim(typed));
   const auto chosen = std::ranges::find_if(versions, [&](const Version& each) {
     if (each.number == 0) return false;
@@ -232,7 +255,9 @@ Result<Exit> restore_path(const Profile& profile, const Arguments& arguments) {
   remote::Account account = account_at(target.server);
   TRY(auto live, find_live(account, target));
   if (live && arguments.version.empty() && !target.exists_locally()) {
-    return target.about({Errc::conflict, "It is still on the server. \"gabion-sync why\" tells why it is not here."});
+    return target.about({Errc::conflict,
+                         "It is still on the server. If you have deleted it here, run \"gabion-sync run --once\" and restore "
+                         "again. Otherwise \"gabion-sync why\" tells why it is not here."});
   }
   if (live && live->node.kind == Kind::folder) {
     return refer_to_earlier_folder(
