@@ -399,6 +399,7 @@ void Storage::start() {
   spawn(background_.executor(), gate_, "keep the membership", keep_membership());
   spawn(background_.executor(), gate_, "keep the copies of the master key", keep_key_copies());
   spawn(background_.executor(), gate_, "follow the authority", follow_authority());
+  spawn(background_.executor(), gate_, "record the price lists", record_price_lists());
   spawn(background_.executor(), gate_, "ask failed drives", ask_failed_drives());
   spawn(background_.executor(), gate_, "monitor the drives", monitor_drives());
   spawn(background_.executor(), gate_, "retry absent drives", retry_absent_drives());

@@ -160,6 +160,7 @@ class Storage {
   task<void> keep_membership();
   // Notes in the cluster's state that this node has taken a step of a change of the authority.
   task<void> follow_authority();
+  task<void> record_price_lists();
   task<void> watch();
   task<void> watch_time(bool jumped);
   task<void> watch_metadata_space();

@@ -3,12 +3,14 @@
 
 #include <algorithm>
 
+#include "common/calendar.h"
 #include "common/log.h"
 #include "gateway/billing/prices.h"
 #include "maintenance/missing_shards.h"
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/layout.h"
 #include "metadata/state/bound_rows.h"
+#include "server/admin/accounts/price_history.h"
 #include "server/cluster/authority_change.h"
 #include "server/cluster/cluster_setup.h"
 #include "server/config/addresses.h"
@@ -247,6 +249,29 @@ task<void> Storage::follow_authority() {
     const auto take = [&](metadata::ClusterState& state) { return take_step(state, heard, self()); };
     const auto taken = co_await metadata::cluster::edit_state(metadata(), ctx, take);
     if (taken) LOG(info, "cluster", "applied a step of the CA rotation", field("over", !taken->state.has_authority_change()));
+  }
+}
+
+task<void> Storage::record_price_lists() {
+  const auto& prices = administration_->usage().prices();
+  WallMicros recorded_until = 0;
+  while (prices && !stopping_) {
+    const WallMicros now = clock_.believed(), month_ends = beginning_of_next_month(now);
+    Duration pause = kStepInterval;
+    // A clock that is behind would replace the list of a past month.
+    if (started_ && month_ends != recorded_until && clock_.behind() == 0 && level() >= metadata::kLevelPeople) {
+      Context ctx;
+      ctx.deadline = clock_.now() + kStepTime;
+      const auto recorded = co_await record_prices(tenancy_->bookkeeper().books(), ctx, *prices, now);
+      if (recorded) {
+        recorded_until = month_ends;
+        LOG(info, "usage", "recorded the price list of this month");
+      } else {
+        pause = std::chrono::minutes(1);
+        LOG(warn, "usage", "cannot record the price list", field("error", recorded.error().message));
+      }
+    }
+    co_await stopping_.sleep(clock_, pause);
   }
 }
 

@@ -82,6 +82,7 @@ Result<Prices> parse_prices(std::string_view text) {
     if (!known) return wrong(key.str(), "unknown price list key");
   }
   Prices prices;
+  prices.text = text;
   TRY(prices.currency, setting_text(list, "currency"));
   TRY(prices.issuer, setting_text(list, "issuer"));
   TRY_OK(read_table(list, "storage", [&](const std::string& name) { return &prices.storage[name]; }));

@@ -38,6 +38,7 @@ struct Prices {
   std::map<std::string, Price> storage;
   Price read, write, erase;
   Price in, out;
+  std::string text;  // that it was read from
 };
 
 Result<Prices> parse_prices(std::string_view toml);

@@ -5,6 +5,7 @@
 #include "gateway/iam/people.h"
 #include "gateway/iam/provisioning.h"
 #include "gateway/iam/tenant_secrets.h"
+#include "gateway/iam/user_lookup.h"
 #include "gateway/iam_api/directory_people.h"
 
 namespace gabion::gateway::console {
@@ -27,7 +28,7 @@ Result<const iam::User*> match_by_name(const iam::TenantData& data, std::string_
     if (!user->openid().id().starts_with(issuer)) of_former_issuer = user.get();
   }
   if (of_former_issuer != nullptr) return of_former_issuer;
-  const iam::User* const user = data.users.find(name);
+  const iam::User* const user = iam::find_name_holder(data, name);
   if (user == nullptr || (!user->has_openid() && !user->external_id().starts_with(issuer))) return user;
   return Error(Errc::denied,
                fmt::format("The user '{}' belongs to another account at the identity provider. An administrator must "

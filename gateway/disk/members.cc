@@ -51,6 +51,7 @@ task<Outcome<>> put_member(const Service& service, Request& request) {
   if (service.layer.disks.role(request) == objects::ROLE_MANAGER && objects::is_own(request, request.bucket.record)) {
     const auto name =
         co_await iam::api::enroll_user(service.accounts, request.context, request.bucket.record.owner(), member.user);
+    if (!name && name.error().code == Errc::conflict) co_return Failure(s3::kInvalidArgument, name.error().message);
     if (!name)
       co_return Failure(name.error().code == Errc::denied ? kNoSuchMember : s3::kServiceUnavailable, name.error().message);
     member.user = *name;
@@ -82,6 +83,7 @@ task<Outcome<>> find_people(const Service& service, Request& request) {
     };
     if (std::ranges::any_of(people, is_same)) continue;
     json::object item{{"kind", "user"}, {"name", each.name}};
+    if (!each.id.empty()) item["id"] = each.id;
     if (!each.display_name.empty()) item["display_name"] = each.display_name;
     people.push_back(std::move(item));
   }

@@ -9,6 +9,7 @@
 #include "gateway/disk/person.h"
 #include "gateway/files/files.h"
 #include "gateway/iam/people.h"
+#include "gateway/iam/user_lookup.h"
 #include "gateway/links/tenure.h"
 #include "metadata/state/name_matcher.h"
 
@@ -52,14 +53,19 @@ void add_matching_people(const iam::Named<T>& entities, std::string_view kind, s
   found.resize(std::min(found.size(), kPeopleMax));
   for (const T* entity : found) {
     boost::json::object item{{"kind", kind}, {"name", entity->name()}};
+    if (kind == "user") item["id"] = entity->id();
     if (!entity->display_name().empty()) item["display_name"] = entity->display_name();
     out.push_back(std::move(item));
   }
 }
 
-Outcome<std::string> member_id(const MemberRef& member, const iam::TenantData& tenant, objects::Role role) {
-  if (!member.user.empty()) return member_id_among(tenant.users, "user", member.user, role);
-  if (!member.group.empty()) return member_id_among(tenant.groups, "group", member.group, role);
+Outcome<std::string> member_id(const MemberRef& member, const iam::TenantView& tenant, objects::Role role) {
+  if (!member.user.empty()) {
+    const auto user = iam::find_user(tenant, trim(member.user), iam::Among::enabled);
+    if (!user && user.error().code == Errc::conflict) return Failure(s3::kInvalidArgument, user.error().message);
+    return member_id_among(tenant.data().users, "user", user ? (*user)->name() : member.user, role);
+  }
+  if (!member.group.empty()) return member_id_among(tenant.data().groups, "group", member.group, role);
   return std::string(trim(member.id));
 }
 
@@ -226,7 +232,7 @@ task<Outcome<boost::json::object>> Sharing::set(const objects::Call& call, Membe
   objects::Members changed;
   // Names are resolved after the authorization, so that only managers learn which exist.
   const std::function<Outcome<>(objects::Members&)> edit = [&](objects::Members& members) -> Outcome<> {
-    TRY(const std::string id, member_id(member, tenant->data(), role));
+    TRY(const std::string id, member_id(member, *tenant, role));
     if (!id.empty() && id == call.bucket.record.home_of()) {
       return Failure(s3::kInvalidArgument, "The disk is this user's home, so the user always manages it.");
     }

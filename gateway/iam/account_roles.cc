@@ -46,10 +46,10 @@ Result<void> check_trust(const std::string& document) {
   return {};
 }
 
-task<Result<std::string>> stored_trust(Directory& directory, Context ctx, std::string document) {
+task<Result<std::string>> stored_trust(Directory& directory, Context ctx, std::string tenant, std::string document) {
   CO_CHECK(check_trust(document));
   CO_CHECK(co_await directory.catch_up(ctx));
-  std::string stored = bind_principals(directory, std::move(document));
+  std::string stored = bind_principals(directory, tenant, std::move(document));
   CO_CHECK(policy::parse(stored, policy::Kind::trust));  // it may have grown
   co_return stored;
 }
@@ -59,7 +59,7 @@ task<Result<std::string>> stored_trust(Directory& directory, Context ctx, std::s
 task<Result<Role>> Accounts::create_role(Context ctx, Actor actor, NewEntity wanted, std::string trust, std::string description,
                                          std::uint32_t session_seconds_max) {
   CO_CHECK(check_entity(wanted, kUserNameMax));
-  CO_TRY(trust, co_await stored_trust(*options_.directory, ctx, std::move(trust)));
+  CO_TRY(trust, co_await stored_trust(*options_.directory, ctx, actor.tenant, std::move(trust)));
   if (session_seconds_max < kSessionSecondsMin || session_seconds_max > kSessionSecondsMax) {
     co_return Error(Errc::invalid, "a role's maximum session duration must be 3600 to 43200 seconds");
   }
@@ -80,7 +80,7 @@ task<Result<Role>> Accounts::create_role(Context ctx, Actor actor, NewEntity wan
 }
 
 task<Result<void>> Accounts::change_trust(Context ctx, Actor actor, std::string name, std::string trust) {
-  CO_TRY(trust, co_await stored_trust(*options_.directory, ctx, std::move(trust)));
+  CO_TRY(trust, co_await stored_trust(*options_.directory, ctx, actor.tenant, std::move(trust)));
   co_return co_await change(ctx, actor, [&](TenantData& data) -> Result<void> {
     TRY_OK(find(data.roles, "role", name));
     data.roles.edit(name)->set_trust(trust);

@@ -166,6 +166,7 @@ task<Result<bool>> Accounts::delete_some(Context ctx, const TenantView& tenant) 
   erase_entities(change, "device", id, data.devices);
   erase_entities(change, "provider", id, data.providers);
   erase_entities(change, "former", id, data.former);
+  erase_entities(change, "former-role", id, data.former_roles);
   erase_entities(change, "bucket", id, data.buckets);
   const bool last = change.records_size() < kErasedAtOnce;
   if (last) {

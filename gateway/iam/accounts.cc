@@ -57,6 +57,7 @@ metadata::ChangeRecords difference(const TenantData& before, const TenantData& a
   metadata::ChangeRecords change;
   add_changes(change, "user", tenant, before.users, after.users);
   add_changes(change, "former", tenant, before.former, after.former);
+  add_changes(change, "former-role", tenant, before.former_roles, after.former_roles);
   add_changes(change, "group", tenant, before.groups, after.groups);
   add_changes(change, "role", tenant, before.roles, after.roles);
   add_changes(change, "policy", tenant, before.policies, after.policies);
@@ -104,6 +105,7 @@ task<Result<void>> Accounts::change(Context ctx, Actor actor, Edit edit) {
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     CO_TRY(const TenantPtr now, co_await tenant(ctx, actor.tenant));
     TenantData data = now->data();
+    if (actor.precondition) CO_CHECK(actor.precondition(data));
     CO_CHECK(edit(data));
     CO_CHECK(check_authority(*actor.by, now->data(), data));
     if (std::ranges::any_of(data.groups.all(), [](const auto& group) { return group.second->disabled(); })) {
@@ -114,7 +116,7 @@ task<Result<void>> Accounts::change(Context ctx, Actor actor, Edit edit) {
       if (!cluster && cluster.error().code != Errc::not_found) co_return cluster.error();
       if (cluster && cluster->state.level() >= metadata::kLevelRights) data = std::move(recorded);
     }
-    if (TenantData recorded = data; record_user_changes(*now, recorded)) {
+    if (TenantData recorded = data; record_principal_changes(*now, recorded)) {
       const auto reached = co_await check_level(*options_.metadata, ctx, metadata::kLevelPeople, "the history of users");
       if (!reached && reached.error().code != Errc::conflict) co_return reached.error();
       if (reached) data = std::move(recorded);

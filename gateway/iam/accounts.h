@@ -27,6 +27,7 @@ struct Actor {
   explicit Actor(const IdentityPtr& identity) : Actor(identity, identity->tenant) {}
   IdentityPtr by;
   std::string tenant;
+  std::function<Result<void>(const TenantData&)> precondition;  // checked atomically with the change; may be empty
 };
 
 // What has policies.

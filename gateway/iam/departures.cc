@@ -1,12 +1,20 @@
 #include "gateway/iam/departures.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
+#include "common/crypto/digest.h"
+#include "gateway/iam/accounts.h"
 #include "gateway/iam/changed_entities.h"
 #include "gateway/iam/namesakes.h"
+#include "gateway/iam/user_lookup.h"
+#include "gateway/policy/policy.h"
 
 namespace gabion::gateway::iam {
 namespace {
@@ -21,10 +29,50 @@ void record_active_keys(const User& user, User& out) {
   }
 }
 
+SharedPolicies shared_policies_of(const TenantView& tenant, const User& user) {
+  SharedPolicies out;
+  std::set<std::string> digests;
+  const auto add = [&](std::string label, const std::string& text, bool is_limit) {
+    const auto [digest, is_new] = digests.insert(sha256(as_bytes(text)));
+    if (!is_new || !is_limit) return;
+    SharedPolicies::Limit& limit = *out.add_limits();
+    limit.set_label(std::move(label));
+    limit.set_digest(*digest);
+  };
+  const auto text_at = [&](const std::string& arn) {
+    const ManagedPolicy* const own = find_policy(tenant.data(), arn);
+    return own != nullptr ? current_document(*own) : arn;  // built-in policies do not change
+  };
+  const auto add_attached = [&](const auto& holder) {
+    for (const std::string& arn : holder.attached()) {
+      const PolicyPtr parsed = tenant.policy(arn);
+      add("the policy " + arn.substr(arn.rfind('/') + 1), text_at(arn), !parsed || parsed->has_deny());
+    }
+  };
+  add_attached(user);
+  for (const std::string& name : user.groups()) {
+    const Group* const group = tenant.data().groups.find(name);
+    if (group == nullptr) continue;
+    add_attached(*group);
+    for (const InlinePolicy& each : group->policies()) {
+      const auto parsed = policy::parse_large(each.document());
+      add(fmt::format("the policy {} of the group {}", each.name(), name), each.document(), !parsed || (*parsed)->has_deny());
+    }
+  }
+  if (!user.boundary().empty()) add("the permissions boundary", "boundary " + text_at(user.boundary()), true);
+  out.set_digest(sha256(as_bytes(fmt::format("{}", fmt::join(digests, "")))));
+  return out;
+}
+
 // It has no secrets, and names groups by their ids.
-User rights_at_departure(const TenantData& data, const User& user) {
+User rights_at_departure(const TenantView& tenant, const User& user) {
   if (user.has_at_departure()) return user.at_departure();
+  const TenantData& data = tenant.data();
   User out;
+  if (!user.disabled()) out.set_departure(data.tenant.departures() + 1);
+  *out.mutable_shared_policies() = shared_policies_of(tenant, user);
+  out.set_name(user.name());
+  out.set_namesakes(user.namesakes());
   for (const std::string& name : user.groups()) {
     if (const Group* const group = data.groups.find(name)) out.add_groups(group->id());
   }
@@ -37,7 +85,16 @@ User rights_at_departure(const TenantData& data, const User& user) {
   return out;
 }
 
-User former_user(const TenantData& data, const User& user) {
+void record_sign_in_names(const User& old, User& user) {
+  constexpr int kNamesMax = 32;
+  auto& names = *user.mutable_former_sign_in_names();
+  for (const std::string& name : {old.directory_name(), old.openid().name()}) {
+    if (!name.empty() && !signs_in_as(user, name) && std::ranges::count(names, name) == 0) *names.Add() = name;
+  }
+  names.DeleteSubrange(0, std::max(names.size() - kNamesMax, 0));
+}
+
+User former_user(const TenantView& tenant, const User& user) {
   User out;
   out.set_id(user.id());
   out.set_name(user.name());
@@ -45,17 +102,22 @@ User former_user(const TenantData& data, const User& user) {
   out.set_display_name(user.display_name());
   out.set_namesakes(user.namesakes());
   *out.mutable_former_arns() = user.former_arns();
-  *out.mutable_at_departure() = rights_at_departure(data, user);
+  out.set_created_us(user.created_us());
+  out.set_external_id(user.external_id());
+  *out.mutable_former_sign_in_names() = user.former_sign_in_names();
+  record_sign_in_names(user, out);
+  *out.mutable_at_departure() = rights_at_departure(tenant, user);
   return out;
 }
 
 // `old`: nullptr for a new user.
-User with_history(const TenantData& before, const User* old, User user) {
+User with_history(const TenantView& before, const User* old, User user) {
   if (old == nullptr || !equals_ignoring_case(old->name(), user.name()))
-    user.set_namesakes(count_name_holders(before, user.name()));
+    user.set_namesakes(count_name_holders(before.data(), user.name()));
   if (old == nullptr) return user;
+  record_sign_in_names(*old, user);
   if (old->name() != user.name() || old->path() != user.path()) {
-    std::string former = stored_arns(before.tenant.name(), *old).front();
+    std::string former = stored_arns(before.name(), *old).front();
     if (std::ranges::count(user.former_arns(), former) == 0) user.add_former_arns(std::move(former));
   }
   if (user.disabled()) {
@@ -67,7 +129,23 @@ User with_history(const TenantData& before, const User* old, User user) {
   return user;
 }
 
-}  // namespace
+bool record_role_changes(const TenantData& before, TenantData& after) {
+  bool has_recorded = false;
+  for (const auto& change : changed_entities(before.roles, after.roles)) {
+    const Role* const earlier = before.former_roles.find(change.name);
+    if (change.after == nullptr) {
+      Role former;
+      former.set_name(change.before->name());
+      former.set_namesakes(change.before->namesakes());
+      after.former_roles.put(std::move(former));
+      has_recorded = true;
+    } else if (change.before == nullptr && earlier != nullptr) {
+      after.roles.edit(change.name)->set_namesakes(earlier->namesakes() + 1);
+      has_recorded = true;
+    }
+  }
+  return has_recorded;
+}
 
 bool record_user_changes(const TenantView& before, TenantData& after) {
   const auto changes = changed_entities(before.data().users, after.users);
@@ -79,19 +157,44 @@ bool record_user_changes(const TenantView& before, TenantData& after) {
   for (const auto& change : changes) {
     if (change.after == nullptr) continue;
     deleted.erase(change.after->id());
-    User user = with_history(before.data(), before.user(change.after->id()), *change.after);
+    User user = with_history(before, before.user(change.after->id()), *change.after);
     if (user.SerializeAsString() != change.after->SerializeAsString()) amended.push_back(std::move(user));
   }
+  const std::uint64_t departure = before.data().tenant.departures() + 1;
+  const auto is_leaving = [departure](const User& user) { return user.at_departure().departure() == departure; };
+  if (!deleted.empty() || std::ranges::any_of(amended, is_leaving)) after.tenant.set_departures(departure);
   for (User& user : amended) after.users.put(std::move(user));
-  for (const auto& [id, user] : deleted)
-    after.former.put(to_lower(id), std::make_shared<const User>(former_user(before.data(), *user)));
+  for (const auto& [id, user] : deleted) after.former.put(to_lower(id), std::make_shared<const User>(former_user(before, *user)));
   return !amended.empty() || !deleted.empty();
+}
+
+}  // namespace
+
+bool record_principal_changes(const TenantView& before, TenantData& after) {
+  const bool has_roles = record_role_changes(before.data(), after);
+  return record_user_changes(before, after) || has_roles;
+}
+
+PolicyDrift policy_drift(const TenantView& tenant, const User& leaver) {
+  if (leaver.at_departure().departure() == 0) return {true, "the leaver's policies were not recorded before the upgrade"};
+  const SharedPolicies& then = leaver.at_departure().shared_policies();
+  const SharedPolicies now = shared_policies_of(tenant, leaver);
+  for (const SharedPolicies::Limit& limit : then.limits()) {
+    if (std::ranges::count(now.limits(), limit.digest(), &SharedPolicies::Limit::digest) == 0)
+      return {true, limit.label() + " was changed or removed after the departure"};
+  }
+  return {now.digest() != then.digest(), {}};
 }
 
 TenantData with_leaver_present(const TenantView& tenant, const User& leaver) {
   TenantData data = tenant.data();
-  User user = former_user(data, leaver);
+  User user = former_user(tenant, leaver);
   const User& then = user.at_departure();
+  if (then.departure() != 0) {  // a Deny may have the name as a variable
+    user.add_former_arns(stored_arns(tenant.name(), leaver).front());
+    user.set_name(then.name());
+    user.set_namesakes(then.namesakes());
+  }
   for (const std::string& id : then.groups()) {
     const Group* const group = tenant.group(id);
     if (group == nullptr) continue;

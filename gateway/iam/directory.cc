@@ -235,6 +235,7 @@ void Directory::take(const metadata::Record& record) {
   else if (name.kind == "device") take(data.devices, name.name, record);
   else if (name.kind == "provider") take(data.providers, name.name, record);
   else if (name.kind == "former") take(data.former, name.name, record);
+  else if (name.kind == "former-role") take(data.former_roles, name.name, record);
   else if (name.kind == "bucket") take(data.buckets, name.name, record);
   else if (name.kind == "tenant" && data.tenant.ParseFromString(record.value())) data.revision = record.revision();
   // As in MinIO, a root with another name is another user, and a new password changes nothing.

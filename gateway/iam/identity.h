@@ -37,7 +37,7 @@ struct Identity {
   // ARNs by which policies may name it: its own; of a session of a role also the role's. That of the tenant's root, which stands
   // for the whole tenant, is here for root alone.
   std::vector<std::string> principals;
-  // Of a user who was renamed, or is not the first of that name: what stored policies have instead. See namesakes.h.
+  // After a rename, or for a later user or role of a name: what stored policies have instead. See namesakes.h.
   std::vector<std::string> stored_principals;
   std::vector<PolicyPtr> policies;      // attached, inline, of its groups: one of them must allow
   std::vector<std::string> groups;      // ids of the user's groups

@@ -15,10 +15,6 @@ namespace {
 
 std::string with_holder_number(std::string_view arn, std::uint32_t namesakes) { return fmt::format("{}#{}", arn, namesakes + 1); }
 
-std::string stored_arn(std::string_view arn, std::uint32_t namesakes) {
-  return namesakes == 0 ? std::string(arn) : with_holder_number(arn, namesakes);
-}
-
 std::string present_arn(std::string_view tenant, const User& user) { return make_arn(tenant, "user", user.path(), user.name()); }
 
 const User* find_arn_holder(std::string_view tenant, const Named<User>& users, const NumberedArn& wanted) {
@@ -34,7 +30,37 @@ const User* find_arn_holder(std::string_view tenant, const Named<User>& users, c
   return nullptr;
 }
 
+// Also from the ARN of a session. Empty if it is a user's ARN or name.
+std::string_view role_name_in(const NumberedArn& named) {
+  const std::string_view path = named.arn.substr(named.arn.rfind(':') + 1);
+  if (path.starts_with("assumed-role/")) return split(path, '/')[1];
+  return path.starts_with("role/") ? named.name : std::string_view();
+}
+
+// Of the user or role that has the name, or else of the next one to get it.
+std::uint32_t present_namesakes(const TenantData& data, const NumberedArn& named) {
+  const std::string_view role = role_name_in(named);
+  if (role.empty()) return namesakes_of(data, named.name);
+  if (const Role* const present = data.roles.find(role)) return present->namesakes();
+  const Role* const former = data.former_roles.find(role);
+  return former != nullptr ? former->namesakes() + 1 : 0;
+}
+
+const User* find_renamed_user(const TenantData& data, const NumberedArn& wanted) {
+  for (const auto& [key, user] : data.users.all()) {
+    for (const std::string& stored : user->former_arns()) {
+      const NumberedArn former(stored);
+      if (former.name == wanted.arn && former.namesakes == wanted.namesakes) return user.get();
+    }
+  }
+  return nullptr;
+}
+
 }  // namespace
+
+std::string stored_arn(std::string_view arn, std::uint32_t namesakes) {
+  return namesakes == 0 ? std::string(arn) : with_holder_number(arn, namesakes);
+}
 
 NumberedArn::NumberedArn(std::string_view stored) : arn(stored) {
   const std::size_t mark = stored.rfind('#');
@@ -74,6 +100,7 @@ std::uint32_t namesakes_of(const TenantData& data, std::string_view name) {
 bool has_principal(const TenantData& data, std::string_view arn) {
   const std::string& tenant = data.tenant.name();
   const NumberedArn named(arn);
+  if (named.arn != arn && !role_name_in(named).empty()) return named.namesakes < present_namesakes(data, named);
   if (named.arn != arn) return find_arn_holder(tenant, data.users, named) || find_arn_holder(tenant, data.former, named);
   const auto is_among = [&](const auto& entities, std::string_view kind) {
     const auto* const entity = entities.find(named.name);
@@ -82,11 +109,12 @@ bool has_principal(const TenantData& data, std::string_view arn) {
   return is_among(data.users, "user") || is_among(data.roles, "role");
 }
 
-std::string bind_principals(const CredentialSource& accounts, std::string policy) {
+std::string bind_principals(const CredentialSource& accounts, std::string_view owner, std::string policy) {
   return policy::replace_user_principals(std::move(policy), [&](std::string_view written, std::string_view account) {
     const NumberedArn named(written);
-    const TenantPtr tenant = named.arn == written ? accounts.tenant(accounts.tenant_named(account)) : nullptr;
-    return stored_arn(named.arn, tenant ? namesakes_of(tenant->data(), named.name) : named.namesakes);
+    const TenantPtr tenant =
+        named.arn == written ? accounts.tenant(accounts.tenant_named(account.empty() ? owner : account)) : nullptr;
+    return stored_arn(named.arn, tenant ? present_namesakes(tenant->data(), named) : named.namesakes);
   });
 }
 
@@ -94,9 +122,10 @@ std::string show_principals(const TenantData& owner, std::string policy) {
   const std::string& tenant = owner.tenant.name();
   return policy::replace_user_principals(std::move(policy), [&](std::string_view stored, std::string_view account) {
     const NumberedArn named(stored);
-    if (!policy::is_account_of(account, tenant)) return std::string(named.arn);
+    if (const User* const user = account.empty() ? find_renamed_user(owner, named) : nullptr) return user->name();
+    if (!account.empty() && !policy::is_account_of(account, tenant)) return std::string(named.arn);
     if (const User* const user = find_arn_holder(tenant, owner.users, named)) return present_arn(account, *user);
-    const bool is_awaited = named.namesakes == namesakes_of(owner, named.name);
+    const bool is_awaited = named.namesakes == present_namesakes(owner, named);
     return is_awaited ? std::string(named.arn) : with_holder_number(named.arn, named.namesakes);
   });
 }

@@ -1,6 +1,7 @@
 #include "gateway/iam/provisioning.h"
 
 #include "gateway/iam/account_edits.h"
+#include "gateway/iam/namesakes.h"
 
 namespace gabion::gateway::iam {
 namespace {
@@ -51,7 +52,7 @@ std::string user_name_for(std::string_view text) {
 
 std::string unused_user_name(const TenantData& data, const std::string& name) {
   std::string unused = name;
-  for (int number = 2; data.users.find(unused) != nullptr; ++number) unused = fmt::format("{:.56}-{}", name, number);
+  for (int number = 2; count_name_holders(data, unused) != 0; ++number) unused = fmt::format("{:.56}-{}", name, number);
   return unused;
 }
 

@@ -33,7 +33,7 @@ const User* find_external_user(const TenantData& data, std::string_view external
 
 // A valid name for the user of somebody who signs in as `text`: o_brien for o'brien. A valid one is returned unchanged.
 std::string user_name_for(std::string_view text);
-// `name`, or the first of NAME-2, NAME-3 and so on that no user has.
+// `name`, or the first of NAME-2, NAME-3 and so on that no user has ever had: policies can give a folder to a name.
 std::string unused_user_name(const TenantData& data, const std::string& name);
 
 // Adds a user with the inline policy SelfService, which covers the user's own password, second factors and access keys.

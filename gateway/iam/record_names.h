@@ -3,6 +3,7 @@
 //   iam/tenant/ID           written anew whenever anything of the tenant changes
 //   iam/user/ID/NAME        and group, role, policy, device, provider, bucket (its limits); all but buckets in lower case
 //   iam/former/ID/USERID    of a user that was deleted, in lower case
+//   iam/former-role/ID/NAME of the last role of that name that was deleted, in lower case
 //   iam/used/ID/ACCESSKEY
 //   iam/gone/NAME           of a tenant that was deleted
 #pragma once

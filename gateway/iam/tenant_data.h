@@ -65,6 +65,7 @@ struct TenantData {
   Named<OpenIdProvider> providers;
   Named<BucketLimits> buckets;  // those that have limits
   Named<User> former;           // deleted users, by id: see departures.h
+  Named<Role> former_roles;     // the last deleted role of each name
 };
 
 }  // namespace gabion::gateway::iam

@@ -18,14 +18,6 @@ PolicyPtr parse_document(const std::string& document, bool& sound) {
   return nullptr;
 }
 
-const std::string& current_document(const ManagedPolicy& policy) {
-  static const std::string none;
-  for (const PolicyVersion& version : policy.versions()) {
-    if (version.number() == policy.current()) return version.document();
-  }
-  return none;
-}
-
 // A key with a policy of its own is a service account: it may do what both that and its owner's policies allow.
 IdentityPtr narrowed(const IdentityPtr& owner, const std::string& key, const PolicyPtr& policy, bool device) {
   auto identity = std::make_shared<Identity>(*owner);
@@ -38,6 +30,14 @@ IdentityPtr narrowed(const IdentityPtr& owner, const std::string& key, const Pol
 }
 
 }  // namespace
+
+const std::string& current_document(const ManagedPolicy& policy) {
+  static const std::string none;
+  for (const PolicyVersion& version : policy.versions()) {
+    if (version.number() == policy.current()) return version.document();
+  }
+  return none;
+}
 
 void TenantView::add_keys(Parsed& out, const google::protobuf::RepeatedPtrField<AccessKey>& keys, const SecretBox& box) {
   for (const AccessKey& key : keys) {
@@ -159,6 +159,8 @@ IdentityPtr TenantView::make_identity(const T& entity, Identity::Kind kind, std:
       sound = sound && group != nullptr && collect(*group, *identity);
       if (group != nullptr) identity->groups.push_back(group->id());
     }
+  } else if (entity.namesakes() != 0) {
+    identity->stored_principals = {stored_arn(identity->arn, entity.namesakes())};
   }
   if (!entity.boundary().empty()) {
     identity->boundary = policy(entity.boundary());

@@ -14,6 +14,8 @@
 
 namespace gabion::gateway::iam {
 
+const std::string& current_document(const ManagedPolicy& policy);
+
 class TenantView {
  public:
   struct Key {

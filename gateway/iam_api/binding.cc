@@ -36,6 +36,7 @@ Result<User*> unbind(TenantData& data, const std::string& name, WallMicros now) 
   User* const user = data.users.edit(name);
   user->clear_disabled_by_directory();
   user->clear_external_id();
+  user->clear_directory_name();
   user->clear_openid();
   return user;
 }

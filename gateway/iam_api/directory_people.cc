@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "gateway/iam/people.h"
 #include "gateway/iam/provisioning.h"
+#include "gateway/iam/user_lookup.h"
 #include "gateway/ldap/service.h"
 
 namespace gabion::gateway::iam::api {
@@ -21,7 +22,6 @@ bool has_directory(const Backend& backend, const TenantPtr& tenant) {
   return backend.ldap != nullptr && tenant && tenant->data().tenant.has_ldap();
 }
 
-// A name that a user has always means that user, even a disabled one.
 bool is_vacant_name(const TenantData& data, std::string_view name) { return data.users.find(name) == nullptr; }
 
 // Empty if the person cannot be chosen.
@@ -47,7 +47,9 @@ task<std::vector<Newcomer>> find_newcomers(const Backend& backend, std::string t
     found.clear();
     return reader.for_each_containing(wanted, kNewcomerEntriesMax, [&](const ldap::Person& person) {
       std::string name = name_for_choosing(tenant->data(), person);
-      if (!name.empty()) found.push_back({std::move(name), person.display_name});
+      if (name.empty()) return;
+      const User* const own = find_external_user(tenant->data(), person.id);
+      found.push_back({std::move(name), person.display_name, own != nullptr ? own->id() : std::string()});
     });
   };
   const auto searched = co_await backend.ldap->suggest(tenant->data(), search);
@@ -64,7 +66,12 @@ task<Result<std::string>> enroll_user(const Backend& backend, Context ctx, std::
   const std::string typed(trim(name).substr(is_explicit ? kInDirectory.size() : 0));
   if (typed.empty()) co_return name;
   CO_TRY(TenantPtr tenant, co_await backend.accounts.tenant(ctx, tenant_name));
-  if (!has_directory(backend, tenant) || (!is_explicit && !is_vacant_name(tenant->data(), typed))) co_return name;
+  if (!has_directory(backend, tenant) || tenant->user(typed) != nullptr) co_return name;
+  if (const User* const named = is_explicit ? nullptr : tenant->data().users.find(typed)) {
+    const bool has_other_name = !named->directory_name().empty() && !signs_in_as(*named, typed);
+    if (has_other_name) CO_CHECK(co_await check_one_person(backend, tenant, typed, *named));
+    co_return name;
+  }
   const auto found = co_await backend.ldap->find(tenant, typed);
   if (!found) {
     log_search_failure(tenant_name, found.error());
@@ -72,14 +79,25 @@ task<Result<std::string>> enroll_user(const Backend& backend, Context ctx, std::
   }
   const std::optional<ldap::Person>& person = *found;
   if (!person || person->disabled) co_return name;
-  CO_TRY(const std::string id, co_await backend.ldap->admit(ctx, tenant, *person));
-  CO_TRY(tenant, co_await backend.accounts.tenant(ctx, tenant_name));
-  const User* const user = tenant->user(id);
-  co_return user != nullptr ? user->name() : name;
+  co_return co_await backend.ldap->admit(ctx, tenant, *person);
+}
+
+task<Result<void>> check_one_person(const Backend& backend, TenantPtr tenant, std::string name, const User& user) {
+  if (!has_directory(backend, tenant) || equals_ignoring_case(name, user.id())) co_return Result<void>();
+  const auto found = co_await backend.ldap->find(tenant, name);
+  if (!found) co_return Result<void>();
+  const std::optional<ldap::Person>& person = *found;
+  if (!person || person->id.empty() || person->id == user.external_id()) co_return Result<void>();
+  const User* const other = find_external_user(tenant->data(), person->id);
+  if (other == nullptr && !is_directory_user(tenant->data().tenant, user)) co_return Result<void>();
+  co_return Error(Errc::conflict, fmt::format("the directory has given the name '{}' to another person, so give an id: {}; {}",
+                                              name, describe_user(*tenant, user),
+                                              other != nullptr ? describe_user(*tenant, *other)
+                                                               : fmt::format("{}{} (no user yet)", kInDirectory, name)));
 }
 
 task<Result<void>> check_name_not_reused(const Backend& backend, TenantPtr tenant, std::string name) {
-  const User* const user = tenant->data().users.find(name);
+  const User* const user = find_name_holder(tenant->data(), name);
   if (!has_directory(backend, tenant) || user == nullptr || !is_directory_user(tenant->data().tenant, *user))
     co_return Result<void>();
   CO_TRY(const auto person, co_await backend.ldap->find(tenant, name));

@@ -12,14 +12,19 @@ namespace gabion::gateway::iam::api {
 struct Newcomer {
   std::string name;  // for enroll_user()
   std::string display_name;
+  std::string id;  // of the person's user, if there is one
 };
 
 // A few with the text in either name. None if the directory fails, so that the tenant's users can still be chosen.
 task<std::vector<Newcomer>> find_newcomers(const Backend& backend, std::string tenant_name, std::string text);
 
-// If `name` is a person in the directory rather than a user, returns the name of that person's user, which is created if
+// If `name` is a person in the directory rather than a user, returns the id of that person's user, which is created if
 // necessary. Otherwise returns `name`.
 task<Result<std::string>> enroll_user(const Backend& backend, Context ctx, std::string tenant_name, std::string name);
+
+// conflict if `user` was found by a name that the directory has given to another person. While the directory is down, only the
+// recorded names count. `user` belongs to `tenant`.
+task<Result<void>> check_one_person(const Backend& backend, TenantPtr tenant, std::string name, const User& user);
 
 // denied if the user of this name is from the directory, which has since given the name to another person.
 task<Result<void>> check_name_not_reused(const Backend& backend, TenantPtr tenant, std::string name);

@@ -36,15 +36,25 @@ class RequestFacts final : public policy::Facts {
   const WallMicros now_;
 };
 
+// A key that `first` has hides that of `others`.
+class LayeredFacts final : public policy::Facts {
+ public:
+  LayeredFacts(const policy::Facts& first, const policy::Facts& others) : first_(first), others_(others) {}
+  policy::Values find(std::string_view key) const override {
+    policy::Values values = first_.find(key);
+    return values.empty() ? others_.find(key) : values;
+  }
+
+ private:
+  const policy::Facts &first_, &others_;
+};
+
 // Others, with some that only one action knows: "sts:ExternalId".
 class MoreFacts final : public policy::Facts {
  public:
   explicit MoreFacts(const policy::Facts& others) : others_(others) {}
   void add(std::string_view key, std::string value) { own_.add(key, std::move(value)); }
-  policy::Values find(std::string_view key) const override {
-    policy::Values values = own_.find(key);
-    return values.empty() ? others_.find(key) : values;
-  }
+  policy::Values find(std::string_view key) const override { return LayeredFacts(own_, others_).find(key); }
 
  private:
   const policy::Facts& others_;

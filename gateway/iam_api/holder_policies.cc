@@ -5,6 +5,7 @@
 #include "gateway/iam_api/answers.h"
 #include "gateway/iam_api/holders.h"
 #include "gateway/iam_api/operations.h"
+#include "gateway/iam_api/previous_document.h"
 
 namespace gabion::gateway::iam::api {
 namespace {
@@ -24,8 +25,8 @@ task<ApiResult<>> put_inline_policy(const Backend& backend, Call& call) {
   CO_TRY(Holder holder, holder_of(call));
   CO_TRY(std::string name, call.require("PolicyName"));
   CO_TRY(std::string document, call.require("PolicyDocument"));
-  co_return for_policy(co_await backend.accounts.put_inline_policy(call.context, call.actor(), std::move(holder), std::move(name),
-                                                                   std::move(document)));
+  co_return for_policy(co_await backend.accounts.put_inline_policy(call.context, policy_editor(call), std::move(holder),
+                                                                   std::move(name), std::move(document)));
 }
 
 task<ApiResult<>> get_inline_policy(const Backend&, Call& call) {

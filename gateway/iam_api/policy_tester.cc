@@ -6,26 +6,6 @@
 #include "gateway/policy/account_number.h"
 
 namespace gabion::gateway::iam::api {
-namespace {
-
-class RehearsedFacts final : public policy::Facts {
- public:
-  RehearsedFacts(const policy::Rehearsal& request, const Identity& who, WallMicros now)
-      : request_(request), usual_(head_, &who, {}, now) {
-    head_.encrypted = true;
-  }
-  policy::Values find(std::string_view key) const override {
-    policy::Values given = request_.find(key);
-    return given.empty() ? usual_.find(key) : given;
-  }
-
- private:
-  const policy::Rehearsal& request_;
-  http::RequestHead head_;
-  const RequestFacts usual_;
-};
-
-}  // namespace
 
 task<Result<policy::Decision>> test_request(const Backend& backend, Context ctx, const TenantView& tenant, IdentityPtr who,
                                             policy::Rehearsal& request) {
@@ -36,7 +16,10 @@ task<Result<policy::Decision>> test_request(const Backend& backend, Context ctx,
     }
     co_return co_await backend.rehearse_s3(ctx, std::move(who), request);
   }
-  const RehearsedFacts facts(request, *who, backend.clock.wall());
+  http::RequestHead head;
+  head.encrypted = true;
+  const RequestFacts usual(head, who.get(), {}, backend.clock.wall());
+  const LayeredFacts facts(request, usual);
   const std::string account = backend.directory.tenant_named(policy::account_in(request.resource).value_or(""));
   const std::string arn = policy::with_account(request.resource, account);
   const policy::Decision own = decide_in_tenant(tenant, *who, facts, action, arn);

@@ -3,6 +3,7 @@
 #include "gateway/iam_api/holders.h"
 #include "gateway/iam_api/operations.h"
 #include "gateway/iam_api/policy_answers.h"
+#include "gateway/iam_api/previous_document.h"
 
 namespace gabion::gateway::iam::api {
 namespace {
@@ -28,8 +29,8 @@ task<ApiResult<>> create_policy_version(const Backend& backend, Call& call) {
   CO_TRY(std::string document, call.require("PolicyDocument"));
   CO_TRY(const bool use_it, call.boolean("SetAsDefault"));
   CO_TRY(const PolicyVersion made,
-         for_policy(co_await backend.accounts.add_policy_version(call.context, call.actor(), std::move(arn), std::move(document),
-                                                                 use_it)));
+         for_policy(co_await backend.accounts.add_policy_version(call.context, policy_editor(call), std::move(arn),
+                                                                 std::move(document), use_it)));
   ManagedPolicy policy;
   if (use_it) policy.set_current(made.number());
   write_version(call.out, "PolicyVersion", policy, made, Document::left_out);

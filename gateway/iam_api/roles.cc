@@ -2,6 +2,7 @@
 #include "gateway/iam_api/answers.h"
 #include "gateway/iam_api/holders.h"
 #include "gateway/iam_api/operations.h"
+#include "gateway/iam_api/previous_document.h"
 
 namespace gabion::gateway::iam::api {
 namespace {
@@ -76,7 +77,7 @@ task<ApiResult<>> update_assume_role_policy(const Backend& backend, Call& call) 
   CO_TRY(std::string name, call.require("RoleName"));
   CO_TRY(std::string trust, call.require("PolicyDocument"));
   co_return for_policy(
-      co_await backend.accounts.change_trust(call.context, call.actor(), std::move(name), std::move(trust)));
+      co_await backend.accounts.change_trust(call.context, policy_editor(call), std::move(name), std::move(trust)));
 }
 
 task<ApiResult<>> delete_role(const Backend& backend, Call& call) {

@@ -5,6 +5,7 @@
 #include "common/crypto/digest.h"
 #include "gateway/iam/caller_facts.h"
 #include "gateway/iam/names.h"
+#include "gateway/iam/namesakes.h"
 #include "gateway/iam_api/sign_outs.h"
 #include "gateway/policy/policy.h"
 
@@ -38,6 +39,8 @@ void become_role_session(Identity& identity, const SessionClaims& claims) {
   identity.arn = session_arn(identity.tenant, "assumed-role", identity.name + "/" + claims.name());
   identity.name = claims.name();
   identity.principals.push_back(identity.arn);
+  if (auto& stored = identity.stored_principals; !stored.empty())
+    stored.push_back(stored_arn(identity.arn, NumberedArn(stored.front()).namesakes));
   identity.asker_tenant = claims.asker_tenant();
   identity.asker = claims.asker();
   for (const SessionClaims::Pair& tag : claims.tags()) {

@@ -52,8 +52,10 @@ task<ApiResult<>> get_user(const Backend&, Call& call) {
 task<ApiResult<>> list_users(const Backend&, Call& call) {
   CO_TRY(Page page, Page::of(call));
   const std::string prefix = call.get("PathPrefix");
+  CO_TRY(const bool lists_deleted, call.boolean("Deleted"));  // an extension, for handovers
+  const TenantData& data = call.tenant->data();
   call.out.open("Users");
-  for (const auto& [name, user] : call.tenant->data().users.all()) {
+  for (const auto& [name, user] : (lists_deleted ? data.former : data.users).all()) {
     if (user->path().starts_with(prefix) && page.takes(name)) write_entity(call.out, "member", *call.tenant, *user);
   }
   call.out.close("Users");

@@ -97,6 +97,7 @@ bool Mirror::update(iam::User user, const Person& person) {
     user.set_disabled_by_directory(person.disabled);
     changes_.push_back({name, person.disabled ? Change::Kind::disable : Change::Kind::enable, ""});
   }
+  if (has_people_level_ && !person.name.empty()) user.set_directory_name(iam::clean_display_name(person.name));
   if (person.groups) {
     restore_unmapped_groups(user);
     update_groups(user, *person.groups);

@@ -192,7 +192,7 @@ task<Result<LinkSummaries>> Store::summaries(Context ctx, std::uint64_t bucket, 
   co_return links;
 }
 
-task<Result<void>> Store::reassign(Context ctx, IndexEntry from, Record passed, bool keeps_page) {
+task<Result<void>> Store::reassign(Context ctx, IndexEntry from, Record passed) {
   const IndexEntry to(passed);
   const auto indexed = co_await books_.write(ctx, to.name, std::string(), 0);
   if (!indexed && indexed.error().code != Errc::conflict) co_return indexed.error();
@@ -201,12 +201,16 @@ task<Result<void>> Store::reassign(Context ctx, IndexEntry from, Record passed, 
     if (from.lists(link)) {
       *link.mutable_creator() = passed.creator();
       *link.mutable_membership() = passed.membership();
+      *link.mutable_former_creators() = passed.former_creators();
     }
     is_passed = to.lists(link);
   };
   CO_CHECK(co_await update(ctx, from.id, edit));
   if (!is_passed) co_return Error(Errc::conflict, "the link was passed to another user meanwhile");
-  if (keeps_page) co_return Result<void>();
+  const auto owns_page = [&](const FormerCreator& former) {
+    return from.name.starts_with(index_prefix(from.bucket, former.creator().id()));
+  };
+  if (std::ranges::any_of(passed.former_creators(), owns_page)) co_return Result<void>();
   std::vector<std::string> index(1, from.name);
   co_return co_await books_.erase(ctx, std::move(index));
 }

@@ -74,9 +74,9 @@ class Store {
   // Atomic across gateways. Concurrent edits of one link at this gateway share a commit. not_found.
   task<Result<void>> update(Context ctx, std::string id, Edit edit);
   task<Result<void>> erase(Context ctx, IndexEntry entry);
-  // Gives the link the creator and membership of `passed`, if it still has the creator that `from` lists it under. With
-  // `keeps_page`, that page stays, so that a leaver's links can be found again: see lists(). It can be repeated.
-  task<Result<void>> reassign(Context ctx, IndexEntry from, Record passed, bool keeps_page);
+  // Gives the link the creators and membership of `passed`, if it still has the creator that `from` lists it under. The page of a
+  // former creator stays, so that a leaver's links can be found again: see lists(). It can be repeated.
+  task<Result<void>> reassign(Context ctx, IndexEntry from, Record passed);
   // The entries whose names begin with `prefix` and are greater than `after`, in order.
   task<Result<std::vector<IndexEntry>>> list(Context ctx, std::string prefix, std::string after, std::size_t limit);
   // Of all links of a disk. With `may_cache`, it costs one read while none of them changes.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "gateway/iam/departures.h"
 #include "gateway/iam/directory.h"
 #include "gateway/links/allowance.h"
 #include "gateway/links/subtree.h"
@@ -11,11 +10,14 @@ namespace gabion::gateway::links {
 namespace {
 
 // The leaver with only the rights that hold for every visit. Limits that the successor has too are left out: they stay in force.
-iam::IdentityPtr strictest_identity(const iam::IdentityPtr& leaver, const iam::Identity& successor) {
+// Policies that have changed since the departure grant nothing.
+iam::IdentityPtr strictest_identity(const iam::IdentityPtr& leaver, const iam::Identity& successor, bool has_changed) {
   if (!leaver) return nullptr;
   auto who = std::make_shared<iam::Identity>(*leaver);
-  for (iam::PolicyPtr& policy : who->policies)
+  for (iam::PolicyPtr& policy : who->policies) {
     policy = policy->for_delegation(std::ranges::count(successor.policies, policy) != 0);
+    if (has_changed) policy = policy->denials();
+  }
   if (who->boundary) who->boundary = who->boundary->for_delegation(who->boundary == successor.boundary);
   return who;
 }
@@ -39,8 +41,10 @@ bool reaches_whole_folder(const objects::Layer& layer, const objects::Call& call
 Succession::Succession(const Service& service, const iam::TenantView& tenant, const iam::User& leaver, std::string_view successor)
     : service_(service),
       tenant_(iam::with_leaver_present(tenant, leaver), service.directory.secrets(), &tenant),
+      departure_(leaver.has_at_departure() ? leaver.at_departure().departure() : UINT64_MAX),
+      drift_(iam::policy_drift(tenant_, *tenant_.user(leaver.id()))),
       successor_(tenant_.identity(successor)),
-      leaver_(strictest_identity(tenant_.identity(leaver.id()), *successor_)) {}
+      leaver_(strictest_identity(tenant_.identity(leaver.id()), *successor_, drift_.has_changed)) {}
 
 task<Outcome<>> Succession::enter(TrialVisit& trial, const objects::Call& disk, iam::IdentityPtr who,
                                   const objects::Members& members) const {
@@ -57,6 +61,11 @@ task<Outcome<Succession::Judgement>> Succession::judge_for_leaver(const objects:
   if (link.has_expires_us() && link.expires_us() <= service_.layer.clock().wall()) co_return ended_link(Death(Cause::expired));
   if (is_used_up(link)) co_return ended_link(Death(Cause::used_up));
   Judgement limited{Obstacle::leaver_limited, {}, {}};
+  const bool has_new_disk_policy = members.policy_changed() >= departure_;
+  std::string lost_limit = drift_.lost_limit;
+  if (lost_limit.empty() && members.deny_changed() >= departure_)
+    lost_limit = "the disk's policy was changed after the departure";
+  if (!lost_limit.empty()) limited = {Obstacle::policy_changed, lost_limit, {}};
   if (!leaver_) co_return limited;
   const auto who = std::make_shared<iam::Identity>(*leaver_);
   if (!link.creator().access_key().empty()) {
@@ -72,8 +81,10 @@ task<Outcome<Succession::Judgement>> Succession::judge_for_leaver(const objects:
   TrialVisit trial(disk, service_.settings);
   CO_CHECK(co_await enter(trial, disk, who, members));
   if (trial.bucket.policy) trial.bucket.policy = trial.bucket.policy->for_delegation();
+  if (trial.bucket.policy && has_new_disk_policy) trial.bucket.policy = trial.bucket.policy->denials();
   CO_TRY(const Verdict verdict, co_await judge_in_disk(service_.layer, trial, tenant_, link));
   if (verdict.death) co_return verdict.death->cause == Cause::denied ? limited : ended_link(*verdict.death);
+  if (!lost_limit.empty()) co_return limited;
   co_return !is_folder(verdict.top) || reaches_whole_folder(service_.layer, trial, verdict.top, link.right()) ? Judgement()
                                                                                                               : limited;
 }
@@ -85,6 +96,9 @@ task<Outcome<Succession::Judgement>> Succession::judge(const objects::Call& disk
   if (out.obstacle != Obstacle::none) co_return out;
   TrialVisit trial(disk, service_.settings);
   CO_CHECK(co_await enter(trial, disk, successor_, members));
+  FormerCreator& leaver = *link.add_former_creators();
+  *leaver.mutable_creator() = link.creator();
+  if (link.has_membership()) *leaver.mutable_membership() = link.membership();
   const Creator former = std::exchange(*link.mutable_creator(), Creator());
   CO_CHECK(co_await set_creator(service_, trial, link));
   // Policies about sessions must see the link as they did.

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "gateway/iam/departures.h"
 #include "gateway/iam/tenant_view.h"
 #include "gateway/links/creator.h"
 
@@ -16,12 +17,13 @@ class Succession {
     none,
     ended,           // it would not work for the leaver either
     leaver_limited,  // by a policy that does not bind the successor
+    policy_changed,  // so what the link served before the departure is unknown
     successor_denied,
     disk_rules,
   };
   struct Judgement {
     Obstacle obstacle = Obstacle::none;
-    std::string reason;  // with `ended` and `disk_rules`
+    std::string reason;  // with `ended`, `policy_changed` and `disk_rules`
     Record passed;       // with `none`: the link as the successor's
   };
 
@@ -39,7 +41,9 @@ class Succession {
   task<Outcome<Judgement>> judge_for_leaver(const objects::Call& disk, const objects::Members& members, const Record& link) const;
 
   const Service& service_;
-  const iam::TenantView tenant_;  // with the leaver present
+  const iam::TenantView tenant_;   // with the leaver present
+  const std::uint64_t departure_;  // see iam.Tenant.departures; UINT64_MAX: the leaver is still enabled
+  const iam::PolicyDrift drift_;
   const iam::IdentityPtr successor_;
   const iam::IdentityPtr leaver_;  // see strictest_identity(). nullptr: a policy is damaged
 };

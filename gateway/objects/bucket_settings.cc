@@ -2,7 +2,10 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/crypto/digest.h"
+#include "common/encoding.h"
 #include "gateway/objects/delivery.h"
+#include "gateway/objects/disks/policy_changes.h"
 #include "gateway/objects/encryption.h"
 #include "gateway/objects/inner_call.h"
 #include "gateway/objects/rules/bucket_rules.h"
@@ -66,15 +69,34 @@ task<Outcome<std::optional<metadata::Document>>> read_document(const Backend& ba
   co_return out;
 }
 
+std::string setting_digest(const std::optional<metadata::Document>& document) {
+  return document ? hex_encode(as_bytes(sha256(as_bytes(document->content())))) : "none";
+}
+
 task<Outcome<>> write_document(const Backend& backend, const Call& call, metadata::DocumentKind kind, std::string content,
                                std::optional<std::uint64_t> revision = {}) {
+  const std::string_view expected = call.expected_setting();
+  const bool is_disk_policy = kind == metadata::DOCUMENT_POLICY && is_disk(call.bucket.record);
+  std::optional<metadata::Document> old;
+  if (!expected.empty() || is_disk_policy) {
+    CO_TRY(old, co_await read_document(backend, call, kind));
+    if (!expected.empty() && expected != setting_digest(old)) co_return Failure(s3::kPreconditionFailed);
+    if (!expected.empty() && !revision) revision = old ? old->revision() : 0;
+  }
+  const std::string replaced = old ? old->content() : std::string();
+  const bool concerns_leavers = is_disk_policy && replaced != content;
+  if (concerns_leavers) CO_CHECK(co_await record_policy_change(backend, call, replaced));
   metadata::Command command;
   metadata::SetDocument& document = *command.mutable_set_document();
   document.set_bucket(call.bucket.record.id());
   document.set_kind(kind);
   document.set_content(std::move(content));
   if (revision) document.set_revision(*revision);
-  CO_CHECK(co_await commit(backend, call, std::move(command)));
+  const auto written = co_await commit(backend, call, std::move(command));
+  if (!written && !expected.empty() && written.error().code == &kChangedMeanwhile) co_return Failure(s3::kPreconditionFailed);
+  if (!written) co_return written.error();
+  // Somebody may have left meanwhile.
+  if (concerns_leavers) CO_CHECK(co_await record_policy_change(backend, call, replaced));
   co_return Outcome<>();
 }
 
@@ -100,7 +122,9 @@ task<Outcome<std::optional<metadata::Document>>> Buckets::document(const Call& c
   const DocumentActions& actions = actions_of(kind);
   // A change may have to read what it changes.
   if (actions.put.empty() || !is_granted(call, actions.put, {})) CO_CHECK(require_of_bucket(backend_, call, actions.get));
-  co_return co_await read_document(backend_, call, kind);
+  CO_TRY(auto found, co_await read_document(backend_, call, kind));
+  if (found) call.note_setting(setting_digest(found));
+  co_return found;
 }
 
 task<Outcome<>> Buckets::set_document(const Call& call, metadata::DocumentKind kind, std::string content,

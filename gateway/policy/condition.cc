@@ -48,6 +48,10 @@ std::string numbered(std::string_view key, const std::string& value) {
   return std::ranges::find(kArns, key) != std::end(kArns) ? with_account_number(value) : value;
 }
 
+bool is_user_or_role(std::string_view arn) {
+  return arn.find(":user/") != std::string_view::npos || arn.find(":role/") != std::string_view::npos;
+}
+
 Error not_a(std::string_view value, std::string_view what) {
   return Error(Errc::invalid, "'" + std::string(value) + "' is not " + std::string(what));
 }
@@ -170,7 +174,7 @@ bool Condition::matches_number(double value) const {
   });
 }
 
-Match Condition::matches(const std::string& value, const Facts& facts) const {
+Match Condition::matches(const std::string& value, const Facts& facts, bool skips_literals) const {
   const auto answer = [](bool yes) { return yes ? Match::yes : Match::no; };
   const auto compare = [&](std::optional<double> number) { return answer(number && matches_number(*number)); };
   switch (operator_->type) {
@@ -189,6 +193,7 @@ Match Condition::matches(const std::string& value, const Facts& facts) const {
   const std::string text = operator_->syntax.ignores_case ? to_lower(value) : value;
   Match out = Match::no;
   for (const Pattern& pattern : patterns_) {
+    if (skips_literals && pattern.literal() != nullptr) continue;
     const auto match = [&](std::string_view spelling) {
       return operator_->type == Type::arn ? pattern.match_arn(spelling, facts) : pattern.match(spelling, facts);
     };
@@ -200,7 +205,25 @@ Match Condition::matches(const std::string& value, const Facts& facts) const {
   return out;
 }
 
-bool Condition::holds(const Facts& facts, bool denies) const {
+Match Condition::matches_person(const std::string& value, const Facts& facts, std::span<const std::string> names,
+                                bool limits) const {
+  const auto is_same = [this](std::string_view written, const std::string& own) {
+    const std::string text = operator_->syntax.ignores_case ? to_lower(own) : own;
+    return written == text || (mentions_account_number(written) && written == numbered(key_, text));
+  };
+  for (const Pattern& pattern : patterns_) {
+    if (pattern.literal() == nullptr) continue;
+    const std::string_view written = *pattern.literal();
+    if (limits && is_same(written.substr(0, written.rfind('#')), value)) return Match::yes;
+    for (const std::string& arn : names) {
+      const std::string own = key_ == "aws:username" ? arn.substr(arn.rfind('/') + 1) : arn;
+      if (is_user_or_role(arn) && is_same(written, own)) return Match::yes;
+    }
+  }
+  return matches(value, facts, !limits);
+}
+
+bool Condition::holds(const Facts& facts, bool denies, std::span<const std::string> names) const {
   const Values values = facts.find(key_);
   if (operator_->type == Type::presence) return matches_number(values.empty() ? 1 : 0);
   if (values.empty()) {
@@ -211,7 +234,9 @@ bool Condition::holds(const Facts& facts, bool denies) const {
   const auto is_too_long = [](const std::string& value) { return value.size() > kComparedBytesMax; };
   if (std::any_of(values.begin(), values.end(), is_too_long)) return denies;
   const auto passes = [&](const std::string& value) {
-    const Match match = matches(value, facts);
+    const bool is_person = !names.empty() && (key_ == "aws:username" ? names.front().find(":user/") != std::string::npos
+                                                                     : key_ == "aws:principalarn" && is_user_or_role(value));
+    const Match match = is_person ? matches_person(value, facts, names, denies != operator_->negated) : matches(value, facts);
     if (match == Match::unknown) return operator_->negated && denies;
     return (match == Match::yes) != operator_->negated;
   };

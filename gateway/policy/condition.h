@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,7 +24,8 @@ class Condition {
                                    bool variables);
 
   // `denies`: whether the statement does. A variable without a value matches nothing; that alone never permits anything.
-  bool holds(const Facts& facts, bool denies) const;
+  // `names`: Caller::names, in a policy whose users and roles are numbered (see iam/namesakes.h).
+  bool holds(const Facts& facts, bool denies, std::span<const std::string> names = {}) const;
   // Whether it lets only known callers or networks pass, so that a permission for everybody is not public.
   bool narrows() const;
   // Whether it can come out differently for two callers that send the same request.
@@ -40,7 +42,9 @@ class Condition {
   Condition() = default;
   Result<void> add(std::string_view value, bool variables);
   // Whether one value of the request matches any of those here.
-  Match matches(const std::string& value, const Facts& facts) const;
+  Match matches(const std::string& value, const Facts& facts, bool skips_literals = false) const;
+  // The same for the caller's name or ARN. A match that grants needs the person; for one that `limits`, the name is enough.
+  Match matches_person(const std::string& value, const Facts& facts, std::span<const std::string> names, bool limits) const;
   bool matches_number(double value) const;
 
   const Operator* operator_ = nullptr;

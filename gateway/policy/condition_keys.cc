@@ -35,7 +35,9 @@ constexpr std::string_view kKnownConditionKeys =
     "s3:x-amz-object-ownership s3:x-amz-server-side-encryption s3:x-amz-server-side-encryption-aws-kms-key-id "
     "s3:x-amz-server-side-encryption-customer-algorithm s3:x-amz-storage-class s3:x-amz-website-redirect-location "
     "iam:PermissionsBoundary iam:PolicyARN iam:ResourceTag sts:ExternalId sts:RoleSessionName sts:SourceIdentity "
-    "sts:TransitiveTagKeys gabion:BucketRole gabion:MinioAction";
+    "sts:TransitiveTagKeys gabion:BucketRole gabion:MinioAction aws:IsMcpServiceAction s3:AccessGrantScope "
+    "s3:AccessGrantsLocationScope s3:annotation-prefix s3:deliverySourceArn s3:logType s3:max-annotation-results "
+    "s3:object-lock-event-hold s3:object-lock-event-hold-duration-days s3:resourceArnBeingAuthorized";
 
 constexpr std::size_t kTyposMax = 2;
 
@@ -62,7 +64,7 @@ Result<void> check_condition_key(std::string_view key) {
     nearest = std::min(nearest, {count_typos(name, to_lower(known)), known});
   }
   // Many services have a key of the same name: "rds:ResourceTag", "jwt:groups".
-  const bool is_of_other_service = !is_listed_service && (service == "jwt" || name.ends_with("tag"));
+  const bool is_of_other_service = !is_listed_service && (service == "jwt" || service == "eks" || name.ends_with("tag"));
   if (nearest.first == 0 || is_of_other_service || (nearest.second.empty() && !is_listed_service)) return {};
   const std::string advice = nearest.second.empty() ? "" : fmt::format(". Did you mean '{}'?", nearest.second);
   return Error(Errc::invalid, fmt::format("no request has the condition key '{}'{}", key, advice));
@@ -73,7 +75,7 @@ Result<void> check_condition_key(std::string_view key) {
 Result<void> Policy::check_condition_keys() const {
   for (const Statement& statement : statements_) {
     for (const Condition& condition : statement.conditions) {
-      if (statement.denies || condition.holds(ListedFacts(), false)) TRY_OK(check_condition_key(condition.key()));
+      if (condition.holds(ListedFacts(), statement.denies) != statement.denies) TRY_OK(check_condition_key(condition.key()));
     }
   }
   return {};

@@ -97,8 +97,9 @@ Answer Statement::evaluate(const Question& question) const {
   }
   const Answer named = match_principals(question.caller);
   if (named == Answer::none) return named;
+  const auto names = principals.empty() ? std::span<const std::string>() : question.caller.names;
   for (const Condition& condition : conditions) {
-    if (!condition.holds(question.facts, denies)) return Answer::none;
+    if (!condition.holds(question.facts, denies, names)) return Answer::none;
   }
   return denies ? Answer::deny : named;
 }
@@ -150,6 +151,11 @@ std::shared_ptr<const Policy> Policy::for_delegation(bool shared) const {
     kept.emplace_back(statement).conditions.clear();
   }
   return std::make_shared<const Policy>(std::move(kept));
+}
+
+std::shared_ptr<const Policy> Policy::denials() const {
+  const auto end = std::ranges::find(statements_, false, &Statement::denies);
+  return std::make_shared<const Policy>(std::vector<Statement>(statements_.begin(), end));
 }
 
 Answer Policy::evaluate(const Question& question) const {

@@ -61,7 +61,7 @@ class Policy {
   std::vector<std::string> resources() const;
   std::vector<Principal> principals() const;
   std::vector<std::string> condition_keys() const;  // in lower case
-  // For a policy that is about to be stored. invalid if a misspelled key decides a Deny, or lets an Allow pass unconditionally.
+  // For a policy that is about to be stored. invalid if a misspelled key disables a Deny, or lets an Allow pass unconditionally.
   Result<void> check_condition_keys() const;
   // Only a resource's policy may, and release 0.1.0 cannot read one that does.
   bool repeats_sid() const { return repeats_sid_; }
@@ -70,6 +70,7 @@ class Policy {
   // and a Deny holds without its conditions. A resource's Deny that binds the others just as well is left out too.
   // So is that of an identity's policy that is `shared` with them.
   std::shared_ptr<const Policy> for_delegation(bool shared = false) const;
+  std::shared_ptr<const Policy> denials() const;
 
   // What any of them allows, unless one denies it.
   static std::shared_ptr<const Policy> unite(std::span<const std::shared_ptr<const Policy>> policies);

@@ -1,4 +1,4 @@
-// Rewrites the users that a policy names as principals. Pure.
+// Rewrites the users and roles that a policy names, as principals or in conditions on aws:PrincipalArn and aws:username. Pure.
 #pragma once
 
 #include <functional>
@@ -7,6 +7,7 @@
 
 namespace gabion::gateway::policy {
 
+// For a bare user name, `account` is empty.
 using PrincipalReplacement = std::function<std::string(std::string_view arn, std::string_view account)>;
 
 // Returns `text` itself, with its white space, if nothing changes or it is no policy.

@@ -36,6 +36,8 @@ struct Request final : objects::HttpCall {
   policy::Values find_fact(std::string_view key) const override;
   std::optional<WallMicros> signed_at() const override;
   bool supplies_all_facts() const override { return true; }
+  void note_setting(std::string_view digest) const override;
+  std::string_view expected_setting() const override { return header("x-gabion-if-setting"); }
   task<void> write_error(const S3Error& error) override;
 
   // A parameter of the query; the first of a repeated name counts.

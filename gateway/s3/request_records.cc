@@ -111,6 +111,10 @@ policy::Values Request::find_fact(std::string_view key) const { return find_requ
 
 std::optional<WallMicros> Request::signed_at() const { return parse_amz_date(authentication.timestamp); }
 
+void Request::note_setting(std::string_view digest) const {
+  if (exchange.head().method == "GET") exchange.set_header("x-gabion-setting", digest);
+}
+
 task<void> Request::write_error(const S3Error& error) { return respond_error(*this, error); }
 
 }  // namespace gabion::gateway::s3

@@ -39,6 +39,7 @@ class Administration final : public rpc::Handler {
   // Sends a request to another node, which answers it itself.
   const AskNode& ask_node() const { return ask_; }
   ClusterControl& control() { return control_; }
+  const UsageApi& usage() const { return usage_; }
   TrafficApi& traffic() { return traffic_; }
   AdminAnswers& api() { return api_; }
   gateway::http::Handler& http() { return front_; }

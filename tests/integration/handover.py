@@ -3,7 +3,7 @@
 import threading
 
 from disk_api import DiskApi
-from disk_tenant import allow
+from disk_tenant import allow, succeeds
 from link_visitor import new_link
 from outcome import check, check_equal, run_test, say, wait_until
 from people import Office, home, works
@@ -117,6 +117,96 @@ def visitors_gain_nothing(team):
     team.hand_over()
 
 
+def policies_after_departure(team):
+    """Each function sets a policy for a leaver with a link to P/, and returns what changes it after the departure."""
+    def secret(name, **more):
+        return policy(deny("s3:GetObject", f"home-{name}/P/secret", **more))
+
+    def set_disk_policy(name, text=""):
+        succeeds(team.api.s3.request("PUT" if text else "DELETE", f"/home-{name}", [("policy", "")], body=text.encode()))
+
+    def attach(name, text):
+        team.admin("policy", "create", name, text)
+        team.admin("policy", "attach", name, "--user", name)
+
+    def new_version(name):
+        team.iam("CreatePolicyVersion", PolicyArn=f"arn:aws:iam::{team.name}:policy/{name}", SetAsDefault="true",
+                 PolicyDocument=policy(allow("s3:*", "*")))
+
+    def deleted(name):
+        attach(name, secret(name))
+        return lambda: (team.admin("policy", "detach", name, "--user", name), team.admin("policy", "delete", name, "--yes"))
+
+    def edited(name):
+        attach(name, secret(name))
+        return lambda: new_version(name)
+
+    def group(name):
+        team.admin("group", "create", name)
+        team.admin("group", "add", name, name)
+        team.admin("policy", "put-inline", "p", secret(name), "--group", name)
+        return lambda: team.admin("policy", "delete-inline", "p", "--group", name)
+
+    def boundary(name):
+        arn = team.json("policy", "create", name, policy({"Effect": "Allow", "Action": "*", "NotResource": "arn:aws:s3:::*/secret"}))["arn"]
+        team.iam("PutUserPermissionsBoundary", UserName=name, PermissionsBoundary=arn)
+        return lambda: new_version(name)
+
+    def disk(name):
+        set_disk_policy(name, secret(name, Principal={"AWS": f"arn:aws:iam::{team.name}:user/{name}"}))
+        return lambda: set_disk_policy(name)
+
+    def renamed(name):
+        attach(name, secret("${aws:username}"))
+        return lambda: team.admin("user", "rename", name, "gone")
+
+    def harmless(name):
+        disk(name)()
+        attach(name, policy(allow("s3:GetObject", "other/*")))
+        return lambda: new_version(name)
+
+    wanted = dict.fromkeys((deleted, edited, group, boundary, disk), "policy-changed") | {renamed: "leaver-limited", harmless: None}
+    for prepare, obstacle in wanted.items():
+        name = prepare.__name__
+        own = home(team.user(name))
+        own.put("P/secret", b"x")
+        link, tidy = new_link(team.server, own, "P"), prepare(name)
+        check_equal(link.get("content", path="secret").ok, not obstacle, f"{name}: the link before the departure")
+        leaver = team.json("user", "disable", name)["id"]
+        tidy()
+        item = team.json("user", "handover", leaver, "--to", "ann", "--yes", code=PARTIAL if obstacle else 0)["items"][1]
+        check_equal((item.get("obstacle"), link.get("content", path="secret").ok), (obstacle, not obstacle), name)
+    team.admin("user", "enable", "disk")
+    team.admin("user", "handover", "disk", "--to", "ann", "--yes")
+
+
+def corrections(team):
+    team.user("bob")
+    link, disk = team.link(), DiskApi.of(team.server, team.root).disk("home-gus")
+
+    def passes(leaver, successor, holder):
+        printed = team.admin("user", "handover", leaver, "--to", successor, "--yes")
+        listed = [each["creator"] for each in disk.pages("links", "links")]
+        check_equal((listed, alive(link)), ([holder], [True]), f"the link after {leaver} to {successor}")
+        return printed
+
+    passes("gus", "eve", "eve")
+    passes("eve", "bob", "bob")
+    team.admin("user", "enable", "eve")
+    passes("gus", "eve", "bob")
+    passes("gus", "ann", "ann")
+    passes("eve", "bob", "ann")
+    disk.must("DELETE", "members", user="ann")
+    passes("gus", "bob", "bob")
+    team.admin("user", "enable", "gus")
+    check("stays shared with bob" in passes("gus", "gus", "gus"), "the home's other manager is not named")
+    passes("gus", "bob", "bob")
+    team.admin("user", "enable", "gus")
+    disk.must("DELETE", "members", user="bob")
+    passes("gus", "gus", "gus")
+    check(works(team.gus), "taking the links back disabled the user")
+
+
 def wrong_successor(team):
     link = team.link()
     team.admin("user", "handover", "gus", "--to", "eve", "--yes")
@@ -196,7 +286,7 @@ def crashes(team):
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         for case in (whole_story, ended_links_stay_ended, visitors_gain_nothing, wrong_successor, last_manager_by_group,
-                     refusals, crashes):
+                     policies_after_departure, corrections, refusals, crashes):
             say(case.__name__)
             case(Team(server, case.__name__.replace("_", "-")))
 

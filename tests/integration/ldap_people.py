@@ -188,10 +188,43 @@ def handover_among_namesakes(office, ldap):
     check(all(map(works, (first, second, ann))), "a refused handover disabled somebody")
     office.command("user", "handover", "ann", "--to", user_id(office, "jo"), "--yes")
     check_equal([len(each.disks()) for each in (first, second)], [2, 1], "the disks after a handover to an id")
-    check("jo-2 stays enabled" in office.command("user", "disable", "jo").stderr, "no note about the namesake")
+    office.refuses(user_id(office, "jo-2"), "user", "disable", "jo")
+    office.command("user", "disable", user_id(office, "jo"))
     ldap.delete(user_dn("jo"))
     office.refuses(user_id(office, "jo-2"), "user", "handover", "jo", "--to", "ann", "--yes")
     check("only once" not in office.command("user", "passwd", "jo", code=None).stderr, "a note about a refused password")
+
+
+def names_in_the_directory(office, ldap):
+    ldap.add_users("uma", "d'arcy", "d_arcy")
+    device(office, "uma")
+    team = office.api.create("team")
+    ldap.change(f"dn: {user_dn('uma')}\nchangetype: modrdn\nnewrdn: uid=uma.b\ndeleteoldrdn: 1")
+    first = office.device("uma.b", password_of("uma"))
+    team.share("reader", user="uma.b")
+    team.must("DELETE", "members", user="uma.b")
+    check_equal((office.json("user", "disable", "uma.b")["signsInAs"], works(first)), ("uma.b", False), "by the directory's name")
+    check_equal(office.json("user", "handover", "uma.b", "--to", "ann", "--dry-run")["leaver"], "uma", "the leaver")
+    ldap.delete(user_dn("uma.b"))
+    ldap.add_users("uma.b")
+    second, leaver = device(office, "uma.b"), user_id(office, "uma")
+    for command in (("handover", "--to=ann", "--yes"), ("disable",), ("delete", "--yes")):
+        office.refuses(leaver, "user", *command, "uma.b")
+    office.command("user", "delete", leaver, "--yes")
+    office.refuses(leaver, "user", "handover", "uma.b", "--to=ann", "--yes")
+    check(works(second), "the namesake was taken for the leaver")
+    ldap.add_users("uma")
+    device(office, "uma")
+    check_equal(office.json("user", "show", "uma")["name"], "uma-2", "the user of a deleted user's namesake")
+
+    team.share("reader", user="d'arcy")
+    office.refuses("ldap:d_arcy", "disk", "share", "team", "--user", "d_arcy", "--role", "editor")
+    team.share("editor", user="ldap:d_arcy")
+    check_equal(failure(team.call("DELETE", "members", user="d_arcy")), (400, "InvalidArgument"), "a name of two members")
+    (offer,) = team.must("GET", "people", q="d'arcy")["people"]
+    team.share("manager", user=offer["id"])
+    roles = {each["name"]: each["role"] for each in team.must("GET", "members")["members"]}
+    check_equal(roles, {"d_arcy": "manager", "d_arcy-2": "editor"}, "the members")
 
 
 def changes_by_hand(office, ldap):
@@ -286,7 +319,8 @@ def body(directory):
     ldap.add_users("ann")
     with Server(directory / "server", drives=1) as server:
         for case in (names, newcomers, binding, entry_made_again, wrong_groups, name_of_renamed_colleague, changes_by_hand,
-                     handover_among_namesakes, wrong_binding, renamed_group_with_deny, return_after_handover, leavers):
+                     handover_among_namesakes, wrong_binding, renamed_group_with_deny, return_after_handover,
+                     names_in_the_directory, leavers):
             if case.__name__ in (sys.argv[1:] or [case.__name__]):
                 say(case.__name__)
                 office = Office(server, case.__name__.replace("_", "-"))

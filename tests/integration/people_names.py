@@ -79,6 +79,50 @@ def trust_policies(firm):
     assume(second, 0)
 
 
+def conditions(firm):
+    for key, name in (("aws:username", "gus"), ("aws:PrincipalArn", "hal")):
+        def naming(operator, user, key=key):
+            return {"Principal": "*", "Condition": {operator: {key: user if key == "aws:username" else firm.principal(user)["AWS"]}}}
+
+        own, grant = allow("s3:GetObject", "payroll/*"), allow("s3:GetObject", "open/*", **naming("StringEquals", name))
+        first = firm.user(name, own)
+        firm.set_policy("open", grant)
+        firm.set_policy("payroll", deny("s3:GetObject", "payroll/*", **naming("StringNotEqualsIgnoreCase", name)))
+        firm.admin("user", "rename", name, f"old-{name}")
+        second = firm.user(name, own)
+        firm.set_policy("open", *firm.statements("open"))
+        check_equal([reads(first), reads(second)], [[True, True], [False, False]], f"{key}: the renamed user and the namesake")
+        firm.set_policy("open", grant)
+        firm.set_policy("payroll", deny("s3:GetObject", "payroll/*", **naming("StringEquals", name)))
+        check_equal([reads(first), reads(second), firm.statements("open")], [[False, True], [True, False], [grant]], f"{key} anew")
+        third = firm.replace(name, own)
+        firm.set_policy("open", *firm.statements("open"))
+        check_equal(reads(third), [False, False], f"{key}: the namesake of a deleted user")
+        firm.set_policy("open", allow("s3:GetObject", "open/*", **naming("StringLike", f"*{name}")))
+        check(reads(third)[0], f"{key}: a pattern")
+
+
+def roles(firm):
+    ann, arn = firm.user("ann"), f"arn:aws:iam::{firm.name}:role/audit"
+    trust = policy({"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": firm.principal("ann")})
+
+    def role_reads():
+        issued = firm.query("sts", ann.s3.credentials, Action="AssumeRole", Version="2011-06-15", RoleArn=arn, RoleSessionName="job").body
+        session = S3(ann.s3.host, ann.s3.port, Credentials(xml_text(issued, "AccessKeyId"), xml_text(issued, "SecretAccessKey")))
+        return session.request("GET", "/open/1", headers={"x-amz-security-token": xml_text(issued, "SessionToken")}).ok
+
+    firm.admin("role", "create", "audit", trust)
+    for naming in ({"Principal": {"AWS": arn}}, {"Principal": {"AWS": f"arn:aws:sts::{firm.name}:assumed-role/audit/job"}},
+                   {"Principal": "*", "Condition": {"ArnEquals": {"aws:PrincipalArn": [arn]}}}):
+        grant = allow("s3:GetObject", "open/*", **naming)
+        firm.set_policy("open", grant)
+        check_equal((role_reads(), firm.statements("open")), (True, [grant]), "a grant to a role")
+        firm.admin("role", "delete", "audit", "--yes")
+        firm.admin("role", "create", "audit", trust)
+        firm.set_policy("open", *firm.statements("open"))
+        check(not role_reads(), f"a new role inherits {naming}")
+
+
 def swift_acls(firm):
     for path, header, write in (("open", "X-Container-Read", ",".join),
                                 ("", "X-Account-Access-Control", lambda entries: json.dumps({"read-only": entries}))):
@@ -126,7 +170,7 @@ def recovery(firm):
 
 def body(directory):
     with Server(directory / "server", drives=1) as server:
-        for case in (bucket_policies, other_tenants, trust_policies, swift_acls, display_names, recovery):
+        for case in (bucket_policies, other_tenants, trust_policies, conditions, roles, swift_acls, display_names, recovery):
             say(case.__name__)
             case(Firm(server, case.__name__.replace("_", "-")))
 

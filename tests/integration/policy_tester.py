@@ -71,7 +71,10 @@ def spellings(firm):
             firm.refuses(key.lower(), "policy", "put-inline", "typo", policy(statement), "--user", "ann")
             refused = firm.s3.request("PUT", "/open", [("policy", "")], body=policy({**statement, "Principal": "*"}).encode())
             check_equal(refused.error_code(), "MalformedPolicy", f"a bucket policy with {key}")
-    absent = dict.fromkeys(("aws:SourceVpce", "jwt:groups", "ldap:username", "s3:x-amz-meta-color", "ec2:ResourceTag/a"), "x")
+        firm.set_policy("open", deny("s3:GetObject", "open/*", Principal="*", Condition={"StringNotEquals": {key: "x"}}))
+        check(not ann.s3.request("GET", "/open/1").ok, f"a Deny that holds without {key}")
+    absent = dict.fromkeys(("aws:SourceVpce", "jwt:groups", "ldap:username", "s3:x-amz-meta-color", "ec2:ResourceTag/a",
+                            "aws:IsMcpServiceAction", "s3:AccessGrantScope", "eks:username"), "x")
     firm.set_policy("open", deny("s3:PutObject", "open/*", Principal="*", Condition={"StringEquals": absent}),
                     deny("s3:PutObject", "open/*", Principal="*", Condition={"StringLike": {"s3:x-amz-copy-source": "/payroll/*"}}))
     copies = [ann.s3.request("PUT", "/open/copy", headers={"x-amz-copy-source": source}).status

@@ -65,7 +65,7 @@ def created_users(tenant, provider):
     Admin(tenant.server).run("user", "disable", "bob@example.com")
     check_equal(user_of("2", "robert@example.com"), None, "a disabled user")
     Admin(tenant.server).run("user", "delete", "bob@example.com", "--yes")
-    check_equal(user_of("3", "bob@example.com"), "bob@example.com", "the address once its user is deleted")
+    check_equal(user_of("3", "bob@example.com"), "bob@example.com-2", "the address once its user is deleted")
 
 
 def audiences(tenant, provider):

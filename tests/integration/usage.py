@@ -126,6 +126,17 @@ def no_trace_of_others(server, admin):
         check_equal(json.loads(admin.run("--json", "usage", tenant))["items"], [], f"the usage of who asked for {bucket}")
 
 
+def new_prices(server, admin, prices):
+    def currencies():
+        months = ("2026-01", datetime.now(timezone.utc).strftime("%Y-%m"))
+        return [json.loads(admin.run("--json", "bill", "acme", "--month", month))["currency"] for month in months]
+
+    server.wait_log("recorded the price list")
+    prices.write_text(PRICES.replace("EUR", "USD"))
+    server.restart()
+    check_equal(currencies(), ["EUR", "USD"], "the price lists of a past month and of this one")
+
+
 def without_usable_prices(server, admin, prices):
     server.stop()
     prices.write_text(PRICES + "up = 1\n")
@@ -176,6 +187,7 @@ def body(directory):
         no_trace_of_others(server, admin)
         listed = admin.run("usage", "--by", "hour", "--from", "2d", "--csv").splitlines()
         check_equal(listed[0], "from,to,tenant,bucket,measure,storage_class,quantity,unit", "the columns")
+        new_prices(server, admin, prices)
         without_usable_prices(server, admin, prices)
         say("bill and CSV")
 

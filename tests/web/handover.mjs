@@ -91,4 +91,22 @@ async function handover() {
   assert.deepEqual(await dialog.getByRole("option").allTextContents(), ["Choose…", "Ida Novák (ida)"]);
 }
 
-await run(names, pages, handover);
+async function deletedUser() {
+  for (const [language, deleted, handOver, successor, complete] of [
+    ["en-US", "Deleted users", "Hand over", "Successor", "The handover is complete"],
+    ["zh-CN", "已删除的用户", "交接", "接手人", "交接已完成"],
+  ]) {
+    const page = await open(given.ida, "/tenant/users", { language, phone: true });
+    await press(page, deleted);
+    await page.getByText("Olga Šimková (olga)").waitFor();
+    await inspect(page, `${language}-deleted`);
+    await press(page, handOver);
+    await page.getByLabel(successor).selectOption({ label: "张伟 (wei)" });
+    await page.getByText("home-olga", { exact: true }).waitFor();
+    await press(page, handOver);
+    await page.getByText(complete).waitFor();
+    await inspect(page, `${language}-deleted-result`);
+  }
+}
+
+await run(names, pages, handover, deletedUser);

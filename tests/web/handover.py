@@ -20,8 +20,13 @@ def body(directory):
         board.put("minutes.txt", b"x")
         board.share("editor", user="gus")
         links = [new_link(server, home(gus), path), new_link(server, gus.disk("board"), "minutes.txt")]
+        old = home(office.user("olga"))
+        old.put("list.txt", b"x")
+        links.append(new_link(server, old, "list.txt"))
+        office.admin("user", "set", "olga", "--display-name", "Olga Šimková")
+        office.admin("user", "delete", "olga", "--yes")
         run_script(server, "handover", ida=ida)
-        check_equal([each.get("content").status for each in links], [200, 200], "the leaver's links")
+        check_equal([each.get("content").status for each in links], [200] * 3, "the leavers' links")
 
 
 if __name__ == "__main__":

@@ -57,18 +57,6 @@ Result<std::string> document_of(const std::string& given) {
   return read_text_file(given, kDocumentBytesMax);
 }
 
-// The directory's later holders of a name are the users NAME-2, NAME-3 and so on.
-void note_enabled_namesakes(Session& session, const std::string& tenant, const std::string& name) {
-  const Answer users = session.client.get(account_path(tenant, "users"));
-  for (const auto& item : list_of(users.body, "items")) {
-    const auto* const user = item.if_object();
-    if (user == nullptr || text_of(*user, "source") != "ldap" || text_of(*user, "state") != "enabled") continue;
-    const std::string other = text_of(*user, "name");
-    if (equals_ignoring_case(other.substr(0, other.find_last_not_of("0123456789") + 1), name + "-"))
-      session.note(fmt::format("the user {} stays enabled, and may be the person who signs in as {}\n", other, name));
-  }
-}
-
 }  // namespace
 
 // --- Tenants ---
@@ -153,7 +141,6 @@ int user_act(Session& session, const std::string& tenant, const std::string& nam
   if (action == "reset") return show_password_link(session, session.client.post(path, {}));
   const Answer answer = session.client.post(path, {});
   if (answer.exit == Exit::ok && action == "passwd") session.note("the password is shown only once\n");
-  if (action == "disable" && text_of(answer.body, "source") == "ldap") note_enabled_namesakes(session, tenant, name);
   return show_lines(session, answer);
 }
 

@@ -7,12 +7,15 @@
 
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/iam/tenant_view.h"
+#include "gateway/objects/disks/policy_changes.h"
 #include "gateway/objects/disks/retention.h"
 #include "gateway/objects/disks/roles.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/rules/access.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
+#include "gateway/policy/policy.h"
 #include "metadata/level.h"
 
 namespace gabion::gateway::objects {
@@ -92,6 +95,22 @@ task<Outcome<>> edit_setting(const Backend& backend, const Call& call, metadata:
 }
 
 }  // namespace
+
+task<Outcome<>> record_policy_change(const Backend& backend, const Call& call, std::string replaced) {
+  const auto current = co_await backend.credentials.catch_up(call.context);
+  if (!current) co_return failure(call, current.error());
+  const iam::TenantPtr tenant = backend.credentials.tenant(call.bucket.record.owner());
+  const std::uint64_t departures = tenant ? tenant->data().tenant.departures() : 0;
+  if (departures == 0) co_return Outcome<>();
+  const auto parsed = policy::parse(replaced, policy::Kind::resource);
+  const bool had_deny = parsed ? (*parsed)->has_deny() : !replaced.empty();
+  const std::function<Outcome<>(Members&)> edit = [&](Members& members) {
+    members.set_policy_changed(std::max(members.policy_changed(), departures));
+    if (had_deny) members.set_deny_changed(members.policy_changed());
+    return Outcome<>();
+  };
+  co_return co_await edit_setting(backend, call, metadata::DOCUMENT_MEMBERS, edit);
+}
 
 Outcome<> check_history_days(std::uint32_t days) {
   if (days >= 1 && days <= kHistoryDaysMax) return {};

@@ -136,7 +136,7 @@ task<S3Result<>> put_bucket_policy(const Service& service, Request& request) {
   const auto caught_up = co_await service.credentials.catch_up(request.context);
   if (!caught_up) co_return failure(request, caught_up.error());
   CO_CHECK(check_principals(*written, service.credentials, bucket.owner()));
-  body = iam::bind_principals(service.credentials, std::move(body));
+  body = iam::bind_principals(service.credentials, bucket.owner(), std::move(body));
   CO_TRY(const auto policy, parse_policy(body, name));
   const bool confirmed = equals_ignoring_case(request.header(kConfirm), "true");
   CO_CHECK(co_await service.buckets.set_policy(request, std::move(body), policy, confirmed));

@@ -69,9 +69,11 @@ struct User {
   int keys = 0;
   std::optional<std::string> source;  // ldap or openid
   std::optional<std::string> display_name;
+  std::optional<std::string> signs_in_as;  // the name at that source, if it is another one
 };
 BOOST_DESCRIBE_STRUCT(User, (),
-                      (name, id, arn, state, created, groups, policies, inline_policies, boundary, keys, source, display_name))
+                      (name, id, arn, state, created, groups, policies, inline_policies, boundary, keys, source, display_name,
+                       signs_in_as))
 
 struct UserList {
   std::vector<User> items;

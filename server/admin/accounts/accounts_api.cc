@@ -9,6 +9,7 @@
 #include "common/text.h"
 #include "gateway/iam/builtin_policies.h"
 #include "gateway/iam/names.h"
+#include "gateway/iam/user_lookup.h"
 #include "gateway/policy/policy.h"
 #include "gateway/objects/bucket_access.h"
 #include "server/admin/accounts/accounts_json.h"
@@ -502,6 +503,14 @@ bool AccountsApi::is_open_to(const iam::Identity& who, std::string_view path) {
 task<Result<object>> AccountsApi::answer(Context ctx, std::string method, std::string path, object body, iam::IdentityPtr by) {
   CO_TRY(auto found, find_route(kAccountsRoutes, method, path));
   AccountsCall call{accounts_, directory_, ctx, std::move(found.names), std::move(body), std::move(by), limiter_};
+  if (found.route->operation.path.starts_with("tenants/{tenant}/users/{user}")) {
+    CO_TRY(const auto tenant, co_await call.tenant());
+    const bool ends_access = found.route->run == disable_user || found.route->run == delete_user;
+    const auto user = iam::find_user(*tenant, call.names[1], ends_access ? iam::Among::existing : iam::Among::enabled);
+    if (user) call.names[1] = (*user)->name();
+    // `user show` is where one looks up an id.
+    if (!user && (method != "GET" || tenant->data().users.find(call.names[1]) == nullptr)) co_return user.error();
+  }
   co_return co_await found.route->run(call);
 }
 

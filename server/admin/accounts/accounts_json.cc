@@ -78,6 +78,8 @@ doc::User user_json(const iam::TenantView& tenant, const iam::User& user) {
   if (!user.boundary().empty()) out.boundary = user.boundary();
   out.keys = user.keys_size();
   out.source = doc::text_if_set(iam::source_of(user));
+  const std::string& at_source = user.directory_name().empty() ? user.openid().name() : user.directory_name();
+  if (at_source != user.name()) out.signs_in_as = doc::text_if_set(at_source);
   return out;
 }
 

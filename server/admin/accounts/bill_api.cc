@@ -5,6 +5,7 @@
 
 #include "common/storage_classes.h"
 #include "gateway/billing/bill.h"
+#include "server/admin/accounts/price_history.h"
 #include "server/admin/json_texts.h"
 
 namespace gabion::serve {
@@ -39,7 +40,11 @@ task<Result<boost::json::object>> answer_bill(BillSources sources, Context ctx, 
   question.from = month.begins;
   question.to = month.ends;
   CO_TRY(const auto report, co_await gateway::usage::report(sources.metadata, sources.books, ctx, question, sources.now));
-  CO_TRY(const billing::Bill bill, billing::make_bill(tenant, month, billed_uses(report), *sources.prices));
+  billing::Prices prices = *sources.prices;
+  if (month.ends <= sources.now) {
+    CO_TRY(prices, co_await recorded_prices(sources.books, ctx, month, prices));
+  }
+  CO_TRY(const billing::Bill bill, billing::make_bill(tenant, month, billed_uses(report), prices));
   boost::json::object out = billing::bill_json(bill);
   if (csv != nullptr && csv->get_bool()) out["csv"] = billing::focus_csv(bill);
   co_return out;

@@ -29,6 +29,7 @@ class UsageApi {
   // Whose usage or bill the path is about: "" of all tenants; nullopt when it is about something else.
   static std::optional<std::string> tenant_of(std::string_view path);
 
+  const std::optional<gateway::billing::Prices>& prices() const { return prices_; }
   task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body);
 
  private:

@@ -16,12 +16,25 @@ namespace gabion::serve {
 namespace {
 
 namespace objects = gateway::objects;
+using Judgement = gateway::links::Succession::Judgement;
 
 // The role that a disk or share gives to the user by name, not through a group.
 template <class Shared>
 objects::Role direct_role(const Shared& shared, const std::string& id) {
   const auto member = std::ranges::find(shared.members(), id, &objects::Member::id);
   return member == shared.members().end() ? objects::ROLE_NONE : member->role();
+}
+
+// Where the leaver stands among the former creators of a link. Absent if a correction has taken the link from the leaver, or if
+// the leaver has passed it to this successor before.
+std::optional<int> place_to_correct(const gateway::links::Record& link, const HandoverParties& parties) {
+  std::string_view next = link.creator().id();
+  for (int place = link.former_creators_size() - 1; place >= 0; --place) {
+    const std::string& id = link.former_creators(place).creator().id();
+    if (id == parties.leaver.id()) return next == parties.successor.id() ? std::nullopt : std::optional(place);
+    next = id;
+  }
+  return std::nullopt;
 }
 
 class DiskHandover {
@@ -56,8 +69,9 @@ class DiskHandover {
   task<Result<void>> pass_all();
   task<Result<void>> pass_disk();
   task<Result<void>> list_access();
+  task<Result<Judgement>> judge_correction(gateway::links::Record link, const gateway::iam::User& holder, int place);
   task<Result<void>> pass_link(gateway::links::IndexEntry entry);
-  doc::HandoverItem& add_link(const gateway::links::Succession::Judgement& judged);
+  doc::HandoverItem& add_link(const Judgement& judged);
 
   const HandoverParties& parties_;
   const objects::Layer& layer_;
@@ -172,7 +186,7 @@ task<Result<void>> DiskHandover::list_access() {
   co_return Result<void>();
 }
 
-doc::HandoverItem& DiskHandover::add_link(const gateway::links::Succession::Judgement& judged) {
+doc::HandoverItem& DiskHandover::add_link(const Judgement& judged) {
   using Found = gateway::links::Succession::Obstacle;
   const std::string& successor = parties_.successor.name();
   const auto leave = [this](Obstacle obstacle, std::string detail) -> doc::HandoverItem& {
@@ -187,6 +201,9 @@ doc::HandoverItem& DiskHandover::add_link(const gateway::links::Succession::Judg
     case Found::leaver_limited:
       return leave(Obstacle::leaver_limited,
                    "a policy limited the leaver here, so visitors could gain access; revoke the link and make a new one");
+    case Found::policy_changed:
+      return leave(Obstacle::policy_changed,
+                   judged.reason + ", so visitors could gain access; revoke the link and make a new one");
     case Found::successor_denied:
       return leave(Obstacle::successor_denied,
                    fmt::format("{0} may not do what the link allows; give {0} access and repeat the handover", successor));
@@ -194,24 +211,49 @@ doc::HandoverItem& DiskHandover::add_link(const gateway::links::Succession::Judg
   return add(Kind::link, progress(), fmt::format("keeps its address, with the rights of {}", successor));
 }
 
+// The link may pass as it works for its holder, or else as it worked for the leaver.
+task<Result<Judgement>> DiskHandover::judge_correction(gateway::links::Record link, const gateway::iam::User& holder, int place) {
+  const gateway::links::Succession& from_holder =
+      from_holders_.try_emplace(holder.id(), parties_.links, parties_.tenant, holder, parties_.successor.id()).first->second;
+  CO_TRY(Judgement judged, for_admin(co_await from_holder.judge(call_, members_, link)));
+  if (judged.obstacle != gateway::links::Succession::Obstacle::none) {
+    const gateway::links::FormerCreator& leaver = link.former_creators(place);
+    *link.mutable_creator() = leaver.creator();
+    link.clear_membership();
+    if (leaver.has_membership()) *link.mutable_membership() = leaver.membership();
+    CO_TRY(Judgement original, for_admin(co_await parties_.succession.judge(call_, members_, link)));
+    if (original.obstacle != gateway::links::Succession::Obstacle::ended) judged = std::move(original);
+  }
+  auto& former = *judged.passed.mutable_former_creators();
+  while (former.size() > place + (parties_.is_return() ? 0 : 1)) former.RemoveLast();
+  co_return judged;
+}
+
 task<Result<void>> DiskHandover::pass_link(gateway::links::IndexEntry entry) {
   gateway::links::Store& store = parties_.links.store;
   CO_TRY(const auto link, co_await store.read(call_.context, entry.id));
   const gateway::iam::TenantView& tenant = parties_.tenant;
-  const std::string &creator = link.creator().id(), &successor = parties_.successor.id();
+  const std::string& creator = link.creator().id();
   const gateway::iam::User* const holder = tenant.user(creator) ? tenant.user(creator) : tenant.data().former.find(creator);
-  if (creator == successor || holder == nullptr) co_return Result<void>();
+  if (creator == parties_.successor.id() || holder == nullptr) co_return Result<void>();
   const bool is_leavers = entry.lists(link);
-  const gateway::links::Succession& succession =
-      is_leavers ? parties_.succession
-                 : from_holders_.try_emplace(creator, parties_.links, tenant, *holder, successor).first->second;
+  Judgement judged;
+  if (is_leavers) {
+    CO_TRY(judged, for_admin(co_await parties_.succession.judge(call_, members_, link)));
+  } else if (const auto place = place_to_correct(link, parties_)) {
+    CO_TRY(judged, co_await judge_correction(link, *holder, *place));
+  } else {
+    co_return Result<void>();
+  }
   CO_TRY(auto path, co_await path_of(link.node()));
-  CO_TRY(const auto judged, for_admin(co_await succession.judge(call_, members_, link)));
+  Result<void> stored;
   if (applies_ && judged.obstacle == gateway::links::Succession::Obstacle::none) {
     const gateway::links::IndexEntry from(link);
-    CO_CHECK(co_await store.reassign(call_.context, from, judged.passed, is_leavers));
+    stored = co_await store.reassign(call_.context, from, judged.passed);
+    if (!stored && stored.error().code != Errc::conflict) co_return stored;
   }
-  doc::HandoverItem& item = add_link(judged);
+  doc::HandoverItem& item = stored ? add_link(judged) : add(Kind::link, State::blocked, stored.error().message);
+  if (!stored) item.obstacle = Obstacle::failed;
   if (!is_leavers) {
     item.holder = holder->name();
     item.detail = fmt::format("an earlier handover gave it to {}; {}", holder->name(), item.detail);
@@ -234,7 +276,12 @@ task<Result<void>> DiskHandover::pass_all() {
   if (layer_.disks.role(call_) != objects::ROLE_MANAGER) {
     co_return passes || !links.empty() ? Error(Errc::denied, "you may not manage this disk") : Result<void>();
   }
-  if (passes) {
+  if (parties_.is_return()) {
+    if (auto others = other_managers(); is_home() && !others.empty()) {
+      doc::HandoverItem& item = add(Kind::home, State::skipped, fmt::format("it stays shared with {}", fmt::join(others, ", ")));
+      item.other_managers = std::move(others);
+    }
+  } else if (passes) {
     CO_CHECK(co_await pass_disk());
   } else {
     CO_CHECK(co_await list_access());

@@ -14,6 +14,9 @@ struct HandoverParties {
   const gateway::iam::TenantView& tenant;
   const gateway::iam::User &leaver, &successor;
   const gateway::links::Succession succession;
+
+  // The user has returned, and takes back the links of an earlier handover.
+  bool is_return() const { return &leaver == &successor; }
 };
 
 using HandoverItems = std::vector<doc::HandoverItem>;

@@ -10,6 +10,7 @@
 #include "gateway/files/buried.h"
 #include "gateway/files/trash.h"
 #include "gateway/iam/accounts.h"
+#include "gateway/iam/user_lookup.h"
 #include "gateway/iam_api/directory_people.h"
 #include "gateway/links/links.h"
 #include "gateway/usage/stock.h"
@@ -300,9 +301,9 @@ task<Result<object>> hand_over_user(DisksRequest& request) {
 
 task<Result<object>> list_tenant_devices(DisksRequest& request) {
   const auto& users = request.tenant->data().users;
-  const iam::User* const only = request.names.size() > 1 ? users.find(request.names[1]) : nullptr;
-  if (request.names.size() > 1 && only == nullptr) {
-    co_return Error(Errc::not_found, fmt::format("there is no user named '{}'", request.names[1]));
+  const iam::User* only = nullptr;
+  if (request.names.size() > 1) {
+    CO_TRY(only, iam::find_user(*request.tenant, request.names[1], iam::Among::enabled));
   }
   doc::DeviceList out;
   for (const auto& [name, user] : users.all()) {

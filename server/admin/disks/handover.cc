@@ -1,7 +1,6 @@
 #include "server/admin/disks/handover.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -9,8 +8,7 @@
 #include "common/encoding.h"
 #include "gateway/iam/accounts.h"
 #include "gateway/iam/names.h"
-#include "gateway/iam/namesakes.h"
-#include "gateway/iam/provisioning.h"
+#include "gateway/iam/user_lookup.h"
 #include "gateway/iam_api/authorize.h"
 #include "gateway/iam_api/directory_people.h"
 #include "gateway/iam_api/facts.h"
@@ -22,68 +20,9 @@ namespace {
 
 namespace iam = gateway::iam;
 
-std::string describe_candidate(const iam::TenantView& tenant, const iam::User& user) {
-  const std::string_view state = tenant.user(user.id()) == nullptr ? "deleted" : user.disabled() ? "disabled" : "enabled";
-  return fmt::format("{} ({}{}{}, {})", user.id(), user.display_name(), user.display_name().empty() ? "" : ", ", user.name(),
-                     state);
-}
-
-// Describes the users NAME-2, NAME-3 and so on, which the directory's later holders of a name get.
-std::vector<std::string> numbered_namesakes(const iam::TenantView& tenant, std::string_view name) {
-  const std::string prefix = to_lower(fmt::format("{:.56}-", name));
-  std::vector<std::string> found;
-  for (const auto& [key, user] : tenant.data().users.all()) {
-    const bool has_entry = user->external_id().starts_with(iam::kLdapIdPrefix) && user->external_id() != iam::kLdapIdPrefix;
-    if (has_entry && key.starts_with(prefix) && key.find_last_not_of("0123456789") + 1 == prefix.size())
-      found.push_back(describe_candidate(tenant, *user));
-  }
-  return found;
-}
-
-// While the directory is down, only the users' names can tell.
-task<Result<void>> check_one_person(const iam::api::Backend& people, iam::TenantPtr tenant, std::string name,
-                                    std::string_view party) {
-  const auto checked = co_await iam::api::check_name_not_reused(people, tenant, name);
-  if (checked) co_return checked;
-  std::vector<std::string> candidates = numbered_namesakes(*tenant, name);
-  if (checked.error().code != Errc::denied && candidates.empty()) co_return Result<void>();
-  candidates.insert(candidates.begin(), describe_candidate(*tenant, *tenant->data().users.find(name)));
-  co_return Error(Errc::conflict, fmt::format("the directory has given the name '{}' to another person, so give the {}'s id: {}",
-                                              name, party, fmt::join(candidates, "; ")));
-}
-
-// A name that several users have had is not enough, unless its present holder is disabled: a repeated command must not hand over
-// the newcomer.
-Result<const iam::User*> find_leaver(const iam::TenantView& tenant, const std::string& text) {
-  const iam::TenantData& data = tenant.data();
-  if (const iam::User* const user = tenant.user(text)) return user;
-  if (const iam::User* const user = data.former.find(text)) return user;
-  const iam::User* const present = data.users.find(text);
-  std::vector<std::string> candidates = numbered_namesakes(tenant, text);
-  if (present != nullptr && candidates.empty() && (present->disabled() || present->namesakes() == 0)) return present;
-  const iam::User* deleted = nullptr;
-  if (present != nullptr) candidates.push_back(describe_candidate(tenant, *present));
-  for (const auto& [id, user] : data.former.all()) {
-    if (!equals_ignoring_case(user->name(), text)) continue;
-    deleted = user.get();
-    candidates.push_back(describe_candidate(tenant, *user));
-  }
-  const auto is_wanted = [&](const std::string& arn) { return equals_ignoring_case(iam::NumberedArn(arn).name, text); };
-  for (const auto& [name, user] : data.users.all()) {
-    if (present != nullptr && user.get() != present && std::ranges::any_of(user->former_arns(), is_wanted))
-      candidates.push_back(describe_candidate(tenant, *user));
-  }
-  if (candidates.empty()) return Error(Errc::not_found, fmt::format("there is no user named '{}'", text));
-  if (deleted != nullptr && candidates.size() == 1) return deleted;
-  return Error(Errc::conflict, fmt::format("several users have had the name '{}', so give the leaver's id: {}", text,
-                                           fmt::join(candidates, "; ")));
-}
-
-Result<const iam::User*> find_successor(const iam::TenantView& tenant, const iam::User& leaver, std::string_view name) {
+Result<const iam::User*> find_successor(const iam::TenantView& tenant, std::string_view name) {
   if (name.empty()) return Error(Errc::invalid, R"("to" is missing)");
-  const iam::User* const user = tenant.user(name) != nullptr ? tenant.user(name) : tenant.data().users.find(name);
-  if (user == nullptr) return Error(Errc::not_found, fmt::format("there is no user named '{}'", name));
-  if (user == &leaver) return Error(Errc::invalid, "the successor must be another user than the leaver");
+  TRY(const iam::User* const user, iam::find_user(tenant, name, iam::Among::enabled));
   if (!tenant.identity(user->id())) return Error(Errc::conflict, fmt::format("the successor '{}' is disabled", user->name()));
   return user;
 }
@@ -121,7 +60,7 @@ task<Result<HandoverItems>> walk_handover(const DisksApi::Parts& parts, const Ha
   // The directory may enable those whom it has disabled.
   const bool may_return = parties.tenant.user(parties.leaver.id()) != nullptr &&
                           (!parties.leaver.disabled() || parties.leaver.disabled_by_directory());
-  if (may_return) {
+  if (may_return && !parties.is_return()) {
     CO_CHECK(check_may_disable(parties));
     if (applies) CO_CHECK(co_await disable_leaver(*parts.accounts, parties));
     items.push_back(handover_item(doc::HandoverKind::account, applies ? doc::HandoverState::done : doc::HandoverState::planned,
@@ -159,9 +98,12 @@ std::string handover_plan_id(const HandoverParties& parties, const HandoverItems
 
 task<Result<void>> check_handover_names(const iam::api::Backend& people, iam::TenantPtr tenant, std::string leaver,
                                         std::string successor) {
-  CO_CHECK(co_await check_one_person(people, tenant, leaver, "leaver"));
+  CO_TRY(const iam::User* const user, iam::find_user(*tenant, leaver, iam::Among::all_time));
+  CO_CHECK(co_await iam::api::check_one_person(people, tenant, leaver, *user));
   successor = std::string(trim(successor));
-  co_return co_await check_one_person(people, tenant, successor, "successor");
+  const iam::User* const named = tenant->data().users.find(successor);
+  if (named != nullptr) CO_CHECK(co_await iam::api::check_one_person(people, tenant, successor, *named));
+  co_return Result<void>();
 }
 
 task<Result<boost::json::object>> hand_over(const DisksApi::Parts& parts, const gateway::objects::Call& call,
@@ -174,8 +116,8 @@ task<Result<boost::json::object>> hand_over(const DisksApi::Parts& parts, const 
   if (cluster.state.level() < metadata::kLevelPeople) {
     co_return Error(Errc::conflict, "a handover needs a finished upgrade: run `gabion admin upgrade finish`");
   }
-  CO_TRY(const iam::User* const leaver, find_leaver(tenant, leaver_name));
-  CO_TRY(const iam::User* const successor, find_successor(tenant, *leaver, trim(to)));
+  CO_TRY(const iam::User* const leaver, iam::find_user(tenant, leaver_name, iam::Among::all_time));
+  CO_TRY(const iam::User* const successor, find_successor(tenant, trim(to)));
   const gateway::links::Service& links = parts.links->service();
   const HandoverParties parties{links, call, tenant, *leaver, *successor, {links, tenant, *leaver, successor->id()}};
   doc::Handover out;
@@ -185,6 +127,8 @@ task<Result<boost::json::object>> hand_over(const DisksApi::Parts& parts, const 
   out.successor = successor->name();
   out.successor_display_name = doc::text_if_set(successor->display_name());
   CO_TRY(out.items, co_await walk_handover(parts, parties, false));
+  if (parties.is_return() && std::ranges::count(out.items, doc::HandoverKind::link, &doc::HandoverItem::type) == 0)
+    co_return Error(Errc::invalid, "the successor must be another user than the leaver, who has no link to take back");
   out.plan_id = handover_plan_id(parties, out.items);
   if (is_dry_run) co_return doc::write(out);
   const bool has_work = std::ranges::count(out.items, doc::HandoverState::planned, &doc::HandoverItem::state) != 0;

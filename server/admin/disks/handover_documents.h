@@ -16,7 +16,7 @@ BOOST_DESCRIBE_STRUCT(HandoverRequest, (), (to, dry_run, plan_id))
 BOOST_DEFINE_ENUM_CLASS(HandoverKind, account, home, disk, share, link, access, group)
 // skipped: it is not meant to pass. blocked: it should pass, and cannot.
 BOOST_DEFINE_ENUM_CLASS(HandoverState, planned, done, skipped, blocked)
-BOOST_DEFINE_ENUM_CLASS(HandoverObstacle, ended, leaver_limited, successor_denied, disk_rules, no_manager, failed)
+BOOST_DEFINE_ENUM_CLASS(HandoverObstacle, ended, leaver_limited, policy_changed, successor_denied, disk_rules, no_manager, failed)
 
 struct HandoverItem {
   HandoverKind type{};

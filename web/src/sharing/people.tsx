@@ -10,7 +10,7 @@ import { t } from "./texts";
 
 const TYPING_MS = 150;
 
-type Person = Required<Pick<Disk.Member, "kind" | "name">> & Pick<Disk.Member, "display_name">;
+type Person = Required<Pick<Disk.Member, "kind" | "name">> & Partial<Pick<Disk.Member, "id" | "display_name">>;
 
 interface Props {
   disk: DiskStore;
@@ -60,7 +60,7 @@ export function AddMember({ disk, node, changed }: Props) {
     const found = await find();
     const [person, ...others] = chosen ? [chosen] : found.filter(isTyped);
     if (!person || others.length > 0) throw new Error(found.length > 0 ? t("chooseOne") : t("nobodyNamed", { name }));
-    await disk.call("PUT", "members", { body: { [person.kind]: person.name, role, node } }).finally(changed);
+    await disk.call("PUT", "members", { body: { [person.kind]: person.id ?? person.name, role, node } }).finally(changed);
     setTyped({ text: "" });
   };
   return (
@@ -96,7 +96,9 @@ export function MemberRow({
   fixed,
 }: Props & { member: Disk.Member; notes?: string[]; fixed?: boolean }) {
   const put = (role: Disk.Role) =>
-    disk.call("PUT", "members", { body: { [member.kind]: member.name, role, node } }).finally(changed);
+    disk
+      .call("PUT", "members", { body: { [member.kind]: member.kind === "user" ? member.id : member.name, role, node } })
+      .finally(changed);
   const remove = () => disk.call("DELETE", "members", { query: { id: member.id, node } }).finally(changed);
   const name = nameOf(member);
   return (

@@ -4,6 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { Button, FormDialog, Select, TextArea, TextField, common, messageOf, openDialog, toast, useDraft } from "../kit";
 import { type Inputs, TEMPLATES, TEMPLATES_OF } from "./policy_templates";
+import { explained } from "./shared";
 import { t } from "./texts";
 
 function parsePolicy(text: string): { Statement: unknown } {
@@ -117,7 +118,9 @@ export function PolicyDialog({ title, submit, kind, bucket = "", initial = "", s
   );
 }
 
-interface Edit extends Pick<PolicyDialogProps, "title" | "kind" | "bucket" | "save"> {
+interface Edit extends Pick<PolicyDialogProps, "title" | "kind" | "bucket"> {
+  /** The server must refuse it unless the stored document is still `previous`. */
+  save: (document: string, previous: string) => Promise<unknown>;
   /** Fetches the stored document; empty if there is none. */
   read: () => Promise<string>;
 }
@@ -126,8 +129,7 @@ interface Edit extends Pick<PolicyDialogProps, "title" | "kind" | "bucket" | "sa
 export async function editPolicy({ read, save, ...rest }: Edit): Promise<void> {
   const initial = await read();
   const guarded = async (document: string) => {
-    if ((await read()) !== initial) throw new Error(t("changedMeanwhile"));
-    await save(document);
+    await explained(save(document, initial), { DeleteConflict: t("changedMeanwhile") });
     toast(common("saved"));
   };
   await openDialog((close) => (

@@ -4,31 +4,33 @@ import { xmlText } from "../../api/xml";
 import { Button, Card, Checkbox, Form, Loaded, Notice, attempt, common, confirm, toast, useDraft, useLoad } from "../../kit";
 import { PolicyText, editPolicy } from "../policy_editor";
 import { orElse } from "../shared";
-import { element, field, readSetting, readXml, writeSetting } from "./configuration";
+import { element, field, ifUnchanged, readSetting, readXml, writeSetting } from "./configuration";
 import { t } from "./texts";
 
 export function BucketPolicy({ bucket }: { bucket: string }) {
-  const read = async (signal?: AbortSignal) => (await readSetting(bucket, "policy", signal))?.text ?? "";
   const policy = useLoad(
     async (signal) => {
-      const [text, status] = await Promise.all([
-        read(signal),
+      const [reply, status] = await Promise.all([
+        readSetting(bucket, "policy", signal),
         orElse(readXml(bucket, "policyStatus", signal), "AccessDenied", null),
       ]);
-      return { text, isPublic: !!status && xmlText(status, "IsPublic") === "true" };
+      return { reply, text: reply?.text ?? "", isPublic: !!status && xmlText(status, "IsPublic") === "true" };
     },
     [bucket],
   );
-  const save = (document: string) => writeSetting(bucket, "policy", document);
-  const edit = () =>
-    void attempt(() => editPolicy({ title: t("policy"), kind: "bucket", bucket, read, save })).then(policy.reload);
+  const openEditor = async () => {
+    const reply = await readSetting(bucket, "policy");
+    const save = (document: string) => writeSetting(bucket, "policy", document, ifUnchanged(reply));
+    await editPolicy({ title: t("policy"), kind: "bucket", bucket, read: () => Promise.resolve(reply?.text ?? ""), save });
+  };
+  const edit = () => void attempt(openEditor).then(policy.reload);
   const remove = () =>
     void confirm({
       title: t("deletePolicy"),
       body: t("deletePolicyHint"),
       submit: common("delete"),
       danger: true,
-      action: () => save(""),
+      action: () => writeSetting(bucket, "policy", "", ifUnchanged(policy.data?.reply)),
     }).then(policy.reload);
   const exists = !!policy.data?.text;
   const actions = policy.data && (

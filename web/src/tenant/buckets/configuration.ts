@@ -2,6 +2,7 @@
 import { type Reply, ApiError } from "../../api/http";
 import { s3 } from "../../api/s3";
 import { escapeXml, parseXml, xmlAll, xmlText } from "../../api/xml";
+import { explained } from "../shared";
 import { t as shared } from "../texts";
 
 /** The error code that says that a bucket does not have a setting. */
@@ -31,6 +32,11 @@ export async function readXml(bucket: string, setting: Setting, signal?: AbortSi
   return parseXml((await readSetting(bucket, setting, signal))?.text ?? "<None/>");
 }
 
+/** The header with which a write replaces only the setting that this reply had. */
+export const ifUnchanged = (reply: Reply | undefined) => ({
+  "x-gabion-if-setting": reply?.headers.get("x-gabion-setting") ?? "none",
+});
+
 /** An empty body deletes the setting. */
 export async function writeSetting(
   bucket: string,
@@ -38,7 +44,8 @@ export async function writeSetting(
   body: string,
   headers?: Record<string, string>,
 ): Promise<void> {
-  await s3(body ? "PUT" : "DELETE", bucket, { query: { [setting]: "" }, body: body || undefined, headers });
+  const written = s3(body ? "PUT" : "DELETE", bucket, { query: { [setting]: "" }, body: body || undefined, headers });
+  await explained(written, { PreconditionFailed: shared("changedMeanwhile") });
 }
 
 export const element = (name: string, ...content: string[]) => `<${name}>${content.join("")}</${name}>`;
@@ -88,7 +95,7 @@ export async function readRules(bucket: string, list: RuleList, signal?: AbortSi
   return {
     rules: xmlAll(root, RULE_LISTS[list][1]).map((rule) => withFilter(rule, list)),
     role: list === "replication" ? field("Role", xmlText(root, "Role")) : "",
-    headers: transitionSize ? { [TRANSITION_SIZE]: transitionSize } : undefined,
+    headers: { ...ifUnchanged(reply), ...(transitionSize ? { [TRANSITION_SIZE]: transitionSize } : {}) },
   };
 }
 

@@ -2,10 +2,11 @@
 import { useState } from "preact/hooks";
 import { admin } from "../../api/admin";
 import { ApiError } from "../../api/http";
+import { iamList } from "../../api/iam";
 import type { components } from "../../generated/admin";
 import { Badge, Button, Dialog, FormDialog, Loaded, Notice, Select, Table, TextField, openDialog, useLoad } from "../../kit";
-import { caller } from "../shared";
-import { type Entity, listEntities } from "./accounts";
+import { caller, createdColumn } from "../shared";
+import { type Entity, entityOf, listEntities } from "./accounts";
 import { t } from "./handover_texts";
 import { t as identity } from "./texts";
 
@@ -46,7 +47,7 @@ function HandoverDialog({ leaver, onClose }: { leaver: Entity; onClose: () => vo
   // A plan creates the newcomer's user, so it waits until the name is submitted.
   const [newcomer, setNewcomer] = useState({ name: "", submitted: false });
   const isTyping = chosen === NEWCOMER && !newcomer.submitted;
-  const to = chosen !== NEWCOMER ? chosen : isTyping ? "" : newcomer.name.trim();
+  const to = chosen !== NEWCOMER ? chosen : isTyping ? "" : `ldap:${newcomer.name.trim()}`;
   const [result, setResult] = useState<Handover | undefined>(undefined);
   const send = (more: object, signal?: AbortSignal) =>
     admin<Handover>("POST", `tenants/${caller().tenant}/users/${leaver.id}/handover`, { to, ...more }, signal);
@@ -88,7 +89,7 @@ function HandoverDialog({ leaver, onClose }: { leaver: Entity; onClose: () => vo
             hint={t("successorHint")}
             options={[
               ["", identity("choose")],
-              ...users.map(({ name, label }) => [name, label] as const),
+              ...users.map(({ id, label }) => [id, label] as const),
               ...([leaver, ...users].some(({ fromDirectory }) => fromDirectory) ? [[NEWCOMER, t("newcomer")] as const] : []),
             ]}
             value={chosen}
@@ -108,6 +109,44 @@ function HandoverDialog({ leaver, onClose }: { leaver: Entity; onClose: () => vo
     </FormDialog>
   );
 }
+
+function DeletedUsers({ onClose }: { onClose: () => void }) {
+  const [leaver, setLeaver] = useState<Entity | undefined>(undefined);
+  const users = useLoad(async (signal) => {
+    const members = await iamList("ListUsers", "Users", { Deleted: true }, signal);
+    return members.map((member) => entityOf("User", member)).sort((a, b) => a.label.localeCompare(b.label));
+  }, []);
+  if (leaver) return <HandoverDialog leaver={leaver} onClose={onClose} />;
+  const describe = ({ label, id }: Entity) => (
+    <>
+      <span class="name">{label}</span>
+      <div class="muted small name">{id}</div>
+    </>
+  );
+  return (
+    <Dialog title={t("deletedUsers")} size="wide" onClose={onClose}>
+      <Loaded of={users}>
+        {(rows) => (
+          <Table
+            label={t("deletedUsers")}
+            rows={rows}
+            rowKey={({ id }) => id}
+            columns={[
+              { title: t("account"), cell: describe },
+              createdColumn(),
+              { title: t("disksAndLinks"), cell: (user) => <Button onClick={() => setLeaver(user)}>{t("handOver")}</Button> },
+            ]}
+            empty={<p class="muted">{t("noDeletedUsers")}</p>}
+          />
+        )}
+      </Loaded>
+    </Dialog>
+  );
+}
+
+export const DeletedUsersButton = () => (
+  <Button onClick={() => void openDialog((close) => <DeletedUsers onClose={close} />)}>{t("deletedUsers")}</Button>
+);
 
 export const HandoverButton = ({ leaver, reload }: { leaver: Entity; reload: () => void }) => (
   <Button onClick={() => void openDialog((close) => <HandoverDialog leaver={leaver} onClose={close} />).then(reload)}>

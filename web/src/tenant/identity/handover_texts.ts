@@ -3,6 +3,9 @@ import { defineTexts } from "../../i18n";
 export const t = defineTexts({
   handOver: ["Hand over", "交接"],
   title: ["Handover from {name}", "{name} 的交接"],
+  deletedUsers: ["Deleted users", "已删除的用户"],
+  noDeletedUsers: ["No user has been deleted.", "没有已删除的用户。"],
+  disksAndLinks: ["Disks and links", "网盘和链接"],
   successor: ["Successor", "接手人"],
   successorHint: ["Nothing changes until you confirm the plan.", "确认计划之前不会做任何更改。"],
   newcomer: ["Somebody who has not signed in yet…", "尚未登录过的人…"],
@@ -45,6 +48,10 @@ export const t = defineTexts({
   "leaver-limited": [
     "A policy limited the leaver here, so visitors could gain access. Revoke the link and make a new one.",
     "离职人在此受策略限制，交接后访客可能获得更多权限。请撤销该链接并重新创建。",
+  ],
+  "policy-changed": [
+    "The leaver's limits have changed or are unknown, so visitors could gain access. Revoke the link and make a new one.",
+    "限制离职人的策略已更改或无法确定，交接后访客可能获得更多权限。请撤销该链接并重新创建。",
   ],
   "successor-denied": ["{name} lacks the access that this needs.", "{name} 没有所需的访问权限。"],
   "no-manager": ["It has had no manager since the leaver left a group. Add one.", "离职人退出用户组后已没有管理员，请添加一位。"],

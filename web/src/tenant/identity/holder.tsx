@@ -8,7 +8,7 @@ import { LinkTo, Listing, caller, createdColumn, pageOf } from "../shared";
 import { t as shared } from "../texts";
 import { type Entity, type Holder, type Kind, PART, deleteHolder, getEntity, listDetails } from "./accounts";
 import { DisplayNameButton } from "./display_name";
-import { HandoverButton } from "./handover";
+import { DeletedUsersButton, HandoverButton } from "./handover";
 import { t } from "./texts";
 import { DisableButton, UserBadges } from "./user_state";
 
@@ -48,9 +48,12 @@ export function HolderList({
       title={t(part)}
       subtitle={t(`${part}Hint`)}
       actions={
-        <Button kind="primary" icon={Plus} onClick={create}>
-          {t(`create${kind}`)}
-        </Button>
+        <>
+          {kind === "User" && caller().may.hand_over && <DeletedUsersButton />}
+          <Button kind="primary" icon={Plus} onClick={create}>
+            {t(`create${kind}`)}
+          </Button>
+        </>
       }
     >
       <Listing

@@ -5,7 +5,7 @@ import { iam } from "../../api/iam";
 import { Badge, Button, Card, Loaded, Menu, type MenuItems, Table, TextField } from "../../kit";
 import { common, confirm, openDialog, useLoad } from "../../kit";
 import { PolicyDialog, editPolicy } from "../policy_editor";
-import { pageOf } from "../shared";
+import { explained, pageOf } from "../shared";
 import { t as shared } from "../texts";
 import { BUILTIN_PREFIX, type Entity, type Holder, checkedName, documentAt, listEntities, listPolicies } from "./accounts";
 import { membership, membershipsOf, named, policiesOf, policyId, policyName } from "./accounts";
@@ -26,8 +26,8 @@ const policyOptions = (except: string[]) => async (signal: AbortSignal) =>
     .filter(({ arn }) => !except.includes(arn))
     .map(({ arn, name, builtin, description }) => [arn, builtin ? `${name} – ${description()}` : name] as const);
 
-export const putInline = (holder: Holder, PolicyName: string, PolicyDocument: string) =>
-  iam(`Put${holder.kind}Policy`, { ...named(holder), PolicyName, PolicyDocument });
+export const putInline = (holder: Holder, PolicyName: string, PolicyDocument: string, PreviousDocument?: string) =>
+  iam(`Put${holder.kind}Policy`, { ...named(holder), PolicyName, PolicyDocument, PreviousDocument });
 
 function NewInline({ holder, onClose }: { holder: Holder; onClose: () => void }) {
   const [typed, setTyped] = useState("");
@@ -36,7 +36,7 @@ function NewInline({ holder, onClose }: { holder: Holder; onClose: () => void })
     // IAM would replace a policy of the same name.
     const { inline } = await policiesOf(holder);
     if (inline.some((other) => other.toLowerCase() === name.toLowerCase())) throw new Error(shared("taken", { name }));
-    await putInline(holder, name, document);
+    await explained(putInline(holder, name, document, ""), { DeleteConflict: shared("taken", { name }) });
   };
   return (
     <PolicyDialog title={t("addInline")} submit={common("create")} kind="identity" save={save} onClose={onClose}>
@@ -68,7 +68,7 @@ export function Policies({ holder }: { holder: Holder }) {
   const inlineRow = (name: string) => {
     const which = { ...who, PolicyName: name };
     const read = async () => documentAt(await iam(`Get${kind}Policy`, which), "PolicyDocument");
-    const edit = () => editPolicy({ title: name, kind: "identity", read, save: (text) => putInline(holder, name, text) });
+    const edit = () => editPolicy({ title: name, kind: "identity", read, save: (...texts) => putInline(holder, name, ...texts) });
     const remove = end(shared("deleteNamed", { name }), common("delete"), () => iam(`Delete${kind}Policy`, which));
     const items: MenuItems = [
       { label: common("edit"), icon: Pencil, run: edit },

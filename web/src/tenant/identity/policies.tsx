@@ -95,7 +95,8 @@ async function addVersion(PolicyArn: string, title: string) {
     title,
     kind: "identity",
     read: async () => documentOf(PolicyArn, currentOf(await versionsOf(PolicyArn))),
-    save: (PolicyDocument) => iam("CreatePolicyVersion", { PolicyArn, PolicyDocument, SetAsDefault: true }),
+    save: (PolicyDocument, PreviousDocument) =>
+      iam("CreatePolicyVersion", { PolicyArn, PolicyDocument, PreviousDocument, SetAsDefault: true }),
   });
 }
 

@@ -62,7 +62,8 @@ function Trust({ role, reload }: { role: Entity; reload: () => void }) {
       title: t("trust"),
       kind: "trust",
       read: async () => (await getEntity(role)).trust,
-      save: (PolicyDocument) => iam("UpdateAssumeRolePolicy", { ...named(role), PolicyDocument }),
+      save: (PolicyDocument, PreviousDocument) =>
+        iam("UpdateAssumeRolePolicy", { ...named(role), PolicyDocument, PreviousDocument }),
     });
   const editSettings = () => openDialog((close) => <SettingsDialog role={role} onClose={close} />);
   const button = (edit: () => Promise<void>) => (
