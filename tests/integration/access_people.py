@@ -1,6 +1,7 @@
 """The part of access_model.py in which people join, change groups and names, leave and are handed over. The model knows persons,
 not names. After each step, it is compared with what every person and link can read, and with the policy tester."""
 
+import copy
 import json
 import re
 from dataclasses import dataclass, field
@@ -36,7 +37,21 @@ class Link:
     disk: str
     has_ended: bool = False
     would_have_ended: bool = False  # also had the creator kept its last groups
-    leavers: set = field(default_factory=set)  # from whom it has passed
+    past: list = field(default_factory=list)  # the link as each former creator would have it
+
+    def stages(self):
+        return [*self.past, self]
+
+    def place_of(self, person):
+        return max((place for place, stage in enumerate(self.stages()) if stage.creator is person), default=None)
+
+    def is_due(self, leaver, successor):
+        """Whether a handover should pass it on. A repeat does not, and a correction may revive it."""
+        place = self.place_of(leaver)
+        if place is None or self.creator is successor:
+            return False
+        own, *later = self.stages()[place:]
+        return not (later and later[0].creator is successor) and not (own.would_have_ended and self.would_have_ended)
 
 
 class Staff:
@@ -147,12 +162,11 @@ class Staff:
                       if self.role(each, disk) == MANAGER and (each is not successor or each is self.homes.get(disk))]
             if self.homes.get(disk) is leaver or (self.role(leaver, disk, leaver.last_groups) == MANAGER and not others):
                 roles[successor] = MANAGER
-        wanted = [link for link in self.links
-                  if leaver in {link.creator, *link.leavers} and link.creator is not successor and not link.would_have_ended]
+        wanted = [link for link in self.links if link.is_due(leaver, successor)]
         passing = [link for link in wanted if self.role(successor, link.disk) >= EDITOR]
         self.office.command("user", "handover", leaver.id, "--to", successor.name, "--yes", code=0 if passing == wanted else 8)
         for link in passing:
-            link.leavers = link.leavers - {link.creator} | {leaver}
+            link.past = [copy.copy(each) for each in link.stages()[:link.place_of(leaver) + 1]]
             link.creator, link.has_ended = successor, False
 
     def settle(self):
@@ -161,7 +175,7 @@ class Staff:
                 person.last_groups = set(person.groups)
             if self.acl.get(person.name, person) is None:
                 self.acl[person.name] = person
-        for link in self.links:
+        for link in (stage for each in self.links for stage in each.stages()):
             link.has_ended |= self.role(link.creator, link.disk) < EDITOR
             link.would_have_ended |= self.role(link.creator, link.disk, link.creator.last_groups) < EDITOR
             if link.creator.state == "enabled":

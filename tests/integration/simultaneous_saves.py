@@ -28,11 +28,11 @@ def bucket_setting(consoles, setting, write):
             return console.send("PUT", path, write(f"{step}{number}").encode(), {"x-gabion-if-setting": seen})
 
         winner = race(consoles, save, 412)
-        check_equal(consoles[0].send("DELETE", path, None, {"x-gabion-if-setting": seen}).status, 412, "a stale deletion")
+        check_equal(consoles[0].send("DELETE", path, b"", {"x-gabion-if-setting": seen}).status, 412, "a stale deletion")
         stored = consoles[0].send("GET", path)
         check(f"{step}{winner}".encode() in stored.body, f"the stored {setting}: {stored}")
         seen = stored.headers["x-gabion-setting"]
-    check(consoles[0].send("DELETE", path, None, {"x-gabion-if-setting": seen}).ok, "a deletion of what was read")
+    check(consoles[0].send("DELETE", path, b"", {"x-gabion-if-setting": seen}).ok, "a deletion of what was read")
 
 
 def iam_policy(office, consoles, statement, previous, **fields):
