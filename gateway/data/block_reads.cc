@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "common/planted_bugs.h"
+#include "gateway/data/data_store.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -128,6 +129,7 @@ task<Result<std::vector<Bytes>>> read_verified(std::shared_ptr<SegmentRead> read
     if (fetched) fetched = Error(Errc::corrupt, fmt::format("block {} was altered at its remote", read->block.id.to_hex()));
     if (fetched.error().code == Errc::corrupt && read->ctx.priority == Priority::interactive) {
       read->core.damaged_in_tiers.add(read->block.manifest);
+      co_return Error(Errc::corrupt, kRemoteDamage + fetched.error().message);
     }
     co_return fetched.error();
   }

@@ -1,6 +1,7 @@
 #include "gateway/objects/call.h"
 
 #include "common/log.h"
+#include "gateway/data/data_store.h"
 #include "gateway/objects/bucket_documents.h"
 
 namespace gabion::gateway::objects {
@@ -21,6 +22,11 @@ Failure failure(const Call& call, const Error& error) {
   if (error.code == Errc::denied) return {kKmsDisabled, error.message};
   // A slow client gets its error from its body. Here, drives or nodes did not answer in time.
   Failure out = error.code == Errc::deadline ? Failure(s3::kServiceUnavailable) : s3::to_s3(error);
+  if (error.message.starts_with(data::kRemoteDamage)) {
+    out = Failure(s3::kInternalError,
+                  "This object is in a remote storage class, whose provider has lost or altered a part of it. Trying again does "
+                  "not help. Ask the operator to restore it.");
+  }
   if (out.code->status >= 500) {
     LOG(warn, "s3", "a request failed", field("request_id", call.transport().request_id), field("code", to_string(error.code)),
         field("error", error.message));

@@ -86,6 +86,8 @@ def damage(server, far):
     must(far.put("cold", key, sealed[::-1]))
     check("old/text" in admin(server, "class", "verify", COLD, "--read", "0", code=10).stdout, "the altered object is not named")
     check_equal(server.s3().get("data", "old/text").status, 500, "a read of an altered block")
+    must(far.delete("cold", key))
+    check(b"remote storage class" in server.s3().get("data", "old/text").body, "a read of a missing block names no cause")
     wait_code(server, "OBJECTS_LOST")
     must(far.put("cold", key, sealed))
     admin(server, "class", "verify", COLD)
