@@ -74,7 +74,7 @@ def main(directory):
         with Server(directory / "new", drives=1) as new:
             new.admin_environment = {"AWS_ACCESS_KEY_ID": ROOT.access_key, "AWS_SECRET_ACCESS_KEY": ROOT.secret_key}
             recovery = ("backup", "restore", "--cluster", "--from", far.endpoint + "/vault", *passphrase, "--yes", "--wait")
-            check(admin(new, *recovery, code=None).returncode != 0, "the attack has left the repository readable")
+            check(admin(new, *recovery, code=None).stderr.count("--as-of") == 1, "the refusal names no remedy")
             admin(new, *recovery, "--as-of", before)
             check_equal({key: new.s3().get("data", key).body for key in contents}, contents, "the recovered objects")
             admin(new, "backup", "attach", "old", "far/vault", *passphrase, "--as-of", before)

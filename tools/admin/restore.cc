@@ -270,6 +270,7 @@ Result<object> restore_request(const Session& session, const RestoreWish& wish) 
     if (wish.rehearsal) body["rehearsal"] = true;
     TRY(const std::string as_of, time_of(wish.as_of, session.clock.wall()));
     if (!as_of.empty()) body["asOf"] = as_of;
+    if (!as_of.empty() && !wish.at.empty() && !body.contains("at")) body["atAsGiven"] = "latest";
     return body;
   }
   if (wish.name.empty() || (wish.bucket.empty() && wish.tenant.empty())) {

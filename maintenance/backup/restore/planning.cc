@@ -321,12 +321,20 @@ task<Result<Plan>> plan_bucket(const Services& services, Wish wish, Job job, con
   } else if (job.kind() == KIND_COPY) {
     co_return Error(Errc::already_exists, fmt::format("the bucket '{}' exists; --to takes a new name", job.target()));
   } else {
-    if (wish.at) CO_CHECK(co_await check_no_import(services, *live));
+    if (job.leaves_out()) CO_CHECK(co_await check_no_import(services, *live));
     CO_TRY(plan.question, prepare_in_place(saved, *live, job));
   }
   job.mutable_progress()->add_notes(access_note(job, saved));
   plan.job = std::move(job);
   co_return plan;
+}
+
+// What followed the time of --as-of may be the attack. Only a recovery with "--at latest" asks for it back.
+task<Result<bool>> implies_chosen_time(const Services& services, const Wish& wish) {
+  if (wish.at || (!wish.to.empty() && wish.to != wish.bucket)) co_return false;
+  if (wish.backup.empty()) co_return wish.location.as_of != 0 && wish.at_text != "latest";
+  CO_TRY(const Backup found, co_await services.backups.find(services.soon(), wish.backup));
+  co_return found.definition.as_of_us() != 0;
 }
 
 }  // namespace
@@ -337,9 +345,14 @@ task<Result<Plan>> plan_restore(const Services& services, Wish wish, const std::
   CO_CHECK(co_await check_level(services, is_new_kind ? metadata::kLevelRestores : metadata::kLevelImports));
   Job job;
   job.set_undeletes(wish.undeletes);
-  job.set_at_text(wish.at_text.empty() && wish.at ? exact_date(*wish.at) : wish.at_text);
+  if (wish.at) job.set_at_text(wish.at_text.empty() ? exact_date(*wish.at) : wish.at_text);
   job.set_dry_run(wish.dry_run);
-  job.set_leaves_out(wish.at.has_value());
+  CO_TRY(const bool is_implied, co_await implies_chosen_time(services, wish));
+  job.set_leaves_out(wish.at || is_implied);
+  if (is_implied) {
+    job.mutable_progress()->add_notes(
+        "the repository is read as of an earlier time, so later changes are left out: computers set them aside");
+  }
   const auto make = wish.bucket.empty() ? &plan_accounts : &plan_bucket;
   CO_TRY(Plan plan, co_await make(services, std::move(wish), std::move(job), known));
   if (plan.job.id() == 0 && plan.job.undeletes() && !plan.job.dry_run()) {

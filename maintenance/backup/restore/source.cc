@@ -253,7 +253,12 @@ task<Result<void>> add_destroyed_nodes(Source& source, const Job& job) {
 task<Result<repository::Repository>> unlock_repository(const Services& services, repository::Location location,
                                                        std::string passphrase, Location& out) {
   CO_TRY(auto target, repository::open_target(location, services.clock, services.blocking));
-  CO_TRY(auto opened, co_await repository::Repository::open(environment_of(services), std::move(target), std::move(passphrase)));
+  auto found = co_await repository::Repository::open(environment_of(services), std::move(target), std::move(passphrase));
+  if (!found && !location.endpoint.empty() && location.as_of == 0 && !is_passing(found.error())) {
+    co_return Error(found.error().code,
+                    found.error().message + ". If its files were overwritten or deleted in a versioned bucket, add --as-of TIME");
+  }
+  CO_TRY(auto opened, std::move(found));
   out.set_directory(location.directory);
   out.set_endpoint(location.endpoint);
   out.set_bucket(location.bucket);
