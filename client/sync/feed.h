@@ -14,9 +14,10 @@
 namespace gabion::sync {
 
 struct ListingPage {
-  std::vector<RemoteNode> nodes;  // in any order; without the root
-  std::string next;               // empty on the last page
-  std::string cursor;             // that of the first page is where the feed continues
+  std::vector<RemoteNode> nodes;           // in any order; without the root
+  std::string next;                        // empty on the last page
+  std::string cursor;                      // that of the first page is where the feed continues
+  std::vector<std::string> restores = {};  // ids of those that created the disk and its predecessors, the newest first
 };
 
 // What a restore of the disk from a backup means for a cursor from before it.

@@ -67,12 +67,15 @@ struct Synced {
 
 // An intent: a request that was recorded before it was sent. When the feed shows its effect, that becomes the merge base.
 struct Sent {
-  enum class Change : std::uint8_t { create, update, move, remove };
+  // The last two stand for a change that a restore has lost, whichever computer sends it again. The values are stored.
+  enum class Change : std::uint8_t { create, update, move, remove, create_again, update_again };
   Change change = Change::create;
   Place place;
   std::string digest;
   Attributes attributes;
   WallMicros at = 0;
+  bool creates() const { return change == Change::create || change == Change::create_again; }
+  bool updates() const { return change == Change::update || change == Change::update_again; }
   bool operator==(const Sent&) const = default;
 };
 
@@ -105,8 +108,15 @@ struct Item {
   std::optional<Synced> synced;
   std::vector<Sent> sent;
   std::optional<Placing> placing;
+  // A restore has put it into another folder than it is in here. Nobody has chosen that folder for unsent work.
+  bool is_moved_by_restore = false;
   bool operator==(const Item&) const = default;
 };
+
+// The server has it in another folder than this computer.
+inline bool has_two_parents(const Item& item) {
+  return item.synced && item.local && item.remote && item.local->place.parent != item.remote->place.parent;
+}
 
 // The file has kept its modification time in a copy or a move.
 inline bool has_copied_time(const Stamp& stamp) {

@@ -73,6 +73,8 @@ task<Outcome<>> list_nodes(const Service& service, Request& request) {
   json::object body;
   body["stored_us"] = std::move(stored);
   body["nodes"] = std::move(nodes);
+  const std::vector<std::string> restores = objects::restore_ids(request.bucket);
+  if (!restores.empty()) body["restores"] = json::array(restores.begin(), restores.end());
   body["cursor"] = page.cursor;
   set_next(page, body);
   state_access(service, request);
@@ -118,8 +120,7 @@ task<Outcome<>> get_restore_point(const Service& service, Request& request) {
   body["time"] = iso_date(point.time);
   body["later_changes"] = point.later == none ? "none" : point.later == lost ? "lost" : "left_out";
   body["complete"] = point.complete;
-  const std::vector<std::string> prefixes = objects::left_out_prefixes(request, cursor);
-  if (!prefixes.empty()) body["prefixes"] = json::array(prefixes.begin(), prefixes.end());
+  if (!point.prefixes.empty()) body["prefixes"] = json::array(point.prefixes.begin(), point.prefixes.end());
   if (!point.cursor.empty()) body["cursor"] = point.cursor;
   co_return co_await request.respond(std::move(body));
 }

@@ -14,10 +14,10 @@
 
 namespace gabion::gateway::objects {
 
-class Call;
-
 // Beside kOriginHeader: DiskRestore.former_origins, separated by commas.
 inline constexpr std::string_view kFormerOriginsHeader = "x-gabion-replica-former-origins";
+// In a HeadBucket: a stamp, a space and a key in hexadecimal. In its answer: "true" if is_undone_replica().
+inline constexpr std::string_view kUndoneHeader = "x-gabion-replica-undone";
 
 // A text that cannot be read gives an open disk that knows no cursor of a former one.
 std::shared_ptr<const DiskRestore> decode_disk_restore(std::string_view text);
@@ -30,6 +30,9 @@ Outcome<> check_open_for(const BucketAccess& disk, const metadata::Command& comm
 // What the disk's cursors are signed and masked with.
 std::string cursor_key(const OpaqueIds& ids, std::uint64_t disk, const DiskRestore& restore);
 
+// Of the restores that created the disk and its predecessors, the newest first.
+std::vector<std::string> restore_ids(const BucketAccess& disk);
+
 // Whether a restore has left out what was written to the key at that time.
 bool is_undone(const DiskRestore& restore, std::string_view key, WallMicros time);
 // The same for a time from another server's listing, which may lack the fraction of the second.
@@ -37,9 +40,5 @@ bool may_be_undone(const DiskRestore& restore, std::string_view key, WallMicros 
 // Whether the stamp is of such a write to this bucket, whose Stamp.origin is `origin`, or to a predecessor.
 // Another site's write counts up to the backup's last point.
 bool is_undone_replica(const DiskRestore& restore, std::string_view origin, std::string_view key, const Stamp& stamp);
-
-// For a cursor whose later changes were left out: the prefixes to which that is limited, as the caller sees them. The other
-// changes were lost. Empty: there is no limit.
-std::vector<std::string> left_out_prefixes(const Call& call, const std::string& cursor);
 
 }  // namespace gabion::gateway::objects

@@ -91,6 +91,8 @@ struct RestorePoint {
   WallMicros time = 0;
   bool complete = false;  // a node that the restored state lacks did not exist at `time`
   std::string cursor;     // of the restored state; empty: unknown
+  // Those to which `left_out` is limited, as the caller sees them; the other changes were lost. Empty: there is no limit.
+  std::vector<std::string> prefixes;
 };
 
 struct ActivityPage {

@@ -1,5 +1,7 @@
-"""The office of backup_random.py: a disk with three computers and a replicated bucket, both in a remote class. Each event is
+"""The office of backup_random.py: a disk with four computers and a replicated bucket, both in a remote class. Each event is
 a recovery or a restore of production itself, or a rehearsal beside it."""
+
+import shutil
 
 import tiers
 from backed_up_site import Site, left_out
@@ -8,10 +10,12 @@ from operator_cli import admin
 from outcome import check, check_equal, wait_until
 from replication import add_remote, drain, must, put_rules, rule, versioned_bucket
 from sync_client import check_same_tree
+from sync_mount import Mounted, need_mounts
 
 
 class Office(Site):
-    """`idle` runs all the time. `editing` has unsent edits at each event, and `behind` has missed the work before it."""
+    """`idle` changes nothing. `editing` has unsent edits at each event, and `behind` has missed the work before it.
+    `mounted` is on demand, has fetched only some of that work, and connects first."""
 
     def __init__(self, directory, rng):
         super().__init__(directory, ["--lifecycle-day", "3", "--lifecycle-interval", "1"])
@@ -28,6 +32,8 @@ class Office(Site):
         tiers.set_rule(self.disk.s3, "team")
         self.disk.fill(self.files)
         self.idle, self.editing, self.behind = self.computer().start(), self.computer().start(), self.computer().start()
+        need_mounts()
+        self.mounted = self.computer("--on-demand", make=Mounted)
 
     def change_file(self, deletes):
         disk, choice = self.disk, self.rng.random()
@@ -56,6 +62,8 @@ class Office(Site):
         wait_until(lambda: set(tiers.blocks(self.far.s3())) - before, 60, "a block has moved", 0.2)
         self.idle.sync()
         self.editing.sync()
+        self.mounted.sync()
+        self.mounted.read(self.rng.choice(sorted(self.files)))
 
     def edit_offline(self):
         self.editing.stop()
@@ -71,6 +79,8 @@ class Office(Site):
         self.add_backup()
 
     def check_computers(self):
+        if ".gabion/Lost" in self.mounted.sync(code=(0, 1)):
+            shutil.rmtree(self.mounted.folder / ".gabion/Lost")
         for computer in self.rng.sample(self.computers, len(self.computers)):
             if computer.daemon is None:
                 computer.start()
@@ -102,6 +112,7 @@ def last_minute_is_lost(office):
     office.work(deletes=False)  # computers do not repeat a lost deletion
     office.edit_offline()
     (lost,) = office.objects.keys() - objects.keys()
+    office.idle.stop()
     office.recover(backup)
     office.resume_service()
     said = admin(office.server, "replication", "status", "records", "--wait", code=JOB_FAILED).stderr

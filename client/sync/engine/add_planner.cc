@@ -48,7 +48,7 @@ class AddPlanner : PlanChecks {
     if (!item.synced) return item.remote.has_value();
     if (!was_added_under_its_name(item)) return true;
     if (item.kind == Kind::file) return is_edited(Side::local, item);
-    return !is_on_server(item) || item.local->place.parent != item.synced->place.parent;
+    return !is_on_server(item) || item.is_moved_by_restore || item.local->place.parent != item.synced->place.parent;
   }
 
   // Folders are made only for a new file, so that those which were cleared away on the server do not come back.

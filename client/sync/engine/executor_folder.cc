@@ -77,7 +77,8 @@ void Executor::prepare_local_change(const Op& op) {
   } else if (op.type == Op::Type::park) {
     change.target = {op.other->key, free_name(Side::local, item, op.other->key, "moving")};
   } else if (op.type == Op::Type::rename_conflict) {
-    change.target.name = free_name(Side::local, item, change.target.parent, conflict_label(ports_.clock.wall(), device_));
+    const std::string label = op.name.empty() ? conflict_label(ports_.clock.wall(), device_) : op.name;
+    change.target.name = free_name(Side::local, item, change.target.parent, label);
     const ItemPtr rival = tree_.at(Side::remote, item.local->place);
     if (rival && item.local->kms_key.empty()) item.local->kms_key = rival->remote->kms_key;
   }

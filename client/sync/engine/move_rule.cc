@@ -28,13 +28,13 @@ bool was_removed_from(const Tree& tree, const Item& item, Key folder) {
   return tree.is_within(Side::remote, item.synced->place.parent, folder) && !tree.is_within(Side::local, item.key, folder);
 }
 
+bool is_moved_by_user(const Item& item) {
+  return has_two_parents(item) && item.synced->place.parent != 0 && item.local->place.parent != item.synced->place.parent;
+}
+
 }  // namespace
 
-bool has_unsent_parent(const Item& item) {
-  if (!item.synced || !item.remote || !item.local || item.synced->place.parent == 0) return false;
-  const Key parent = item.local->place.parent;
-  return parent != item.synced->place.parent && parent != item.remote->place.parent;
-}
+bool has_unsent_parent(const Item& item) { return item.is_moved_by_restore || is_moved_by_user(item); }
 
 bool is_move_contested(const Item& item) { return has_unsent_parent(item) && item.remote->place != item.synced->place; }
 
@@ -55,7 +55,7 @@ bool move_awaits_move(const Tree& tree, const Item& item) {
 bool has_unsent_contents(const Tree& tree, const Item& folder) {
   bool found = false;
   tree.for_below(Side::local, folder.key, [&](const Item& item) {
-    found = found || is_unsent_file(item) || (has_unsent_parent(item) && !tree.is_within(Side::remote, item.key, folder.key));
+    found = found || is_unsent_file(item) || (is_moved_by_user(item) && !tree.is_within(Side::remote, item.key, folder.key));
   });
   return found;
 }
@@ -81,6 +81,7 @@ void allow_move(Tree& tree, const Item& item) {
   const bool follows = item.kind == Kind::folder && is_move_contested(item);
   if (!follows && !carries_removed_item(tree, item)) return;
   Item folder = item;
+  folder.is_moved_by_restore = false;
   if (follows) folder.synced->place = Place();
   if (!follows) tree.store().set(allowance_setting(folder), folder.remote->revision);
   tree.save(std::move(folder));

@@ -6,7 +6,7 @@
 
 namespace gabion::sync {
 
-// Whether the user has put it into another folder, where the server does not have it.
+// Whether the user has put it into another folder, where the server does not have it, or a restore has undone that.
 bool has_unsent_parent(const Item& item);
 // Whether the server has also moved or renamed it.
 bool is_move_contested(const Item& item);

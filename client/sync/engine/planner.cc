@@ -312,6 +312,7 @@ class Planner : PlanChecks {
       return {is_edited(Side::local, *item) && item->local->digest != item->remote->digest ? Type::unsync : Type::rest, item};
     }
     if (!has_unsent_contents(tree_, *item)) return {Type::rest, item};
+    if (item->is_moved_by_restore) return held_after_restore(item);
     return {
         Type::refused, item, nullptr,
         "Someone else has moved or renamed it too, so your changes in it stay on this computer. Move them out of it, or let them "
@@ -429,6 +430,7 @@ Op plan(const Tree& tree, const ItemPtr& item, WallMicros now, Flow flow) {
   if (std::optional<Op> op = plan_left_out(tree, item, flow)) return *std::move(op);
   Op op = flow == Flow::add ? plan_addition(tree, item, now) : Planner(tree, flow).plan(item);
   op = withhold_if_departed(tree, std::move(op), flow);
+  op = adjust_after_restore(tree, std::move(op));
   const bool sends_file = (op.type == Type::create || op.type == Type::upload) && op.item->kind == Kind::file;
   if (sends_file && flow != Flow::add && upload_awaits_move(tree, *op.item)) op.type = Type::wait;
   if (op.type == Type::rest && !item->sent.empty()) op.type = Type::idle;

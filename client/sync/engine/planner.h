@@ -50,9 +50,9 @@ struct Op {
     download,
     make_folder,
     set_attributes,
-    move_locally,  // to its place on the server
-    park,          // under a temporary name in the folder `other`
-    rename_conflict,
+    move_locally,     // to its place on the server
+    park,             // under a temporary name in the folder `other`
+    rename_conflict,  // with the label `name`, if there is one
     delete_locally,
     set_aside,  // a file that a restore has left out
   };

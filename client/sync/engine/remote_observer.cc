@@ -7,6 +7,7 @@
 #include "client/sync/engine/approvals.h"
 #include "client/sync/engine/deletion_rule.h"
 #include "client/sync/engine/departure_rule.h"
+#include "client/sync/engine/disk_lineage.h"
 #include "client/sync/engine/left_out_versions.h"
 #include "client/sync/engine/move_rule.h"
 #include "client/sync/engine/restore_rule.h"
@@ -60,7 +61,7 @@ Result<bool> RemoteObserver::observe() {
 
 Result<> RemoteObserver::read_listing() {
   const bool is_first = next_page_.empty();
-  auto page = feed_.list(std::exchange(next_page_, {}));
+  auto page = list_present_disk(tree_.store(), feed_, std::exchange(next_page_, {}));
   if (!page) return std::move(page).error();
   if (is_first) {
     forget_server();
@@ -76,6 +77,7 @@ Result<> RemoteObserver::read_listing() {
 
 Result<> RemoteObserver::read_feed() {
   TRY(const FeedPage page, feed_.changes(cursor_));
+  if (page.refusal == FeedPage::Refusal::foreign) TRY_OK(check_successor(tree_.store(), feed_, page.restore.has_value()));
   // After another restore of the same backup, an earlier version on the server may be one that this computer's edit never saw.
   if (page.restore) tree_.store().set("diverged", !page.restore->is_complete && page.restore->prefixes.empty() ? "1" : "");
   if (is_listing_ && page.restore && page.restore->later == RestorePoint::Later::left_out) abandon_listing();
@@ -89,7 +91,7 @@ Result<> RemoteObserver::read_feed() {
   }
   for (const std::string& id : page.changed_by_restore) remember_replaced(tree_, id);
   for (const RemoteNode& node : page.changes) apply(node);
-  for (const std::string& id : page.changed_by_restore) note_deleted_by_restore(tree_, id);
+  for (const std::string& id : page.changed_by_restore) note_changed_by_restore(tree_, id);
   if (page.cursor != cursor_) tree_.store().set("cursor", page.cursor);
   cursor_ = page.cursor;
   const bool keeps_bases = is_foreign_ && tree_.store().setting("foreign") == kForeignButRestored;
@@ -158,7 +160,7 @@ Result<> RemoteObserver::read_comparison() {
     comparison.nodes[node.id] = is_known_state(tree_, node) ? nullptr : std::make_unique<RemoteNode>(node);
   };
   if (comparison.cursor.empty() || !comparison.next_page.empty()) {
-    TRY(const ListingPage page, feed_.list(comparison.next_page));
+    TRY(const ListingPage page, list_present_disk(tree_.store(), feed_, comparison.next_page));
     std::ranges::for_each(page.nodes, add);
     if (comparison.cursor.empty()) comparison.cursor = page.cursor;
     comparison.next_page = page.next;
@@ -281,6 +283,7 @@ void RemoteObserver::rebase(const std::vector<RemoteNode>& nodes, const RestoreP
     if (!before || !before->remote || !after->synced) continue;
     Item item = *after;
     rebase_on_restore(item, *before->remote, later, clock_.wall());
+    if (!item.sent.empty()) remember_lost(tree_.store(), *after->synced);
     if (item != *after) tree_.save(std::move(item));
   }
   for (const std::string& id : undeleted) delete_again_if_replaced(tree_, id);
@@ -317,9 +320,12 @@ Result<> RemoteObserver::merge_with_foreign_disk() {
   if (is_another_disk_ && !planted(Bug::sync_fill_other_disk)) {
     return another_disk();
   }
-  if (tree_.store().setting("foreign") == kForeignButRestored && !tree_.store().setting("diverged").empty()) earlier_.clear();
+  const bool is_restored = tree_.store().setting("foreign") == kForeignButRestored;
+  if (is_restored && !tree_.store().setting("diverged").empty()) earlier_.clear();
   tree_.edit_all([&](Item& item) {
+    if (is_restored) item.is_moved_by_restore = has_two_parents(item);
     if (known_bases_.contains(item.key)) return;
+    if (is_restored && item.synced) remember_lost(tree_.store(), *item.synced);
     const std::optional<Synced> base = std::exchange(item.synced, std::nullopt);
     if (!base || !earlier_.contains(item.key) || !item.remote) return;
     if (const auto path = tree_.path(Side::local, item); !path || path != tree_.path(Side::remote, item)) return;
@@ -437,10 +443,10 @@ void RemoteObserver::confirm_sent(Item& item, const Remote& remote) {
                             (item.remote->attributes != remote.attributes && sent.attributes == remote.attributes);
     const bool has_content = remote.digest == sent.digest && is_written;
     Event event{clock_.wall(), Event::What::uploaded, {}, {}};
-    if (sent.change == Sent::Change::create && !item.synced && has_content && (remote.place == sent.place || is_moved)) {
+    if (sent.creates() && !item.synced && has_content && (remote.place == sent.place || is_moved)) {
       item.synced = base;
       item.synced->place = sent.place;
-    } else if (sent.change == Sent::Change::update && item.synced && has_content) {
+    } else if (sent.updates() && item.synced && has_content) {
       Place place = std::move(item.synced->place);
       item.synced = base;
       item.synced->place = std::move(place);

@@ -4,6 +4,8 @@
 
 #include "client/sync/engine/deletion_rule.h"
 #include "client/sync/engine/left_out_versions.h"
+#include "client/sync/engine/move_rule.h"
+#include "client/sync/names.h"
 #include "client/sync/source.h"
 
 namespace gabion::sync {
@@ -19,13 +21,23 @@ bool has_bytes_of(const std::optional<Remote>& restored, const std::string& cont
   return is_real(digest) && is_real(restored->digest) ? digest == restored->digest : content == restored->content;
 }
 
-// The intent keeps the node's id, and recognizes the change if another computer sends it first. An update has no
-// place, which tells it from an ordinary one.
+// The intent keeps the node's id, and recognizes the change if another computer sends it first.
 void expect_resend(Item& item, Sent::Change change, WallMicros now) {
   const Synced& base = *item.synced;
-  if (item.local)
-    item.sent.push_back(
-        {change, change == Sent::Change::create ? base.place : Place(), base.digest, base.remote_attributes, now});
+  if (item.local) item.sent.push_back({change, base.place, base.digest, base.remote_attributes, now});
+}
+
+// Its value is the label of the version's conflict copy.
+std::string lost_version_setting(const std::string& digest) { return "lost " + digest; }
+
+// Copies that are made at the same time have the same name and bytes, so they become one too.
+Op share_conflict_copy(const Tree& tree, Op op) {
+  const Local& file = *op.item->local;
+  op.name = tree.store().setting(lost_version_setting(file.digest));
+  if (op.name.empty()) return op;
+  const ItemPtr copy = tree.at(Side::remote, {file.place.parent, labelled_name(file.place.name, false, op.name)});
+  if (copy && copy->remote->digest == file.digest && (copy->local || !copy->synced)) op.type = Op::Type::delete_locally;
+  return op;
 }
 
 Synced base_of(const Remote& remote) {
@@ -49,6 +61,7 @@ Op leave_out(const ItemPtr& file, bool follows) {
 
 void rebase_on_restore(Item& item, const Remote& known, RestorePoint::Later later, WallMicros now) {
   using enum RestorePoint::Later;
+  if (later != none) item.is_moved_by_restore = has_two_parents(item);
   if (is_left_out(item)) return;
   Synced& base = *item.synced;
   const bool has_later_bytes = item.kind == Kind::file && !has_bytes_of(item.remote, known.content, known.digest) &&
@@ -56,7 +69,7 @@ void rebase_on_restore(Item& item, const Remote& known, RestorePoint::Later late
   if (later == left_out) {
     if (has_later_bytes) base.content = kLeftOutContent;
   } else if (!item.remote) {
-    expect_resend(item, Sent::Change::create, now);
+    expect_resend(item, Sent::Change::create_again, now);
     item.synced.reset();
   } else if (later == lost) {
     if (base.place == known.place) base.place = item.remote->place;
@@ -65,13 +78,13 @@ void rebase_on_restore(Item& item, const Remote& known, RestorePoint::Later late
       base.content = kLeftOutContent;  // a download was pending, so this version may be older or newer than the restored one
       return;
     }
-    expect_resend(item, Sent::Change::update, now);
+    expect_resend(item, Sent::Change::update_again, now);
     take_content_as_base(item, *item.remote);
   }
 }
 
 void follow_earlier_resend(Item& item, const Sent& sent, const Remote& remote) {
-  if (sent.change != Sent::Change::update || sent.place != Place() || !item.synced) return;
+  if (sent.change != Sent::Change::update_again || !item.synced) return;
   const std::int64_t written = remote.attributes.mtime_ns;
   const bool is_between = item.synced->remote_attributes.mtime_ns < written && written < sent.attributes.mtime_ns;
   if (!is_between && remote.content != item.synced->content) return;
@@ -98,12 +111,37 @@ RestorePoint::Later fate_of(const Tree& tree, const Item& item, const RestorePoi
   return is_inside ? restore.later : RestorePoint::Later::lost;
 }
 
-void note_deleted_by_restore(Tree& tree, const std::string& id) {
-  const ItemPtr file = tree.store().with_id(id);
-  if (!file || file->kind != Kind::file || file->remote || !file->synced || is_left_out(*file)) return;
-  Item deleted = *file;
-  deleted.synced->content = kDeletedByRestoreContent;
-  tree.save(std::move(deleted));
+void note_changed_by_restore(Tree& tree, const std::string& id) {
+  const ItemPtr known = tree.store().with_id(id);
+  if (!known || !known->synced) return;
+  Item item = *known;
+  item.is_moved_by_restore = has_two_parents(item);
+  if (item.kind == Kind::file && !item.remote && !is_left_out(item)) item.synced->content = kDeletedByRestoreContent;
+  if (item != *known) tree.save(std::move(item));
+}
+
+void remember_lost(Store& store, const Synced& version) {
+  constexpr std::int64_t kYear2000Us = 946'684'800'000'000;  // see is_conflict_name()
+  if (version.digest.empty() || is_stand_in(version.digest)) return;
+  const auto written = static_cast<WallMicros>(std::max(version.remote_attributes.mtime_ns / 1000, kYear2000Us));
+  store.set(lost_version_setting(version.digest), conflict_label(written, "recovered"));
+}
+
+Op held_after_restore(const ItemPtr& folder) {
+  return {Op::Type::refused, folder, nullptr,
+          "A restore has moved it back to a folder that other people may read, so your changes in it stay on this computer. Move "
+          "them out of it, or let them follow it with: gabion-sync include PATH"};
+}
+
+Op adjust_after_restore(const Tree& tree, Op op) {
+  if (op.type == Op::Type::rename_conflict && op.item->kind == Kind::file && !op.item->synced && !op.item->remote) {
+    return share_conflict_copy(tree, std::move(op));
+  }
+  if (op.type != Op::Type::create || op.item->kind != Kind::folder) return op;
+  const auto is_held = [](const ItemPtr& folder) { return folder->is_moved_by_restore && is_move_contested(*folder); };
+  const auto folders = tree.ancestors(Side::local, *op.item).value_or(std::vector<ItemPtr>());
+  if (std::ranges::any_of(folders, is_held)) op.type = Op::Type::wait;
+  return op;
 }
 
 bool is_left_out(const Item& item) {

@@ -20,8 +20,14 @@ void follow_earlier_resend(Item& item, const Sent& sent, const Remote& remote);
 
 // What became of the later changes at the item's path on the server.
 RestorePoint::Later fate_of(const Tree& tree, const Item& item, const RestorePoint& restore);
-// For a node that a restore in place has deleted. Its file counts as left out where the deletion would not remove it.
-void note_deleted_by_restore(Tree& tree, const std::string& id);
+// For a node that a restore in place has changed. A deleted file counts as left out where the deletion would not remove it.
+void note_changed_by_restore(Tree& tree, const std::string& id);
+// For a version that the restored disk lacks, and that other computers may have too.
+void remember_lost(Store& store, const Synced& version);
+// For a folder that a restore has moved, and that contains unsent work.
+Op held_after_restore(const ItemPtr& folder);
+// Nothing is created in such a folder, and all computers share one conflict copy of a lost version.
+Op adjust_after_restore(const Tree& tree, Op op);
 
 // Whether the merge base is a version that the restored disk is not to get back.
 bool is_left_out(const Item& item);

@@ -31,6 +31,14 @@ void update_marks(Item& item) {
   if (item.remote && (!item.remote->kms_key.empty() || is_settled(item))) local.kms_key = item.remote->kms_key;
 }
 
+// A confirmed intent becomes the merge base. If it outlived its file, the entry in that file's place would count as an edit, or
+// its absence as a deletion.
+void drop_stale_intents(Item& item) {
+  std::erase_if(item.sent, [&](const Sent& sent) {
+    return sent.updates() ? !item.synced : sent.change == Sent::Change::create_again && !item.local;
+  });
+}
+
 Queue queue_for(const Item& item) {
   if (item.placing) return Queue::placing;
   if (item.key == kRoot || (item.local && item.local->place.parent == kMissing)) return Queue::none;
@@ -223,6 +231,8 @@ Attributes Tree::attributes_to_send(const Item& item) const {
 
 void Tree::save(Item item) {
   ++version_;
+  drop_stale_intents(item);
+  item.is_moved_by_restore = item.is_moved_by_restore && has_two_parents(item);
   if (!item.remote && !item.local && !item.placing) {
     if (item.sent.empty()) return store_.erase(item.key);
     item.synced.reset();

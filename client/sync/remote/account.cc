@@ -149,6 +149,11 @@ Result<FeedPage> Account::changes(const std::string& disk, const std::string& cu
   return for_command(explain_refused_cursor(parts_->caller, disk, cursor, document.error()));
 }
 
+Result<bool> Account::has_seen_left_out(const std::string& disk, const std::string& cursor) {
+  TRY(const auto point, for_command(ask_restore_point(parts_->caller, disk, cursor)));
+  return point && point->later == RestorePoint::Later::left_out;
+}
+
 Result<std::vector<OpenFile>> Account::open_files(const std::string& disk) {
   Request request("GET", api_path(disk, "locks"), Access::read);
   request.stall_timeout = std::chrono::seconds(2);

@@ -96,6 +96,8 @@ class Account {
   Result<DiskEntry> find_node(const std::string& disk, const std::string& id);
   // One short attempt.
   Result<FeedPage> changes(const std::string& disk, const std::string& cursor);
+  // Whether the cursor has seen changes that a restore has left out.
+  Result<bool> has_seen_left_out(const std::string& disk, const std::string& cursor);
   Result<std::vector<OpenFile>> open_files(const std::string& disk);  // likewise
   // With the folders above it.
   Result<> create_folder(const std::string& disk, const std::string& path);

@@ -27,19 +27,26 @@ Error feed_error(const Failure& failure) {
 
 }  // namespace
 
+Outcome<std::optional<RestorePoint>> ask_restore_point(Caller& caller, std::string_view disk, const std::string& cursor) {
+  Request request("GET", api_path(disk, "restore-point"), Access::read);
+  request.query["cursor"] = cursor;
+  const auto document = caller.send_for_json(request);
+  std::optional<RestorePoint> point;
+  if (document) {
+    TRY(point, read_restore_point(*document));
+  } else if (document.error().reason != "ForeignCursor" && document.error().reason != "NoSuchRoute") {
+    return document.error();
+  }
+  return point;
+}
+
 Outcome<FeedPage> explain_refused_cursor(Caller& caller, std::string_view disk, const std::string& cursor,
                                          const Failure& failure) {
   std::optional<FeedPage> page = refused_page(failure);
   if (!page) return failure;
   if (page->refusal != FeedPage::Refusal::foreign) return *std::move(page);
-  Request request("GET", api_path(disk, "restore-point"), Access::read);
-  request.query["cursor"] = cursor;
-  const auto document = caller.send_for_json(request);
-  if (document) {
-    TRY(page->restore, read_restore_point(*document));
-  } else if (document.error().reason != failure.reason && document.error().reason != "NoSuchRoute") {
-    return document.error();
-  }
+  TRY(page->restore, ask_restore_point(caller, disk, cursor));
+  if (!page->restore && failure.reason != "ForeignCursor") return failure;
   return *std::move(page);
 }
 

@@ -13,6 +13,8 @@
 
 namespace gabion::sync::remote {
 
+// Absent if no restore concerns the cursor.
+Outcome<std::optional<RestorePoint>> ask_restore_point(Caller& caller, std::string_view disk, const std::string& cursor);
 // For a failed read of the feed: its refusal, with the restore point if there is one. Any other failure is returned as it is.
 Outcome<FeedPage> explain_refused_cursor(Caller& caller, std::string_view disk, const std::string& cursor,
                                          const Failure& failure);

@@ -41,6 +41,7 @@ constexpr Meaning kMeanings[] = {
     {"BadDigest", Errc::conflict, "The file changed while it was being uploaded."},
     {"PreconditionFailed", Errc::conflict, "Another file or folder has this name."},
     {"RestoreInProgress", Errc::unavailable},
+    {"Rehearsal", Errc::invalid},
     {"FileLocked", Errc::invalid},
     {"StaleRevision", Errc::conflict},
     {"ForeignCursor", Errc::conflict},

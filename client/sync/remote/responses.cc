@@ -187,6 +187,7 @@ Outcome<ListingPage> read_listing(const json::object& document) {
   TRY(page.nodes, read_nodes(document, "nodes"));
   TRY(page.cursor, position_in(document, "cursor", true));
   TRY(page.next, position_in(document, "next", false));
+  TRY(page.restores, texts_in(document, "restores"));
   return page;
 }
 

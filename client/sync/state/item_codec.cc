@@ -5,7 +5,7 @@ namespace {
 
 constexpr std::size_t kStoredSentMax = 64;
 constexpr unsigned kHasRemote = 1, kHasLocal = 2, kHasSynced = 4, kHasPlacing = 8, kHasLocator = 16, kIsRefused = 32,
-                   kHasKeys = 64, kIsMovedAway = 128, kIsSuccessor = 256, kIsFateUnknown = 512;
+                   kHasKeys = 64, kIsMovedAway = 128, kIsSuccessor = 256, kIsFateUnknown = 512, kIsMovedByRestore = 1024;
 
 unsigned flags_of(const Local& local) {
   return (local.is_refused ? kIsRefused : 0) | (local.is_moved_away ? kIsMovedAway : 0) |
@@ -137,7 +137,7 @@ std::string encode_item(const Item& item) {
   writer.number(item.kind);
   writer.number((item.remote ? kHasRemote : 0) | (item.local ? kHasLocal : 0) | (item.synced ? kHasSynced : 0) |
                 (item.placing ? kHasPlacing : 0) | (has_locator ? kHasLocator : 0) | (item.local ? flags_of(*item.local) : 0) |
-                (has_keys ? kHasKeys : 0));
+                (has_keys ? kHasKeys : 0) | (item.is_moved_by_restore ? kIsMovedByRestore : 0));
   writer.number(item.sent.size());
   code_item(writer, item);
   if (has_locator) writer.text(item.remote->locator, {});
@@ -169,6 +169,7 @@ std::optional<Item> decode_item(const ItemColumns& columns, std::string_view byt
   }
   if (parts & kHasSynced) item->synced.emplace();
   if (parts & kHasPlacing) item->placing.emplace();
+  item->is_moved_by_restore = (parts & kIsMovedByRestore) != 0;
   item->sent.resize(sent);
   code_item(reader, *item);
   if ((parts & kHasLocator) != 0 && item->remote) reader.text(item->remote->locator, {});

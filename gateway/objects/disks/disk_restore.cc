@@ -32,6 +32,15 @@ std::string cursor_key(const OpaqueIds& ids, std::uint64_t disk, const DiskResto
   return revision_text(ids, disk) + (restore.started_us() == 0 ? "" : std::to_string(restore.started_us()));
 }
 
+std::vector<std::string> restore_ids(const BucketAccess& disk) {
+  if (!disk.restore || disk.restore->started_us() == 0) return {};
+  std::vector<std::string> ids(1, std::to_string(disk.restore->started_us()));
+  for (const FormerDisk& former : disk.restore->former()) {
+    if (former.started_us() != 0) ids.push_back(std::to_string(former.started_us()));
+  }
+  return ids;
+}
+
 bool is_undone(const DiskRestore& restore, std::string_view key, WallMicros time) {
   return std::ranges::any_of(restore.undone(), [&](const UndoneSpan& span) { return span_covers(span, key, time); });
 }

@@ -17,6 +17,10 @@
 namespace gabion::gateway::objects {
 namespace {
 
+constexpr s3::ErrorCode kRehearsalDisk{"Rehearsal", 410,
+                                       "This server is the rehearsal of a recovery, and the folder belongs to another server. "
+                                       "Use that server, or try the rehearsal with a new, empty folder."};
+
 const DiskRestore& restore_of(const Call& call) {
   return call.bucket.restore ? *call.bucket.restore : DiskRestore::default_instance();
 }
@@ -53,10 +57,20 @@ std::string shown_cursor(const Backend& backend, const Call& call, const metadat
   return hex_encode(as_bytes(mask_cursor(own_cursor_key(call), std::move(cursor))));
 }
 
-std::string plain_cursor(const Call& call, const std::string& key, const std::string& shown) {
-  constexpr std::size_t kShownBytesMax = 512;
-  if (!call.bucket.share) return shown;
-  return mask_cursor(key, hex_decode(shown.substr(0, kShownBytesMax)).value_or("")).erase(0, kCursorNonceBytes);
+constexpr std::size_t kShownBytesMax = 512;
+
+bool is_masked(const std::string& shown) {
+  return shown.size() > 2 * kCursorNonceBytes && shown.size() <= kShownBytesMax && hex_decode(shown).has_value();
+}
+
+// A restore point applies to the cursors of a disk and of all its shares, whichever of them the caller asks.
+std::string unmasked_cursor(const std::string& key, const std::string& shown) {
+  return is_masked(shown) ? mask_cursor(key, *hex_decode(shown)).erase(0, kCursorNonceBytes) : shown;
+}
+
+// Empty unless it has the form that the caller is given.
+std::string plain_cursor(const Call& call, const std::string& shown) {
+  return is_masked(shown) == static_cast<bool>(call.bucket.share) ? unmasked_cursor(own_cursor_key(call), shown) : std::string();
 }
 
 std::optional<WallMicros> time_of_cursor(std::string_view cursor) {
@@ -78,20 +92,16 @@ std::optional<metadata::TreePosition> parse_cursor(const Call& call, std::string
 
 // Whether the cursor has seen changes after the restored time; absent if it is not one of that disk.
 std::optional<bool> is_past_point(const Call& call, const FormerDisk& former, const std::string& shown) {
-  const std::string cursor = plain_cursor(call, former.cursor_key(), shown);
+  const std::string cursor = unmasked_cursor(former.cursor_key(), shown);
   const auto time = time_of_cursor(cursor);
   // A share's tag covers a folder number, which a restore changes. Its mask identifies the disk.
   const std::string tagged = with_cursor_tag(former.cursor_key(), former.cluster(), cursor.substr(0, cursor.rfind('.')));
-  if (!time || (!call.bucket.share && !equal_in_constant_time(cursor, tagged))) return std::nullopt;
+  if (!time || (!is_masked(shown) && !equal_in_constant_time(cursor, tagged))) return std::nullopt;
   const auto position = parse_cursor(call, cursor);
   if (position && position->number() <= former.last_sequence()) return false;
   // An erasure leaves no row, so its time must tell, unless the clock has gone back.
   return *time > former.point_us() || (position && *time < former.last_row_us());
 }
-
-struct ScopedPoint : RestorePoint {
-  std::vector<std::string> prefixes;  // see left_out_prefixes()
-};
 
 // Absent if the caller's share has nothing under it.
 std::optional<std::string> visible_prefix(const Call& call, const std::string& prefix) {
@@ -103,8 +113,8 @@ std::optional<std::string> visible_prefix(const Call& call, const std::string& p
 }
 
 // Lost changes count as left out where a restore in place has gone back to before them.
-void apply_undone_spans(const Call& call, const std::string& key, const std::string& shown, ScopedPoint& point) {
-  const WallMicros seen = time_of_cursor(plain_cursor(call, key, shown)).value_or(0);
+void apply_undone_spans(const Call& call, const std::string& key, const std::string& shown, RestorePoint& point) {
+  const WallMicros seen = time_of_cursor(unmasked_cursor(key, shown)).value_or(0);
   for (const UndoneSpan& span : restore_of(call).undone()) {
     const auto prefix = visible_prefix(call, span.prefix());
     if (!prefix || seen <= span.from_us() || seen >= span.to_us()) continue;
@@ -116,10 +126,10 @@ void apply_undone_spans(const Call& call, const std::string& key, const std::str
 }
 
 // `opened` is the cursor of the state that the last restore left.
-std::optional<ScopedPoint> find_restore_point(const Call& call, const std::string& shown, std::string opened) {
+std::optional<RestorePoint> find_restore_point(const Call& call, const std::string& shown, std::string opened) {
   using enum RestorePoint::Later;
   const DiskRestore& restore = restore_of(call);
-  ScopedPoint point;
+  RestorePoint point;
   point.complete = true;
   point.cursor = std::move(opened);
   for (const FormerDisk& former : restore.former()) {
@@ -135,8 +145,8 @@ std::optional<ScopedPoint> find_restore_point(const Call& call, const std::strin
   point.complete = false;
   point.cursor.clear();
   // It may be from another restore of the same backup, which an operator has given up for this one.
-  const auto time = time_of_cursor(plain_cursor(call, own_cursor_key(call), shown));
-  const bool is_earlier = call.bucket.share ? !time : time && *time < restore.started_us();
+  const auto time = time_of_cursor(unmasked_cursor(own_cursor_key(call), shown));
+  const bool is_earlier = is_masked(shown) ? !time : time && *time < restore.started_us();
   if (is_earlier && !restore.former().empty()) {
     point.time = restore.former(0).point_us();
     point.later = restore.former(0).leaves_out() ? left_out : lost;
@@ -149,6 +159,7 @@ std::optional<ScopedPoint> find_restore_point(const Call& call, const std::strin
 // gabion-sync up to 0.3.0 takes the disk's state after kListAgain, uploads what differs after kForeignCursor, and otherwise
 // waits.
 Failure explain_refusal(const Call& call, const std::string& cursor, const Failure& refused) {
+  if (refused.code == &kForeignCursor && restore_of(call).rehearsal()) return kRehearsalDisk;
   const auto point = refused.code == &kForeignCursor ? find_restore_point(call, cursor, {}) : std::nullopt;
   if (!point) return refused;
   const std::string restored = fmt::format("The disk was restored as of {}", iso_date(point->time));
@@ -167,7 +178,7 @@ bool shows_destruction(const metadata::TreePage& page) {
 }
 
 task<Outcome<ChangePage>> read_changes(const Backend& backend, const Call& call, const std::string& shown, std::size_t limit) {
-  const std::string cursor = plain_cursor(call, own_cursor_key(call), shown);
+  const std::string cursor = plain_cursor(call, shown);
   const auto after = parse_cursor(call, cursor);
   if (!after) co_return Failure(kForeignCursor);
   metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_CHANGES);
@@ -206,10 +217,6 @@ task<Outcome<ChangePage>> read_first_changes(const Backend& backend, const Call&
 
 }  // namespace
 
-std::vector<std::string> left_out_prefixes(const Call& call, const std::string& cursor) {
-  return find_restore_point(call, cursor, {}).value_or(ScopedPoint()).prefixes;
-}
-
 task<Outcome<ChangePage>> Trees::changes(const Call& call, const std::string& cursor, std::size_t limit, Duration wait) const {
   CO_CHECK(co_await renew_rights(backend_, call));
   CO_CHECK(require_whole_disk(backend_, call, "s3:ListBucket"));
@@ -241,11 +248,17 @@ task<Outcome<RestorePoint>> Trees::restore_point(const Call& call, const std::st
   page.mutable_next()->set_number(restore_of(call).opened_sequence());
   page.mutable_next()->set_text(restore_of(call).opened_mark());
   const auto read = co_await read_changes(backend_, call, cursor, 1);
-  if (read) co_return Failure(kForeignCursor, "The cursor is valid, so no restore point applies to it.");
+  if (read || read.error().code == &kCursorExpired || read.error().code == &kListAgain) {
+    RestorePoint in_place;
+    apply_undone_spans(call, own_cursor_key(call), cursor, in_place);
+    if (in_place.later != RestorePoint::Later::none) co_return in_place;
+    co_return Failure(kForeignCursor, "The cursor is valid, and no restore has undone what it has seen.");
+  }
   if (read.error().code != &kForeignCursor) co_return read.error();
+  if (restore_of(call).rehearsal()) co_return Failure(kRehearsalDisk);
   const auto point = find_restore_point(call, cursor, shown_cursor(backend_, call, page));
   if (!point) co_return Failure(kForeignCursor);
-  co_return static_cast<const RestorePoint&>(*point);
+  co_return *point;
 }
 
 task<Outcome<std::uint64_t>> Trees::sequence_at(const Call& call, std::optional<std::string> cursor) const {
@@ -258,7 +271,7 @@ task<Outcome<std::uint64_t>> Trees::sequence_at(const Call& call, std::optional<
   // The changes since the cursor need not be readable.
   const auto read = co_await read_changes(backend_, call, *cursor, 1);
   if (!read && read.error().code != &kCursorExpired && read.error().code != &kListAgain) co_return read.error();
-  co_return parse_cursor(call, plain_cursor(call, own_cursor_key(call), *cursor))->number();
+  co_return parse_cursor(call, plain_cursor(call, *cursor))->number();
 }
 
 task<Outcome<std::string>> Trees::cursor_at(const Call& call, std::optional<WallMicros> moment) const {

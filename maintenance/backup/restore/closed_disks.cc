@@ -9,6 +9,8 @@
 #include "gateway/objects/disk_restore.h"
 #include "maintenance/backup/restore/pass.h"
 #include "maintenance/backup/restore/snapshot.h"
+#include "maintenance/remotes/places.h"
+#include "maintenance/remotes/remotes.h"
 #include "metadata/level.h"
 #include "metadata/tree.pb.h"
 
@@ -152,6 +154,8 @@ task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& jo
   if (is_disk) {
     restore.set_closed_by(job.id());
     restore.set_started_us(job.started_us());
+    CO_TRY(const bool rehearses, co_await services.remotes.places().ownership().holds().is_rehearsal(services.soon()));
+    restore.set_rehearsal(rehearses);
   } else {
     restore = earlier;
     add_span(job, bucket, restore);
@@ -167,6 +171,7 @@ task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& jo
     CO_TRY(const SecretKey secret, SecretKey::from_raw(then.ids_secret()));
     FormerDisk& former = *restore.add_former();
     former.set_cursor_key(gateway::objects::cursor_key(OpaqueIds(secret), saved.id(), earlier));
+    former.set_started_us(earlier.started_us());
     former.set_cluster(then.cluster());
     former.set_point_us(job.at_us());
     former.set_leaves_out(job.leaves_out());

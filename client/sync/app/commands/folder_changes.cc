@@ -31,6 +31,39 @@ bool has_left_out_files(Store& store) {
   return false;
 }
 
+struct LastSync {
+  std::string path, position;
+};
+
+// The notes of the same disk that describe the folder's files: the nearest one at or above it, and all below it.
+std::vector<LastSync> find_last_syncs(const FolderSettings& folder) {
+  namespace fs = std::filesystem;
+  std::vector<LastSync> notes;
+  const auto read_note_in = [&](const fs::path& directory) {
+    const std::string path = join_path(path_text(directory), kLastSyncFile);
+    const auto note = read_whole_file(path, 4 * KiB, path);
+    const std::size_t name_end = note ? note->find('\n') : std::string::npos;
+    // A share has its disk's name and a suffix.
+    const auto disk_of = [](const std::string& disk) { return disk.substr(0, disk.find("--")); };
+    if (name_end == std::string::npos || disk_of(note->substr(0, name_end)) != disk_of(folder.disk)) return;
+    notes.push_back({path, note->substr(name_end + 1)});
+  };
+  const fs::path top = file_path(folder.path);
+  std::error_code error;
+  if (fs::is_empty(top, error) || error) return notes;
+  for (fs::path above = top; notes.empty(); above = above.parent_path()) {
+    read_note_in(above);
+    if (!above.has_relative_path()) break;
+  }
+  for (fs::recursive_directory_iterator entry(top, fs::directory_options::skip_permission_denied, error), end;
+       !error && entry != end; entry.increment(error)) {
+    if (entry->path().filename() != kPrivateFolder) continue;
+    entry.disable_recursion_pending();
+    if (entry.depth() != 0) read_note_in(entry->path().parent_path());
+  }
+  return notes;
+}
+
 struct UnsentFiles {
   std::uint64_t count = 0;
   std::string first;
@@ -101,26 +134,23 @@ void note_last_sync(const Profile& profile, const FolderSettings& folder) {
 }
 
 Result<> check_nothing_left_out(const FolderSettings& folder, const remote::Server& server) {
-  const std::string path = join_path(folder.path, kLastSyncFile);
-  const auto note = read_whole_file(path, 4 * KiB, path);
-  const std::size_t name_end = note ? note->find('\n') : std::string::npos;
-  // A folder that is shared again gets another suffix.
-  const auto disk_of = [](const std::string& name) { return name.substr(0, name.find("--")); };
-  if (name_end == std::string::npos || disk_of(note->substr(0, name_end)) != disk_of(folder.disk)) return {};
-  const std::string position = note->substr(name_end + 1);
-  if (position != kHasLeftOutFiles) {
-    TRY(const FeedPage page, account_at(server).changes(folder.disk, position));
-    if (!page.restore || page.restore->later != RestorePoint::Later::left_out) {
-      std::error_code ignored;
-      std::filesystem::remove(file_path(path), ignored);
-      return {};
+  const std::vector<LastSync> notes = find_last_syncs(folder);
+  for (const LastSync& note : notes) {
+    if (note.position != kHasLeftOutFiles) {
+      TRY(const bool is_left_out, account_at(server).has_seen_left_out(folder.disk, note.position));
+      if (!is_left_out) continue;
     }
+    return Error(Errc::invalid,
+                 fmt::format("The disk was restored to an earlier time, and {} has later changes that must not come back. "
+                             "Sync the disk into a new, empty folder, and copy over what you want to keep. To upload them all "
+                             "the same, first delete {}",
+                             folder.path, note.path));
   }
-  return Error(Errc::invalid,
-               fmt::format("The disk was restored to an earlier time, and {} has later changes that must not come back. "
-                           "Sync the disk into a new, empty folder, and copy over what you want to keep. To upload them all the "
-                           "same, first delete {}",
-                           folder.path, path));
+  std::error_code ignored;
+  for (const LastSync& note : notes) {
+    if (note.path.starts_with(folder.path + "/")) std::filesystem::remove(file_path(note.path), ignored);
+  }
+  return {};
 }
 
 Result<> check_repair(const Profile& profile, const FolderSettings& folder, const remote::Server& server) {
@@ -129,8 +159,8 @@ Result<> check_repair(const Profile& profile, const FolderSettings& folder, cons
   const auto response = ask(profile, {Request::Command::cursor, folder.id});
   const std::string cursor = response ? text_of(*response, "cursor") : "";
   if (cursor.empty()) return {};
-  TRY(const FeedPage page, account_at(server).changes(folder.disk, cursor));
-  if (!page.restore || page.restore->later != RestorePoint::Later::left_out) return {};
+  TRY(const bool is_left_out, account_at(server).has_seen_left_out(folder.disk, cursor));
+  if (!is_left_out) return {};
   return Error(Errc::invalid,
                fmt::format("The disk was restored to an earlier time, and {0} has later changes that must not come back. "
                            "Run \"gabion-sync remove {0}\", and sync the disk into a new, empty folder.",

@@ -17,8 +17,8 @@ Result<> await_conversion(const Profile& profile, const FolderSettings& before);
 
 // Before a folder's state is deleted: leaves a note in the folder for check_nothing_left_out().
 void note_last_sync(const Profile& profile, const FolderSettings& folder);
-// Fails if a folder that was removed has files that a restore of its disk has left out, which a merge would upload. Otherwise it
-// deletes the note.
+// Fails if the folder overlaps a removed one with files that a restore of its disk has left out, which a merge would upload.
+// Otherwise it deletes the notes inside the folder.
 Result<> check_nothing_left_out(const FolderSettings& folder, const remote::Server& server);
 
 // The same for a synced folder whose state is about to be dropped, because it has lost its marker.

@@ -1,0 +1,207 @@
+"""After a restore, a computer sends only its user's work and what was lost, only to the folder in which that was saved, and only
+to the recovered server. Arguments: the cases to run; by default all."""
+
+import shutil
+import sys
+
+from backed_up_site import AFTER, GOOD, change, files_of, run_sites
+from disaster import moment
+from operator_cli import admin
+from outcome import check, check_equal, run_test
+from replication import add_remote, versioned_bucket
+from server import ROOT, pause
+from sync_mount import Mounted, need_mounts
+
+FILED = {"shared/hr/pay": b"old", "shared/one": b"old", "shared/idle/file": b"old", "private/kept": b"old"}
+SECRETS = {"private/hr/pay": b"secret", "private/hr/dismissals/new": b"secret", "private/one": b"secret"}
+
+
+def holders_connect_first(site):
+    site.disk.fill(GOOD)
+    author, reader, mount = site.computer(), site.computer("--download-only"), site.computer("--on-demand", make=Mounted)
+    backup = site.last_backup()
+    change(site, author, reader, mount)
+    site.recover(backup)
+    mount.says(".gabion/Lost", "run", "--once", code=1)
+    shutil.rmtree(mount.folder / ".gabion/Lost")
+    reader.sync()
+    site.check_settled({**AFTER, "docs/deleted": b"wanted"}, author, mount)
+    reader.sync()
+    check(b"good" not in reader.tree().values(), f"the restored version counts as an edit: {reader.tree()}")
+
+
+def check_work_stays_private(site, restore):
+    site.disk.fill(FILED)
+    then, backup = site.point(), site.last_backup()
+    for name in ("hr", "one", "idle"):
+        site.disk.move(f"shared/{name}", f"private/{name}")
+    laptop, scanner = site.computer(), site.computer("--add-only")
+    scanner.write({"private/idle/file": b"old"})
+    scanner.sync()
+    laptop.write(SECRETS)
+    scanner.write({"private/idle/scan": b"secret"})
+    restore(then, backup)
+    for _ in range(2):
+        laptop.says("A restore has moved it back", "run", "--once", code=1)
+    scanner.sync()
+    want = {**FILED, "private/idle/scan": b"secret"}
+    site.check_settled(want)
+    check("shared/hr/dismissals/" not in site.disk.walk(), "the name of a new folder is shared")
+    (laptop.folder / "private/hr/dismissals").rename(laptop.folder / "private/dismissals")
+    laptop.sync(code=1)
+    laptop.run("include", laptop.folder / "private/hr", laptop.folder / "private/one")
+    site.check_settled({**want, "private/one": b"secret", "shared/hr/pay": b"secret", "private/dismissals/new": b"secret"}, laptop)
+
+
+def move_is_left_out(site):
+    check_work_stays_private(site, lambda then, backup: site.recover(backup, "--at", then))
+
+
+def move_is_undone_in_place(site):
+    check_work_stays_private(site, lambda then, _: site.restore(then))
+
+
+def move_is_lost_twice(site):
+    def recover_twice(_, backup):
+        site.recover(backup)
+        site.add_backup()
+        site.recover(site.repository)
+
+    check_work_stays_private(site, recover_twice)
+
+
+def check_overlaps_are_refused(site, restore):
+    site.disk.fill(GOOD)
+    bob = site.tenant.user("bob")
+    site.disk.share("editor", user="bob", path="docs")
+    (share,) = (disk["name"] for disk in bob.disks() if disk["name"].startswith("team--"))
+    root, guest = site.tenant.root, bob.s3.credentials
+    behind, ahead = (site.computer(disk=share, key=guest) for _ in range(2))
+    whole, follower, then = site.computer(), site.computer(), site.point()
+    change(site, ahead, whole, follower)
+    restore(then)
+    follower.sync()
+    for computer in (behind, ahead, whole, follower):
+        computer.run("remove", computer.folder)
+    outer, url = site.fresh("outer"), site.server.endpoint
+    shutil.copytree(ahead.folder, outer / "docs")
+    for computer, folder, disk, key in ((whole, whole.folder, "team", root), (whole, whole.folder / "docs", "team/docs", root),
+                                        (whole, whole.folder / "docs", share, guest), (ahead, ahead.folder, "team/docs", root),
+                                        (ahead, outer, "team", root)):
+        check("must not come back" in computer.add(f"{url}/{disk}", key, folder=folder, code=2), f"{folder} as {disk}")
+    whole.add(f"{url}/team", root, folder=whole.folder / "empty")
+    behind.add(f"{url}/team/docs", root)
+    follower.add(f"{url}/{share}", guest, folder=follower.folder / "docs")
+    for computer in (whole, behind, follower):
+        computer.sync()
+    site.check_settled(GOOD)
+
+
+def overlaps_after_a_recovery(site):
+    check_overlaps_are_refused(site, lambda then: site.recover(site.repository, "--at", then))
+
+
+def overlaps_after_a_restore_in_place(site):
+    check_overlaps_are_refused(site, site.restore)
+
+
+def check_one_copy(site, computers, current):
+    computers[0].sync()
+    (copy,) = site.disk.walk().keys() - {"file"}
+    site.check_settled({"file": current, copy: b"held"}, *computers)
+
+
+def one_copy_after_a_false_alarm(site):
+    site.disk.put("file", b"1")
+    then, backup = site.point(), site.last_backup()
+    site.recover(backup, "--at", then)
+    site.disk.put("file", b"held")
+    computers = [site.computer() for _ in range(3)]
+    site.recover(backup)
+    check_one_copy(site, computers, b"1")
+
+
+def one_copy_of_a_lost_version(site):
+    site.disk.put("file", b"1")
+    backup = site.last_backup()
+    site.disk.put("file", b"held")
+    computers = [site.computer() for _ in range(3)]
+    site.recover(backup)
+    site.disk.put("file", b"written since")
+    check_one_copy(site, computers, b"written since")
+
+
+def switch_to(site, server):
+    site.server.kill()
+    site.server = site.tenant.server = server.start()
+
+
+def old_servers_return(site):
+    site.disk.fill(GOOD)
+    laptop, then, original = site.computer(), site.point(), site.server
+    change(site, laptop)
+    backup = site.last_backup()
+    site.recover(backup)
+    laptop.sync()
+    given_up = site.server
+    site.recover(backup, "--at", then)
+    laptop.sync()
+    newcomer, recovered, want = site.computer(), site.server, {**GOOD, "work": b"new"}
+    laptop.write({"work": b"new"})
+    for old in (original, given_up):
+        switch_to(site, old)
+        for computer, files in ((laptop, want), (newcomer, GOOD)):
+            computer.says("it may be the old server", "run", "--once", code=9)
+            check_equal(files_of(computer.tree()), files, "the folder")
+        site.check_settled(AFTER)
+    switch_to(site, recovered)
+    site.check_settled(want, laptop, newcomer)
+    switch_to(site, original)
+    laptop.run("remove", laptop.folder)
+    laptop.add(f"{site.server.endpoint}/team", site.tenant.root)
+    laptop.sync()
+    check_equal(site.disk.read("work"), b"new", "the work after a merge on purpose")
+
+
+def rehearsal_is_reached(site):
+    site.disk.fill(GOOD)
+    laptop, then, production = site.computer(), site.point(), site.server
+    change(site, laptop)
+    site.recover(site.last_backup(), "--rehearsal", "--at", then)
+    laptop.says("rehearsal", "run", "--once", code=9)
+    check("rehearsal" in laptop.add(f"http://localhost:{site.server.port}/team", site.tenant.root, code=2), "another address")
+    tester = site.computer()
+    tester.write({"test": b"test"})
+    site.check_settled({**GOOD, "test": b"test"}, tester)
+    switch_to(site, production)
+    tester.says("another one of the same name", "run", "--once", code=9)
+    site.check_settled(AFTER, laptop)
+
+
+def repository_as_of(site):
+    site.disk.fill(GOOD)
+    first, second, passphrase = site.computer(), site.computer(), ("--passphrase-file", str(site.repository.passphrase))
+    with site.new_server() as far:
+        versioned_bucket(far.s3(), "vault")
+        add_remote(site.server, "far", far.endpoint)
+        admin(site.server, "backup", "add", "vault", "far/vault", *passphrase)
+        admin(site.server, "backup", "now", "vault", "--wait")
+        pause(1.1)  # listings have whole seconds
+        before = moment()
+        pause(1.1)
+        change(site, first, second)
+        for computer, more, want in ((first, (), GOOD), (second, ("--at", "latest"), {**AFTER, "docs/deleted": b"wanted"})):
+            site.replace_server()
+            site.server.admin_environment = {"AWS_ACCESS_KEY_ID": ROOT.access_key, "AWS_SECRET_ACCESS_KEY": ROOT.secret_key}
+            said = admin(site.server, "backup", "restore", "--cluster", "--from", far.endpoint + "/vault", *passphrase,
+                         "--as-of", before, *more, "--yes", "--wait")
+            site.check_settled(want, computer)
+            check_equal("computers set them aside" in said.stdout + said.stderr, not more, "whether a note says so")
+
+
+CASES = (holders_connect_first, move_is_left_out, move_is_undone_in_place, move_is_lost_twice, overlaps_after_a_recovery,
+         overlaps_after_a_restore_in_place, one_copy_after_a_false_alarm, one_copy_of_a_lost_version, old_servers_return,
+         rehearsal_is_reached, repository_as_of)
+
+need_mounts()
+run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:]))
