@@ -71,7 +71,7 @@ task<Result<bool>> belongs_there(s3client::Client& client, TargetIdentity& targe
   co_return !is_from_there && status_of(standing.route, standing.progress, key, version, passed) == Status::completed;
 }
 
-task<Result<ComparedPage>> find_losses(Context ctx, metadata::Metadata& metadata, remotes::Remotes& remotes,
+task<Result<ComparedPage>> find_losses(Context ctx, metadata::Metadata& metadata, remotes::Remotes& remotes, const OpaqueIds& ids,
                                        const Standing& standing, std::string after) {
   const Route& route = standing.route;
   metadata::ListVersionsRequest request;
@@ -113,8 +113,12 @@ task<Result<ComparedPage>> find_losses(Context ctx, metadata::Metadata& metadata
     CO_TRY(const bool belongs, co_await belongs_there(*client, target, standing, here.key, found->version));
     if (!belongs) continue;
     CO_TRY(const bool lacks, co_await target_lacks(*client, route.target, here));
-    if (lacks) out.missing.push_back(here.key);
-    if (lacks && found->version.source().replica()) out.lacks_own = true;
+    if (lacks) {
+      auto stamp = gateway::objects::stamp_of(ids, request.bucket, found->version);
+      CO_TRY(const bool is_undone, co_await target.has_undone(*client, here.key, std::move(stamp)));
+      (is_undone ? out.undone_there : out.missing).push_back(here.key);
+      if (!is_undone && found->version.source().replica()) out.lacks_own = true;
+    }
     if (++asked == kKeysAskedInPage) out.next = here.key;
   }
   if (asked < kKeysAskedInPage) out.listed = std::max<std::uint64_t>(out.listed, listed.size());
@@ -177,7 +181,7 @@ task<Result<ComparedPage>> find_undone(Context ctx, metadata::Metadata& metadata
 
 task<Result<ComparedPage>> compare_page(Context ctx, metadata::Metadata& metadata, remotes::Remotes& remotes,
                                         const OpaqueIds& ids, const Standing& standing, std::string after) {
-  CO_TRY(ComparedPage out, co_await find_losses(ctx, metadata, remotes, standing, after));
+  CO_TRY(ComparedPage out, co_await find_losses(ctx, metadata, remotes, ids, standing, after));
   CO_TRY(const metadata::Bucket bucket, co_await metadata.bucket(ctx, standing.progress.bucket_name()));
   CO_TRY(const auto restores, co_await gateway::upkeep::read_restore_state(ctx, metadata, bucket));
   if ((restores.undone().empty() && !restores.has_lost()) || !out.refusal.empty()) co_return out;
@@ -195,10 +199,34 @@ task<Result<ComparedPage>> compare_page(Context ctx, metadata::Metadata& metadat
     out.next = ahead->next;
     out.listed = ahead->listed;
   }
-  for (auto* keys : {&out.undone, &out.newer}) {
+  for (auto* keys : {&out.undone, &out.newer, &out.undone_there}) {
     std::erase_if(*keys, [&](const std::string& key) { return !out.next.empty() && key > out.next; });
   }
   co_return out;
+}
+
+task<Result<Audit>> audit_page(Context ctx, metadata::Metadata& metadata, s3client::Client& client, const OpaqueIds& ids,
+                               const metadata::Bucket& bucket, const Route& route, Audit audit) {
+  CO_TRY(const auto restores, co_await gateway::upkeep::read_restore_state(ctx, metadata, bucket));
+  ComparedPage page;
+  if (!restores.undone().empty() || restores.has_lost()) {
+    Standing standing;
+    standing.route = route;
+    name_progress(bucket, route, standing.progress);
+    std::string origin = gateway::objects::stamp_of(ids, bucket.id(), {}).origin;
+    CO_TRY(page, co_await find_undone(ctx, metadata, client, standing, restores, std::move(origin), audit.after()));
+  }
+  const std::vector<std::string>& keys = page.undone.empty() ? page.newer : page.undone;
+  audit.set_complete(keys.empty() && page.next.empty());
+  // A known change stays in the report until the rest is searched.
+  if (audit.complete()) audit.clear_key();
+  if (keys.empty()) {
+    audit.set_after(page.next);
+  } else {
+    audit.set_key(keys.front());
+    audit.set_lost(page.undone.empty());
+  }
+  co_return audit;
 }
 
 }  // namespace gabion::replication

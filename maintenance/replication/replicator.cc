@@ -5,8 +5,10 @@
 #include <algorithm>
 
 #include "common/log.h"
+#include "gateway/objects/bucket_documents.h"
 #include "gateway/objects/names.h"
 #include "maintenance/remotes/places.h"
+#include "maintenance/replication/comparison.h"
 #include "maintenance/replication/overview.h"
 #include "maintenance/replication/records.h"
 
@@ -254,6 +256,7 @@ task<Result<void>> Replicator::launch(Context ctx, Gate& gate, const std::string
   needs.url = [&running] { return running.link.url; };
   needs.connect = [this, &running] { return connect(running); };
   needs.save = [this, &running](Progress next) { return save(running, std::move(next)); };
+  needs.audit = [this, &running](Audit state) { return audit(running, std::move(state)); };
   needs.must_connect = cluster.state.recovered_us() != 0;
   running.stream.emplace(std::move(needs), wanted.route, std::move(progress));
   if (retries) running.stream->retry_failed();
@@ -306,6 +309,19 @@ task<Result<void>> Replicator::save(Running& running, Progress progress) {
   CO_CHECK(co_await claims_.write(ctx, record, running.revision, progress.SerializeAsString()));
   running.revision = claims_.find(record).revision;
   co_return Result<void>();
+}
+
+task<Result<Audit>> Replicator::audit(Running& running, Audit state) {
+  const auto wanted = wanted_.find(running.name);
+  if (wanted == wanted_.end()) co_return state;
+  const metadata::Bucket bucket = wanted->second.bucket;
+  const std::uint64_t revision = gateway::objects::document_revision(bucket, metadata::DOCUMENT_RESTORE);
+  if (revision == 0 || (revision == state.revision() && state.complete())) co_return state;
+  if (revision != state.revision()) state.clear_after();
+  state.set_revision(revision);
+  CO_TRY(const auto client, co_await connect(running));
+  co_return co_await audit_page(needs_.cluster.soon(), needs_.cluster.metadata, *client, needs_.ids, bucket, running.wanted.route,
+                                std::move(state));
 }
 
 task<Result<void>> Replicator::refresh(Link& link, std::string name) {

@@ -49,6 +49,7 @@ class Replicator {
   task<Result<void>> save(Running& running, Progress progress);
   task<Result<void>> refresh(Link& link, std::string name);
   task<Result<std::shared_ptr<s3client::Client>>> connect(Running& running);
+  task<Result<Audit>> audit(Running& running, Audit state);
   task<void> run(Running& running);
 
   const Needs needs_;

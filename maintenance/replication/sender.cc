@@ -69,6 +69,8 @@ task<Result<Delivered>> Sender::send(bool careful) {
   const Error& error = delivered.error();
   if (s3client::error_code(error) == "ReplicaExists") co_return Delivered();
   if (s3client::error_code(error) == "ReplicaSuperseded") co_return Delivered{Delivered::How::superseded};
+  // Only a current version makes the two sites serve different things.
+  if (s3client::error_code(error) == "ReplicaUndone" && item_.time == 0 && !item_.current) co_return Delivered();
   co_return Error(refuses_version(error) ? Errc::invalid : Errc::unavailable, error.message);
 }
 
@@ -224,7 +226,9 @@ task<Result<Delivered>> Sender::deliver_noncurrent(const Replica& newest) {
   auto stored = co_await put_content(stamp_);
   if (stored || s3client::error_code(stored.error()) != "ReplicaSuperseded") co_return stored;
   const bool lost_conflict = newest.stamp->origin != stamp_.origin && !item_.version.source().replica();
-  co_return Delivered{lost_conflict ? Delivered::How::needless : Delivered::How::gap};
+  if (lost_conflict) co_return Delivered();
+  CO_TRY(const bool is_undone, co_await needs_.target.has_undone(needs_.client, item_.key, stamp_));
+  co_return Delivered{is_undone ? Delivered::How::needless : Delivered::How::gap};
 }
 
 // --- Attributes ---

@@ -24,6 +24,13 @@ std::string reason_of(const Error& error) {
   return error.message.substr(0, end);
 }
 
+// A version that the target's restore has left out is a failure only while it is current.
+bool is_ended_by(const FailedVersion& failed, const Item& item) {
+  if (failed.key() != item.key) return false;
+  if (item.kind == Item::Kind::removed) return failed.sequence() == item.version.sequence();
+  return failed.sequence() < item.version.sequence() && failed.reason().starts_with("ReplicaUndone");
+}
+
 void clear_failures(Progress& progress) {
   progress.clear_failed();
   progress.clear_unlisted();
@@ -38,6 +45,7 @@ void restart(Progress& progress, bool replicas, WallMicros now) {
   progress.set_scan_us(now);
   progress.set_oldest_pending_us(now);
   progress.set_replicas(replicas);
+  if (progress.has_audit()) progress.mutable_audit()->clear_revision();
   progress.clear_witness();
   progress.clear_history_gaps();
   progress.clear_listed_gaps();
@@ -90,6 +98,10 @@ task<Result<void>> Stream::step() {
   if (is_due && !checking_ && (has_witness || needs_.must_connect)) {
     checking_ = true;
     if (!spawn(executor, gate_, "check a replication target", check_target())) checking_ = false;
+  }
+  if (needs_.audit && needs_.clock.now() >= next_audit_) {
+    next_audit_ = TimePoint::max();
+    spawn(executor, gate_, "audit a replication target", audit_target());
   }
   advance();
   if (caught_up_ && lanes_.empty()) has_waited_ = false;
@@ -149,7 +161,9 @@ task<Result<void>> Stream::fetch() {
   }
   last_whole_key_.clear();
   for (Item& item : batch.items) {
-    const bool ends_failure = item.kind == Item::Kind::removed && (!progress_.failed().empty() || lanes_.contains(item.key));
+    const auto is_ended = [&](const FailedVersion& failed) { return is_ended_by(failed, item); };
+    const bool ends_failure =
+        item.kind != Item::Kind::changed && (lanes_.contains(item.key) || std::ranges::any_of(progress_.failed(), is_ended));
     const bool undeletes =
         item.kind == Item::Kind::removed && item.version.delete_marker() && route_.select(item.key, item.version) != nullptr;
     if (ends_failure || rule_for(item) != nullptr) enqueue(item, false, &mark);
@@ -249,6 +263,16 @@ task<Result<void>> Stream::save(bool at_once) {
   released_ = cursor;
   saved_ = std::move(bytes);
   co_return Result<void>();
+}
+
+task<void> Stream::audit_target() {
+  const Audit before = progress_.audit();
+  const auto audit = co_await needs_.audit(before);
+  // A new state is looked at again soon, as the operator may be at work. One that lasts must not cost many requests.
+  const bool has_advanced = audit && audit->after() != before.after();
+  audit_gap_ = has_advanced || (audit && audit->key() != before.key()) ? kCountGap : std::min(2 * audit_gap_, kIdleCheckGap);
+  next_audit_ = needs_.clock.now() + (has_advanced ? Duration::zero() : audit_gap_);
+  if (audit && audit->revision() != 0) *progress_.mutable_audit() = *audit;
 }
 
 // --- A target that was put back ---
@@ -356,10 +380,7 @@ task<void> Stream::send_key(std::string key) {
 
 // False if it has failed, or the stream is stopping.
 task<bool> Stream::send_version(const Item& item, bool careful) {
-  if (item.kind == Item::Kind::removed) {
-    const std::uint64_t sequence = item.version.sequence();
-    forget_failures([&](const FailedVersion& failed) { return failed.sequence() == sequence && failed.key() == item.key; });
-  }
+  forget_failures([&](const FailedVersion& failed) { return is_ended_by(failed, item); });
   const Rule* const rule = rule_for(item);
   if (rule == nullptr) co_return true;
   Backoff backoff(kFirstPause, kLongestPause);

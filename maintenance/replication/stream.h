@@ -41,6 +41,7 @@ class Stream {
     std::size_t workers = 32;
     bool must_connect = false;                                        // also while there is nothing to send
     std::function<std::string()> url = [] { return std::string(); };  // the target's, once connect() has succeeded
+    std::function<task<Result<Audit>>(Audit)> audit = nullptr;        // its next step
   };
   Stream(Needs needs, Route route, Progress progress);
 
@@ -85,6 +86,7 @@ class Stream {
   void advance();
   task<Result<void>> save(bool at_once);
 
+  task<void> audit_target();
   task<void> check_target();
   task<Result<bool>> keeps_witness(Witness witness);
 
@@ -129,6 +131,8 @@ class Stream {
   std::multimap<Duration, Witness> before_pauses_;
   TimePoint sent_at_ = TimePoint::min(), checked_at_ = TimePoint::min();
   bool checking_ = false;
+  TimePoint next_audit_ = TimePoint::min();  // max() while one runs
+  Duration audit_gap_ = std::chrono::seconds(1);
 
   std::map<std::string, Trouble> troubles_;  // by key; the empty one is the stream's own
   std::size_t workers_ = 0;

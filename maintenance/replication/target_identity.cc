@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/objects/disk_restore.h"
 #include "maintenance/remotes/import_origin.h"
@@ -25,6 +26,16 @@ task<Result<std::string>> TargetIdentity::read_stamp_origins(s3client::Client& c
   CO_TRY(const auto head, co_await client.call(std::move(request)));
   co_return std::string(head.header(std::string(gateway::objects::kOriginHeader))) + "," +
       std::string(head.header(std::string(gateway::objects::kFormerOriginsHeader)));
+}
+
+task<Result<bool>> TargetIdentity::has_undone(s3client::Client& client, std::string key, gateway::objects::Stamp stamp) const {
+  const std::string header(gateway::objects::kUndoneHeader);
+  s3client::Request request("HEAD", s3client::ObjectName(bucket_, ""));
+  request.headers[std::string(gateway::objects::kAskStampHeader)] = "true";
+  request.headers[header] = stamp.text() + " " + hex_encode(as_bytes(key));
+  const auto head = co_await client.call(std::move(request));
+  if (!head && s3client::retry_helps(head.error())) co_return head.error();
+  co_return head.has_value() && head->header(header) == "true";
 }
 
 task<Result<bool>> TargetIdentity::is_origin_of(s3client::Client& client, const metadata::Version& version) {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "client/s3/client.h"
+#include "gateway/objects/stamp.h"
 #include "maintenance/replication/rules.h"
 
 namespace gabion::replication {
@@ -16,6 +17,8 @@ class TargetIdentity {
 
   // Whether the version was imported or replicated from the target's bucket.
   task<Result<bool>> is_origin_of(s3client::Client& client, const metadata::Version& version);
+  // Whether a restore of the target has left out the version with this stamp.
+  task<Result<bool>> has_undone(s3client::Client& client, std::string key, gateway::objects::Stamp stamp) const;
 
  private:
   task<Result<std::string>> read_import_origin(s3client::Client& client) const;

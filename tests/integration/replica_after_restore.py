@@ -3,7 +3,7 @@ brings them back."""
 
 from backups import JOB_FAILED, contents
 from disaster import Repository, flush, moment
-from operator_cli import admin
+from operator_cli import admin, wait_code, wait_code_gone
 from outcome import check, check_equal, run_test, say
 from replication import MIB, add_remote, drain, must, put_rules, remove_versions, rule, standing, versioned_bucket
 from server import Server
@@ -58,6 +58,7 @@ def in_place(a, repository, before):
 def check_stays_undone(a, b, attacked):
     admin(a, "backup", "restore", "enable-rules")
     admin(a, "place", "take-over", "--yes")
+    wait_code(a, "REPLICATION_DIVERGED")
     for verb in ("status", "resync"):
         said = admin(a, "replication", verb, "app", "--wait", code=JOB_FAILED).stderr
         check_equal([line[7:] for line in said.splitlines() if line.startswith("undone\t")], attacked, f"what {verb} names")
@@ -65,7 +66,8 @@ def check_stays_undone(a, b, attacked):
         check(all(f"newer\t{key}\n" in said for key in OTHERS), f"the other site's lost writes are not named: {said}")
     add_remote(b, "other", a.endpoint, verb="set")
     admin(b, "replication", "resync", "app", "--wait", code=JOB_FAILED if "by-b" in attacked else 0)
-    drain(b, "app", code=JOB_FAILED)
+    said = admin(b, "replication", "status", "app", "--wait", code=JOB_FAILED).stderr
+    check(all(f"undone\t{key}\n" in said for key in attacked) and "has lost" not in said, f"the other site says: {said}")
     admin(b, "replication", "resync", "app", "--replicas", "--wait", code=JOB_FAILED)
     failures = standing(b, "app")["failures"]
     check(sorted(each["key"] for each in failures if "has undone" in each["reason"]) == attacked, f"the failures: {failures}")
@@ -77,18 +79,19 @@ def delete_there(_, b):
         remove_versions(b.s3(), "app", key, -1)
 
 
-def write_again(a, b):
-    must(a.s3().delete("app", "note"))
+def write_again(a, _):
+    for key in ("note", "by-b"):
+        must(a.s3().delete("app", key))
     for key, data in GOOD.items():
         must(a.s3().put("app", key, data))
-    admin(b, "replication", "retry", "app", "--wait")
 
 
 def body(directory):
     # A restore in place deletes the key that the backup has, and that is replicated.
-    for restore, attacked, remedy in ((recovery, ATTACKED, delete_there), (in_place, ATTACKED[1:], write_again)):
+    for restore, attacked, remedy in ((recovery, ATTACKED, delete_there), (recovery, ATTACKED, write_again),
+                                      (in_place, ATTACKED[1:], write_again)):
         say(restore.__name__)
-        folder = directory / restore.__name__
+        folder = directory / restore.__name__ / remedy.__name__
         with Server(folder / "b", drives=1) as b, Server(folder / "a", drives=1) as a:
             restore(a, *attack(folder, b))
             check_stays_undone(a, b, attacked)
@@ -97,6 +100,8 @@ def body(directory):
             for site in (a, b):
                 drain(site, "app")
                 check_equal(objects(site), GOOD | OTHERS, "the objects after the remedy")
+            wait_code_gone(a, "REPLICATION_DIVERGED")
+            admin(b, "replication", "resync", "app", "--replicas", "--wait")
 
 
 run_test(body)

@@ -177,9 +177,13 @@ Table replication_table(Session& session, const boost::json::object& body) {
   return table;
 }
 
+struct DivergedKeys {
+  std::size_t undone = 0, newer = 0, undone_there = 0;
+};
+
 // Stops at the first page that shows a loss, if it looks for those. Prints and counts the keys with undone and lost changes.
 int compare_pages(Session& session, const ReplicationWish& wish, const doc::Replication& one, bool finds_losses,
-                  std::size_t& undone, std::size_t& newer) {
+                  DivergedKeys& found) {
   ReplicationWish of = wish;
   of.tenant = one.tenant;
   of.bucket = one.bucket;
@@ -195,9 +199,11 @@ int compare_pages(Session& session, const ReplicationWish& wish, const doc::Repl
       return 0;
     }
     for (const std::string& key : page->undone) session.note(fmt::format("undone\t{}\n", escaped_text(key)));
-    undone += page->undone.size();
+    found.undone += page->undone.size();
+    for (const std::string& key : page->undone_there) session.note(fmt::format("undone\t{}\n", escaped_text(key)));
+    found.undone_there += page->undone_there.size();
     for (const std::string& key : page->newer) session.note(fmt::format("newer\t{}\n", escaped_text(key)));
-    newer += page->newer.size();
+    found.newer += page->newer.size();
     if (finds_losses && !page->missing.empty()) {
       for (const std::string& key : page->missing) session.note(fmt::format("missing\t{}\n", escaped_text(key)));
       return session.fail(
@@ -217,8 +223,16 @@ int compare_pages(Session& session, const ReplicationWish& wish, const doc::Repl
 }
 
 int compare_replicas(Session& session, const ReplicationWish& wish, const doc::Replication& one, bool finds_losses) {
-  std::size_t undone = 0, newer = 0;
-  int code = compare_pages(session, wish, one, finds_losses, undone, newer);
+  DivergedKeys found;
+  int code = compare_pages(session, wish, one, finds_losses, found);
+  const auto [undone, newer, undone_there] = found;
+  if (undone_there != 0) {
+    code = session.fail(Exit::job_failed,
+                        fmt::format("this site still serves changes of {} keys that a restore of {} has undone. Delete those "
+                                    "versions here, or write or delete the keys again there, and run: gabion admin replication "
+                                    "retry {} --tenant {} --wait",
+                                    undone_there, one.destination, one.bucket, one.tenant));
+  }
   if (newer != 0) {
     code = session.fail(Exit::job_failed, fmt::format("{} has the only copies of {} writes that the recovery has lost here. Copy "
                                                       "these keys back, or delete those versions there",

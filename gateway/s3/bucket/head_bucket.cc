@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "common/encoding.h"
+#include "common/text.h"
 #include "gateway/s3/operations.h"
 #include "gateway/objects/disk_restore.h"
 #include "gateway/objects/stamp.h"
@@ -11,6 +13,17 @@
 #include "gateway/s3/replication.h"
 
 namespace gabion::gateway::s3 {
+namespace {
+
+bool is_asked_version_undone(const Request& request, const objects::DiskRestore& restore, std::string_view origin) {
+  const auto words = split(request.head.get(objects::kUndoneHeader), ' ');
+  if (words.size() != 2) return false;
+  const auto stamp = objects::Stamp::parse(words[0]);
+  const auto key = hex_decode(words[1]);
+  return stamp && key && objects::is_undone_replica(restore, origin, *key, *stamp);
+}
+
+}  // namespace
 
 task<S3Result<>> head_bucket(const Service& service, Request& request) {
   // On request only, because it costs a read of the metadata. Listing the bucket would tell the caller the same.
@@ -25,6 +38,7 @@ task<S3Result<>> head_bucket(const Service& service, Request& request) {
     request.exchange.set_header(objects::kOriginHeader, stamp.origin);
     if (const auto& restore = request.bucket.restore) {
       request.exchange.set_header(objects::kFormerOriginsHeader, fmt::format("{}", fmt::join(restore->former_origins(), ",")));
+      if (is_asked_version_undone(request, *restore, stamp.origin)) request.exchange.set_header(objects::kUndoneHeader, "true");
     }
   }
   identify_cluster(service, request);

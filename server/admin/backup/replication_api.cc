@@ -122,6 +122,12 @@ void add_replication_problems(const replication::Progress& progress, WallMicros 
     out.push_back({Health::warn, "REPLICATION_LAG", fmt::format("{} is {} behind", what, span_text(lag)),
                    "gabion admin replication status " + bucket});
   }
+  if (const replication::Audit& audit = progress.audit(); !audit.key().empty()) {
+    out.push_back({Health::warn, "REPLICATION_DIVERGED",
+                   fmt::format("{}: the target serves changes that a restore has {} here, such as that of '{}'", what,
+                               audit.lost() ? "lost" : "undone", audit.key()),
+                   fmt::format("gabion admin replication status {} --wait", bucket)});
+  }
   if (const std::uint64_t failed = replication::failed_count(progress); failed != 0) {
     out.push_back({Health::warn, "REPLICATION_FAILED",
                    fmt::format("{} has failed for {} version{}", what, failed, failed == 1 ? "" : "s"),
@@ -154,7 +160,7 @@ task<Result<boost::json::object>> ReplicationApi::answer(Context ctx, std::strin
     const auto page = co_await replication::compare_page(ctx, metadata_, remotes_, ids_, standings.front(), std::move(after));
     if (!page) co_return Error(Errc::conflict, fmt::format("cannot compare with {}: {}", destination, page.error().message));
     co_return doc::write(doc::ReplicaComparison{page->listed, page->missing, page->lacks_own, doc::text_if_set(page->next),
-                                                doc::text_if_set(page->refusal), page->undone, page->newer});
+                                                doc::text_if_set(page->refusal), page->undone, page->newer, page->undone_there});
   }
   doc::ReplicationList out;
   for (replication::Standing& standing : standings) {

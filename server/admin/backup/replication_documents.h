@@ -107,10 +107,11 @@ struct ReplicaComparison {
   std::vector<std::string> missing;  // keys whose current version the target has lost
   bool needs_replicas = false;       // some were written there, so only a resync with `replicas` sends them
   std::optional<std::string> next;
-  std::optional<std::string> refusal;  // the remote's key may not list the target, so nothing was compared
-  std::vector<std::string> undone;     // keys whose current version there is a change that a restore has undone here
-  std::vector<std::string> newer;      // or a write that a recovery has lost here
+  std::optional<std::string> refusal;     // the remote's key may not list the target, so nothing was compared
+  std::vector<std::string> undone;        // keys whose current version there is a change that a restore has undone here
+  std::vector<std::string> newer;         // or a write that a recovery has lost here
+  std::vector<std::string> undone_there;  // keys whose current version here is a change that a restore of the target has undone
 };
-BOOST_DESCRIBE_STRUCT(ReplicaComparison, (), (listed, missing, needs_replicas, next, refusal, undone, newer))
+BOOST_DESCRIBE_STRUCT(ReplicaComparison, (), (listed, missing, needs_replicas, next, refusal, undone, newer, undone_there))
 
 }  // namespace gabion::serve::doc
