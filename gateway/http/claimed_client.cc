@@ -21,4 +21,9 @@ std::vector<std::string> claimed_client(const RequestHead& head) {
   return hops;
 }
 
+std::string edge_client(const RequestHead& head) {
+  const std::string* const named = head.find("x-gabion-edge-client");
+  return named == nullptr ? std::string() : Endpoint::parse(*named).value_or(Endpoint()).to_string();
+}
+
 }  // namespace gabion::gateway::http

@@ -17,4 +17,7 @@ inline constexpr std::string_view kClaimedClientFact = "gabion:claimedclient";
 // be read. Empty: there is no claim.
 std::vector<std::string> claimed_client(const RequestHead& head);
 
+// The client that an edge cache names, in the same form. Empty: the request names none.
+std::string edge_client(const RequestHead& head);
+
 }  // namespace gabion::gateway::http

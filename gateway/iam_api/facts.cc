@@ -1,6 +1,7 @@
 #include "gateway/iam_api/facts.h"
 
 #include "common/text.h"
+#include "gateway/http/claimed_client.h"
 
 namespace gabion::gateway::iam::api {
 namespace {
@@ -38,7 +39,9 @@ policy::Values RequestFacts::find(std::string_view key) const {
   }
   if (key == "aws:sourceip") {
     head_.note_policy_use("aws:SourceIp");
-    return one(address_of(head_.peer));
+    // Behind an edge cache that is no trusted proxy, the client's address is unknown.
+    const std::string named = http::edge_client(head_), own = address_of(head_.peer);
+    return one(named.empty() || address_of(named) == own ? own : std::string("0.0.0.0"));
   }
   if (key == "aws:useragent") return header(head_, "user-agent");
   if (key == "aws:referer") return header(head_, "referer");

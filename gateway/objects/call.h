@@ -186,6 +186,8 @@ class Call {
   // The digest of a bucket's setting that the call has read, and the one that a setting must have for the call to replace it.
   virtual void note_setting(std::string_view /*digest*/) const {}
   virtual std::string_view expected_setting() const { return {}; }  // empty: any; "none": the bucket has no such setting
+  // See http::edge_client().
+  virtual std::string edge_client() const { return {}; }
   // Called again and again during a long operation. Fails when the client is gone.
   virtual task<Result<void>> keep_alive() const { co_return Result<void>(); }
   // Called for each target of a symlink, each segment and each source of a copy, after it was authorized.

@@ -7,6 +7,7 @@
 //   co_await envelope.finish(co_await run(request));
 #pragma once
 
+#include "gateway/http/claimed_client.h"
 #include "gateway/http/exchange.h"
 #include "gateway/limits/limiter.h"
 #include "gateway/objects/layer.h"
@@ -32,6 +33,7 @@ class HttpCall : public Call {
 
   Transport transport() const override;
   void note_policy_use(std::string_view condition_key) const override { head.note_policy_use(condition_key); }
+  std::string edge_client() const override { return http::edge_client(head); }
   // Does nothing unless `early` is set.
   task<Result<void>> keep_alive() const override;
   void set_tenant(std::string_view tenant) override { exchange.set_tenant(tenant); }

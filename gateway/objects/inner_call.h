@@ -54,6 +54,7 @@ class InnerCall : public Call {
   AccessDetails access_details() const override;
   policy::Values find_fact(std::string_view key) const override;
   void note_policy_use(std::string_view condition_key) const override;
+  std::string edge_client() const override { return outer_ ? outer_->edge_client() : std::string(); }
   task<Result<void>> keep_alive() const override;
 
  private:

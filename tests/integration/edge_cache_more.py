@@ -10,7 +10,7 @@ import signal
 import subprocess
 
 import object_contract
-from disk_tenant import succeeds
+from disk_tenant import allow, succeeds
 from edge import Edge, add_edge, cached, listed, served
 from edge_cache import NEW, OLD, run_sites
 from link_visitor import new_link
@@ -113,6 +113,14 @@ def client_addresses(site):
                       for name, address in (("trusted", TRUSTED), ("untrusted", "127.0.0.9")))
     cached(lambda: trusted.s3(site.tenant.root).get("files", "a"), OLD)
     check_equal(other.s3(site.tenant.root).get("files", "a").status, 403, "an edge that is no trusted proxy")
+    site.set_policy(Effect="Deny", Condition={"NotIpAddress": {"aws:SourceIp": "127.0.0.0/24"}})
+    cached(lambda: other.s3(site.tenant.root).get("files", "a"), OLD)
+    site.set_policy(Effect="Deny", Condition={"NotIpAddress": {"aws:SourceIp": "127.0.0.9/32"}})
+    check_equal(other.s3(site.tenant.root).get("files", "a").status, 403, "a client outside the edge's network")
+    site.tenant.api.create("disk")
+    for name, network, status in (("far", "127.0.0.9/32", 403), ("near", "127.0.0.0/24", 200)):
+        user = site.tenant.user(name, allow("s3:*", "disk", Condition={"IpAddress": {"aws:SourceIp": network}}))
+        check_equal(other.s3(user.s3.credentials).request("GET", "/_disk/v1/disk/children").status, status, f"a disk, {name}")
 
 
 def frozen_peer(site):

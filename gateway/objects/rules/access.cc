@@ -245,10 +245,13 @@ policy::Decision decide_for_peer(const Backend& backend, const Call& call, const
 }
 
 // MinIO believes every proxy. Behind one that is not trusted here, a grant to the internal network must not become public.
+// Neither must it through an edge cache.
 policy::Decision decide(const Backend& backend, const Call& call, const Asked& asked) {
   const policy::Decision decision = decide_for_peer(backend, call, asked);
-  if (decision != policy::Decision::allowed || !backend.options.minio_policies) return decision;
-  for (const std::string& hop : call.find_fact(http::kClaimedClientFact)) {
+  if (decision != policy::Decision::allowed) return decision;
+  policy::Values hops = backend.options.minio_policies ? call.find_fact(http::kClaimedClientFact) : policy::Values();
+  if (std::string behind_edge = call.edge_client(); !behind_edge.empty()) hops.push_back(std::move(behind_edge));
+  for (const std::string& hop : hops) {
     const StatedFact client(call, "aws:sourceip", std::string(address_of(hop)));
     if (const auto of_hop = decide_for_peer(backend, call, asked); of_hop != policy::Decision::allowed) return of_hop;
   }
