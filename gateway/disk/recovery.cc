@@ -3,10 +3,12 @@
 #include "common/text.h"
 #include "gateway/disk/rendering.h"
 #include "gateway/disk/routes.h"
+#include "gateway/disk/sharing.h"
 #include "gateway/disk/timestamps.h"
 #include "gateway/files/rewind.h"
 #include "gateway/files/space.h"
 #include "gateway/files/trash.h"
+#include "gateway/links/links.h"
 
 namespace gabion::gateway::disk {
 namespace {
@@ -131,6 +133,9 @@ task<Outcome<>> rewind_disk(const Service& service, Request& request) {
   CO_TRY(options.folder, fields.node_ref());
   CO_TRY(options.preview, fields.flag("preview"));
   CO_TRY(options.cursor, co_await read_moment(service, request, fields));
+  const Sharing sharing(service.links.service());
+  CO_TRY(const iam::TenantPtr tenant, co_await sharing.tenant_of(request));
+  options.denials = objects::DenyRules(request.bucket.record.name(), request.bucket.policy, *tenant);
   request.subject = options.folder.path;
   request.detail = options.preview ? "preview" : "";
   request.allow_early_response();

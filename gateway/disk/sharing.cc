@@ -194,8 +194,10 @@ task<Outcome<>> Sharing::leave(const objects::Call& call) const {
   if (call.bucket.share) left.set_node(call.bucket.share->node);
   const auto includes_caller = [&](const objects::Member& member) { return objects::applies_to(member, *who); };
   const auto can_manage = [&](const objects::Member& member) {
-    const auto person = iam::find_person(*tenant, member.id());
-    return member.role() == objects::ROLE_MANAGER && person && !person->departed;
+    return member.role() == objects::ROLE_MANAGER && std::ranges::any_of(tenant->data().users.all(), [&](const auto& named) {
+             const iam::IdentityPtr user = tenant->identity(named.second->id());
+             return user && objects::applies_to(member, *user);
+           });
   };
   const std::function<Outcome<>(objects::Members&)> edit = [&](objects::Members& all) -> Outcome<> {
     const bool had_manager = !tenant->identity(call.bucket.record.home_of()) && std::ranges::any_of(all.members(), can_manage);

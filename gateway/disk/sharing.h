@@ -47,13 +47,14 @@ class Sharing {
   task<objects::Outcome<>> leave(const objects::Call& call) const;
   // The first enabled users and groups that match the text, as {kind, name, display_name}. For managers.
   task<objects::Outcome<boost::json::array>> find_people(const objects::Call& call, std::string text) const;
+  // The accounts of the disk's tenant, with every change that was acknowledged.
+  task<objects::Outcome<iam::TenantPtr>> tenant_of(const objects::Call& call) const;
 
  private:
   task<objects::Outcome<objects::Share>> plan_share(const objects::Call& call, const objects::NodeRef& ref,
                                                     objects::Role role) const;
   task<objects::Outcome<boost::json::object>> describe(const objects::Call& call, const objects::Members& members,
                                                        const iam::TenantView& tenant) const;
-  task<objects::Outcome<iam::TenantPtr>> tenant_of(const objects::Call& call) const;
 
   const links::Service& links_;
 };

@@ -15,6 +15,7 @@ namespace {
 using metadata::NodeState;
 using Time = RewindPlan::Time;
 
+constexpr s3::ErrorCode kLeavesDeny{"LeavesDeny", 409, "The earlier path is outside a Deny that covers the present one."};
 constexpr int kRewindAttempts = 8;  // of one step, while other steps or callers move what it needs
 
 task<Outcome<std::optional<Entry>>> find_live(const Layer& layer, const Call& call, objects::NodeRef ref) {
@@ -30,6 +31,15 @@ struct NodeRewind {
   const RewindPlan& plan;
   const std::string& node;
   const std::unordered_set<std::string_view>& planned;  // the nodes that have a step
+  const objects::DenyRules& denials;
+
+  Outcome<> check_denials(const std::string& from, const std::string& to) const {
+    if (from == to || !denials.would_escape(from, to)) return {};
+    return Failure(kLeavesDeny,
+                   fmt::format("A policy denies access to '{}' that it would not deny at the earlier path. If that is "
+                               "intended, move it there yourself.",
+                               from));
+  }
 
   task<Outcome<>> run() const {
     for (int attempt = 1;; ++attempt) {
@@ -51,6 +61,7 @@ struct NodeRewind {
     CO_TRY(const auto parent, co_await find_live(layer, call, objects::NodeRef::by_id(then->parent())));
     if (!parent) co_return Failure(s3::kNoSuchKey, "The folder that it was in does not exist.");
     const std::string path = parent->path() + then->name() + (then->is_folder() ? "/" : "");
+    if (now && now->path() != path) CO_CHECK(check_denials(path_before(*now), path));
     if (!now || now->path() != path) CO_CHECK(co_await clear_name(parent->path() + then->name(), then->parent()));
     if (!now && then->is_folder()) {
       CO_CHECK(co_await make_folder(layer, call, path, node, then->parent()));
@@ -64,6 +75,12 @@ struct NodeRewind {
     }
     if (now && now->state().content() == then->content()) co_return Outcome<>();
     co_return co_await restore_content(*then, path, revision);
+  }
+
+  // Earlier steps may have moved the folders above it. If someone else has moved it, the plan does not know its path.
+  std::string path_before(const Entry& entry) const {
+    const auto known = plan.state(entry.state().node(), Time::now);
+    return known && known->parent() == entry.state().parent() ? plan.path(entry.state().node(), Time::now) : entry.path();
   }
 
   task<Outcome<metadata::Version>> move_to(const Entry& entry, std::string path, std::string parent) const {
@@ -82,6 +99,7 @@ struct NodeRewind {
     if (!other) co_return Outcome<>();
     const NodeState& state = other->state();
     if (!planned.contains(state.node()) || !plan.is_displaced(state.node())) co_return Failure(objects::kNameTaken);
+    if (plan.state(state.node(), Time::then)) CO_CHECK(check_denials(path_before(*other), plan.path(state.node(), Time::then)));
     const std::string name = objects::rewound_name(state.name(), state.node());
     std::string aside = fmt::format("{}{}{}", objects::folder_of(path), name, state.is_folder() ? "/" : "");
     CO_CHECK(co_await move_to(*other, std::move(aside), std::move(parent)));
@@ -92,6 +110,7 @@ struct NodeRewind {
   task<Outcome<>> restore_content(const NodeState& then, const std::string& path, std::optional<std::uint64_t> revision) const {
     CO_TRY(const auto content, co_await layer.trees.find_content(call, then));
     if (!content) co_return Failure(s3::kNoSuchVersion, "The version of that moment is no longer kept.");
+    CO_CHECK(check_denials(content->path(), path));
     if (!revision && content->path() == path) {
       CO_TRY(const bool done, co_await undelete(then, path));
       if (done) co_return Outcome<>();
@@ -125,7 +144,8 @@ struct NodeRewind {
 
 class Rewind {
  public:
-  Rewind(const Layer& layer, const Call& call, RewindBudget& budget) : layer_(layer), call_(call), budget_(budget) {}
+  Rewind(const Layer& layer, const Call& call, RewindBudget& budget, const objects::DenyRules& denials)
+      : layer_(layer), call_(call), budget_(budget), denials_(denials) {}
   Rewind(const Rewind&) = delete;
   Rewind& operator=(const Rewind&) = delete;
   ~Rewind() { budget_.nodes -= charged_; }
@@ -230,7 +250,7 @@ class Rewind {
     if (!alive) client_ = std::move(alive);
     std::string path = path_of(step);
     const auto work = [&](const Call& call) -> task<Outcome<>> {
-      const NodeRewind one{layer_, call, plan_, *step.node, planned_};
+      const NodeRewind one{layer_, call, plan_, *step.node, planned_, denials_};
       co_return co_await one.run();
     };
     const auto result = co_await run_step(layer_, call_, disk_of(call_), objects::Step("RewindNode", "PUT", {}, path), work);
@@ -240,6 +260,7 @@ class Rewind {
   const Layer& layer_;
   const Call& call_;
   RewindBudget& budget_;
+  const objects::DenyRules& denials_;
   std::size_t charged_ = 0;
   RewindPlan plan_;
   std::unordered_set<std::string_view> planned_;
@@ -250,7 +271,7 @@ class Rewind {
 }  // namespace
 
 task<Outcome<RewindReport>> rewind(const Layer& layer, const Call& call, RewindBudget& budget, const RewindOptions& options) {
-  Rewind rewinding(layer, call, budget);
+  Rewind rewinding(layer, call, budget, options.denials);
   co_return co_await rewinding.run(options);
 }
 

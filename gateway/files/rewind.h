@@ -10,6 +10,7 @@
 
 #include "gateway/files/files.h"
 #include "gateway/files/rewind_plan.h"
+#include "gateway/objects/deny_rules.h"
 
 namespace gabion::gateway::files {
 
@@ -24,8 +25,9 @@ struct RewindOptions {
   RewindOptions() = default;
 
   objects::NodeRef folder;
-  std::string cursor;    // of the moment
-  bool preview = false;  // nothing is changed
+  std::string cursor;          // of the moment
+  bool preview = false;        // nothing is changed
+  objects::DenyRules denials;  // nothing is taken out from under them
 };
 
 struct RewindReport {

@@ -123,6 +123,22 @@ def rewound_folder(w):
     check_equal(reads(w, member(w, "editor"), nameless, revision), ALL_WAYS, "what a member without a Deny reads")
 
 
+def rewound_out(w):
+    w.disk.fill({"draft/plan": b"1", "file": SECRET, "gone": SECRET, "other/x": b"x"})
+    cursor = w.disk.head()
+    for source, target in (("draft", "hr"), ("file", "hr/file"), ("gone", "hr/gone"), ("other", "renamed")):
+        w.disk.move(source, target)
+    w.disk.delete("hr/gone")
+    w.disk.put("hr/plan", SECRET)
+    member(w, "editor", deny("s3:*", f"{w.disk.name}/hr/*"))
+    report = w.disk.must("POST", "rewind", {"cursor": cursor})
+    check_equal({each["path"]: each["code"] for each in report["failures"]},
+                dict.fromkeys(("draft/", "file", "gone"), "LeavesDeny"), "the refused steps")
+    check_equal(w.disk.contents(), {"hr/": None, "hr/plan": b"1", "hr/file": SECRET, "other/": None, "other/x": b"x"}, "the disk")
+    w.disk.move("hr", "draft")
+    check_equal(w.disk.must("POST", "rewind", {"cursor": cursor})["failed"], 0, "failures after a move by hand")
+
+
 def hidden_names(w):
     hidden = {"Condition": {"StringLike": {"s3:prefix": "hr/*"}}}
     disk = member(w, "reader", deny(["s3:ListBucket", "s3:ListBucketVersions"], w.disk.name, **hidden))
@@ -234,8 +250,8 @@ def reused_name(w):
     check(usage.ok and disk.name.encode() not in usage.body, f"its usage: {usage}")
 
 
-CASES = (remade_folder, replaced_folder, no_room_for_the_suffix, rewound_folder, hidden_names, denied_reading, denied_sync,
-         denied_changes, granted_roles, reused_name)
+CASES = (remade_folder, replaced_folder, no_room_for_the_suffix, rewound_folder, rewound_out, hidden_names, denied_reading,
+         denied_sync, denied_changes, granted_roles, reused_name)
 
 
 def body(directory):

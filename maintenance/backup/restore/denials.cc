@@ -7,19 +7,10 @@
 
 #include "common/text.h"
 #include "gateway/iam/accounts.h"
-#include "gateway/objects/aside_names.h"
 #include "gateway/objects/names.h"
 #include "maintenance/backup/restore/layout.h"
 
 namespace gabion::backup::restore {
-
-void Denials::add_rule(const gateway::iam::PolicyPtr& policy, const gateway::policy::ListedFacts& facts) {
-  if (!policy || !policy->has_deny()) return;
-  const auto has_variable = [](const std::string& resource) { return resource.find("${") != std::string::npos; };
-  if (std::ranges::count(rules_, policy, &Rule::policy) != 0 && std::ranges::none_of(policy->resources(), has_variable)) return;
-  rules_.push_back({policy, facts});
-  for (std::string& key : policy->condition_keys()) condition_keys_.insert(std::move(key));
-}
 
 task<Result<void>> Denials::read_policies() {
   gateway::iam::PolicyPtr of_bucket;
@@ -28,21 +19,8 @@ task<Result<void>> Denials::read_policies() {
   // One that cannot be read denies all paths alike.
   if (const auto parsed = gateway::policy::parse(document ? document->content() : "", gateway::policy::Kind::resource))
     of_bucket = *parsed;
-  add_rule(of_bucket, {});
   CO_TRY(const gateway::iam::TenantPtr tenant, co_await services_.accounts.tenant(services_.soon(), target_.owner()));
-  const auto add_all = [&](const auto& entities) {
-    for (const auto& [name, entity] : entities.all()) {
-      const gateway::iam::IdentityPtr identity = tenant->identity(entity->id());
-      if (!identity) continue;
-      gateway::policy::ListedFacts facts{{"aws:username", identity->name}, {"aws:userid", identity->id}};
-      for (const auto& [key, value] : identity->tags) facts.add("aws:principaltag/" + key, value);
-      for (const gateway::iam::PolicyPtr& policy : identity->policies) add_rule(policy, facts);
-      add_rule(identity->boundary, facts);
-      add_rule(of_bucket, facts);
-    }
-  };
-  add_all(tenant->data().users);
-  add_all(tenant->data().roles);
+  rules_ = gateway::objects::DenyRules(target_.name(), of_bucket, *tenant);
   co_return Result<void>();
 }
 
@@ -69,19 +47,6 @@ task<Result<std::map<std::string, std::string>>> Denials::read_trash() const {
     }
   }
   co_return paths;
-}
-
-bool Denials::would_escape(const Displaced& node) const {
-  using gateway::policy::Extent;
-  const auto resource = [this](const std::string& path) {
-    const auto former = gateway::objects::former_path(path);
-    return fmt::format("arn:aws:s3:::{}/{}", gateway::objects::name_in_tenant(target_.name()), former ? former->path : path);
-  };
-  const std::string now = resource(node.now), then = resource(node.then);
-  return std::ranges::any_of(rules_, [&](const Rule& rule) {
-    const auto escapes = [&](Extent extent) { return rule.policy->denies_only(now, then, rule.facts, extent); };
-    return now.ends_with('/') ? escapes(Extent::all) || escapes(Extent::any) : escapes(Extent::exactly);
-  });
 }
 
 void Denials::freeze(const Displaced& node) {
@@ -114,7 +79,7 @@ task<Result<Yield>> Denials::load(Tracker& tracker, const Source& source) {
   }
   for (std::size_t before = SIZE_MAX; std::exchange(before, frozen_.size()) != frozen_.size();) {
     for (const Displaced& node : displaced) {
-      if (!depends_on_frozen(node) && !would_escape(node)) continue;
+      if (!depends_on_frozen(node) && !rules_.would_escape(node.now, node.then)) continue;
       if (!freezes(node.then)) {
         failures.fail(target_.name(), node.then,
                       fmt::format("it was moved to '{}', and bringing it back would take files out from under a Deny. Move it "
@@ -136,7 +101,7 @@ bool Denials::freezes(std::string_view path) const {
 
 void Denials::keep_tags(const metadata::Version& live, metadata::Version& saved) const {
   const auto decides = [this](const metadata::Pair& tag) {
-    return condition_keys_.contains("s3:existingobjecttag/" + to_lower(tag.name()));
+    return rules_.depends_on("s3:existingobjecttag/" + to_lower(tag.name()));
   };
   const auto is_same = [](const metadata::Pair& a, const metadata::Pair& b) {
     return a.name() == b.name() && a.value() == b.value();

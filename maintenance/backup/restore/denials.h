@@ -7,8 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "gateway/iam/identity.h"
-#include "gateway/policy/policy.h"
+#include "gateway/objects/deny_rules.h"
 #include "maintenance/backup/restore/pass.h"
 
 namespace gabion::backup::restore {
@@ -25,27 +24,20 @@ class Denials {
   void keep_tags(const metadata::Version& live, metadata::Version& saved) const;
 
  private:
-  struct Rule {
-    gateway::iam::PolicyPtr policy;
-    gateway::policy::ListedFacts facts;
-  };
   struct Displaced {
     std::string then, now;
     bool is_live = false;
   };
 
   task<Result<void>> read_policies();
-  void add_rule(const gateway::iam::PolicyPtr& policy, const gateway::policy::ListedFacts& facts);
   // The paths by node.
   task<Result<std::map<std::string, std::string>>> read_trash() const;
-  bool would_escape(const Displaced& node) const;
   void freeze(const Displaced& node);
   bool depends_on_frozen(const Displaced& node) const;
 
   const Services& services_;
   const metadata::Bucket& target_;
-  std::vector<Rule> rules_;
-  std::set<std::string> condition_keys_;
+  gateway::objects::DenyRules rules_;
   std::set<std::string, std::less<>> frozen_;
 };
 
