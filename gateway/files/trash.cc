@@ -4,64 +4,10 @@
 
 #include "gateway/files/buried.h"
 #include "gateway/files/steps.h"
-#include "gateway/files/tree_workers.h"
 #include "gateway/objects/versions.h"
 
 namespace gabion::gateway::files {
 namespace {
-
-// Restores what one deletion has removed from a folder. It goes on after a file that cannot be restored.
-struct Restoration {
-  const Layer& layer;
-  const Call& call;
-  std::string deletion;
-  Outcome<> result = {};  // the first failure
-  TreeWorkers workers{call};
-
-  task<Outcome<>> folder(const Entry& entry) {
-    if (entry.state().deleted()) CO_CHECK(co_await revive(entry));
-    co_return co_await for_each_page(layer, call, entry, true, [this](const std::vector<Entry>& page) { return children(page); });
-  }
-
-  task<Outcome<>> revive(const Entry& entry) const {
-    objects::WriteOptions options;
-    options.attributes.mutable_entry()->set_node(entry.state().node());
-    const auto work = [&](const Call& step) -> task<Outcome<metadata::Version>> {
-      auto made = co_await put_folder(layer, step, entry.path(), options);
-      if (made || made.error().code != &objects::kNodeIdTaken) co_return made;
-      options.attributes.clear_entry();
-      co_return co_await put_folder(layer, step, entry.path(), options);
-    };
-    CO_CHECK(co_await run_step(layer, call, disk_of(call), objects::Step("RestoreFolder", "PUT", {}, entry.path()), work));
-    co_return Outcome<>();
-  }
-
-  task<Outcome<>> children(const std::vector<Entry>& entries) {
-    std::vector<Entry> deleted;
-    std::vector<const Entry*> folders;
-    for (const Entry& entry : entries) {
-      const bool is_ours = entry.state().deleted() && deletion_of(entry) == deletion;
-      if (entry.state().is_folder() && (is_ours || !entry.state().deleted())) folders.push_back(&entry);
-      if (!entry.state().is_folder() && is_ours) deleted.push_back(entry);
-    }
-    const auto restore_folder = [&](std::size_t i) { return folder(*folders[i]); };
-    CO_CHECK(co_await workers.run(folders.size(), restore_folder));
-    co_return co_await undelete(deleted, std::string());
-  }
-
-  task<Outcome<>> undelete(const std::vector<Entry>& files, std::string token) {
-    if (files.empty()) co_return Outcome<>();
-    const auto work = [&](Call& step) {
-      step.token = token;
-      return layer.trees.undelete(step, files);
-    };
-    CO_TRY(const auto each, co_await run_step(layer, call, disk_of(call), objects::Step("RestoreFiles", "PUT", {}), work));
-    for (std::size_t i = 0; i < each.size() && result; ++i) {
-      if (!each[i]) result = about(files[i].path(), each[i].error());
-    }
-    co_return Outcome<>();
-  }
-};
 
 // Erases the versions of deleted keys as a listing yields them. A marker goes after the versions that it hides.
 struct Purge {
@@ -130,43 +76,6 @@ task<Outcome<std::uint64_t>> erase_versions(const Layer& layer, const Call& call
 
 const std::string& deletion_of(const Entry& entry) {
   return (entry.has_marker() ? entry.marker() : entry.version()).entry().deletion();
-}
-
-task<Outcome<Entry>> restore(const Layer& layer, const Call& call, const std::string& path, std::optional<std::string> deletion,
-                             std::string node) {
-  const auto ref = objects::NodeRef::by_path(path);
-  const objects::PageQuery first({}, 1);
-  CO_TRY(const objects::EntryPage page, co_await layer.trees.children_with_deleted(call, ref, first));
-  const Entry& top = page.subject;
-  const bool is_folder = top.state().is_folder();
-  const auto is_meant = [&](const Entry& item) {
-    return node.empty() ? deletion == deletion_of(item) : node == item.state().node();
-  };
-  if (!is_folder && (deletion || !node.empty()) && !(top.has_marker() && is_meant(top))) {
-    CO_TRY(const auto buried, co_await find_buried(layer, call, path));
-    const auto meant = std::ranges::find_if(buried, is_meant, &BuriedFile::entry);
-    if (meant != buried.end()) co_return co_await restore_buried(layer, call, meant->entry);
-    if (!node.empty()) co_return Failure(s3::kNoSuchKey, "The trash has no such item.");
-  }
-  const bool is_gone =
-      top.state().deleted() && ((!is_folder && !top.has_marker()) || (deletion && *deletion != deletion_of(top)));
-  if (is_gone || top.path().empty()) co_return Failure(s3::kNoSuchKey, "The trash has no such item.");
-  if (!top.state().deleted() && !(is_folder && deletion)) {
-    co_return Failure(objects::kNameTaken, "A file or folder exists at this path; earlier files of its name are in its history.");
-  }
-  Restoration restoration{layer, call, deletion.value_or(deletion_of(top))};
-  if (is_folder) {
-    CO_CHECK(co_await restoration.folder(top));
-  } else {
-    const std::vector<Entry> one(1, top);
-    CO_CHECK(co_await restoration.undelete(one, call.token));
-  }
-  CO_CHECK(restoration.result);
-  const auto restored = objects::NodeRef::by_path(top.path());
-  CO_TRY(Entry entry, co_await layer.trees.find(call, restored));
-  if (!is_folder || call.token.empty()) co_return entry;
-  CO_CHECK(co_await seal_with_token(layer, call, entry.path(), entry.version()));
-  co_return co_await layer.trees.find(call, restored);
 }
 
 task<Outcome<std::uint64_t>> purge(const Layer& layer, const Call& call, const std::string& path, std::string node) {

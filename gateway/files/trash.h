@@ -12,9 +12,10 @@ namespace gabion::gateway::files {
 // The id of the deletion that has put the entry into the trash; empty if S3 or Swift did.
 const std::string& deletion_of(const Entry& entry);
 
-// Brings back the deleted file at `path`, or the folder with everything that was deleted with it. `deletion` names that deletion,
-// so that an interrupted restore can be finished; absent: the one that deleted `path`. Returns the restored file or folder.
-// kNameTaken if something else has its name now. A buried file (see buried.h) is chosen by its `node`, or else by `deletion`.
+// Brings back the deleted file at `path`, or the folder with everything that was deleted with it, and returns it. Fails if any of
+// that stays in the trash. `node` and `deletion` identify the item, which is then also found if its path has changed. With
+// `deletion`, the rest of a folder that is partly back is restored. kNameTaken if something else has its name, except that a
+// buried file (see buried.h) returns beside it.
 task<Outcome<Entry>> restore(const Layer& layer, const Call& call, const std::string& path, std::optional<std::string> deletion,
                              std::string node = {});
 

@@ -92,12 +92,18 @@ class Tree {
   // A free name for the deleted folder at the path; empty if the paths below it would get too long.
   Result<std::string> name_aside(const tree::Walk& walk, const std::string& path, const Version& folder);
   void rename_aside(tree::Walk& walk, const Version& folder, const std::string& name);
+  // Whether the row is of a folder that was deleted as one, so that a write at or below its path begins another folder.
+  bool gives_way(const Version& row) const;
+  // Renames the first such folder of the walk aside, and ends the walk before it. False if there is none.
+  Result<bool> clear_way(tree::Walk& walk, const std::string& path);
 
   Result<Refusal> plan_move(const MoveNode& command, Moving& moving);
   Result<History> read_history(const std::string& key, const std::string& node, std::uint64_t newest = UINT64_MAX);
   void move_history(std::vector<Version>& versions, const std::string& from, const std::string& to, const std::string& node);
   Result<CommandResult> restore_buried(const MoveNode& command);
   void index_content(const std::string& key, Version& version);
+  Result<void> open_target(const MoveNode& command, Moving& moving);
+  void note_arrivals(const Moving& moving, Version& row) const;
   Result<Version> move_file(const MoveNode& command, Moving& moving);
   Result<Version> move_folder(const MoveNode& command, Moving& moving);
   Result<void> leave_source(const MoveNode& command, const Version& moved, bool keeps_rows);

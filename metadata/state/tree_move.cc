@@ -1,4 +1,5 @@
 // MoveNode. A folder is one row, whatever is below it. A file takes its newest versions along.
+#include <algorithm>
 #include <vector>
 
 #include "common/bytes.h"
@@ -18,8 +19,9 @@ struct Tree::History {
 struct Tree::Moving {
   tree::Walk from, to;
   Version source;
-  std::optional<Version> target;  // the first row at the new path
-  std::string aside;              // the name that a deleted folder at the new path gets
+  std::optional<Version> target;     // the first row at the new path
+  std::string aside;                 // the name that a deleted folder at the new path gets
+  std::vector<WallMicros> arrivals;  // when the source's place came below each folder of `to`
 };
 
 Result<Refusal> Tree::plan_move(const MoveNode& command, Moving& moving) {
@@ -94,10 +96,42 @@ void Tree::note_source(const MoveNode& command, const Moving& moving, JournalEnt
   entry.set_has_children(moving.source.entry().live() != 0);
 }
 
+Result<void> Tree::open_target(const MoveNode& command, Moving& moving) {
+  TRY(const bool is_cleared, clear_way(moving.to, command.key()));
+  if (is_cleared) {
+    moving.target.reset();
+    moving.aside.clear();
+  }
+  TRY_OK(open_folders(moving.to, command.key(), moving.source.entry().longest()));
+  const auto& from = moving.from.folders;
+  for (std::size_t depth = 0; depth < moving.to.folders.size(); ++depth) {
+    const tree::Walk::Folder& above = moving.to.folders[depth];
+    const bool was_below = depth < from.size() && from[depth].key == above.key;
+    WallMicros& time = moving.arrivals.emplace_back(was_below ? 0 : step_.time_us);
+    for (const tree::Walk::Folder& left : from) time = std::max(time, tree::arrival_below(left.row, above.row.entry().node()));
+  }
+  return {};
+}
+
+void Tree::note_arrivals(const Moving& moving, Version& row) const {
+  if (tx_.totals().level < kLevelPeople) return;
+  google::protobuf::RepeatedPtrField<DiskEntry::Arrival> arrivals;
+  for (std::size_t depth = 0; depth < moving.arrivals.size(); ++depth) {
+    const std::string& folder = moving.to.node_at(depth + 1);
+    const WallMicros time = std::max(moving.arrivals[depth], tree::arrival_below(row, folder));
+    if (time == 0) continue;
+    DiskEntry::Arrival& arrival = *arrivals.Add();
+    arrival.set_folder(folder);
+    arrival.set_time_us(time);
+  }
+  row.mutable_entry()->mutable_arrivals()->Swap(&arrivals);
+}
+
 Result<Version> Tree::move_file(const MoveNode& command, Moving& moving) {
   const std::string& from = moving.from.key;
   TRY(History history, read_history(from, moving.source.entry().node()));
-  TRY_OK(open_folders(moving.to, command.key(), 0));
+  TRY_OK(open_target(command, moving));
+  for (Version& version : history.moving) note_arrivals(moving, version);
   const std::string& to = moving.to.key;
   const Version* const target = moving.target ? &*moving.target : nullptr;
   const bool replaces = target != nullptr && tree::is_live(*target);
@@ -149,7 +183,7 @@ Result<Version> Tree::move_file(const MoveNode& command, Moving& moving) {
 }
 
 Result<Version> Tree::move_folder(const MoveNode& command, Moving& moving) {
-  TRY_OK(open_folders(moving.to, command.key(), moving.source.entry().longest()));
+  TRY_OK(open_target(command, moving));
   const Version* replaced = moving.target ? &*moving.target : nullptr;  // deleted, and without anything below
   if (!moving.aside.empty()) rename_aside(moving.to, *std::exchange(replaced, nullptr), moving.aside);
   if (replaced != nullptr) --tx_.totals().objects;
@@ -159,6 +193,7 @@ Result<Version> Tree::move_folder(const MoveNode& command, Moving& moving) {
   TRY_OK(count_change(tx_, bucket_, moving.from.key, &moving.source, nullptr));
   Version moved = moving.source;
   take_sequence(moved);
+  note_arrivals(moving, moved);
   if (tree::is_hidden(moving.source)) moved.clear_version_id();
   JournalEntry entry = journal_entry(tx_, step_, command.key(), JOURNAL_PUT, moved);
   entry.set_internal(true);

@@ -51,6 +51,7 @@ class TreeReader {
     bool is_live = true;
     bool is_visible = true;       // see TreeRequest.within
     std::uint64_t placement = 0;  // see TreePage
+    WallMicros arrived = 0;       // below TreeRequest.within
   };
 
   // not_found if it is gone. Valid until the next call.
@@ -73,7 +74,8 @@ class TreeReader {
       if (!row) return damaged_tree();
       const DiskEntry& entry = row->entry();
       found = &(folders_[entry.folder()] = {entry.node(), found->path + std::string(tree::name_in(*key)), entry.deletion(),
-                                            tree::is_live(*row), found->is_visible, std::max(found->placement, row->sequence())});
+                                            tree::is_live(*row), found->is_visible, std::max(found->placement, row->sequence()),
+                                            std::max(found->arrived, tree::arrival_below(*row, request_.within()))});
     }
     return found;
   }
@@ -102,12 +104,24 @@ class TreeReader {
     return parent->is_visible;
   }
 
-  // Neither what had ended before the share began is shared, nor an earlier file of a shared file's name.
-  bool is_withheld(const Version& row) const {
+  // Neither what had ended before the share began or before it was moved there is shared, nor an earlier file of a shared
+  // file's name.
+  Result<bool> is_withheld(std::string_view key, const Version& row) {
     if (request_.within().empty()) return false;
     const DiskEntry& entry = row.entry();
     const WallMicros ended = tree::is_live(row) ? entry.superseded_us() : std::max(entry.ended_us(), row.modified_us());
-    return (ended != 0 && ended <= request_.since()) || (!only_key_.empty() && entry.node() != request_.within());
+    if (!only_key_.empty() && entry.node() != request_.within()) return true;
+    if (ended == 0 || request_.since() == 0) return false;
+    TRY(const Folder* const parent, folder(tree::folder_in(key)));
+    return ended <= std::max({request_.since(), parent->arrived, tree::arrival_below(row, request_.within())});
+  }
+
+  Result<std::optional<Version>> first_shown_row(const std::string& key, bool may_be_deleted) {
+    TRY(auto row, tree::get_version(get_, keys::object_row(disk_, key)));
+    if (!row) return row;
+    TRY(const bool withheld, is_withheld(key, *row));
+    if (withheld || !(may_be_deleted || tree::is_live(*row))) row.reset();
+    return row;
   }
 
   Result<void> dispatch() {
@@ -161,12 +175,12 @@ class TreeReader {
     TRY(const tree::Walk walk, tree::walk(get_, disk_, root_path_ + request_.path()));
     if (walk.key.empty()) return no_such_node();
     std::string key = walk.key;
-    TRY(auto row, tree::get_version(get_, keys::object_row(disk_, key)));
-    if (!tree::is_folder(key) && !(row && !is_withheld(*row) && (may_be_deleted || tree::is_live(*row)))) {
+    TRY(auto row, first_shown_row(key, may_be_deleted));
+    if (!row && !tree::is_folder(key)) {
       key.push_back('/');
-      TRY(row, tree::get_version(get_, keys::object_row(disk_, key)));
+      TRY(row, first_shown_row(key, may_be_deleted));
     }
-    if (!row || !(may_be_deleted || tree::is_live(*row)) || is_withheld(*row)) return no_such_node();
+    if (!row) return no_such_node();
     return describe(key, *std::move(row), *page_.mutable_subject());
   }
 
@@ -233,7 +247,8 @@ class TreeReader {
 
   // Adds a deleted file with the version that its marker hides, or else the row itself. A lone marker is left out.
   Result<void> add_entry(std::string_view key, Version row, KvIterator& rows) {
-    if (is_withheld(row)) return {};
+    TRY(const bool withheld, is_withheld(key, row));
+    if (withheld) return {};
     if (tree::is_folder(key) || !row.delete_marker()) return describe(key, std::move(row), *page_.add_entries());
     rows.next();
     if (!rows.valid() || keys::key_of_row(rows.key()).key != key || has_delete_marker(rows.value())) return {};
@@ -243,7 +258,10 @@ class TreeReader {
   }
 
   Result<void> add_deleted(std::string_view key, Version hidden, Version marker) {
-    if (is_withheld(hidden) || is_withheld(marker)) return {};
+    for (const Version* const row : {&hidden, &marker}) {
+      TRY(const bool withheld, is_withheld(key, *row));
+      if (withheld) return {};
+    }
     TreeEntry& entry = *page_.add_entries();
     TRY_OK(describe(key, std::move(hidden), entry));
     entry.mutable_state()->set_deleted(true);
@@ -287,7 +305,8 @@ class TreeReader {
     for (; rows->valid() && !is_full(); rows->next()) {
       Version row;
       TRY_OK(parse_row(rows->value(), row));
-      if (is_withheld(row)) continue;
+      TRY(const bool withheld, is_withheld(key, row));
+      if (withheld) continue;
       TRY_OK(describe(key, std::move(row), *page_.add_entries()));
     }
     if (rows->valid()) page_.mutable_next()->set_number(page_.entries().rbegin()->state().revision());
@@ -459,7 +478,9 @@ class TreeReader {
     if (!row) {
       TRY(row, tree::get_version(get_, keys::object_row(disk_, key)));
     }
-    if (!row || row->delete_marker() || row->entry().content() != state.content() || is_withheld(*row)) return {};
+    if (!row || row->delete_marker() || row->entry().content() != state.content()) return {};
+    TRY(const bool withheld, is_withheld(key, *row));
+    if (withheld) return {};
     return describe(key, *std::move(row), *page_.add_entries());
   }
 

@@ -26,6 +26,7 @@ Result<void> Tree::restore_folders(tree::Walk& walk, const std::string& path, co
     if (given.has_mtime_ns()) entry.set_mtime_ns(given.mtime_ns());
     entry.set_mode(given.mode());
     if (tx_.totals().level >= kLevelSeenDeletions) entry.set_kept(given.kept());
+    if (tx_.totals().level >= kLevelPeople) *entry.mutable_arrivals() = given.arrivals();
     entry.set_deletion(given.deletion());
     entry.set_ended_us(given.ended_us() != 0 ? given.ended_us() : step_.time_us);
     entry.set_folder(folder.row.sequence());

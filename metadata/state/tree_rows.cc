@@ -30,6 +30,13 @@ std::string_view digest_of(const Version& version) {
   return version.checksum().algorithm() == SHA256 ? std::string_view(version.checksum().value()) : std::string_view();
 }
 
+WallMicros arrival_below(const Version& row, std::string_view folder) {
+  for (const DiskEntry::Arrival& arrival : row.entry().arrivals()) {
+    if (arrival.folder() == folder) return arrival.time_us();
+  }
+  return 0;
+}
+
 NodeState state_of(std::string_view stored_key, const std::string& parent, const Version& row) {
   constexpr std::uint64_t kNanosPerMicro = 1000;
   const DiskEntry& entry = row.entry();

@@ -44,6 +44,9 @@ inline bool is_hidden(const Version& row) { return row.delete_marker() && row.ve
 // Empty if the version has no SHA-256 checksum.
 std::string_view digest_of(const Version& version);
 
+// See DiskEntry.arrivals. 0 if the row has none for this node.
+WallMicros arrival_below(const Version& row, std::string_view folder);
+
 // `parent` is the node id of its folder.
 NodeState state_of(std::string_view stored_key, const std::string& parent, const Version& row);
 

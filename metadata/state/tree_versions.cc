@@ -15,9 +15,17 @@ namespace gabion::metadata::apply {
 Result<void> Tree::add_version(const Predecessors& before, const std::string& path, Version& version, const PutObject& put) {
   tree::Walk walk = before.walk;
   const Version* old = before.current ? &*before.current : nullptr;
-  TRY_OK(open_folders(walk, path, 0));
   const bool is_other = old != nullptr && old->entry().node() != version.entry().node();
-  if (put.new_folder() && is_other && !tree::is_live(*old) && old->entry().stored() != 0) {
+  const std::string& undone = version.entry().deletion();
+  const bool restores = old != nullptr && tx_.totals().level >= kLevelSeenDeletions &&
+                        (!is_other || (!undone.empty() && undone == old->entry().deletion()));
+  if (!restores) {
+    TRY(const bool is_cleared, clear_way(walk, path));
+    if (is_cleared) old = nullptr;
+  }
+  TRY_OK(open_folders(walk, path, 0, restores));
+  const bool meets_deleted = old != nullptr && is_other && !restores && !tree::is_live(*old) && old->entry().stored() != 0;
+  if (meets_deleted && (put.new_folder() || gives_way(*old))) {
     TRY(const std::string aside, name_aside(walk, path, *old));
     if (!aside.empty()) rename_aside(walk, *std::exchange(old, nullptr), aside);
   }
@@ -199,6 +207,23 @@ void Tree::rename_aside(tree::Walk& walk, const Version& folder, const std::stri
     above.row.mutable_entry()->set_longest(static_cast<std::uint32_t>(length - above.end));
     write_row(above.key, above.row);
   }
+}
+
+// S3 and Swift delete keys, without an id, and their clients expect the old versions at the same keys.
+bool Tree::gives_way(const Version& row) const {
+  return tx_.totals().level >= kLevelSeenDeletions && !tree::is_live(row) && !row.entry().deletion().empty() &&
+         row.entry().stored() != 0;
+}
+
+Result<bool> Tree::clear_way(tree::Walk& walk, const std::string& path) {
+  const auto deleted = std::ranges::find_if(walk.folders, [this](const tree::Walk::Folder& each) { return gives_way(each.row); });
+  if (deleted == walk.folders.end()) return false;
+  tree::Walk above{{walk.folders.begin(), deleted}, deleted->key};
+  TRY(const std::string name, name_aside(above, path.substr(0, deleted->end), deleted->row));
+  if (name.empty()) return false;
+  rename_aside(above, deleted->row, name);
+  walk = {std::move(above.folders), {}};
+  return true;
 }
 
 }  // namespace gabion::metadata::apply

@@ -106,10 +106,9 @@ def follows_the_folder(scene):
 
 
 def earlier_history(scene):
-    """Writes by path revive the deleted folder in place, with its trash."""
     disk = scene.disk
     earlier = {path: disk.put(TOP + path, b"secret")["revision"] for path in ("a.txt", "gone", "secret.txt", "secret/x")}
-    disk.delete(TOP)
+    disk.s3.delete_many(disk.name, [TOP + path for path in earlier])
     share = invite(scene)
     share.put("a.txt", b"aa")
     share.delete("sub/")
@@ -256,6 +255,42 @@ def restored_copy(scene):
     check_equal([each["name"] for each in share.api.disks() if not each["home"]], [share.name], "the member's shares")
 
 
+def moved_in(scene):
+    """What had ended outside stays hidden, also after further moves. A move inside hides nothing."""
+    disk, share = scene.disk, invite(scene)
+    old = {path: disk.put(path, b"secret")["revision"] for path in ("F/S/edited", "F/S/gone", "F/secret/x", "single")}
+    for path in ("F/S/edited", "single"):
+        disk.put(path, b"new")
+    for path in ("F/S/gone", "F/secret"):
+        disk.delete(path)
+    share.delete("sub/b.txt")
+    share.put("a.txt", b"aa")
+    for name in ("F", "single"):
+        disk.move(name, TOP + name)
+
+    def check_hidden(path, first_path):
+        check_equal(share.s3.request("GET", f"/{share.name}/{path}", [("versionId", old[first_path])]).status, 404, path)
+        succeeds(disk.s3.request("GET", f"/{disk.name}/{TOP}{path}", [("versionId", old[first_path])]))
+        listing = succeeds(share.s3.request("GET", f"/{share.name}", [("versions", "")])).body.decode()
+        check(not any(each in listing for each in ("gone", *old.values())), f"the versions: {listing}")
+
+    check_equal((paths(share.trash()), share.attempt("restore", path="F/S/gone")), (["sub/b.txt"], "NoSuchKey"), "the trash")
+    for path in ("F/S/edited", "F/S/gone", "single"):
+        check_hidden(path, path)
+    share.move("F/S", "S")
+    check_hidden("S/gone", "F/S/gone")
+    share.move("S/edited", "edited")
+    check_hidden("edited", "F/S/edited")
+    share.mkdir("own")
+    for name in ("sub", "a.txt"):
+        share.move(name, f"own/{name}")
+    share.put("F/later", b"1")
+    share.delete("F/later")
+    check_equal(paths(share.trash()), ["F/later", "own/sub/b.txt"], "what was deleted inside")
+    first = share.history("own/a.txt")[1]["revision"]
+    check_equal(share.s3.request("GET", f"/{share.name}/own/a.txt", [("versionId", first)]).body, b"a", "a version from inside")
+
+
 def display_name(scene):
     def title():
         return next(each for each in scene.tenant.api.disks() if each["name"] == scene.disk.name).get("title")
@@ -271,7 +306,7 @@ def display_name(scene):
 def main(directory):
     with Server(directory / "server", drives=1) as server:
         cases = [shows_nothing_else, follows_the_folder, swapped_under_load, rights_hold, single_file, webdav_locks, synced,
-                 earlier_history, display_name, restored_copy]
+                 earlier_history, moved_in, display_name, restored_copy]
         run_scenes(directory, Tenant(server, "acme"), cases, sys.argv[1:])
 
 

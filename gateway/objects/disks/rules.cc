@@ -18,6 +18,7 @@ Outcome<> fill_disk_entry(std::string_view path, const metadata::Version& attrib
   const metadata::DiskEntry& sent = options.attributes.entry();
   metadata::DiskEntry& entry = *out.mutable_entry();
   entry.set_node(sent.node());
+  entry.set_deletion(sent.deletion());
   entry.set_mode(sent.mode() & kPermissionBits);
   if (const auto mtime = sent.has_mtime_ns() ? sent.mtime_ns() : mtime_in(attributes.user_metadata())) entry.set_mtime_ns(*mtime);
   return {};

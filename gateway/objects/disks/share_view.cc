@@ -1,9 +1,11 @@
 // Translates reads by key and commands between the paths of a share and those of its disk.
 #include <algorithm>
 
+#include "common/async.h"
 #include "gateway/objects/disks/rules.h"
 #include "gateway/objects/disks/shares.h"
 #include "gateway/objects/rules/new_version.h"
+#include "gateway/objects/versions.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -60,19 +62,49 @@ Outcome<> widen_conditional(const SharePlace& share, Operation& operation) {
   return widen_key(share, *operation.mutable_key());
 }
 
+// Asks the metadata, which knows when each row came into the share. `version`: the id of a noncurrent one; empty: the first row.
+task<Result<bool>> is_shared_history(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string path,
+                                     std::string version) {
+  metadata::TreeRequest request = tree_request(bucket, metadata::TREE_HISTORY);
+  request.set_path(path);
+  request.set_since(history_start(call, bucket));
+  request.set_limit(1);
+  if (!version.empty()) {
+    const auto sequence = parse_revision(call.version_ids, version_text(call.version_ids, version));
+    if (!sequence) co_return false;
+    request.mutable_after()->set_number(*sequence + 1);
+  }
+  const auto page = co_await backend.metadata.tree(call.context, std::move(request));
+  if (!page && page.error().code != Errc::not_found) co_return page.error();
+  if (!page || page->subject().path() != path) co_return false;
+  co_return version.empty() || (!page->entries().empty() && page->entries(0).version().version_id() == version);
+}
+
+task<Result<bool>> is_shared_version(const Backend& backend, const Call& call, const metadata::ListedVersion& version) {
+  if (version.current && !version.delete_marker) co_return true;
+  if ((version.delete_marker ? version.modified : version.superseded) <= history_start(call, call.bucket)) co_return false;
+  std::string id = version.current ? std::string() : version.version_id;
+  co_return co_await is_shared_history(backend, call, call.bucket, version.key, std::move(id));
+}
+
 // The markers of the next page then name the last entry that is left, or nothing.
 task<Result<void>> drop_earlier_history(const Backend& backend, const Call& call, metadata::VersionPage& page) {
-  const WallMicros start = history_start(call, call.bucket);
-  std::erase_if(page.versions, [start](const metadata::ListedVersion& each) {
-    return each.delete_marker ? each.modified <= start : !each.current && each.superseded <= start;
-  });
+  constexpr std::size_t kReadsAtOnce = 64;
+  auto listed = std::exchange(page.versions, {});
+  for (std::size_t first = 0; first < listed.size(); first += kReadsAtOnce) {
+    std::vector<task<Result<bool>>> reads;
+    for (std::size_t i = first; i < std::min(listed.size(), first + kReadsAtOnce); ++i) {
+      reads.push_back(is_shared_version(backend, call, listed[i]));
+    }
+    const auto answers = co_await gather(std::move(reads));
+    for (std::size_t i = 0; i < answers.size(); ++i) {
+      if (!answers[i]) co_return answers[i].error();
+      if (*answers[i]) page.versions.push_back(std::move(listed[first + i]));
+    }
+  }
   for (std::string& folder : std::exchange(page.common_prefixes, {})) {
-    metadata::TreeRequest request = tree_request(call.bucket, metadata::TREE_HISTORY);
-    request.set_path(folder);
-    request.set_since(start);
-    const auto found = co_await backend.metadata.tree(call.context, std::move(request));
-    if (!found && found.error().code != Errc::not_found) co_return found.error();
-    if (found) page.common_prefixes.push_back(std::move(folder));
+    CO_TRY(const bool is_shared, co_await is_shared_history(backend, call, call.bucket, folder, std::string()));
+    if (is_shared) page.common_prefixes.push_back(std::move(folder));
   }
   page.next_key_marker = page.common_prefixes.empty() ? std::string() : page.common_prefixes.back();
   page.next_version_marker.reset();
@@ -98,7 +130,12 @@ task<Result<metadata::Object>> read_in_share(const Backend& backend, const Call&
       const metadata::Version& row = found->version;
       const WallMicros ended = row.delete_marker() ? row.modified_us() : row.entry().superseded_us();
       const bool is_other_file = share.is_file && row.entry().node() != share.node;
-      if (!is_other_file && (ended == 0 || ended > history_start(call, bucket))) co_return found;
+      if (!is_other_file && ended == 0) co_return found;
+      if (!is_other_file && ended > history_start(call, bucket)) {
+        std::string id = row.entry().superseded_us() == 0 ? std::string() : row.version_id();
+        CO_TRY(const bool is_shared, co_await is_shared_history(backend, call, bucket, key, std::move(id)));
+        if (is_shared) co_return found;
+      }
     }
     co_return Error(Errc::not_found, "no such file");
   };

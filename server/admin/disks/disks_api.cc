@@ -232,6 +232,11 @@ task<Result<object>> restore_from_trash(DisksRequest& request) {
   if (!entry && !deletion && entry.error().code == &objects::kNameTaken) {
     CO_TRY(const auto buried, for_admin(co_await gateway::files::find_buried(request.layer, request.call, path)));
     if (!buried.empty()) entry = co_await gateway::files::restore_buried(request.layer, request.call, buried.front().entry);
+    if (buried.empty()) {
+      objects::Failure advised = entry.error();
+      advised.message += " 'disk trash ls --json' shows the ids for --deletion.";
+      entry = std::move(advised);
+    }
   }
   if (!entry) co_return trash_error(entry.error(), path);
   doc::Restored out;
