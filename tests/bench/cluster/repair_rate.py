@@ -180,7 +180,7 @@ def rebuild(cluster, victim, path):
     def watch():
         while not ended.wait(0.1):
             seen.append((time.monotonic(), held(path), cpu_seconds(cluster)))
-    watcher = threading.Thread(target=watch)
+    watcher = threading.Thread(target=watch, daemon=True)
     watcher.start()
     cluster.admin("drive", "replace", victim, "--with", path, "--yes")
 

@@ -19,6 +19,7 @@ Everything runs in a network namespace of its own, so no server can reach anothe
 
 import argparse
 import contextlib
+import functools
 import json
 import os
 import shutil
@@ -30,7 +31,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import peer_servers
-from generators import TOO_SHORT, GabionBench, Wrk
+from generators import LONG_PUT_BYTES, TOO_SHORT, GabionBench, Wrk
 from markdown_table import say_table
 from outcome import Failed, check, need, run_test, say
 from server import binary
@@ -74,13 +75,13 @@ CELLS = {cell.name: cell for cell in (
     Cell("put1k-1", "put", KIB, 1, 200_000),
     Cell("put64k", "put", 64 * KIB, 32, 20_000),
     Cell("get64k", "get", 64 * KIB, 32, 1000),
-    Cell("list", "list", 1, 4, 10_000),
+    Cell("list", "list", 1, 4, 3000),
     Cell("put1m", "put", MIB, 16, 2000),
     Cell("get1m", "get", MIB, 16, 200),
     Cell("put64m", "put", 64 * MIB, 8, 16),
     Cell("get64m", "get", 64 * MIB, 8, 8),
     Cell("put64m-1", "put", 64 * MIB, 1, 8),
-    Cell("get64m-1", "get", 64 * MIB, 1, 8),
+    Cell("get64m-1", "get", 64 * MIB, 1, 4),
     Cell("get64k-cold", "get", 64 * KIB, 32, 2000, cold=True),
     Cell("get64m-cold", "get", 64 * MIB, 8, 8, cold=True),
     Cell("get64m-first", "get", 64 * MIB, 8, 8, cold=True, unread=True),
@@ -188,6 +189,19 @@ def measure_servers(servers, generator, cells, options):
     return results
 
 
+def measure_in_batches(makers, generator, cells, options):
+    """Long PUTs get new servers, as what all cells write together needs twice the space."""
+    long_puts = [cell for cell in cells if cell.operation == "put" and cell.size > LONG_PUT_BYTES]
+    results, *more = [measure_servers({name: make() for name, make in makers.items()}, generator, batch, options)
+                      for batch in ([cell for cell in cells if cell not in long_puts], long_puts) if batch]
+    for later in more:
+        for name, rounds in results.items():
+            for figures, added in zip(rounds, later[name], strict=True):
+                figures["server"]["peak_mib"] = max(figures["server"]["peak_mib"], added.pop("server")["peak_mib"])
+                figures.update(added)
+    return results
+
+
 def values_of(rounds, row, figure):
     """Empty unless every round has it."""
     values = [figures.get(row, {}).get(figure) for figures in rounds]
@@ -241,9 +255,9 @@ def compare(options, directory):
     for nodes, tls in sorted({(cell.nodes, cell.tls) for cell in options.cells}):
         cells = [cell for cell in options.cells if (cell.nodes, cell.tls) == (nodes, tls)]
         kinds = {name: peer_servers.KINDS.get((name, nodes)) for name in programs}
-        servers = {name: kind(programs[name], directory / name, tls)
-                   for name, kind in kinds.items() if kind and (kind.has_tls or not tls)}
-        results = everything[f"nodes={nodes}{',tls' * tls}"] = measure_servers(servers, generator, cells, options)
+        makers = {name: functools.partial(kind, programs[name], directory / name, tls)
+                  for name, kind in kinds.items() if kind and (kind.has_tls or not tls)}
+        results = everything[f"nodes={nodes}{',tls' * tls}"] = measure_in_batches(makers, generator, cells, options)
         errors += [f"{name} {cell}: {figures['error']}"
                    for name, rounds in results.items() for cell, figures in rounds[0].items() if "error" in figures]
         report(cells, results)

@@ -43,7 +43,7 @@ class GabionBench:
         if not cell.in_megabytes:
             self.bench(server, cell, WARM_UP_SECONDS)
             return
-        self.bench(server, cell, None, objects=min(cell.objects, 2 * cell.connections) if cell.operation == "put" else None)
+        self.bench(server, cell, None, objects=min(cell.objects, cell.connections) if cell.operation == "put" else None)
         if cell.operation == "get":
             self.bench(server, cell, None, "--no-prefill")
 

@@ -1,0 +1,55 @@
+"""tools/figures, with stand-ins for the benchmarks and the archive: what it writes into the page, and what a failure costs."""
+
+import re
+import subprocess
+import tarfile
+from pathlib import Path
+
+from outcome import check, check_equal, run_test
+
+SOURCE = Path(__file__).resolve().parents[2]
+PAGE = "docs/reference/performance.md"
+
+
+def put(path, text):
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(text)
+    path.chmod(0o755)
+
+
+def prose(page):
+    return re.sub(r"<!-- figures: .*?<!-- end of", "", page, flags=re.S)
+
+
+def body(root):
+    for name in ("tools/figures", PAGE):
+        put(root / name, (SOURCE / name).read_text())
+    put(root / "gabion", "#!/bin/sh\necho 9.9.9\n")
+    with tarfile.open(root / "archive.tar.gz", "w:gz") as archive:
+        archive.add(root / "gabion", "gabion-9.9.9/bin/gabion")
+    scripts = re.findall(r'Section\("(\S+)"', (root / "tools/figures").read_text())
+    check(scripts and all((SOURCE / "tests/bench" / name).exists() for name in scripts), f"the benchmarks: {scripts}")
+
+    def run(figure, *words, code=0, endings=None):
+        for name in scripts:
+            table = "" if figure is None else f"| Rate |\n| --: |\n| {figure} |"
+            put(root / "tests/bench" / name, f"print('chatter')\nprint({table!r})\nraise SystemExit({(endings or {}).get(name)})\n")
+        done = subprocess.run([root / "tools/figures", "--archive", root / "archive.tar.gz", "--models", root, *words],
+                              capture_output=True, text=True, check=False)
+        check_equal(done.returncode, code, done.stderr)
+        return (root / PAGE).read_text()
+
+    page = run("v1")
+    check_equal((page.count("| v1 |"), page.count("Gabion 9.9.9"), "chatter" in page), (len(scripts), len(scripts), False), "a run")
+    check_equal(prose(page), prose((SOURCE / PAGE).read_text()), "the text outside the markers")
+    check_equal([run("v2", "--try"), run(None, code=1), run("v2", "typo", code=2)], [page] * 3, "runs that must write nothing")
+    page = run("v2", code=1, endings={scripts[0]: 1})
+    check_equal((page.count("| v1 |"), page.count("| v2 |")), (1, len(scripts) - 1), "after a failure")
+    page = run("v3", "comparison")
+    check_equal((page.count("| v3 |"), page.count("| v2 |")), (1, len(scripts) - 1), "after one section was repeated")
+    (root / PAGE).write_text(page.replace("* Memory: ", "* Memory: 1"))
+    check_equal(re.findall(r"\| v\d \|", run("v4", "threads")), ["| v4 |"], "the figures after a change of the machine")
+
+
+if __name__ == "__main__":
+    run_test(body)
