@@ -1,7 +1,7 @@
-// Makes the screenshots of docs/guide/files.md and sharing.md. See office_year.py.
+// Makes the screenshots in docs/images. See office_year.py.
 import { execFileSync } from "node:child_process";
-import { act, dialog, entry, see } from "./files_support.mjs";
-import { given, go, open, run } from "./harness.mjs";
+import { act, button, dialog, entry, see, widthOf } from "./files_support.mjs";
+import { eventually, given, go, open, run } from "./harness.mjs";
 import { join, sendThrough } from "./office_support.mjs";
 
 /** With a palette, each has a few kilobytes. */
@@ -40,4 +40,46 @@ async function pictures() {
   await save(dialog(page), "share");
 }
 
-await run(pictures);
+/** A drawing of mountains that stands in for a photo. */
+function landscape(number) {
+  const hue = 150 + ((number * 47) % 130);
+  const ridges = [0, 1, 2, 3].map((row) => {
+    const peaks = [0, 1, 2, 3, 4, 5, 6].map((x) => `${x * 120},${230 + row * 50 + 35 * Math.sin((x + number) ** 2 + row * 2)}`);
+    return `<polygon points="0,480 ${peaks.join(" ")} 720,480" fill="hsl(${hue},35%,${68 - row * 15}%)"/>`;
+  });
+  const sky = `<rect width="720" height="480" fill="hsl(${hue + 15},65%,82%)"/>`;
+  const sun = `<circle cx="${190 + ((number * 130) % 340)}" cy="140" r="28" fill="ivory"/>`;
+  const input = `<svg xmlns="http://www.w3.org/2000/svg" width="720" height="480">${sky}${sun}${ridges.join("")}</svg>`;
+  return execFileSync("vips", ["copy", "stdin", ".jpg[Q=95]"], { input });
+}
+
+async function photos() {
+  const home = await join(given.ann);
+  const names = [
+    "Dawn",
+    "Descent",
+    "First snow",
+    "Glacier lake",
+    "High pass",
+    "Larch valley",
+    "North ridge",
+    "Summit",
+    "The hut",
+  ];
+  await home.put({ "Trips/Alps/Day 1/": "", "Trips/Alps/Day 2/": "", "Trips/Alps/Packing list.md": "# Packing list" });
+  for (const [number, name] of names.entries()) await home.write(`Trips/Alps/${name}.jpg`, landscape(number));
+  const page = await open(given.ann, "/files?path=Trips/Alps/");
+  await button(page, "Show as a grid").click();
+  for (const name of names) await eventually(async () => (await widthOf(entry(page, `${name}.jpg`).locator("img"))) > 0);
+  await entry(page, "Glacier lake.jpg").click({ modifiers: ["Control"], position: { x: 3, y: 80 } });
+  await see(page, "1 selected");
+  await save(page.locator("body"), "files");
+}
+
+async function health() {
+  const page = await open(given.root, "/cluster", { dark: true });
+  await see(page, "The cluster is healthy");
+  await save(page.locator("body"), "health");
+}
+
+await run(pictures, photos, health);

@@ -24,11 +24,11 @@ def body(directory):
         ldap.add_person(name, full_name)
     ldap.add_group("admins", user_dn("ida"))
     ldap.add_group("sales", user_dn("gus"), user_dn("ann"))
-    with Server(directory / "server", drives=1) as server:
+    script, drives = ("office_pictures", 6) if "pictures" in sys.argv else ("office_year", 1)
+    with Server(directory / "server", drives=drives) as server:
         admin(server, "ldap", "set", *ldap.settings("admins", "sales", interval="1s"))
         admin(server, "policy", "attach", "AdministratorAccess", "--group", "admins")
         people = {name: {"user": name, "password": password_of(name), "dn": user_dn(name)} for name in STAFF}
-        script = "office_pictures" if "pictures" in sys.argv else "office_year"
         run_script(server, script, **people, ldapmodify=ldap.modify_command(), images=str(IMAGES))
 
 
