@@ -69,7 +69,8 @@ constexpr std::string_view kAdminExamples[] = {
     "key create app",
     "node maintenance n2 --for 2h",
     "node drain n4 --wait",
-    "policy attach AmazonS3FullAccess --user app",
+    "policy attach AdministratorAccess --user ann",
+    R"(policy put-inline logs --user app '{"Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"arn:aws:s3:::logs/*"}]}')",
     "quota set --tenant acme --user ann --bytes 100GiB",
     "remote add old https://minio.example.com:9000 --access-key KEY --secret-key-file secret.txt",
     "replication status photos --wait",
@@ -122,8 +123,36 @@ class AdminFormatter final : public CLI::Formatter {
   }
 };
 
+class CommandFormatter final : public CLI::Formatter {
+ public:
+  // CLI11 leaves out the positionals of option groups.
+  std::string make_usage(const CLI::App* app, std::string name) const override {
+    std::string out = CLI::Formatter::make_usage(app, std::move(name));
+    std::erase(out, '\n');
+    for (const CLI::App* group : app->get_subcommands([](const CLI::App* each) { return each->get_name().empty(); })) {
+      for (const CLI::Option* option : group->get_options()) {
+        if (option->get_positional()) out += fmt::format(" {}", make_option_usage(option));
+      }
+    }
+    return out + "\n";
+  }
+
+  // CLI11 appends the value that a bare flag stands for, as in --wait{0}.
+  std::string make_option_name(const CLI::Option* option, bool is_positional) const override {
+    const std::string name = CLI::Formatter::make_option_name(option, is_positional);
+    return name.ends_with("{0}") ? name.substr(0, name.rfind('{')) : name;
+  }
+};
+
+bool inherits_tenant(const CLI::App& command) {
+  for (const CLI::App* app = &command; app != nullptr; app = app->get_fallthrough() ? app->get_parent() : nullptr) {
+    if (app->get_option_no_throw("--tenant") != nullptr) return app != &command;
+  }
+  return false;
+}
+
 // Replaces the footer of `gabion admin`, which every command has inherited.
-void add_examples(CLI::App& parent, const std::string& path, const std::string& inherited) {
+void describe_commands(CLI::App& parent, const std::string& path, const std::string& inherited) {
   for (CLI::App* command : parent.get_subcommands([](CLI::App* each) { return !each->get_name().empty(); })) {
     const std::string words = path + command->get_name() + " ";
     std::string footer;
@@ -131,8 +160,10 @@ void add_examples(CLI::App& parent, const std::string& path, const std::string& 
       if (example.starts_with(words)) footer += fmt::format("{}\n  gabion admin {}", footer.empty() ? "Examples:" : "", example);
     }
     if (const std::string own = command->get_footer(); own != inherited) footer += (footer.empty() ? "" : "\n") + own;
+    if (inherits_tenant(*command)) footer += fmt::format("{}For another tenant, add --tenant NAME.", footer.empty() ? "" : "\n");
     command->footer(footer);
-    add_examples(*command, words, inherited);
+    command->formatter(std::make_shared<CommandFormatter>());
+    describe_commands(*command, words, inherited);
   }
 }
 
@@ -154,7 +185,7 @@ void group_setting_flags(CLI::App& command) {
 
 void group_admin_commands(CLI::App& admin) {
   admin.formatter(std::make_shared<AdminFormatter>());
-  add_examples(admin, "", admin.get_footer());
+  describe_commands(admin, "", admin.get_footer());
 }
 
 }  // namespace gabion::tools

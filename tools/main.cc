@@ -131,7 +131,7 @@ int serve_as_minio(const gabion::serve::MinioFlags& minio, ConfigFlags& flags) {
 }
 
 CLI::App* add_server_command(CLI::App& app, gabion::serve::MinioFlags& minio, ConfigFlags& flags) {
-  CLI::App* command = app.add_subcommand("server", "Serve with MinIO's command line, variables and defaults");
+  CLI::App* command = app.add_subcommand("server", "Stand in for MinIO, with its command line, variables and defaults");
   command->add_option("--address", minio.address, "[HOST]:PORT of the S3 API; default: :9000, on all addresses");
   command->add_option("--console-address", minio.console_address, "[HOST]:PORT of the console and the admin API");
   command->add_option("-S,--certs-dir", minio.certs_dir, "folder with public.crt and private.key; default: ~/.minio/certs");
@@ -183,13 +183,14 @@ int main(int argc, char** argv) {
   std::function<int()> run;
 
   ConfigFlags serve_flags;
-  CLI::App* serve_command = app.add_subcommand("serve", "Serve S3 from local drives");
+  CLI::App* serve_command = app.add_subcommand("serve", "Run a server on local drives");
   serve_flags.add_to(*serve_command);
   serve_command->footer(
       "Examples:\n"
       "  gabion serve /srv/gabion                  one drive\n"
-      "  gabion serve /mnt/disk{1...6}             six drives, 4+2 erasure coding\n"
-      "Root credentials: GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY, or their _FILE forms; generated otherwise.\n"
+      "  gabion serve /mnt/disk{1...6}             six existing directories, 4+2 erasure coding\n"
+      "Root credentials: GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY, or their _FILE forms. Otherwise they are\n"
+      "generated, and stored as ACCESS_KEY:SECRET_KEY in the file `credentials` on the first drive.\n"
       "Every flag has a GABION_ variable and a key in the --config file: see `gabion config show`.");
   serve_command->callback([&] { run = [&] { return serve(serve_flags); }; });
 
@@ -226,6 +227,8 @@ int main(int argc, char** argv) {
   gabion::tools::group_admin_commands(*app.get_subcommand("admin"));
   gabion::offline::add_backup_command(app, run);
   gabion::bench::add_bench_command(app, run);
+  // Set last, or the commands would inherit it.
+  app.footer("To try it, run `mkdir data && gabion serve data`, and open http://127.0.0.1:9001/.");
 
   if (const auto code = parse_words(app, {argv + std::min(argc, 1), argv + argc})) return *code;
   return run();

@@ -12,9 +12,9 @@ namespace {
 constexpr std::array kPolicies = {
     BuiltinPolicy{"AdministratorAccess", "Everything in the tenant.",
                   R"({"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"*","Resource":"*"}]})"},
-    BuiltinPolicy{"AmazonS3FullAccess", "All buckets and objects.",
+    BuiltinPolicy{"AmazonS3FullAccess", "All buckets and disks, including people's homes.",
                   R"({"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"*"}]})"},
-    BuiltinPolicy{"AmazonS3ReadOnlyAccess", "Reading all buckets and objects.",
+    BuiltinPolicy{"AmazonS3ReadOnlyAccess", "Reading all buckets and disks, including people's homes.",
                   R"({"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["s3:Get*","s3:List*"],"Resource":"*"}]})"},
     BuiltinPolicy{"IAMFullAccess", "All users, groups, roles and policies.",
                   R"({"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"iam:*","Resource":"*"}]})"},

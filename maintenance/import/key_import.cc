@@ -204,7 +204,7 @@ task<Result<void>> KeyImport::explain_gap(SourceVersion& source, const s3client:
                     "the key was written here before this version was imported, so only the source's history has it; "
                     "copy it if you need it, and delete it there");
   }
-  if (job_.step() == STEP_VERIFY) co_return Error(Errc::conflict, "it is missing here");
+  if (job_.step() == STEP_VERIFY) co_return Error(Errc::conflict, "this version is missing here");
   co_return Error(Errc::conflict, "newer versions are imported already: delete all versions of the key here to import it again");
 }
 

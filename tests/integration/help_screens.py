@@ -23,6 +23,12 @@ def settings():
     check("for other tasks" not in whole, "a setting has no group in tools/help.cc")
 
 
+def commands():
+    key, wait = help_of("admin", "key", "create", "--help"), help_of("admin", "drive", "add", "--help")
+    check("key create [OPTIONS] [USER]\n" in key and "--tenant" in key, f"a grouped or inherited argument is missing: {key}")
+    check("\n  --wait " in wait and "--tenant" not in wait, f"the flags of drive add: {wait}")
+
+
 def examples(directory):
     """Nothing listens at the endpoint, so a command that was understood fails only when it connects."""
     text = help_of("admin", "--help")
@@ -42,6 +48,7 @@ def examples(directory):
 
 def body(directory):
     settings()
+    commands()
     examples(directory)
 
 

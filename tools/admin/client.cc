@@ -35,7 +35,7 @@ std::string text_at(const boost::json::object& object, std::string_view outer, s
 }
 
 std::string_view advice(const Error& error) {
-  if (error.code == Errc::denied) return "pass the CA certificate that signed it with --ca-file";
+  if (error.code == Errc::denied) return "use a host that the certificate names, and pass a private CA with --ca-file";
   return "set --endpoint to the admin port of a running node, with https:// if the node has a TLS certificate";
 }
 

@@ -184,9 +184,9 @@ void AccountNouns::policy() {
                             act("detach", "Detach a policy from a user, group or role"), put,
                             act("delete-inline", "Delete an inline policy")}) {
     CLI::Option_group* const holder = command->add_option_group("holder");
-    holder->add_option("--user", given_->holder.user);
-    holder->add_option("--group", given_->holder.group);
-    holder->add_option("--role", given_->holder.role);
+    holder->add_option("--user", given_->holder.user, "user name");
+    holder->add_option("--group", given_->holder.group, "group name");
+    holder->add_option("--role", given_->holder.role, "role name");
     holder->require_option(1);
   }
   yes_flag(act("delete", "Delete a policy that is not attached"));

@@ -194,6 +194,7 @@ Answer import_accounts(Session& session, const ImportWish& wish, const minio::Ia
   session.note(fmt::format("Imported {}, {}, {} and {}.\n", amount_of(counts["user"], "user", "users"),
                            amount_of(counts["key"], "access key", "access keys"), amount_of(counts["group"], "group", "groups"),
                            amount_of(counts["policy"], "policy", "policies")));
+  session.note("A policy for all buckets, such as readwrite, also opens the tenant's disks, including people's homes.\n");
   for (const minio::AccountNote& note : report->notes) {
     const std::string_view label = note.is_missing ? "not carried over" : "note";
     session.terminal.err(printable(fmt::format("{}: {} {}: {}", label, note.type, note.name, note.text)) + "\n");
@@ -296,7 +297,7 @@ void add_import_commands(CLI::App& app, Options& options, const AddVerb& verb) {
     CLI::App* const added = verb(parent, name, help, [wish, run](Session& session) { return run(session, *wish); });
     added->add_option("REMOTE", wish->remote, "the source, as named by `remote add`")->required(run == import_start);
     if (run == import_cancel) return added;
-    added->add_flag("--wait{0}", options.wait_text, "wait until the pass ends; --wait=SECONDS sets a limit");
+    added->add_flag("--wait{0}", options.wait_text, "wait until the pass ends; --wait=TIME sets a limit");
     added->add_flag("--accept-notes", wish->accept_notes, "with --wait or --iam, do not fail for what the notes name");
     return added;
   };

@@ -361,7 +361,7 @@ void add_replication_noun(CLI::App& app, Options& options, const AddVerb& verb) 
   for (CLI::App* command : {status, failed}) command->add_option("BUCKET", wish->bucket, "default: all buckets of all tenants");
   for (CLI::App* command : {retry, resync}) command->add_option("BUCKET", wish->bucket, "bucket name")->required();
   for (CLI::App* command : {status, retry, resync}) {
-    command->add_flag("--wait{0}", options.wait_text, "wait until every change is replicated; --wait=SECONDS sets a limit");
+    command->add_flag("--wait{0}", options.wait_text, "wait until every change is replicated; --wait=TIME sets a limit");
     if (command != status) command->add_option("--destination", wish->destination, "only this REMOTE:BUCKET");
   }
 }

@@ -170,7 +170,8 @@ task<Result<void>> Run::attempt() {
   while (job_.progress().phase() != PHASE_END) {
     CO_CHECK(co_await run_phase(source));
     if (has_found_nothing(job_)) {
-      co_return Error(Errc::not_found, fmt::format("the backup has nothing under '{}' at that time", job_.prefix()));
+      co_return Error(Errc::not_found, fmt::format("the backup has nothing under '{}' at that time{}", job_.prefix(),
+                                                   job_.exact() ? "; for a folder, use --prefix FOLDER/ instead of --key" : ""));
     }
     tracker_.enter(next_phase(job_));
   }
