@@ -9,6 +9,7 @@ theme:
   palette:
     primary: teal
     accent: teal
+extra_css: [site.css]
 markdown_extensions:
   - toc:
       permalink: true

@@ -24,7 +24,8 @@ AS_A_USER = ["setpriv", "--bounding-set=-net_bind_service", "--inh-caps=-net_bin
 
 def commands_of_manual(admin_port):
     """With the built program, and an admin port that no server of this machine has."""
-    text = "".join(re.findall(r"```sh\n(.*?)```", (SOURCE / "docs/operate/tls.md").read_text(), re.DOTALL))
+    first_section = (SOURCE / "docs/operate/tls.md").read_text().partition("\n### ")[0]
+    text = "".join(re.findall(r"```sh\n(.*?)```", first_section, re.DOTALL))
     text = text.replace("build/release/gabion", binary()).replace(":9001", f":{admin_port}").replace("sudo ", "")
     return text.replace("tools/quickstart", f"{SOURCE}/tools/quickstart --binary {binary()}").splitlines()
 
