@@ -30,10 +30,11 @@ Succession::Judgement ended_link(const Death& death) {
           {}};
 }
 
-bool reaches_whole_folder(const objects::Layer& layer, const objects::Call& call, const objects::Entry& folder,
-                          Record::Right right) {
-  if (right == Record::UPLOAD) return layer.buckets.allows_below(call, "s3:PutObject", folder.path());
-  return layer.buckets.allows_below(call, "s3:GetObject", folder.path()) && layer.objects.allows(call, "s3:ListBucket", {});
+bool reaches_all_at(const objects::Layer& layer, const objects::Call& call, const objects::Entry& top, const std::string& path,
+                    Record::Right right) {
+  if (!is_folder(top)) return layer.objects.allows(call, "s3:GetObject", path, &top.version());
+  if (right == Record::UPLOAD) return layer.buckets.allows_below(call, "s3:PutObject", path);
+  return layer.buckets.allows_below(call, "s3:GetObject", path) && layer.objects.allows(call, "s3:ListBucket", {});
 }
 
 }  // namespace
@@ -85,8 +86,12 @@ task<Outcome<Succession::Judgement>> Succession::judge_for_leaver(const objects:
   CO_TRY(const Verdict verdict, co_await judge_in_disk(service_.layer, trial, tenant_, link));
   if (verdict.death) co_return verdict.death->cause == Cause::denied ? limited : ended_link(*verdict.death);
   if (!lost_limit.empty()) co_return limited;
-  co_return !is_folder(verdict.top) || reaches_whole_folder(service_.layer, trial, verdict.top, link.right()) ? Judgement()
-                                                                                                              : limited;
+  const auto reaches = [&](const std::string& path) {
+    return reaches_all_at(service_.layer, trial, verdict.top, path, link.right());
+  };
+  // It may have been moved out from under a Deny since the departure.
+  const bool may_have_moved = departure_ != UINT64_MAX && !link.path().empty();
+  co_return reaches(verdict.top.path()) && (!may_have_moved || reaches(link.path())) ? Judgement() : limited;
 }
 
 task<Outcome<Succession::Judgement>> Succession::judge(const objects::Call& disk, const objects::Members& members,

@@ -160,12 +160,17 @@ def policies_after_departure(team):
         attach(name, secret("${aws:username}"))
         return lambda: team.admin("user", "rename", name, "gone")
 
+    def moved(name):
+        attach(name, secret(name))
+        return lambda: team.api.disk(f"home-{name}").move("P/", "Q/")
+
     def harmless(name):
         disk(name)()
         attach(name, policy(allow("s3:GetObject", "other/*")))
         return lambda: new_version(name)
 
-    wanted = dict.fromkeys((deleted, edited, group, boundary, disk), "policy-changed") | {renamed: "leaver-limited", harmless: None}
+    wanted = dict.fromkeys((deleted, edited, group, boundary, disk), "policy-changed")
+    wanted |= {renamed: "leaver-limited", moved: "leaver-limited", harmless: None}
     for prepare, obstacle in wanted.items():
         name = prepare.__name__
         own = home(team.user(name))

@@ -4,10 +4,11 @@ import csv
 import io
 import json
 import time
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 
 from outcome import check, check_equal, run_test, say, wait_until
-from server import ROOT, Server
+from server import ROOT, Server, run_admin
+from shifted import DAY, SharedShift
 from tenancy import Admin, client
 
 PRICES = """
@@ -126,15 +127,28 @@ def no_trace_of_others(server, admin):
         check_equal(json.loads(admin.run("--json", "usage", tenant))["items"], [], f"the usage of who asked for {bucket}")
 
 
-def new_prices(server, admin, prices):
-    def currencies():
-        months = ("2026-01", datetime.now(timezone.utc).strftime("%Y-%m"))
-        return [json.loads(admin.run("--json", "bill", "acme", "--month", month))["currency"] for month in months]
+def new_prices(directory, prices):
+    clock, later = SharedShift(directory / "shift"), datetime.now(timezone.utc) + timedelta(days=62)
+    prices.write_text(PRICES)
+    with Server(directory / "priced", drives=1, arguments=["--usage-prices", str(prices)], environment=clock.environment) as server:
+        server.admin_environment = clock.environment
 
-    server.wait_log("recorded the price list")
-    prices.write_text(PRICES.replace("EUR", "USD"))
-    server.restart()
-    check_equal(currencies(), ["EUR", "USD"], "the price lists of a past month and of this one")
+        def wait_recorded(count):
+            wait_until(lambda: sum("recorded the price list" in line for line in server.log_lines()) >= count, 90, "the list is recorded")
+
+        def change_to(currency):
+            prices.write_text(PRICES.replace("EUR", currency))
+            server.restart()
+
+        wait_recorded(1)
+        change_to("USD")
+        wait_recorded(2)
+        clock.set(62 * DAY)
+        wait_until(lambda: run_admin(server, "clock", "accept", "--yes").returncode == 0, 60, "the new time is accepted")
+        change_to("CHF")
+        months = [(later - timedelta(days=days)).strftime("%Y-%m") for days in (200, 31, 0)]
+        found = [json.loads(run_admin(server, "--json", "bill", "default", "--month", month).stdout)["currency"] for month in months]
+        check_equal(found, ["EUR", "USD", "CHF"], "the price lists of three months")
 
 
 def without_usable_prices(server, admin, prices):
@@ -187,9 +201,9 @@ def body(directory):
         no_trace_of_others(server, admin)
         listed = admin.run("usage", "--by", "hour", "--from", "2d", "--csv").splitlines()
         check_equal(listed[0], "from,to,tenant,bucket,measure,storage_class,quantity,unit", "the columns")
-        new_prices(server, admin, prices)
         without_usable_prices(server, admin, prices)
         say("bill and CSV")
+    new_prices(directory, prices)
 
 
 if __name__ == "__main__":
