@@ -66,7 +66,8 @@ task<Result<void>> DriveWriter::put(Context ctx, NewShard shard) {
   // A batch costs far more than a small shard in it. Only the threads of clients are sure to get back to this soon.
   const bool gather = shard.length < options_.direct_bytes && ctx.tenant != 0 && !ctx.shared;
   work->shard = std::move(shard);
-  return ctx.may_lag ? submit_deferrable(std::move(work)) : submit(std::move(work), gather);
+  work->next_block = ctx.next_block;
+  return ctx.next_block != 0 ? submit_deferrable(std::move(work)) : submit(std::move(work), gather);
 }
 
 task<Result<void>> DriveWriter::submit_deferrable(std::shared_ptr<Work> work) {
@@ -252,8 +253,7 @@ Result<void> DriveWriter::write_batch(const Works& works) {
   TRY(Batch batch, make_batch(accepted, place, from));
   if (batch.empty()) return {};
   position_.next_sequence = batch.end().next_sequence;  // numbers of a failed write are not used again
-  const auto has_more = [](const auto& work) { return work->settled != nullptr; };
-  const bool defers = !sliced_ && !shared_ && log_.has_slow_syncs() && std::ranges::all_of(accepted, has_more);
+  const bool defers = !sliced_ && !shared_ && log_.has_slow_syncs() && awaits_more(accepted);
   if (defers || !unsynced_.empty()) {
     TRY_OK(log_.append_unsynced(batch.pieces()));
     for (const auto& work : accepted) work->is_deferred = defers;
@@ -267,6 +267,19 @@ Result<void> DriveWriter::write_batch(const Works& works) {
   return write_slice();
 }
 
+// Shards from another node can overtake each other, and nothing may wait for one that has come already.
+bool DriveWriter::awaits_more(const Works& works) {
+  constexpr std::size_t kRecentBlocks = 64;
+  const bool awaits = std::ranges::all_of(works, [this](const auto& work) {
+    return work->next_block != 0 && std::ranges::count(recent_blocks_, work->next_block) == 0;
+  });
+  for (const auto& work : works) {
+    if (work->kind == Kind::put) recent_blocks_.push_back(block_tag(work->shard.key.block));
+    if (recent_blocks_.size() > kRecentBlocks) recent_blocks_.pop_front();
+  }
+  return awaits;
+}
+
 bool DriveWriter::can_share_sync(const Works& works) const {
   const auto is_put = [](const auto& work) { return work->kind == Kind::put; };
   return !shared_ && std::ranges::all_of(works, is_put) && log_.has_room_for(bytes_of(works));
@@ -275,7 +288,7 @@ bool DriveWriter::can_share_sync(const Works& works) const {
 // Recomputes the index updates in batch order, as each depends on the previous batch. The records do not change.
 Result<void> DriveWriter::sync_deferred() {
   const std::vector<Unsynced> batches = std::exchange(unsynced_, {});
-  if (!planted(Bug::acknowledge_early)) TRY_OK(log_.sync());
+  if (!planted(Bug::skip_deferred_sync)) TRY_OK(log_.sync());
   for (const Unsynced& written : batches) {
     TRY(Batch batch, make_batch(written.puts, written.place, written.from));
     LogPosition end = batch.end();

@@ -85,6 +85,7 @@ class DriveWriter {
   Result<void> write_slice();
   Result<void> publish_sliced(const Sliced& sliced);
   Result<Batch> make_batch(const Works& works, const LogPlace& place, const LogPosition& from);
+  bool awaits_more(const Works& works);
   bool can_share_sync(const Works& works) const;
   Result<void> sync_deferred();
   Result<void> commit(Batch& batch);
@@ -118,6 +119,7 @@ class DriveWriter {
   bool shared_ = false;  // when the batch was taken
   std::optional<Sliced> sliced_;
   std::vector<Unsynced> unsynced_;  // in the order of the log
+  std::deque<std::uint32_t> recent_blocks_;  // the tags of the last puts
   std::uint64_t unflushed_bytes_ = 0;
   std::atomic<SegmentNumber> newest_{0};
   std::atomic<std::uint64_t> next_sequence_{1};  // behind what is durable and in the index

@@ -38,6 +38,7 @@ ShardRequest RemoteShardStore::request(const Context& ctx, const ShardKey* key) 
   request.set_ring_epoch(ctx.ring_epoch != 0 ? ctx.ring_epoch : epochs_.acting());
   request.set_tenant(ctx.tenant);
   request.set_shared(ctx.shared);
+  request.set_next_block(ctx.next_block);
   if (key != nullptr) wire::append_key(*request.mutable_keys(), *key);
   return request;
 }

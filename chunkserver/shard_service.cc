@@ -51,6 +51,7 @@ task<Result<rpc::Reply>> ShardService::handle(Context ctx, rpc::Peer peer, rpc::
   epochs_.hear(request.ring_epoch());
   ctx.tenant = request.tenant();
   ctx.shared = request.shared();
+  ctx.next_block = request.next_block();
   const auto timing = watch();
   const TimePoint began = timing ? timing->clock.now() : TimePoint();
   auto answered = co_await answer(ctx, method, std::move(request), std::move(payload));

@@ -38,6 +38,9 @@ struct ShardKey {
   friend auto operator<=>(const ShardKey&, const ShardKey&) = default;
 };
 
+// For Context::next_block; never 0. Two blocks with the same tag cost at most a sync.
+inline std::uint32_t block_tag(const BlockId& block) { return load_le<std::uint32_t>(block.bytes.data()) | 1U << 31; }
+
 // The first key that is greater; nullopt: there is none.
 inline std::optional<ShardKey> next_key(ShardKey key) {
   if (++key.index != 0) return key;

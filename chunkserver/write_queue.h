@@ -20,6 +20,7 @@ struct Work : DriveCalls::Call {
 
   Kind kind = Kind::put;
   std::uint32_t tenant = 0;  // as Context has it
+  std::uint32_t next_block = 0;  // likewise
   NewShard shard;
   std::vector<ShardKey> keys;
   std::vector<MovedRecord> records;

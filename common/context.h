@@ -25,6 +25,8 @@ struct Context {
   bool batched = false;
   // Whose request it is, where tenants share what is scarce: tenant_number() of gateway/limits. 0: the cluster's own work.
   std::uint32_t tenant = 0;
+  // block_tag() of a shard for the same drive that follows this one without waiting for it, so the two may share a sync. 0: none.
+  std::uint32_t next_block = 0;
   // By which ring it was decided where shards are put and which are removed; 0: by the one that this node acts by.
   std::uint64_t ring_epoch = 0;
   // If set, a metadata read need only include what was acknowledged before this moment, instead of before the read.

@@ -18,6 +18,7 @@ enum class Bug {
   retry_sync,               // a failed sync is retried and the second answer is trusted
   position_passes_too,      // the index position moves past a batch that a small put has overtaken
   skip_overwrite_sync,      // a shard that is written over prefilled zeros is not synced
+  skip_deferred_sync,       // shards that have waited for a common sync do not get it
   punch_too_far,            // a hole includes the page after the dead records
   punch_shared_page,        // the last page of a large record may hold the next record too
   punch_replayed,           // a record that recovery reads a second time counts as dead

@@ -108,7 +108,9 @@ task<void> BlockWrite::put_shard(std::shared_ptr<BlockWrite> self, unsigned inde
   std::vector<Bytes> pieces(1, self->shards_[index].bytes);
   const chunkserver::ShardKey key{self->block_.id, static_cast<std::uint8_t>(index)};
   Context ctx = self->ctx_;
-  for (unsigned i = 0; self->next_ && i < self->shards_.size(); ++i) ctx.may_lag |= view->home(*self->next_, i) == drive;
+  for (unsigned i = 0; self->next_ && i < self->shards_.size(); ++i) {
+    if (view->home(*self->next_, i) == drive) ctx.next_block = chunkserver::block_tag(self->next_->id);
+  }
   const auto result = co_await view->drives[drive].store->put(ctx, key, std::move(pieces));
   self->put_done(index, view, drive, result);
 }

@@ -12,7 +12,7 @@ Bug chosen_bug() noexcept {
   const std::string_view name = text == nullptr ? "" : text;
   if (name == "skip_overwrite_sync") return Bug::skip_overwrite_sync;
   if (name == "skip_prefilled_sync") return Bug::skip_prefilled_sync;
-  if (name == "skip_deferred_sync") return Bug::acknowledge_early;
+  if (name == "skip_deferred_sync") return Bug::skip_deferred_sync;
   if (name == "punch_too_far") return Bug::punch_too_far;
   std::abort();
 }

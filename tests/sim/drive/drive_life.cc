@@ -94,7 +94,7 @@ DriveLife::Change DriveLife::random_change() {
 
 task<Result<void>> DriveLife::change(Change change) {
   Context ctx;
-  ctx.may_lag = rng_.below(2) == 0;
+  ctx.next_block = rng_.below(2) == 0 ? 1 : 0;  // a block that never comes
   if (is_shared()) ctx.tenant = static_cast<std::uint32_t>(rng_.below(4));
   if (is_shared() || drive_.options.slow_sync == Duration::zero()) {
     // So that it may come between two slices of another, or between its write and its sync.

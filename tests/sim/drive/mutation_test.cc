@@ -46,7 +46,7 @@ TEST_CASE("an index that knows of data before it is durable is caught") { check_
 TEST_CASE("an index that goes past a batch before it knows it is caught") { check_caught(Bug::position_passes_too); }
 TEST_CASE("a failed sync that is tried again is caught") { check_caught(Bug::retry_sync); }
 TEST_CASE("a skipped sync of an overwrite is caught") { check_caught(Bug::skip_overwrite_sync); }
-TEST_CASE("a deferred sync that never comes is caught") { check_caught(Bug::acknowledge_early); }
+TEST_CASE("a deferred sync that never comes is caught") { check_caught(Bug::skip_deferred_sync); }
 TEST_CASE("a hole that is a page too long is caught") { check_caught(Bug::punch_too_far); }
 TEST_CASE("a hole over a page that two records share is caught") { check_caught(Bug::punch_shared_page); }
 TEST_CASE("a hole over a record that recovery has read twice is caught") { check_caught(Bug::punch_replayed); }

@@ -21,7 +21,12 @@ constexpr NodeId kHere{1}, kThere{2};
 // A drive on another node: a real engine on a simulated disk behind the service.
 class RemoteStore final : public StoreUnderTest {
  public:
-  RemoteStore() : drive_(world_, DriveOptions{}) { open(); }
+  explicit RemoteStore(const DriveOptions& options = {}) : drive_(world_, options) { open(); }
+  void lose_power() {
+    service_.remove(drive_.identity.drive);
+    drive_.crash(sim::Crash::drop_all);
+    open();
+  }
   ShardStore& store() override { return remote_; }
   const DriveMetrics& metrics() const { return drive_.metrics; }
   void restart() override {
@@ -113,6 +118,27 @@ TEST_CASE("the drive of another node learns that the gateway is shared") {
   const Bytes shard = Bytes::copy_of(std::string(MiB, 'x'));
   REQUIRE(remote.run(remote.store().put({.shared = true, .tenant = 1}, key_of(1), {shard})).has_value());
   CHECK(remote.metrics().sliced_batches.value() == 1);
+}
+
+TEST_CASE("the drive of another node waits for an announced shard unless it has come, and answers only after the sync") {
+  DriveOptions options;
+  options.slow_sync = Duration::zero();
+  RemoteStore remote(options);
+  const auto key = [](std::uint8_t number) {
+    ShardKey made;
+    made.block.bytes[0] = number;
+    return made;
+  };
+  const auto put = [&](std::uint8_t number, std::uint32_t next) {
+    REQUIRE(remote.run(remote.store().put({.next_block = next}, key(number), {Bytes::copy_of("shard")})).has_value());
+  };
+  for (std::uint8_t number = 1; number <= 10; ++number) put(number, 0);
+  put(11, block_tag(key(10).block));
+  CHECK(remote.metrics().deferred_batches.value() == 0);
+  put(12, block_tag(key(13).block));
+  CHECK(remote.metrics().deferred_batches.value() == 1);
+  remote.lose_power();
+  CHECK(remote.run(remote.store().read({}, key(12), 0, 0)).has_value());
 }
 
 TEST_CASE("a drive on another node keeps the contract of ShardStore") {
