@@ -37,6 +37,8 @@ struct DriveOptions {
   std::size_t prefill_bytes = 2 * MiB;
   // On such a drive, a put with more to come waits at most so long for a later one to share its sync with.
   Duration sync_deferral = std::chrono::milliseconds(500);
+  // See read_order.h. For nodes with enough drives that a download need not read one of them in parallel.
+  bool orders_reads = false;
   // Shards of at least this size are freed by punching holes. Smaller holes would fragment the file system.
   std::size_t hole_bytes = 512 * KiB;
   std::function<bool()> may_punch = [] { return false; };  // the cluster has the level for it. Thread-safe

@@ -251,7 +251,9 @@ task<Result<Bytes>> DriveStore::read(Context ctx, ShardKey key, std::uint32_t of
     const std::size_t noted = ctx.priority == Priority::interactive ? std::min<std::size_t>(length, kShardBytesMax) : 0;
     for (std::uint32_t at = 0; at < noted; at += kUsualRange) recent_.add(key, offset + at);
   }
-  auto bytes = co_await read_range(ctx, key, range, mode);
+  const bool is_ordered = options_.orders_reads && mode == ReadMode::wait && ctx.trace != 0;
+  auto reading = is_ordered ? order_.run(ctx.trace, read_range(ctx, key, range, mode)) : read_range(ctx, key, range, mode);
+  auto bytes = co_await std::move(reading);
   if (bytes) metrics_.read_bytes.add(bytes->size());
   co_return bytes;
 }

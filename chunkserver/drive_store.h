@@ -19,6 +19,7 @@
 #include "chunkserver/drive_options.h"
 #include "chunkserver/drive_writer.h"
 #include "chunkserver/identity.h"
+#include "chunkserver/read_order.h"
 #include "chunkserver/recent_reads.h"
 #include "chunkserver/segments.h"
 #include "chunkserver/shard_index.h"
@@ -125,6 +126,7 @@ class DriveStore final : public ShardStore, public CheckableDrive {
   SegmentTable table_;
   SegmentFiles files_;
   RecentReads recent_;
+  ReadOrder order_;
   DriveWriter writer_;
   Gate gate_;
   StopFlag stopping_;

@@ -81,7 +81,9 @@ task<Result<std::shared_ptr<BlockReader::Piece>>> BlockReader::plan() {
 std::size_t BlockReader::fetch_bytes(const BlockRef& block) const {
   const Core& core = session_->core;
   if (block.tier != 0) return has_spare_tier_memory(core) ? kTierFetchBytes : core.options.fetch_bytes;
-  const bool is_slow = ahead_for_ != 0 && core.read_timing.large_latency() >= kSlowRead;
+  // The first piece of a download counts as uncached, and drives that were waited for as slow until one has answered.
+  const Duration latency = core.read_timing.large_latency();
+  const bool is_slow = latency == Duration::zero() ? ahead_for_ != 0 : latency >= kSlowRead && (ahead_for_ != 0 || is_first_);
   return core.options.fetch_bytes * (is_slow && core.deps.memory.used() < core.deps.memory.capacity() / 3 ? 2 : 1);
 }
 
@@ -109,6 +111,7 @@ std::shared_ptr<BlockReader::Piece> BlockReader::cut_piece() {
   piece->block = *block;
   // Pieces end at multiples of the fetch size, so that those of full blocks lie in one shard each.
   const std::uint64_t fetch = fetch_bytes(*block);
+  is_first_ = false;
   const std::uint64_t stop = std::min<std::uint64_t>({block_offset_ + left_, block->length, (block_offset_ / fetch + 1) * fetch});
   piece->range = {static_cast<std::size_t>(block_offset_ / kSegmentBytes),
                   static_cast<std::size_t>((stop + kSegmentBytes - 1) / kSegmentBytes)};

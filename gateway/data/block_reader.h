@@ -75,6 +75,7 @@ class BlockReader final : public Reader {
   std::shared_ptr<Piece> planned_;   // and not begun, for want of memory
   std::deque<std::shared_ptr<Piece>> ahead_;
   unsigned ahead_for_ = 0;  // so many more pieces are read ahead, because one had to be waited for
+  bool is_first_ = true;    // no piece was cut yet
   bool is_client_faster_ = false;  // it asked for more before all that was read ahead had arrived
   std::optional<Error> failed_;
 };

@@ -17,6 +17,8 @@ namespace {
 constexpr std::size_t kRoundedFrom = 64 * KiB;
 // Block buffers are mapped: huge pages make direct I/O cheaper, and the allocator would keep freed ones for each of its arenas.
 constexpr std::size_t kMappedFrom = kBlockBytes;
+// The buffers that one upload to slow drives returns at once. Mapping them anew would take a quarter of its processor time.
+constexpr std::size_t kPooledForUpload = 80 * MiB;
 
 std::byte* allocate_aligned(std::size_t bytes) {
   if (bytes < kMappedFrom) return static_cast<std::byte*>(::operator new(bytes, std::align_val_t{64}));
@@ -98,7 +100,8 @@ struct MemoryBudget::State {
       pool.emplace_back(memory, size);
       pooled += size;
       // Under load the pool may be as large as what is in use, within the budget.
-      for (; pooled > std::max(kPooledMax, std::min(used, capacity - used)); pool.pop_front()) {
+      const std::size_t useful = std::max(used, std::min(kPooledForUpload, capacity / 3));
+      for (; pooled > std::max(kPooledMax, std::min(useful, capacity - used)); pool.pop_front()) {
         pooled -= evicted.emplace_back(pool.front()).size();
       }
     }

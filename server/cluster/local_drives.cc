@@ -23,6 +23,7 @@ constexpr Duration kHungAtStop = std::chrono::seconds(10);
 constexpr std::size_t kIndexCacheBytes = 16 * MiB;
 constexpr std::size_t kSegmentsCheckedAtOnce = 32;
 constexpr std::uint64_t kExaminationsPerMeasuring = 5;
+constexpr std::size_t kOrderedDrivesMin = 4;  // fewer may be arrays or network volumes, which need parallel reads
 
 std::string label_of(const LocalDrive& drive) { return fmt::format("drive=\"{}\"", label_value(drive.open.path)); }
 
@@ -98,6 +99,7 @@ LocalDrives::Engine LocalDrives::open_engine(LocalDrive& drive) {
   options.calls = &drive.calls;
   options.may_punch = [this] { return may_punch_.load(); };
   options.open_segments = descriptor_budget(config_).open_segments;
+  options.orders_reads = config_.drives.size() >= kOrderedDrivesMin;
   options.patient_readers = drive.patient->executor();
   options.erase_within = std::chrono::seconds(config_.erase_within_seconds);
   return chunkserver::DriveStore::open(options, drive.open.identity, drive.files, *drive.index, drive.writer->executor(),

@@ -40,6 +40,19 @@ def large_puts(server, disks):
     check_cost("a PUT of four blocks", min(costs, key=lambda cost: cost["flushes"]), 1, flushes=40)
 
 
+def lone_downloads(server, disks):
+    """A disk reads neighbouring shards without a seek. An object has sixteen."""
+    count = 4
+    for number in range(count):
+        check(server.s3().put(BUCKET, f"lone/{number}", LARGE).ok, "a PUT failed")
+    costs = []
+    for number in reversed(range(count)):
+        with disks.measured() as cost:
+            check(server.s3().get(BUCKET, f"lone/{number}").body == LARGE, "wrong bytes")
+        costs.append(cost)
+    check_cost("a lone cold download", sorted(costs, key=lambda cost: cost["seeks"])[1], 1, seeks=12)
+
+
 def crowded_downloads(server, disks):
     """Reads from memory do not teach the gateway that reads from the disks are late."""
     client = server.s3()
@@ -47,7 +60,7 @@ def crowded_downloads(server, disks):
         check(client.get(BUCKET, f"{64 * KIB}/0/0").ok, "a GET failed")
     with disks.measured() as cost, ThreadPoolExecutor(LARGE_OBJECTS) as pool:
         check(all(pool.map(lambda n: server.s3().get(BUCKET, f"large/{n}").body == LARGE, range(LARGE_OBJECTS))), "wrong bytes")
-    check_cost("a cold download", cost, LARGE_OBJECTS, read_bytes=1.5 * len(LARGE), seeks=48)
+    check_cost("a cold download", cost, LARGE_OBJECTS, read_bytes=1.5 * len(LARGE), seeks=30)
 
 
 def free_every_second(server, disks):
@@ -71,6 +84,7 @@ def body(directory):
         small_puts(server, disks, 64 * KIB, syncs=9)
         large_puts(server, disks)
         crowded_downloads(server, disks)
+        lone_downloads(server, disks)
         free_every_second(server, disks)
 
 

@@ -26,7 +26,26 @@ std::size_t refused_by_queue_of(std::size_t operations) {
   return refused;
 }
 
+task<Result<Bytes>> slow_read(Clock& clock, std::string& ended, char name, int seconds) {
+  co_await clock.sleep(std::chrono::seconds(seconds));
+  ended += name;
+  co_return Error(Errc::not_found, "no such shard");
+}
+
 }  // namespace
+
+TEST_CASE("a read waits for the earlier ones of its request, also if they fail, and for no others") {
+  sim::SimWorld world(1);
+  ReadOrder order;
+  std::string ended;
+  std::vector<task<Result<Bytes>>> reads;
+  reads.push_back(order.run(1, slow_read(world.clock(), ended, 'a', 4)));
+  reads.push_back(order.run(1, slow_read(world.clock(), ended, 'b', 2)));
+  reads.push_back(order.run(1, slow_read(world.clock(), ended, 'c', 1)));
+  reads.push_back(order.run(2, slow_read(world.clock(), ended, 'x', 3)));
+  CHECK(world.run(gather(std::move(reads))).size() == 4);
+  CHECK(ended == "xabc");
+}
 
 TEST_CASE("the queue of a drive is bounded, and one that is not is noticed") {
   CHECK(refused_by_queue_of(2) > 0);

@@ -33,7 +33,9 @@ TEST_CASE("eight blocks are written in two waits and read in four") {
   SlowWorld w;
   CHECK(w.waits_of([&] { return w.write(w.content).has_value(); }) <= 2);
   CHECK(w.waits_of([&] { return w.download(); }) <= 4);
-  CHECK(w.store.core().metrics.fetches.value() <= 34);
+  CHECK(w.store.core().metrics.fetches.value() == 33);
+  CHECK(w.download());
+  CHECK(w.store.core().metrics.fetches.value() == 33 + 32);  // whole shards from the start, once the latency is known
   CHECK(w.memory.used_max() <= 90 * MiB);
 }
 
