@@ -1,4 +1,4 @@
-// Which drives of a node hold its metadata. It moves off drives that are leaving at the start; copies are added at any time.
+// Which drives of a node hold its metadata. Others get a copy in place of one that is absent, sick, full or draining.
 #include <algorithm>
 #include <functional>
 #include <map>
@@ -67,6 +67,21 @@ LocalDrive* find_removed(const metadata::ClusterState& state, LocalDrives& drive
       removed = &*drive;
   }
   return removed;
+}
+
+// A copy is rewritten now and then, so it needs twice its size.
+std::uint64_t room_for_a_copy(const LocalDrives& drives) {
+  std::uint64_t largest = 0;
+  for (const auto& drive : drives.all()) largest = std::max(largest, drive->metadata_bytes.load());
+  return std::max(kCopyRoom, 2 * largest);
+}
+
+std::set<DriveId> full_drives_of(const metadata::LocalMetadata& member) {
+  std::set<DriveId> full;
+  for (const metadata::FullMetadataDrive& drive : member.full_drives()) {
+    if (drive.cause == metadata::FullMetadataDrive::Cause::full) full.insert(drive.id);
+  }
+  return full;
 }
 
 }  // namespace
@@ -156,19 +171,22 @@ bool Storage::lacks_log(const DriveId& drive) const {
 LocalDrive* Storage::plan_metadata_copies() {
   const metadata::ClusterState& state = membership_.state();
   std::size_t copies = 0;
-  bool is_any_sick = false;
+  bool is_any_sick = false, is_copy_leaving = false;
+  const std::set<DriveId> full = full_drives_of(*metadata_->member());
+  const std::uint64_t room = room_for_a_copy(drives_);
   LocalDrive* roomiest = nullptr;
   LocalDrive* dedicated = nullptr;
   for (const metadata::DriveInfo& info : state.drives()) {
     if (NodeId{info.node()} != self() || info.out()) continue;
     LocalDrive* const drive = drives_.find(DriveId::from_raw(info.id()).value_or(DriveId{}));
-    if (drive == nullptr || !drive->is_well()) {
+    is_copy_leaving |= info.draining() && (info.metadata_only() || (drive != nullptr && drive->open.identity.metadata));
+    if (drive == nullptr || !drive->is_well() || full.contains(drive->id())) {
       is_any_sick = true;
     } else if (drive->open.identity.metadata) {
-      copies += info.metadata_only() && info.draining() ? 0 : 1;
+      copies += info.draining() ? 0 : 1;
     } else if (!info.draining() && info.metadata_only()) {
       dedicated = drive;
-    } else if (!info.draining() && drive->available_bytes > (roomiest ? roomiest->available_bytes.load() : kCopyRoom)) {
+    } else if (!info.draining() && drive->available_bytes > (roomiest ? roomiest->available_bytes.load() : room)) {
       roomiest = drive;
     }
   }
@@ -185,11 +203,12 @@ LocalDrive* Storage::plan_metadata_copies() {
   policy.kept = voters > 1 ? 1 : 2;  // with several voters, another node has every acknowledged change too
   // A node that has just grown from one drive keeps accepting objects.
   policy.needed = state.nodes_size() == 1 && wanted > 1 && (is_any_sick || status.log.size() > 1) ? 2 : 1;
+  policy.has_spare = roomiest != nullptr && wanted > 1;
   if (!has_drive_quorum()) policy.needed = SIZE_MAX;
   metadata_->member()->set_copy_policy(policy);
   if (dedicated != nullptr) return dedicated;
   // As at the start: a sick drive may come back with its copy.
-  if (is_any_sick) wanted = std::min(wanted, policy.kept);
+  if (is_any_sick && !is_copy_leaving) wanted = std::min(wanted, policy.kept);
   return copies < wanted ? roomiest : nullptr;
 }
 

@@ -47,6 +47,7 @@ task<void> LocalMetadata::read_free_bytes() {
 void LocalMetadata::set_copy_policy(CopyPolicy policy) {
   copies_kept_ = policy.kept;
   copies_needed_ = policy.needed;
+  has_spare_drive_ = policy.has_spare;
 }
 
 bool LocalMetadata::lacks_copies() const {
@@ -79,6 +80,9 @@ task<Result<void>> LocalMetadata::wait_for_copies(Context ctx) {
     if (!lacks_copies()) break;
     const TimePoint since = log_->healthy_count() < copies_needed_ ? had_copies_at_.load() : began;
     if (options_.clock->now() >= std::min(ctx.deadline, since + kCopyWait)) {
+      for (const FullMetadataDrive& drive : full_drives()) {
+        if (drive.cause == FullMetadataDrive::Cause::full) co_return drive_full("metadata drive " + drive.name);
+      }
       co_return Error(Errc::unavailable, "too few drives are up and writable to store the metadata safely");
     }
     co_await options_.clock->sleep(kSuspensionPoll);
@@ -187,7 +191,8 @@ bool LocalMetadata::can_continue_without(std::size_t drive) const {
   // The copies of a group that is not open cannot be judged.
   if (std::ranges::any_of(node_->known(), [this](GroupId id) { return find(id) == nullptr; })) return false;
   std::erase_if(others, [this](std::size_t i) { return !has_roomy_copy(i); });
-  return others.size() >= copies_kept_;
+  const bool is_replaceable = has_spare_drive_ && free_[drive] && *free_[drive] < full_below();
+  return others.size() >= (is_replaceable ? 1 : copies_kept_.load());
 }
 
 bool LocalMetadata::has_roomy_copy(std::size_t drive) const {

@@ -39,6 +39,7 @@ struct FullMetadataDrive {
 struct CopyPolicy {
   std::size_t kept = 2;    // a full or slow drive is not suspended if fewer would remain
   std::size_t needed = 1;  // with fewer, new objects are rejected
+  bool has_spare = false;  // another drive has room for a copy, so a full drive is suspended as long as one remains
 };
 
 // A drive whose log works, but whose copy of some group's state is unusable or cannot be renewed.
@@ -206,6 +207,7 @@ class LocalMetadata final : private SplitHost {
   DriveList<MetadataDrive> drives_;  // those of the options, and those that were added
   DriveList<WatchedDrive> watched_;
   std::atomic<std::size_t> copies_kept_{CopyPolicy().kept}, copies_needed_{CopyPolicy().needed};
+  std::atomic<bool> has_spare_drive_{false};
   std::atomic<TimePoint> had_copies_at_{TimePoint::min()};
   std::unique_ptr<StateStorages> states_;
   std::atomic<std::uint64_t> rewrite_bytes_{0};  // of the states, when the free space was last read

@@ -73,6 +73,7 @@ struct DriveView {
   bool fixed_weight = false;      // an operator has set it
   std::string reason = {};        // why it is down, if its node says so
   bool metadata_only = false;
+  std::size_t pending_metadata_copies = 0;  // it is draining, and the drives that stay lack this many copies
 };
 
 struct WorkerView {

@@ -1,10 +1,12 @@
-"""Another program fills metadata drives. With two other copies the node keeps writing, and restores the copy without a restart.
-With fewer, health and the client's error name the drive. In a cluster another voter takes over."""
+"""Another program fills metadata drives. The node keeps writing on two other drives, and restores the copy without a restart.
+If fewer have room, health and the client's error name the drive. In a cluster another voter takes over."""
 
 import shutil
+import time
 
 from drive_full import SmallDisks
 from load import MIB, check_sweep, put_all
+from metadata_drives import flag, holders, unmount, wait_moved
 from operator_cli import founder, joiner, problems, wait_status
 from outcome import check, check_equal, need, run_test, say, wait_until
 from scenario import BUCKET, filled
@@ -35,16 +37,23 @@ def one_node(directory, disks):
         check(client.delete_many(BUCKET, [f"absent/{number}/{i}/" + "x" * 980 for i in range(1000)]).ok, "DeleteObjects failed")
     check_sweep(ledger, client, "one metadata drive full")
 
+    for point in disks.points[3:]:
+        disks.fill(point)
+    wait_status(server, lambda status: all(f"n1/drive{n}" in str(status["problems"]) for n in (4, 5, 6)), "no drive can stand in")
+    time.sleep(2)  # the node reviews its copies every second
     disks.fill(disks.points[1])
     check_equal(wait_problem(server, "METADATA_DRIVE_FULL")["health"], "error", "health while writes are rejected")
     refused = client.put(BUCKET, "refused", b"x")
     check(refused.status == 503 and b"metadata drive n1/drive2 is full" in refused.body, f"the client's error: {refused}")
     refused = client.put(BUCKET, "refused", bytes(MIB))
     check(refused.status == 503 and b"drive n1/drive" in refused.body, f"the client's error for a large object: {refused}")
-    say("two full drives: writes are rejected, and the drive is named")
+    say("one drive with room: writes are rejected, and the drive is named")
 
     disks.free(disks.points[1])
     disks.free(disks.points[0])
+    wait_status(server, lambda status: not any(code.startswith("METADATA") for code in problems(status)), "three copies", 150)
+    for point in disks.points[3:]:
+        disks.free(point)
     wait_status(server, lambda status: status["health"] == "ok", "the copy is restored and the shards are repaired", 150)
     put_all(ledger, client, BUCKET, SIZES, prefix="again", count=1)
     # The restored copy alone must have everything.
@@ -55,6 +64,34 @@ def one_node(directory, disks):
     server.stop()
     for drive in drives:
         shutil.rmtree(drive)
+
+
+def two_ssds(directory, disks):
+    """A data drive stands in for a full SSD, and no request fails."""
+    ssds = [point / f"ssd{number}" for number, point in enumerate(disks.points[:2], 1)]
+    for ssd in ssds:
+        ssd.mkdir()
+    server, ledger = filled(directory / "with-ssds", count=1, sizes=SIZES, arguments=flag(ssds))
+
+    def fill(ssd, stand_ins):
+        disks.fill(ssd.parent)
+        put_all(ledger, server.s3(), BUCKET, SIZES, prefix=f"{ssd.name}-{stand_ins}-at-once")
+        wait_until(lambda: len(holders(server)) == stand_ins, 30, "a data drive stands in")
+        put_all(ledger, server.s3(), BUCKET, SIZES, prefix=f"{ssd.name}-{stand_ins}-later")
+        check_equal(wait_problem(server, "METADATA_COPY_SUSPENDED")["health"], "warn", "health with a full SSD")
+
+    wait_moved(server)
+    fill(ssds[0], 1)  # it has the state that is open
+    disks.free(disks.points[0])
+    wait_moved(server)
+    fill(ssds[1], 1)
+    fill(ssds[0], 2)
+    server.kill()
+    put_all(ledger, server.start().s3(), BUCKET, SIZES, prefix="restarted")
+    server.kill()
+    unmount(*ssds)
+    check_sweep(ledger, server.start().s3(), "from the data drives alone")
+    server.kill()
 
 
 def cluster(directory, disks):
@@ -77,6 +114,8 @@ def body(directory):
     with SmallDisks(directory / "disks", 6) as disks:
         one_node(directory, disks)
         cluster(directory, disks)
+    with SmallDisks(directory / "ssds", 2) as disks:
+        two_ssds(directory, disks)
 
 
 if __name__ == "__main__":

@@ -143,14 +143,15 @@ def existing_node(directory):
     wait_moved(server)
 
     say("the way back")
+    for ssd, copies in zip(ssds, (2, 3)):
+        admin(server, "drive", "drain", f"n1/{ssd.name}", "--yes", "--wait")
+        check_equal(len(holders(server)), copies, "data drives with a copy when the drain has ended")
     for ssd in ssds:
-        admin(server, "drive", "drain", f"n1/{ssd.name}", "--yes")
-    wait_until(lambda: len(holders(server)) == 3, 90, "three data drives have a copy")
-    wait_settled(server, lambda status: "METADATA_COPYING" not in codes(status), healthy=False)
-    for ssd in ssds:
-        wait_until(lambda: run_admin(server, "drive", "remove", f"n1/{ssd.name}", "--yes").returncode == 0, 60, "it is removed", 1)
+        admin(server, "drive", "remove", f"n1/{ssd.name}", "--yes")
+    server.kill()
+    unmount(*ssds)
     server.arguments = []
-    check_equal(survives(wait_settled(server.restart(), seconds=90)), (0, 2), "what the node survives in the end")
+    check_equal(survives(wait_settled(server.start(), seconds=90)), (0, 2), "what the node survives in the end")
     check_sweep(ledger, server.s3(), "in the end")
     server.stop()
 

@@ -69,12 +69,8 @@ def all_drives_exchanged(directory):
         admin(server, "drive", "add", "n1", str(drive), "--yes", "--wait")
     for drive in old:
         admin(server, "drive", "drain", f"n1/{drive.name}", "--yes", "--wait")
-    check("restart n1" in admin(server, "drive", "remove", "n1/drive1", "--yes", code=5).stderr, "the metadata is not named")
-    server.stop()
-    server.start()
     for drive in old:
-        wait_until(lambda name=drive.name: admin(server, "drive", "remove", f"n1/{name}", "--yes", code=None).returncode == 0,
-                   30, "the drive can be removed", 0.3)  # fmt: skip
+        admin(server, "drive", "remove", f"n1/{drive.name}", "--yes")
     server.stop()
     for drive in old:
         shutil.rmtree(drive)

@@ -86,7 +86,7 @@ int plan_and_apply(Session& session, const Planned& planned) {
   }
 }
 
-int make_change(Session& session, boost::json::object change, const std::string& command) {
+int make_change(Session& session, boost::json::object change, const std::string& command, const std::function<int()>& wait_also) {
   Planned planned;
   planned.plans = "plans";
   planned.changes = "changes";
@@ -97,7 +97,10 @@ int make_change(Session& session, boost::json::object change, const std::string&
   }
   planned.request["change"] = std::move(change);
   planned.text = [&session](const boost::json::object& plan) { return plan_text(session, plan); };
-  planned.done = [&session](const Answer& answer) { return applied(session, answer); };
+  planned.done = [&](const Answer& answer) {
+    const int waited = wait_also && session.options.wait ? wait_also() : static_cast<int>(Exit::ok);
+    return waited == static_cast<int>(Exit::ok) ? applied(session, answer) : waited;
+  };
   return plan_and_apply(session, planned);
 }
 

@@ -9,7 +9,9 @@
 namespace gabion::admin {
 
 // `change` is what the API plans; `command` is how the user wrote it, to be written again with --plan-id.
-int make_change(Session& session, boost::json::object change, const std::string& command);
+// With --wait, `wait_also` waits for what the change causes besides its job, and gives an exit code.
+int make_change(Session& session, boost::json::object change, const std::string& command,
+                const std::function<int()>& wait_also = {});
 
 // Anything else that is planned, shown and then applied as shown.
 struct Planned {

@@ -30,6 +30,33 @@ Table drive_table(const Session& session, const boost::json::object& body) {
   return table;
 }
 
+// `name` is any of the forms that the server accepts.
+std::uint64_t pending_copies(const boost::json::object& body, const std::string& name) {
+  for (const auto& item : list_of(body, "items")) {
+    if (!item.is_object()) continue;
+    const auto& drive = item.get_object();
+    const std::string by_path = text_of(drive, "node") + ":" + text_of(drive, "path");
+    const bool is_meant = name == text_of(drive, "name") || name == text_of(drive, "id") || name == by_path;
+    if (is_meant && drive.contains("pendingMetadataCopies")) return number_of(drive, "pendingMetadataCopies");
+  }
+  return 0;
+}
+
+int wait_for_metadata_copies(Session& session, const std::string& drive) {
+  Followed followed;
+  followed.path = "drives";
+  followed.what = "copying the metadata off " + drive;
+  followed.command = "gabion admin cluster status";
+  followed.line = [drive](const boost::json::object& body) {
+    return fmt::format("metadata copies still to make, on drives with enough free space: {}", pending_copies(body, drive));
+  };
+  followed.end = [drive](const boost::json::object& body) -> std::optional<int> {
+    if (pending_copies(body, drive) != 0) return std::nullopt;
+    return static_cast<int>(Exit::ok);
+  };
+  return follow(session, followed);
+}
+
 }  // namespace
 
 int drive_list(Session& session) {
@@ -41,7 +68,9 @@ int drive_change(Session& session, Verb verb, const std::string& drive) {
   boost::json::object change;
   change["kind"] = word + "-drive";
   change["drive"] = drive;
-  return make_change(session, std::move(change), fmt::format("gabion admin drive {} {}", word, drive));
+  std::function<int()> wait_also;
+  if (verb == Verb::drain) wait_also = [&] { return wait_for_metadata_copies(session, drive); };
+  return make_change(session, std::move(change), fmt::format("gabion admin drive {} {}", word, drive), wait_also);
 }
 
 int drive_add(Session& session, const std::string& node, const std::string& path) {

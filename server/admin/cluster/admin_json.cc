@@ -213,6 +213,7 @@ doc::Drive drive_json(const ClusterView& view, const DriveView& drive) {
   out.weight = drive.weight;
   if (drive.fixed_weight) out.fixed_weight = true;
   if (drive.metadata_only) out.metadata_only = true;
+  if (drive.pending_metadata_copies != 0) out.pending_metadata_copies = drive.pending_metadata_copies;
   out.places = drive.places;
   out.full = drive.full;
   out.device = drive.device;

@@ -264,10 +264,12 @@ struct Drive {
   bool shared_device = false;
   std::optional<bool> fixed_weight;
   std::optional<bool> metadata_only;
+  std::optional<std::uint64_t> pending_metadata_copies;
 };
 BOOST_DESCRIBE_STRUCT(Drive, (),
                       (name, id, state, node, path, capacity_bytes, used_bytes, available_bytes, shards, oldest_removed,
-                       erased_by, weight, places, full, device, shared_device, fixed_weight, metadata_only))
+                       erased_by, weight, places, full, device, shared_device, fixed_weight, metadata_only,
+                       pending_metadata_copies))
 
 struct DriveList {
   std::vector<Drive> items;

@@ -14,6 +14,7 @@
 #include "metadata/cluster/absences.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/narrowing.h"
+#include "metadata/level.h"
 #include "metadata/cluster/ring_change.h"
 #include "metadata/cluster/weights.h"
 #include "metadata/tiers.h"
@@ -251,7 +252,7 @@ Result<void> check_voters(const ClusterState& before, const ClusterState& after,
   return {};
 }
 
-// A drain moves only shards. The metadata, and a master key that is kept on the drives, move when the node starts.
+// The node copies the metadata, and a master key that is kept on the drives, apart from the job that moves the shards.
 Result<void> check_metadata_stays(const ClusterState& state, const Change& change, const PlanFacts& facts,
                                   std::vector<std::string>& warnings) {
   TRY(const DriveId id, find_drive_named(state, change.drive));
@@ -265,8 +266,9 @@ Result<void> check_metadata_stays(const ClusterState& state, const Change& chang
   if (drive->metadata_only()) warnings.emplace_back("take the path out of metadata.drives and restart before you unmount it");
   if (copies >= cluster::metadata_copies_for(state, NodeId{drive->node()})) return {};
   const std::string node = to_string(NodeId{drive->node()});
-  const std::string remedy =
-      drive->metadata_only() ? "wait until " + node + " has copied it" : "restart " + node + " with all its drives to copy it";
+  const std::string remedy = state.level() >= metadata::kLevelHardDisks
+                                 ? "wait until " + node + " has copied it"
+                                 : "restart " + node + " with all its drives to copy it";
   std::string effect = fmt::format("{} holds a copy of the metadata, and {} of the drives that stay do: {}",
                                    cluster::drive_name(*drive), copies, remedy);
   if (copies == 0) return Error(Errc::denied, std::move(effect));

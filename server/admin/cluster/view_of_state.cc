@@ -9,6 +9,7 @@
 #include "common/typed.h"
 #include "metadata/cluster/absences.h"
 #include "metadata/cluster/layout.h"
+#include "metadata/level.h"
 #include "ring/ring.h"
 
 namespace gabion::serve {
@@ -87,6 +88,25 @@ void add_slow_drives(const NodeReport* report, std::vector<Problem>& problems) {
   }
 }
 
+// Nodes of earlier levels make these copies only when they start, so there is nothing to wait for.
+std::size_t pending_metadata_copies(const ClusterState& state, const metadata::DriveInfo& drive, const NodeReport* report) {
+  if (!drive.draining() || drive.out() || state.level() < metadata::kLevelHardDisks) return 0;
+  const std::size_t wanted = cluster::metadata_copies_for(state, NodeId{drive.node()});
+  if (report == nullptr || report->drives.empty()) return drive.metadata_only() ? wanted : 0;
+  bool is_copy_leaving = false;
+  std::size_t copies = 0, possible = 0;
+  for (const DriveReport& each : report->drives) {
+    const metadata::DriveInfo* const info = cluster::find_drive(state, each.id);
+    if (info == nullptr || !each.holds_log) continue;
+    is_copy_leaving |= drive.metadata_only() || (info->id() == drive.id() && *each.holds_log);
+    if (info->draining() || info->out() || !each.up) continue;
+    ++possible;
+    copies += *each.holds_log ? 1 : 0;
+  }
+  const std::size_t goal = std::clamp<std::size_t>(possible, 1, wanted);
+  return is_copy_leaving ? goal - std::min(goal, copies) : 0;
+}
+
 DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info, const NodeReport* report) {
   DriveView out;
   out.id = DriveId::from_raw(info.id()).value_or(DriveId{});
@@ -104,6 +124,7 @@ DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info,
   out.weight = info.weight();
   out.fixed_weight = info.fixed_weight();
   out.metadata_only = info.metadata_only();
+  out.pending_metadata_copies = pending_metadata_copies(state, info, report);
   // Earlier releases did not record a replacement. A later drive of the same name shows it.
   const auto newest = std::find_if(state.drives().rbegin(), state.drives().rend(), [&](const metadata::DriveInfo& d) {
     return cluster::drive_name(d) == cluster::drive_name(info);
