@@ -32,6 +32,7 @@ def has_work(server):
 class LockstepTrio:
     def __init__(self, directory):
         self.listeners, self.other_end, self.nodes = {}, {}, []
+        self.delay = 0  # the least seconds that a message takes
         self.lock, self.flowing = threading.Lock(), threading.Event()
         self.flowing.set()
         threading.Thread(target=self._flow, daemon=True).start()
@@ -74,6 +75,7 @@ class LockstepTrio:
             with contextlib.suppress(OSError):
                 while data := source.recv(1 << 18, socket.MSG_DONTWAIT):
                     sent[source] += data
+        time.sleep(self.delay)
         for source, data in sent.items():
             if source not in self.other_end:
                 continue
