@@ -83,6 +83,7 @@ std::size_t BlockReader::fetch_bytes(const BlockRef& block) const {
   if (block.tier != 0) return has_spare_tier_memory(core) ? kTierFetchBytes : core.options.fetch_bytes;
   // The first piece of a download counts as uncached, and drives that were waited for as slow until one has answered.
   const Duration latency = core.read_timing.large_latency();
+  if (prefetcher_ && latency == Duration::zero()) return core.options.fetch_bytes;  // it waited for the network
   const bool is_slow = latency == Duration::zero() ? ahead_for_ != 0 : latency >= kSlowRead && (ahead_for_ != 0 || is_first_);
   return core.options.fetch_bytes * (is_slow && core.deps.memory.used() < core.deps.memory.capacity() / 3 ? 2 : 1);
 }
