@@ -95,7 +95,7 @@ function Amounts({ disks, held = [], user_quota, tenant_quota }: Awaited<ReturnT
           <Amount key={name} label={store.title} {...{ bytes, quota, store }} />
         ))}
       {disks.length > LARGEST_SHOWN && <p class="muted small">{t("moreDisks", { count: disks.length - LARGEST_SHOWN })}</p>}
-      {hasQuota && <p class="muted small">{t("quotaHint")}</p>}
+      <p class="muted small">{t(hasQuota ? "quotaHint" : "sizesHint")}</p>
     </div>
   );
 }

@@ -22,7 +22,7 @@ export const t = defineTexts({
 
   storage: ["Storage", "存储空间"],
   usedOf: ["{used} of {quota}", "已用 {used}，共 {quota}"],
-  spaceOf: ["Space of {name}", "{name} 的空间"],
+  spaceOf: ["Space of {name}", "“{name}”的空间"],
   userQuota: ["Your quota", "你的配额"],
   held: ["Where your quota is used", "配额的使用位置"],
   diskSizes: ["Size of each disk", "各网盘的大小"],
@@ -35,6 +35,7 @@ export const t = defineTexts({
     "你在其中添加的内容。管理者或管理员可以将其彻底删除（包括回收站中的内容）。",
   ],
   tenantQuota: ["Quota of the tenant", "租户配额"],
+  sizesHint: ["Without earlier versions and the trash.", "不含历史版本和回收站。"],
   quotaHint: ["Quotas also count earlier versions and the trash.", "配额也包含历史版本和回收站。"],
   moreDisks: ["And {count} smaller disk.|And {count} smaller disks.", "另有 {count} 个较小的网盘。"],
   noDisks: ["No disks yet", "还没有网盘"],

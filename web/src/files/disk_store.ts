@@ -5,7 +5,7 @@ import { session } from "../api/session";
 import type * as Disk from "../generated/disk";
 import { formatName, href, messageOf } from "../kit";
 import { sleep } from "../kit/concurrency";
-import { explained, rethrow, rethrowWithPath } from "./errors";
+import { explained, explainedWithPath, rethrow, rethrowWithPath } from "./errors";
 import { authorOf, personIn } from "./person";
 import type { Batch, Failed, Item, Sight, Store, Transfer, Version, Where } from "./store";
 import { t } from "./texts";
@@ -279,14 +279,19 @@ export class DiskStore implements Store {
     for (let first = 0; first < operations.length; first += OPERATIONS_MAX) {
       const body = { operations: operations.slice(first, first + OPERATIONS_MAX) };
       const { results } = await this.call<{ results: Partial<Disk.OperationError>[] }>("POST", "operations", { body, signal });
-      errors.push(...results.map(({ error }) => error && explained(new ApiError(error.status, error.code, error.message))));
+      results.forEach(({ error }, index) => {
+        // A folder's restore names the item that stays in the trash.
+        const operation = body.operations[index]!;
+        const explain = operation.op === "restore" && operation.path.endsWith("/") ? explainedWithPath : explained;
+        errors.push(error && explain(new ApiError(error.status, error.code, error.message)));
+      });
     }
     return errors;
   }
 
   async runOne(operation: Disk.Operation): Promise<void> {
     const [error] = await this.run([operation]);
-    if (error) rethrow(error);
+    if (error instanceof Error) throw error;
   }
 
   private async runFor(items: Item[], operation: (item: Item, index: number) => Disk.Operation): Promise<Failed[]> {

@@ -33,6 +33,10 @@ const TEXTS = {
     "此项目是与你所在的用户组共享的，请联系其所有者或管理者更改。",
   ],
   MemberDeparted: ["This person has left, or is disabled.", "此人已离开或已被停用。"],
+  LeavesDeny: [
+    "A policy protects it here, but not at its earlier place. If it should go back, move it yourself.",
+    "它在当前位置受策略保护，在原位置则不受保护。如需移回，请手动移动。",
+  ],
   LastManager: [
     "You are the last manager of this disk. Add another one first.",
     "你是此网盘的最后一位管理者，请先添加其他管理者。",
@@ -58,10 +62,14 @@ export function rethrow(error: unknown): never {
   throw explained(error);
 }
 
-/** The same, keeping the path that the server has put before its message. */
-export function rethrowWithPath(error: unknown): never {
+/** As `explained`, keeping the path that the server has put before its message. */
+export function explainedWithPath(error: unknown): unknown {
   const known = explained(error);
-  if (known === error || !(known instanceof ApiError)) throw error;
+  if (known === error || !(known instanceof ApiError)) return error;
   const path = /^'.*': /.exec((error as ApiError).message)?.[0] ?? "";
-  throw new ApiError(known.status, known.code, path + known.message);
+  return new ApiError(known.status, known.code, path + known.message);
+}
+
+export function rethrowWithPath(error: unknown): never {
+  throw explainedWithPath(error);
 }

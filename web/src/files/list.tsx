@@ -202,7 +202,10 @@ function Rows(props: RowsProps) {
           <span class="label">
             <Name>{item.name}</Name>
             {withPaths ? (
-              <small class="muted">{formatName(`${item.place ?? ""}/${parentPath(item.path)}`)}</small>
+              <small class="muted">
+                {props.dateTitle && !tiles && <span class="on-phone">{formatDate(item.modified)} · </span>}
+                {formatName(`${item.place ?? ""}/${parentPath(item.path)}`)}
+              </small>
             ) : (
               !tiles &&
               !item.folder && <small class="muted on-phone">{`${formatBytes(item.size)} · ${formatDate(item.modified)}`}</small>

@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import type * as Disk from "../generated/disk";
 import { Badge, common, FormDialog, Name, Notice, Table, TextField, toast } from "../kit";
 import type { DiskStore } from "./disk_store";
-import { hasCode } from "./errors";
+import { failure, hasCode } from "./errors";
 import { reportFailures } from "./report";
 import type { Item } from "./store";
 import { t } from "./texts";
@@ -31,7 +31,8 @@ export function Rewind({ store, folder, onClose }: { store: DiskStore; folder: I
     const { total, failed, failures, undo } = await rewind(moment);
     const undoing = { label: t("undo"), run: () => apply({ cursor: undo }, false) };
     toast(t("rewound", { count: total - failed }), undoable ? undoing : undefined);
-    if (failures[0]) reportFailures(failed, failures[0].path, failures[0].message);
+    const [first] = failures;
+    if (first) reportFailures(failed, first.path, (first.code === "LeavesDeny" ? failure(first.code) : first).message);
   };
   const onSubmit = async () => {
     const moment = { time: new Date(time).toISOString() };

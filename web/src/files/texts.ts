@@ -117,7 +117,7 @@ export const t = defineTexts({
 
   author: ["Author", "作者"],
   space: ["Space", "空间"],
-  spaceOf: ["Space of {name}", "{name} 的空间"],
+  spaceOf: ["Space of {name}", "“{name}”的空间"],
   spaceFiles: ["Files", "文件"],
   spaceVersions: ["Earlier versions", "历史版本"],
   spaceHint: ["All three count towards the quota.", "这三项都计入配额。"],

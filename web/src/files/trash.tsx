@@ -80,7 +80,7 @@ function TrashOf({ disk, disks }: { disk: DiskStore; disks: DiskStore[] }) {
         subject={`${disk.name}/${path}`}
         onOpen={open}
         opens={(item) => item.folder}
-        withPaths
+        withPaths={!path}
         dateTitle={t("deletedAt")}
         tools={<p class="muted">{days ? t("trashDays", { count: days }) : t("trashEmptyHint")}</p>}
         empty={

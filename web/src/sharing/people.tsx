@@ -36,7 +36,9 @@ function Who({ person, notes = [] }: { person: Person | Disk.Member; notes?: str
       <Icon of={person.kind === "user" ? User : Users} class="muted" />
       <span class="grow">
         <span class="unseen">{t(person.kind)} </span>
-        <Name>{nameOf(person)}</Name> {person.display_name && <span class="muted small">{person.name}</span>}
+        <span class="audience-name">
+          <Name>{nameOf(person)}</Name> {person.display_name && <span class="muted small">{person.name}</span>}
+        </span>
         {notes.length > 0 && <span class="muted small notes">{notes.join(" · ")}</span>}
       </span>
     </>
