@@ -38,6 +38,7 @@ struct FeedPage {
   bool more = false;
   std::optional<RestorePoint> restore = {};          // of a foreign cursor
   std::vector<std::string> changed_by_restore = {};  // ids of nodes
+  bool hides_restore = false;                        // with list_again: a restore in place has made some of the changes
 };
 
 class Feed {

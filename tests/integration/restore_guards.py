@@ -70,12 +70,29 @@ def move_is_lost_twice(site):
     check_work_stays_private(site, recover_twice)
 
 
-def check_overlaps_are_refused(site, restore):
-    site.disk.fill(GOOD)
+def share_docs(site):
     bob = site.tenant.user("bob")
     site.disk.share("editor", user="bob", path="docs")
-    (share,) = (disk["name"] for disk in bob.disks() if disk["name"].startswith("team--"))
-    root, guest = site.tenant.root, bob.s3.credentials
+    return next(disk["name"] for disk in bob.disks() if disk["name"].startswith("team--")), bob.s3.credentials
+
+
+def move_is_undone_in_a_share(site):
+    """A folder returns to the share too, so its computers get a listing instead of the changes."""
+    files = {f"docs/{path}": data for path, data in FILED.items()}
+    site.disk.fill(files)
+    (share, guest), then = share_docs(site), site.point()
+    site.disk.move("docs/shared/hr", "docs/private/hr")
+    site.disk.move("docs/shared/idle", "idle")
+    laptop = site.computer(disk=share, key=guest)
+    laptop.write({"private/hr/pay": b"secret"})
+    site.restore(then)
+    laptop.says("A restore has moved it back", "run", "--once", code=1)
+    site.check_settled(files)
+
+
+def check_overlaps_are_refused(site, restore):
+    site.disk.fill(GOOD)
+    (share, guest), root = share_docs(site), site.tenant.root
     behind, ahead = (site.computer(disk=share, key=guest) for _ in range(2))
     whole, follower, then = site.computer(), site.computer(), site.point()
     change(site, ahead, whole, follower)
@@ -201,7 +218,7 @@ def repository_as_of(site):
 
 CASES = (holders_connect_first, move_is_left_out, move_is_undone_in_place, move_is_lost_twice, overlaps_after_a_recovery,
          overlaps_after_a_restore_in_place, one_copy_after_a_false_alarm, one_copy_of_a_lost_version, old_servers_return,
-         rehearsal_is_reached, repository_as_of)
+         rehearsal_is_reached, repository_as_of, move_is_undone_in_a_share)
 
 need_mounts()
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:]))

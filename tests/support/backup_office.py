@@ -20,7 +20,7 @@ class Office(Site):
     def __init__(self, directory, rng):
         super().__init__(directory, ["--lifecycle-day", "3", "--lifecycle-interval", "1"])
         self.rng, self.far = rng, self.new_server().start()
-        self.files, self.objects, self.replicated = {"own": b"own"}, {}, {}  # the ledger
+        self.files, self.objects, self.replicated = {"own": b"own", "unread": b"unread"}, {}, {}  # the ledger
         must(self.far.s3().create_bucket("cold"))
         versioned_bucket(self.far.s3(), "replica")
         tiers.define(self.server, self.far.endpoint)
@@ -38,7 +38,7 @@ class Office(Site):
     def change_file(self, deletes):
         disk, choice = self.disk, self.rng.random()
         new = f"folder-{self.rng.randrange(3)}/{self.fresh('file').name}"
-        old = self.rng.choice(sorted(self.files.keys() - {"own"}) or [new])
+        old = self.rng.choice(sorted(self.files.keys() - {"own", "unread"}) or [new])
         if choice < 0.65 or old == new:
             path = new if choice < 0.3 else old
             self.files[path] = self.rng.randbytes(self.rng.choice((10, 200_000)))
@@ -55,6 +55,8 @@ class Office(Site):
             self.behind.stop()
         for _ in range(10):
             self.change_file(deletes)
+        self.files["unread"] = self.rng.randbytes(10)
+        self.disk.put("unread", self.files["unread"])
         key, before = self.fresh("record").name, set(tiers.blocks(self.far.s3()))
         self.objects[key] = self.replicated[key] = self.rng.randbytes(300_000)
         must(self.server.s3().put("records", key, self.objects[key]))
@@ -63,7 +65,7 @@ class Office(Site):
         self.idle.sync()
         self.editing.sync()
         self.mounted.sync()
-        self.mounted.read(self.rng.choice(sorted(self.files)))
+        self.mounted.read(self.rng.choice(sorted(self.files.keys() - {"unread"})))
 
     def edit_offline(self):
         self.editing.stop()

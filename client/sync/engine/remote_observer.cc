@@ -196,7 +196,9 @@ Result<> RemoteObserver::finish_comparison(const Comparison& comparison) {
     if (node && node->deleted) apply(*node);
   }
   for (const auto& [id, node] : comparison.nodes) {
-    if (node && !node->deleted) apply(*node);
+    if (!node || node->deleted) continue;
+    apply(*node);
+    if (check.hides_restore) note_changed_by_restore(tree_, id);
   }
   cursor_ = comparison.cursor;
   tree_.store().set("cursor", cursor_);

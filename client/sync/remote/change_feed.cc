@@ -44,6 +44,10 @@ Outcome<FeedPage> explain_refused_cursor(Caller& caller, std::string_view disk, 
                                          const Failure& failure) {
   std::optional<FeedPage> page = refused_page(failure);
   if (!page) return failure;
+  if (page->refusal == FeedPage::Refusal::list_again) {
+    TRY(const auto point, ask_restore_point(caller, disk, cursor));
+    page->hides_restore = point && point->later == RestorePoint::Later::left_out;
+  }
   if (page->refusal != FeedPage::Refusal::foreign) return *std::move(page);
   TRY(page->restore, ask_restore_point(caller, disk, cursor));
   if (!page->restore && failure.reason != "ForeignCursor") return failure;
