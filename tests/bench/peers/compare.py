@@ -31,7 +31,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import peer_servers
-from generators import LONG_PUT_BYTES, TOO_SHORT, GabionBench, Wrk
+from generators import LONG_PUT_BYTES, TOO_SHORT, GabionBench, Wrk, warm_memory
 from markdown_table import say_table
 from outcome import Failed, check, need, run_test, say
 from server import binary
@@ -140,6 +140,8 @@ def measure_cell(server, generator, cell, seconds):
     os.sync()  # what an earlier cell left unwritten must not slow this one
     if cell.cold:
         server.evict_page_cache()
+    if cell.operation == "put" and cell.size > KIB:
+        warm_memory(1024 * MIB)
     before = server.cpu_seconds()
     load = generator.run(server, cell, seconds)
     cpu = server.cpu_seconds() - before

@@ -4,6 +4,7 @@ the headers and the payload, and a failed request fails the cell."""
 
 import hashlib
 import json
+import mmap
 import os
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
@@ -24,6 +25,11 @@ class Load(NamedTuple):
     operations: float  # all that the server worked on
     per_second: float
     p99_ms: float
+
+
+def warm_memory(size):
+    """In a virtual machine, the first use of a page can cost more than the request that fills it."""
+    mmap.mmap(-1, size, mmap.MAP_PRIVATE | mmap.MAP_POPULATE).close()
 
 
 def output_of(command, seconds, environment=None, has_result=lambda output: False):

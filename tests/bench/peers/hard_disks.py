@@ -10,7 +10,6 @@ summed over the disks. Servers restart before the cold downloads; starts are not
 import argparse
 import collections
 import contextlib
-import mmap
 import os
 import statistics
 import subprocess
@@ -22,7 +21,7 @@ from typing import NamedTuple
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[2] / folder) for folder in ("support", "fault")]
 
-from generators import GabionBench
+from generators import GabionBench, warm_memory
 from hard_disk import HardDisks
 from load import KIB, MIB
 from outcome import check, wait_until
@@ -82,11 +81,6 @@ def restart_cold(node, disks):
     time.sleep(node.settle_seconds)
     disks.sync()
     node.evict_page_cache()
-
-
-def warm_memory(size):
-    """In a virtual machine, the first use of a page can cost more than the modelled disk takes to write it."""
-    mmap.mmap(-1, size, mmap.MAP_PRIVATE | mmap.MAP_POPULATE).close()
 
 
 def transfer(node, disks, cell, slowdown):
