@@ -157,13 +157,12 @@ Error refer_to_earlier_folder(remote::Account& account, const Target& target, co
 
 // Judged by the size and the time, which some file systems round.
 bool has_unsent_edit(const Target& target, const std::vector<Version>& versions) {
-  using namespace std::chrono_literals;
   std::error_code no_size, no_time;
   const std::uintmax_t size = std::filesystem::file_size(file_path(target.local_path), no_size);
   const auto time = std::filesystem::last_write_time(file_path(target.local_path), no_time);
   if (no_size || no_time) return false;
   const std::chrono::nanoseconds written = std::chrono::file_clock::to_sys(time).time_since_epoch();
-  const std::chrono::microseconds rounding = written % 10ms == 0ns ? 2s : 1us;
+  const std::chrono::microseconds rounding(written.count() % 10'000'000 == 0 ? 2'000'000 : 1);
   return std::ranges::none_of(versions, [&](const Version& each) {
     const std::chrono::nanoseconds stored(each.entry.node.attributes.mtime_ns);
     return each.number != 0 && each.entry.node.size == size && written - rounding < stored && stored < written + rounding;
