@@ -58,6 +58,7 @@ Result<void> BlockReader::open_source(ReadSource source) {
 }
 
 task<Result<std::shared_ptr<BlockReader::Piece>>> BlockReader::plan() {
+  const bool is_new_source = left_ == 0;
   while (left_ == 0) {
     if (sources_.empty()) co_return std::shared_ptr<Piece>();
     ReadSource source = std::move(sources_.front());
@@ -69,21 +70,20 @@ task<Result<std::shared_ptr<BlockReader::Piece>>> BlockReader::plan() {
     }
     CO_CHECK(open_source(std::move(source)));
   }
-  auto piece = cut_piece();
-  if (prefetcher_ && !piece->result) {
-    if (!entered_) entered_ = prefetcher_->enter(co_await asio::this_coro::executor, piece->block);
-    piece->prefetched = *entered_;
-    if (block_offset_ == 0 || left_ == 0) entered_.reset();
+  if (prefetcher_ && (is_new_source || block_offset_ == 0)) {
+    const Executor executor = co_await asio::this_coro::executor;
+    const auto block = block_ref(open_->manifest, open_->id, block_);
+    prefetched_ = block ? prefetcher_->enter(executor, *block) : nullptr;
   }
-  co_return piece;
+  co_return cut_piece();
 }
 
 std::size_t BlockReader::fetch_bytes(const BlockRef& block) const {
   const Core& core = session_->core;
   if (block.tier != 0) return has_spare_tier_memory(core) ? kTierFetchBytes : core.options.fetch_bytes;
+  if (prefetched_) return core.options.fetch_bytes;
   // The first piece of a download counts as uncached, and drives that were waited for as slow until one has answered.
   const Duration latency = core.read_timing.large_latency();
-  if (prefetcher_ && latency == Duration::zero()) return core.options.fetch_bytes;  // it waited for the network
   const bool is_slow = latency == Duration::zero() ? ahead_for_ != 0 : latency >= kSlowRead && (ahead_for_ != 0 || is_first_);
   return core.options.fetch_bytes * (is_slow && core.deps.memory.used() < core.deps.memory.capacity() / 3 ? 2 : 1);
 }
@@ -94,6 +94,7 @@ bool BlockReader::wants_more_ahead() const {
   std::size_t bytes = 0;
   for (const auto& piece : ahead_) bytes += piece->length;
   if (ahead_.size() < core.options.readahead && bytes < core.options.readahead * core.options.fetch_bytes) return true;
+  if (prefetched_) return false;  // its shards are under way, and more pieces would only take memory
   if (!is_client_faster_ || session_->ctx.priority != Priority::interactive || ahead_.size() >= kPiecesAheadMax) return false;
   const Duration latency = core.read_timing.large_latency();
   if (latency > core.options.hedge_max / 2) return false;  // the reads wait for each other
@@ -110,6 +111,7 @@ std::shared_ptr<BlockReader::Piece> BlockReader::cut_piece() {
     return piece;
   }
   piece->block = *block;
+  piece->prefetched = prefetched_;
   // Pieces end at multiples of the fetch size, so that those of full blocks lie in one shard each.
   const std::uint64_t fetch = fetch_bytes(*block);
   is_first_ = false;

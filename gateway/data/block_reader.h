@@ -65,8 +65,8 @@ class BlockReader final : public Reader {
 
   const std::shared_ptr<Session> session_;
   std::deque<ReadSource> sources_;
-  std::optional<Prefetcher> prefetcher_;                     // if some drives are distant
-  std::optional<std::shared_ptr<PrefetchedBlock>> entered_;  // its result for the block that is being cut
+  std::optional<Prefetcher> prefetcher_;         // if some drives are distant
+  std::shared_ptr<PrefetchedBlock> prefetched_;  // its result for the block that is being cut
   // The source being read: where the next piece begins.
   std::shared_ptr<OpenManifest> open_;
   std::uint64_t left_ = 0;           // plaintext bytes of the source still to plan

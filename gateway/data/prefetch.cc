@@ -20,11 +20,21 @@ constexpr std::size_t kPrefetchMemoryLimit = 128 * MiB;
 
 }  // namespace
 
-void PrefetchedBlock::start(Core& core, Context ctx, const Executor& executor, const BlockRef& block) {
+bool PrefetchedBlock::request(Core& core, Context ctx, const Executor& executor, const BlockRef& block, Which which) {
   ctx.caller_verifies = true;
   const std::size_t size = BlockLayout(block).shard_bytes();
-  for (const Shard& shard : shards_) {
-    for (std::size_t begin = 0; shard.is_distant && begin < size; begin += kPrefetchPart) {
+  const bool distant = which == Which::distant;
+  const std::size_t needed = size * static_cast<std::size_t>(std::ranges::count(shards_, distant, &Shard::is_distant));
+  if (needed == 0) return true;
+  MemoryBudget& memory = core.deps.memory;
+  if (memory.used() + needed > std::min(kPrefetchMemoryLimit, memory.capacity() / 3)) return false;
+  auto lease = memory.try_acquire(ctx, needed);
+  if (!lease) return false;
+  lease_.absorb(std::move(*lease));
+  for (Shard& shard : shards_) {
+    if (shard.is_distant != distant) continue;
+    shard.is_requested = true;
+    for (std::size_t begin = 0; begin < size; begin += kPrefetchPart) {
       const ShardRange range{shard.index, static_cast<std::uint32_t>(begin),
                              static_cast<std::uint32_t>(std::min(size, begin + kPrefetchPart))};
       Part& part = parts_[{shard.index, begin}];
@@ -33,6 +43,7 @@ void PrefetchedBlock::start(Core& core, Context ctx, const Executor& executor, c
       }
     }
   }
+  return true;
 }
 
 task<void> PrefetchedBlock::fetch(std::shared_ptr<PrefetchedBlock> self, Context ctx, chunkserver::ShardStore* store,
@@ -123,24 +134,18 @@ std::vector<PrefetchedBlock::Shard> Prefetcher::choose(const BlockRef& block, No
 }
 
 void Prefetcher::fill(const Executor& executor, std::size_t window) {
-  MemoryBudget& memory = core_.deps.memory;
   std::size_t covered = 0, held = 0;
   for (std::size_t i = 0; i < upcoming_.size() && covered < window && held < kPrefetchedMax; ++i) {
     auto& [block, prefetched] = upcoming_[i];
     if (i == decided_) {
       NodeLoads loads = loads_;
-      auto shards = choose(block, loads);
-      const auto distant = static_cast<std::size_t>(std::ranges::count(shards, true, &PrefetchedBlock::Shard::is_distant));
-      const std::size_t bytes = distant * BlockLayout(block).shard_bytes();
-      if (memory.used() + bytes > std::min(kPrefetchMemoryLimit, memory.capacity() / 3)) return;
-      auto lease = bytes == 0 ? MemoryBudget::Lease() : memory.try_acquire(ctx_, bytes);
-      if (!lease) return;
+      if (auto shards = choose(block, loads); !shards.empty()) {
+        auto chosen = std::make_shared<PrefetchedBlock>(std::move(shards));
+        if (!chosen->request(core_, ctx_, executor, block, PrefetchedBlock::Which::distant)) return;
+        prefetched = std::move(chosen);
+      }
       ++decided_;
       loads_ = std::move(loads);
-      if (!shards.empty()) {
-        prefetched = std::make_shared<PrefetchedBlock>(std::move(shards), std::move(*lease));
-        prefetched->start(core_, ctx_, executor, block);
-      }
     }
     covered += block.length;
     if (prefetched) held += prefetched->bytes();
@@ -160,6 +165,8 @@ std::shared_ptr<PrefetchedBlock> Prefetcher::enter(const Executor& executor, con
   auto prefetched = std::move(upcoming_.front().prefetched);
   upcoming_.pop_front();
   if (decided_ != 0) --decided_;
+  // Without the memory for this, each piece reads its own range of them.
+  if (prefetched) prefetched->request(core_, ctx_, executor, block, PrefetchedBlock::Which::nearby);
   return prefetched;
 }
 

@@ -1,5 +1,5 @@
 // A download from distant nodes uses the nearby shards of each block, parity too, and requests only the missing ones, long before
-// their turn. Nearby shards are read, and everything is decoded, piece by piece as usual, so only distant bytes wait in memory.
+// their turn. Nearby shards are read when their block is reached, and decoded piece by piece, so that little waits in memory.
 // See docs/design/round-trips.md. Both classes live on the executor of their download.
 #pragma once
 
@@ -12,7 +12,7 @@
 
 namespace gabion::gateway::data {
 
-// The k shards from which one block is read, and the bytes of the distant ones. Its tasks keep it alive.
+// The k shards from which one block is read, and their bytes. Its tasks keep it alive.
 class PrefetchedBlock : public std::enable_shared_from_this<PrefetchedBlock> {
  public:
   struct Shard {
@@ -20,15 +20,19 @@ class PrefetchedBlock : public std::enable_shared_from_this<PrefetchedBlock> {
     DriveId drive;
     chunkserver::ShardStore* store = nullptr;
     bool is_distant = false;
+    bool is_requested = false;
   };
 
-  PrefetchedBlock(std::vector<Shard> shards, MemoryBudget::Lease lease) : shards_(std::move(shards)), lease_(std::move(lease)) {}
-  void start(Core& core, Context ctx, const Executor& executor, const BlockRef& block);
+  enum class Which { nearby, distant };
+
+  explicit PrefetchedBlock(std::vector<Shard> shards) : shards_(std::move(shards)) {}
+  // False: there is no memory to spare, and nothing was requested.
+  bool request(Core& core, Context ctx, const Executor& executor, const BlockRef& block, Which which);
 
   std::size_t bytes() const { return lease_.bytes(); }
   // nullptr: the shard on this drive was not chosen.
   const Shard* find(unsigned index, const DriveId& drive) const;
-  // Waits for a range of a distant shard. The caller verifies the bytes. nullopt: they could not be read.
+  // Waits for a range of a requested shard. The caller verifies the bytes. nullopt: they could not be read.
   task<std::optional<Bytes>> read(ShardRange range);
 
  private:
@@ -40,8 +44,8 @@ class PrefetchedBlock : public std::enable_shared_from_this<PrefetchedBlock> {
   static task<void> fetch(std::shared_ptr<PrefetchedBlock> self, Context ctx, chunkserver::ShardStore* store, BlockId block,
                           ShardRange range);
 
-  const std::vector<Shard> shards_;
-  const MemoryBudget::Lease lease_;
+  std::vector<Shard> shards_;
+  MemoryBudget::Lease lease_;
   std::map<std::pair<unsigned, std::size_t>, Part> parts_;  // by shard and offset
 };
 

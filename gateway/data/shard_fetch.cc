@@ -63,17 +63,22 @@ void ShardFetch::start(const Source& source, const ShardRange& range) {
   read->end = range.end;
   read->started = core_.deps.clock.now();
   const auto* chosen = request_.prefetched ? request_.prefetched->find(source.shard, view_->drives[source.drive].id) : nullptr;
-  if (chosen != nullptr && chosen->is_distant) {
+  if (chosen != nullptr && chosen->is_requested) {
     constexpr int kSlowStartTrips = 20;  // an idle connection needs about half of them to reach its rate
+    constexpr Duration kWholeShard = std::chrono::milliseconds(200);  // the other parts of the shard may come first
     read->prefetched = true;
-    const Duration wait = kSlowStartTrips * chosen->store->round_trip() + core_.read_timing.delay(range.end - range.begin);
+    const Duration wait =
+        kSlowStartTrips * chosen->store->round_trip() + std::max(kWholeShard, core_.read_timing.delay(range.end - range.begin));
     read->late_at = read->started + std::min(wait, core_.options.hedge_max);
   }
   reads_.push_back(std::move(read));
   ++pending_;
   ++events_;
   const chunkserver::ShardKey key{request_.block.id, static_cast<std::uint8_t>(source.shard)};
-  if (auto bytes = view_->drives[source.drive].store->read_at_once(ctx_, key, range.begin, range.end - range.begin)) {
+  std::optional<Bytes> bytes;
+  auto* store = view_->drives[source.drive].store;
+  if (!reads_.back()->prefetched) bytes = store->read_at_once(ctx_, key, range.begin, range.end - range.begin);
+  if (bytes) {
     end_read(*reads_.back(), std::move(*bytes));
   } else if (!spawn(executor_, core_.gate, "read shard", read_shard(shared_from_this(), reads_.size() - 1))) {
     --pending_;

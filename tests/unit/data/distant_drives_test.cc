@@ -46,6 +46,18 @@ TEST_CASE("a download takes from distant drives only what the nearby ones lack, 
   CHECK(w.memory.used() == 0);
 }
 
+TEST_CASE("slow nearby drives are read once, and do not widen the read-ahead of a prefetched download") {
+  DistantWorld w({4, 2}, 32 * MiB);
+  for (auto& drive : w.drives) drive->faults.delay_min = drive->faults.delay_max = kFarTrip;
+  CHECK(w.read(w.id, 1, 4 * MiB).has_value());  // teaches the latency
+  for (auto& drive : w.drives) drive->calls = {};
+  CHECK(w.download());
+  std::uint64_t bytes = 0;
+  for (const auto& drive : w.drives) bytes += drive->calls.bytes_read;
+  CHECK(bytes < 33 * MiB);
+  CHECK(w.memory.used_max() <= 56 * MiB);
+}
+
 TEST_CASE("a range takes no distant bytes from outside itself") {
   DistantWorld w;
   const std::size_t offset = GENERATE(0 * MiB, 7 * MiB + 5), length = GENERATE(2 * MiB, 10 * MiB);
