@@ -18,7 +18,7 @@ from nginx import make_certificate, start_shipped_nginx
 from operator_cli import admin, admin_json, founder, joiner
 from outcome import at_end, can_mount, check, check_equal, leave_out, need, run_test, wait_until
 from protocols import PROTOCOLS, WebDavProtocol
-from s3 import Unknown, unverified_tls
+from s3 import Unknown, sign, unverified_tls
 from server import ROOT, free_port
 
 TRUSTED = "127.0.0.8"
@@ -107,6 +107,13 @@ def tls_and_balancer(site):
     check_equal(doubting.get("files", "a").status, 502, "an origin with an unknown certificate")
 
 
+def list_users(edge, credentials):
+    body = b"Action=ListUsers&Version=2010-05-08"
+    headers = {"host": f"127.0.0.1:{edge.port}", "content-type": "application/x-www-form-urlencoded"}
+    sign(credentials, "POST", "/", [], headers, hashlib.sha256(body).hexdigest(), service="iam")
+    return edge.s3(credentials).send("POST", "/", {**headers, "content-length": str(len(body))}, body).status
+
+
 def client_addresses(site):
     site.set_policy(Effect="Deny", Condition={"NotIpAddress": {"aws:SourceIp": "127.0.0.1/32"}})
     trusted, other = (Edge(site.directory / name, add_edge(site.server, name, site.name, address=address), address)
@@ -119,8 +126,9 @@ def client_addresses(site):
     check_equal(other.s3(site.tenant.root).get("files", "a").status, 403, "a client outside the edge's network")
     site.tenant.api.create("disk")
     for name, network, status in (("far", "127.0.0.9/32", 403), ("near", "127.0.0.0/24", 200)):
-        user = site.tenant.user(name, allow("s3:*", "disk", Condition={"IpAddress": {"aws:SourceIp": network}}))
+        user = site.tenant.user(name, {**allow("*", Condition={"IpAddress": {"aws:SourceIp": network}}), "Resource": "*"})
         check_equal(other.s3(user.s3.credentials).request("GET", "/_disk/v1/disk/children").status, status, f"a disk, {name}")
+        check_equal([list_users(edge, user.s3.credentials) for edge in (trusted, other)], [status, 403], f"IAM, {name}")
 
 
 def frozen_peer(site):
