@@ -103,11 +103,13 @@ Result<void> Tree::open_target(const MoveNode& command, Moving& moving) {
     moving.aside.clear();
   }
   TRY_OK(open_folders(moving.to, command.key(), moving.source.entry().longest()));
+  // The journal's order never goes back, so this is after every earlier change, whatever the clock has done.
+  const WallMicros now = std::max(step_.time_us, tx_.totals().order);
   const auto& from = moving.from.folders;
   for (std::size_t depth = 0; depth < moving.to.folders.size(); ++depth) {
     const tree::Walk::Folder& above = moving.to.folders[depth];
     const bool was_below = depth < from.size() && from[depth].key == above.key;
-    WallMicros& time = moving.arrivals.emplace_back(was_below ? 0 : step_.time_us);
+    WallMicros& time = moving.arrivals.emplace_back(was_below ? 0 : now);
     for (const tree::Walk::Folder& left : from) time = std::max(time, tree::arrival_below(left.row, above.row.entry().node()));
   }
   return {};

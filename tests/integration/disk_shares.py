@@ -6,6 +6,7 @@ import os
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
 
 from disaster import Repository, restore
 from disk_api import digest, failure
@@ -15,6 +16,7 @@ from disk_tenant import Tenant, allow, succeeds
 from outcome import check, check_equal, run_test
 from s3 import S3, object_path, xml_text
 from server import Server
+from shifted import SharedShift
 from sync_client import check_same_tree, run_scenes
 
 TOP = "secret/Plans/"
@@ -291,6 +293,20 @@ def moved_in(scene):
     check_equal(share.s3.request("GET", f"/{share.name}/own/a.txt", [("versionId", first)]).body, b"a", "a version from inside")
 
 
+def moved_in_after_wrong_clock(scene):
+    clock = SharedShift(scene.directory / "shift")
+    with Server(scene.directory / "shifted", drives=1, environment=clock.environment) as server:
+        tenant = Tenant(server, "acme")
+        disk = tenant.api.create("disk")
+        share = invite(SimpleNamespace(server=server, tenant=tenant, disk=disk))
+        disk.put("F/secret", b"secret")
+        clock.set(300)
+        disk.delete("F/secret")
+        clock.set(0)
+        disk.move("F", TOP + "F")
+        check_equal(share.trash(), [], "the trash")
+
+
 def display_name(scene):
     def title():
         return next(each for each in scene.tenant.api.disks() if each["name"] == scene.disk.name).get("title")
@@ -306,7 +322,7 @@ def display_name(scene):
 def main(directory):
     with Server(directory / "server", drives=1) as server:
         cases = [shows_nothing_else, follows_the_folder, swapped_under_load, rights_hold, single_file, webdav_locks, synced,
-                 earlier_history, moved_in, display_name, restored_copy]
+                 earlier_history, moved_in, moved_in_after_wrong_clock, display_name, restored_copy]
         run_scenes(directory, Tenant(server, "acme"), cases, sys.argv[1:])
 
 
