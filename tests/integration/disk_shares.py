@@ -3,6 +3,7 @@ Every name and content outside a share has the word "secret", which no response 
 
 import json
 import os
+import shutil
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -235,12 +236,12 @@ def synced(scene):
     disk.delete(TOP + "a.txt")
     disk.move(TOP, "Plans/")
     laptop.write({"large": large + b"more", "sub/edited": b"not yet uploaded"})
-    laptop.sync()
-    wanted = {"large": large + b"more", "incoming/": None, "incoming/deep/": None, "incoming/deep/c": b"c", "sub/": None,
-              "sub/edited": b"not yet uploaded"}
-    check_same_tree(laptop.tree(), wanted, "the member's folder")
+    laptop.sync(code=1)
+    wanted = {"large": large + b"more", "incoming/": None, "incoming/deep/": None, "incoming/deep/c": b"c"}
+    check_same_tree(laptop.tree(), wanted | {"sub/": None, "sub/edited": b"not yet uploaded"}, "the member's folder")
     check_same_tree(share.contents(), wanted, "the share")
     check_equal(disk.read("secret sub/edited"), b"1", "what was moved out")
+    shutil.rmtree(laptop.folder / "sub")
     laptop.start().wait_state("idle")
     disk.move("Plans/incoming/", "secret again/")
     laptop.wait_file("incoming/deep/c", None)
@@ -294,6 +295,7 @@ def moved_in(scene):
 
 
 def moved_in_after_wrong_clock(scene):
+    scene.directory.mkdir(exist_ok=True)
     clock = SharedShift(scene.directory / "shift")
     with Server(scene.directory / "shifted", drives=1, environment=clock.environment) as server:
         tenant = Tenant(server, "acme")
