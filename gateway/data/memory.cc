@@ -17,7 +17,7 @@ namespace {
 constexpr std::size_t kRoundedFrom = 64 * KiB;
 // Block buffers are mapped: huge pages make direct I/O cheaper, and the allocator would keep freed ones for each of its arenas.
 constexpr std::size_t kMappedFrom = kBlockBytes;
-// The buffers that one upload to slow drives returns at once. Mapping them anew would take a quarter of its processor time.
+// The buffers that one upload to slow drives returns at once. Mapping them again would take a quarter of its processor time.
 constexpr std::size_t kPooledForUpload = 80 * MiB;
 
 std::byte* allocate_aligned(std::size_t bytes) {
