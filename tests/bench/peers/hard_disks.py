@@ -106,6 +106,8 @@ def free_every_second(node, disks, cell):
 
 def one_round(node, disks, slowdown, only_small):
     for cell in SMALL + ([] if only_small else LARGE):
+        if cell == LARGE[0]:  # the first large upload makes a server map its buffers
+            transfer(node, disks, cell._replace(name="warm-up", objects=2), slowdown)
         yield cell.title(), transfer(node, disks, cell, slowdown)
     if only_small:
         return
