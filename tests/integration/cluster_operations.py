@@ -44,6 +44,9 @@ def drives(cluster, ledger):
     cluster.start("n4")
     cluster.wait_up()
     wait_until(lambda: drive(cluster, "n4/extra")["state"] == "up", 20, "the node knows the new drive after a restart", step=0.3)
+    cluster.admin("drive", "weight", "n4/extra", "1GiB", "--yes", "--wait=120", timeout=180)
+    check(drive(cluster, "n4/extra")["fixedWeight"], "the weight is not fixed")
+    check("device" in cluster.admin("doctor", code=None).stdout, "the doctor does not see that the drives share a device")
     cluster.admin("drive", "remove", "n4/extra", "--yes", code=5)
     cluster.admin("drive", "drain", "n4/extra", "--yes", "--wait=120", timeout=180)
     cluster.admin("drive", "drain", "n4/extra", "--yes", code=1)  # it is so already
