@@ -7,6 +7,19 @@
 #include "common/planted_bugs.h"
 
 namespace gabion::chunkserver {
+namespace {
+
+// Holes in so many neighbouring segments share one commit of the file system's journal. Uploads wait meanwhile.
+constexpr std::size_t kSegmentsPunchedTogether = 8;
+
+bool punch_pages(File& file, const Extents& pages) {
+  return std::ranges::all_of(pages.all(), [&file](const Extent& extent) {
+    const auto punched = file.punch(extent.from, extent.to - extent.from + (planted(Bug::punch_too_far) ? kPageBytes : 0));
+    return punched && *punched;
+  });
+}
+
+}  // namespace
 
 DriveWriter::DriveWriter(const DriveOptions& options, std::uint64_t segment_bytes, const DriveId& drive, Disk& disk,
                          ShardIndex& index, SegmentTable& table, SegmentFiles& files, DriveCondition& condition,
@@ -397,32 +410,30 @@ Result<void> DriveWriter::rebuild_now() {
   return {};
 }
 
-Result<bool> DriveWriter::punch_pages(SegmentNumber segment, const Extents& pages) {
-  const auto file = disk_.open(segment_path(segment), OpenMode::update);
-  if (!file) return false;
-  for (const Extent& extent : pages.all()) {
-    const auto punched = (*file)->punch(extent.from, extent.to - extent.from + (planted(Bug::punch_too_far) ? kPageBytes : 0));
-    if (!punched || !*punched) return false;
-  }
-  if (const auto synced = (*file)->sync(); !synced) return Error(Errc::unavailable, synced.error().message);
-  return true;
-}
-
 // The index need not be flushed first. A page is dead only by a durable tombstone or a durable newer record, which stays at
 // least until the next flush, so recovery takes an older index to the same conclusion.
 Result<void> DriveWriter::punch_now(SegmentNumber segment) {
-  SegmentStats stats = table_.get(segment);
-  if (stats.dead.empty()) return {};
-  TRY(const bool punched, punch_pages(segment, stats.dead));
-  if (punched) {
-    metrics_.punched_bytes.add(stats.dead.bytes());
-    stats.holes.add(stats.dead);
-    if (stats.is_all_garbage_dead) stats.garbage_since = 0;
+  auto segments = table_.page(segment, kSegmentsPunchedTogether - 1);
+  segments.emplace(segment, table_.get(segment));
+  std::erase_if(segments, [](const auto& entry) { return entry.second.dead.empty(); });
+  if (segments.empty()) return {};
+  std::map<SegmentNumber, std::unique_ptr<File>> punched;
+  for (const auto& [number, stats] : segments) {
+    auto file = disk_.open(segment_path(number), OpenMode::update);
+    if (file && punch_pages(**file, stats.dead)) punched[number] = std::move(*file);
   }
-  stats.dead = {};
-  stats.is_all_garbage_dead = false;
   IndexBatch changes;
-  changes.segments[segment] = std::move(stats);
+  for (auto& [number, stats] : segments) {
+    if (punched.contains(number)) {
+      if (const auto synced = punched[number]->sync(); !synced) return Error(Errc::unavailable, synced.error().message);
+      metrics_.punched_bytes.add(stats.dead.bytes());
+      stats.holes.add(stats.dead);
+      if (stats.is_all_garbage_dead) stats.garbage_since = 0;
+    }
+    stats.dead = {};
+    stats.is_all_garbage_dead = false;
+    changes.segments[number] = std::move(stats);
+  }
   changes.position = position_;
   return publish(changes);
 }

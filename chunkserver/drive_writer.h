@@ -39,7 +39,7 @@ class DriveWriter {
   task<Result<void>> remove(std::vector<ShardKey> keys);
   // Appends what compaction found worth keeping in segment `from`. Not held to the reserve.
   task<Result<void>> move(SegmentNumber from, std::vector<MovedRecord> records);
-  // Makes holes of the dead pages of a segment. Where that is not possible, they are left to be compacted.
+  // Makes holes of the dead pages of a segment and the next few. Where that is not possible, they are left to be compacted.
   task<Result<void>> punch(SegmentNumber segment);
   // Removes a segment that nothing points into any more; conflict when something does, or when it has more
   // tombstones than the caller knew of.
@@ -93,7 +93,6 @@ class DriveWriter {
   bool has_room_to_spare();
   void refuse_puts_without_space(Works& works);
   Result<void> control(const Work& work);
-  Result<bool> punch_pages(SegmentNumber segment, const Extents& pages);
   Result<void> punch_now(SegmentNumber segment);
   Result<void> retire_now(SegmentNumber segment, std::uint64_t tombstone_bytes);
   Result<void> end_segment_now();
