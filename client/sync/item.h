@@ -38,7 +38,7 @@ struct Local {
   bool is_moved_away = false;
   // It has taken the name of the file in the merge base, and is not uploaded yet. It may be unrelated to that file.
   bool is_successor = false;
-  // With is_moved_away: the server has not said why the node is gone, so this may be its only copy outside the trash.
+  // With is_moved_away: the node may have been deleted instead, so this may be its only copy outside the trash.
   bool is_fate_unknown = false;
   bool operator==(const Local&) const = default;
 };

@@ -26,6 +26,16 @@ struct Planner {
     return objects::check_unlocked(job.target, target_locks, to);
   }
 
+  // During a save by rename, no file has the locked name.
+  Outcome<> check_locks_below(const Entry& folder) const {
+    for (const objects::FileLock& lock : source_locks) {
+      if (!lock.path.starts_with(folder.path())) continue;
+      const Outcome<> unlocked = objects::check_unlocked(job.source, source_locks, lock.path);
+      if (!unlocked) return files::about(lock.path, unlocked.error());
+    }
+    return {};
+  }
+
   task<Outcome<>> add_entry(const Entry& entry, std::string to) {
     if (const auto allowed = check_entry(entry, to); !allowed) co_return files::about(entry.path(), allowed.error());
     if (inspect) inspect(entry);
@@ -70,6 +80,7 @@ struct Planner {
       co_return Failure(objects::kMoveIntoItself);
     }
     CO_CHECK(co_await add_entry(entry, to));
+    CO_CHECK(check_locks_below(entry));
     const files::Visitor visit = [&](const Entry& below, std::string relative) { return add_entry(below, to + relative); };
     co_return co_await files::walk(job.layer, job.source, entry, visit);
   }

@@ -149,7 +149,7 @@ Result<Version> Tree::move_file(const MoveNode& command, Moving& moving) {
     *left.mutable_before() = before;
     *left.mutable_node() = before;
     left.mutable_node()->set_deleted(true);
-    left.mutable_node()->set_moved_away(moving.from.parent() != moving.to.parent() && tx_.totals().level >= kLevelDiskMoves);
+    left.mutable_node()->set_moved_away(tx_.totals().level >= kLevelDiskMoves);
     left.mutable_node()->set_revision(left.sequence());
   }
   write_change(std::move(left), moving.from, moving.from.folders.size());

@@ -245,6 +245,13 @@ def renamed_during_moves(office):
             new.delete(f"done{number}")
 
 
+def during_a_save(office):
+    office.old.put("top/a", b"x")
+    dav = Dav(office.old.s3, "old")
+    succeeds(dav.request("MOVE", "top/a", {"destination": "/_dav/old/top/old.tmp", "if": f"(<{dav.lock('top/a')}>)"}))
+    check_equal((office.dav_move("top").status, office.new.contents()), (423, {}), "the move and the destination")
+
+
 def crash(office):
     wanted = MANY | {"second": b"another item"}
     office.old.fill(dict.fromkeys(wanted, b"earlier"))
@@ -281,7 +288,7 @@ def other_metadata_group(office):
 
 
 CASES = [history_and_keys, quotas, rights, out_of_a_share, constant_saves, colleagues, simultaneous_moves,
-         renamed_during_moves, crash, member_removed, other_metadata_group]
+         renamed_during_moves, during_a_save, crash, member_removed, other_metadata_group]
 
 
 def body(directory):

@@ -124,6 +124,59 @@ def changed_on_the_way_to_another_disk(scene, laptop):
     check_withheld(scene, colleague, ["hr/pay", "letter"])
 
 
+@in_both_kinds
+def tidied_on_a_computer(scene, laptop):
+    """The server sees each of these moves as a deletion."""
+    habits = {"over": "mv d/over k", "stub": "mv d/stub k; echo s > d/stub", "saved": "mv d/saved .; sed -i s/s/S/ saved",
+              "part": "mv d/part ~/Private; rm -r d"}
+    if laptop.daemon is None:
+        habits |= {"reused": "mv d/reused ~/Private; echo s > d/reused", "filled": "mv d/filled ~/Private; mv d/b d/filled",
+                   "remade": "mv d ~/Private/e; mkdir d; echo s > d/remade"}
+    scene.disk.fill({f"{name}/{path}": f"{name} {path}".encode() for name in habits for path in ("d/" + name, "d/b", "k")})
+    scene.tenant.api.create(scene.disk.name + "-private")
+    laptop.add(scene.url + "-private", scene.tenant.root, folder=laptop.home / "Private")
+    colleague = added(scene, name=scene.disk.name)
+    colleague.write({f"{name}/d/{name}": b"secret" for name in habits})
+    offline(laptop, "; ".join(f"(cd {name}; {script})" for name, script in habits.items()))
+    online(laptop)
+    colleague.sync(code=(0, 1))
+    kept = [path for path, data in colleague.tree().items() if data == b"secret"]
+    check_equal(len(kept), len(habits), "the number of edits")
+    check_withheld(scene, colleague, kept)
+
+
+def deletion_taken_for_a_move(scene):
+    scene.disk.fill({"in/readme": b"secret"})
+    laptop, colleague = added(scene), added(scene, name="colleague")
+    shell(colleague, "mv in filed")
+    shell(laptop, "rm -r in; echo unrelated > readme")
+    laptop.sync()
+    check_withheld(scene, colleague, ["filed/readme"])
+
+
+def moved_over_a_neighbor(scene):
+    scene.disk.fill({"pub/draft": b"1", "pub/final": b"2"})
+    laptop = added(scene)
+    laptop.write({"pub/draft": b"secret"})
+    scene.disk.move("pub/draft", "pub/final", replace="*")
+    scene.disk.move("pub/final", "final")
+    check_withheld(scene, laptop, ["pub/draft"])
+
+
+def moved_while_excluded(scene):
+    paths = ["pub/file", "pub/away", "pub/folder/a/b"]
+    scene.disk.fill(dict.fromkeys(paths, b"x"))
+    laptop = added(scene)
+    laptop.write(dict.fromkeys(paths, b"secret"))
+    laptop.run("exclude", laptop.folder / "pub")
+    laptop.sync()
+    for name in "file", "folder":
+        scene.disk.move("pub/" + name, name)
+    move_away(scene, "pub/away")
+    laptop.run("include", laptop.folder / "pub")
+    check_withheld(scene, laptop, paths)
+
+
 def save_in_flight(scene):
     """A batch, a delta, and an upload by reference."""
     large = random.Random(1).randbytes(3 << 20)
@@ -166,4 +219,5 @@ def drafts_stay(scene, laptop):
 if __name__ == "__main__":
     need_mounts()
     run_cases([moved_out_of_sight, one_way_out_of_subfolder, moved_out_of_share, moved_before_expired_cursor, saved_at_old_path,
-               changed_on_the_way_to_another_disk, save_in_flight, drafts_stay])
+               changed_on_the_way_to_another_disk, tidied_on_a_computer, deletion_taken_for_a_move, moved_over_a_neighbor,
+               moved_while_excluded, save_in_flight, drafts_stay])

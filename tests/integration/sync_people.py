@@ -203,6 +203,9 @@ def named_keys(scene):
         disk.move(f"{top}/filed/s", f"{top}/s")
         for step in 0, 1:
             shell(laptop, "; ".join(f"(cd keyed/{name}; {steps[step]})" for name, steps in habits.items() if steps[step] != ":"))
+            if step == 0:
+                laptop.sync(code=1)
+                laptop.run("include", laptop.folder / "keyed/filed/s")
             laptop.sync()
         paths = files(disk.contents(flow))
         check_equal([path for path in paths if header not in disk.s3.head(disk.name, path).headers], [flow + "/plain"],

@@ -94,10 +94,10 @@ def moved_to_another_disk(scene, laptop):
     shell(laptop, "sed -i s/s/again/ v/saved; echo more >> v/hr/new; echo later > v/hr/later")
     laptop.sync(code=1)
     check_equal(files(scene.disk.contents()), {}, "the disk")
-    check_equal(sorted(files(laptop.tree())), ["v/hr/a/edited", "v/hr/later", "v/hr/new", "v/saved"], "the folder")
+    check_equal(sorted(files(laptop.tree())), ["renamed", "v/hr/a/edited", "v/hr/later", "v/hr/new", "v/saved"], "the folder")
     laptop.run("include", laptop.folder / "v/hr/a/edited")
     laptop.sync(code=1)
-    shell(laptop, "rm v/saved v/hr/new v/hr/later")
+    shell(laptop, "rm renamed v/saved v/hr/new v/hr/later")
     laptop.sync()
     check_equal(files(scene.disk.contents()), {"v/hr/a/edited": b"e\n"}, "what was included")
 
@@ -224,6 +224,8 @@ def whose_node_stays(scene, laptop):
     before = {name: disk.entry(name)["id"] for name in ("master", "remade", "copied", "kept")}
     offline(laptop, "mv draft master; mv leaving kept; rm -r remade copied; mkdir remade copied; touch remade/n copied/a")
     move_away(scene, "leaving")
+    check("kept (conflict" in online(laptop, code=1), "the moved file is not listed")
+    shell(laptop, "rm kept?*")
     online(laptop)
     check_equal([name for name, node in before.items() if disk.entry(name)["id"] != node], ["remade"], "the new nodes")
     for tree in disk.contents(), laptop.tree():

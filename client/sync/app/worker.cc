@@ -128,6 +128,7 @@ std::string Worker::database_path() const { return surroundings_.profile.directo
 
 void Worker::run() {
   constexpr std::size_t kLastRunBytesMax = 16 * MiB;
+  surroundings_.arrivals.set_reading(this, is_active_);  // until the engine's first step
   const std::string path = surroundings_.profile.directory_of(folder_) + "/last-run.json";
   if (const auto text = read_whole_file(path, kLastRunBytesMax, path); text && !is_active_) {
     const std::lock_guard lock(mutex_);
@@ -136,6 +137,7 @@ void Worker::run() {
   std::error_code ignored;
   if (is_active_) std::filesystem::remove(file_path(path), ignored);
   keep_open();
+  surroundings_.arrivals.set_reading(this, false);
   // It only adds to a later status, so it may be lost.
   if (is_active_) std::ignore = replace_whole_file(path, render_last_run(report(), surroundings_.clock.wall()));
 }
@@ -148,6 +150,7 @@ void Worker::keep_open() {
     Result<> result = open();
     if (result) result = serve();
     close();
+    surroundings_.arrivals.set_reading(this, false);
     if (on_demand_ && !on_demand_->check()) on_demand_.reset();
     if (result) return;
     if (surroundings_.clock.now() - started > kRetryDelayMax) delay = kRetryDelay;
@@ -258,6 +261,7 @@ Result<> Worker::serve() {
         open_->excludes_since.reset();
       }
     }
+    surroundings_.arrivals.set_reading(this, false);
     if (is_stopping()) break;  // the step may have failed for no other reason
     const remote::ServerFacts::Known facts = open_->session->server_facts();
     open_->files->set_server_time(facts.time);

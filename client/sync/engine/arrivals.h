@@ -1,5 +1,5 @@
-// Arrivals has the entries that were new in any synced folder in the last hour. What then leaves another folder was moved to
-// another disk rather than deleted, and the colleagues' computers are told so. Thread-safe.
+// Arrivals has the entries that were new in any synced folder in the last hour. What then leaves its folder was moved rather than
+// deleted, and the colleagues' computers are told so. Thread-safe.
 #pragma once
 
 #include <mutex>
@@ -10,29 +10,37 @@
 
 namespace gabion::sync {
 
+// What shows that a missing entry was moved. If that is certain, a new entry in its place does not continue it.
+enum class Departure { none, likely, certain };
+
 class Arrivals {
  public:
-  void note(const Tree& tree, const Entry& entry, TimePoint now);
-  // While a folder is being read, its arrivals are incomplete.
-  void set_reading(const Tree& tree, bool is_reading);
+  void note(const Tree& tree, Key folder, const Entry& entry, TimePoint now);
+  // While a folder is being opened or read, its arrivals are incomplete. `reader` is only compared.
+  void set_reading(const void* reader, bool is_reading);
   bool is_another_reading(const Tree& tree) const;
-  // For a missing entry. Records in the Store whether it has arrived in another folder.
-  void judge_departure(Tree& tree, Key key, TimePoint now) const;
+  // For an entry that has gone missing after `since`. Records the Departure of it and of all below it in the Store.
+  void judge_departure(Tree& tree, const Item& top, TimePoint since, TimePoint now) const;
 
  private:
   struct Arrival {
     const Tree* tree = nullptr;  // only compared
+    Key folder = 0;
     TimePoint at;
   };
 
-  bool is_elsewhere(const Tree& tree, std::size_t print, TimePoint now) const;
+  bool is_elsewhere(const Tree& tree, std::size_t print, TimePoint since) const;
+  bool has_twin(const Tree& tree, const Item& file, TimePoint since) const;
+  bool has_namesake(const Tree& tree, const Item& file, TimePoint since) const;
 
   mutable std::mutex mutex_;
   std::unordered_map<std::size_t, Arrival> entries_;  // by fingerprint
-  std::set<const Tree*> reading_;
+  std::set<const void*> reading_;
   TimePoint latest_;
 };
 
-bool has_left_for_another_disk(const Tree& tree, Key key);
+// It is set whenever the entry goes missing, and means nothing while the entry is there.
+void set_departure(Tree& tree, const Item& item, Departure departure);
+Departure departure_of(const Tree& tree, const Item& item);
 
 }  // namespace gabion::sync

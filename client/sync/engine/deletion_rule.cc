@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/sync/engine/arrivals.h"
 #include "client/sync/engine/restore_rule.h"
 #include "common/planted_bugs.h"
 #include "common/text.h"
@@ -91,6 +92,12 @@ bool is_filed_away(const Tree& tree, const Item& item) {
   return is_displaced(Side::remote, item) || (moved != folders.end() && std::none_of(folders.begin(), moved + 1, is_repository));
 }
 
+bool is_in_synced_repository(const Tree& tree, const Item& item) {
+  std::vector<ItemPtr> folders = tree.ancestors(Side::remote, item).value_or(std::vector<ItemPtr>());
+  folders.push_back(tree.get(kRoot));
+  return std::ranges::any_of(folders, [&](const ItemPtr& folder) { return folder && repository_in(tree, Side::remote, folder); });
+}
+
 bool is_moved_within_repository(const Tree& tree, const Item& item) {
   std::vector<ItemPtr> folders = tree.ancestors(Side::remote, item).value_or(std::vector<ItemPtr>());
   if (tree.is_within(Side::remote, item.key, kRoot)) folders.push_back(tree.get(kRoot));
@@ -101,6 +108,7 @@ bool is_moved_within_repository(const Tree& tree, const Item& item) {
 }
 
 bool continues(const Tree& tree, const Item& item, const Item& successor) {
+  if (departure_of(tree, item) == Departure::certain) return false;
   if (item.kind != Kind::folder || !item.remote || successor.local->stamp.identity.inode == 0) return true;
   if (item.local && !tree.has_children(Side::remote, item.key) && !tree.has_children(Side::local, successor.key)) return true;
   bool shares_name = false;

@@ -17,6 +17,7 @@ bool deletion_covers(const Tree& tree, Side keeping, const Item& item);
 // Whether the server has moved or renamed the item, or a folder above it, and this computer has not followed. Replacing a file
 // deletes it, so another file at its local path must then leave it alone.
 bool is_filed_away(const Tree& tree, const Item& item);
+bool is_in_synced_repository(const Tree& tree, const Item& item);
 // Whether one git repository contains both the server's place of the item and that of its merge base.
 bool is_moved_within_repository(const Tree& tree, const Item& item);
 // Whether a new local entry in the item's place stands for it. A folder with other contents must not inherit its links and

@@ -43,6 +43,32 @@ void note_departure(Tree& tree, Key key, WallMicros now) {
   if (next->key == key && is_unrelated_successor(tree, *next)) tree.split_off_local(saved);
 }
 
+// Of a single file, the mover's computer may only have guessed it. A folder's deletion comes after those of its files.
+void note_moved_away(Tree& tree, Item& item) {
+  withhold_excluded_copy(tree, item);
+  if (!item.local) return;
+  item.local->is_fate_unknown = item.kind == Kind::file;
+  for (const Key key : tree.children(Side::local, item.key)) {
+    const ItemPtr child = tree.get(key);
+    if (!child || !child->local->is_fate_unknown) continue;
+    Item moved = *child;
+    moved.local->is_fate_unknown = false;
+    tree.save(std::move(moved));
+  }
+}
+
+void withhold_excluded_copy(Tree& tree, const Item& item) {
+  // The exclusion may have ended by now, but the two folders have not been merged again.
+  const ItemPtr folder = item.remote && !item.local && !item.synced ? tree.get(item.remote->place.parent) : nullptr;
+  if (!folder) return;
+  const Location there = tree.locate(Side::remote, item);
+  const ItemPtr copy = !folder->synced || there.state == Location::State::excluded ? tree.find(Side::local, there.path) : nullptr;
+  if (!copy || copy->synced || copy->kind != item.kind) return;
+  Item work = *copy;
+  work.local->is_moved_away = true;
+  tree.save(std::move(work));
+}
+
 void note_unknown_fate(Item& item) {
   if (item.local && !item.local->is_moved_away) item.local->is_moved_away = item.local->is_fate_unknown = true;
 }

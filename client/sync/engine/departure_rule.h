@@ -13,6 +13,12 @@ Op withhold_if_departed(const Tree& tree, Op op, Flow flow);
 // When the server has moved a synced item to another folder. A new file in its place may be a save of it.
 void note_departure(Tree& tree, Key key, WallMicros now);
 
+// When the feed marks the item as moved away, before it loses its node. The caller saves it.
+void note_moved_away(Tree& tree, Item& item);
+
+// Before an excluded node leaves its place. Unsent work at its path is a separate item, which would not learn of that.
+void withhold_excluded_copy(Tree& tree, const Item& item);
+
 // For an item that a listing lacks, which does not say why.
 void note_unknown_fate(Item& item);
 

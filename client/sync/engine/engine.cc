@@ -163,7 +163,7 @@ struct Engine::Parts {
 
   bool is_reading() const { return !obstacle && scanner.has_unread_folders(); }
   void tell_arrivals(bool reads) const {
-    if (ports.arrivals != nullptr) ports.arrivals->set_reading(tree, reads);
+    if (ports.arrivals != nullptr) ports.arrivals->set_reading(&tree, reads);
   }
 
   Result<bool> first_obstacle() const {
@@ -181,8 +181,9 @@ struct Engine::Parts {
     Problems problems;
     for (const ItemPtr& item : ports.store.queued(queue, 0, kListedMax)) {
       std::string_view otherwise = is_reverted(*item) ? "It was replaced by an older file." : "";
-      if (item->local && item->local->is_moved_away && !item->local->is_fate_unknown)
-        otherwise = "It was moved to another disk or place.";
+      if (item->local && item->local->is_moved_away)
+        otherwise = item->local->is_fate_unknown ? "It may have been moved to another disk or place."
+                                                 : "It was moved to another disk or place.";
       add_problem(problems, tree, *item, queue == Queue::unsyncable ? describe(item->local->skip) : otherwise);
     }
     if (problems.count == kListedMax) problems.count = ports.store.size_of(queue).items;

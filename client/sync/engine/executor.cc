@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "client/sync/engine/deletion_rule.h"
 #include "client/sync/engine/move_rule.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
@@ -89,6 +90,10 @@ void Executor::unsync(Item item) {
 
 void Executor::take_over(Item item, Item moved) {
   note_moved_over(tree_, moved);
+  const bool changes_folder = moved.local->place.parent != moved.remote->place.parent;
+  const Departure departure = changes_folder ? Departure::certain : Departure::likely;
+  set_departure(tree_, moved,
+                is_in_synced_repository(tree_, moved) && is_in_synced_repository(tree_, item) ? Departure::none : departure);
   item.local = std::exchange(moved.local, std::nullopt);
   item.local->is_successor = true;
   item.synced->local_attributes.mtime_ns = 0;  // an older file is no sign of an old copy of the folder here

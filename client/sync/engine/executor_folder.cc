@@ -165,7 +165,8 @@ Result<> Executor::change_folder(const LocalChange& change, Item& item) {
   } else if (change.type == Op::Type::delete_locally) {
     if (item.kind == Kind::folder && tree_.has_children(Side::local, item.key)) return moved_meanwhile();
     TRY_OK(ports_.files.remove(*current));
-    if (item.local->is_moved_away) note_vacated_by_move(ports_.store, current->path, event.at);
+    if (item.local->is_moved_away && !is_in_git_folder(current->path))
+      note_vacated_by_move(ports_.store, current->path, event.at);
     if (item.queue == guard_.queue()) guard_.count_deletion(item);
     item.local.reset();
     item.synced.reset();

@@ -161,11 +161,11 @@ void Executor::describe_change(const Op& op, Item& item, Job& job) {
 // The same for everything below one deleted folder.
 void Executor::describe_deletion(const Item& item, Job& job) const {
   job.deletion = item.remote->revision;
-  job.moves_away = has_left_for_another_disk(tree_, item.key);
+  job.moves_away = departure_of(tree_, item) != Departure::none;
   for (ItemPtr above = tree_.get(item.remote->place.parent); above && above->queue == Queue::gone_locally;
        above = tree_.get(above->remote->place.parent)) {
     job.deletion = above->remote->revision;
-    job.moves_away = job.moves_away || has_left_for_another_disk(tree_, above->key);
+    job.moves_away = job.moves_away || departure_of(tree_, *above) != Departure::none;
   }
 }
 

@@ -218,7 +218,8 @@ class Planner : PlanChecks {
     if (is_back && !is_filed_away(tree_, *item) && !planted(Bug::sync_no_rebind)) return {Type::bind, item, successor};
     if (flow_ == Flow::download || !deletion_covers(tree_, Side::remote, *item)) return {Type::unsync, item};
     if (item->kind == Kind::file) {
-      return successor && is_moved_over(*successor) ? Op{Type::take_over, item, successor} : Op{Type::delete_remotely, item};
+      const bool is_replaced = successor && is_moved_over(*successor) && continues(tree_, *item, *successor);
+      return is_replaced ? Op{Type::take_over, item, successor} : Op{Type::delete_remotely, item};
     }
 
     Type type = Type::delete_remotely;

@@ -380,6 +380,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
     }
     const bool has_left = node.moved_away || ((flow_ == Flow::both || flow_ == Flow::upload) && has_unseen_parent(tree_, item));
     if (item.local) item.local->is_moved_away = has_left && !planted(Bug::sync_ignore_moved_away);
+    if (node.moved_away) note_moved_away(tree_, item);
     item.remote.reset();
     item.sent.clear();
     return tree_.save(std::move(item));
@@ -403,6 +404,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
     remote.attributes = node.attributes;
   }
   if (item.remote == remote) return;
+  if (item.remote && item.remote->place != remote.place) withhold_excluded_copy(tree_, item);
   if (item.key == 0) item.key = tree_.store().new_key();
   if (item.synced && !item.remote && !is_listing_) note_return();
   note_if_earlier(item, node);

@@ -433,7 +433,7 @@ void Scanner::attach(Key folder, const Entry& entry) {
   } else {
     item.key = tree_.store().new_key();
     item.kind = entry.kind;
-    if (arrivals_ != nullptr && entry.kind != Kind::other) arrivals_->note(tree_, entry, clock_.now());
+    if (arrivals_ != nullptr && entry.kind != Kind::other) arrivals_->note(tree_, folder, entry, clock_.now());
   }
   const bool is_new = !item.local;
   if (is_new) item.local = Local();
@@ -468,6 +468,7 @@ Result<> Scanner::end_round() {
     for (ItemPtr above = folder; above && above->local; above = tree_.get(above->local->place.parent)) mark(above->key);
   }
 
+  judge_departures();
   std::vector<Key> missing;
   for (std::vector<Key> keys = tree_.children(Side::local, kMissing); !keys.empty();) {
     const ItemPtr item = tree_.get(keys.back());
@@ -492,6 +493,22 @@ Result<> Scanner::end_round() {
   return {};
 }
 
+// A missing entry may be in another synced folder, so the round decides nothing while one of those is being read.
+void Scanner::judge_departures() {
+  if (missing_.empty()) missing_since_ = round_began_;
+  for (const Key key : tree_.children(Side::local, kMissing)) {
+    const ItemPtr item = tree_.get(key);
+    if (!item || !item->synced) continue;
+    if (arrivals_ == nullptr) {
+      set_departure(tree_, *item, Departure::none);
+    } else if (clock_.now() < missing_since_ + kArrivalWaitMax && arrivals_->is_another_reading(tree_)) {
+      is_complete_ = false;
+    } else {
+      arrivals_->judge_departure(tree_, *item, missing_since_ - kMissingGrace, clock_.now());
+    }
+  }
+}
+
 // Entries that go missing one after the other, as in a recursive removal, are concluded together. The guard then sees all of
 // them, and they become one item of the server's trash.
 void Scanner::conclude(const std::vector<Key>& missing) {
@@ -508,9 +525,6 @@ void Scanner::conclude(const std::vector<Key>& missing) {
   concludes_at_ = std::min(newest + kMissingGrace, oldest + kMissingGraceMax);
   const bool is_hasty = planted(Bug::sync_missing_at_once);
   if ((!is_complete_ || round_began_ < concludes_at_) && !is_hasty) return;
-  // They may have been moved to another synced folder.
-  if (arrivals_ != nullptr && !missing.empty() && round_ended_ < oldest + kArrivalWaitMax && arrivals_->is_another_reading(tree_))
-    return;
   drop_intents();
   std::set<Key> leftovers;
   for (const Key key : missing) {
@@ -519,7 +533,6 @@ void Scanner::conclude(const std::vector<Key>& missing) {
   for (const Key key : missing) {
     if (missing_[key] + kMissingGrace > round_began_ && !is_hasty) continue;
     missing_.erase(key);
-    if (arrivals_ != nullptr) arrivals_->judge_departure(tree_, key, clock_.now());
     tree_.drop_local(key, leftovers.contains(key) ? Tree::Base::drop : Tree::Base::keep);
   }
 }

@@ -78,6 +78,7 @@ class Scanner {
   void visit(Key folder);
   bool resume_postponed();
   Result<> end_round();
+  void judge_departures();
   void conclude(const std::vector<Key>& missing);
   void drop_intents();
   // Returns false if nothing has taken the place of the missing item. Adds the items that become missing by that.
@@ -92,6 +93,7 @@ class Scanner {
 
   std::set<Key> dirty_;  // for the next round
   TimePoint dirty_since_;
+  TimePoint missing_since_;         // the start of the round that first lacked any of the missing entries
   std::unordered_set<Key> listed_;  // and therefore watched
   std::map<Key, std::string> unreadable_;
   Key unlisted_ = 0;
