@@ -110,6 +110,13 @@ task<Result<ComparedPage>> find_losses(Context ctx, metadata::Metadata& metadata
         co_await metadata.version(ctx, request.bucket, here.key, here.version_id, metadata::Metadata::With::version);
     if (!found && found.error().code != Errc::not_found) co_return found.error();
     if (!found) continue;
+    const auto is_refusal = [&](const FailedVersion& failed) {
+      return failed.key() == here.key && failed.version_id() == here.version_id && failed.reason().starts_with("ReplicaUndone");
+    };
+    if (std::ranges::any_of(standing.progress.failed(), is_refusal)) {
+      out.undone_there.push_back(here.key);
+      continue;
+    }
     CO_TRY(const bool belongs, co_await belongs_there(*client, target, standing, here.key, found->version));
     if (!belongs) continue;
     CO_TRY(const bool lacks, co_await target_lacks(*client, route.target, here));

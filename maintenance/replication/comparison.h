@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "client/s3/client.h"
 #include "common/crypto/opaque_ids.h"
 #include "maintenance/replication/overview.h"
 
