@@ -65,7 +65,7 @@ def check_stays_undone(a, b, attacked):
     if "by-b" not in attacked:  # it was recovered to the last point
         check(all(f"newer\t{key}\n" in said for key in OTHERS), f"the other site's lost writes are not named: {said}")
     add_remote(b, "other", a.endpoint, verb="set")
-    admin(b, "replication", "resync", "app", "--wait", code=JOB_FAILED if "by-b" in attacked else 0)
+    admin(b, "replication", "resync", "app", "--wait", code=JOB_FAILED)
     said = admin(b, "replication", "status", "app", "--wait", code=JOB_FAILED).stderr
     check(all(f"undone\t{key}\n" in said for key in attacked) and "has lost" not in said, f"the other site says: {said}")
     admin(b, "replication", "resync", "app", "--replicas", "--wait", code=JOB_FAILED)
