@@ -248,7 +248,7 @@ def renamed_during_moves(office):
 def during_a_save(office):
     office.old.put("top/a", b"x")
     dav = Dav(office.old.s3, "old")
-    succeeds(dav.request("MOVE", "top/a", {"destination": "/_dav/old/top/old.tmp", "if": f"(<{dav.lock('top/a')}>)"}))
+    succeeds(dav.request("MOVE", "top/a", {"destination": "/_dav/old/top/old.tmp", "if": dav.lock("top/a")}))
     check_equal((office.dav_move("top").status, office.new.contents()), (423, {}), "the move and the destination")
 
 

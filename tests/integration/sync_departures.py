@@ -154,6 +154,20 @@ def deletion_taken_for_a_move(scene):
     check_withheld(scene, colleague, ["filed/readme"])
 
 
+def saves_are_no_moves(scene):
+    """Neither a pause nor a copy in another synced folder makes a save by rename end the file's history."""
+    laptop, names = added(scene), ["paused", "copied", "linked"]
+    scene.tenant.api.create(scene.disk.name + "-private")
+    laptop.add(scene.url + "-private", scene.tenant.root, folder=laptop.home / "Private")
+    laptop.start().write({name: name.encode() for name in names})
+    offline(laptop, "cp -p copied ~/Private; ln linked ~/Private")
+    online(laptop)
+    nodes = [scene.disk.entry(name)["id"] for name in names]
+    shell(laptop, "sed -i s/e/E/ *")
+    laptop.sync()
+    check_equal([scene.disk.entry(name)["id"] for name in names], nodes, "the nodes")
+
+
 def moved_over_a_neighbor(scene):
     scene.disk.fill({"pub/draft": b"1", "pub/final": b"2"})
     laptop = added(scene)
@@ -220,4 +234,4 @@ if __name__ == "__main__":
     need_mounts()
     run_cases([moved_out_of_sight, one_way_out_of_subfolder, moved_out_of_share, moved_before_expired_cursor, saved_at_old_path,
                changed_on_the_way_to_another_disk, tidied_on_a_computer, deletion_taken_for_a_move, moved_over_a_neighbor,
-               moved_while_excluded, save_in_flight, drafts_stay])
+               moved_while_excluded, saves_are_no_moves, save_in_flight, drafts_stay])

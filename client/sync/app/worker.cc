@@ -200,6 +200,7 @@ Result<> Worker::open() {
   Jobs& jobs = on_demand_ ? *opened->placeholder_jobs : session.jobs();
   if (is_active_ && server_)
     opened->keys = open_key_database(surroundings_.profile.state_directory() + "/file-keys.db", server_->origin, folder_.id);
+  surroundings_.arrivals.identify(store, folder_.id);
   opened->engine.emplace(Ports{store, *opened->files, session.feed(), jobs, opened->filter, surroundings_.clock,
                                opened->keys.get(), &surroundings_.arrivals},
                          engine);

@@ -30,11 +30,16 @@ std::size_t name_print(const std::string& name) { return std::hash<std::string>(
 
 }  // namespace
 
+void Arrivals::identify(const Store& store, const std::string& folder_id) {
+  const std::lock_guard lock(mutex_);
+  owners_[&store] = std::hash<std::string>()(folder_id);
+}
+
 void Arrivals::note(const Tree& tree, Key folder, const Entry& entry, TimePoint now) {
   const std::lock_guard lock(mutex_);
   if (entries_.size() >= kArrivalsMax || latest_ + kArrivalLifetime < now) entries_.clear();
   latest_ = now;
-  const Arrival arrival{&tree, folder, now};
+  const Arrival arrival{owners_.at(&tree.store()), folder, now};
   // A folder that is made again must not hide the arrival of the one that has left.
   const ItemPtr known = tree.at(Side::remote, {folder, entry.name});
   if (entry.kind == Kind::file || !known) entries_[fingerprint(entry.name, entry.stamp)] = arrival;
@@ -59,7 +64,7 @@ bool Arrivals::is_another_reading(const Tree& tree) const {
 bool Arrivals::is_elsewhere(const Tree& tree, std::size_t print, TimePoint since) const {
   const std::lock_guard lock(mutex_);
   const auto found = entries_.find(print);
-  return found != entries_.end() && found->second.tree != &tree && since <= found->second.at;
+  return found != entries_.end() && found->second.owner != owners_.at(&tree.store()) && since <= found->second.at;
 }
 
 // A file with an exact time is recognized under another name.
@@ -74,7 +79,7 @@ bool Arrivals::has_namesake(const Tree& tree, const Item& file, TimePoint since)
   const std::lock_guard lock(mutex_);
   const auto found = entries_.find(name_print(file.local->place.name));
   if (found == entries_.end() || found->second.at < since) return false;
-  return found->second.tree != &tree || found->second.folder != file.remote->place.parent;
+  return found->second.owner != owners_.at(&tree.store()) || found->second.folder != file.remote->place.parent;
 }
 
 void Arrivals::judge_departure(Tree& tree, const Item& top, TimePoint since, TimePoint now) const {

@@ -15,6 +15,8 @@ enum class Departure { none, likely, certain };
 
 class Arrivals {
  public:
+  // Before an engine uses the store. A synced folder gets a new one whenever its settings change.
+  void identify(const Store& store, const std::string& folder_id);
   void note(const Tree& tree, Key folder, const Entry& entry, TimePoint now);
   // While a folder is being opened or read, its arrivals are incomplete. `reader` is only compared.
   void set_reading(const void* reader, bool is_reading);
@@ -24,7 +26,7 @@ class Arrivals {
 
  private:
   struct Arrival {
-    const Tree* tree = nullptr;  // only compared
+    std::size_t owner = 0;
     Key folder = 0;
     TimePoint at;
   };
@@ -34,7 +36,8 @@ class Arrivals {
   bool has_namesake(const Tree& tree, const Item& file, TimePoint since) const;
 
   mutable std::mutex mutex_;
-  std::unordered_map<std::size_t, Arrival> entries_;  // by fingerprint
+  std::unordered_map<std::size_t, Arrival> entries_;      // by fingerprint
+  std::unordered_map<const Store*, std::size_t> owners_;  // the hash of its folder's id
   std::set<const void*> reading_;
   TimePoint latest_;
 };

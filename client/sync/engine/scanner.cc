@@ -433,8 +433,8 @@ void Scanner::attach(Key folder, const Entry& entry) {
   } else {
     item.key = tree_.store().new_key();
     item.kind = entry.kind;
-    if (arrivals_ != nullptr && entry.kind != Kind::other) arrivals_->note(tree_, folder, entry, clock_.now());
   }
+  if (arrivals_ != nullptr && entry.kind != Kind::other) arrivals_->note(tree_, folder, entry, clock_.now());
   const bool is_new = !item.local;
   if (is_new) item.local = Local();
   item.local->place = {folder, entry.name};
