@@ -100,6 +100,18 @@ Outcome<> set_share_role(objects::Members& all, const objects::Share& planned, c
   return {};
 }
 
+// The share of a deleted folder has no path, and returns with the folder.
+Failure with_other_shares(Failure failure, const objects::Members& all, const std::string& id) {
+  const auto has_member = [&id](const objects::Share& share) {
+    return std::ranges::count(share.members(), id, &objects::Member::id) != 0;
+  };
+  const auto share = std::ranges::find_if(all.shares(), has_member);
+  if (share == all.shares().end()) return failure;
+  return Failure(kNoSuchMember, fmt::format("The user or group is not a member here, but of another folder or file, which may be "
+                                            "in the trash. To end that, name its node: {}.",
+                                            objects::node_text(share->node())));
+}
+
 }  // namespace
 
 std::string_view role_name(objects::Role role) {
@@ -239,7 +251,8 @@ task<Outcome<boost::json::object>> Sharing::set(const objects::Call& call, Membe
       return Failure(s3::kInvalidArgument, "The disk is this user's home, so the user always manages it.");
     }
     const iam::Tenant* const history = links_.settings.rights_level_reached() ? &tenant->data().tenant : nullptr;
-    TRY_OK(share ? set_share_role(members, *share, id, role) : set_member_role(members, planned, id, role, history));
+    Outcome<> done = share ? set_share_role(members, *share, id, role) : set_member_role(members, planned, id, role, history);
+    if (!done) return with_other_shares(done.error(), members, id);
     changed = members;
     return {};
   };

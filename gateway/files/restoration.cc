@@ -110,7 +110,10 @@ struct Restoration {
 // The present path of what was at `path`, if that is the item, in it or above it, and only the server has renamed folders since.
 std::optional<std::string> path_through(const Entry& item, const std::string& path) {
   for (std::string_view at = item.path();; at = objects::folder_of(at)) {
-    const auto former = objects::former_path(at);
+    // A file's own label was there when it was deleted.
+    const std::string_view folder = at.substr(0, at.rfind('/') + 1);
+    auto former = objects::former_path(folder);
+    if (former) former->path.append(at.substr(folder.size()));
     if (!former || former->is_prefix) return std::nullopt;
     if (former->path == path || former->path == path + "/") return std::string(at);
     if (at == item.path() && at.ends_with('/') && path.starts_with(former->path))

@@ -68,8 +68,8 @@ task<Result<std::string>> enroll_user(const Backend& backend, Context ctx, std::
   CO_TRY(TenantPtr tenant, co_await backend.accounts.tenant(ctx, tenant_name));
   if (!has_directory(backend, tenant) || tenant->user(typed) != nullptr) co_return name;
   if (const User* const named = is_explicit ? nullptr : tenant->data().users.find(typed)) {
-    const bool has_other_name = !named->directory_name().empty() && !signs_in_as(*named, typed);
-    if (has_other_name) CO_CHECK(co_await check_one_person(backend, tenant, typed, *named));
+    if (!named->disabled() && is_directory_user(tenant->data().tenant, *named))
+      CO_CHECK(co_await check_one_person(backend, tenant, typed, *named));
     co_return name;
   }
   const auto found = co_await backend.ldap->find(tenant, typed);
@@ -84,9 +84,14 @@ task<Result<std::string>> enroll_user(const Backend& backend, Context ctx, std::
 
 task<Result<void>> check_one_person(const Backend& backend, TenantPtr tenant, std::string name, const User& user) {
   if (!has_directory(backend, tenant) || equals_ignoring_case(name, user.id())) co_return Result<void>();
-  const auto found = co_await backend.ldap->find(tenant, name);
-  if (!found) co_return Result<void>();
-  const std::optional<ldap::Person>& person = *found;
+  std::optional<ldap::Person> person;
+  const ldap::Service::Work search = [&](ldap::Reader& reader) -> Result<void> {
+    TRY(person, reader.find(name));
+    return {};
+  };
+  // Briefly: a directory that hangs must not keep an administrator from disabling a user.
+  const auto searched = co_await backend.ldap->read(tenant->data(), ldap::Service::kSuggestTime, search);
+  if (!searched) log_search_failure(tenant->name(), searched.error());
   if (!person || person->id.empty() || person->id == user.external_id()) co_return Result<void>();
   const User* const other = find_external_user(tenant->data(), person->id);
   if (other == nullptr && !is_directory_user(tenant->data().tenant, user)) co_return Result<void>();

@@ -23,6 +23,8 @@ iam::IdentityPtr strictest_identity(const iam::IdentityPtr& leaver, const iam::I
 }
 
 Succession::Judgement ended_link(const Death& death) {
+  if (death.cause == Cause::target_deleted)
+    return {Succession::Obstacle::ended, "Its file or folder is deleted. If you restore that, repeat the handover.", {}};
   // The usual advice does not help here: a leaver's groups count as they were at the departure.
   const bool is_removed = death.cause == Cause::creator_removed;
   return {Succession::Obstacle::ended,

@@ -45,6 +45,13 @@ std::string first_row(const Names& names, const ListRequest& request) {
   return under_prefix || resumes ? keys::row_after_object(request.bucket, after) : names.row_after(after);
 }
 
+// A kept folder of a disk has no key once S3 has emptied it. Its links and members remain, so it must not look deleted.
+bool is_empty_kept_folder(std::string_view key, std::string_view row) {
+  Version folder;
+  return key.ends_with('/') && folder.ParseFromArray(row.data(), static_cast<int>(row.size())) && folder.entry().implied() &&
+         folder.entry().live() == 0;
+}
+
 }  // namespace
 
 std::string end_of(std::string_view prefix, std::string_view asked) {
@@ -132,7 +139,8 @@ Result<ObjectPage> list_objects(const State& state, const ListRequest& request) 
     const std::string_view common_prefix = names.common_prefix(key);
     const bool full = page.objects.size() + page.common_prefixes.size() == request.limit || bytes >= kListedBytesMax;
     ListedObject object;
-    TRY(const bool present, decode_listed(rows->value(), object, request.attributes));
+    TRY(bool present, decode_listed(rows->value(), object, request.attributes));
+    if (!present && state.is_view && !common_prefix.empty()) present = is_empty_kept_folder(key, rows->value());
     if (!present && ++deleted < kDeletedMax) {
       rows->next();
       continue;

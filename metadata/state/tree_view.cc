@@ -104,8 +104,8 @@ class DepthFirstIterator final : public KvIterator {
       if (!upper_bound_.empty() && key_ >= upper_bound_) return;
       at_folder_ = tree::is_folder(keys::key_of_row(rows_->key()).key);
       if (at_folder_ && !load_folder()) return;
-      // A listing of objects passes delete markers by, and counts them to bound its work.
-      valid_ = !at_folder_ || !tree::is_hidden(folder_) || (skips_deleted_ && !tree::is_live(folder_));
+      // A listing of objects passes delete markers by, and counts them to bound its work. It also sees an empty kept folder.
+      valid_ = !at_folder_ || !tree::is_hidden(folder_) || (skips_deleted_ && folder_.entry().live() == 0);
       if (valid_) return;
       enter_folder();
     }

@@ -45,6 +45,7 @@ void Administration::serve_disks(const gateway::objects::Layer& layer, const gat
   disk_parts_.layer = &layer;
   disk_parts_.links = &links;
   disk_parts_.people = &people;
+  accounts_.use_directories(people);
   api_.serve_disks(disks_.emplace(disk_parts_));
 }
 

@@ -98,6 +98,19 @@ def restoring_needs_rights(tenant, disk):
         check_equal(member.attempt("restore", path="secret", node=node), "AccessDenied", f"a restore by {name}")
 
 
+def restored_file_keeps_its_deny(tenant, disk):
+    for number, name in enumerate(("pay.xls", "pay", "a (restored).tar.gz", "张" * 83 + ".xls")):
+        path, user = f"{number}/{name}", f"denied{number}"
+        member = tenant.user(user, allow("s3:*", f"{disk.name}/{path}") | {"Effect": "Deny"}).disk(disk.name)
+        disk.share("editor", user=user)
+        nodes = [bury(disk, path, b"old") for _ in range(2)]
+        disk.put(path, b"new")
+        for node in nodes:
+            disk.do("restore", path=path, node=node)
+        files = [each for each in disk.contents() if each.startswith(f"{number}/") and not each.endswith("/")]
+        check_equal([member.s3.get(disk.name, each).status for each in files], [403] * 3, f"reading {files}")
+
+
 def folder_outlives_files(tenant, disk):
     tenant.user("member")
     references = {"link": lambda path: disk.must("POST", "links", {"path": path, "access": "download"}),
@@ -117,6 +130,8 @@ def folder_outlives_files(tenant, disk):
                 succeeds(disk.s3.delete(disk.name, key))
             check_equal((disk.entry(folder)["id"], disk.children(folder)), (node, []), f"{folder} after deleting {keys}")
             check_equal(disk.s3.get(disk.name, keys[0]).status, 404, "what S3 has deleted")
+            listed = disk.s3.request("GET", f"/{disk.name}", [("delimiter", "/"), ("prefix", f"{name}/")]).body
+            check(f"<Prefix>{folder}</Prefix>".encode() in listed, f"S3 hides {folder}, which is still in use")
             disk.must("DELETE", "trash", all="true")
             check_equal(disk.entry(folder)["id"], node, f"{folder} after emptying the trash")
         succeeds(disk.s3.delete(disk.name, folder))
@@ -135,7 +150,7 @@ def kept_folder_can_be_erased(_tenant, disk):
 
 
 CASES = [unseen_changes_stay, filed_above, name_used_again, erasing_spares_namesakes, restoring_needs_rights,
-         folder_outlives_files, kept_folder_can_be_erased]
+         folder_outlives_files, kept_folder_can_be_erased, restored_file_keeps_its_deny]
 
 
 def body(directory):

@@ -1,6 +1,7 @@
 """`gabion admin user handover` passes on what is the leaver's, gives nobody more than that, and survives a crash and a repeat."""
 
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 from disk_api import DiskApi
 from disk_tenant import allow, succeeds
@@ -212,6 +213,32 @@ def corrections(team):
     check(works(team.gus), "taking the links back disabled the user")
 
 
+def to_each_other(team):
+    for _ in range(20):
+        team.link()
+
+    def hand_over(leaver, successor):
+        return team.command("user", "handover", leaver, "--to", successor, "--yes", code=None).returncode
+
+    for _ in range(8):
+        with ThreadPoolExecutor(2) as pool:
+            check_equal(sorted(pool.map(hand_over, ("gus", "ann"), ("ann", "gus"))), [0, CONFLICT], "two opposite handovers")
+        for name in ("gus", "ann"):
+            team.iam("UpdateUser", UserName=name, Status="Active")
+
+
+def in_the_trash(team):
+    link, node = team.link("offers"), team.home.entry("offers")["id"]
+    team.home.share("reader", user="eve", path="offers")
+    team.home.delete("offers")
+    check_equal(team.hand_over()["link home-gus/offers/"], "ended", "the link of a deleted folder")
+    team.refuses(node, "disk", "share", "home-gus", "--user", "eve", "--remove")
+    team.admin("disk", "share", "home-gus", "--user", "eve", "--remove", "--node", node)
+    team.admin("disk", "trash", "restore", "home-gus", "offers/")
+    team.hand_over()
+    check_equal(alive(link), [True], "the link after a restore and a repeat")
+
+
 def wrong_successor(team):
     link = team.link()
     team.admin("user", "handover", "gus", "--to", "eve", "--yes")
@@ -291,7 +318,7 @@ def crashes(team):
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         for case in (whole_story, ended_links_stay_ended, visitors_gain_nothing, wrong_successor, last_manager_by_group,
-                     policies_after_departure, corrections, refusals, crashes):
+                     policies_after_departure, corrections, to_each_other, in_the_trash, refusals, crashes):
             say(case.__name__)
             case(Team(server, case.__name__.replace("_", "-")))
 

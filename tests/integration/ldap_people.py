@@ -113,7 +113,8 @@ def entry_made_again(office, ldap):
     ldap.add_users("eva")
     check_equal((works(laptop), home(device(office, "eva")).contents()), (False, {}), "with a new id")
     office.refuses("user bind eva", "ldap", "sync")
-    office.command("user", "bind", "eva", "--replace")
+    advice = office.command("user", "bind", "eva", "--replace").stderr.split("`")[1].split()
+    office.command(*advice[2:-2], "--yes")
     office.command("ldap", "sync")
     check_equal((home(device(office, "eva")).read("offer"), death_of(home(laptop), link)), (b"1", None), "after the advice")
 
@@ -178,6 +179,10 @@ def handover_among_namesakes(office, ldap):
         for leaver, successor in (("jo", "ann"), ("ann", "JO")):
             refused = office.command("user", "handover", leaver, "--to", successor, "--yes", code=6)
             check(user_id(office, user) in refused.stderr, f"{user} is not offered: {refused}")
+        for command in (("policy", "attach", "AdministratorAccess", "--user"), ("key", "create"), ("user", "disable"),
+                        ("policy", "test", "--action=s3:GetObject", "--resource=*", "--user"),
+                        ("disk", "share", home(ann).name, "--role=reader", "--user")):
+            office.refuses(user_id(office, user), *command, "jo")
 
     asks_for_id("jo")
     second = device(office, "jo")
@@ -216,6 +221,11 @@ def names_in_the_directory(office, ldap):
     ldap.add_users("uma")
     device(office, "uma")
     check_equal(office.json("user", "show", "uma")["name"], "uma-2", "the user of a deleted user's namesake")
+
+    ldap.add_users("ivo")
+    office.command("user", "disable", "ivo")
+    check(office.attempt("ivo", password_of("ivo")) != ACCEPTED, "somebody who was disabled before the first sign-in")
+    check("as a new user" in office.command("user", "delete", "ivo", "--yes").stderr, "no note that the person can return")
 
     team.share("reader", user="d'arcy")
     office.refuses("ldap:d_arcy", "disk", "share", "team", "--user", "d_arcy", "--role", "editor")

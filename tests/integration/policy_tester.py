@@ -55,6 +55,9 @@ def conditions_and_roles(firm):
     answers = [ask(firm, "s3:GetObject", "open/1", *flags) for flags in ((), ("--condition", "aws:SourceIp=192.0.2.7"))]
     check_equal([(each["allowed"], each.get("missingConditions")) for each in answers], [(False, ["aws:sourceip"]), (True, None)],
                 "without and with an address")
+    for action in ("s3:GetObjct", "s3:Put*", "GetObject"):
+        found = firm.json("policy", "test", "--user", "ann", "--action", action, "--resource", "arn:aws:s3:::none/a", code=None)
+        check("no request has" in found["reason"], f"{action}: {found}")
     firm.refuses("KEY=VALUE", "policy", "test", "--user", "ann", "--action", "s3:GetObject", "--resource", "*", "--condition", "x")
     for name in ("ann", "bob"):
         role = firm.json("role", "create", name, policy({"Effect": "Allow", "Action": "sts:*", "Principal": firm.principal(name)}))

@@ -137,6 +137,8 @@ int user_show(Session& session, const std::string& tenant, const std::string& na
 
 int user_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action) {
   const std::string path = account_path(tenant, "users", name, action);
+  if (action == "delete" && session.client.get(account_path(tenant, "users", name)).body.contains("source"))
+    session.note("if the person stays in the directory, they can sign in as a new user; `user disable` prevents that\n");
   if (action == "delete") return remove(session, path, fmt::format("user {} with all access keys", name));
   if (action == "reset") return show_password_link(session, session.client.post(path, {}));
   const Answer answer = session.client.post(path, {});

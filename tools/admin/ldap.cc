@@ -86,10 +86,16 @@ int user_bind(Session& session, const std::string& tenant, const BindWords& give
       fmt::format("tenants/{}/users/{}", percent_encode(tenant, Slash::encode), percent_encode(given.user, Slash::encode));
   const Answer answer = session.client.post(path + "/bind", body);
   if (answer.exit != Exit::ok) return session.fail(answer);
-  const bool is_disabled = text_of(session.client.get(path).body, "state") == "disabled";
+  const Answer bound = session.client.get(path);
+  const bool is_disabled = text_of(bound.body, "state") == "disabled";
   session.note(is_disabled ? "the user is disabled until you run `gabion admin user enable`\n"
                            : "the user's sessions have ended; devices and access keys continue\n");
-  if (answer.body.contains("replaced")) session.note("pass on the replaced user's files with `gabion admin user handover`\n");
+  if (const std::string replaced = text_of(answer.body, "replaced"); !replaced.empty()) {
+    const Answer other = session.client.get(path.substr(0, path.rfind('/') + 1) + percent_encode(replaced, Slash::encode));
+    session.note(fmt::format(
+        "pass on the files of {0} with `gabion admin user handover {1} --to {2} --tenant {3}`, and then rename or delete {0}\n",
+        replaced, text_of(other.body, "id"), text_of(bound.body, "id"), tenant));
+  }
   return session.show(answer, lines_of);
 }
 

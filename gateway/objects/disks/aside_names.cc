@@ -37,6 +37,24 @@ bool is_nameless(std::string_view name) {
          is_lower_hex(name.substr(kNamelessMark.size()));
 }
 
+// The path without the last label that restore_buried() or conflict_name() has put into the file's name, as " (restored 2)".
+std::optional<FormerPath> without_file_label(std::string_view path) {
+  const std::size_t start = path.rfind('/') + 1;
+  const std::string_view name = path.substr(start);
+  for (std::size_t at = name.size(); at-- > 0;) {
+    for (const std::string_view mark : {" (restored", " (conflict "}) {
+      if (!name.substr(at).starts_with(mark)) continue;
+      const std::size_t end = name.find_first_not_of("0123456789 -.", at + mark.size());
+      if (end == std::string_view::npos || name[end] != ')') continue;
+      if (name.size() < kCutStemBytesMin + kAsideSuffixBytes)
+        return FormerPath{std::string(path).erase(start + at, end + 1 - at)};
+      // The name may have been cut, also through an earlier label.
+      return FormerPath{std::string(path.substr(0, start + std::max<std::size_t>(name.find(" ("), 1) - 1)), true};
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::string rewound_name(std::string_view name, std::string_view node) {
@@ -60,7 +78,7 @@ std::optional<FormerPath> former_path(std::string_view path) {
     former.path.append(name).push_back('/');
   }
   former.path.pop_back();
-  if (former.path == path) return std::nullopt;
+  if (former.path == path) return without_file_label(path);
   return former;
 }
 

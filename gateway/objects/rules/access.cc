@@ -186,7 +186,8 @@ policy::Decision decide_on_disk(const Backend& backend, const Call& call, const 
     before.resource.resize(slash + 1);
     before.resource.append(former->path);
     if (former->is_prefix) before.extent = policy::Extent::all;
-    return decide_with_plain_action(backend, call, before);
+    const policy::Decision decision = decide_with_plain_action(backend, call, before);
+    return decision != policy::Decision::allowed || former->is_prefix ? decision : decide_on_disk(backend, call, before);
   }
   if (asked.action == "s3:ListBucket" || asked.action == "s3:ListBucketVersions") {
     const policy::Values prefix = CallFacts(call, backend.clock.wall(), asked.owner, backend.options.region).find("s3:prefix");

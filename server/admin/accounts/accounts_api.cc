@@ -9,13 +9,14 @@
 #include "common/text.h"
 #include "gateway/iam/builtin_policies.h"
 #include "gateway/iam/names.h"
-#include "gateway/iam/user_lookup.h"
+#include "gateway/iam_api/directory_people.h"
 #include "gateway/policy/policy.h"
 #include "gateway/objects/bucket_access.h"
 #include "server/admin/accounts/accounts_json.h"
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/accounts/limits_json.h"
+#include "server/admin/accounts/named_user.h"
 #include "server/admin/paths.h"
 
 namespace gabion::serve {
@@ -484,6 +485,21 @@ constexpr std::array kAccountsRoutes = {
                   "Change the limits of a tenant, user or bucket."), set_limits},
 };
 
+task<Result<std::string>> user_meant(const AccountsCall& call, const iam::api::Backend* people, const AccountsRoute& route,
+                                     std::string text) {
+  CO_TRY(iam::TenantPtr tenant, co_await call.tenant());
+  // `user show` is where one looks up an id.
+  if (route.run == show_user && tenant->data().users.find(text) != nullptr) co_return text;
+  const bool ends_access = route.run == disable_user || route.run == delete_user;
+  auto name = co_await resolve_user(people, tenant, text, ends_access ? iam::Among::existing : iam::Among::enabled);
+  // Somebody in the directory can be locked out before the first sign-in.
+  const bool may_enroll = people != nullptr && route.run != show_user && (route.run == disable_user || text.starts_with("ldap:"));
+  if (name || name.error().code != Errc::not_found || !may_enroll) co_return name;
+  CO_TRY(const std::string id, co_await iam::api::enroll_user(*people, call.ctx, tenant->name(), text));
+  CO_TRY(tenant, co_await call.tenant());
+  co_return co_await resolve_user(people, tenant, id);
+}
+
 }  // namespace
 
 std::vector<AdminOperation> AccountsApi::operations() { return operations_of(kAccountsRoutes); }
@@ -504,12 +520,11 @@ task<Result<object>> AccountsApi::answer(Context ctx, std::string method, std::s
   CO_TRY(auto found, find_route(kAccountsRoutes, method, path));
   AccountsCall call{accounts_, directory_, ctx, std::move(found.names), std::move(body), std::move(by), limiter_};
   if (found.route->operation.path.starts_with("tenants/{tenant}/users/{user}")) {
-    CO_TRY(const auto tenant, co_await call.tenant());
-    const bool ends_access = found.route->run == disable_user || found.route->run == delete_user;
-    const auto user = iam::find_user(*tenant, call.names[1], ends_access ? iam::Among::existing : iam::Among::enabled);
-    if (user) call.names[1] = (*user)->name();
-    // `user show` is where one looks up an id.
-    if (!user && (method != "GET" || tenant->data().users.find(call.names[1]) == nullptr)) co_return user.error();
+    CO_TRY(call.names[1], co_await user_meant(call, people_, *found.route, call.names[1]));
+  }
+  if (const auto user = text_in(call.body, "user"); user && !user->empty() && !call.names.empty()) {
+    CO_TRY(const std::string name, co_await user_meant(call, people_, *found.route, *user));
+    call.body["user"] = name;
   }
   co_return co_await found.route->run(call);
 }

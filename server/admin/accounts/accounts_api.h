@@ -2,6 +2,7 @@
 // tenant, for who operates the cluster. Every node answers for itself. Thread-safe; what it is made from outlives it.
 #pragma once
 
+#include <atomic>
 #include <boost/json.hpp>
 #include <string>
 #include <string_view>
@@ -9,6 +10,10 @@
 #include "gateway/iam/accounts.h"
 #include "gateway/limits/limiter.h"
 #include "server/admin/operation.h"
+
+namespace gabion::gateway::iam::api {
+struct Backend;
+}
 
 namespace gabion::serve {
 
@@ -18,6 +23,8 @@ class AccountsApi {
   explicit AccountsApi(gateway::iam::Accounts& accounts, const gateway::iam::Directory& directory,
                        gateway::limits::Limiter* limiter = nullptr)
       : accounts_(accounts), directory_(directory), limiter_(limiter) {}
+
+  void use_directories(const gateway::iam::api::Backend& people) { people_ = &people; }
 
   static std::vector<AdminOperation> operations();
   static bool serves(std::string_view path);
@@ -31,6 +38,7 @@ class AccountsApi {
   gateway::iam::Accounts& accounts_;
   const gateway::iam::Directory& directory_;
   gateway::limits::Limiter* const limiter_;
+  std::atomic<const gateway::iam::api::Backend*> people_{nullptr};
 };
 
 }  // namespace gabion::serve

@@ -12,6 +12,7 @@
 #include "gateway/ldap/syntax.h"
 #include "server/admin/accounts/account_documents.h"
 #include "server/admin/accounts/ldap_json.h"
+#include "server/admin/accounts/named_user.h"
 #include "server/admin/accounts/policy_test_json.h"
 #include "server/admin/cluster_view.h"
 #include "server/admin/operation.h"
@@ -49,7 +50,10 @@ task<Result<object>> make_password_link(PeopleCall& call, iam::api::LinkPurpose 
   co_return doc::write(out);
 }
 task<Result<object>> invite_user(PeopleCall& call) { return make_password_link(call, iam::api::LinkPurpose::invite); }
-task<Result<object>> reset_user(PeopleCall& call) { return make_password_link(call, iam::api::LinkPurpose::reset); }
+task<Result<object>> reset_user(PeopleCall& call) {
+  CO_TRY(call.user, co_await resolve_user(&call.backend, call.tenant, call.user));
+  co_return co_await make_password_link(call, iam::api::LinkPurpose::reset);
+}
 
 task<Result<object>> rename_tenant_user(PeopleCall& call) {
   CO_TRY(const std::string name, text_in(call.body, "name"));
@@ -187,7 +191,12 @@ task<Result<object>> delete_ldap(PeopleCall& call) {
 }
 
 task<Result<object>> test_policies(PeopleCall& call) {
-  return answer_policy_test(call.backend, call.ctx, *call.tenant, call.body);
+  CO_TRY(const std::string text, text_in(call.body, "user"));
+  if (!text.empty()) {
+    CO_TRY(const std::string name, co_await resolve_user(&call.backend, call.tenant, text));
+    call.body["user"] = name;
+  }
+  co_return co_await answer_policy_test(call.backend, call.ctx, *call.tenant, call.body);
 }
 
 struct PeopleRoute {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "gateway/iam_api/policy_tester.h"
+#include "gateway/s3/bucket/policy_actions.h"
 #include "server/admin/accounts/account_documents.h"
 #include "server/admin/json_texts.h"
 
@@ -22,6 +23,15 @@ Result<void> read_given_conditions(const boost::json::object& body, gateway::pol
     out.add(trim(text.substr(0, equals)), std::string(trim(text.substr(equals + 1))));
   }
   return {};
+}
+
+// A typo must not read as proof that access is closed.
+std::string explain_refusal(const std::string& action, gateway::policy::Decision decision) {
+  const bool is_pattern = action.find_first_of("*?") != std::string::npos;
+  const bool is_unknown =
+      to_lower(action).starts_with("s3:") ? !gateway::s3::names_an_action(action) : action.find(':') == std::string::npos;
+  if (is_pattern || is_unknown) return fmt::format("no request has the action '{}'; test one such as s3:GetObject", action);
+  return std::string(gateway::policy::reason(decision));
 }
 
 }  // namespace
@@ -46,7 +56,7 @@ task<Result<boost::json::object>> answer_policy_test(const gateway::iam::api::Ba
   }
   CO_TRY(const auto decision, co_await gateway::iam::api::test_request(backend, ctx, tenant, who, request));
   out.allowed = decision == gateway::policy::Decision::allowed;
-  if (!out.allowed) out.reason = gateway::policy::reason(decision);
+  if (!out.allowed) out.reason = explain_refusal(request.action, decision);
   if (!request.missing.empty()) out.missing_conditions.emplace(request.missing.begin(), request.missing.end());
   co_return doc::write(out);
 }

@@ -246,6 +246,7 @@ task<Result<void>> DiskHandover::pass_link(gateway::links::IndexEntry entry) {
     co_return Result<void>();
   }
   CO_TRY(auto path, co_await path_of(link.node()));
+  if (!path && !link.path().empty() && layer_.objects.allows(call_, "s3:GetObject", link.path())) path = link.path();
   Result<void> stored;
   if (applies_ && judged.obstacle == gateway::links::Succession::Obstacle::none) {
     const gateway::links::IndexEntry from(link);

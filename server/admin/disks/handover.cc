@@ -40,9 +40,18 @@ Result<void> check_may_disable(const HandoverParties& parties) {
   return Error(Errc::denied, "to disable the leaver, you need iam:UpdateUser on " + arn);
 }
 
+Result<void> check_successor_stays(const iam::TenantData& data, const HandoverParties& parties) {
+  for (const auto& [name, user] : data.users.all()) {
+    if (user->id() == parties.successor.id() && !user->disabled()) return {};
+  }
+  return Error(Errc::conflict, "the successor was disabled or deleted meanwhile; repeat the handover with another one");
+}
+
 // By id: the name may have passed to another user since the plan.
 task<Result<void>> disable_leaver(iam::Accounts& accounts, const HandoverParties& parties) {
-  const iam::Accounts::Edit edit = [&leaver = parties.leaver](iam::TenantData& data) -> Result<void> {
+  const iam::Accounts::Edit edit = [&parties](iam::TenantData& data) -> Result<void> {
+    TRY_OK(check_successor_stays(data, parties));
+    const iam::User& leaver = parties.leaver;
     iam::User* const user = data.users.edit(leaver.name());
     if (user == nullptr || user->id() != leaver.id()) return Error(Errc::conflict, "the leaver was renamed or deleted meanwhile");
     user->set_disabled(true);
@@ -136,6 +145,8 @@ task<Result<boost::json::object>> hand_over(const DisksApi::Parts& parts, const 
     co_return Error(Errc::conflict, "the plan has changed, so nothing was done; review it again");
   }
   CO_TRY(out.items, co_await walk_handover(parts, parties, true));
+  CO_TRY(const iam::TenantPtr latest, co_await parts.accounts->tenant(call.context, tenant.name()));
+  CO_CHECK(check_successor_stays(latest->data(), parties));
   co_return doc::write(out);
 }
 
