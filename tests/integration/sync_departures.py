@@ -128,10 +128,9 @@ def changed_on_the_way_to_another_disk(scene, laptop):
 def tidied_on_a_computer(scene, laptop):
     """The server sees each of these moves as a deletion."""
     habits = {"over": "mv d/over k", "stub": "mv d/stub k; echo s > d/stub", "saved": "mv d/saved .; sed -i s/s/S/ saved",
-              "part": "mv d/part ~/Private; rm -r d"}
+              "part": "mv d/part ~/Private; rm -r d", "remade": "mv d ~/Private/e; mkdir d; echo s > d/remade"}
     if laptop.daemon is None:
-        habits |= {"reused": "mv d/reused ~/Private; echo s > d/reused", "filled": "mv d/filled ~/Private; mv d/b d/filled",
-                   "remade": "mv d ~/Private/e; mkdir d; echo s > d/remade"}
+        habits |= {"reused": "mv d/reused ~/Private; echo s > d/reused", "filled": "mv d/filled ~/Private; mv d/b d/filled"}
     scene.disk.fill({f"{name}/{path}": f"{name} {path}".encode() for name in habits for path in ("d/" + name, "d/b", "k")})
     scene.tenant.api.create(scene.disk.name + "-private")
     laptop.add(scene.url + "-private", scene.tenant.root, folder=laptop.home / "Private")

@@ -137,6 +137,9 @@ def name_of_filed_file(scene):
         for top, (paths, script) in tops.items():
             scene.disk.move(*(f"{flow}/{top}/{path}" for path in paths))
             shell(laptop, f"cd {top}; {script}; printf menu > in/scan")
+        laptop.sync(code=1)
+        for top in sorted({"filed-file", "filed-aside", "filed-overwritten"} & tops.keys()):
+            laptop.run("include", laptop.folder / top)
         laptop.sync()
         for top, ((_, target), _) in tops.items():
             found = files(scene.disk.contents(f"{flow}/{top}"))

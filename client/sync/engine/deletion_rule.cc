@@ -108,7 +108,8 @@ bool is_moved_within_repository(const Tree& tree, const Item& item) {
 }
 
 bool continues(const Tree& tree, const Item& item, const Item& successor) {
-  if (departure_of(tree, item) == Departure::certain) return false;
+  // A file with a twin elsewhere may have been copied, and then saved by rename.
+  if (departure_of(tree, item) >= (item.kind == Kind::file ? Departure::certain : Departure::likely)) return false;
   if (item.kind != Kind::folder || !item.remote || successor.local->stamp.identity.inode == 0) return true;
   if (item.local && !tree.has_children(Side::remote, item.key) && !tree.has_children(Side::local, successor.key)) return true;
   bool shares_name = false;
