@@ -67,8 +67,8 @@ struct Synced {
 
 // An intent: a request that was recorded before it was sent. When the feed shows its effect, that becomes the merge base.
 struct Sent {
-  // The last two stand for a change that a restore has lost, whichever computer sends it again. The values are stored.
-  enum class Change : std::uint8_t { create, update, move, remove, create_again, update_again };
+  // The last three stand for a change that a restore has lost, whichever computer sends it again. The values are stored.
+  enum class Change : std::uint8_t { create, update, move, remove, create_again, update_again, move_again };
   Change change = Change::create;
   Place place;
   std::string digest;

@@ -62,6 +62,7 @@ struct FinishedJob {
   Result<JobOutput> result;
   bool is_forbidden = false;  // the server does not let this user make the change
   bool is_lost = false;       // the file was a placeholder whose content is gone, and has left the folder
+  bool is_id_taken = false;   // the disk has a node with the new one's id
 };
 
 class Jobs {

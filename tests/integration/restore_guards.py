@@ -90,6 +90,56 @@ def move_is_undone_in_a_share(site):
     site.check_settled(files)
 
 
+def resent_and_undone(site):
+    site.disk.fill(GOOD)
+    backup = site.last_backup()
+    site.disk.put("same", b"2")
+    site.disk.put("draft", b"1")
+    site.disk.move("moved", "halfway")
+    behind = site.computer()
+    site.disk.put("same", b"3")
+    site.disk.put("draft", b"2")
+    site.disk.move("halfway", "moved")
+    change(site)
+    site.disk.move("docs/edited", "edited")
+    author, idle = site.computer(), site.computer()
+    site.recover(backup)
+    restored = site.disk.head()
+    author.sync()
+    site.disk.must("POST", "rewind", {"cursor": restored})
+    site.check_settled(GOOD, idle, author)
+    behind.says("draft", "run", "--once", code=1)
+    (copy,) = files_of(site.disk.contents()).keys() - GOOD.keys()
+    site.check_settled({**GOOD, copy: b"2"})
+
+
+def resent_and_taken_from_a_share(site, is_lost_again=False):
+    site.disk.fill({**GOOD, "docs/old/file": b"secret"})
+    (share, guest), backup = share_docs(site), site.last_backup()
+    site.disk.fill({"docs/salary": b"secret", "docs/hr/file": b"secret", "docs/draft": b"draft"})
+    site.disk.put("docs/edited", b"lost")
+    author, member = site.computer(), site.computer(disk=share, key=guest)
+    site.recover(backup)
+    author.sync()
+    for name in ("salary", "hr", "old"):
+        site.disk.move(f"docs/{name}", name)
+    site.disk.delete("docs/draft")
+    site.disk.put("docs/edited", b"newer")
+    want = files_of(site.disk.contents())
+    if is_lost_again:
+        site.add_backup()
+        site.recover(site.repository)
+    member.says("gabion-sync include", "run", "--once", code=1)
+    site.check_settled(want)
+    member.run("include", member.folder / "hr/file")
+    member.sync(code=1)
+    site.check_settled({**want, "docs/hr/file": b"secret"})
+
+
+def taken_from_a_share_before_another_loss(site):
+    resent_and_taken_from_a_share(site, is_lost_again=True)
+
+
 def check_overlaps_are_refused(site, restore):
     site.disk.fill(GOOD)
     (share, guest), root = share_docs(site), site.tenant.root
@@ -218,7 +268,8 @@ def repository_as_of(site):
 
 CASES = (holders_connect_first, move_is_left_out, move_is_undone_in_place, move_is_lost_twice, overlaps_after_a_recovery,
          overlaps_after_a_restore_in_place, one_copy_after_a_false_alarm, one_copy_of_a_lost_version, old_servers_return,
-         rehearsal_is_reached, repository_as_of, move_is_undone_in_a_share)
+         rehearsal_is_reached, repository_as_of, move_is_undone_in_a_share, resent_and_undone,
+         resent_and_taken_from_a_share, taken_from_a_share_before_another_loss)
 
 need_mounts()
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:]))

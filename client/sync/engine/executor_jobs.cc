@@ -2,7 +2,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/sync/engine/departure_rule.h"
 #include "client/sync/engine/executor.h"
+#include "client/sync/engine/restore_rule.h"
 #include "client/sync/engine/vacated_keys.h"
 #include "client/sync/names.h"
 #include "client/sync/source.h"
@@ -187,6 +189,14 @@ bool Executor::collect() {
       finish(job, *item, *std::move(done.result));
       continue;
     }
+    if (done.is_id_taken && is_lost_node(*item)) {
+      // Another computer has sent it again. Unless the feed shows it, it is in a place that this user cannot see.
+      Item elsewhere = *item;
+      note_unknown_fate(elsewhere);
+      tree_.save(std::move(elsewhere));
+      refused_.push_back(done.key);
+      continue;
+    }
     if (done.is_lost) {
       // Its absence must not count as a deletion, whatever the server has under its name by now.
       Item lost = *item;
@@ -263,6 +273,7 @@ std::vector<Key> Executor::release() {
     if (!before || before->sent.empty()) continue;
     Item item = *before;
     item.sent.pop_back();
+    if (is_lost_node(item) && item.local->is_moved_away) item.sent.clear();  // once included, it is a new node
     tree_.save(std::move(item));
   }
   for (const Key key : finished_) running_large_ -= running_.extract(key).mapped().is_large ? 1 : 0;

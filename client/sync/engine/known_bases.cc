@@ -9,12 +9,12 @@
 namespace gabion::sync {
 namespace {
 
-// Two restores of one backup use the same content ids for different versions.
+// Two restores of one backup use the same content ids for different versions. One that was sent again has a new id.
 template <class Version>
 bool is_base_version(const Synced& base, const Version& version) {
   const bool has_digests = !version.digest.empty() && !is_stand_in(version.digest) && !is_stand_in(base.digest);
-  return version.content == base.content &&
-         (has_digests ? version.digest == base.digest : version.attributes == base.remote_attributes);
+  const bool has_id = version.content == base.content, has_attributes = version.attributes == base.remote_attributes;
+  return has_digests ? version.digest == base.digest && (has_id || has_attributes) : has_id && has_attributes;
 }
 
 // The history of a deleted file moves with the nearest folder that still exists. Empty: it is unknown.

@@ -18,6 +18,8 @@ namespace {
 
 constexpr int kPagesPerStep = 8;
 constexpr const char* kForeignButRestored = "restored";  // a value of the setting "foreign"
+// The changes since the restore cannot be read. A node that the disk lacks may have been sent again, and then moved or deleted.
+constexpr const char* kHasFeedGap = "feed_gap";
 
 // A restored disk uses revisions again, and has other locators.
 bool is_known_state(const Tree& tree, const RemoteNode& node) {
@@ -80,6 +82,7 @@ Result<> RemoteObserver::read_feed() {
   if (page.refusal == FeedPage::Refusal::foreign) TRY_OK(check_successor(tree_.store(), feed_, page.restore.has_value()));
   // After another restore of the same backup, an earlier version on the server may be one that this computer's edit never saw.
   if (page.restore) tree_.store().set("diverged", !page.restore->is_complete && page.restore->prefixes.empty() ? "1" : "");
+  if (page.restore && !is_listing_) tree_.store().set(kHasFeedGap, "");
   if (is_listing_ && page.restore && page.restore->later == RestorePoint::Later::left_out) abandon_listing();
   if ((page.refusal == FeedPage::Refusal::list_again || page.restore) && !is_listing_) {
     comparison_.emplace().restore = page.restore;
@@ -220,6 +223,7 @@ Result<> RemoteObserver::read_restored_states() {
   TRY(const FeedPage page, feed_.states_before(comparison.undone_to));
   if (page.refusal == FeedPage::Refusal::foreign) return {};
   if (page.refusal != FeedPage::Refusal::none) {
+    tree_.store().set(kHasFeedGap, "1");
     comparison.restore->cursor.clear();
     return finish_restore(comparison);
   }
@@ -285,7 +289,7 @@ void RemoteObserver::rebase(const std::vector<RemoteNode>& nodes, const RestoreP
     if (!before || !before->remote || !after->synced) continue;
     Item item = *after;
     rebase_on_restore(item, *before->remote, later, clock_.wall());
-    if (!item.sent.empty()) remember_lost(tree_.store(), *after->synced);
+    if (is_lost_node(item) || std::ranges::any_of(item.sent, &Sent::updates)) remember_lost(tree_.store(), *after->synced);
     if (item != *after) tree_.save(std::move(item));
   }
   for (const std::string& id : undeleted) delete_again_if_replaced(tree_, id);
@@ -323,12 +327,17 @@ Result<> RemoteObserver::merge_with_foreign_disk() {
     return another_disk();
   }
   const bool is_restored = tree_.store().setting("foreign") == kForeignButRestored;
+  const bool has_gap = !tree_.store().setting(kHasFeedGap).empty();
   if (is_restored && !tree_.store().setting("diverged").empty()) earlier_.clear();
   tree_.edit_all([&](Item& item) {
     if (is_restored) item.is_moved_by_restore = has_two_parents(item);
-    if (known_bases_.contains(item.key)) return;
+    if (known_bases_.contains(item.key)) return forget_reused_content(item);
     if (is_restored && item.synced) remember_lost(tree_.store(), *item.synced);
     const std::optional<Synced> base = std::exchange(item.synced, std::nullopt);
+    if (is_restored && base && !item.remote) {
+      if (has_gap) return note_unknown_fate(item);
+      return expect_lost_node(item, *base, clock_.wall());
+    }
     if (!base || !earlier_.contains(item.key) || !item.remote) return;
     if (const auto path = tree_.path(Side::local, item); !path || path != tree_.path(Side::remote, item)) return;
     // The local file then counts as an edit of the server's.
@@ -381,6 +390,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
     const bool has_left = node.moved_away || ((flow_ == Flow::both || flow_ == Flow::upload) && has_unseen_parent(tree_, item));
     if (item.local) item.local->is_moved_away = has_left && !planted(Bug::sync_ignore_moved_away);
     if (node.moved_away) note_moved_away(tree_, item);
+    if (is_overtaken(item)) note_unknown_fate(item);
     item.remote.reset();
     item.sent.clear();
     return tree_.save(std::move(item));
@@ -436,6 +446,7 @@ void RemoteObserver::note_replaced_folder(const Place& place) {
 // Every request names the revision that it changes. So one of them made this revision, or none, and the others will fail.
 void RemoteObserver::confirm_sent(Item& item, const Remote& remote) {
   std::vector<Sent> requests = std::exchange(item.sent, {});
+  for (const Sent& sent : requests) review_lost_move(item, sent, remote);
   // The same bytes may have been sent with different attributes.
   std::ranges::partition(requests, [&](const Sent& sent) { return sent.attributes == remote.attributes; });
   // A listing can show a new node only after somebody has moved it.
@@ -465,7 +476,7 @@ void RemoteObserver::confirm_sent(Item& item, const Remote& remote) {
     event.path = tree_.shown_path(item);
     return tree_.store().record(event);
   }
-  for (const Sent& sent : requests) follow_earlier_resend(item, sent, remote);
+  for (const Sent& sent : requests) review_lost_content(item, sent, remote);
 }
 
 }  // namespace gabion::sync

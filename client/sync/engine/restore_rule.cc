@@ -13,6 +13,7 @@ namespace {
 
 // Stored as Synced::content. No server's content id has a space.
 constexpr std::string_view kLeftOutContent = "left out", kDeletedByRestoreContent = "deleted by a restore";
+constexpr std::string_view kNoVersion = "no version";  // also as Synced::digest
 
 // A restored disk uses the content ids of lost versions again.
 bool has_bytes_of(const std::optional<Remote>& restored, const std::string& content, const std::string& digest) {
@@ -69,10 +70,13 @@ void rebase_on_restore(Item& item, const Remote& known, RestorePoint::Later late
   if (later == left_out) {
     if (has_later_bytes) base.content = kLeftOutContent;
   } else if (!item.remote) {
-    expect_resend(item, Sent::Change::create_again, now);
+    expect_lost_node(item, base, now);
     item.synced.reset();
   } else if (later == lost) {
-    if (base.place == known.place) base.place = item.remote->place;
+    if (base.place == known.place && base.place != item.remote->place) {
+      expect_resend(item, Sent::Change::move_again, now);
+      base.place = item.remote->place;
+    }
     if (!has_later_bytes) return;
     if (base.content != known.content) {
       base.content = kLeftOutContent;  // a download was pending, so this version may be older or newer than the restored one
@@ -83,13 +87,40 @@ void rebase_on_restore(Item& item, const Remote& known, RestorePoint::Later late
   }
 }
 
-void follow_earlier_resend(Item& item, const Sent& sent, const Remote& remote) {
-  if (sent.change != Sent::Change::update_again || !item.synced) return;
-  const std::int64_t written = remote.attributes.mtime_ns;
-  const bool is_between = item.synced->remote_attributes.mtime_ns < written && written < sent.attributes.mtime_ns;
-  if (!is_between && remote.content != item.synced->content) return;
-  take_content_as_base(item, remote);
-  item.sent.push_back(sent);
+void expect_lost_node(Item& item, const Synced& base, WallMicros now) {
+  if (item.local) item.sent.push_back({Sent::Change::create_again, base.place, base.digest, base.remote_attributes, now});
+}
+
+bool is_lost_node(const Item& item) { return std::ranges::count(item.sent, Sent::Change::create_again, &Sent::change) != 0; }
+
+void review_lost_content(Item& item, const Sent& sent, const Remote& remote) {
+  if (sent.change != (item.synced ? Sent::Change::update_again : Sent::Change::create_again)) return;
+  if (item.synced) {
+    const std::int64_t written = remote.attributes.mtime_ns;
+    const bool is_between = item.synced->remote_attributes.mtime_ns < written && written < sent.attributes.mtime_ns;
+    if (is_between || has_bytes_of(remote, item.synced->content, item.synced->digest)) {
+      take_content_as_base(item, remote);
+      return item.sent.push_back(sent);
+    }
+  } else {
+    item.synced.emplace().place = sent.place;
+  }
+  item.synced->content = item.synced->digest = kNoVersion;  // so both sides count as edited
+}
+
+void review_lost_move(Item& item, const Sent& sent, const Remote& remote) {
+  if (sent.change != Sent::Change::move_again || !item.synced || !item.local || !item.remote) return;
+  const Place& restored = item.remote->place;
+  if (item.synced->place != restored || item.local->place == restored) return;
+  if (remote.place == restored) return item.sent.push_back(sent);
+  item.synced->place = sent.place;
+}
+
+bool is_overtaken(const Item& item) { return item.synced && item.synced->digest == kNoVersion; }
+
+void forget_reused_content(Item& item) {
+  if (!item.synced || !item.remote || item.remote->content != item.synced->content) return;
+  if (!has_bytes_of(item.remote, item.synced->content, item.synced->digest)) item.synced->content = kNoVersion;
 }
 
 void delete_again_if_replaced(Tree& tree, const std::string& id) {

@@ -14,9 +14,19 @@ void rebase_on_restore(Item& item, const Remote& known, RestorePoint::Later late
 // For a node whose deletion was lost. That is repeated only for a file whose path other lost work has taken, which would
 // otherwise become a conflict copy.
 void delete_again_if_replaced(Tree& tree, const std::string& id);
-// `sent` has lost against `remote`. If both are lost versions that were sent again, and the server's was written first, the local
-// one is to follow it without a conflict.
-void follow_earlier_resend(Item& item, const Sent& sent, const Remote& remote);
+// For an item whose merge base was dropped, as the restored disk does not show it.
+void expect_lost_node(Item& item, const Synced& base, WallMicros now);
+bool is_lost_node(const Item& item);
+
+// A lost change is sent again only while the server has taken no other in its place, even if that one is undone later. These are
+// called before the item gets the new revision `remote`; the first only if no intent has made it.
+// Of two lost versions, the later follows the earlier without a conflict.
+void review_lost_content(Item& item, const Sent& sent, const Remote& remote);
+void review_lost_move(Item& item, const Sent& sent, const Remote& remote);
+// Whether the local file is a lost version that another has overtaken.
+bool is_overtaken(const Item& item);
+// For a merge base that is kept, whose content id the restored disk may have used again.
+void forget_reused_content(Item& item);
 
 // What became of the later changes at the item's path on the server.
 RestorePoint::Later fate_of(const Tree& tree, const Item& item, const RestorePoint& restore);

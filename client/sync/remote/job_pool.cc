@@ -27,7 +27,7 @@ FinishedJob finished_job(Key key, Outcome<JobOutput> outcome) {
   if (outcome) return {key, *std::move(outcome)};
   const Failure& failure = outcome.error();
   if (failure.code == Errc::cancelled) return {key, stopped_in_time()};
-  return {key, Error(failure.code, failure.message), failure.is_forbidden};
+  return {key, Error(failure.code, failure.message), failure.is_forbidden, false, failure.reason == "NodeIdTaken"};
 }
 
 }  // namespace
