@@ -118,7 +118,7 @@ def resent_and_taken_from_a_share(site, is_lost_again=False):
     (share, guest), backup = share_docs(site), site.last_backup()
     site.disk.fill({"docs/salary": b"secret", "docs/hr/file": b"secret", "docs/draft": b"draft"})
     site.disk.put("docs/edited", b"lost")
-    author, member = site.computer(), site.computer(disk=share, key=guest)
+    author, idle, member = site.computer(), site.computer(), site.computer(disk=share, key=guest)
     site.recover(backup)
     author.sync()
     for name in ("salary", "hr", "old"):
@@ -130,7 +130,7 @@ def resent_and_taken_from_a_share(site, is_lost_again=False):
         site.add_backup()
         site.recover(site.repository)
     member.says("gabion-sync include", "run", "--once", code=1)
-    site.check_settled(want)
+    site.check_settled(want, idle)
     member.run("include", member.folder / "hr/file")
     member.sync(code=1)
     site.check_settled({**want, "docs/hr/file": b"secret"})

@@ -7,6 +7,7 @@
 
 #include "client/sync/engine/deletion_rule.h"
 #include "client/sync/engine/move_rule.h"
+#include "client/sync/engine/restore_rule.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
 
@@ -64,6 +65,7 @@ void Executor::change_state(const Op& op) {
   Item item = *op.item;
   if (op.type == Op::Type::leave_behind) {
     item.local->is_moved_away = true;
+    if (is_lost_node(item)) item.sent.clear();  // its id may have left with its folder
     return unsync(std::move(item));
   }
   if (op.type == Op::Type::expire_sent) {

@@ -333,6 +333,8 @@ Result<> RemoteObserver::merge_with_foreign_disk() {
     if (is_restored) item.is_moved_by_restore = has_two_parents(item);
     if (known_bases_.contains(item.key)) return forget_reused_content(item);
     if (is_restored && item.synced) remember_lost(tree_.store(), *item.synced);
+    if (is_restored && item.is_moved_by_restore)
+      return mark_overtaken(item);  // it must not return to the folder that it has left
     const std::optional<Synced> base = std::exchange(item.synced, std::nullopt);
     if (is_restored && base && !item.remote) {
       if (has_gap) return note_unknown_fate(item);

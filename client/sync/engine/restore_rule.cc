@@ -105,7 +105,7 @@ void review_lost_content(Item& item, const Sent& sent, const Remote& remote) {
   } else {
     item.synced.emplace().place = sent.place;
   }
-  item.synced->content = item.synced->digest = kNoVersion;  // so both sides count as edited
+  mark_overtaken(item);
 }
 
 void review_lost_move(Item& item, const Sent& sent, const Remote& remote) {
@@ -115,6 +115,8 @@ void review_lost_move(Item& item, const Sent& sent, const Remote& remote) {
   if (remote.place == restored) return item.sent.push_back(sent);
   item.synced->place = sent.place;
 }
+
+void mark_overtaken(Item& item) { item.synced->content = item.synced->digest = kNoVersion; }
 
 bool is_overtaken(const Item& item) { return item.synced && item.synced->digest == kNoVersion; }
 
@@ -130,6 +132,12 @@ void delete_again_if_replaced(Tree& tree, const std::string& id) {
   if (!successor || (!successor->synced && successor->sent.empty())) return;
   Item deleted = *file;
   deleted.synced = base_of(*file->remote);
+  // A lost file in its place comes back as an edit of it.
+  if (successor->kind == Kind::file && is_lost_node(*successor)) {
+    deleted.sent.push_back(successor->sent.front());
+    deleted.sent.back().change = Sent::Change::update_again;
+    if (successor->local->place == file->remote->place) return tree.transfer_local(*successor, std::move(deleted));
+  }
   tree.save(std::move(deleted));
 }
 

@@ -23,7 +23,8 @@ bool is_lost_node(const Item& item);
 // Of two lost versions, the later follows the earlier without a conflict.
 void review_lost_content(Item& item, const Sent& sent, const Remote& remote);
 void review_lost_move(Item& item, const Sent& sent, const Remote& remote);
-// Whether the local file is a lost version that another has overtaken.
+// The local file is a lost version that another has overtaken. Both sides then count as edited.
+void mark_overtaken(Item& item);
 bool is_overtaken(const Item& item);
 // For a merge base that is kept, whose content id the restored disk may have used again.
 void forget_reused_content(Item& item);
