@@ -30,28 +30,35 @@ Table drive_table(const Session& session, const boost::json::object& body) {
   return table;
 }
 
-// `name` is any of the forms that the server accepts.
-std::uint64_t pending_copies(const boost::json::object& body, const std::string& name) {
+// `name` is any of the forms that the server accepts. A replaced drive is meant only if no other has that name.
+boost::json::object drive_named(const boost::json::object& body, const std::string& name) {
+  boost::json::object found;
   for (const auto& item : list_of(body, "items")) {
     if (!item.is_object()) continue;
     const auto& drive = item.get_object();
     const std::string by_path = text_of(drive, "node") + ":" + text_of(drive, "path");
     const bool is_meant = name == text_of(drive, "name") || name == text_of(drive, "id") || name == by_path;
-    if (is_meant && drive.contains("pendingMetadataCopies")) return number_of(drive, "pendingMetadataCopies");
+    if (is_meant && (found.empty() || text_of(drive, "state") != "out")) found = drive;
   }
-  return 0;
+  return found;
 }
 
-int wait_for_metadata_copies(Session& session, const std::string& drive) {
+using FindDrive = std::function<boost::json::object(const boost::json::object& body)>;
+
+int wait_for_metadata_copies(Session& session, const FindDrive& find, bool is_new) {
+  // A new drive is down until its node has reported it, and the count is of the time before.
+  const auto is_awaited = [&](const boost::json::object& body) { return is_new && text_of(find(body), "state") == "down"; };
+  const auto pending = [&](const boost::json::object& body) { return number_of(find(body), "pendingMetadataCopies"); };
   Followed followed;
   followed.path = "drives";
-  followed.what = "copying the metadata off " + drive;
+  followed.what = is_new ? "taking the new drive into service" : "copying the metadata";
   followed.command = "gabion admin cluster status";
-  followed.line = [drive](const boost::json::object& body) {
-    return fmt::format("metadata copies still to make, on drives with enough free space: {}", pending_copies(body, drive));
+  followed.line = [&](const boost::json::object& body) -> std::string {
+    if (is_awaited(body)) return "waiting for the new drive to be up";
+    return fmt::format("metadata copies still to make, on drives with enough free space: {}", pending(body));
   };
-  followed.end = [drive](const boost::json::object& body) -> std::optional<int> {
-    if (pending_copies(body, drive) != 0) return std::nullopt;
+  followed.end = [&](const boost::json::object& body) -> std::optional<int> {
+    if (is_awaited(body) || pending(body) != 0) return std::nullopt;
     return static_cast<int>(Exit::ok);
   };
   return follow(session, followed);
@@ -69,7 +76,8 @@ int drive_change(Session& session, Verb verb, const std::string& drive) {
   change["kind"] = word + "-drive";
   change["drive"] = drive;
   std::function<int()> wait_also;
-  if (verb == Verb::drain) wait_also = [&] { return wait_for_metadata_copies(session, drive); };
+  const auto find = [&](const boost::json::object& body) { return drive_named(body, drive); };
+  if (verb == Verb::drain || verb == Verb::undrain) wait_also = [&] { return wait_for_metadata_copies(session, find, false); };
   return make_change(session, std::move(change), fmt::format("gabion admin drive {} {}", word, drive), wait_also);
 }
 
@@ -78,7 +86,9 @@ int drive_add(Session& session, const std::string& node, const std::string& path
   change["kind"] = "add-drive";
   change["node"] = node;
   change["path"] = path;
-  return make_change(session, std::move(change), fmt::format("gabion admin drive add {} {}", node, path));
+  const auto find = [&](const boost::json::object& body) { return drive_named(body, node + ":" + path); };
+  return make_change(session, std::move(change), fmt::format("gabion admin drive add {} {}", node, path),
+                     [&] { return wait_for_metadata_copies(session, find, true); });
 }
 
 int drive_weight(Session& session, const std::string& drive, const std::string& size) {
@@ -100,7 +110,13 @@ int drive_replace(Session& session, const std::string& drive, const std::string&
   change["kind"] = "replace-drive";
   change["drive"] = drive;
   change["path"] = path;
-  return make_change(session, std::move(change), fmt::format("gabion admin drive replace {} --with {}", drive, path));
+  const auto find = [&](const boost::json::object& body) {
+    const std::size_t end = drive.find_first_of("/:");  // an id does not name its node
+    const std::string node = end == std::string::npos ? text_of(drive_named(body, drive), "node") : drive.substr(0, end);
+    return drive_named(body, node + ":" + path);
+  };
+  return make_change(session, std::move(change), fmt::format("gabion admin drive replace {} --with {}", drive, path),
+                     [&] { return wait_for_metadata_copies(session, find, true); });
 }
 
 }  // namespace gabion::admin

@@ -31,6 +31,25 @@ std::string ring_head(const boost::json::object& body) {
   return out;
 }
 
+// A rebalance may widen the class, and nodes then keep more copies of the metadata on their data drives.
+int wait_for_further_copies(Session& session) {
+  Followed followed;
+  followed.path = "drives";
+  followed.what = "copying the metadata";
+  followed.command = "gabion admin cluster status";
+  followed.line = [what = followed.what](const boost::json::object&) { return what; };
+  followed.end = [](const boost::json::object& body) -> std::optional<int> {
+    const auto is_pending = [](const boost::json::value& item) {
+      const auto* const drive = item.if_object();
+      if (drive == nullptr || text_of(*drive, "state") != "up" || flag_of(*drive, "metadataOnly")) return false;
+      return number_of(*drive, "pendingMetadataCopies") != 0;
+    };
+    if (std::ranges::any_of(list_of(body, "items"), is_pending)) return std::nullopt;
+    return static_cast<int>(Exit::ok);
+  };
+  return follow(session, followed);
+}
+
 }  // namespace
 
 int ring_show(Session& session) {
@@ -48,7 +67,7 @@ int ring_rebalance(Session& session, std::uint32_t partitions) {
     change["partitions"] = partitions;
     command += fmt::format(" --partitions {}", partitions);
   }
-  return make_change(session, std::move(change), command);
+  return make_change(session, std::move(change), command, [&] { return wait_for_further_copies(session); });
 }
 
 }  // namespace gabion::admin

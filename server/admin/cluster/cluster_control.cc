@@ -40,6 +40,20 @@ constexpr Duration kHeartbeatWait = std::chrono::seconds(3);
 constexpr Duration kHeartbeatPoll = std::chrono::milliseconds(50);
 constexpr Duration kMemberPatience = std::chrono::seconds(1);
 
+// `view` shows the drive as draining. A data drive may drain without room for the metadata, because its shards can still move.
+Result<void> check_pending_copies(const ClusterView& view, const DriveId& id, ChangeKind kind, Plan& plan) {
+  const auto drive = std::ranges::find(view.drives, id, &DriveView::id);
+  if (drive == view.drives.end() || drive->pending_metadata_copies == 0) return {};
+  for (const Problem& problem : view.reported) {
+    if (problem.code != "METADATA_DRIVE_FULL" || !problem.message.ends_with(" " + drive->name)) continue;
+    plan.warnings.push_back(problem.message + ": " + problem.action);
+    if (kind == ChangeKind::remove_drive || drive->metadata_only) return Error(Errc::denied, plan.warnings.back());
+  }
+  if (kind != ChangeKind::remove_drive) return {};
+  return Error(Errc::denied, fmt::format("the drain of {} has not ended: wait until {} is up and has copied the metadata",
+                                         drive->name, gabion::to_string(drive->node)));
+}
+
 void drop_expired(ClusterState& state, WallMicros now) {
   for (int i = state.tokens_size(); i-- > 0;) {
     if (state.tokens(i).expires_us() <= now) state.mutable_tokens()->DeleteSubrange(i, 1);
@@ -393,6 +407,13 @@ task<Result<PlannedChange>> NodeClusterControl::planned(Context ctx, metadata::M
   if (change.kind == ChangeKind::remove_class && options_.tenants != nullptr) {
     CO_TRY(const auto missing, co_await missing_classes(*options_.metadata, *options_.tenants, ctx, out.state));
     for (const Problem& problem : missing) out.plan.warnings.push_back("afterwards, " + problem.message);
+  }
+  if (change.kind == ChangeKind::drain_drive || change.kind == ChangeKind::remove_drive) {
+    auto draining = current;
+    if (change.kind == ChangeKind::drain_drive) draining.state = out.state;
+    CO_TRY(const ClusterView seen, view_of_state(draining, options_.reports(), {}, leader(), options_.clock->wall()));
+    CO_TRY(const DriveId id, find_drive_named(current.state, change.drive));
+    CO_CHECK(check_pending_copies(seen, id, change.kind, out.plan));
   }
   CO_CHECK(co_await check_data_loss(ctx, current.state, change, out));
   co_return out;

@@ -267,7 +267,7 @@ Result<void> check_metadata_stays(const ClusterState& state, const Change& chang
   if (copies >= cluster::metadata_copies_for(state, NodeId{drive->node()})) return {};
   const std::string node = to_string(NodeId{drive->node()});
   const std::string remedy = state.level() >= metadata::kLevelHardDisks
-                                 ? "wait until " + node + " has copied it"
+                                 ? "wait until " + node + " has copied it, which needs drives that are up and have room"
                                  : "restart " + node + " with all its drives to copy it";
   std::string effect = fmt::format("{} holds a copy of the metadata, and {} of the drives that stay do: {}",
                                    cluster::drive_name(*drive), copies, remedy);

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "common/pki/server_certificate.h"
+#include "common/text.h"
 #include "common/typed.h"
 #include "metadata/cluster/absences.h"
 #include "metadata/cluster/layout.h"
@@ -88,23 +89,82 @@ void add_slow_drives(const NodeReport* report, std::vector<Problem>& problems) {
   }
 }
 
-// Nodes of earlier levels make these copies only when they start, so there is nothing to wait for.
-std::size_t pending_metadata_copies(const ClusterState& state, const metadata::DriveInfo& drive, const NodeReport* report) {
-  if (!drive.draining() || drive.out() || state.level() < metadata::kLevelHardDisks) return 0;
-  const std::size_t wanted = cluster::metadata_copies_for(state, NodeId{drive.node()});
-  if (report == nullptr || report->drives.empty()) return drive.metadata_only() ? wanted : 0;
-  bool is_copy_leaving = false;
-  std::size_t copies = 0, possible = 0;
-  for (const DriveReport& each : report->drives) {
-    const metadata::DriveInfo* const info = cluster::find_drive(state, each.id);
-    if (info == nullptr || !each.holds_log) continue;
-    is_copy_leaving |= drive.metadata_only() || (info->id() == drive.id() && *each.holds_log);
-    if (info->draining() || info->out() || !each.up) continue;
-    ++possible;
-    copies += *each.holds_log ? 1 : 0;
+// The rule by which a node chooses a drive for a copy, in storage_metadata_drives.cc.
+std::uint64_t room_for_a_copy(const NodeReport& report) {
+  std::uint64_t room = 64 * MiB;
+  for (const DriveReport& drive : report.drives) room = std::max(room, 2 * drive.metadata);
+  return room;
+}
+
+const DriveReport* report_of(const NodeReport& report, const metadata::DriveInfo& drive) {
+  const auto found = std::ranges::find_if(report.drives, [&](const DriveReport& each) { return each.id.raw() == drive.id(); });
+  return found == report.drives.end() ? nullptr : &*found;
+}
+
+// The drives of a node that are neither draining nor out.
+struct StayingDrives {
+  std::size_t all = 0, up = 0, with_copy = 0;
+  std::size_t with_room = 0;  // they have no whole copy, and can get one
+};
+
+StayingDrives staying_drives(const ClusterState& state, const NodeReport& report) {
+  const std::uint64_t room = room_for_a_copy(report);
+  StayingDrives out;
+  for (const metadata::DriveInfo& info : state.drives()) {
+    if (NodeId{info.node()} != report.node || info.draining() || info.out()) continue;
+    ++out.all;
+    const DriveReport* const drive = report_of(report, info);
+    if (drive == nullptr || !drive->up) continue;
+    ++out.up;
+    const std::uint64_t sharing = drive->capacity == 0 ? 1 : drive->size / drive->capacity;
+    if (drive->holds_log.value_or(false))
+      ++out.with_copy;
+    else if (drive->available * sharing + drive->metadata > room)
+      ++out.with_room;
   }
-  const std::size_t goal = std::clamp<std::size_t>(possible, 1, wanted);
-  return is_copy_leaving ? goal - std::min(goal, copies) : 0;
+  return out;
+}
+
+// The copies that a node is going to make. While a drive is sick, it makes only those that writes need.
+std::size_t copies_under_way(const ClusterState& state, const NodeReport& report) {
+  const StayingDrives staying = staying_drives(state, report);
+  const auto copying = static_cast<std::size_t>(std::ranges::count_if(report.full_metadata_drives, &FullDriveView::copying));
+  const bool is_any_sick =
+      staying.up < staying.all || !report.slow_drives.empty() || copying < report.full_metadata_drives.size();
+  std::size_t goal = cluster::metadata_copies_for(state, report.node);
+  if (is_any_sick) goal = std::min<std::size_t>(goal, state.nodes_size() == 1 ? 2 : 1);
+  const std::size_t missing = goal - std::min(goal, staying.with_copy + report.failed_copies.size());
+  return std::max(copying, std::min(missing, staying.with_room));
+}
+
+// The copies to make before a draining drive may be removed, or before a drive that stays is fully in service.
+// Nodes of earlier levels make them only when they start, so there is nothing to wait for.
+std::size_t pending_metadata_copies(const ClusterState& state, const metadata::DriveInfo& drive, const NodeReport* report) {
+  const metadata::NodeInfo* const node = cluster::find_node(state, NodeId{drive.node()});
+  if (node == nullptr || node->out() || drive.out() || state.level() < metadata::kLevelHardDisks) return 0;
+  const std::size_t wanted = cluster::metadata_copies_for(state, NodeId{drive.node()});
+  if (report == nullptr || report->drives.empty()) return node->metadata() && drive.draining() ? wanted : 0;
+  if (!report->drives.front().holds_log) return 0;  // the node has no metadata
+  const DriveReport* const own = report_of(*report, drive);
+  const bool has_copy = own != nullptr && own->holds_log.value_or(false);
+  if (!drive.draining()) {
+    if (drive.metadata_only()) return has_copy ? 0 : 1;
+    return report->up ? copies_under_way(state, *report) : 0;
+  }
+  if (!drive.metadata_only() && !has_copy) return 0;
+  const StayingDrives staying = staying_drives(state, *report);
+  const std::size_t goal = std::clamp<std::size_t>(staying.up, 1, wanted);
+  return goal - std::min(goal, staying.with_copy);
+}
+
+void add_stuck_drain(const ClusterState& state, const metadata::DriveInfo& drive, const NodeReport* report,
+                     std::vector<Problem>& problems) {
+  if (!drive.draining() || report == nullptr || !report->up || report->drives.empty()) return;
+  if (pending_metadata_copies(state, drive, report) <= staying_drives(state, *report).with_room) return;
+  problems.push_back({Health::warn, "METADATA_DRIVE_FULL",
+                      fmt::format("too few drives have room to take the metadata from {}", cluster::drive_name(drive)),
+                      fmt::format("free space on the other drives of {}, or add drives; a copy needs {}",
+                                  to_string(report->node), format_size(room_for_a_copy(*report)))});
 }
 
 DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info, const NodeReport* report) {
@@ -286,6 +346,7 @@ Result<ClusterView> view_of_state(const metadata::Metadata::VersionedClusterStat
   for (const auto& node : state.nodes()) out.nodes.push_back(node_view(state, node, report_of(reports, node.id())));
   for (const auto& node : state.nodes()) add_failed_copies(report_of(reports, node.id()), out.reported);
   for (const auto& node : state.nodes()) add_slow_drives(report_of(reports, node.id()), out.reported);
+  for (const auto& drive : state.drives()) add_stuck_drain(state, drive, report_of(reports, drive.node()), out.reported);
   for (const auto& drive : state.drives()) out.drives.push_back(drive_view(state, drive, report_of(reports, drive.node())));
   for (const auto& job : state.jobs()) {
     out.jobs.push_back(job_view(job, reports, now));
