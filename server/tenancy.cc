@@ -23,6 +23,9 @@ Tenancy::Tenancy(Needs needs) : needs_(std::move(needs)) {
   directory.master = needs_.secrets.master_key;
   directory.root_key = needs_.secrets.access_key;
   directory.root_secret = needs_.secrets.secret_key;
+  // A revocation holds on every node after a second. The interval and kLagMax are less, so requests rarely have to catch up.
+  directory.patience = std::chrono::seconds(1);
+  directory.interval = std::chrono::milliseconds(200);
   directory.clock = &needs_.clock;
   directory.executor = needs_.executor;
   directory.others = needs_.other_record;

@@ -1,5 +1,7 @@
 #include "gateway/iam/directory.h"
 
+#include <algorithm>
+
 #include "common/check.h"
 #include "common/log.h"
 #include "common/text.h"
@@ -12,6 +14,7 @@ namespace {
 
 constexpr std::size_t kPage = 1000;
 constexpr Duration kReadingMax = std::chrono::seconds(2);
+constexpr Duration kShortOutage = std::chrono::seconds(5);  // such as an election
 // Group 0 is not written to for every request: what other gateways tell of a key's last use may be as old as this.
 constexpr WallMicros kUseGrain = 15 * 60'000'000ull;
 constexpr Duration kUsesInterval = std::chrono::minutes(1);
@@ -30,7 +33,7 @@ Directory::Directory(Options options)
       box_(options_.master),
       root_{options_.root_key, options_.root_secret, root_of(std::string(kDefaultTenant)), std::make_shared<LastUse>()},
       snapshot_(std::make_shared<const Snapshot>()),
-      heard_((options_.clock->now() - 2 * options_.patience).time_since_epoch().count()) {
+      heard_((options_.clock->now() - options_.patience - kShortOutage).time_since_epoch().count()) {
   GABION_CHECK(options_.metadata != nullptr && options_.executor, "an option is missing");
   data_.emplace(kDefaultTenant, default_tenant());
   changed_.emplace(kDefaultTenant);
@@ -147,7 +150,18 @@ std::uint64_t Directory::tenants_revision() const { return snapshot_.load()->ten
 
 // --- Following ---
 
-task<Result<void>> Directory::catch_up(Context) { return run_on(options_.executor, catch_up_here()); }
+// Requests that arrive early in an outage wait for its end. Later ones fail after one attempt.
+task<Result<void>> Directory::catch_up(Context ctx) {
+  Clock& clock = *options_.clock;
+  const TimePoint heard{Duration(heard_.load(std::memory_order_acquire))};
+  const bool may_retry = !current() && clock.now() - heard < kShortOutage;
+  const TimePoint give_up = std::min(ctx.deadline, clock.now() + kShortOutage);
+  for (;;) {
+    auto outcome = co_await run_on(options_.executor, catch_up_here());
+    if (outcome || !may_retry || clock.now() >= give_up) co_return outcome;
+    co_await clock.sleep(options_.interval);
+  }
+}
 
 // One reading at a time, for all who wait: so it has a deadline of its own, not that of who came first. One that began before the
 // call may have missed what it is called for.
