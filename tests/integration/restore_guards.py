@@ -140,6 +140,20 @@ def taken_from_a_share_before_another_loss(site):
     resent_and_taken_from_a_share(site, is_lost_again=True)
 
 
+def taken_from_a_share_after_an_attack(site):
+    site.disk.fill({**GOOD, "docs/hr/file": b"secret"})
+    share, guest = share_docs(site)
+    idle, editing = (site.computer(disk=share, key=guest) for _ in range(2))
+    then = site.point()
+    change(site, idle, editing)
+    editing.write({"hr/file": b"edited", "hr/new": b"new"})
+    site.recover(site.repository, "--at", then)
+    site.disk.move("docs/hr", "hr")
+    idle.sync()
+    editing.says("gabion-sync include", "run", "--once", code=1)
+    site.check_settled({**GOOD, "hr/file": b"secret"})
+
+
 def check_overlaps_are_refused(site, restore):
     site.disk.fill(GOOD)
     (share, guest), root = share_docs(site), site.tenant.root
@@ -269,7 +283,7 @@ def repository_as_of(site):
 CASES = (holders_connect_first, move_is_left_out, move_is_undone_in_place, move_is_lost_twice, overlaps_after_a_recovery,
          overlaps_after_a_restore_in_place, one_copy_after_a_false_alarm, one_copy_of_a_lost_version, old_servers_return,
          rehearsal_is_reached, repository_as_of, move_is_undone_in_a_share, resent_and_undone,
-         resent_and_taken_from_a_share, taken_from_a_share_before_another_loss)
+         resent_and_taken_from_a_share, taken_from_a_share_before_another_loss, taken_from_a_share_after_an_attack)
 
 need_mounts()
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:]))

@@ -289,6 +289,8 @@ void RemoteObserver::rebase(const std::vector<RemoteNode>& nodes, const RestoreP
     if (!before || !before->remote || !after->synced) continue;
     Item item = *after;
     rebase_on_restore(item, *before->remote, later, clock_.wall());
+    // This is the present state, so the node may have left after the restore.
+    if (!item.remote && restore.cursor.empty()) note_unknown_fate(item);
     if (is_lost_node(item) || std::ranges::any_of(item.sent, &Sent::updates)) remember_lost(tree_.store(), *after->synced);
     if (item != *after) tree_.save(std::move(item));
   }
