@@ -62,12 +62,12 @@ class Audience {
     std::size_t count = 0;
     for (const auto& [key, user] : tenant_.data().users.all()) {
       const iam::IdentityPtr who = tenant_.identity(user->id());
-      if (!who || who->id == request_.bucket.record.home_of() || !is_admitted(who)) continue;
+      if (!who || who->id == request_.bucket.record.home_of() || !(is_admitted(who) || may_list(who))) continue;
       if (who->id != request_.identity->id && (role_ != objects::ROLE_MANAGER || ++count > kNamedPeopleMax)) {
         unnamed_.insert(who->id);
       } else {
         const objects::Role writer = allows(who, "s3:PutBucketAcl", {}) ? objects::ROLE_MANAGER : objects::ROLE_EDITOR;
-        add_grant(who->id, allows(who, "s3:PutObject", probe()) ? writer : objects::ROLE_READER, "policy");
+        add_grant(who->id, may_change(who) ? writer : objects::ROLE_READER, "policy");
       }
     }
   }
@@ -83,6 +83,16 @@ class Audience {
 
  private:
   bool is_admitted(const iam::IdentityPtr& who) { return readers_.admits(who, entry_.path(), entry_.version()); }
+
+  bool may_list(const iam::IdentityPtr& who) {
+    const objects::StatedFact prefix(trial_, "s3:prefix", request_.bucket.full_key(entry_.path()));
+    return entry_.state().is_folder() && allows(who, "s3:ListBucket", {});
+  }
+
+  bool may_change(const iam::IdentityPtr& who) {
+    constexpr std::string_view kActions[] = {"s3:PutObject", "s3:DeleteObject", "s3:DeleteObjectVersion"};
+    return std::ranges::any_of(kActions, [&](std::string_view action) { return allows(who, action, probe()); });
+  }
 
   void add_outsiders(json::object& out) {
     const bool is_public = is_admitted(nullptr);

@@ -10,7 +10,8 @@
 namespace gabion::gateway::disk {
 namespace {
 
-constexpr std::string_view kReadingActions[] = {"s3:GetObject", "s3:GetObjectVersion"};
+constexpr std::string_view kFileActions[] = {"s3:GetObject", "s3:GetObjectVersion", "s3:PutObject", "s3:DeleteObject",
+                                             "s3:DeleteObjectVersion"};
 
 // Another tenant decides by itself which of its users get what it is granted, so a root stands for them. nullptr for a principal
 // that is no user, role or other tenant.
@@ -41,7 +42,7 @@ PolicyReaders::PolicyReaders(const objects::Layer& layer, const objects::Call& c
   const auto add = [&](const iam::IdentityPtr& who) {
     const policy::Caller caller = who ? policy::Caller{who->tenant, who->principals, who->account, {}, {}} : policy::Caller();
     const auto may_allow = [&](std::string_view action) { return call.bucket.policy->may_allow(action, caller); };
-    if (std::ranges::any_of(kReadingActions, may_allow)) candidates_.push_back(who);
+    if (std::ranges::any_of(kFileActions, may_allow)) candidates_.push_back(who);
   };
   add(nullptr);
   std::set<std::string> known(call.identity->principals.begin(), call.identity->principals.end());
@@ -54,7 +55,7 @@ PolicyReaders::PolicyReaders(const objects::Layer& layer, const objects::Call& c
 bool PolicyReaders::admits(iam::IdentityPtr who, const std::string& path, const metadata::Version& version) {
   const std::string key = call_.bucket.full_key(path) + (path.empty() || path.ends_with('/') ? "_" : "");
   trial_.identity = std::move(who);
-  return std::ranges::any_of(kReadingActions,
+  return std::ranges::any_of(kFileActions,
                              [&](std::string_view action) { return layer_.objects.allows(trial_, action, key, &version); });
 }
 

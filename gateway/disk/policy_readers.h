@@ -1,5 +1,5 @@
-// PolicyReaders tells whom the bucket policy of a disk lets read a file, by asking as each principal that it names. It belongs to
-// one request, which must outlive it.
+// PolicyReaders tells whom the bucket policy of a disk lets read or change a file, by asking as each principal that it names. It
+// belongs to one request, which must outlive it.
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@ class PolicyReaders {
  public:
   PolicyReaders(const objects::Layer& layer, const objects::Call& call);
 
-  // Those but the caller whom some statement lets read something. nullptr is an anonymous caller.
+  // Those but the caller whom some statement lets read or change something. nullptr is an anonymous caller.
   const std::vector<iam::IdentityPtr>& candidates() const { return candidates_; }
   // By policies alone, from the caller's address. `path` is as the caller sees it. Any name stands for the files of a folder.
   bool admits(iam::IdentityPtr who, const std::string& path, const metadata::Version& version);

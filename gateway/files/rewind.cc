@@ -5,6 +5,8 @@
 #include <span>
 #include <unordered_set>
 
+#include "common/crypto/digest.h"
+#include "gateway/files/buried.h"
 #include "gateway/files/steps.h"
 #include "gateway/objects/aside_names.h"
 #include "gateway/objects/versions.h"
@@ -32,6 +34,7 @@ struct NodeRewind {
   const std::string& node;
   const std::unordered_set<std::string_view>& planned;  // the nodes that have a step
   const objects::DenyRules& denials;
+  const DeleteOptions& removal;
 
   Outcome<> check_denials(const std::string& from, const std::string& to) const {
     if (from == to || !denials.would_escape(from, to)) return {};
@@ -54,8 +57,7 @@ struct NodeRewind {
     const auto then = plan.state(node, Time::then);
     CO_TRY(const auto now, co_await find_live(layer, call, objects::NodeRef::by_id(node)));
     if (!then) {
-      const DeleteOptions plain;
-      if (now) CO_CHECK(co_await remove(layer, call, *now, plain));
+      if (now) CO_CHECK(co_await remove(layer, call, *now, removal));
       co_return Outcome<>();
     }
     CO_TRY(const auto parent, co_await find_live(layer, call, objects::NodeRef::by_id(then->parent())));
@@ -111,6 +113,11 @@ struct NodeRewind {
     CO_TRY(const auto content, co_await layer.trees.find_content(call, then));
     if (!content) co_return Failure(s3::kNoSuchVersion, "The version of that moment is no longer kept.");
     CO_CHECK(check_denials(content->path(), path));
+    if (!revision && content->path() != path) {
+      CO_TRY(const auto back, co_await bring_back(content->path(), path));
+      if (back && back->entry().content() == then.content()) co_return Outcome<>();
+      if (back) co_return co_await restore_content(then, path, back->sequence());
+    }
     if (!revision && content->path() == path) {
       CO_TRY(const bool done, co_await undelete(then, path));
       if (done) co_return Outcome<>();
@@ -126,6 +133,33 @@ struct NodeRewind {
     // Another step has moved the version since it was found.
     if (!copied) co_return copied.error().code == &s3::kNoSuchVersion ? Failure(objects::kNodeMoved) : copied.error();
     co_return Outcome<>();
+  }
+
+  // Takes the file out of the trash at another path, with its history. Absent if it is not there, or the caller may only copy it.
+  task<Outcome<std::optional<metadata::Version>>> bring_back(const std::string& from, const std::string& path) const {
+    std::optional<metadata::Version> back;
+    if (!layer.trees.lists_buried()) co_return back;
+    const auto file = co_await find_deleted(from);
+    Outcome<metadata::Version> moved = file ? Failure(s3::kNoSuchKey) : file.error();
+    if (file) moved = co_await layer.trees.restore_buried(call, *file, path);
+    if (!moved && moved.error().code != &s3::kAccessDenied && moved.error().code != &s3::kNoSuchKey) co_return moved.error();
+    if (moved) back = *std::move(moved);
+    co_return back;
+  }
+
+  // Another step may bury it, or uncover it, between the reads.
+  task<Outcome<Entry>> find_deleted(const std::string& path) const {
+    const auto ref = objects::NodeRef::by_path(path);
+    const objects::PageQuery first({}, 1);
+    for (int attempt = 0; attempt < 2; ++attempt) {
+      CO_TRY(const objects::EntryPage page, co_await layer.trees.children_with_deleted(call, ref, first));
+      if (page.subject.has_marker() && page.subject.state().node() == node) co_return page.subject;
+      CO_TRY(const auto buried, co_await find_buried(layer, call, path));
+      for (const BuriedFile& file : buried) {
+        if (file.entry.state().node() == node) co_return file.entry;
+      }
+    }
+    co_return Failure(s3::kNoSuchKey);
   }
 
   // Unlike a copy, this needs no room in the quota. False: the wanted version is not the one that the trash would bring back.
@@ -156,6 +190,8 @@ class Rewind {
     const std::string probe = scope.path() + "x";
     if (!options.preview && !layer_.objects.allows(call_, "s3:PutObject", probe)) co_return Failure(s3::kAccessDenied);
     report_.undo = options.cursor;
+    // One deletion, also if it is repeated, so that a folder and its contents are one item of the trash.
+    removal_.deletion = sha256(as_bytes(options.cursor)).substr(0, objects::kNodeIdBytes);
     CO_CHECK(co_await load());
     const std::vector<RewindPlan::Step> steps = plan_.steps(scope.state().node());
     describe(steps);
@@ -250,7 +286,7 @@ class Rewind {
     if (!alive) client_ = std::move(alive);
     std::string path = path_of(step);
     const auto work = [&](const Call& call) -> task<Outcome<>> {
-      const NodeRewind one{layer_, call, plan_, *step.node, planned_, denials_};
+      const NodeRewind one{layer_, call, plan_, *step.node, planned_, denials_, removal_};
       co_return co_await one.run();
     };
     const auto result = co_await run_step(layer_, call_, disk_of(call_), objects::Step("RewindNode", "PUT", {}, path), work);
@@ -262,6 +298,7 @@ class Rewind {
   RewindBudget& budget_;
   const objects::DenyRules& denials_;
   std::size_t charged_ = 0;
+  DeleteOptions removal_;
   RewindPlan plan_;
   std::unordered_set<std::string_view> planned_;
   RewindReport report_;

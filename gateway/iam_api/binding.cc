@@ -4,6 +4,7 @@
 
 #include "gateway/iam/provisioning.h"
 #include "gateway/iam_api/sign_outs.h"
+#include "gateway/ldap/denials.h"
 #include "gateway/ldap/service.h"
 
 namespace gabion::gateway::iam::api {
@@ -59,6 +60,22 @@ Result<std::string> release_identity(TenantData& data, const User& user, const B
   return name;
 }
 
+// Keeping such a group could keep another person's rights, so an administrator decides.
+Result<void> check_no_deny_ends(const TenantData& data, const User& user) {
+  for (const std::string& name : user.groups()) {
+    const Group* const group = data.groups.find(name);
+    if (group == nullptr || !ldap::has_deny(data, *group)) continue;
+    const auto record = std::ranges::find(user.mapped_groups(), group->id(), &MappedGroup::group);
+    if (record == user.mapped_groups().end() || record->was_member()) continue;
+    return Error(Errc::conflict,
+                 fmt::format("the Deny of the group {0} would end for {1} and the user's links; disable the user, "
+                             "run `gabion admin group remove {0} {1}`, and repeat this. To keep the Deny, add the "
+                             "user to the group again before you enable it",
+                             name, user.name()));
+  }
+  return {};
+}
+
 // Takes back the groups and the display name that the user has from its entry, which may be another person's.
 void undo_directory_entry(const TenantData& data, User& user) {
   for (const auto& [key, group] : data.groups.all()) {
@@ -77,6 +94,7 @@ Result<std::string> apply_binding(TenantData& data, const std::string& name, con
   if (data.users.find(name) == nullptr) return Error(Errc::not_found, fmt::format("there is no user named '{}'", name));
   const bool has_left = data.users.find(name)->disabled_by_directory();
   const bool had_entry = is_directory_user(data.tenant, *data.users.find(name));
+  if (had_entry && binding.source == Binding::Source::local) TRY_OK(check_no_deny_ends(data, *data.users.find(name)));
   TRY(User* const user, unbind(data, name, now));
   if (had_entry && binding.source != Binding::Source::openid) undo_directory_entry(data, *user);
   if (binding.source == Binding::Source::local) return std::string();

@@ -75,7 +75,7 @@ task<Result<std::string>> enroll_user(const Backend& backend, Context ctx, std::
   const auto found = co_await backend.ldap->find(tenant, typed);
   if (!found) {
     log_search_failure(tenant_name, found.error());
-    co_return directory_down();
+    co_return found.error().code == Errc::conflict ? found.error() : directory_down();
   }
   const std::optional<ldap::Person>& person = *found;
   if (!person || person->disabled) co_return name;

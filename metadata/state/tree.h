@@ -99,6 +99,7 @@ class Tree {
 
   Result<Refusal> plan_move(const MoveNode& command, Moving& moving);
   Result<History> read_history(const std::string& key, const std::string& node, std::uint64_t newest = UINT64_MAX);
+  void cover_staying(const std::string& key, History& history);
   void move_history(std::vector<Version>& versions, const std::string& from, const std::string& to, const std::string& node);
   Result<CommandResult> restore_buried(const MoveNode& command);
   void index_content(const std::string& key, Version& version);

@@ -9,6 +9,24 @@
 #include "metadata/state/tree.h"
 
 namespace gabion::metadata::apply {
+namespace {
+
+// When something from `from` came below each folder of `to`. A folder that a rewind has made again has the node of the deleted
+// one.
+std::vector<WallMicros> arrival_times(Transaction& tx, const Step& step, const tree::Walk& from, const tree::Walk& to) {
+  // The journal's order never goes back, so this is after every earlier change, whatever the clock has done.
+  const WallMicros now = std::max(step.time_us, tx.totals().order);
+  std::vector<WallMicros> times;
+  for (std::size_t depth = 0; depth < to.folders.size(); ++depth) {
+    const std::string& above = to.folders[depth].row.entry().node();
+    const bool was_below = depth < from.folders.size() && from.folders[depth].row.entry().node() == above;
+    WallMicros& time = times.emplace_back(was_below ? 0 : now);
+    for (const tree::Walk::Folder& left : from.folders) time = std::max(time, tree::arrival_below(left.row, above));
+  }
+  return times;
+}
+
+}  // namespace
 
 // The noncurrent versions at a file's path.
 struct Tree::History {
@@ -103,15 +121,7 @@ Result<void> Tree::open_target(const MoveNode& command, Moving& moving) {
     moving.aside.clear();
   }
   TRY_OK(open_folders(moving.to, command.key(), moving.source.entry().longest()));
-  // The journal's order never goes back, so this is after every earlier change, whatever the clock has done.
-  const WallMicros now = std::max(step_.time_us, tx_.totals().order);
-  const auto& from = moving.from.folders;
-  for (std::size_t depth = 0; depth < moving.to.folders.size(); ++depth) {
-    const tree::Walk::Folder& above = moving.to.folders[depth];
-    const bool was_below = depth < from.size() && from[depth].key == above.key;
-    WallMicros& time = moving.arrivals.emplace_back(was_below ? 0 : now);
-    for (const tree::Walk::Folder& left : from) time = std::max(time, tree::arrival_below(left.row, above.row.entry().node()));
-  }
+  moving.arrivals = arrival_times(tx_, step_, moving.from, moving.to);
   return {};
 }
 
@@ -127,6 +137,24 @@ void Tree::note_arrivals(const Moving& moving, Version& row) const {
     arrival.set_time_us(time);
   }
   row.mutable_entry()->mutable_arrivals()->Swap(&arrivals);
+}
+
+// What stays behind is deleted: the top row there must be a marker.
+void Tree::cover_staying(const std::string& key, History& history) {
+  if (history.staying && history.staying->delete_marker()) {
+    tx_.erase(Table::objects, keys::version_row(bucket_, key, history.staying->sequence()));
+    history.staying->mutable_entry()->clear_superseded_us();
+    write_row(key, *history.staying);
+  } else if (history.staying) {
+    Version marker;
+    take_sequence(marker);
+    marker.set_delete_marker(true);
+    marker.set_modified_us(step_.time_us);
+    marker.set_owner(history.staying->owner());
+    marker.mutable_entry()->set_node(history.staying->entry().node());
+    write_row(key, marker);
+    ++tx_.totals().objects;
+  }
 }
 
 Result<Version> Tree::move_file(const MoveNode& command, Moving& moving) {
@@ -154,21 +182,7 @@ Result<Version> Tree::move_file(const MoveNode& command, Moving& moving) {
   }
   write_change(std::move(left), moving.from, moving.from.folders.size());
 
-  // What stays behind is deleted: the top row there must be a marker.
-  if (history.staying && history.staying->delete_marker()) {
-    tx_.erase(Table::objects, keys::version_row(bucket_, from, history.staying->sequence()));
-    history.staying->mutable_entry()->clear_superseded_us();
-    write_row(from, *history.staying);
-  } else if (history.staying) {
-    Version marker;
-    take_sequence(marker);
-    marker.set_delete_marker(true);
-    marker.set_modified_us(step_.time_us);
-    marker.set_owner(history.staying->owner());
-    marker.mutable_entry()->set_node(history.staying->entry().node());
-    write_row(from, marker);
-    ++tx_.totals().objects;
-  }
+  cover_staying(from, history);
   move_history(history.moving, from, to, node);
 
   Version moved = moving.source;
@@ -210,7 +224,10 @@ Result<CommandResult> Tree::restore_buried(const MoveNode& command) {
   TRY(const tree::Walk from, walk(tx_, bucket_, command.source()));
   if (from.key.empty()) return refuse(NO_SUCH_KEY);
   Version marker;
-  const std::string marker_row = keys::version_row(bucket_, from.key, command.restored_marker());
+  TRY(const auto top, current_at(from.key));
+  const bool is_top = top && top->sequence() == command.restored_marker() && command.source() != command.key();
+  const std::string marker_row =
+      is_top ? keys::object_row(bucket_, from.key) : keys::version_row(bucket_, from.key, command.restored_marker());
   TRY(const bool has_marker, tx_.read(Table::objects, marker_row, marker));
   if (!has_marker || !marker.delete_marker()) return refuse(NO_SUCH_KEY);
   TRY(History history, read_history(from.key, marker.entry().node(), marker.sequence() - 1));
@@ -229,6 +246,11 @@ Result<CommandResult> Tree::restore_buried(const MoveNode& command) {
   tx_.erase(Table::objects, keys::version_row(bucket_, from.key, restored.sequence()));
   TRY_OK(open_folders(to, command.key(), 0, true));
   TRY(const std::string node, free_node(marker.entry().node()));
+  Moving moving;
+  moving.to = to;
+  moving.arrivals = arrival_times(tx_, step_, from, to);
+  for (Version& version : history.moving) note_arrivals(moving, version);
+  if (is_top) cover_staying(from.key, history);
   move_history(history.moving, from.key, to.key, node);
   take_sequence(restored);
   restored.mutable_entry()->set_node(node);
@@ -237,6 +259,10 @@ Result<CommandResult> Tree::restore_buried(const MoveNode& command) {
   if (target) set_aside(to.key, *target);
   JournalEntry entry = journal_entry(tx_, step_, command.key(), JOURNAL_PUT, restored);
   TRY_OK(set_current(to, command.key(), target ? &*target : nullptr, &restored, std::move(entry)));
+  if (is_top && !history.staying) {
+    TRY(tree::Walk left, walk(tx_, bucket_, command.source()));
+    TRY_OK(count_child(left, command.source(), 0, -1, marker));
+  }
   return result;
 }
 

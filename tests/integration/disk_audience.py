@@ -116,6 +116,13 @@ def reasons(office):
     check_equal(grants(home, DEEP), ([owner], 4), "under a Deny on listing the members")
 
 
+def without_reading(office):
+    for name, action in (("lister", "s3:ListBucket"), ("scanner", "s3:PutObject"), ("sweeper", "s3:DeleteObjectVersion")):
+        office.tenant.user(name, allow(action, "*"))
+    found = {each["name"]: each["role"] for each in office.home.must("GET", "access", path="Work")["grants"] if each["via"] == "policy"}
+    check_equal(found, {"lister": "reader", "scanner": "editor", "sweeper": "editor"}, "users who may not download")
+
+
 def policies(office):
     home, clients = office.home, f"{office.home.name}/Work/Clients/*"
     Tenant(office.server, "partner").user("pat")
@@ -316,7 +323,7 @@ def second_gateway(office):
             check_equal(marked(disk, "Work"), {"Clients": ["link"]}, "at once after a change")
 
 
-CASES = [sharing_marks, reasons, policies, new_shares, arrivals, leaving, administrators, quota, deleted_folder, dead_links,
+CASES = [sharing_marks, reasons, policies, without_reading, new_shares, arrivals, leaving, administrators, quota, deleted_folder, dead_links,
          webdav_names, second_gateway]
 
 

@@ -111,6 +111,45 @@ def restored_file_keeps_its_deny(tenant, disk):
         check_equal([member.s3.get(disk.name, each).status for each in files], [403] * 3, f"reading {files}")
 
 
+def rewind_brings_history(_tenant, disk):
+    def reused(top):
+        disk.delete(f"{top}/P")
+        disk.put(f"{top}/P/s", b"other")
+
+    def moved(top):
+        disk.move(f"{top}/P/s", f"{top}/t")
+        disk.delete(f"{top}/t")
+
+    def buried(top):
+        moved(top)
+        disk.put(f"{top}/t", b"other")
+
+    def edited(top):
+        bury(disk, f"{top}/t", b"other")
+        disk.put(f"{top}/P/s", b"333")
+        moved(top)
+
+    replica = Replica(disk)
+    for change, sizes in ((reused, [2, 1]), (moved, [2, 1]), (buried, [2, 1]), (edited, [2, 3, 2, 1])):
+        path = f"{change.__name__}/P/s"
+        disk.put(path, b"1")
+        node, cursor = disk.put(path, b"22")["id"], disk.head()
+        change(change.__name__)
+        check_equal(disk.must("POST", "rewind", {"cursor": cursor})["failed"], 0, "failures")
+        disk.must("DELETE", "trash", all="true")
+        check_equal([(each["id"], each["size"]) for each in disk.history(path)], [(node, size) for size in sizes], path)
+    replica.catch_up(disk)
+
+
+def rewound_folder_is_one_item(_tenant, disk):
+    cursor = disk.head()
+    disk.fill({"N/a": b"a", "N/s/b": b"b"})
+    before = disk.contents()
+    disk.must("POST", "rewind", {"cursor": cursor})
+    disk.do("restore", path="N/")
+    check_equal((disk.contents(), disk.trash()), (before, []), "the restored folder, and the trash")
+
+
 def folder_outlives_files(tenant, disk):
     tenant.user("member")
     references = {"link": lambda path: disk.must("POST", "links", {"path": path, "access": "download"}),
@@ -150,7 +189,8 @@ def kept_folder_can_be_erased(_tenant, disk):
 
 
 CASES = [unseen_changes_stay, filed_above, name_used_again, erasing_spares_namesakes, restoring_needs_rights,
-         folder_outlives_files, kept_folder_can_be_erased, restored_file_keeps_its_deny]
+         folder_outlives_files, kept_folder_can_be_erased, restored_file_keeps_its_deny, rewind_brings_history,
+         rewound_folder_is_one_item]
 
 
 def body(directory):

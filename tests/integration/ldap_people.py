@@ -294,6 +294,10 @@ def renamed_group_with_deny(office, ldap):
     office.refuses("has a Deny", "ldap", "sync")
     office.command("ldap", "set", *ldap.settings(group=group_dn("new-temps") + "=temps"))
     check(works(device(office, "tim")), "a first sign-in after the correction")
+    office.refuses("Deny of the group temps", "user", "bind", "dan", "--local")
+    for command in ("user disable", "group remove temps", "user bind --local", "group add temps", "user enable"):
+        office.command(*command.split(), "dan")
+    check_equal(office.groups("dan"), ["temps"], "the groups of a user who was detached as advised")
 
 
 def return_after_handover(office, ldap):

@@ -130,7 +130,9 @@ Command random_level_3_change(RandomPaths& paths, const DiskWorld& w, int serial
   TreeRequest request = tree_read(w.disk, TREE_TRASH);
   request.set_with_buried(true);
   const std::vector<TreeEntry> trash = all_entries(w.group, request);
-  const auto buried = std::ranges::find_if(trash, [](const TreeEntry& it) { return it.marker().entry().superseded_us() != 0; });
+  const auto buried = std::ranges::find_if(trash, [&](const TreeEntry& it) {
+    return it.marker().entry().superseded_us() != 0 || (it.has_marker() && paths.chance(10));
+  });
   Command command = random_change(paths, w, serial);
   if (buried != trash.end() && paths.chance(30)) {
     command = move_node(w.disk, buried->path(), paths.chance(40) ? buried->path() : paths.path(false));
