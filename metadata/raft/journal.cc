@@ -170,6 +170,8 @@ task<Result<void>> Journal::begin_segment() {
 task<void> Journal::fail_drive(std::size_t drive, std::string why) {
   const auto turn = co_await turn_.take();
   co_await log_.fail(drive, std::move(why));
+  // A leader without drives may never write again, and its heartbeats would prevent an election.
+  if (!failure_ && log_.healthy_count() == 0) fail(Error(Errc::unavailable, "no drive of the metadata log works"));
 }
 
 task<void> Journal::suspend_drive(std::size_t drive) {

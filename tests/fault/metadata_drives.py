@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import time
 
 from health import codes, survives, wait_settled
 from load import KIB, Load, check_sweep, put_all
@@ -198,6 +199,25 @@ def in_a_cluster(directory):
         node.kill()
 
 
+def idle_leader_loses_both(directory):
+    ssds = make_ssds(directory / "n1")
+    first = founder(directory / "n1", 1)
+    first.arguments += flag(ssds)
+    first.restart()
+    others = [joiner(first, directory / name, 1).start() for name in ("n2", "n3")]
+    wait_moved(first)
+    check(first.s3().create_bucket(BUCKET).ok and first.s3().put(BUCKET, "kept", b"kept").ok, "a PUT failed")
+    time.sleep(5)  # until the usage is saved: any write would reveal the loss
+    for ssd in ssds:
+        shutil.rmtree(ssd)
+    first.wait_log("cannot continue without the drive")
+    check(any("leaves the group" in line for line in first.log_lines()), "a node without a log stays in its group")
+    for node in others:
+        wait_until(lambda node=node: node.s3().get(BUCKET, "kept").body == b"kept", 20, "another node leads", step=0.5)
+    for node in (first, *others):
+        node.kill()
+
+
 def power_cuts(directory):
     with LossyDisk(directory) as disk:
         ssds = make_ssds(disk.path)
@@ -224,7 +244,7 @@ def power_cuts(directory):
 
 
 def body(directory):
-    for part in (new_node, existing_node, other_ssds, in_a_cluster, power_cuts):
+    for part in (new_node, existing_node, other_ssds, in_a_cluster, idle_leader_loses_both, power_cuts):
         say(part.__name__)
         part(directory / part.__name__)
 
