@@ -133,7 +133,8 @@ def rewind_brings_history(_tenant, disk):
     for change, sizes in ((reused, [2, 1]), (moved, [2, 1]), (buried, [2, 1]), (edited, [2, 3, 2, 1])):
         path = f"{change.__name__}/P/s"
         disk.put(path, b"1")
-        node, cursor = disk.put(path, b"22")["id"], disk.head()
+        disk.put(path, b"22")
+        node, cursor = disk.entry(path)["id"], disk.head()
         change(change.__name__)
         check_equal(disk.must("POST", "rewind", {"cursor": cursor})["failed"], 0, "failures")
         disk.must("DELETE", "trash", all="true")

@@ -111,7 +111,8 @@ def rewound_folder(w):
     disk = member(w, "editor", deny("s3:*", f"{w.disk.name}/hr/*"))
     report = w.disk.must("POST", "rewind", {"cursor": cursor})
     check_equal((report["failed"], w.disk.contents()), (0, {"hr/": None}), "the rewound disk")
-    (path,) = [item["path"] for item in w.disk.trash() if item["kind"] == "file"]
+    (path,) = [item["path"] + "pay" for item in w.disk.trash() if "(rewound " in item["path"]]
+    check_equal(reads(w, member(w, "editor"), path, revision), ALL_WAYS, "what a member without a Deny reads in the trash")
     check_equal(reads(w, disk, path, revision), [], f"reading {path}")
     w.disk.must("POST", "rewind", {"cursor": report["undo"]})
     check_equal(w.disk.read("hr/pay"), SECRET, "the file after undoing the rewind")
