@@ -36,6 +36,8 @@ std::string conflict_label(WallMicros at, std::string_view device) {
   return fmt::format("conflict {}-{}-{} {} {}", time.substr(0, 4), time.substr(4, 2), time.substr(6, 2), time.substr(9, 6), name);
 }
 
-bool is_conflict_name(std::string_view name) { return name.find(" (conflict 2") != std::string_view::npos; }
+bool is_conflict_name(std::string_view name) {
+  return name.find(" (conflict 2") != std::string_view::npos || name.find("_(conflict_2") != std::string_view::npos;
+}
 
 }  // namespace gabion::sync

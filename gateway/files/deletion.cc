@@ -62,6 +62,18 @@ struct Deletion {
   }
 };
 
+// During a save by rename, the document and its successor have names that are not locked.
+task<Outcome<>> check_nothing_is_open(const Layer& layer, const Call& call, const Entry& folder) {
+  const auto locks = co_await layer.trees.locks(call);
+  if (!locks) co_return Outcome<>();  // unreadable locks must not stop the disk
+  for (const objects::FileLock& lock : *locks) {
+    if (!lock.path.starts_with(folder.path())) continue;
+    const Outcome<> unlocked = objects::check_unlocked(call, *locks, lock.path);
+    if (!unlocked) co_return about(lock.path, unlocked.error());
+  }
+  co_return Outcome<>();
+}
+
 }  // namespace
 
 task<Outcome<>> remove(const Layer& layer, const Call& call, const Entry& entry, const DeleteOptions& options) {
@@ -80,6 +92,7 @@ task<Outcome<>> remove(const Layer& layer, const Call& call, const Entry& entry,
   if (descends) {
     CO_CHECK(co_await layer.objects.authorize(call, "s3:DeleteObject", removal.object));
     if (options.if_revision && *options.if_revision != entry.state().revision()) co_return Failure(objects::kStaleRevision);
+    CO_CHECK(co_await check_nothing_is_open(layer, call, entry));
     CO_CHECK(co_await deletion.remove_children(entry));
   }
   const objects::RemoveOptions plain;

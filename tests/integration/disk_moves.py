@@ -250,6 +250,8 @@ def during_a_save(office):
     dav = Dav(office.old.s3, "old")
     succeeds(dav.request("MOVE", "top/a", {"destination": "/_dav/old/top/old.tmp", "if": dav.lock("top/a")}))
     check_equal((office.dav_move("top").status, office.new.contents()), (423, {}), "the move and the destination")
+    deletion = Dav(office.ann.s3, "old").request("DELETE", "top")
+    check_equal((deletion.status, files_of(office.old)), (423, {"top/old.tmp": b"x"}), "the deletion and the source")
 
 
 def crash(office):

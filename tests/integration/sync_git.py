@@ -138,8 +138,45 @@ def commit_in_deleted_repository(scene):
     check_equal(laptop.tree(), {}, "a repository without new work")
 
 
+def commit_on_pruned_branch(scene):
+    laptop, desktop = added(scene), added(scene, name="desktop")
+    work(laptop, "git init -b main --template=; git commit --allow-empty -m 1")
+    for name, order in ("a", (laptop, desktop)), ("b", (desktop, laptop)):
+        work(laptop, f"git branch {name} $(git commit-tree -m {name} main^{{tree}})")
+        desktop.sync()
+        shell(laptop, PRELUDE + f"git branch -D {name}; git prune")
+        shell(desktop, PRELUDE + f"git branch next-{name} $(git commit-tree -m next -p {name} main^{{tree}})")
+        for computer in order * 2:
+            computer.sync()
+        work(laptop, f"git log next-{name}")
+
+
+def commits_on_one_branch(scene):
+    laptop, desktop = added(scene), added(scene, name="desktop")
+    work(laptop, "git init -b main --template=; git commit --allow-empty -m 1")
+    desktop.sync()
+    work(laptop, "git commit --allow-empty -m ann")
+    work(desktop, "git commit --allow-empty -m bob")
+    desktop.says("main_(conflict_", "conflicts")
+    work(desktop, "test $(git rev-list --count --branches) = 3")
+
+
+def commit_in_packed_and_moved_repository(scene):
+    laptop, desktop = added(scene), added(scene, name="desktop")
+    work(laptop, "git init -b main --template=; git commit --allow-empty -m 1")
+    desktop.sync()
+    shell(laptop, "mkdir filed; mv repo filed")
+    laptop.sync()
+    shell(laptop, "git -C filed/repo pack-refs --all")
+    laptop.sync()
+    work(desktop, "git commit --allow-empty -m 2")
+    laptop.sync()
+    shell(laptop, "test $(git -C filed/repo rev-list --count main) = 2")
+
+
 if __name__ == "__main__":
     need("git")
     run_cases([switches, packs_and_linked_tree, accidents, content_that_git_lacks, pack_is_deleted_too,
                commit_in_moved_repository, references_of_moved_repository, switch_in_moved_repository,
-               commit_in_deleted_repository])
+               commit_in_deleted_repository, commit_on_pruned_branch, commits_on_one_branch,
+               commit_in_packed_and_moved_repository])

@@ -2,6 +2,8 @@
 and moves to another disk. Arguments choose cases."""
 
 import shlex
+import subprocess
+import sys
 
 from disk_dav import Dav
 from disk_tenant import succeeds
@@ -329,10 +331,35 @@ def restored_before_sync(scene):
     check_equal(laptop.tree(), {"edited": b"good", "deleted": b"good"}, "the folder")
 
 
+def run_sql(path, statements, ending="database.close()"):
+    program = f"import os, sqlite3, sys; database = sqlite3.connect(sys.argv[1]); database.executescript(sys.argv[2]); {ending}"
+    subprocess.run([sys.executable, "-c", program, path, statements], check=True)
+
+
+@in_both_kinds
+def database_with_journal(scene, laptop):
+    disk, names = scene.disk, ["edited", "moved", "deleted"]
+    for name in names:
+        run_sql(laptop.folder / name, "pragma journal_mode = wal; create table t(a)")
+    offline(laptop, ":")
+    for name in names:
+        run_sql(laptop.folder / name, "insert into t values ('unsent')", ending="os._exit(0)")
+    disk.put("edited", b"theirs")
+    disk.move("moved", "filed/moved")
+    disk.delete("deleted")
+    check("open and close" in online(laptop, code=1), "the databases are not listed")
+    check_equal(sorted(files(disk.contents())), ["edited", "filed/moved"], "the disk while they wait")
+    for name in names:
+        run_sql(laptop.folder / name, "select * from t")
+    laptop.sync()
+    found = {path.split(" 2")[0]: b"unsent" in data for path, data in files(disk.contents()).items()}
+    check_equal(found, {"edited": False, "edited (conflict": True, "filed/moved": True, "deleted": True}, "which have the row")
+
+
 if __name__ == "__main__":
     need_mounts()
     run_cases([folder_moved_after_deletions, file_moved_after_replacement, filed_while_successor_waits, moved_under_ignore_rule,
                key_between_synced_disks, edit_in_deleted_folder, moved_to_another_disk, moved_between_synced_disks,
                moved_by_both, move_waits_for_lock, saved_after_move_away, one_way_into_lost_folder, subfolder_moved_away,
                removed_before_publishing, moved_into_lost_folder, whose_node_stays, archived_over_webdav, edit_cannot_follow,
-               restored_before_sync])
+               restored_before_sync, database_with_journal])

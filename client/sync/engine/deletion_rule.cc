@@ -152,7 +152,7 @@ bool spare_repository(Tree& tree, Side keeping, const ItemPtr& folder) {
   const ItemPtr git = repository_in(tree, keeping, folder);
   const ItemPtr head = git ? tree.at(keeping, {git->key, "HEAD"}) : nullptr;
   const ItemPtr objects = head ? tree.at(keeping, {git->key, "objects"}) : nullptr;
-  if (!objects || has_side(opposite(keeping), *head) || is_left_out(*head)) return false;
+  if (!objects || is_left_out(*head)) return false;
   bool has_new = false, has_deleted = false;
   tree.for_below(keeping, objects->key, [&](const Item& item) {
     if (item.kind != Kind::file || has_side(opposite(keeping), item)) return;
@@ -160,6 +160,14 @@ bool spare_repository(Tree& tree, Side keeping, const ItemPtr& folder) {
     has_new |= !item.synced && tree.locate(keeping, item).state == Location::State::included;
   });
   if (!has_new || (!has_deleted && !head->synced)) return false;
+  if (has_side(opposite(keeping), *head)) {
+    // The repository stays, but the new objects may refer to those that the other side has pruned.
+    const std::uint64_t before = tree.version();
+    tree.edit_below(keeping, objects->key, [&](Item& item) {
+      if (!has_side(opposite(keeping), item) && !is_left_out(item)) item.synced.reset();
+    });
+    return tree.version() != before;
+  }
   tree.edit_below(keeping, folder->key, [&](Item& item) {
     if (!has_side(opposite(keeping), item)) item.synced.reset();
   });

@@ -34,6 +34,7 @@ void note_filing(Tree& tree, Key key);
 bool spare_below(Tree& tree, Side keeping, Key folder);
 
 // The same for a deleted git repository in which the keeping side has new objects, as those are useless without the rest.
+// In a repository that stays, it spares the deleted objects.
 bool spare_repository(Tree& tree, Side keeping, const ItemPtr& folder);
 
 }  // namespace gabion::sync

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "client/sync/engine/deletion_rule.h"
@@ -123,6 +124,8 @@ std::string Executor::free_name(Side side, const Item& item, Key parent, const s
   for (int attempt = 1;; ++attempt) {
     const std::string numbered = attempt == 1 ? label : fmt::format("{} {}", label, attempt);
     Place place{parent, labelled_name(place_on(side, item).name, item.kind == Kind::folder, numbered)};
+    // The copy of a branch is then a branch too.
+    if (tree_.shown_path(item).find(".git/refs/") != std::string::npos) std::ranges::replace(place.name, ' ', '_');
     bool is_free = !tree_.at(Side::local, place) && !tree_.at(Side::remote, place);
     // The last attempt may have met the name in another case, for which there is no index.
     if (is_free && side == Side::local && ports_.files.is_same_name("a", "A") && failures_.find(item)) {

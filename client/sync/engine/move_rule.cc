@@ -88,6 +88,7 @@ void allow_move(Tree& tree, const Item& item) {
 }
 
 bool has_unseen_parent(const Tree& tree, const Item& item) {
+  if (tree.shown_path(item).find(".git/") != std::string::npos) return false;  // it shares the fate of its repository
   const auto is_elsewhere = [](const Item& each) {
     if (!each.synced || !each.remote || !each.local) return false;
     return each.remote->place.parent != each.synced->place.parent && each.remote->place.parent != each.local->place.parent;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/sync/engine/add_planner.h"
+#include "client/sync/engine/database_rule.h"
 #include "client/sync/engine/deletion_rule.h"
 #include "client/sync/engine/departure_rule.h"
 #include "client/sync/engine/move_rule.h"
@@ -432,6 +433,7 @@ Op plan(const Tree& tree, const ItemPtr& item, WallMicros now, Flow flow) {
   Op op = flow == Flow::add ? plan_addition(tree, item, now) : Planner(tree, flow).plan(item);
   op = withhold_if_departed(tree, std::move(op), flow);
   op = adjust_after_restore(tree, std::move(op));
+  if (flow != Flow::add) op = keep_journal_with_database(tree, std::move(op));
   const bool sends_file = (op.type == Type::create || op.type == Type::upload) && op.item->kind == Kind::file;
   if (sends_file && flow != Flow::add && upload_awaits_move(tree, *op.item)) op.type = Type::wait;
   if (op.type == Type::rest && !item->sent.empty()) op.type = Type::idle;
