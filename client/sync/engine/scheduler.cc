@@ -33,6 +33,14 @@ bool awaits_failed_folder(const Tree& tree, const Failures& failures, const Item
   return false;
 }
 
+// Once a colleague's new git object is here, nothing shows that this computer has pruned without knowing of it.
+bool awaits_pruning(const Tree& tree, const Scanner& scanner, const Op& op) {
+  if (op.type != Op::Type::download || op.item->synced || !tree.has_children(Side::local, kMissing)) return false;
+  const ItemPtr folder = tree.get(op.item->remote->place.parent);
+  return folder && folder->remote && tree.shown_path(*folder).find(".git/objects/") != std::string::npos &&
+         scanner.may_have_deletions_below(folder->remote->place.parent);
+}
+
 }  // namespace
 
 Scheduler::Scheduler(Tree& tree, const Scanner& scanner, Executor& executor, Failures& failures, Guards guards,
@@ -157,6 +165,10 @@ bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) 
       return false;
     }
     if (op.type == Op::Type::hash && is_being_written(item, findings)) return false;
+    if (awaits_pruning(tree_, scanner_, op)) {
+      retry_at(findings, clock_.now() + kScanPoll, true);
+      return false;
+    }
     if (!settle_folders_above(op, findings)) return false;
     if (may_be_hidden(op, findings) || awaits_repository(op) || is_held(op) || !executor_.has_room_for(op)) return false;
   }
