@@ -154,6 +154,49 @@ def taken_from_a_share_after_an_attack(site):
     site.check_settled({**GOOD, "hr/file": b"secret"})
 
 
+def check_replacements(site, restore):
+    """Of a file by a move, of the ignore rules, and of a folder by another of its name."""
+    good = {**GOOD, ".gabionignore": b"*.log\n"}
+    site.disk.fill(good)
+    then = site.point()
+    site.disk.put(".gabionignore", b"*.env\n")
+    site.disk.delete("docs")
+    site.disk.fill({"draft": b"draft", "docs/later": b"later"})
+    laptop, part = site.computer(), site.computer(disk="team/moved")
+    for computer in (laptop, part):
+        computer.write({"key.env": b"secret"})
+        computer.sync()
+    (laptop.folder / "draft").rename(laptop.folder / "same")
+    laptop.write({"docs/unsent": b"secret"})
+    restore(then)
+    said = laptop.sync(code=(0, 1)), part.sync()
+    site.check_settled(good)
+    check("docs/unsent" in said[0] and all("key.env" in each for each in said), f"what is withheld is not named: {said}")
+    laptop.run("include", laptop.folder / "docs/unsent", laptop.folder / "key.env")
+    site.check_settled({**good, "docs/unsent": b"secret", "key.env": b"secret"}, laptop)
+
+
+def replacements_are_left_out(site):
+    check_replacements(site, lambda then: site.recover(site.repository, "--at", then))
+
+
+def replacements_are_undone_in_place(site):
+    check_replacements(site, site.restore)
+
+
+def replaced_folder_is_lost(site):
+    site.disk.fill(GOOD)
+    backup = site.last_backup()
+    site.disk.delete("docs")
+    site.disk.fill({"docs/later": b"secret"})
+    first, second = site.computer(), site.computer()
+    site.recover(backup)
+    first.sync()
+    (path,) = files_of(site.disk.contents()).keys() - GOOD.keys()
+    check(path.startswith("docs (conflict"), f"the lost folder was merged into the deleted one: {path}")
+    site.check_settled({**GOOD, path: b"secret"}, second, first)
+
+
 def check_overlaps_are_refused(site, restore):
     site.disk.fill(GOOD)
     (share, guest), root = share_docs(site), site.tenant.root
@@ -283,7 +326,8 @@ def repository_as_of(site):
 CASES = (holders_connect_first, move_is_left_out, move_is_undone_in_place, move_is_lost_twice, overlaps_after_a_recovery,
          overlaps_after_a_restore_in_place, one_copy_after_a_false_alarm, one_copy_of_a_lost_version, old_servers_return,
          rehearsal_is_reached, repository_as_of, move_is_undone_in_a_share, resent_and_undone,
-         resent_and_taken_from_a_share, taken_from_a_share_before_another_loss, taken_from_a_share_after_an_attack)
+         resent_and_taken_from_a_share, taken_from_a_share_before_another_loss, taken_from_a_share_after_an_attack,
+         replacements_are_left_out, replacements_are_undone_in_place, replaced_folder_is_lost)
 
 need_mounts()
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:]))

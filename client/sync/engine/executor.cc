@@ -66,7 +66,7 @@ void Executor::change_state(const Op& op) {
   Item item = *op.item;
   if (op.type == Op::Type::leave_behind) {
     item.local->is_moved_away = true;
-    if (is_lost_node(item)) item.sent.clear();  // its id may have left with its folder
+    forget_former_node(tree_, item);
     return unsync(std::move(item));
   }
   if (op.type == Op::Type::expire_sent) {

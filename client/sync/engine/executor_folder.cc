@@ -6,6 +6,7 @@
 #include "client/sync/engine/carried_work.h"
 #include "client/sync/engine/executor.h"
 #include "client/sync/engine/left_out_versions.h"
+#include "client/sync/engine/restore_rule.h"
 #include "client/sync/engine/vacated_keys.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
@@ -16,10 +17,10 @@ namespace {
 Error moved_meanwhile() { return {Errc::conflict, "Its folder was moved or deleted meanwhile."}; }
 
 // An edit of the rules is deliberate, but a WebDAV client stores an empty file in the middle of a save.
-bool takes_rules_away(const Op& op) {
+bool takes_rules_away(const Tree& tree, const Op& op) {
   const Item& item = *op.item;
   if (item.kind != Kind::file || !item.local || !item.local->place.name.starts_with(kSharedIgnoreFile)) return false;
-  if (op.type == Op::Type::download) return item.remote->size == 0;
+  if (op.type == Op::Type::download) return item.remote->size == 0 || has_restored_rules(tree, item);
   return op.type == Op::Type::delete_locally || op.type == Op::Type::set_aside || op.type == Op::Type::move_locally ||
          op.type == Op::Type::park;
 }
@@ -84,7 +85,7 @@ void Executor::prepare_local_change(const Op& op) {
   }
   if (item.local && item.kind == Kind::folder && op.type != Op::Type::delete_locally) scanner_.withhold_below(item.key);
   if (item.kind == Kind::folder && op.type == Op::Type::move_locally) note_carried_work(tree_, item.key);
-  if (takes_rules_away(op)) scanner_.withhold_below(item.local->place.parent);
+  if (takes_rules_away(tree_, op)) scanner_.withhold_below(item.local->place.parent);
   // After a crash, these changes must not look like the user's.
   if (item.synced && (op.type == Op::Type::move_locally || op.type == Op::Type::park || op.type == Op::Type::delete_locally)) {
     change.base_place = std::exchange(item.synced->place, Place());

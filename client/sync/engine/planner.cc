@@ -432,7 +432,7 @@ Op plan(const Tree& tree, const ItemPtr& item, WallMicros now, Flow flow) {
   if (std::optional<Op> op = plan_left_out(tree, item, flow)) return *std::move(op);
   Op op = flow == Flow::add ? plan_addition(tree, item, now) : Planner(tree, flow).plan(item);
   op = withhold_if_departed(tree, std::move(op), flow);
-  op = adjust_after_restore(tree, std::move(op));
+  op = adjust_after_restore(tree, std::move(op), flow);
   if (flow != Flow::add) op = keep_journal_with_database(tree, std::move(op));
   const bool sends_file = (op.type == Type::create || op.type == Type::upload) && op.item->kind == Kind::file;
   if (sends_file && flow != Flow::add && upload_awaits_move(tree, *op.item)) op.type = Type::wait;

@@ -284,6 +284,8 @@ void RemoteObserver::rebase(const std::vector<RemoteNode>& nodes, const RestoreP
       if (!is_same) remember_left_out(tree_.store(), *path, *before->remote);
     }
     if (!after) continue;
+    if (later != none) note_restored_rules(tree_, *after);
+    if (later == left_out && after->local && tree_.at(Side::remote, after->local->place)) note_removed_folder(tree_, *after);
     if (later == lost && restore.cursor.empty()) continue;
     if (later == lost && !before) undeleted.push_back(nodes[i].id);
     if (!before || !before->remote || !after->synced) continue;
@@ -332,6 +334,7 @@ Result<> RemoteObserver::merge_with_foreign_disk() {
   const bool has_gap = !tree_.store().setting(kHasFeedGap).empty();
   if (is_restored && !tree_.store().setting("diverged").empty()) earlier_.clear();
   tree_.edit_all([&](Item& item) {
+    if (is_restored) note_restored_rules(tree_, item);
     if (is_restored) item.is_moved_by_restore = has_two_parents(item);
     if (known_bases_.contains(item.key)) return forget_reused_content(item);
     if (is_restored && item.synced) remember_lost(tree_.store(), *item.synced);

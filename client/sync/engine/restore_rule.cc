@@ -31,6 +31,18 @@ void expect_resend(Item& item, Sent::Change change, WallMicros now) {
 // Its value is the label of the version's conflict copy.
 std::string lost_version_setting(const std::string& digest) { return "lost " + digest; }
 
+std::string removed_folder_setting(const Item& folder) { return "removed by restore " + std::to_string(folder.key); }
+// Its value is the digest of the rules that the restore replaces.
+std::string restored_rules_setting(const Item& file) { return "restored rules " + std::to_string(file.key); }
+
+Op keep_folders_apart(const Tree& tree, Op op, Flow flow) {
+  const Item& own = *op.other;
+  if (flow == Flow::download || own.local->is_moved_away) return op;
+  if (!is_lost_node(own) && tree.store().setting(removed_folder_setting(own)).empty()) return op;
+  if (!has_unsent_contents(tree, own)) return op;
+  return {is_lost_node(own) && flow == Flow::both ? Op::Type::rename_conflict : Op::Type::leave_behind, op.other};
+}
+
 // Copies that are made at the same time have the same name and bytes, so they become one too.
 Op share_conflict_copy(const Tree& tree, Op op) {
   const Local& file = *op.item->local;
@@ -152,7 +164,9 @@ RestorePoint::Later fate_of(const Tree& tree, const Item& item, const RestorePoi
 
 void note_changed_by_restore(Tree& tree, const std::string& id) {
   const ItemPtr known = tree.store().with_id(id);
+  if (known) note_restored_rules(tree, *known);
   if (!known || !known->synced) return;
+  note_removed_folder(tree, *known);
   Item item = *known;
   item.is_moved_by_restore = has_two_parents(item);
   if (item.kind == Kind::file && !item.remote && !is_left_out(item)) item.synced->content = kDeletedByRestoreContent;
@@ -172,7 +186,27 @@ Op held_after_restore(const ItemPtr& folder) {
           "them out of it, or let them follow it with: gabion-sync include PATH"};
 }
 
-Op adjust_after_restore(const Tree& tree, Op op) {
+void note_removed_folder(Tree& tree, const Item& item) {
+  if (item.kind == Kind::folder && item.local && !item.remote) tree.store().set(removed_folder_setting(item), "1");
+}
+
+void forget_former_node(Tree& tree, Item& item) {
+  if (is_lost_node(item)) item.sent.clear();
+  if (!tree.store().setting(removed_folder_setting(item)).empty()) tree.store().set(removed_folder_setting(item), "");
+}
+
+void note_restored_rules(Tree& tree, const Item& item) {
+  if (!item.remote || !item.remote->place.name.starts_with(kSharedIgnoreFile)) return;
+  if (item.synced) tree.store().set(restored_rules_setting(item), item.synced->digest);
+  if (tree.outer_path(item)) tree.store().set("rule_sources", "");  // Scope takes them for other files
+}
+
+bool has_restored_rules(const Tree& tree, const Item& file) {
+  return file.synced && tree.store().setting(restored_rules_setting(file)) == file.synced->digest;
+}
+
+Op adjust_after_restore(const Tree& tree, Op op, Flow flow) {
+  if (op.type == Op::Type::bind && op.item->kind == Kind::folder) return keep_folders_apart(tree, std::move(op), flow);
   if (op.type == Op::Type::rename_conflict && op.item->kind == Kind::file && !op.item->synced && !op.item->remote) {
     return share_conflict_copy(tree, std::move(op));
   }
@@ -193,6 +227,8 @@ std::optional<Op> plan_left_out(const Tree& tree, const ItemPtr& item, Flow flow
   // It must not become a conflict copy of the restored file.
   const ItemPtr occupant = item->remote ? tree.at(Side::local, item->remote->place) : nullptr;
   if (occupant && is_remembered_left_out(tree, *occupant)) return Op{follows ? Op::Type::wait : Op::Type::idle, item};
+  // Moving a left-out file over another is left out as a whole, so it does not delete that one.
+  if (occupant && is_left_out(*occupant) && item->synced && !item->local) return Op{Op::Type::unsync, item};
   if (!is_left_out(*item) || !tree.path(Side::local, *item)) return std::nullopt;
   if (follows && item->synced->content == kDeletedByRestoreContent &&
       (item->remote || deletion_covers(tree, Side::local, *item))) {
@@ -201,6 +237,8 @@ std::optional<Op> plan_left_out(const Tree& tree, const ItemPtr& item, Flow flow
   if (item->local->digest.empty()) return Op{Op::Type::hash, item};
   if (item->remote && item->remote->digest == item->local->digest) return Op{Op::Type::agree_on_content, item};
   if (item->local->digest != item->synced->digest) return Op{Op::Type::unsync, item};
+  const ItemPtr replaced = tree.at(Side::remote, item->local->place);
+  if (replaced && replaced->synced && !tree.path(Side::local, *replaced)) return Op{Op::Type::wait, item};
   return leave_out(item, follows);
 }
 

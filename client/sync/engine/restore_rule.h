@@ -38,7 +38,16 @@ void remember_lost(Store& store, const Synced& version);
 // For a folder that a restore has moved, and that contains unsent work.
 Op held_after_restore(const ItemPtr& folder);
 // Nothing is created in such a folder, and all computers share one conflict copy of a lost version.
-Op adjust_after_restore(const Tree& tree, Op op);
+// Work is not merged into another folder of the same name, which may have other readers.
+Op adjust_after_restore(const Tree& tree, Op op, Flow flow);
+// For a local folder whose node a restore has removed.
+void note_removed_folder(Tree& tree, const Item& item);
+// When an entry is withheld. Once included, it is an ordinary new one.
+void forget_former_node(Tree& tree, Item& item);
+
+// For any item that a restore has changed. Nobody has chosen to upload what the earlier version of an ignore file lets through.
+void note_restored_rules(Tree& tree, const Item& item);
+bool has_restored_rules(const Tree& tree, const Item& file);
 
 // Whether the merge base is a version that the restored disk is not to get back.
 bool is_left_out(const Item& item);
