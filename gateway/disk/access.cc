@@ -58,11 +58,15 @@ class Audience {
   }
 
   void add_policies() {
-    if (is_admitted(nullptr)) return;  // everybody would be listed
+    // What an anonymous caller may read is no reason to list everybody.
+    const bool is_public = is_admitted(nullptr), is_listed = may_list(nullptr);
+    const auto has_more = [&](const iam::IdentityPtr& who) {
+      return is_public ? may_change(who) : is_admitted(who) || (!is_listed && may_list(who));
+    };
     std::size_t count = 0;
     for (const auto& [key, user] : tenant_.data().users.all()) {
       const iam::IdentityPtr who = tenant_.identity(user->id());
-      if (!who || who->id == request_.bucket.record.home_of() || !(is_admitted(who) || may_list(who))) continue;
+      if (!who || who->id == request_.bucket.record.home_of() || !has_more(who)) continue;
       if (who->id != request_.identity->id && (role_ != objects::ROLE_MANAGER || ++count > kNamedPeopleMax)) {
         unnamed_.insert(who->id);
       } else {
@@ -96,15 +100,15 @@ class Audience {
 
   void add_outsiders(json::object& out) {
     const bool is_public = is_admitted(nullptr);
-    out["public"] = is_public;
-    if (is_public) return;
+    out["public"] = is_public || may_list(nullptr);
+    const auto has_more = [&](const iam::IdentityPtr& who) { return is_public ? may_change(who) : is_admitted(who); };
     std::set<std::string> outsiders;
     for (const auto& [key, role] : tenant_.data().roles.all()) {
-      if (const iam::IdentityPtr who = tenant_.identity(role->id()); who && is_admitted(who)) outsiders.insert(who->arn);
+      if (const iam::IdentityPtr who = tenant_.identity(role->id()); who && has_more(who)) outsiders.insert(who->arn);
     }
-    const bool has_conditions = request_.bucket.policy && !request_.bucket.policy->condition_keys().empty();
+    const bool has_conditions = !is_public && request_.bucket.policy && !request_.bucket.policy->condition_keys().empty();
     for (const iam::IdentityPtr& who : readers_.candidates()) {
-      if (!who || !is_admitted(who)) {
+      if (!who || !has_more(who)) {
         if (has_conditions) out["conditional"] = true;
       } else if (who->tenant != tenant_.name()) {
         outsiders.insert(who->arn);

@@ -2,10 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <map>
+
 #include "gateway/iam/provisioning.h"
 #include "gateway/iam_api/sign_outs.h"
-#include "gateway/ldap/denials.h"
 #include "gateway/ldap/service.h"
+#include "gateway/policy/policy.h"
 
 namespace gabion::gateway::iam::api {
 namespace {
@@ -60,18 +62,39 @@ Result<std::string> release_identity(TenantData& data, const User& user, const B
   return name;
 }
 
-// Keeping such a group could keep another person's rights, so an administrator decides.
-Result<void> check_no_deny_ends(const TenantData& data, const User& user) {
+// The user's boundary and policies with a Deny: where each is from, by its text.
+std::map<std::string, std::string> denials_of(const TenantData& data, const User& user) {
+  std::map<std::string, std::string> out;
+  const auto add_from = [&](const auto& holder, std::string_view kind) {
+    const auto add = [&](const std::string& name, const std::string& text) {
+      const auto parsed = policy::parse_large(text);
+      if (!parsed || (*parsed)->has_deny())
+        out[text] = fmt::format("the Deny of the {} {} (policy {})", kind, holder.name(), name);
+    };
+    for (const InlinePolicy& each : holder.policies()) add(each.name(), each.document());
+    for (const std::string& arn : holder.attached()) {
+      if (const ManagedPolicy* const managed = find_policy(data, arn)) add(managed->name(), current_document(*managed));
+    }
+  };
+  add_from(user, "user");
   for (const std::string& name : user.groups()) {
-    const Group* const group = data.groups.find(name);
-    if (group == nullptr || !ldap::has_deny(data, *group)) continue;
-    const auto record = std::ranges::find(user.mapped_groups(), group->id(), &MappedGroup::group);
-    if (record == user.mapped_groups().end() || record->was_member()) continue;
+    if (const Group* const group = data.groups.find(name)) add_from(*group, "group");
+  }
+  if (!user.boundary().empty()) out[user.boundary()] = "the permissions boundary of " + user.name();
+  return out;
+}
+
+// What limited the person as the user `former` must limit the bound user too. Copying it could copy an Allow, so an administrator
+// decides.
+Result<void> check_no_deny_ends(const TenantData& before, const std::string& former, const TenantData& after,
+                                const std::string& bound) {
+  const auto remaining = denials_of(after, *after.users.find(bound));
+  for (const auto& [text, origin] : denials_of(before, *before.users.find(former))) {
+    if (remaining.contains(text)) continue;
     return Error(Errc::conflict,
-                 fmt::format("the Deny of the group {0} would end for {1} and the user's links; disable the user, "
-                             "run `gabion admin group remove {0} {1}`, and repeat this. To keep the Deny, add the "
-                             "user to the group again before you enable it",
-                             name, user.name()));
+                 fmt::format("{0} would end for this person and their links; first give the user {1} the same policy, "
+                             "or disable {2} and take the group or policy from that user",
+                             origin, bound, former));
   }
   return {};
 }
@@ -94,7 +117,6 @@ Result<std::string> apply_binding(TenantData& data, const std::string& name, con
   if (data.users.find(name) == nullptr) return Error(Errc::not_found, fmt::format("there is no user named '{}'", name));
   const bool has_left = data.users.find(name)->disabled_by_directory();
   const bool had_entry = is_directory_user(data.tenant, *data.users.find(name));
-  if (had_entry && binding.source == Binding::Source::local) TRY_OK(check_no_deny_ends(data, *data.users.find(name)));
   TRY(User* const user, unbind(data, name, now));
   if (had_entry && binding.source != Binding::Source::openid) undo_directory_entry(data, *user);
   if (binding.source == Binding::Source::local) return std::string();
@@ -146,8 +168,10 @@ task<Result<std::string>> bind_user(const Backend& backend, Context ctx, Actor a
   }
   std::string replaced;
   const Accounts::Edit edit = [&](TenantData& data) -> Result<void> {
+    const TenantData before = data;
     TRY(replaced, apply_binding(data, user, binding, entry, backend.clock.believed()));
-    return {};
+    if (!replaced.empty()) TRY_OK(check_no_deny_ends(before, replaced, data, user));
+    return check_no_deny_ends(before, user, data, user);
   };
   CO_CHECK(co_await backend.accounts.change(ctx, actor, edit));
   co_return replaced;

@@ -121,6 +121,11 @@ def without_reading(office):
         office.tenant.user(name, allow(action, "*"))
     found = {each["name"]: each["role"] for each in office.home.must("GET", "access", path="Work")["grants"] if each["via"] == "policy"}
     check_equal(found, {"lister": "reader", "scanner": "editor", "sweeper": "editor"}, "users who may not download")
+    for action, resource in (("s3:GetObject", "/*"), ("s3:ListBucket", "")):
+        office.set_policy(allow(action, office.home.name + resource, Principal="*"))
+        audience = office.home.must("GET", "access", path="Work")
+        named = [each["name"] for each in audience["grants"] if each["via"] == "policy"]
+        check_equal((audience["public"], named), (True, ["scanner", "sweeper"]), f"beside a public {action}")
 
 
 def policies(office):

@@ -298,6 +298,16 @@ def renamed_group_with_deny(office, ldap):
     for command in ("user disable", "group remove temps", "user bind --local", "group add temps", "user enable"):
         office.command(*command.split(), "dan")
     check_equal(office.groups("dan"), ["temps"], "the groups of a user who was detached as advised")
+    ldap.add_users("kay", "rex")
+    for name in ("kay", "old"):
+        office.command("user", "create", name)
+    office.command("group", "add", "temps", "kay")
+    device(office, "rex")
+    office.command("policy", "put-inline", "limit", denial, "--user", "rex")
+    for origin, name, *flags in (("group temps", "kay"), ("user rex", "old", "--ldap=rex", "--replace")):
+        office.refuses(f"Deny of the {origin}", "user", "bind", name, *flags)
+        office.command("policy", "put-inline", "limit", denial, "--user", name)
+        office.command("user", "bind", name, *flags)
 
 
 def return_after_handover(office, ldap):

@@ -80,7 +80,7 @@ LAYERS = {
                            "gateway/http/parsed_body.h", "metadata/records.pb.h"],
     "gateway/ldap": BASE + ["gateway/http/address.h", "gateway/iam", "gateway/policy/policy.h"],
     "gateway/iam_api": CURL + ["gateway/http", "gateway/iam", "gateway/policy", "gateway/aws", "metadata/records.pb.h",
-                              "gateway/audit/trail.h", "gateway/ldap/denials.h", "gateway/ldap/service.h"],
+                              "gateway/audit/trail.h", "gateway/ldap/service.h"],
     "gateway/console": BASE + ["gateway/audit/trail.h", "gateway/http", "gateway/iam", "gateway/iam_api",
                                "gateway/aws", "gateway/links/names.h"],
     "gateway/billing": BASE,

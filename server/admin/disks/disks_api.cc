@@ -309,6 +309,7 @@ task<Result<object>> list_tenant_devices(DisksRequest& request) {
   const iam::User* only = nullptr;
   if (request.names.size() > 1) {
     CO_TRY(only, iam::find_user(*request.tenant, request.names[1], iam::Among::enabled));
+    CO_CHECK(co_await iam::api::check_one_person(*request.parts.people, request.tenant, request.names[1], *only));
   }
   doc::DeviceList out;
   for (const auto& [name, user] : users.all()) {
