@@ -100,7 +100,8 @@ task<Result<void>> Holds::drop_holds(Context ctx, std::vector<Stored<Home>> home
 
 task<Result<void>> Holds::release(Context ctx, Place place) {
   CO_TRY(const bool rehearses, co_await is_rehearsal(ctx));
-  if (rehearses) co_return Error(Errc::denied, "a rehearsal cannot take anything over; recover again without --rehearsal");
+  if (rehearses)
+    co_return Error(Errc::denied, "a rehearsal cannot take anything over; recover on empty drives, without --rehearsal");
   CO_CHECK(co_await register_home(ctx));
   const auto hand_over = [](Grant& grant) {
     grant.set_handovers(grant.handovers() + 1);

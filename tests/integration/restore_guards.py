@@ -4,8 +4,8 @@ to the recovered server. Arguments: the cases to run; by default all."""
 import shutil
 import sys
 
-from backed_up_site import AFTER, GOOD, change, files_of, run_sites
-from disaster import moment
+from backed_up_site import AFTER, GOOD, LATER, change, files_of, left_out, run_sites
+from disaster import flush, moment
 from operator_cli import admin
 from outcome import check, check_equal, run_test
 from replication import add_remote, versioned_bucket
@@ -197,6 +197,29 @@ def replaced_folder_is_lost(site):
     site.check_settled({**GOOD, path: b"secret"}, second, first)
 
 
+def resent_and_left_out(site):
+    site.disk.fill(GOOD)
+    first, second, backup = site.computer(), site.computer(), site.last_backup()
+    change(site, first, second)
+    site.recover(backup)
+    site.add_backup()
+    then = site.point()
+    first.sync()
+    site.recover(site.last_backup(), "--at", then)
+    site.check_settled(GOOD, second, first)
+    check_equal(left_out(second), LATER, "what was set aside")
+
+
+def recovery_is_repeated(site):
+    flush(site.server)
+    for options, code in (((), 6), (("--rehearsal",), 5)):
+        with site.new_server() as spare:
+            site.repository.restore(spare, *options, "--yes", "--wait")
+            site.disk.put(site.fresh("later").name, b"later")
+            flush(site.server)
+            check("empty drives" in site.repository.restore(spare, "--yes", "--wait", code=code).stderr, "the advice")
+
+
 def check_overlaps_are_refused(site, restore):
     site.disk.fill(GOOD)
     (share, guest), root = share_docs(site), site.tenant.root
@@ -327,7 +350,8 @@ CASES = (holders_connect_first, move_is_left_out, move_is_undone_in_place, move_
          overlaps_after_a_restore_in_place, one_copy_after_a_false_alarm, one_copy_of_a_lost_version, old_servers_return,
          rehearsal_is_reached, repository_as_of, move_is_undone_in_a_share, resent_and_undone,
          resent_and_taken_from_a_share, taken_from_a_share_before_another_loss, taken_from_a_share_after_an_attack,
-         replacements_are_left_out, replacements_are_undone_in_place, replaced_folder_is_lost)
+         replacements_are_left_out, replacements_are_undone_in_place, replaced_folder_is_lost,
+         resent_and_left_out, recovery_is_repeated)
 
 need_mounts()
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:]))

@@ -57,7 +57,7 @@ int take_places_over(Session& session, const std::optional<std::string>& name) {
   if (answer.exit != Exit::ok) return session.fail(answer);
   const std::set<std::string> names = name ? std::set{*name} : held_places(answer.body);
   if (names.empty() && flag_of(answer.body, "rehearsal")) {
-    return session.fail(Exit::refused, "a rehearsal cannot take anything over; recover again without --rehearsal");
+    return session.fail(Exit::refused, "a rehearsal cannot take anything over; recover on empty drives, without --rehearsal");
   }
   if (names.empty()) session.note("No place is held.\n");
   const std::string question = printable(fmt::format(

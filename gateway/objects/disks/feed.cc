@@ -132,11 +132,13 @@ std::optional<RestorePoint> find_restore_point(const Call& call, const std::stri
   RestorePoint point;
   point.complete = true;
   point.cursor = std::move(opened);
+  bool leaves_out = false;  // lost changes may have been sent again, and then left out by a later restore
   for (const FormerDisk& former : restore.former()) {
+    leaves_out = leaves_out || former.leaves_out();
     point.time = former.point_us();
     point.complete = point.complete && former.complete();
     if (const auto is_past = is_past_point(call, former, shown)) {
-      if (*is_past) point.later = former.leaves_out() ? left_out : lost;
+      if (*is_past) point.later = leaves_out ? left_out : lost;
       if (point.later == lost) apply_undone_spans(call, former.cursor_key(), shown, point);
       return point;
     }

@@ -65,7 +65,10 @@ bool has_same_time(const Job& earlier, const Job& job) {
 
 Error other_time(const Job& earlier) {
   const std::string name = job_name(earlier.id());
-  const std::string way_out = earlier.state() == STATE_RUNNING ? "; to stop it: gabion admin backup restore cancel " + name : "";
+  std::string way_out = earlier.state() == STATE_RUNNING ? "; to stop it: gabion admin backup restore cancel " + name : "";
+  if (earlier.kind() == KIND_CLUSTER) {
+    way_out += ". For another state, recover on empty drives, or attach the repository and restore its buckets with --in-place";
+  }
   return {Errc::conflict, fmt::format("{} has restored here as of {}{}", name, exact_date(earlier.at_us()), way_out)};
 }
 
@@ -166,6 +169,9 @@ task<Result<Plan>> plan_accounts(const Services& services, Wish wish, Job job, c
     }
     if (!has_same_time(earlier, job)) co_return other_time(earlier);
     if (earlier.state() == STATE_DONE && !job.tenant().empty()) break;
+    // A finished job does nothing more, so it must be what is asked for. The repository's latest time may have advanced.
+    const bool differs = (!wish.at && earlier.at_us() != at) || earlier.leaves_out() != job.leaves_out();
+    if (earlier.state() == STATE_DONE && differs) co_return other_time(earlier);
     plan.job = earlier;
     plan.job.set_node(job.node());
     if (job.has_location()) *plan.job.mutable_location() = job.location();

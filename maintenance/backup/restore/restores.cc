@@ -151,6 +151,10 @@ task<Result<Plan>> Restores::restore(Wish wish, bool confirmed) {
   CO_TRY(const std::vector<Job> known, co_await jobs_.list(services_.soon()));
   remotes::Holds& holds = services_.remotes.places().ownership().holds();
   CO_TRY(const bool rehearses, co_await holds.is_rehearsal(services_.soon()));
+  if (rehearses && !wish.rehearsal && wish.backup.empty()) {
+    co_return Error(Errc::denied,
+                    "this cluster stays a rehearsal: add --rehearsal, or start on empty drives for a real recovery");
+  }
   const bool begins_rehearsal = wish.rehearsal && !rehearses;
   CO_TRY(Plan plan, co_await plan_restore(services_, std::move(wish), known));
   if (begins_rehearsal && (plan.job.merges() || plan.job.id() != 0)) {
