@@ -41,9 +41,13 @@ def upload_across_sigterm(server, ledger):
             result.append(client.send("PUT", target, headers, slow))
         except Unknown as unknown:
             result.append(unknown)
+    received = "gabion_http_received_bytes_total"
+    before = server.metric_sum(received)
     thread = threading.Thread(target=upload)
     thread.start()
     check(slow.half_sent.wait(10), "half of the body is sent")
+    # The kernel can buffer that half before the server has accepted the connection.
+    wait_until(lambda: server.metric_sum(received) > before + MIB, 10, "the server is reading the body")
     server.signal(signal.SIGTERM)
     wait_until(lambda: not port_answers(server.port), 10, "no new connections are taken")
     slow.go_on.set()

@@ -81,6 +81,7 @@ def two_ssds(directory, disks):
         check_equal(wait_problem(server, "METADATA_COPY_SUSPENDED")["health"], "warn", "health with a full SSD")
 
     wait_moved(server)
+    time.sleep(2)  # a new node finds its spare drives in its first review
     fill(ssds[0], 1)  # it has the state that is open
     disks.free(disks.points[0])
     wait_moved(server)
