@@ -131,7 +131,7 @@ class Front {
   std::optional<gateway::audit::Refusals> refusals_;  // nullopt: there is no audit log
   NodeLdap ldap_;
   const gateway::iam::api::Backend backend_;
-  PeopleApi people_api_{backend_, config_};
+  PeopleApi people_api_{backend_, storage_.metadata(), config_};
   EdgeStore edges_{storage_.metadata(), storage_.blocks().core().deps.keys, clock_};
   EdgesApi edges_api_{{edges_, storage_.metadata(), storage_.tenancy().directory(), storage_.blocks().core().deps.keys, rng_,
                        config_.web_url}};

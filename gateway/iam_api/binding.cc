@@ -2,12 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <map>
-
 #include "gateway/iam/provisioning.h"
+#include "gateway/iam_api/lasting_denials.h"
 #include "gateway/iam_api/sign_outs.h"
 #include "gateway/ldap/service.h"
-#include "gateway/policy/policy.h"
 
 namespace gabion::gateway::iam::api {
 namespace {
@@ -60,43 +58,6 @@ Result<std::string> release_identity(TenantData& data, const User& user, const B
   replaced->set_disabled(true);
   if (is_ldap) replaced->set_external_id(std::string(kLdapIdPrefix));  // as a local user, it would hide the entry of its name
   return name;
-}
-
-// The user's boundary and policies with a Deny: where each is from, by its text.
-std::map<std::string, std::string> denials_of(const TenantData& data, const User& user) {
-  std::map<std::string, std::string> out;
-  const auto add_from = [&](const auto& holder, std::string_view kind) {
-    const auto add = [&](const std::string& name, const std::string& text) {
-      const auto parsed = policy::parse_large(text);
-      if (!parsed || (*parsed)->has_deny())
-        out[text] = fmt::format("the Deny of the {} {} (policy {})", kind, holder.name(), name);
-    };
-    for (const InlinePolicy& each : holder.policies()) add(each.name(), each.document());
-    for (const std::string& arn : holder.attached()) {
-      if (const ManagedPolicy* const managed = find_policy(data, arn)) add(managed->name(), current_document(*managed));
-    }
-  };
-  add_from(user, "user");
-  for (const std::string& name : user.groups()) {
-    if (const Group* const group = data.groups.find(name)) add_from(*group, "group");
-  }
-  if (!user.boundary().empty()) out[user.boundary()] = "the permissions boundary of " + user.name();
-  return out;
-}
-
-// What limited the person as the user `former` must limit the bound user too. Copying it could copy an Allow, so an administrator
-// decides.
-Result<void> check_no_deny_ends(const TenantData& before, const std::string& former, const TenantData& after,
-                                const std::string& bound) {
-  const auto remaining = denials_of(after, *after.users.find(bound));
-  for (const auto& [text, origin] : denials_of(before, *before.users.find(former))) {
-    if (remaining.contains(text)) continue;
-    return Error(Errc::conflict,
-                 fmt::format("{0} would end for this person and their links; first give the user {1} the same policy, "
-                             "or disable {2} and take the group or policy from that user",
-                             origin, bound, former));
-  }
-  return {};
 }
 
 // Takes back the groups and the display name that the user has from its entry, which may be another person's.
@@ -171,6 +132,7 @@ task<Result<std::string>> bind_user(const Backend& backend, Context ctx, Actor a
     const TenantData before = data;
     TRY(replaced, apply_binding(data, user, binding, entry, backend.clock.believed()));
     if (!replaced.empty()) TRY_OK(check_no_deny_ends(before, replaced, data, user));
+    if (!replaced.empty()) TRY_OK(check_named_denials(data, replaced, user, binding.bucket_policies));
     return check_no_deny_ends(before, user, data, user);
   };
   CO_CHECK(co_await backend.accounts.change(ctx, actor, edit));

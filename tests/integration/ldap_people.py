@@ -8,6 +8,7 @@ from outcome import check, check_equal, run_test, say, wait_until
 from people import ACCEPTED, REJECTED, Office, home, works
 from server import Server
 from slapd import Slapd, group_dn, password_of, user_dn
+from swift_rights import deny, policy
 
 LOCAL = "Local-password-1"
 
@@ -309,6 +310,31 @@ def renamed_group_with_deny(office, ldap):
         office.command("policy", "put-inline", "limit", denial, "--user", name)
         office.command("user", "bind", name, *flags)
 
+    ldap.add_users("sam")
+    device(office, "sam")
+    office.command("user", "create", "senior")
+    office.api.create("pay")
+
+    def deny_in_bucket(*users):
+        text = policy(deny("s3:*", "pay/*", Principal={"AWS": [f"arn:aws:iam::{office.name}:user/{each}" for each in users]}))
+        check(office.api.s3.request("PUT", "/pay", [("policy", "")], body=text.encode()).ok, "the bucket policy")
+
+    deny_in_bucket("sam")
+    office.refuses("Deny of the bucket pay", "user", "bind", "senior", "--ldap=sam", "--replace")
+    deny_in_bucket("sam", "senior")
+    office.command("user", "bind", "senior", "--ldap=sam", "--replace")
+
+
+def mapping_of_group_with_deny(office, ldap):
+    device(office, "ann")
+    ldap.add_group("nohr", user_dn("nobody"))
+    office.command("group", "create", "nohr")
+    office.command("group", "add", "nohr", "ann")
+    office.command("policy", "put-inline", "limit", policy(deny("s3:*", "hr/*")), "--group", "nohr")
+    office.refuses("Deny of the group nohr", "ldap", "set", *ldap.settings("nohr"))
+    ldap.replace(group_dn("nohr"), "member", user_dn("ann"))
+    office.command("ldap", "set", *ldap.settings("nohr"))
+
 
 def return_after_handover(office, ldap):
     ldap.add_users("kim")
@@ -344,7 +370,7 @@ def body(directory):
     with Server(directory / "server", drives=1) as server:
         for case in (names, newcomers, binding, entry_made_again, wrong_groups, name_of_renamed_colleague, changes_by_hand,
                      handover_among_namesakes, wrong_binding, renamed_group_with_deny, return_after_handover,
-                     names_in_the_directory, leavers):
+                     mapping_of_group_with_deny, names_in_the_directory, leavers):
             if case.__name__ in (sys.argv[1:] or [case.__name__]):
                 say(case.__name__)
                 office = Office(server, case.__name__.replace("_", "-"))

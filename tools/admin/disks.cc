@@ -182,7 +182,10 @@ int trash_restore(Session& session, const DiskWish& wish) {
   boost::json::object body;
   body["path"] = *wish.path;
   if (!wish.id.empty()) body["deletion"] = wish.id;
-  return show_disk_answer(session, session.client.post(disk_path(wish, "trash/restore"), body),
+  const Answer answer = session.client.post(disk_path(wish, "trash/restore"), body);
+  if (answer.exit == Exit::ok)
+    session.note("any members and links of this item, and of the folders above it, have access again\n");
+  return show_disk_answer(session, answer,
                           [](const DiskItem& restored) { return "restored\t" + escaped_text(text_of(restored, "path")) + "\n"; });
 }
 

@@ -91,8 +91,6 @@ int user_bind(Session& session, const std::string& tenant, const BindWords& give
   session.note(is_disabled ? "the user is disabled until you run `gabion admin user enable`\n"
                            : "the user's sessions have ended; devices and access keys continue\n");
   if (const std::string replaced = text_of(answer.body, "replaced"); !replaced.empty()) {
-    session.note(
-        fmt::format("bucket and trust policies that name {} do not apply to {}: repeat any Deny there\n", replaced, given.user));
     const Answer other = session.client.get(path.substr(0, path.rfind('/') + 1) + percent_encode(replaced, Slash::encode));
     session.note(fmt::format(
         "pass on the files of {0} with `gabion admin user handover {1} --to {2} --tenant {3}`, and then rename or delete {0}\n",

@@ -8,8 +8,12 @@
 #include "gateway/iam/people.h"
 #include "gateway/iam/provisioning.h"
 #include "gateway/iam_api/binding.h"
+#include "gateway/iam_api/lasting_denials.h"
 #include "gateway/iam_api/password_links.h"
+#include "gateway/ldap/denials.h"
 #include "gateway/ldap/syntax.h"
+#include "gateway/objects/names.h"
+#include "metadata/metadata.h"
 #include "server/admin/accounts/account_documents.h"
 #include "server/admin/accounts/ldap_json.h"
 #include "server/admin/accounts/named_user.h"
@@ -27,6 +31,7 @@ using boost::json::object;
 
 struct PeopleCall {
   const iam::api::Backend& backend;
+  metadata::Metadata& metadata;
   const Config& config;
   Context ctx;
   iam::TenantPtr tenant;
@@ -62,6 +67,22 @@ task<Result<object>> rename_tenant_user(PeopleCall& call) {
   co_return doc::write(doc::UserName{name});
 }
 
+task<Result<void>> read_bucket_policies(const PeopleCall& call, iam::api::Binding& binding) {
+  metadata::OwnedBucketsRequest request;
+  request.owner = call.tenant->name();
+  for (bool more = true; more;) {
+    CO_TRY(const auto page, co_await call.metadata.owned_buckets(call.ctx, request));
+    more = page.size() == request.limit;
+    if (more) request.after = page.back().name();
+    for (const metadata::Bucket& record : page) {
+      if (std::ranges::count(record.documents(), metadata::DOCUMENT_POLICY, &metadata::Document::kind) == 0) continue;
+      CO_TRY(const auto policy, co_await call.metadata.document(call.ctx, record.id(), metadata::DOCUMENT_POLICY));
+      binding.bucket_policies.emplace(gateway::objects::name_in_tenant(record.name()), policy.content());
+    }
+  }
+  co_return Result<void>();
+}
+
 task<Result<object>> bind_tenant_user(PeopleCall& call) {
   using Source = iam::api::Binding::Source;
   iam::api::Binding binding;
@@ -81,6 +102,7 @@ task<Result<object>> bind_tenant_user(PeopleCall& call) {
   } else if (source != "ldap") {
     co_return Error(Errc::invalid, R"("source" must be ldap, openid or local)");
   }
+  if (binding.replace) CO_CHECK(co_await read_bucket_policies(call, binding));
   CO_TRY(const std::string replaced, co_await iam::api::bind_user(call.backend, call.ctx, call.actor(), call.user, binding));
   co_return doc::write(doc::BoundUser{call.user, source, doc::text_if_set(binding.name), doc::text_if_set(replaced)});
 }
@@ -118,6 +140,30 @@ task<Result<LdapSurvey>> survey_ldap(ldap::Service& service, const iam::TenantDa
   co_return out;
 }
 
+// Rehearses a synchronization, if the mappings change while a group has a Deny.
+task<Result<void>> check_new_mappings(const PeopleCall& call, const iam::TenantData& trial) {
+  const auto is_same = [](const auto& a, const auto& b) { return a.dn() == b.dn() && a.group() == b.group(); };
+  const auto denies = [&](const auto& group) { return ldap::has_deny(trial, *group.second); };
+  if (std::ranges::equal(call.tenant->data().tenant.ldap().groups(), trial.tenant.ldap().groups(), is_same) ||
+      std::ranges::none_of(trial.groups.all(), denies))
+    co_return Result<void>();
+  ldap::SyncOptions options;
+  options.dry_run = true;
+  const auto view = std::make_shared<const iam::TenantView>(trial, call.backend.directory.secrets(), call.tenant.get());
+  CO_TRY(const ldap::SyncReport report, co_await call.backend.ldap->synchronize(view, options));
+  iam::TenantData after = trial;
+  for (const ldap::Change& change : report.changes) {
+    auto& groups = *after.users.edit(change.user)->mutable_groups();
+    if (change.kind == ldap::Change::Kind::join) groups.Add(to_lower(change.detail));
+    if (change.kind == ldap::Change::Kind::leave)
+      groups.erase(std::remove(groups.begin(), groups.end(), to_lower(change.detail)), groups.end());
+  }
+  for (const ldap::Change& change : report.changes) {
+    if (change.kind == ldap::Change::Kind::leave) CO_CHECK(iam::api::check_no_deny_ends(trial, change.user, after, change.user));
+  }
+  co_return Result<void>();
+}
+
 task<Result<object>> set_ldap(PeopleCall& call) {
   CO_CHECK(co_await call.backend.accounts.check_rights_level(call.ctx, "an LDAP directory"));
   CO_TRY(const bool has_level, co_await call.backend.accounts.has_people_level(call.ctx));
@@ -126,6 +172,7 @@ task<Result<object>> set_ldap(PeopleCall& call) {
   if (!has_level && !ldap::parse_url(trial.tenant.ldap().url()))
     co_return Error(Errc::conflict, "several URLs need a finished upgrade: run `gabion admin upgrade finish`");
   CO_TRY(const LdapSurvey survey, co_await survey_ldap(*call.backend.ldap, trial));
+  CO_CHECK(co_await check_new_mappings(call, trial));
   const iam::Accounts::Edit edit = [&](iam::TenantData& data) -> Result<void> {
     TRY_OK(put_ldap_settings(call.body, call.backend, data));
     ldap::Mirror(data, has_level).name_groups(survey.groups);
@@ -243,7 +290,7 @@ task<Result<object>> PeopleApi::answer(Context ctx, std::string method, std::str
   CO_TRY(const auto found, find_route(kPeopleRoutes, method, path));
   CO_CHECK(check_body(found.route->operation, body));
   CO_TRY(iam::TenantPtr tenant, co_await backend_.accounts.tenant(ctx, found.names.front()));
-  PeopleCall call{backend_, config_, ctx, std::move(tenant), found.names.back(), std::move(body)};
+  PeopleCall call{backend_, metadata_, config_, ctx, std::move(tenant), found.names.back(), std::move(body)};
   co_return co_await found.route->run(call);
 }
 

@@ -10,6 +10,10 @@ namespace gabion::gateway::iam::api {
 struct Backend;
 }
 
+namespace gabion::metadata {
+class Metadata;
+}
+
 namespace gabion::serve {
 
 struct AdminOperation;
@@ -17,7 +21,8 @@ struct Config;
 
 class PeopleApi final : public AdminPart {
  public:
-  PeopleApi(const gateway::iam::api::Backend& backend, const Config& config) : backend_(backend), config_(config) {}
+  PeopleApi(const gateway::iam::api::Backend& backend, metadata::Metadata& metadata, const Config& config)
+      : backend_(backend), metadata_(metadata), config_(config) {}
 
   static std::vector<AdminOperation> operations();
   bool serves(std::string_view path) const override;
@@ -26,6 +31,7 @@ class PeopleApi final : public AdminPart {
 
  private:
   const gateway::iam::api::Backend& backend_;
+  metadata::Metadata& metadata_;
   const Config& config_;
 };
 

@@ -253,6 +253,10 @@ export const t = defineTexts({
   showSize: ["Show size", "查看大小"],
   sizeOf: ["Size of {name}", "{name} 的大小"],
   restoreAll: ["Restore all", "全部恢复"],
+  restoreShares: [
+    "Restoring an item also restores its members and links, and those of its folders.",
+    "恢复项目时，它及其所在文件夹的成员和链接也会恢复。",
+  ],
   restoredAll: ["Restored the folder", "已恢复文件夹"],
   nothingDeleted: ["Nothing to restore here", "此处没有可恢复的内容"],
   nothingDeletedHint: [

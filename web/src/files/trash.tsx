@@ -82,7 +82,11 @@ function TrashOf({ disk, disks }: { disk: DiskStore; disks: DiskStore[] }) {
         opens={(item) => item.folder}
         withPaths={!path}
         dateTitle={t("deletedAt")}
-        tools={<p class="muted">{days ? t("trashDays", { count: days }) : t("trashEmptyHint")}</p>}
+        tools={
+          <p class="muted">
+            {days ? t("trashDays", { count: days }) : t("trashEmptyHint")} {t("restoreShares")}
+          </p>
+        }
         empty={
           path ? (
             <Empty icon={FolderOpen} title={t("nothingDeleted")}>
