@@ -16,6 +16,21 @@ constexpr Duration kOpeningPoll = std::chrono::milliseconds(10);
 constexpr Duration kOpeningRetry = std::chrono::seconds(1);
 constexpr Duration kRenewalRetry = std::chrono::minutes(1);
 
+// Adds the place and the remedy to the error of a damaged log.
+Error explain_damage(Error error, const std::vector<MetadataDrive>& drives) {
+  if (error.code != Errc::corrupt) return error;
+  std::string folders;
+  for (const MetadataDrive& drive : drives) {
+    if (drive.disk != nullptr) folders += fmt::format("{}{}/metadata/log", folders.empty() ? "" : ", ", drive.path);
+  }
+  error.message += fmt::format(
+      "; there is no sound copy in {}. Keep the drives, and bring back any other metadata drive of this node. Otherwise replace "
+      "the node if the rest of its cluster works (docs/operate/recover-from-failures.md), or restore a backup "
+      "(docs/operate/disaster-recovery.md)",
+      folders);
+  return error;
+}
+
 std::unique_ptr<StateStorages> make_states(LocalMetadataOptions& options) {
   if (options.states) return std::move(options.states);
   std::vector<RocksDrives::Place> places;
@@ -73,7 +88,9 @@ task<Result<void>> LocalMetadata::start() {
   log.left_behind = options_.left_behind;
   log.allow_new = options_.allow_new;
   log.segment_bytes = options_.log_segment_bytes;
-  CO_TRY(log_, co_await MirroredLog::open(std::move(log), *options_.rng));
+  auto mirrored = co_await MirroredLog::open(std::move(log), *options_.rng);
+  if (!mirrored) co_return explain_damage(mirrored.error(), options_.drives);
+  log_ = *std::move(mirrored);
   raft::RaftNodeOptions node;
   node.self = options_.self;
   node.executor = options_.commit;
@@ -87,7 +104,9 @@ task<Result<void>> LocalMetadata::start() {
   node.is_confirmed_by = options_.is_confirmed_by;
   node.checkpoint_log_bytes = options_.checkpoint_log_bytes;
   node.entry_memory_bytes = options_.entry_memory_bytes;
-  CO_TRY(node_, co_await raft::RaftNode::open(std::move(node)));
+  auto loaded = co_await raft::RaftNode::open(std::move(node));
+  if (!loaded) co_return explain_damage(loaded.error(), options_.drives);
+  node_ = *std::move(loaded);
   auto opened = co_await open_known();
   if (!opened) co_await node_->stop();
   started_ = opened.has_value();
@@ -273,8 +292,9 @@ task<Result<void>> LocalMetadata::fail_now(std::size_t drive, std::string why) {
 }
 
 task<void> LocalMetadata::checkpoint() {
-  auto made = co_await run_on(options_.commit, node_->checkpoint());
-  if (!made) LOG(error, "metadata", "the metadata state cannot be made durable", field("error", made.error().message));
+  auto made = co_await run_on(options_.commit, node_->forget());
+  if (made) LOG(info, "metadata", "renewed the metadata log");
+  else LOG(warn, "metadata", "cannot renew the metadata log", field("error", made.error().message));
 }
 
 task<Result<void>> LocalMetadata::forget_erased(std::vector<ManifestId> manifests) {

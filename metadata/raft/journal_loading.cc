@@ -57,8 +57,10 @@ task<Result<std::unique_ptr<Journal>>> Journal::open(MirroredLog& log, Executor 
 task<Result<void>> Journal::load() {
   bool whole = log_.first_index() == 1;
   std::uint64_t expected = log_.first_index();
+  std::string damage;  // names the last file that has any
   for (std::uint64_t next = expected; next <= log_.last_index();) {
     CO_TRY(const auto scanned, co_await log_.scan(next));
+    if (scanned.entries.size() != scanned.next - next) damage = fmt::format("{:016x}.log is damaged: ", next);
     for (const LogEntry& record : scanned.entries) {
       if (record.index != expected) {
         LOG(warn, "metadata", "entries of the metadata log are damaged on every drive", field("first", expected),
@@ -72,8 +74,12 @@ task<Result<void>> Journal::load() {
     }
     next = scanned.next;
   }
-  if (!whole && log_.last_index() != 0) co_return Error(Errc::corrupt, "the metadata log does not record where it begins");
-  for (auto& [group, image] : images_) CO_CHECK(check(group, image));
+  if (!whole && log_.last_index() != 0) {
+    co_return Error(Errc::corrupt, damage + "the metadata log does not record where it begins");
+  }
+  for (auto& [group, image] : images_) {
+    if (const auto checked = check(group, image); !checked) co_return Error(Errc::corrupt, damage + checked.error().message);
+  }
   co_return Result<void>();
 }
 
