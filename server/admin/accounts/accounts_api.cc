@@ -523,8 +523,10 @@ task<Result<object>> AccountsApi::answer(Context ctx, std::string method, std::s
     CO_TRY(call.names[1], co_await user_meant(call, people_, *found.route, call.names[1]));
   }
   if (const auto user = text_in(call.body, "user"); user && !user->empty() && !call.names.empty()) {
-    CO_TRY(const std::string name, co_await user_meant(call, people_, *found.route, *user));
-    call.body["user"] = name;
+    const auto name = co_await user_meant(call, people_, *found.route, *user);
+    if (name) call.body["user"] = *name;
+    // The operation reports a missing user itself, after it has validated the request.
+    if (!name && name.error().code != Errc::not_found) co_return name.error();
   }
   co_return co_await found.route->run(call);
 }
