@@ -85,7 +85,7 @@ def archive_class(server, far, proxy):
     wait_code_gone(server, "TIER_FAILING")
     for key in blocks(far.s3()):
         must(far.s3().delete("cold", key))
-    check(b"damaged or lost" in server.s3().get("data", "one").body, "a client is not told that the block is lost")
+    check(b"provider has lost" in server.s3().get("data", "one").body, "a client is not told that the block is lost")
 
 
 def the_cluster_itself(server, *_):

@@ -12,6 +12,11 @@ namespace {
 
 Side opposite(Side side) { return side == Side::local ? Side::remote : Side::local; }
 
+// Cancels the other side's deletion. What a restore has left out comes back only if the user asks for it.
+void spare_item(Side keeping, Item& item) {
+  if (!has_side(opposite(keeping), item) && !is_left_out(item)) item.synced.reset();
+}
+
 std::string filing_setting(Key folder) { return "filed " + std::to_string(folder); }
 
 // The folder itself, or its ".git"; null if it is no repository.
@@ -142,8 +147,7 @@ bool spare_below(Tree& tree, Side keeping, Key folder) {
   if (!moved || (keeping == Side::local && !is_rescue(tree, *moved))) return false;
   const std::uint64_t before = tree.version();
   tree.edit_below(keeping, folder, [&](Item& item) {
-    if (!has_side(opposite(keeping), item) && !was_moved_away(item) && !is_repository_state(tree, keeping, item))
-      item.synced.reset();
+    if (!was_moved_away(item) && !is_repository_state(tree, keeping, item)) spare_item(keeping, item);
   });
   return tree.version() != before;
 }
@@ -163,14 +167,10 @@ bool spare_repository(Tree& tree, Side keeping, const ItemPtr& folder) {
   if (has_side(opposite(keeping), *head)) {
     // The repository stays, but the new objects may refer to those that the other side has pruned.
     const std::uint64_t before = tree.version();
-    tree.edit_below(keeping, objects->key, [&](Item& item) {
-      if (!has_side(opposite(keeping), item) && !is_left_out(item)) item.synced.reset();
-    });
+    tree.edit_below(keeping, objects->key, [&](Item& item) { spare_item(keeping, item); });
     return tree.version() != before;
   }
-  tree.edit_below(keeping, folder->key, [&](Item& item) {
-    if (!has_side(opposite(keeping), item)) item.synced.reset();
-  });
+  tree.edit_below(keeping, folder->key, [&](Item& item) { spare_item(keeping, item); });
   return true;
 }
 
