@@ -55,6 +55,20 @@ def one_way_out_of_subfolder(scene):
         check_withheld(scene, computer, ["hr/a", "hr/new"], secrets(scene))
 
 
+def upload_only_makes_room(scene):
+    disk, laptop = scene.disk, added(scene, "--upload-only")
+    laptop.write({"pub/h": b"secret", "own/x": b"x", "swap/f": b"F", "swap/g": b"G", "stub": b"x"})
+    laptop.sync()
+    for old, new in ("pub/h", "own/n"), ("swap/f", "swap/t"), ("swap/g", "swap/f"), ("swap/t", "swap/g"), ("stub", "own/stub"):
+        disk.move(old, new)
+    disk.put("stub", b"theirs")
+    shell(laptop, "printf mine | tee own/n stub > t; mv t swap/f")
+    laptop.sync(code=1)
+    found = {path.split(" 2")[0]: data for path, data in files(disk.contents()).items() if data != b"x"}
+    check_equal(found, {"own/n": b"mine", "own/n (conflict": b"secret", "swap/f": b"mine", "swap/f (conflict": b"G",
+                        "swap/g": b"F", "stub": b"theirs"}, "the disk")
+
+
 def moved_out_of_share(scene):
     disk, member = scene.disk, scene.tenant.user("member")
     disk.fill(dict.fromkeys(["pub/file", "pub/deleted", "pub/hr/a/b", "pub/hr/same"], b"x") | {"pub/filed": b"filed"})
@@ -233,4 +247,4 @@ if __name__ == "__main__":
     need_mounts()
     run_cases([moved_out_of_sight, one_way_out_of_subfolder, moved_out_of_share, moved_before_expired_cursor, saved_at_old_path,
                changed_on_the_way_to_another_disk, tidied_on_a_computer, deletion_taken_for_a_move, moved_over_a_neighbor,
-               moved_while_excluded, saves_are_no_moves, save_in_flight, drafts_stay])
+               moved_while_excluded, saves_are_no_moves, save_in_flight, upload_only_makes_room, drafts_stay])

@@ -157,7 +157,8 @@ void Executor::describe_change(const Op& op, Item& item, Job& job) {
   }
   job.name = target.name;
   sent.place = std::move(target);
-  record_sent(item, std::move(sent));
+  // If this became the merge base, the local place would look like the user's move, and undo a colleague's.
+  if (type != Op::Type::rename_remote_conflict) record_sent(item, std::move(sent));
 }
 
 // The same for everything below one deleted folder.

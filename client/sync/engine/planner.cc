@@ -189,7 +189,7 @@ class Planner : PlanChecks {
     }
     if (takes_from_server(*item)) return free_local_name(item, occupant);
     const bool wants_name = occupant->kind != Kind::other && (!occupant->synced || pushes_move(*occupant));
-    if (!wants_name) return {Type::idle, item};
+    if (!wants_name || occupant->local->is_moved_away || occupant->local->is_refused) return {Type::idle, item};
     // Renaming a folder would cancel the deletions in it.
     return {has_pending_deletions(*item) ? Type::wait : Type::rename_remote_conflict, item};
   }
