@@ -6,6 +6,7 @@
 #include "common/disk/drive_full.h"
 #include "common/log.h"
 #include "metadata/local/local_metadata.h"
+#include "metadata/raft/group.h"
 
 namespace gabion::metadata {
 namespace {
@@ -15,6 +16,15 @@ constexpr Duration kSuspensionPoll = std::chrono::milliseconds(20);
 constexpr Duration kResumeInterval = std::chrono::minutes(1);  // after a failed attempt; each costs a checkpoint
 constexpr int kRewriteRest = 10;                               // times as long as the last rewrite took
 constexpr Duration kRewriteRestMin = std::chrono::seconds(5);
+
+// Such a leader answers no read, so no write may ever come and fail, while its heartbeats prevent an election.
+void leave_if_leading_without_state(const LocalGroup& group) {
+  const auto is_sound = [](const StateCopyStatus& copy) { return copy.healthy && !copy.has_failed(); };
+  if (group.state().current() != nullptr || std::ranges::any_of(group.state().status(), is_sound)) return;
+  const raft::GroupStatus status = group.raft().status();
+  if (!status.leads || std::ranges::count(status.members, raft::MemberRole::voter, &raft::Member::role) < 2) return;
+  dynamic_cast<raft::NodeGroup&>(group.raft()).fail(Error(Errc::unavailable, "no drive has a sound copy of the metadata"));
+}
 
 }  // namespace
 
@@ -151,6 +161,7 @@ task<void> LocalMetadata::check_space() { return run_on(options_.commit, check_s
 
 task<void> LocalMetadata::check_space_now() {
   if (!gate_.enter()) co_return;
+  for (const LocalGroup* group : groups()) leave_if_leading_without_state(*group);
   co_await find_whole_copies();
   if (!lacks_copies()) had_copies_at_ = options_.clock->now();
   co_await suspend_full_drives();

@@ -292,7 +292,14 @@ task<Result<void>> LocalMetadata::fail_now(std::size_t drive, std::string why) {
 }
 
 task<void> LocalMetadata::checkpoint() {
-  auto made = co_await run_on(options_.commit, node_->forget());
+  const auto renew = [this]() -> task<Result<void>> {
+    auto cut = co_await node_->forget();
+    // The copies depend on their tables alone from here on, so their verification starts again.
+    const bool is_verifying = scrub_.due == TimePoint::max();
+    scrub_ = {is_verifying ? TimePoint::max() : options_.clock->now(), 0, 0, {}};
+    co_return cut;
+  };
+  auto made = co_await run_on(options_.commit, renew());
   if (made) LOG(info, "metadata", "renewed the metadata log");
   else LOG(warn, "metadata", "cannot renew the metadata log", field("error", made.error().message));
 }

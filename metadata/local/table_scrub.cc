@@ -10,7 +10,8 @@ namespace {
 
 constexpr Duration kFirstScrub = std::chrono::minutes(1);
 constexpr Duration kScrubInterval = std::chrono::days(7);
-constexpr int kScrubRestFactor = 20;  // times as long as the last table took
+constexpr int kScrubRestFactor = 20;                             // times as long as the last table took
+constexpr Duration kShortRest = std::chrono::milliseconds(200);  // does not wait for the next check_space()
 
 }  // namespace
 
@@ -33,23 +34,30 @@ task<void> LocalMetadata::scrub_table() {
   LocalGroup& group = **next;
   StateHost& host = group.state();
   if (group.id() != scrub_.group) scrub_ = {scrub_.due, group.id(), 0, {}};
-  const auto table = co_await host.verify_next(scrub_.drive, scrub_.table);
+  const Scrub at = scrub_;
+  const auto table = co_await host.verify_next(at.drive, at.table);
   if (!table && table.error().code == Errc::would_block) {
     scrub_.due = began;
     co_return;
   }
   if (!table && table.error().code == Errc::corrupt) {
-    co_await group.note_damage(host, scrub_.drive, table.error().message);
+    co_await group.note_damage(host, at.drive, table.error().message);
     if (host.copy_needed()) node_->checkpoint_soon();
   } else if (!table) {
-    LOG(warn, "metadata", "cannot verify a copy of the state", field("group", group.id()),
-        field("drive", drive_name(scrub_.drive)), field("error", table.error().message));
+    LOG(warn, "metadata", "cannot verify a copy of the state", field("group", group.id()), field("drive", drive_name(at.drive)),
+        field("error", table.error().message));
     node_->checkpoint_soon();  // which reports a copy that cannot be renewed
   }
-  scrub_.table = table ? *table : std::string();
-  if (scrub_.table.empty() && ++scrub_.drive == drives_.size()) scrub_ = {scrub_.due, group.id() + 1, 0, {}};
+  // checkpoint() may have restarted the pass.
+  if (scrub_.group == at.group && scrub_.drive == at.drive && scrub_.table == at.table) {
+    scrub_.table = table ? *table : std::string();
+    if (scrub_.table.empty() && ++scrub_.drive == drives_.size()) scrub_ = {scrub_.due, group.id() + 1, 0, {}};
+  }
   const TimePoint now = options_.clock->now();
-  scrub_.due = now + (now - began) * kScrubRestFactor;
+  const Duration rest = (now - began) * kScrubRestFactor;
+  if (rest <= kShortRest) co_await options_.clock->sleep(rest);
+  scrub_.due = now + rest;
+  continue_scrub();
 }
 
 }  // namespace gabion::metadata

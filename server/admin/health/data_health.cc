@@ -125,6 +125,7 @@ void older_ring_problems(const ClusterView& view, std::vector<Problem>& out) {
 void metadata_copy_problems(const ClusterView& view, const Redundancy& redundancy, std::vector<Problem>& out) {
   if (view.nodes.size() != 1 || view.nodes.front().metadata_copies != 1 || redundancy.data.drives < 1) return;
   out.push_back({Health::warn, "METADATA_ONE_COPY", "the metadata is on one drive only: losing that drive loses every object",
+                 "if METADATA_COPY_FAILED is reported too, follow its advice; otherwise "
                  "the node copies it by itself to another drive that is up and has room"});
 }
 
