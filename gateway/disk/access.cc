@@ -150,11 +150,17 @@ class Audience {
     if (people_of_groups_.empty()) {
       for (const auto& [key, user] : tenant_.data().users.all()) {
         const iam::IdentityPtr who = tenant_.identity(user->id());
-        if (!who || !(allows_owner(who, "s3:GetObject", probe()) || allows_owner(who, "s3:GetObjectVersion", probe()))) continue;
+        const auto is_left = [&](std::string_view action) { return allows_owner(who, action, probe()); };
+        if (!who) continue;
+        const bool reads = is_left("s3:GetObject") || is_left("s3:GetObjectVersion");
+        if (!reads && !is_left("s3:PutObject") && !is_left("s3:DeleteObject") && !is_left("s3:DeleteObjectVersion")) continue;
+        if (!reads) non_readers_.insert(user.get());
         for (const std::string& id : who->groups) people_of_groups_[id].push_back(user.get());
       }
     }
-    const auto& users = people_of_groups_[group.id()];
+    auto users = people_of_groups_[group.id()];
+    if (group.role() < objects::ROLE_EDITOR)
+      std::erase_if(users, [this](const iam::User* user) { return non_readers_.contains(user); });
     const auto& mapped = tenant_.data().tenant.ldap().groups();
     if (std::ranges::count(mapped, group.id(), &iam::LdapSettings::Mapping::group) != 0) grant["from_directory"] = true;
     grant["people_count"] = users.size();
@@ -174,6 +180,7 @@ class Audience {
   json::array grants_;
   std::set<std::string> unnamed_;
   std::map<std::string, std::vector<const iam::User*>> people_of_groups_;
+  std::set<const iam::User*> non_readers_;  // among them
 };
 
 }  // namespace

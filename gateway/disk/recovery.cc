@@ -5,6 +5,7 @@
 #include "gateway/disk/routes.h"
 #include "gateway/disk/sharing.h"
 #include "gateway/disk/timestamps.h"
+#include "gateway/files/buried.h"
 #include "gateway/files/rewind.h"
 #include "gateway/files/space.h"
 #include "gateway/files/trash.h"
@@ -88,6 +89,21 @@ task<Outcome<objects::EntryPage>> open_deleted_folder(const Service& service, Re
   co_return page;
 }
 
+// An item that was restored and deleted again has the same path and node, but may hold what the caller has never seen.
+task<Outcome<>> check_same_deletion(const Service& service, const Request& request, std::string path, std::string node,
+                                    std::string deletion) {
+  const auto is_meant = [&](const objects::Entry& entry) {
+    return entry.state().node() == node && hex_encode(as_bytes(files::deletion_of(entry))) == deletion;
+  };
+  const auto ref = objects::NodeRef::by_path(path);
+  const objects::PageQuery first({}, 1);
+  CO_TRY(const objects::EntryPage top, co_await service.layer.trees.children_with_deleted(request, ref, first));
+  if (is_meant(top.subject)) co_return Outcome<>();
+  CO_TRY(const auto buried, co_await files::find_buried(service.layer, request, path));
+  if (std::ranges::any_of(buried, is_meant, &files::BuriedFile::entry)) co_return Outcome<>();
+  co_return Failure(s3::kNoSuchKey, "The trash has no such item.");
+}
+
 }  // namespace
 
 task<Outcome<>> list_trash(const Service& service, Request& request) {
@@ -115,7 +131,12 @@ task<Outcome<>> purge_trash(const Service& service, Request& request) {
     CO_TRY(node, read_node_id("node", *text));
     if (node.empty() || request.parameter("path") == nullptr) co_return invalid("Give 'node' and 'path' as the trash has them.");
   }
-  const auto purge = [&](const std::string& path) { return files::purge(service.layer, request, path, node); };
+  const std::string* const deletion = request.parameter("deletion");
+  if (deletion != nullptr && node.empty()) co_return invalid("'deletion' needs 'node' and 'path'.");
+  const auto purge = [&](std::string path) -> task<Outcome<std::uint64_t>> {
+    if (deletion != nullptr) CO_CHECK(co_await check_same_deletion(service, request, path, node, *deletion));
+    co_return co_await files::purge(service.layer, request, path, node);
+  };
   co_return co_await run_purge(request, purge);
 }
 

@@ -40,7 +40,7 @@ constexpr Route kRoutes[] = {
     {disk, "DELETE", "history", "PurgeHistory", "path all", purge_history},
     {disk, "GET", "space", "GetSpace", "node path", get_space},
     {disk, "GET", "trash", "ListTrash", "page limit path deletion", list_trash},
-    {disk, "DELETE", "trash", "PurgeTrash", "path node all", purge_trash},
+    {disk, "DELETE", "trash", "PurgeTrash", "path node deletion all", purge_trash},
     {whole_disk, "POST", "rewind", "Rewind", "", rewind_disk},
     {disk, "POST", "operations", "RunOperations", "", run_operations},
     {disk, "POST", "contents", "ReadContents", "", read_contents},

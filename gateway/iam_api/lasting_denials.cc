@@ -6,8 +6,10 @@
 #include <boost/json.hpp>
 
 #include "gateway/iam/accounts.h"
+#include "gateway/iam/names.h"
 #include "gateway/iam/namesakes.h"
-#include "gateway/policy/account_number.h"
+#include "gateway/iam_api/authorize.h"
+#include "gateway/iam_api/facts.h"
 #include "gateway/policy/policy.h"
 
 namespace gabion::gateway::iam::api {
@@ -31,21 +33,74 @@ std::map<std::string, std::string> denials_of(const TenantData& data, const User
   for (const std::string& name : user.groups()) {
     if (const Group* const group = data.groups.find(name)) add_from(*group, "group");
   }
-  if (!user.boundary().empty()) out[user.boundary()] = "the permissions boundary of " + user.name();
+  if (const ManagedPolicy* const boundary = find_policy(data, user.boundary())) {
+    out[current_document(*boundary) + " "] = "the permissions boundary of " + user.name();  // unlike the same text as a policy
+  } else if (!user.boundary().empty()) {
+    out[user.boundary()] = "the permissions boundary of " + user.name();
+  }
   return out;
 }
 
-bool spares_bound_user(const TenantData& data, const boost::json::value& statement, const User& former, const User& bound) {
+// As principals and conditions see the user, also a disabled one.
+Identity person_of(const TenantData& data, const std::string& name) {
+  const User& user = *data.users.find(name);
+  Identity who;
+  who.tenant = data.tenant.name();
+  who.id = user.id();
+  who.arn = make_arn(who.tenant, "user", user.path(), user.name());
+  who.stored_principals = stored_arns(who.tenant, user);
+  for (const Tag& tag : user.tags()) who.tags.emplace_back(to_lower(tag.key()), tag.value());
+  return who;
+}
+
+// A policy that denies everything to each person whom the statement denies anything, in any request.
+Result<PolicyPtr> widened_denial(const boost::json::object& statement) {
+  boost::json::object wide{{"Effect", "Deny"}, {"Action", "*"}, {"Resource", "*"}};
+  policy::Kind kind = policy::Kind::identity;
+  for (const char* const element : {"Principal", "NotPrincipal"}) {
+    if (!statement.contains(element)) continue;
+    wide[element] = statement.at(element);
+    kind = policy::Kind::resource;
+  }
+  boost::json::object personal;
+  const boost::json::value* const conditions = statement.if_contains("Condition");
+  for (const auto& test : conditions != nullptr && conditions->is_object() ? conditions->get_object() : boost::json::object()) {
+    if (!test.value().is_object()) continue;
+    boost::json::object kept;
+    for (const auto& keyed : test.value().get_object()) {
+      const std::string key = to_lower(keyed.key());
+      if (key == "aws:username" || key == "aws:userid" || key == "aws:principalarn" || key.starts_with("aws:principaltag/"))
+        kept[keyed.key()] = keyed.value();
+    }
+    if (!kept.empty()) personal[test.key()] = std::move(kept);
+  }
+  if (!personal.empty()) wide["Condition"] = std::move(personal);
+  return policy::parse(boost::json::serialize(boost::json::object{{"Version", "2012-10-17"}, {"Statement", wide}}), kind);
+}
+
+// Whether a statement with variables reads a fact in which the two differ. What it denies then depends on the request.
+bool has_personal_variable(const boost::json::value& statement, const Identity& one, const Identity& other) {
   const std::string text = to_lower(boost::json::serialize(statement));
-  const auto has = [&](std::string_view part) { return text.find(to_lower(part)) != std::string::npos; };
-  const auto has_value = [&](std::string_view value) { return has(fmt::format(R"("{}")", value)); };
-  const auto names = [&](const User& user) {
-    return has_value(user.id()) || std::ranges::any_of(stored_arns(data.tenant.name(), user), [&](const std::string& arn) {
-             return has_value(arn) || has_value(policy::with_account_number(arn)) || has_value(arn.substr(arn.rfind('/') + 1));
-           });
+  if (text.find("${") == std::string::npos) return false;
+  for (std::size_t at = text.find("aws:"); at != std::string::npos; at = text.find("aws:", at + 1)) {
+    const std::string key(trim(std::string_view(text).substr(at, text.find_first_of("},\"", at) - at)));
+    if (CallerFacts(one, 0).find(key) != CallerFacts(other, 0).find(key)) return true;
+  }
+  return false;
+}
+
+// True also if that cannot be decided.
+bool spares_bound_user(const boost::json::value& statement, const Identity& former, const Identity& bound) {
+  if (!statement.is_object() || !statement.get_object().contains("Effect")) return true;
+  if (statement.at("Effect") == "Allow") return false;
+  const auto wide = widened_denial(statement.get_object());
+  if (!wide || has_personal_variable(statement, former, bound)) return true;
+  const auto denies = [&](const Identity& who) {
+    const policy::Caller caller = caller_of(who);
+    const CallerFacts facts(who, 0);
+    return (*wide)->evaluate({"s3:GetObject", "arn:aws:s3:::any", caller, facts}) == policy::Answer::deny;
   };
-  if (!has(R"("Effect":"Deny")") || names(former) == names(bound)) return false;
-  return names(former) || has("NotPrincipal") || has("NotEquals") || has("NotLike");
+  return denies(former) && !denies(bound);
 }
 
 }  // namespace
@@ -65,21 +120,22 @@ Result<void> check_no_deny_ends(const TenantData& before, const std::string& for
 
 Result<void> check_named_denials(const TenantData& data, const std::string& former, const std::string& bound,
                                  const std::map<std::string, std::string>& bucket_policies) {
-  const auto spares = [&](const boost::json::value& statement) {
-    return spares_bound_user(data, statement, *data.users.find(former), *data.users.find(bound));
-  };
-  const auto check = [&](std::string_view kind, const std::string& name, const std::string& text) -> Result<void> {
+  const Identity one = person_of(data, former), other = person_of(data, bound);
+  const auto spares = [&](const boost::json::value& statement) { return spares_bound_user(statement, one, other); };
+  const auto check = [&](const std::string& origin, const std::string& text) -> Result<void> {
     boost::system::error_code damaged;
     const boost::json::value document = boost::json::parse(text, damaged);
     const boost::json::value* const all = document.find_pointer("/Statement", damaged);
     if (all != nullptr && !(all->is_array() ? std::ranges::any_of(all->get_array(), spares) : spares(*all))) return {};
-    return Error(
-        Errc::conflict,
-        fmt::format("the Deny of the {} {} could end for this person; first name both {} and {} in that statement, or neither",
-                    kind, name, former, bound));
+    return Error(Errc::conflict,
+                 fmt::format("{0} could end for this person; first make it treat {2} like {1}, or hand over and delete {1}",
+                             origin, former, bound));
   };
-  for (const auto& [name, text] : bucket_policies) TRY_OK(check("bucket", name, text));
-  for (const auto& [name, role] : data.roles.all()) TRY_OK(check("role", name, role->trust()));
+  for (const auto& [name, text] : bucket_policies) TRY_OK(check("the Deny of the bucket " + name, text));
+  for (const auto& [name, role] : data.roles.all()) TRY_OK(check("the Deny of the role " + name, role->trust()));
+  for (const auto& [text, origin] : denials_of(data, *data.users.find(former))) {
+    if (!text.starts_with("arn:")) TRY_OK(check(origin, text));  // a built-in boundary treats everybody alike
+  }
   return {};
 }
 

@@ -13,7 +13,7 @@ namespace gabion::gateway::iam::api {
 // The policies and the boundary that limited the user `former` must limit the user `bound`, which may be the same one.
 Result<void> check_no_deny_ends(const TenantData& before, const std::string& former, const TenantData& after,
                                 const std::string& bound);
-// The same for the statements of bucket and trust policies that name either user.
+// The same for the statements that tell the two users apart, also in bucket and trust policies.
 Result<void> check_named_denials(const TenantData& data, const std::string& former, const std::string& bound,
                                  const std::map<std::string, std::string>& bucket_policies);
 

@@ -31,7 +31,9 @@ std::string listed_share_name(const iam::TenantView* tenant, const objects::Visi
   const std::string& home_of = share.record.home_of();
   const auto owner = tenant != nullptr && !home_of.empty() ? iam::find_person(*tenant, home_of) : std::nullopt;
   const std::string_view from = owner ? owner->shown() : objects::name_in_tenant(share.record.name());
-  return fmt::format("{} ({})", name_part(share.title, kTitleBytesMax), name_part(from, kOwnerBytesMax));
+  // With its label, a name never passes to another share.
+  return fmt::format("{} ({}, {})", name_part(share.title, kTitleBytesMax), name_part(from, kOwnerBytesMax),
+                     share.name.substr(share.name.rfind('-') + 1));
 }
 
 }  // namespace
@@ -39,24 +41,15 @@ std::string listed_share_name(const iam::TenantView* tenant, const objects::Visi
 std::vector<std::string> ShareNames::assign(const objects::Call& call, const std::vector<objects::VisibleDisk>& disks) {
   const iam::TenantPtr tenant = directory_.tenant(call.identity->tenant);
   std::vector<std::string> names;
-  std::map<std::string, int> uses;
-  for (const objects::VisibleDisk& disk : disks) {
-    names.push_back(disk.share ? listed_share_name(tenant.get(), disk) : disk.name);
-    ++uses[to_lower(names.back())];
-  }
+  names.reserve(disks.size());
   const TimePoint now = layer_.clock().now();
   Recent recent{now + kShareNamesAgeMax, {}};
-  for (std::size_t i = 0; i < disks.size(); ++i) {
-    if (!disks[i].share) continue;
-    const std::string& fixed = disks[i].name;
-    // Neither of two equal names may lead to the other's share. The longer name still works when the other share has ended.
-    const std::string longer = std::string(names[i]).insert(names[i].size() - 1, ", " + fixed.substr(fixed.rfind('-') + 1));
-    if (uses[to_lower(names[i])] > 1) names[i] = longer;
-    for (const std::string& name : {names[i], longer}) {
-      Location& share = recent.shares[to_lower(name)];
-      share.disk = fixed;
-      share.listed_as = name;
-    }
+  for (const objects::VisibleDisk& disk : disks) {
+    names.push_back(disk.share ? listed_share_name(tenant.get(), disk) : disk.name);
+    if (!disk.share) continue;
+    Location& share = recent.shares[to_lower(names.back())];
+    share.disk = disk.name;
+    share.listed_as = names.back();
   }
   const std::lock_guard lock(mutex_);
   std::erase_if(recent_, [now](const auto& each) { return each.second.until <= now; });

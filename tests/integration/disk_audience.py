@@ -117,6 +117,9 @@ def reasons(office):
 
 
 def without_reading(office):
+    office.home.share("editor", group="sales")
+    office.set_policy(allow("s3:Get*", f"{office.home.name}/*", Effect="Deny", Principal={"AWS": f"arn:aws:iam::{office.tenant.name}:user/cy"}))
+    check_equal(office.home.must("GET", "access", path=DEEP)["grants"][1]["people"], ["cy"], "an editor who may not download")
     for name, action in (("lister", "s3:ListBucket"), ("scanner", "s3:PutObject"), ("sweeper", "s3:DeleteObjectVersion")):
         office.tenant.user(name, allow(action, "*"))
     found = {each["name"]: each["role"] for each in office.home.must("GET", "access", path="Work")["grants"] if each["via"] == "policy"}
@@ -295,7 +298,8 @@ def webdav_names(office):
         return Dav(api.s3, urllib.parse.quote(name))
 
     office.home.fill({"客户 A:B/a": b"first", "Work/客户 a:b/a": b"second"})
-    share, name = office.share("客户 A:B"), "客户 A_B (ann)"
+    share = office.share("客户 A:B")
+    name = f"客户 A_B (ann, {share.name[-8:]})"
     dav = mount(name)
     check_equal([dav.request("GET", "a").body, mount(share.name).request("GET", "a").body], [b"first"] * 2, "by both names")
     check_equal(names(), [name, "home-bob"], "the list of disks")
@@ -310,7 +314,9 @@ def webdav_names(office):
     office.share("Work/客户 a:b")
     twins = names()[:2]
     check_equal([mount(each).request("GET", "a").body for each in twins], [b"first", b"second"], "two shares of one name")
-    check_equal(dav.request("GET", "a").status, 404, "the name that fits both")
+    check_equal(twins[0], name, "the first share's name beside its twin")
+    office.home.must("DELETE", "members", user="bob", path="客户 A:B")
+    check(name not in names() and dav.request("PUT", "a", body=b"x").status >= 400, "the name of an ended share leads to its twin")
     share.must("DELETE", "membership")
     check_equal(mount(twins[0]).request("GET", "a").status, 404, "a name that was just used, after leaving")
     check_equal((names()[0], mount(twins[1]).request("GET", "a").body), ("客户 a_b (ann)", b"second"), "the twin that is left")

@@ -151,6 +151,23 @@ def rewound_folder_is_one_item(_tenant, disk):
     check_equal((disk.contents(), disk.trash()), (before, []), "the restored folder, and the trash")
 
 
+def stale_erasure(_tenant, disk):
+    def erase(item):
+        return disk.call("DELETE", "trash", path=item["path"], node=item["id"], deletion=item["deletion"]).status
+
+    disk.fill({"Offers/a": b"a", "Offers/b": b"b"})
+    disk.delete("Offers")
+    (seen,) = disk.trash()
+    disk.do("restore", path="Offers/a")
+    disk.put("Offers/new", b"new")
+    disk.delete("Offers")
+    check_equal(erase(seen), 404, "erasing an item that was deleted again")
+    disk.do("restore", path="Offers/new")
+    bury(disk, "x", b"old")
+    disk.put("x", b"new")
+    check_equal(([erase(item) for item in disk.trash()], disk.trash()), ([200] * 3, []), "erasing what is listed")
+
+
 def folder_outlives_files(tenant, disk):
     tenant.user("member")
     references = {"link": lambda path: disk.must("POST", "links", {"path": path, "access": "download"}),
@@ -191,7 +208,7 @@ def kept_folder_can_be_erased(_tenant, disk):
 
 CASES = [unseen_changes_stay, filed_above, name_used_again, erasing_spares_namesakes, restoring_needs_rights,
          folder_outlives_files, kept_folder_can_be_erased, restored_file_keeps_its_deny, rewind_brings_history,
-         rewound_folder_is_one_item]
+         rewound_folder_is_one_item, stale_erasure]
 
 
 def body(directory):

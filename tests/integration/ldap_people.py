@@ -319,7 +319,16 @@ def renamed_group_with_deny(office, ldap):
         text = policy(deny("s3:*", "pay/*", Principal={"AWS": [f"arn:aws:iam::{office.name}:user/{each}" for each in users]}))
         check(office.api.s3.request("PUT", "/pay", [("policy", "")], body=text.encode()).ok, "the bucket policy")
 
+    office.iam("TagUser", UserName="sam", **{"Tags.member.1.Key": "kind", "Tags.member.1.Value": "temp"})
+    for condition in ({"StringLike": {"aws:username": "sa*"}, "Bool": {"aws:SecureTransport": "false"}},
+                      {"StringEquals": {"aws:PrincipalTag/kind": "temp"}}, {"StringEquals": {"s3:prefix": "${aws:username}"}}):
+        for user in ("sam", "senior"):
+            office.command("policy", "put-inline", "same", policy(deny("s3:*", "*", Condition=condition)), "--user", user)
+        office.refuses("(policy same) could end", "user", "bind", "senior", "--ldap=sam", "--replace")
+    office.command("policy", "delete-inline", "same", "--user", "sam")
     deny_in_bucket("sam")
+    office.command("user", "create", "principal")
+    office.refuses("Deny of the bucket pay", "user", "bind", "principal", "--ldap=sam", "--replace")
     office.refuses("Deny of the bucket pay", "user", "bind", "senior", "--ldap=sam", "--replace")
     deny_in_bucket("sam", "senior")
     office.command("user", "bind", "senior", "--ldap=sam", "--replace")

@@ -42,7 +42,8 @@ function TrashOf({ disk, disks }: { disk: DiskStore; disks: DiskStore[] }) {
     });
   const eraseItems = (items: Item[]) =>
     erase(t("eraseTitle", { what: describe(items) }), async () => {
-      for (const { path, id } of items) await disk.call("DELETE", "trash", { query: { path, node: id } });
+      for (const { path, id, revision } of items)
+        await disk.call("DELETE", "trash", { query: { path, node: id, deletion: revision } });
     });
   const eraseAll = () =>
     erase(t("emptyTrashTitle", { name: disk.title }), () => disk.call("DELETE", "trash", { query: { all: true } }));
