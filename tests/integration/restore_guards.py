@@ -221,6 +221,20 @@ def recovery_is_repeated(site):
             check("empty drives" in site.repository.restore(spare, "--yes", "--wait", code=code).stderr, "the advice")
 
 
+def key_after_a_recovery(site):
+    site.disk.fill(GOOD)
+    (share, guest), then, backup = share_docs(site), site.point(), site.last_backup()
+    for path in ("docs/edited", "docs/edited too"):
+        site.disk.put(path, b"later")
+    laptop, member = site.computer(), site.computer(disk=share, key=guest)
+    site.recover(backup)
+    site.attach(backup)
+    site.restore(then, "--key", "docs/edited")
+    member.sync()
+    site.check_settled({**GOOD, "docs/edited too": b"later"}, laptop)
+    check_equal(left_out(laptop), {"docs/edited": b"later"}, "what was set aside")
+
+
 def check_overlaps_are_refused(site, restore):
     site.disk.fill(GOOD)
     (share, guest), root = share_docs(site), site.tenant.root
@@ -352,7 +366,7 @@ CASES = (holders_connect_first, move_is_left_out, move_is_undone_in_place, move_
          rehearsal_is_reached, repository_as_of, move_is_undone_in_a_share, resent_and_undone,
          resent_and_taken_from_a_share, taken_from_a_share_before_another_loss, taken_from_a_share_after_an_attack,
          replacements_are_left_out, replacements_are_undone_in_place, replaced_folder_is_lost,
-         resent_and_left_out, recovery_is_repeated)
+         resent_and_left_out, recovery_is_repeated, key_after_a_recovery)
 
 need_mounts()
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:]))

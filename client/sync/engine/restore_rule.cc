@@ -157,8 +157,8 @@ RestorePoint::Later fate_of(const Tree& tree, const Item& item, const RestorePoi
   if (restore.prefixes.empty()) return restore.later;
   if (!tree.path(Side::remote, item)) return RestorePoint::Later::lost;
   const std::string path = tree.disk_path(item) + (item.kind == Kind::folder ? "/" : "");
-  const bool is_inside =
-      std::ranges::any_of(restore.prefixes, [&](const std::string& prefix) { return path.starts_with(prefix); });
+  const bool is_inside = std::ranges::any_of(
+      restore.prefixes, [&](const std::string& prefix) { return path.starts_with(prefix) || path + "//" == prefix; });
   return is_inside ? restore.later : RestorePoint::Later::lost;
 }
 

@@ -85,7 +85,7 @@ Result<Scope::Rules> Scope::load_outer_rules() {
   if (!path) {
     return Error(Errc::not_found,
                  "The folder on the server was deleted. Restore it from the disk's trash, or run \"gabion-sync remove\" and "
-                 "\"gabion-sync add\".");
+                 "\"gabion-sync add\". If the disk was restored to a time before the folder existed, it is not in the trash.");
   }
   if (!is_kept_) TRY_OK(feed_.keep_folder(tree_.top_id()));
   is_kept_ = true;

@@ -112,11 +112,19 @@ std::optional<std::string> visible_prefix(const Call& call, const std::string& p
   return prefix.substr(share->root.size());
 }
 
+// The same for one file. No path has two slashes in a row, so they mark its end.
+std::optional<std::string> visible_file(const Call& call, const std::string& key) {
+  const auto& share = call.bucket.share;
+  if (!share) return key + "//";
+  if (share->is_file) return key == share->root + share->title ? std::optional(std::string()) : std::nullopt;
+  return key.starts_with(share->root) ? std::optional(key.substr(share->root.size()) + "//") : std::nullopt;
+}
+
 // Lost changes count as left out where a restore in place has gone back to before them.
 void apply_undone_spans(const Call& call, const std::string& key, const std::string& shown, RestorePoint& point) {
   const WallMicros seen = time_of_cursor(unmasked_cursor(key, shown)).value_or(0);
   for (const UndoneSpan& span : restore_of(call).undone()) {
-    const auto prefix = visible_prefix(call, span.prefix());
+    const auto prefix = span.exact() ? visible_file(call, span.prefix()) : visible_prefix(call, span.prefix());
     if (!prefix || seen <= span.from_us() || seen >= span.to_us()) continue;
     point.later = RestorePoint::Later::left_out;
     point.time = span.from_us();

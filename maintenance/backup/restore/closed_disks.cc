@@ -209,7 +209,7 @@ task<Result<void>> close_disk(const Services& services, Jobs& jobs, Tracker& tra
 
 task<Result<void>> record_undone_span(const Services& services, const Job& job, const Source& source, metadata::BucketId target) {
   CO_TRY(const bool keeps_points, co_await keeps_restore_points(services));
-  if (!keeps_points || job.dry_run() || (job.exact() && metadata::is_disk(target))) co_return Result<void>();
+  if (!keeps_points || job.dry_run()) co_return Result<void>();
   CO_TRY(DiskState state, co_await read_disk_state(services, target));
   if (!job.leaves_out() && state.restore.undone().empty()) co_return Result<void>();
   add_span(job, source.buckets.front(), state.restore);
