@@ -190,6 +190,16 @@ def moved_over_a_neighbor(scene):
     check_withheld(scene, laptop, ["pub/draft"])
 
 
+@in_both_kinds
+def overruled_move_replaces_nothing(scene, laptop):
+    scene.disk.fill({"d/draft": b"1", "final": b"2"})
+    offline(laptop, "mv d/draft final")
+    scene.disk.move("d/draft", "d/renamed")
+    online(laptop)
+    for tree in scene.disk.contents(), laptop.tree():
+        check_equal(files(tree), {"d/renamed": b"1", "final": b"2"}, "the files")
+
+
 def moved_while_excluded(scene):
     paths = ["pub/file", "pub/away", "pub/folder/a/b"]
     scene.disk.fill(dict.fromkeys(paths, b"x"))
@@ -247,4 +257,5 @@ if __name__ == "__main__":
     need_mounts()
     run_cases([moved_out_of_sight, one_way_out_of_subfolder, moved_out_of_share, moved_before_expired_cursor, saved_at_old_path,
                changed_on_the_way_to_another_disk, tidied_on_a_computer, deletion_taken_for_a_move, moved_over_a_neighbor,
-               moved_while_excluded, saves_are_no_moves, save_in_flight, upload_only_makes_room, drafts_stay])
+               moved_while_excluded, saves_are_no_moves, save_in_flight, upload_only_makes_room, drafts_stay,
+               overruled_move_replaces_nothing])

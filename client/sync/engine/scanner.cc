@@ -33,6 +33,12 @@ void set_stamp(Local& local, const Stamp& stamp) {
   local.stamp = stamp;
 }
 
+// The user has moved the file, but the server's place for it wins. So it replaces nothing.
+bool is_overruled_move(const Tree& tree, const Item& file) {
+  if (file.kind != Kind::file || !file.remote || !is_displaced(Side::local, file)) return false;
+  return is_displaced(Side::remote, file) || tree.locate(Side::remote, file).state != Location::State::included;
+}
+
 // To the entry that has taken the place.
 void pass_on_marks(Tree& tree, const Local& former) {
   tree.pass_on_key(former.kms_key, former.place);
@@ -564,6 +570,7 @@ bool Scanner::rebind(const Item& item, std::vector<Key>& missing) {
   if (!successor) successor = tree_.at(Side::local, {item.local->former_parent, item.local->place.name});
   is_skipped |= successor && successor->kind == Kind::other;
   is_skipped |= successor && successor->synced && successor->local->is_moved_away;
+  is_skipped |= successor && item.kind == Kind::file && is_overruled_move(tree_, *successor);
 
   if (is_skipped && !planted(Bug::sync_skipped_is_deleted)) {
     // It is ignored now, or a symbolic link or what has left the disk has replaced it. The server keeps its copy.
