@@ -240,7 +240,7 @@ def recovery(_tenant, disk):
     for body in ({"path": "a", "time": now}, {"node": disk.entry("a")["id"], "cursor": cursor}):
         check_equal(disk.must("POST", "rewind", {**body, "preview": True})["total"], 3, f"the changes of a rewind by {body}")
     check_equal(failure(disk.call("DELETE", "trash")), INVALID, "a purge that names nothing")
-    disk.must("DELETE", "trash", path="a/1", node=disk.trash()[0]["id"])
+    disk.must("DELETE", "trash", path="a/1", node=disk.trash()[0]["id"], deletion=disk.trash()[0]["deletion"])
     check_equal(len(disk.trash()), 2, "the trash after one file was erased")
     disk.must("DELETE", "trash", all="true")
     check_equal(disk.trash(), [], "the emptied trash")
