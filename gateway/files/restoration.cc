@@ -9,6 +9,7 @@
 #include "gateway/files/trash.h"
 #include "gateway/files/tree_workers.h"
 #include "gateway/objects/aside_names.h"
+#include "metadata/erased_deletion.h"
 
 namespace gabion::gateway::files {
 namespace {
@@ -38,6 +39,10 @@ struct Restoration {
   bool covers(const Entry& entry) const { return entry.state().deleted() && deletion_of(entry) == deletion; }
 
   task<Outcome<>> folder(const Entry& entry) {
+    if (entry.state().deleted() && !deletion.empty() && deletion_of(entry) == metadata::erased_deletion(deletion)) {
+      count(entry, Outcome<>(Failure(s3::kNoSuchKey, "The folder was erased. The trash lists anything that is left of it.")));
+      co_return Outcome<>();
+    }
     if (covers(entry)) {
       const auto revived = co_await revive(entry);
       count(entry, revived);
@@ -53,7 +58,17 @@ struct Restoration {
           co_await run_step(layer, call, disk_of(call), objects::Step("RestoreFiles", "PUT", {}, file.path()), work);
       count(file, restored);
     }
+    if (covers(entry)) co_await check_nothing_vanished(entry);
     co_return Outcome<>();
+  }
+
+  // A listing does not show what was erased just before it.
+  task<void> check_nothing_vanished(const Entry& before) {
+    const auto ref = objects::NodeRef::by_path(before.path());
+    const auto after = co_await layer.trees.find(call, ref);
+    if (!after) co_return count(before, after);
+    if (after->version().entry().stored() >= before.version().entry().stored()) co_return;
+    count(before, Outcome<>(Failure(s3::kNoSuchKey, "Some of its contents were erased or moved during the restore.")));
   }
 
   task<Outcome<metadata::Version>> revive(const Entry& entry) const {

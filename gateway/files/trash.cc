@@ -5,6 +5,7 @@
 #include "gateway/files/buried.h"
 #include "gateway/files/steps.h"
 #include "gateway/objects/versions.h"
+#include "metadata/erased_deletion.h"
 
 namespace gabion::gateway::files {
 namespace {
@@ -21,7 +22,7 @@ struct Purge {
   task<Outcome<>> spare_other_items(const Entry& folder) {
     const auto visit = [&](const std::vector<Entry>& page) -> task<Outcome<>> {
       for (const Entry& entry : page) {
-        if (deletion_of(entry) != deletion_of(folder)) {
+        if (metadata::erased_deletion(deletion_of(entry)) != metadata::erased_deletion(deletion_of(folder))) {
           spared.insert(entry.path());
         } else if (entry.state().is_folder()) {
           CO_CHECK(co_await spare_other_items(entry));
@@ -109,6 +110,12 @@ task<Outcome<std::uint64_t>> purge(const Layer& layer, const Call& call, const s
     co_return Outcome<>();
   };
   CO_CHECK(co_await for_each_version_page(layer, call, top.subject, erase));
+  if (!is_folder || path.empty()) co_return erased;
+  const auto same = objects::NodeRef::by_id(top.subject.state().node());
+  const auto live = co_await layer.trees.find(call, same);
+  if (live && live->version().entry().folder() == top.subject.version().entry().folder()) {
+    co_return Failure(objects::kNodeMoved, "The folder was restored while it was being erased, so some of it may remain.");
+  }
   co_return erased;
 }
 

@@ -98,6 +98,24 @@ Result<std::string> apply_binding(TenantData& data, const std::string& name, con
   return replaced;
 }
 
+// A policy can name a person who has not signed in yet, and so has no user to compare with.
+Result<void> check_denials_of_newcomer(const TenantData& data, const User& bound, const std::string& name,
+                                       const Binding& binding) {
+  if (data.users.find(name) != nullptr) return {};
+  User newcomer;
+  newcomer.set_name(name);
+  newcomer.set_path("/");
+  newcomer.set_id(bound.id());
+  *newcomer.mutable_tags() = bound.tags();
+  *newcomer.mutable_groups() = bound.groups();
+  TenantData with_newcomer = data;
+  with_newcomer.users.put(std::move(newcomer));
+  if (check_named_denials(with_newcomer, name, bound.name(), binding.bucket_policies)) return {};
+  return Error(Errc::conflict, fmt::format("a Deny on the name {0} would not bind this person; first make it treat {1} like {0}, "
+                                           "or run `gabion admin user rename {1} {0}`",
+                                           name, bound.name()));
+}
+
 // A user must not pass from one person to another while both are in the directory.
 task<Result<void>> check_not_bound_to_other(const Backend& backend, TenantPtr tenant, std::string name, std::string entry_id) {
   const User* const user = tenant->data().users.find(name);
@@ -133,6 +151,10 @@ task<Result<std::string>> bind_user(const Backend& backend, Context ctx, Actor a
     TRY(replaced, apply_binding(data, user, binding, entry, backend.clock.believed()));
     if (!replaced.empty()) TRY_OK(check_no_deny_ends(before, replaced, data, user));
     if (!replaced.empty()) TRY_OK(check_named_denials(data, replaced, user, binding.bucket_policies));
+    if (replaced.empty() && binding.source != Binding::Source::local) {
+      const std::string name = user_name_for(binding.source == Binding::Source::ldap ? entry.name : binding.name);
+      TRY_OK(check_denials_of_newcomer(data, *data.users.find(user), name, binding));
+    }
     return check_no_deny_ends(before, user, data, user);
   };
   CO_CHECK(co_await backend.accounts.change(ctx, actor, edit));

@@ -1,5 +1,7 @@
 // Deletions: of a key, which leaves a delete marker where the bucket keeps versions, and of one version for good.
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/userguide/DeletingObjectVersions.html
+#include "metadata/erased_deletion.h"
+#include "metadata/level.h"
 #include "metadata/state/apply.h"
 #include "metadata/state/tree.h"
 
@@ -67,7 +69,7 @@ class Succession {
 };
 
 // Removing a delete marker brings a file back, which needs its name.
-Result<Refusal> remove_from_disk(Transaction& tx, const Step& step, const DeleteObject& command, const StoredVersion& found,
+Result<Refusal> remove_from_disk(Transaction& tx, const Step& step, const DeleteObject& command, StoredVersion found,
                                  const std::optional<Version>& next) {
   Tree tree(tx, step, command.bucket());
   const bool revives = next && !next->delete_marker() && found.version.delete_marker();
@@ -75,6 +77,10 @@ Result<Refusal> remove_from_disk(Transaction& tx, const Step& step, const Delete
   if (command.purges()) {
     TRY(const auto top, current_version(tx, command.bucket(), found.walk.key));
     if (revives || !top || !top->delete_marker()) return Refusal(refuse(STALE));
+    // The marker of a folder stays while anything is stored below it.
+    if (found.version.entry().stored() != 0 && tx.totals().level >= kLevelSeenDeletions) {
+      found.version.mutable_entry()->set_deletion(erased_deletion(found.version.entry().deletion()));
+    }
   }
   if (revives) {
     TRY(auto refusal, tree.check_names(found.walk, command.key()));

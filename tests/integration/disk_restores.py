@@ -1,7 +1,10 @@
 """A restore from the trash follows identities, keeps out of a namesake folder, and succeeds only if all of it is back.
 Arguments choose cases."""
 
+import copy
 import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 from disk_dav import Dav
 from disk_replica import Replica
@@ -140,7 +143,28 @@ def emptied_by_s3(_tenant, disk):
     check_equal(len(disk.history("F/a")), 4, "the versions at their key")
 
 
-CASES = [namesakes, piece_by_piece, renamed_meanwhile, unknown_ids, taken_names, obstacles_are_named, id_in_use, emptied_by_s3]
+def erased_meanwhile(tenant, disk):
+    """Of an erasure and a restore at once, at most one succeeds, and then wholly."""
+    other = copy.copy(disk)
+    other.s3 = tenant.server.s3(disk.s3.credentials)
+    for number, delay in enumerate((0, 0.002, 0.005, 0.01, 0.02, 0.04)):
+        top = f"F{number}/"
+        for folder in (top, top + "S/"):
+            puts = [{"op": "put", "path": f"{folder}{i}", "data": "eA=="} for i in range(300)]
+            disk.must("POST", "operations", {"operations": puts})
+        disk.delete(top)
+        item = next(as_listed(entry) for entry in disk.trash() if entry["path"] == top)
+        with ThreadPoolExecutor(1) as pool:
+            erasing = pool.submit(other.call, "DELETE", "trash", **item)
+            time.sleep(delay)
+            answer = disk.must("POST", "operations", {"operations": [{"op": "restore", **item}]})
+        files = sum(key.startswith(top) and not key.endswith("/") for key in disk.s3.list(disk.name))
+        check("error" in answer["results"][0] or files == 600, f"a restore succeeded with {files} of 600 files")
+        check(not erasing.result().ok or files == 0, f"an erasure succeeded and left {files} files")
+
+
+CASES = [namesakes, piece_by_piece, renamed_meanwhile, unknown_ids, taken_names, obstacles_are_named, id_in_use, emptied_by_s3,
+         erased_meanwhile]
 
 
 def body(directory):

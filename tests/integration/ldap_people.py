@@ -333,6 +333,14 @@ def renamed_group_with_deny(office, ldap):
     deny_in_bucket("sam", "senior")
     office.command("user", "bind", "senior", "--ldap=sam", "--replace")
 
+    ldap.add_users("wil")
+    office.command("user", "create", "william")
+    text = policy(deny("s3:*", "pay/*", Principal="*", Condition={"StringEquals": {"aws:username": "wil"}}))
+    check(office.api.s3.request("PUT", "/pay", [("policy", "")], body=text.encode()).ok, "a Deny before the first sign-in")
+    office.refuses("Deny on the name wil", "user", "bind", "william", "--ldap=wil")
+    office.command("user", "rename", "william", "wil")
+    office.command("user", "bind", "wil")
+
 
 def mapping_of_group_with_deny(office, ldap):
     device(office, "ann")

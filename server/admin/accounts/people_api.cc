@@ -102,7 +102,7 @@ task<Result<object>> bind_tenant_user(PeopleCall& call) {
   } else if (source != "ldap") {
     co_return Error(Errc::invalid, R"("source" must be ldap, openid or local)");
   }
-  if (binding.replace) CO_CHECK(co_await read_bucket_policies(call, binding));
+  CO_CHECK(co_await read_bucket_policies(call, binding));
   CO_TRY(const std::string replaced, co_await iam::api::bind_user(call.backend, call.ctx, call.actor(), call.user, binding));
   co_return doc::write(doc::BoundUser{call.user, source, doc::text_if_set(binding.name), doc::text_if_set(replaced)});
 }
