@@ -235,6 +235,19 @@ def key_after_a_recovery(site):
     check_equal(left_out(laptop), {"docs/edited": b"later"}, "what was set aside")
 
 
+def prefix_was_renamed(site):
+    site.disk.fill(GOOD)
+    then, backup = site.point(), site.last_backup()
+    site.disk.fill({"docs/note": b"evil", "docs/deep/note": b"evil", "moved/work": b"lost"})
+    site.disk.move("docs", "locked")
+    laptop = site.computer()
+    site.recover(backup)
+    site.attach(backup)
+    site.restore(then, "--prefix", "docs/")
+    site.restore(then, "--key", "moved/work", code=10)
+    site.check_settled({**GOOD, "moved/work": b"lost"}, laptop)
+
+
 def check_overlaps_are_refused(site, restore):
     site.disk.fill(GOOD)
     (share, guest), root = share_docs(site), site.tenant.root
@@ -366,7 +379,7 @@ CASES = (holders_connect_first, move_is_left_out, move_is_undone_in_place, move_
          rehearsal_is_reached, repository_as_of, move_is_undone_in_a_share, resent_and_undone,
          resent_and_taken_from_a_share, taken_from_a_share_before_another_loss, taken_from_a_share_after_an_attack,
          replacements_are_left_out, replacements_are_undone_in_place, replaced_folder_is_lost,
-         resent_and_left_out, recovery_is_repeated, key_after_a_recovery)
+         resent_and_left_out, recovery_is_repeated, key_after_a_recovery, prefix_was_renamed)
 
 need_mounts()
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:]))

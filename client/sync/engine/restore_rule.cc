@@ -155,8 +155,15 @@ void delete_again_if_replaced(Tree& tree, const std::string& id) {
 
 RestorePoint::Later fate_of(const Tree& tree, const Item& item, const RestorePoint& restore) {
   if (restore.prefixes.empty()) return restore.later;
-  if (!tree.path(Side::remote, item)) return RestorePoint::Later::lost;
-  const std::string path = tree.disk_path(item) + (item.kind == Kind::folder ? "/" : "");
+  // A node that the disk lacks would come back below the nearest folder that it has.
+  const Item* known = &item;
+  std::string below;
+  const auto folders = tree.ancestors(Side::local, item).value_or(std::vector<ItemPtr>());
+  for (auto folder = folders.begin(); !known->remote && folder != folders.end(); known = (folder++)->get()) {
+    below.insert(0, "/" + known->local->place.name);
+  }
+  if (!tree.path(Side::remote, *known)) return RestorePoint::Later::lost;
+  const std::string path = tree.disk_path(*known) + below + (item.kind == Kind::folder ? "/" : "");
   const bool is_inside = std::ranges::any_of(
       restore.prefixes, [&](const std::string& prefix) { return path.starts_with(prefix) || path + "//" == prefix; });
   return is_inside ? restore.later : RestorePoint::Later::lost;
