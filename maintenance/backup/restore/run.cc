@@ -354,14 +354,12 @@ task<Result<void>> Run::change_in_place(const Source& source) {
   if (bucket.id.empty()) co_return Result<void>();
   CO_TRY(const auto target, co_await target_of(bucket));
   CO_CHECK(co_await close_disk(services_, jobs_, tracker_, target->id()));
-  // A mistyped path fails at the end, and must not make computers set work aside.
-  const bool records_last = metadata::is_disk(target->id()) && !job_.prefix().empty();
-  if (job_.progress().phase() == PHASE_VERSIONS) {
-    CO_CHECK(co_await write_earlier_objects(services_, tracker_, source, *target));
-    if (!records_last || has_found_nothing(job_)) co_return Result<void>();
-    co_return co_await record_undone_span(services_, job_, source, target->id());
+  // A path with nothing under it fails after the deletions, and must not make computers set work aside.
+  const bool may_find_nothing = metadata::is_disk(target->id()) && !job_.prefix().empty();
+  if (job_.progress().phase() == (may_find_nothing ? PHASE_VERSIONS : PHASE_DELETIONS)) {
+    CO_CHECK(co_await record_undone_span(services_, job_, source, target->id()));
   }
-  if (!records_last) CO_CHECK(co_await record_undone_span(services_, job_, source, target->id()));
+  if (job_.progress().phase() == PHASE_VERSIONS) co_return co_await write_earlier_objects(services_, tracker_, source, *target);
   if (!job_.progress().keeps_unknown()) CO_CHECK(co_await delete_later_objects(services_, tracker_, source, *target));
   if (job_.progress().keeps_unknown()) tracker_.note("later objects were not deleted, as the repository's catalogue is damaged");
   co_return Result<void>();
