@@ -20,17 +20,25 @@ struct Restoration {
   const Call& call;
   std::string deletion;
   std::uint64_t found = 0, left = 0;
+  bool has_erased = false;
   Outcome<> first_failure = {};
   TreeWorkers workers{call};
 
   template <class T>
   void count(const Entry& entry, const Outcome<T>& outcome) {
     ++found;
-    if (!outcome && left++ == 0) first_failure = about(entry.path(), outcome.error());
+    if (!outcome && left++ == 0 && !has_erased) first_failure = about(entry.path(), outcome.error());
+  }
+
+  // It replaces an earlier failure, after which the caller might try again and find nothing amiss.
+  void count_erased(const Entry& entry, const char* message) {
+    ++found;
+    has_erased = true;
+    first_failure = about(entry.path(), Failure(s3::kNoSuchKey, message));
   }
 
   Outcome<> result() const {
-    if (left <= 1) return first_failure;
+    if (left <= 1 || has_erased) return first_failure;
     Failure failure = first_failure.error();
     failure.message += fmt::format(" In all, {} items stay in the trash.", left);
     return failure;
@@ -40,7 +48,7 @@ struct Restoration {
 
   task<Outcome<>> folder(const Entry& entry) {
     if (entry.state().deleted() && !deletion.empty() && deletion_of(entry) == metadata::erased_deletion(deletion)) {
-      count(entry, Outcome<>(Failure(s3::kNoSuchKey, "The folder was erased. The trash lists anything that is left of it.")));
+      count_erased(entry, "The folder was erased. The trash lists anything that is left of it.");
       co_return Outcome<>();
     }
     if (covers(entry)) {
@@ -68,7 +76,7 @@ struct Restoration {
     const auto after = co_await layer.trees.find(call, ref);
     if (!after) co_return count(before, after);
     if (after->version().entry().stored() >= before.version().entry().stored()) co_return;
-    count(before, Outcome<>(Failure(s3::kNoSuchKey, "Some of its contents were erased or moved during the restore.")));
+    count_erased(before, "Some of its contents were erased or moved during the restore.");
   }
 
   task<Outcome<metadata::Version>> revive(const Entry& entry) const {

@@ -1,11 +1,11 @@
 """A restore from the trash follows identities, keeps out of a namesake folder, and succeeds only if all of it is back.
 Arguments choose cases."""
 
-import copy
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+from disk_api import DiskApi
 from disk_dav import Dav
 from disk_replica import Replica
 from disk_tenant import Tenant, run_cases, succeeds
@@ -145,8 +145,7 @@ def emptied_by_s3(_tenant, disk):
 
 def erased_meanwhile(tenant, disk):
     """Of an erasure and a restore at once, at most one succeeds, and then wholly."""
-    other = copy.copy(disk)
-    other.s3 = tenant.server.s3(disk.s3.credentials)
+    other = DiskApi.of(tenant.server, tenant.root).disk(disk.name)
     for number, delay in enumerate((0, 0.002, 0.005, 0.01, 0.02, 0.04)):
         top = f"F{number}/"
         for folder in (top, top + "S/"):

@@ -124,7 +124,7 @@ LAYERS = {
                                            "maintenance/health_records.h", "maintenance/loader/loader.h", "maintenance/remotes"],
     "maintenance/import/minio": BASE + ["gateway/policy/minio_meaning.h"],
     "gateway/edge": DIALECT,
-    "gateway/files": DIALECT,
+    "gateway/files": DIALECT + ["metadata/erased_deletion.h"],
     "gateway/moves": DIALECT + ["metadata/move_deletion.h", "gateway/files", "gateway/usage/books.h"],
     "gateway/favorites": ["common", "gateway/iam", "gateway/usage/books.h", "metadata/metadata.h"],
     "gateway/disk": DIALECT + ["gateway/favorites", "gateway/moves", "metadata/state/name_matcher.h",
