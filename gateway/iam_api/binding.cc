@@ -153,7 +153,9 @@ task<Result<std::string>> bind_user(const Backend& backend, Context ctx, Actor a
     if (!replaced.empty()) TRY_OK(check_named_denials(data, replaced, user, binding.bucket_policies));
     if (replaced.empty() && binding.source != Binding::Source::local) {
       const std::string name = user_name_for(binding.source == Binding::Source::ldap ? entry.name : binding.name);
-      TRY_OK(check_denials_of_newcomer(data, *data.users.find(user), name, binding));
+      const User& bound = *data.users.find(user);
+      TRY_OK(check_denials_of_newcomer(data, bound, name, binding));
+      if (data.users.find(name) != &bound) TRY_OK(check_denials_of_newcomer(data, bound, unused_user_name(data, name), binding));
     }
     return check_no_deny_ends(before, user, data, user);
   };

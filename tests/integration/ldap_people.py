@@ -340,6 +340,11 @@ def renamed_group_with_deny(office, ldap):
     office.refuses("Deny on the name wil", "user", "bind", "william", "--ldap=wil")
     office.command("user", "rename", "william", "wil")
     office.command("user", "bind", "wil")
+    ldap.add_users("william")  # a first sign-in would not get this name, which a user has had
+    office.command("user", "create", "bill")
+    text = text.replace('"wil"', '"william-2"')
+    check(office.api.s3.request("PUT", "/pay", [("policy", "")], body=text.encode()).ok, "a Deny on the numbered name")
+    office.refuses("Deny on the name william-2", "user", "bind", "bill", "--ldap=william")
 
 
 def mapping_of_group_with_deny(office, ldap):
