@@ -10,6 +10,7 @@
 #include "gateway/files/space.h"
 #include "gateway/files/trash.h"
 #include "gateway/links/links.h"
+#include "metadata/erased_deletion.h"
 
 namespace gabion::gateway::disk {
 namespace {
@@ -99,6 +100,10 @@ task<Outcome<>> check_same_deletion(const Service& service, const Request& reque
   const objects::PageQuery first({}, 1);
   CO_TRY(const objects::EntryPage top, co_await service.layer.trees.children_with_deleted(request, ref, first));
   if (is_meant(top.subject)) co_return Outcome<>();
+  // An interrupted erasure can be repeated.
+  const std::string prefix = hex_encode(as_bytes(metadata::kErasedDeletionPrefix));
+  const std::string begun = std::string(deletion).replace(0, prefix.size(), prefix);
+  if (top.subject.state().node() == node && hex_encode(as_bytes(files::deletion_of(top.subject))) == begun) co_return Outcome<>();
   CO_TRY(const auto buried, co_await files::find_buried(service.layer, request, path));
   if (std::ranges::any_of(buried, is_meant, &files::BuriedFile::entry)) co_return Outcome<>();
   co_return Failure(s3::kNoSuchKey, "The trash has no such item.");

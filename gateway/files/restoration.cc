@@ -56,6 +56,12 @@ struct Restoration {
       count(entry, revived);
       if (!revived) co_return Outcome<>();
     }
+    auto restored = co_await contents(entry);
+    if (covers(entry)) co_await check_nothing_vanished(entry);
+    co_return restored;
+  }
+
+  task<Outcome<>> contents(const Entry& entry) {
     std::vector<Entry> buried;
     const auto visit = [&](const std::vector<Entry>& page) { return children(page, buried); };
     CO_CHECK(co_await for_each_page(layer, call, entry, true, visit));
@@ -66,7 +72,6 @@ struct Restoration {
           co_await run_step(layer, call, disk_of(call), objects::Step("RestoreFiles", "PUT", {}, file.path()), work);
       count(file, restored);
     }
-    if (covers(entry)) co_await check_nothing_vanished(entry);
     co_return Outcome<>();
   }
 
@@ -197,7 +202,8 @@ struct WantedItem {
           "the deletion. The trash lists an earlier folder as 'NAME (deleted ...)/'.");
     }
     Restoration restoration{layer, call, deletion.value_or(deletion_of(top))};
-    CO_CHECK(co_await restoration.folder(top));
+    const auto walked = co_await restoration.folder(top);
+    if (!walked && !restoration.has_erased) co_return walked.error();
     CO_CHECK(restoration.result());
     if (restoration.found == 0 && node.empty()) co_return Restored();
     CO_TRY(Restored folder, co_await read_back(top));

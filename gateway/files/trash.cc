@@ -10,12 +10,14 @@
 namespace gabion::gateway::files {
 namespace {
 
-// Erases the versions of deleted keys as a listing yields them. A marker goes after the versions that it hides.
+// Erases the versions of deleted keys as a listing yields them. Those of a key go oldest first, so that an interrupted erasure
+// never leaves an earlier content to be restored.
 struct Purge {
   const Layer& layer;
   const Call& call;
   std::vector<objects::Removal> due = {};
-  std::optional<objects::Removal> marker = {};  // of the key that is being listed
+  std::vector<objects::Removal> of_key = {};    // that is being listed, newest first
+  std::optional<objects::Removal> marker = {};  // the current one of that key
   std::set<std::string> spared = {};            // none is below another
 
   // What another deletion has removed from the folder is another item of the trash.
@@ -41,24 +43,49 @@ struct Purge {
   }
 
   void add(const metadata::ListedVersion& version) {
-    if (version.current) end_key();
     if (is_spared(version.key)) return;
     if (version.current ? !version.delete_marker : !marker || marker->object.key != version.key) return;
-    objects::Removal& removal = version.current ? marker.emplace() : due.emplace_back();
+    objects::Removal& removal = version.current ? marker.emplace() : of_key.emplace_back();
     removal.object = objects::ObjectRef(version.key, objects::version_text(call.version_ids, version.version_id));
     removal.purges = true;
   }
 
   void add_buried(const std::string& key, const std::string& version) {
-    objects::Removal& removal = due.emplace_back();
+    objects::Removal& removal = of_key.emplace_back();
     removal.object = objects::ObjectRef(key, objects::version_text(call.version_ids, version));
     removal.if_noncurrent = true;
   }
 
   void end_key() {
+    due.insert(due.end(), of_key.rbegin(), of_key.rend());
+    of_key.clear();
     if (marker) due.push_back(*std::exchange(marker, std::nullopt));
   }
+
+  task<Outcome<std::uint64_t>> erase_due() {
+    constexpr std::ptrdiff_t kBatchMax = 1000;
+    std::uint64_t erased = 0;
+    for (auto next = due.begin(); next != due.end();) {
+      const auto first = std::exchange(next, next + std::min(kBatchMax, due.end() - next));
+      std::vector<objects::Removal> batch(first, next);
+      CO_TRY(const std::uint64_t count, co_await erase_versions(layer, call, std::move(batch)));
+      erased += count;
+    }
+    due.clear();
+    co_return erased;
+  }
 };
+
+// The erasure goes by path, so it misses what a restore or a new folder of the same name has taken away from there.
+task<Outcome<>> check_undisturbed(const Layer& layer, const Call& call, const Entry& folder) {
+  const auto by_id = objects::NodeRef::by_id(folder.state().node()), by_path = objects::NodeRef::by_path(folder.path());
+  const auto same = co_await layer.trees.find(call, by_id);
+  const auto namesake = co_await layer.trees.find(call, by_path);
+  const bool is_restored = same && same->version().entry().folder() == folder.version().entry().folder();
+  if (!is_restored && !(namesake && namesake->state().is_folder())) co_return Outcome<>();
+  co_return Failure(objects::kNodeMoved,
+                    "The folder was restored or its name was reused while it was being erased, so some of it may remain.");
+}
 
 }  // namespace
 
@@ -100,22 +127,18 @@ task<Outcome<std::uint64_t>> purge(const Layer& layer, const Call& call, const s
   std::uint64_t erased = 0;
   const auto erase = [&](const metadata::VersionPage& page) -> task<Outcome<>> {
     for (const metadata::ListedVersion& version : page.versions) {
+      if (version.current) purging.end_key();
       CO_TRY(const bool is_buried, co_await buried.contains(version));
       if (is_buried && (path.empty() || chosen.contains(version.version_id))) purging.add_buried(version.key, version.version_id);
       if (!is_buried && takes_top) purging.add(version);
     }
     if (!page.truncated) purging.end_key();
-    CO_TRY(const std::uint64_t count, co_await erase_versions(layer, call, std::exchange(purging.due, {})));
+    CO_TRY(const std::uint64_t count, co_await purging.erase_due());
     erased += count;
     co_return Outcome<>();
   };
   CO_CHECK(co_await for_each_version_page(layer, call, top.subject, erase));
-  if (!is_folder || path.empty()) co_return erased;
-  const auto same = objects::NodeRef::by_id(top.subject.state().node());
-  const auto live = co_await layer.trees.find(call, same);
-  if (live && live->version().entry().folder() == top.subject.version().entry().folder()) {
-    co_return Failure(objects::kNodeMoved, "The folder was restored while it was being erased, so some of it may remain.");
-  }
+  if (is_folder && !path.empty()) CO_CHECK(co_await check_undisturbed(layer, call, top.subject));
   co_return erased;
 }
 

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from disk_api import DiskApi
 from disk_dav import Dav
 from disk_replica import Replica
-from disk_tenant import Tenant, run_cases, succeeds
+from disk_tenant import Tenant, allow, run_cases, succeeds
 from link_visitor import new_link
 from outcome import check, check_equal, run_test
 from s3 import xml_text
@@ -162,8 +162,26 @@ def erased_meanwhile(tenant, disk):
         check(not erasing.result().ok or files == 0, f"an erasure succeeded and left {files} files")
 
 
+def interrupted_erasure(tenant, disk):
+    """A Deny ends the erasure after its first page of 500 versions, which ends between the versions of a file."""
+    for data in ("b2xk", "bmV3"):
+        more = {"if_revision": "*"} if data == "bmV3" else {}
+        puts = [{"op": "put", "path": f"F/{i:03}", "data": data, **more} for i in range(200)]
+        disk.must("POST", "operations", {"operations": puts})
+    disk.put("F/0", b"new")
+    disk.delete("F")
+    item = as_listed(disk.trash()[0])
+    manager = tenant.user("manager", allow("s3:*", "*"), allow("s3:DeleteObjectVersion", f"{disk.name}/F/0", Effect="Deny"))
+    check_equal(DiskApi.of(tenant.server, manager).disk(disk.name).call("DELETE", "trash", **item).status, 403, "the erasure")
+    answer = disk.must("POST", "operations", {"operations": [{"op": "restore", **item}]})
+    check("error" in answer["results"][0], "a partly erased folder is restored as a whole")
+    check_equal({len(disk.history(f"F/{i}")) for i in range(165, 200)}, {3}, "the versions of the files that are left")
+    disk.must("DELETE", "trash", **item)
+    check_equal(disk.trash(), [], "the trash after the erasure was repeated")
+
+
 CASES = [namesakes, piece_by_piece, renamed_meanwhile, unknown_ids, taken_names, obstacles_are_named, id_in_use, emptied_by_s3,
-         erased_meanwhile]
+         erased_meanwhile, interrupted_erasure]
 
 
 def body(directory):

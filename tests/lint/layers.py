@@ -127,7 +127,7 @@ LAYERS = {
     "gateway/files": DIALECT + ["metadata/erased_deletion.h"],
     "gateway/moves": DIALECT + ["metadata/move_deletion.h", "gateway/files", "gateway/usage/books.h"],
     "gateway/favorites": ["common", "gateway/iam", "gateway/usage/books.h", "metadata/metadata.h"],
-    "gateway/disk": DIALECT + ["gateway/favorites", "gateway/moves", "metadata/state/name_matcher.h",
+    "gateway/disk": DIALECT + ["gateway/favorites", "gateway/moves", "metadata/erased_deletion.h", "metadata/state/name_matcher.h",
                                "gateway/files", "gateway/iam_api", "gateway/links", "gateway/usage/books.h"],
     "gateway/previews": DIALECT,
     "gateway/links": DIALECT + ["gateway/previews", "gateway/files", "gateway/usage/books.h", "metadata/metadata.h"],
