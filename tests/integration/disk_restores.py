@@ -172,7 +172,7 @@ def interrupted_erasure(tenant, disk):
     disk.delete("F")
     item = as_listed(disk.trash()[0])
     manager = tenant.user("manager", allow("s3:*", "*"), allow("s3:DeleteObjectVersion", f"{disk.name}/F/0", Effect="Deny"))
-    check_equal(DiskApi.of(tenant.server, manager).disk(disk.name).call("DELETE", "trash", **item).status, 403, "the erasure")
+    check_equal(manager.disk(disk.name).call("DELETE", "trash", **item).status, 403, "the erasure")
     answer = disk.must("POST", "operations", {"operations": [{"op": "restore", **item}]})
     check("error" in answer["results"][0], "a partly erased folder is restored as a whole")
     check_equal({len(disk.history(f"F/{i}")) for i in range(165, 200)}, {3}, "the versions of the files that are left")

@@ -222,7 +222,7 @@ export const t = defineTexts({
   mark_shared: ["Shared", "已共享"],
   mark_shared_above: ["Shared through a folder above", "通过上级文件夹共享"],
   mark_policy: ["Shared by a policy", "通过策略共享"],
-  mark_public: ["Anybody can read it", "任何人都可以读取"],
+  mark_public: ["Open to anybody", "任何人都可以访问"],
   mark_link: ["Has a public link", "有公开链接"],
   mark_link_above: ["A folder above has a public link", "上级文件夹有公开链接"],
   mark_upload_link: ["Has an upload link", "有上传链接"],

@@ -174,7 +174,7 @@ export const t = defineTexts({
     "Administrators can also open it. To add somebody, ask its owner or a manager of the disk.",
     "管理员也可以打开。如需添加成员，请联系其所有者或网盘的管理者。",
   ],
-  publicByPolicy: ["A policy of this disk lets anybody read it, without signing in.", "此网盘的策略允许任何人无需登录即可读取。"],
+  publicByPolicy: ["A policy of this disk opens it to anybody, without signing in.", "此网盘的策略允许任何人无需登录即可访问。"],
   publicLinks: ["Public links", "公开链接"],
   noLinkHere: ["No link leads here.", "没有指向此处的链接。"],
   otherLinks: ["{count} link that somebody else made.|{count} links that others made.", "有 {count} 个由他人创建的链接。"],
