@@ -94,7 +94,7 @@ def conditions(firm):
         check_equal([reads(first), reads(second)], [[True, True], [False, False]], f"{key}: the renamed user and the namesake")
         firm.set_policy("open", grant)
         firm.set_policy("payroll", deny("s3:GetObject", "payroll/*", **naming("StringEquals", name)))
-        check_equal([reads(first), reads(second), firm.statements("open")], [[False, True], [True, False], [grant]], f"{key} anew")
+        check_equal([reads(first), reads(second), firm.statements("open")], [[False, True], [True, False], [grant]], f"{key} again")
         third = firm.replace(name, own)
         firm.set_policy("open", *firm.statements("open"))
         check_equal(reads(third), [False, False], f"{key}: the namesake of a deleted user")
