@@ -1,5 +1,5 @@
-// ShareNames gives the shares in a user's list of disks names for people, such as "Clients (Ann Lee)". No disk can have such a
-// name, and a share's fixed name works as well. Thread-safe. All that it is given must outlive it.
+// ShareNames gives the shares in a user's list of disks names for people, of the form "TITLE (OWNER, LABEL)". No disk can have
+// such a name, and a share's fixed name works as well. Thread-safe. All that it is given must outlive it.
 #pragma once
 
 #include <map>
