@@ -9,7 +9,7 @@ from meddler import Meddler
 from outcome import check, check_equal
 from sync_choices import added
 from sync_client import run_cases
-from sync_mount import need_mounts
+from sync_mount import mounted, need_mounts
 from sync_people import files, shell
 from sync_tidying import in_both_kinds, move_away, offline, online, secrets
 
@@ -200,6 +200,26 @@ def overruled_move_replaces_nothing(scene, laptop):
         check_equal(files(tree), {"d/renamed": b"1", "final": b"2"}, "the files")
 
 
+def withheld_placeholders(scene):
+    """One is fetched while the disk has its bytes. The other has none, and must not stay as a file that cannot be read."""
+    disk, editor = scene.disk, scene.tenant.user("mover")
+    disk.fill({"d/kept": b"kept", "d/erased": b"erased", "d/other": b"x"})
+    laptop = mounted(scene)
+    offline(laptop, "mv d/kept d/erased .")
+    move_away(scene, "d/erased")
+    for name in disk.name, disk.name + "-private":
+        scene.tenant.api.disk(name).share("editor", user="mover")
+    editor.disk(disk.name).must("POST", "moves", {"nodes": [disk.entry("d/kept")["id"]], "disk": name, "parent": "root"})
+    output = online(laptop, code=1)
+    disk.must("DELETE", "trash", all="true")
+    check_equal(files(laptop.tree()), {"kept": b"kept", "d/other": b"x"}, "the files")
+    check(".gabion/Lost" in output, f"the lost file is not reported in {output}")
+    shell(laptop, "rm .gabion/Lost/erased; rmdir .gabion/Lost")
+    laptop.run("include", laptop.folder / "kept")
+    laptop.sync()
+    check_equal(disk.contents(), laptop.tree(), "the disk")
+
+
 def moved_while_excluded(scene):
     paths = ["pub/file", "pub/away", "pub/folder/a/b"]
     scene.disk.fill(dict.fromkeys(paths, b"x"))
@@ -258,4 +278,4 @@ if __name__ == "__main__":
     run_cases([moved_out_of_sight, one_way_out_of_subfolder, moved_out_of_share, moved_before_expired_cursor, saved_at_old_path,
                changed_on_the_way_to_another_disk, tidied_on_a_computer, deletion_taken_for_a_move, moved_over_a_neighbor,
                moved_while_excluded, saves_are_no_moves, save_in_flight, upload_only_makes_room, drafts_stay,
-               overruled_move_replaces_nothing])
+               overruled_move_replaces_nothing, withheld_placeholders])

@@ -65,7 +65,7 @@ Shelf Row::shelf() const {
   if (is_folder() || !has_name()) return Shelf::none;
   // The engine needs its rules also offline.
   const bool stays = is_pinned || name.starts_with(kSharedIgnoreFile);
-  if (!is_local && (stays || backing == Backing::stranded)) return Shelf::wanted;
+  if (!is_local && (stays || backing == Backing::stranded || backing == Backing::withheld)) return Shelf::wanted;
   if (!is_local && block_bytes == 0) return Shelf::none;
   if (!has_source() || backing != Backing::server) return Shelf::unsynced;
   return stays ? Shelf::pinned : Shelf::cached;

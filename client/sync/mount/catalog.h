@@ -31,6 +31,7 @@ enum class Backing : std::uint8_t {
   stranded,    // the user has moved the file to an ignored path, and the server's file will go
   rewriting,   // a program has emptied the file, and has not closed it yet
   incomplete,  // its save has failed, so it is not uploaded
+  withheld,    // a placeholder that has no node and is not uploaded, so nothing keeps its bytes on the server
 };
 
 // The values are stored.

@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "client/sync/jobs.h"
+#include "client/sync/names.h"
 
 namespace gabion::sync::mount {
 namespace {
@@ -42,7 +43,13 @@ void PinFetcher::fetch(Volume::Lock& lock, Inode inode, Problems& failures) {
     fetched = volume_.make_local(lock, inode, &waiter);
     volume_.release(inode, Volume::Use::read);
   }
-  if (fetched || !wanted(inode) || failures.count++ >= kFailuresListed) return;
+  const std::optional<Row> missing = wanted(inode);
+  if (fetched || !missing) return;
+  if (missing->backing == Backing::withheld && fetched.error().code == Errc::not_found) {
+    volume_.note_change(missing->parent);
+    return volume_.set_aside(*missing, join_path(kLostFolder, catalog_.path_of(*missing)));
+  }
+  if (failures.count++ >= kFailuresListed) return;
   failures.first.push_back({catalog_.path_of(*row), "It is not on this computer yet. " + fetched.error().message});
 }
 

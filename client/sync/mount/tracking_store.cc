@@ -7,6 +7,8 @@ namespace {
 
 bool is_local_file(const ItemPtr& item) { return item && item->kind == Kind::file && item->local; }
 
+bool is_withheld_file(const Item& item) { return !item.synced && (item.local->is_moved_away || item.local->is_refused); }
+
 // The engine forgets a stand-in when it lists the disk again.
 bool is_same_content(const Source& source, const Remote& remote) {
   return source.content == remote.content && (remote.digest.empty() || is_stand_in(source.digest) != is_stand_in(remote.digest));
@@ -97,6 +99,9 @@ class TrackingStore final : public Store {
     std::optional<Row> row = row_of(item);
     if (!row) return;
     if (!row->is_half_saved()) row->backing = Backing::unknown;
+    if (is_withheld_file(item) && !row->is_local && !catalog_.path_of(*row).starts_with(kLostFolder)) {
+      row->backing = Backing::withheld;
+    }
     if (item.remote) {
       const Remote& remote = *item.remote;
       const Source source{item.id, remote.content, remote.locator, remote.place.name, remote.digest};
