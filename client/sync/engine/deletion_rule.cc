@@ -10,6 +10,9 @@
 namespace gabion::sync {
 namespace {
 
+// Stored as Synced::content. No server's content id has a space.
+constexpr std::string_view kReplacedBeforeLeaving = "replaced before leaving";
+
 Side opposite(Side side) { return side == Side::local ? Side::remote : Side::local; }
 
 // Cancels the other side's deletion. What a restore has left out comes back only if the user asks for it.
@@ -72,9 +75,14 @@ bool is_displaced(Side keeping, const Item& item) {
   return place != base && (!has_side(opposite(keeping), item) || place != place_on(opposite(keeping), item));
 }
 
+void note_departing_version(Item& file) {
+  if (file.kind != Kind::file || !file.synced || !file.remote || is_left_out(file)) return;
+  if (is_edited(Side::remote, file)) file.synced->content = kReplacedBeforeLeaving;
+}
+
 bool deletion_covers(const Tree& tree, Side keeping, const Item& item) {
   if (item.kind == Kind::file && is_edited(keeping, item) && !planted(Bug::sync_delete_beats_edit)) return false;
-  if (was_moved_away(item)) return true;
+  if (was_moved_away(item)) return !is_displaced(keeping, item) || item.synced->content != kReplacedBeforeLeaving;
   const auto folders = tree.ancestors(keeping, item);
   const auto is_moved = [&](const ItemPtr& folder) {
     return is_displaced(keeping, *folder) && (keeping == Side::remote || (!folder->remote && is_rescue(tree, *folder)));

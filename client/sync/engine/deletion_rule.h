@@ -12,6 +12,10 @@ bool is_edited(Side side, const Item& item);
 // Whether that side has taken the item, with all below it, from where the other side saw it.
 bool is_displaced(Side keeping, const Item& item);
 
+// Before a file that has left by a move loses its node. If the server had replaced its bytes, this computer's are not the ones
+// that have left, and a move by the user keeps them. The caller saves it.
+void note_departing_version(Item& file);
+
 bool deletion_covers(const Tree& tree, Side keeping, const Item& item);
 
 // Whether the server has moved or renamed the item, or a folder above it, and this computer has not followed. Replacing a file

@@ -38,6 +38,12 @@ bool has_unsent_parent(const Item& item) { return item.is_moved_by_restore || is
 
 bool is_move_contested(const Item& item) { return has_unsent_parent(item) && item.remote->place != item.synced->place; }
 
+bool is_overruled_move(const Tree& tree, const Item& file) {
+  if (file.kind != Kind::file || !is_displaced(Side::local, file)) return false;
+  if (!file.remote) return file.local->is_moved_away;
+  return is_displaced(Side::remote, file) || tree.locate(Side::remote, file).state != Location::State::included;
+}
+
 bool upload_awaits_move(const Tree& tree, const Item& file) {
   const auto folders = tree.ancestors(Side::local, file).value_or(std::vector<ItemPtr>());
   return has_unsent_parent(file) || std::ranges::any_of(folders, [](const ItemPtr& each) { return has_unsent_parent(*each); });

@@ -10,6 +10,8 @@ namespace gabion::sync {
 bool has_unsent_parent(const Item& item);
 // Whether the server has also moved or renamed it.
 bool is_move_contested(const Item& item);
+// Whether the user has moved the file, but the server's place for it wins. Then it replaces nothing.
+bool is_overruled_move(const Tree& tree, const Item& file);
 
 // Whether the local file's bytes must wait for such a move.
 bool upload_awaits_move(const Tree& tree, const Item& file);

@@ -55,6 +55,7 @@ class Planner : PlanChecks {
     if (flow_ != Flow::download && blocks_move(tree_, *item)) return {Type::wait, item};
     const bool is_there = there.state == State::included;
     if (!item->local) return is_there ? gone_locally(item) : Op{Type::unsync, item};
+    if (Op rescue = spare_replaced_file(item); rescue.type != Type::rest) return rescue;
     if (!is_there) return gone_remotely(item);
     if (const ItemPtr saved = saved_over(*item)) return {Type::keep_name, item, saved};
     if (Op rescue = keep_edit_out_of_backup(item); is_active(rescue)) return rescue;
@@ -79,6 +80,14 @@ class Planner : PlanChecks {
     ItemPtr next = tree_.at(Side::local, was);
     const bool is_new = next && next->kind == Kind::file && !next->synced && !next->remote && next->sent.empty();
     return is_new && !is_filed_away(tree_, item) ? next : nullptr;
+  }
+
+  // Before an overruled move is undone, as the file that it has replaced would look deleted afterwards.
+  Op spare_replaced_file(const ItemPtr& item) const {
+    const ItemPtr replaced = is_overruled_move(tree_, *item) ? tree_.at(Side::remote, item->local->place) : nullptr;
+    if (!replaced || replaced->kind != Kind::file || !replaced->synced) return {Type::rest, item};
+    if (!replaced->local) return {Type::unsync, replaced};
+    return {replaced->local->place.parent == kMissing ? Type::wait : Type::rest, item};
   }
 
   // One side has renamed the file to a backup's name while the other has edited it. Merged, the edit would be out of sight.
@@ -219,6 +228,7 @@ class Planner : PlanChecks {
     if (is_back && !is_filed_away(tree_, *item) && !planted(Bug::sync_no_rebind)) return {Type::bind, item, successor};
     if (flow_ == Flow::download || !deletion_covers(tree_, Side::remote, *item)) return {Type::unsync, item};
     if (item->kind == Kind::file) {
+      if (successor && is_overruled_move(tree_, *successor)) return {Type::unsync, item};
       const bool is_replaced = successor && is_moved_over(*successor) && continues(tree_, *item, *successor);
       return is_replaced ? Op{Type::take_over, item, successor} : Op{Type::delete_remotely, item};
     }

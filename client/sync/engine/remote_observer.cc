@@ -398,6 +398,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
     if (item.local) item.local->is_moved_away = has_left && !planted(Bug::sync_ignore_moved_away);
     if (node.moved_away) note_moved_away(tree_, item);
     if (is_overtaken(item)) note_unknown_fate(item);
+    if (has_left) note_departing_version(item);
     item.remote.reset();
     item.sent.clear();
     return tree_.save(std::move(item));

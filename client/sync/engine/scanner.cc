@@ -33,12 +33,6 @@ void set_stamp(Local& local, const Stamp& stamp) {
   local.stamp = stamp;
 }
 
-// The user has moved the file, but the server's place for it wins. So it replaces nothing.
-bool is_overruled_move(const Tree& tree, const Item& file) {
-  if (file.kind != Kind::file || !file.remote || !is_displaced(Side::local, file)) return false;
-  return is_displaced(Side::remote, file) || tree.locate(Side::remote, file).state != Location::State::included;
-}
-
 // To the entry that has taken the place.
 void pass_on_marks(Tree& tree, const Local& former) {
   tree.pass_on_key(former.kms_key, former.place);

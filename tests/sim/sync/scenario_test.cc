@@ -57,6 +57,26 @@ TEST_CASE("a feed with bad names, cycles, orphans and duplicates never leads out
   }
 }
 
+TEST_CASE("a move over a file does not delete that, whenever a colleague's rename overrules it") {
+  for (int steps = 0; steps < 30; ++steps) {
+    INFO("the rename comes after " << steps << " steps");
+    OneClient world;
+    REQUIRE(world.client.folder.has_inodes);
+    world.server.create(kTop, "draft", Kind::file, 1);
+    world.server.create(kTop, "final", Kind::file, 2);
+    world.sync();
+    world.client.folder.remove(world.local("final"));
+    world.client.folder.move(world.local("draft"), kTop, "final");
+    for (int i = 0; i < steps; ++i) {
+      world.environment.elapsed += std::chrono::milliseconds(60);
+      world.client.step();
+    }
+    if (const Node* draft = world.server.nodes.resolve("draft")) world.server.move(draft->number, kTop, "renamed");
+    CHECK(world.sync().agrees());
+    CHECK(world.server.nodes.resolve("final") != nullptr);
+  }
+}
+
 TEST_CASE("deletions that arrive slowly are held once they add up, and time does not release them") {
   OneClient world(1, 3);
   for (int i = 1; i <= 8; ++i) world.client.folder.create(kTop, std::to_string(i), Kind::file, i);

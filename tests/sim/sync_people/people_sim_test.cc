@@ -377,6 +377,10 @@ TEST_CASE("nobody's work disappears when people work at once") {
   }
 }
 
+TEST_CASE("a moved file keeps its version when the disk's is replaced and goes to another disk") {
+  CHECK(run_office(13840) == "");
+}
+
 TEST_CASE("the people notice each planted bug") {
   const std::map<Bug, std::string_view> bugs = {
       {Bug::sync_delete_beats_filing, "P1"},    {Bug::sync_delete_beats_move, "P1"}, {Bug::sync_delete_without_cursor, "P1"},
