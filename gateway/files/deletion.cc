@@ -71,7 +71,7 @@ task<Outcome<>> check_nothing_is_open(const Layer& layer, const Call& call, cons
     const Outcome<> unlocked = objects::check_unlocked(call, *locks, lock.path);
     if (!unlocked) co_return about(lock.path, unlocked.error());
   }
-  co_return Outcome<>();
+  co_return objects::check_removable(call, *locks, folder.path());
 }
 
 }  // namespace

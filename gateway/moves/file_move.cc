@@ -225,7 +225,7 @@ task<Outcome<bool>> rename_earlier_arrival(const Job& job, const Item& item, con
 task<Outcome<>> move_file(const Job& job, Entry listed, const Item& item, const std::string& folder) {
   // The deletion would be refused too, but only after the copy.
   CO_TRY(const auto locks, co_await job.layer.trees.locks(job.source));
-  CO_CHECK(objects::check_unlocked(job.source, locks, listed.path()));
+  CO_CHECK(objects::check_removable(job.source, locks, listed.path()));
   const FileMove move{job, item, folder};
   const Outcome<> moved = co_await move.copy_and_delete(listed);
   if (moved && job.record.erases()) co_return co_await erase_original(job, listed, item.new_node());

@@ -22,7 +22,7 @@ struct Planner {
     const bool may_write = states_more || job.layer.objects.allows(job.target, "s3:PutObject", to);
     const bool may_read = entry.state().is_folder() || job.allows("s3:GetObject", entry);
     if (!may_write || !may_read || !job.allows("s3:DeleteObject", entry)) return Failure(s3::kAccessDenied);
-    TRY_OK(objects::check_unlocked(job.source, source_locks, entry.path()));
+    TRY_OK(objects::check_removable(job.source, source_locks, entry.path()));
     return objects::check_unlocked(job.target, target_locks, to);
   }
 

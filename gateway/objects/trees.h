@@ -126,6 +126,9 @@ class Trees {
 
   // The locks in the folders that the caller may list.
   task<Outcome<std::vector<FileLock>>> locks(const Call& call) const;
+  // For a new lock that is stored in this generation: once this returns, no change that it forbids can commit. Authorizes
+  // nothing.
+  task<Outcome<>> fence_lock(const Call& call, const std::string& path, std::uint64_t generation) const;
   // Ends the locks of a path, for their creator or a manager.
   task<Outcome<>> unlock(const Call& call, const std::string& path) const;
   // kQuotaExceeded unless so much could be written now. Old versions may be erased for it, as for a write.

@@ -122,21 +122,16 @@ void LockTable::add(Lock lock) {
 }
 
 void LockTable::remove(std::string_view token) {
-  std::erase_if(locks_, [&](const Lock& lock) { return lock.token() == token; });
+  for (auto* list : {&locks_, &hidden_}) std::erase_if(*list, [&](const Lock& lock) { return lock.token() == token; });
 }
 
-void LockTable::remove_tree(std::string_view path, bool itself) {
-  std::erase_if(locks_, [&](const Lock& lock) { return is_below(lock.root(), path) || (itself && lock.root() == path); });
-}
-
-void LockTable::retain(std::string_view path, WallMicros reserved_until) {
-  for (const Lock& lock : std::ranges::equal_range(locks_, path, {}, root_of)) {
-    if (!lock.has_content()) continue;
-    std::vector<Lock>& oldest = ended_.empty() ? hidden_ended_ : ended_;
-    if (ended_.size() + hidden_ended_.size() >= kLocksPerDiskMax) oldest.erase(oldest.begin());
-    ended_.emplace_back(lock).set_reserved_until_us(reserved_until);
-    ended_.back().clear_owner();
-  }
+void LockTable::retain(std::string_view token, WallMicros reserved_until) {
+  const auto lock = std::ranges::find(locks_, token, &Lock::token);
+  if (lock == locks_.end() || !lock->has_content()) return;
+  std::vector<Lock>& oldest = ended_.empty() ? hidden_ended_ : ended_;
+  if (ended_.size() + hidden_ended_.size() >= kLocksPerDiskMax) oldest.erase(oldest.begin());
+  ended_.emplace_back(*lock).set_reserved_until_us(reserved_until);
+  ended_.back().clear_owner();
 }
 
 LockTable::Found LockTable::held_by(std::string_view creator, std::string_view path) const {

@@ -41,13 +41,11 @@ class LockTable {
   // Replaces a lock with the same token.
   void add(Lock lock);
   void remove(std::string_view token);
-  // Removes the locks below a path, and with `itself` those of the path too.
-  void remove_tree(std::string_view path, bool itself);
 
   // A save by rename ends the file's lock, but the program still has the document open. These are such locks.
   const std::vector<Lock>& ended() const { return ended_; }
-  // Keeps the file's locks as ended ones. Call it before remove_tree().
-  void retain(std::string_view path, WallMicros reserved_until);
+  // Keeps a file's lock as an ended one. Call it before remove().
+  void retain(std::string_view token, WallMicros reserved_until);
   // The user's locks of the file, including ended ones.
   Found held_by(std::string_view creator, std::string_view path) const;
   void set_known_content(std::string_view creator, std::string_view path, std::uint64_t content);

@@ -37,14 +37,19 @@ void Locks::keep(const std::string& name, const Page& page) {
 }
 
 task<Result<Locks::Page>> Locks::fetch(Context ctx, std::string name) {
+  std::uint64_t unreadable = 0;
   for (int attempt = 1;; ++attempt) {
     CO_TRY(const std::uint64_t sequence, co_await pages_.sequence_of(ctx, name));
+    if (sequence == 0) co_return Page();
     Page page = cached(name);
     if (page.sequence == sequence) co_return page;
     auto content = co_await pages_.read(ctx, name);
-    // The bytes of a page go when it is replaced.
-    if (!content && attempt < kPageReadAttempts) continue;
-    if (!content) co_return content.error();
+    if (!content) {
+      // The bytes of a page go when it is replaced.
+      const bool was_replaced = std::exchange(unreadable, sequence) != sequence;
+      if (attempt < kPageReadAttempts) continue;
+      co_return Error(was_replaced ? Errc::unavailable : Errc::corrupt, content.error().message);
+    }
     page.sequence = sequence;
     page.content = std::make_shared<const std::string>(*std::move(content));
     keep(name, page);
@@ -65,7 +70,7 @@ task<Outcome<LockTable>> Locks::read(const objects::Call& call) {
   co_return decode(call, page);
 }
 
-task<Outcome<>> Locks::change(const objects::Call& call, Edit edit) {
+task<Outcome<std::uint64_t>> Locks::change(const objects::Call& call, Edit edit) {
   const std::string name = lock_page_of(call);
   for (std::uint64_t attempt = 1; attempt <= kPageWriteAttempts; ++attempt) {
     Result<Page> page = co_await fetch(call.context, name);
@@ -76,7 +81,7 @@ task<Outcome<>> Locks::change(const objects::Call& call, Edit edit) {
     if (written) {
       page->sequence = *written;
       keep(name, *page);
-      co_return Outcome<>();
+      co_return *written;
     }
     if (written.error().code != Errc::conflict) co_return objects::failure(call, written.error());
     co_await clock_.sleep(std::chrono::microseconds(rng_.below(attempt * kPagePauseStepUs)));
@@ -84,16 +89,18 @@ task<Outcome<>> Locks::change(const objects::Call& call, Edit edit) {
   co_return Failure(s3::kServiceUnavailable, "Too many clients are changing the locks of this disk. Please try again.");
 }
 
-task<Outcome<std::vector<objects::FileLock>>> Locks::list(const objects::Call& call) {
-  CO_TRY(const LockTable table, co_await read(call));
-  std::vector<objects::FileLock> out;
+task<Outcome<objects::LockList>> Locks::list(const objects::Call& call) {
+  const Result<Page> page = co_await fetch(call.context, lock_page_of(call));
+  CO_TRY(const LockTable table, decode(call, page));
+  objects::LockList out;
+  out.generation = page->sequence;
   std::vector<Lock> binding = table.all();
   for (const Lock& lock : table.ended()) {
     const bool is_own = call.identity && call.identity->id == lock.creator();
     if (!is_own && clock_.wall() < lock.reserved_until_us()) binding.emplace_back(lock).set_expires_us(lock.reserved_until_us());
   }
   for (const Lock& lock : binding) {
-    objects::FileLock& each = out.emplace_back();
+    objects::FileLock& each = out.locks.emplace_back();
     each.path = lock.is_folder() && !lock.root().empty() ? lock.root() + '/' : lock.root();
     each.deep = lock.deep();
     each.token = lock.token();
@@ -105,10 +112,12 @@ task<Outcome<std::vector<objects::FileLock>>> Locks::list(const objects::Call& c
 }
 
 task<Outcome<>> Locks::release(const objects::Call& call, std::string token) {
-  return change(call, [token = std::move(token)](LockTable& table) {
+  const Edit remove = [&token](LockTable& table) {
     table.remove(token);
     return Outcome<>();
-  });
+  };
+  CO_CHECK(co_await change(call, remove));
+  co_return Outcome<>();
 }
 
 }  // namespace gabion::gateway::webdav

@@ -34,11 +34,11 @@ class Locks final : public objects::FileLocks {
 
   // Both are about Call::bucket, and authorize nothing.
   task<Outcome<LockTable>> read(const objects::Call& call);
-  // Applies `edit` to the newest table, again if another change came first.
+  // Applies `edit` to the newest table, again if another change came first. Returns the new generation.
   using Edit = std::function<Outcome<>(LockTable& table)>;
-  task<Outcome<>> change(const objects::Call& call, Edit edit);
+  task<Outcome<std::uint64_t>> change(const objects::Call& call, Edit edit);
 
-  task<Outcome<std::vector<objects::FileLock>>> list(const objects::Call& call) override;
+  task<Outcome<objects::LockList>> list(const objects::Call& call) override;
   task<Outcome<>> release(const objects::Call& call, std::string token) override;
 
  private:

@@ -64,12 +64,18 @@ task<Outcome<>> save_properties(const Service& service, const objects::Call& cal
 
 task<void> drop_locks(const Service& service, const Resource& resource, bool itself, bool is_set_aside) {
   constexpr WallMicros kSaveMicros = 30'000'000;
-  LockTable remaining = resource.locks;
-  remaining.remove_tree(resource.at.path, itself);
-  if (remaining.size() == resource.locks.size()) co_return;
+  // Only those that the request has seen: a later lock may be of another file at the same path.
+  LockTable::Found ending = resource.locks.below(resource.at.path);
+  for (const Lock* lock : resource.locks.covering(resource.at.path)) {
+    if (itself && lock->root() == resource.at.path) ending.push_back(lock);
+  }
+  if (ending.empty()) co_return;
   const Locks::Edit edit = [&](LockTable& table) {
-    if (itself) table.retain(resource.at.path, is_set_aside ? service.layer.clock().wall() + kSaveMicros : 0);
-    table.remove_tree(resource.at.path, itself);
+    const WallMicros reserved_until = is_set_aside ? service.layer.clock().wall() + kSaveMicros : 0;
+    for (const Lock* lock : ending) {
+      if (lock->root() == resource.at.path) table.retain(lock->token(), reserved_until);
+      table.remove(lock->token());
+    }
     return Outcome<>();
   };
   co_await service.locks.change(resource.call, edit);

@@ -22,6 +22,7 @@ std::optional<KeyOfCommand> key_of(const Command& command) {
   switch (command.op_case()) {
     case Command::kPutObject: return key_in(command.put_object());
     case Command::kRenameObject: return key_in(command.rename_object());
+    case Command::kFenceLock: return key_in(command.fence_lock());
     case Command::kMoveNode: return key_in(command.move_node());
     case Command::kDeleteObject: return key_in(command.delete_object());
     case Command::kCreateUpload: return KeyOfCommand{command.create_upload().bucket(), &command.create_upload().upload().key()};
@@ -167,12 +168,13 @@ task<Result<void>> RoutedMetadata::delete_some(Context ctx, const std::vector<Gr
   Command command;
   if (whole.has_origin()) *command.mutable_origin() = whole.origin();
   if (whole.has_within()) *command.mutable_within() = whole.within();
+  if (whole.has_locks_seen()) *command.mutable_locks_seen() = whole.locks_seen();
   for (const int i : places) *command.mutable_delete_objects()->add_objects() = objects.objects(i);
   GroupId asked = kRootGroup;
   auto result = co_await commit_to_owner(ctx, owners, command, asked);
   if (has_moved(result)) co_return Result<void>();
   if (!result) co_return result.error();
-  if (result->outcome() == NODE_MISMATCH) {
+  if (result->outcome() != APPLIED) {
     for (const int place : std::exchange(places, {})) *results.mutable_each(place) = *result;
     co_return Result<void>();
   }

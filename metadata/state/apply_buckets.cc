@@ -63,6 +63,10 @@ void erase_trim_mark(Transaction& tx, BucketId id) {
   if (tx.totals().level >= kLevelDisks) tx.erase(Table::other, keys::trim_mark(id));
 }
 
+void erase_lock_fences(Transaction& tx, BucketId id) {
+  if (is_disk(id) && tx.totals().level >= kLevelDiskMoves) tx.erase(Table::other, keys::lock_fences(id));
+}
+
 Result<bool> is_within_quotas(Transaction& tx, const CreateBucket& command) {
   if (!command.has_owner_quota() && !command.has_maker_quota()) return true;
   const std::string prefix = keys::owned_buckets(command.owner());
@@ -175,6 +179,7 @@ Result<CommandResult> delete_bucket(Transaction& tx, const Step& step, DeleteBuc
   erase_documents(tx, bucket);
   erase_count(tx, id);
   erase_trim_mark(tx, id);
+  erase_lock_fences(tx, id);
   if (closed_elsewhere) tx.put(Table::other, keys::deleted_bucket(id), {});
   tx.known_buckets().erase(id);
   --tx.totals().buckets;
@@ -207,6 +212,7 @@ Result<CommandResult> close_bucket(Transaction& tx, const Step& step, CloseBucke
     access.set_gone(true);
     erase_count(tx, id);
     erase_trim_mark(tx, id);
+    erase_lock_fences(tx, id);
   } else {
     if (!tx.range()->covers(command.from(), command.to())) return refuse(MOVED);
     if (!access.closed() && access.generation() > command.generation()) return refuse(STALE, "generation");

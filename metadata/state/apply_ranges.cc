@@ -24,6 +24,7 @@ bool belongs_elsewhere(const GroupRange& range, const Command& command) {
   switch (command.op_case()) {
     case Command::kPutObject: return elsewhere(range, command.put_object());
     case Command::kRenameObject: return elsewhere(range, command.rename_object());
+    case Command::kFenceLock: return elsewhere(range, command.fence_lock());
     case Command::kMoveNode: return elsewhere(range, command.move_node());
     case Command::kDeleteObject: return elsewhere(range, command.delete_object());
     case Command::kDeleteObjects: {

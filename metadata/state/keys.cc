@@ -35,6 +35,7 @@ constexpr char kOwnedBucket = 'O';
 constexpr char kCompleted = 'k';
 constexpr char kCompletedOrder = 'K';
 constexpr char kLinks = '&';
+constexpr char kLockFences = '#';
 constexpr char kLoan = 'l';
 constexpr char kRemembered = 'm';
 constexpr char kRememberedPlace = 'M';
@@ -240,7 +241,8 @@ std::string node(BucketId disk, std::string_view id) { return in_bucket(kNode, d
 std::string folder(BucketId disk, std::uint64_t number) { return numbered_in(kFolder, disk, number); }
 std::string digests(BucketId disk, std::string_view digest) { return in_bucket(kDigest, disk, digest); }
 std::string moved_content(BucketId disk, std::uint64_t content) { return numbered_in(kMovedContent, disk, content); }
-std::array<std::string, 4> all_disk_indexes() { return {{{kDigest}, {kNode}, {kFolder}, {kMovedContent}}}; }
+std::string lock_fences(BucketId disk) { return numbered(kLockFences, disk); }
+std::array<std::string, 5> all_disk_indexes() { return {{{kLockFences}, {kDigest}, {kNode}, {kFolder}, {kMovedContent}}}; }
 std::string followers(BucketId bucket) { return numbered(kFollowers, bucket); }
 std::string all_followers() { return {kFollowers}; }
 std::string version_log(BucketId bucket, std::uint64_t order) { return numbered_in(kVersionLog, bucket, order); }
@@ -328,6 +330,7 @@ InMerge in_merge(char kind) {
     case kPendingKey:
     case kUploadOrder:
     case kEndedUsage:
+    case kLockFences:
     case kDigest:
     case kNode:
     case kFolder:

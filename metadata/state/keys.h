@@ -120,7 +120,8 @@ std::string node(BucketId disk, std::string_view id);             // of each liv
 std::string folder(BucketId disk, std::uint64_t number);          // of each folder that has a row
 std::string digests(BucketId disk, std::string_view digest);      // prefix; the node id of a live file follows
 std::string moved_content(BucketId disk, std::uint64_t content);  // the sequence and stored key of a version that was moved
-std::array<std::string, 4> all_disk_indexes();                    // their prefixes, ascending
+std::string lock_fences(BucketId disk);                           // see lock_fences.h
+std::array<std::string, 5> all_disk_indexes();                    // their prefixes, ascending
 // Of a manifest that a command removed, from this one on.
 std::string slices_aside(std::uint64_t command, ManifestId manifest, std::uint32_t first);
 std::string all_buckets();

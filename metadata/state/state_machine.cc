@@ -4,6 +4,7 @@
 #include "metadata/state/block_index.h"
 #include "metadata/state/counts.h"
 #include "metadata/state/journal_bounds.h"
+#include "metadata/state/lock_fences.h"
 #include "metadata/state/merge.h"
 #include "metadata/state/sharing.h"
 #include "metadata/state/tiering.h"
@@ -28,6 +29,7 @@ Result<CommandResult> dispatch(Transaction& tx, const apply::Step& step, Command
     case Command::kDeleteBucket: return apply::delete_bucket(tx, step, *command.mutable_delete_bucket());
     case Command::kPutObject: return apply::put_object(tx, step, *command.mutable_put_object());
     case Command::kRenameObject: return apply::rename_object(tx, step, *command.mutable_rename_object());
+    case Command::kFenceLock: return apply::fence_lock(tx, command.fence_lock());
     case Command::kMoveNode: return apply::move_node(tx, step, command.move_node());
     case Command::kDeleteObject: return apply::delete_object(tx, step, *command.mutable_delete_object());
     case Command::kDeleteObjects: return apply::delete_objects(tx, step, *command.mutable_delete_objects());
@@ -92,6 +94,10 @@ Result<CommandResult> decide(Transaction& tx, const apply::Step& step, Command& 
   if (command.has_within()) {
     TRY(const bool is_there, apply::Tree::is_at(tx, command.within()));
     if (!is_there) return apply::refuse(NODE_MISMATCH, "share");
+  }
+  if (command.has_locks_seen()) {
+    TRY(auto refusal, apply::check_lock_fences(tx, command));
+    if (refusal) return *std::move(refusal);
   }
   if (command.token().empty()) return dispatch(tx, step, command);
   TRY(const auto earlier, apply::find_remembered(tx, command.token()));

@@ -436,6 +436,7 @@ Level level_needed(const Command& command) {
       std::ranges::count(command.create_bucket().documents(), DOCUMENT_RESTORE, &Document::kind) != 0) {
     return kLevelRestorePoints;
   }
+  if (command.has_fence_lock() || command.has_locks_seen()) return kLevelDiskMoves;
   if (command.change_version().has_keep_folder() || command.move_node().has_restored_marker()) return kLevelSeenDeletions;
   if (command.change_version().has_if_posted_us() || command.put_object().absorbs() || command.has_within()) return kLevelRights;
   if (needs_tiers(command)) return kLevelTiers;

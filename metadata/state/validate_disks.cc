@@ -59,6 +59,7 @@ Result<void> validate_for_disks(const Command& command) {
       return check_disk_version(command.create_upload().bucket(), upload.key(), upload.attributes());
     }
     case Command::kCompleteUpload: return check_disk_completion(command.complete_upload());
+    case Command::kFenceLock: return demand(is_disk(command.fence_lock().bucket()), "only a disk has file locks");
     case Command::kMoveNode: return check_move(command.move_node());
     case Command::kRenameObject: return demand(!is_disk(command.rename_object().bucket()), "the nodes of a disk are moved");
     case Command::kDeleteObject: return check_disk_deletion(command.delete_object());

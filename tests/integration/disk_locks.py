@@ -32,6 +32,7 @@ def every_protocol(scene):
     check(b"bob-every-protocol has this file open" in refused[0].body, "the refusal names the holder")
     swift = Account.of(scene.server, scene.tenant.root)
     check_equal(swift.request("PUT", f"{name}/{PATH}", body=b"x").status, 423, "a Swift upload")
+    check_equal(swift.request("POST", f"{name}/{PATH}", headers={"x-delete-after": "1"}).status, 423, "a Swift expiry time")
     batch = s3.delete_many(name, ["x", PATH, "y"]).body
     check_equal(re.findall(rb"<Error><Key>(.*?)</Key>", batch), [PATH.encode()], "the refused keys of a batch")
     top, other = disk.entry("a")["id"], disk.entry("other")["id"]
@@ -67,7 +68,7 @@ def folders_and_shares(scene):
 
 
 def unseen_edits(scene):
-    """Shared locks let another's write in, as one does that is being committed when a lock is granted."""
+    """Shared locks let another's write in."""
     disk, (_, ann), (_, bob) = scene.disk, editor(scene, "ann"), editor(scene, "bob")
     for way in ("put", "rename", "delete"):
         path = f"{way}/text.odt"

@@ -221,6 +221,7 @@ Outcome<> confine_command(const KnownBucket& bucket, metadata::Command& command)
       for (metadata::DeleteObject& each : *command.mutable_delete_objects()->mutable_objects())
         TRY_OK(widen_conditional(share, each));
       return {};
+    case Command::kFenceLock: command.mutable_fence_lock()->mutable_key()->insert(0, share.root); return {};
     case Command::kMoveNode:
       widen_parent(share, *command.mutable_move_node()->mutable_source_conditions());
       TRY_OK(widen_key(share, *command.mutable_move_node()->mutable_source()));
