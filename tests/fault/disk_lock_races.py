@@ -48,6 +48,10 @@ def race(disk, holders, kind, top):
         succeeds(dav.request("PUT", path, {"if": f"({token})"}, b"Bob's"))
         succeeds(dav.request("UNLOCK", path, {"lock-token": token}))
     check_equal(disk.must("GET", "locks")["locks"], [], f"the locks after {top}")
+    if kind == "move" and opened:
+        change()
+        moved = disk.api.disk("new").contents(top)
+        check_equal({moved[path] for _, path, _, _ in opened}, {b"Bob's"}, "the saved files after the move is repeated")
     return len(opened)
 
 
@@ -62,7 +66,7 @@ def body(directory):
         granted = sum(race(disk, holders, kind, f"{kind}-{number}") for number in range(ROUNDS)
                       for kind in ("rewind", "rename", "delete", "delete-keys", "batch", "move"))
         check(granted > 0, "no lock was granted")
-        check_equal(disk.search("conflict"), [], "the conflict copies")
+        check_equal([path for path in disk.walk() if "conflict" in path], [], "the conflict copies")
 
 
 if __name__ == "__main__":
