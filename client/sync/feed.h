@@ -38,7 +38,7 @@ struct FeedPage {
   bool more = false;
   std::optional<RestorePoint> restore = {};          // of a foreign cursor
   std::vector<std::string> changed_by_restore = {};  // ids of nodes
-  bool hides_restore = false;                        // with list_again: a restore in place has made some of the changes
+  bool hides_restore = false;                        // expired or list_again: some of the changes put nodes back
 };
 
 class Feed {
@@ -50,6 +50,10 @@ class Feed {
   virtual Result<FeedPage> changes(const std::string& cursor) = 0;
   // The same with the state before each change. Only for the cursor of a RestorePoint, and those that follow it.
   virtual Result<FeedPage> states_before(const std::string& /*cursor*/) { return FeedPage{FeedPage::Refusal::expired, {}, {}}; }
+  // Absent unless a restore or rewind concerns the cursor.
+  virtual Result<std::optional<RestorePoint>> restore_point(const std::string& /*cursor*/) {
+    return std::optional<RestorePoint>();
+  }
   // The newest versions at a path of the disk. None if they cannot be known.
   virtual Result<std::vector<RemoteNode>> history(const std::string& /*path*/) { return std::vector<RemoteNode>(); }
   // Whether changes(cursor) would return a change or fail. Does not block: it keeps a long poll running from this cursor.

@@ -100,7 +100,7 @@ task<Outcome<>> list_changes(const Service& service, Request& request) {
   for (const metadata::JournalEntry& entry : page.changes) {
     json::object node = located_json(request, before && entry.has_before() ? entry.before() : entry.node(), locators);
     if (before && !entry.has_before()) node["deleted"] = true;
-    if (entry.has_before() && entry.origin().cause() == metadata::CAUSE_RESTORE) undone.push_back(node["id"]);
+    if (objects::puts_back(entry)) undone.push_back(node["id"]);
     marks.add_own(entry, node);
     changes.push_back(std::move(node));
   }

@@ -162,6 +162,7 @@ task<Outcome<>> rewind_disk(const Service& service, Request& request) {
   const Sharing sharing(service.links.service());
   CO_TRY(const iam::TenantPtr tenant, co_await sharing.tenant_of(request));
   options.denials = objects::DenyRules(request.bucket.record.name(), request.bucket.policy, *tenant);
+  request.undoes = true;
   request.subject = options.folder.path;
   request.detail = options.preview ? "preview" : "";
   request.allow_early_response();

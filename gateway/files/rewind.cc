@@ -195,7 +195,10 @@ class Rewind {
     CO_CHECK(co_await load());
     const std::vector<RewindPlan::Step> steps = plan_.steps(scope.state().node());
     describe(steps);
-    if (!options.preview) CO_CHECK(co_await carry_out(steps));
+    if (options.preview) co_return std::move(report_);
+    const std::string undone_since = steps.empty() ? std::string() : options.cursor;
+    CO_CHECK(co_await layer_.trees.record_rewind(call_, scope.path(), undone_since));
+    CO_CHECK(co_await carry_out(steps));
     co_return std::move(report_);
   }
 

@@ -155,6 +155,9 @@ task<Outcome<std::optional<metadata::Version>>> copy_once(const Backend& backend
     CO_CHECK(co_await confirm_copy(backend, call, source, key));
   }
   set_origin(call, metadata::CAUSE_COPY, command);
+  if (is_in_place && source.object.version && is_disk(bucket) && has_level(backend, metadata::kLevelRestorePoints)) {
+    command.mutable_origin()->set_undoes(true);
+  }
   CO_TRY(const auto result, co_await try_commit(backend, call, std::move(command), written.writer.get()));
   if (result.outcome() == metadata::SOURCE_GONE) co_return std::optional<metadata::Version>();
   if (result.outcome() != metadata::APPLIED) co_return refusal(call, result, {key});

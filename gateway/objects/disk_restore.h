@@ -33,6 +33,11 @@ std::string cursor_key(const OpaqueIds& ids, std::uint64_t disk, const DiskResto
 // Of the restores that created the disk and its predecessors, the newest first.
 std::vector<std::string> restore_ids(const BucketAccess& disk);
 
+// Whether the change gives a node of a disk an earlier state: by a restore, a rewind, or the return of an older version.
+bool puts_back(const metadata::JournalEntry& change);
+// If there are too many, the oldest two become one of the whole disk.
+void add_rewind(DiskRestore& restore, const UndoneSpan& span);
+
 // Whether a restore has left out what was written to the key at that time.
 bool is_undone(const DiskRestore& restore, std::string_view key, WallMicros time);
 // The same for a time from another server's listing, which may lack the fraction of the second.

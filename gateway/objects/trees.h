@@ -149,6 +149,9 @@ class Trees {
   task<Outcome<ChangePage>> changes(const Call& call, const std::string& cursor, std::size_t limit, Duration wait = {}) const;
   // For a cursor that changes() refuses. kForeignCursor unless a restore is the reason.
   task<Outcome<RestorePoint>> restore_point(const Call& call, const std::string& cursor) const;
+  // From level 3 on, tells restore_point() that the folder is about to be rewound. `cursor` is that of the moment, or empty if
+  // the server has nothing to undo. The caller has checked the right to write there.
+  task<Outcome<>> record_rewind(const Call& call, const std::string& folder, const std::string& cursor) const;
   // The cursor of a moment, or without one of the present. kCursorExpired.
   task<Outcome<std::string>> cursor_at(const Call& call, std::optional<WallMicros> moment) const;
   // The sequence up to which a cursor has seen the disk; kForeignCursor. Without one, that of the present, for any caller.

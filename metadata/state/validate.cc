@@ -432,7 +432,7 @@ Result<void> validate(const Command& command) {
 }
 
 Level level_needed(const Command& command) {
-  if (command.set_document().kind() == DOCUMENT_RESTORE ||
+  if (command.set_document().kind() == DOCUMENT_RESTORE || command.origin().undoes() ||
       std::ranges::count(command.create_bucket().documents(), DOCUMENT_RESTORE, &Document::kind) != 0) {
     return kLevelRestorePoints;
   }

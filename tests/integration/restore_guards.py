@@ -6,10 +6,12 @@ import sys
 
 from backed_up_site import AFTER, GOOD, LATER, change, files_of, left_out, run_sites
 from disaster import flush, moment
+from meddler import Meddler
 from operator_cli import admin
 from outcome import check, check_equal, run_test
-from replication import add_remote, versioned_bucket
+from replication import add_remote, must, versioned_bucket
 from server import ROOT, pause
+from sync_client import Computer
 from sync_mount import Mounted, need_mounts
 
 FILED = {"shared/hr/pay": b"old", "shared/one": b"old", "shared/idle/file": b"old", "private/kept": b"old"}
@@ -108,9 +110,8 @@ def resent_and_undone(site):
     author.sync()
     site.disk.must("POST", "rewind", {"cursor": restored})
     site.check_settled(GOOD, idle, author)
-    behind.says("draft", "run", "--once", code=1)
-    (copy,) = files_of(site.disk.contents()).keys() - GOOD.keys()
-    site.check_settled({**GOOD, copy: b"2"})
+    site.check_settled(GOOD, behind)
+    check_equal(left_out(behind), {"same": b"2", "draft": b"1"}, "what was set aside")
 
 
 def resent_and_taken_from_a_share(site, is_lost_again=False):
@@ -248,6 +249,162 @@ def prefix_was_renamed(site):
     site.check_settled({**GOOD, "moved/work": b"lost"}, laptop)
 
 
+def rewind(site, cursor, path=""):
+    check_equal(site.disk.must("POST", "rewind", {"cursor": cursor, "path": path})["failures"], [], "the rewind's failures")
+
+
+def moved_back_over_lost_changes(site):
+    """The backup has the moves, but not the edits. Each top folder is restored in another way."""
+    moves = {"renamed/d": "renamed/lock", "filed/d": "filed/out/lock", "key/d/s/a": "key/d/s/lock", "one/d": "one/lock",
+             "sub/d": "sub/lock", "again/d": "again/lock"}
+    tops = [path.split("/")[0] for path in moves]
+    good = {f"{top}/{path}": b"good" for top in tops for path in ("d/s/a", "out/work")}
+    site.disk.fill({**good, "docs/work": b"good", "one/d/work": b"good"})
+    (share, guest), then = share_docs(site), site.point()
+    for move in moves.items():
+        site.disk.move(*move)
+    backup = site.last_backup()
+    evil = {path: b"evil" for path in files_of(site.disk.contents()) if not path.endswith("work")}
+    work = {path: b"lost" for path in files_of(site.disk.contents()).keys() - evil.keys()}
+    evil["renamed/lock/new/note"] = b"note"
+    for path, data in {**evil, **work}.items():
+        must(site.disk.s3.put("team", path, data))
+    laptop, part, member = site.computer(), site.computer(disk="team/renamed/lock"), site.computer(disk=share, key=guest)
+    site.recover(backup)
+    site.attach(backup)
+    for path in ("renamed/d/", "filed/d/", "key/d/s/a", "one/d/s/a", "sub/d/s/", "again/d/"):
+        job = site.restore(then, "--prefix" if path.endswith("/") else "--key", path)
+    site.disk.move("again/d", "again/later")
+    good["again/later/s/a"] = good.pop("again/d/s/a")
+    part.sync()
+    member.sync()
+    check_equal(site.disk.read("docs/work"), b"lost", "the work in a share that was not restored")
+    site.check_settled({**good, **work}, laptop)
+    check_equal(sorted(left_out(laptop).values()), sorted(evil.values()), "what was set aside")
+    check(".gabion/left-out" in str(job["notes"]), f"no note tells of the lost changes: {job}")
+
+
+def share_moves_after_its_restore(site):
+    site.disk.fill(GOOD)
+    (share, guest), then, backup = share_docs(site), site.point(), site.last_backup()
+    site.disk.put("docs/edited", b"evil")
+    member = site.computer(disk=share, key=guest)
+    site.recover(backup)
+    site.attach(backup)
+    site.restore(then, "--prefix", "docs/")
+    site.disk.move("docs", "papers")
+    member.sync()
+    check_equal((site.disk.read("papers/edited"), left_out(member)), (b"good", {"edited": b"evil"}), "the two versions")
+
+
+def check_lost_changes_are_undone(site, undo):
+    """One computer is away. The other has learnt of the loss, but a quota has kept it from sending."""
+    site.disk.fill(GOOD)
+    then, backup = site.point(), site.last_backup()
+    evil, work = {"docs/edited": b"evil edit", "docs/new/note": b"evil note"}, {"same": b"lost work"}
+    for path, data in {**evil, **work}.items():
+        must(site.disk.s3.put("team", path, data))
+    away, waiting = site.computer(), site.computer()
+    site.recover(backup)
+    site.attach(backup)
+    recovered = site.disk.head()
+    site.tenant.admin("quota", "set", "--bucket", "team", "--bytes", "1")
+    waiting.sync(code=1)
+    site.tenant.admin("quota", "set", "--bucket", "team", "--bytes", "1GB")
+    site.check_settled(GOOD)
+    undo(then, recovered)
+    site.check_settled({**GOOD, **work}, waiting, away)
+    for computer in (waiting, away):
+        check_equal(left_out(computer), evil, "what was set aside")
+    (waiting.folder / ".gabion/left-out/docs/edited").rename(waiting.folder / "docs/edited")
+    site.check_settled({**GOOD, **work, "docs/edited": b"evil edit"}, waiting)
+
+
+def lost_changes_are_rewound(site):
+    check_lost_changes_are_undone(site, lambda _, cursor: rewind(site, cursor, "docs"))
+
+
+def lost_changes_are_undone_in_place(site):
+    check_lost_changes_are_undone(site, lambda then, _: site.restore(then, "--prefix", "docs/"))
+
+
+def oldest_rewind_still_counts(site):
+    site.disk.fill(GOOD)
+    backup = site.last_backup()
+    site.disk.put("docs/edited", b"evil")
+    laptop = site.computer()
+    site.recover(backup)
+    for path in ["docs"] + ["moved"] * 25:
+        rewind(site, site.disk.head(), path)
+    site.check_settled(GOOD, laptop)
+
+
+def check_unsent_moves(site, undo):
+    moves = {"renamed": "other", "filed": "docs/filed", "over": "same", "saved": "saved.bak", "a": "tmp", "b": "a", "tmp": "b"}
+    good = {name: f"good {name}".encode() for name in moves.keys() - {"tmp"} | {"edited"}}
+    site.disk.fill({**GOOD, **good})
+    then, cursor, entries = site.point(), site.disk.head(), site.disk.walk()
+    for name in good:
+        site.disk.put(name, f"evil {name}".encode())
+    laptop, senders = site.computer(), [site.computer(mode) for mode in ("--upload-only", "--add-only")]
+    for sender in senders:
+        sender.write({"renamed": b"evil renamed"})
+        sender.sync()
+    for old, new in {**moves, "edited": "mine"}.items():
+        (laptop.folder / old).rename(laptop.folder / new)
+    laptop.write({"mine": b"work", "saved": good["saved"]})
+    undo(then, cursor, [entries[name] for name in good])
+    for sender in senders:
+        sender.sync()
+        (sender.folder / "renamed").rename(sender.folder / "wanted")
+        sender.says("gabion-sync include", "run", "--once")
+    want = {**GOOD, **good, "mine": b"work"}
+    site.check_settled(want, laptop)
+    check_equal(len(left_out(laptop)), len(good) - 1, "the versions that were set aside")
+    senders[1].run("include", senders[1].folder / "wanted")
+    senders[1].sync()
+    site.check_settled({**want, "wanted": b"evil renamed"})
+
+
+def unsent_moves_after_a_restore_in_place(site):
+    check_unsent_moves(site, lambda then, *_: site.restore(then))
+
+
+def unsent_moves_after_a_rewind(site):
+    check_unsent_moves(site, lambda _, cursor, __: rewind(site, cursor))
+
+
+def unsent_moves_after_older_versions_return(site):
+    def undo(_, __, entries):
+        for entry in entries[1:]:
+            site.disk.do("revert", node=entry["id"], revision=entry["revision"], if_revision="*")
+        path = entries[0]["path"]
+        must(site.disk.s3.request("DELETE", f"/team/{path}", [("versionId", site.disk.walk()[path]["revision"])]))
+
+    check_unsent_moves(site, undo)
+
+
+def rewind_before_an_expired_cursor(site):
+    refusals = [b'{"error": {"code": "CursorExpired", "message": "Expired."}}']
+
+    def expire(exchange):
+        if "/changes?" in exchange.target and refusals:
+            exchange.respond(410, {"Content-Type": "application/json"}, refusals.pop())
+        else:
+            exchange.forward()
+
+    site.disk.fill(GOOD)
+    cursor, laptop = site.disk.head(), Computer(site.fresh("computer"))
+    site.disk.put("same", b"evil")
+    with Meddler(site.server.port) as proxy:
+        laptop.add(f"{proxy.url}/team", site.tenant.root)
+        laptop.sync()
+        (laptop.folder / "same").rename(laptop.folder / "other")
+        rewind(site, cursor)
+        proxy.rule = expire
+        site.check_settled(GOOD, laptop)
+
+
 def check_overlaps_are_refused(site, restore):
     site.disk.fill(GOOD)
     (share, guest), root = share_docs(site), site.tenant.root
@@ -379,7 +536,10 @@ CASES = (holders_connect_first, move_is_left_out, move_is_undone_in_place, move_
          rehearsal_is_reached, repository_as_of, move_is_undone_in_a_share, resent_and_undone,
          resent_and_taken_from_a_share, taken_from_a_share_before_another_loss, taken_from_a_share_after_an_attack,
          replacements_are_left_out, replacements_are_undone_in_place, replaced_folder_is_lost,
-         resent_and_left_out, recovery_is_repeated, key_after_a_recovery, prefix_was_renamed)
+         resent_and_left_out, recovery_is_repeated, key_after_a_recovery, prefix_was_renamed, moved_back_over_lost_changes,
+         share_moves_after_its_restore, lost_changes_are_rewound, lost_changes_are_undone_in_place, oldest_rewind_still_counts,
+         unsent_moves_after_a_restore_in_place, unsent_moves_after_a_rewind, unsent_moves_after_older_versions_return,
+         rewind_before_an_expired_cursor)
 
 need_mounts()
 run_test(lambda directory: run_sites(directory, CASES, sys.argv[1:]))

@@ -89,6 +89,8 @@ struct Engine::Parts {
       return std::move(present).error();
     }
     if (executor.collect()) observer.expect_news();
+    // A restore that changes nothing on the server does not end the long poll.
+    if (observer.lost_changes().are_pending() && scheduler.next_page() <= ports.clock.now()) observer.expect_news();
     TRY(const bool has_all_changes, observer.observe());
     if (!has_all_changes) return false;
     const Result<Scope::Rules> rules = scope.review();
@@ -147,7 +149,10 @@ struct Engine::Parts {
     if (!is_observing) scheduler.plan_page(std::exchange(finished, {}));
     if (scheduler.passes() != passes) {
       scanner.withheld().note_refused(scheduler.findings().refused, scanner.is_quiet() && scanner.unreadable().empty());
-      if (phase() == Phase::idle) prune_carried_work(tree);
+      if (phase() == Phase::idle) {
+        prune_carried_work(tree);
+        observer.lost_changes().end_if_sent();
+      }
     }
     // A reader has nothing to approve.
     if (!is_observing && remote_guard.holds() && ports.feed.is_read_only()) tree.undo_deletions(Queue::gone_locally);

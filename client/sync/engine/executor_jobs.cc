@@ -291,7 +291,9 @@ void Executor::drop_unwanted_transfers() {
     if (!job.is_large || is_comparison(job.type)) continue;
     const ItemPtr item = tree_.get(key);
     const bool is_unchanged = item && item->local && item->local->stamp == job.stamp;
-    if (job.action == Job::Action::download ? !is_wanted(key, job.content) : !is_unchanged) ports_.jobs.cancel(key);
+    const bool is_undone =
+        is_unchanged && job.action == Job::Action::upload && is_left_out(*item) && item->local->digest == item->synced->digest;
+    if (job.action == Job::Action::download ? !is_wanted(key, job.content) : !is_unchanged || is_undone) ports_.jobs.cancel(key);
   }
   std::erase_if(downloads_, [&](const auto& entry) {
     if (is_busy(entry.first) || is_wanted(entry.first, entry.second.content)) return false;

@@ -1,7 +1,6 @@
 #include "client/sync/engine/remote_observer.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "client/sync/engine/approvals.h"
@@ -20,15 +19,40 @@ constexpr int kPagesPerStep = 8;
 constexpr const char* kForeignButRestored = "restored";  // a value of the setting "foreign"
 // The changes since the restore cannot be read. A node that the disk lacks may have been sent again, and then moved or deleted.
 constexpr const char* kHasFeedGap = "feed_gap";
+constexpr const char* kHidesRestore = "hides_restore";  // see FeedPage; until the listing is complete
+
+bool is_at(const Tree& tree, const RemoteNode& node, const Place& place) {
+  const ItemPtr folder = node.parent == tree.top_id() ? tree.get(kRoot) : tree.store().with_id(node.parent);
+  if (place.parent == kOutside) return node.parent == kRootId && node.name == place.name;
+  return folder && place == Place{folder->key, node.name};
+}
+
+bool has_other_place(const Tree& tree, const RemoteNode& node) {
+  const ItemPtr known = tree.store().with_id(node.id);
+  return !node.deleted && known && known->remote && !is_at(tree, node, known->remote->place);
+}
+
+bool tells_of_loss(const FeedPage& page) {
+  if (!page.restore) return page.refusal == FeedPage::Refusal::foreign;
+  return page.restore->later == RestorePoint::Later::lost || !page.restore->prefixes.empty();
+}
 
 // A restored disk uses revisions again, and has other locators.
 bool is_known_state(const Tree& tree, const RemoteNode& node) {
   const ItemPtr known = tree.store().with_id(node.id);
   if (node.deleted || !known || !known->remote) return false;
   const Remote& remote = *known->remote;
-  const ItemPtr folder = node.parent == tree.top_id() ? tree.get(kRoot) : tree.store().with_id(node.parent);
-  if (remote.revision != node.revision || !folder || remote.place != Place{folder->key, node.name}) return false;
+  if (remote.revision != node.revision || !is_at(tree, node, remote.place)) return false;
   return node.kind != Kind::file || (remote.attributes == node.attributes && remote.locator == node.locator);
+}
+
+// A listing does not tell which of its changes those are.
+void note_hidden_restore(Tree& tree) {
+  if (tree.store().setting(kHidesRestore).empty()) return;
+  for (const ItemPtr& item : tree.store().queued(Queue::changed, 0, SIZE_MAX)) {
+    if (item->remote) note_changed_by_restore(tree, item->id);
+  }
+  tree.store().set(kHidesRestore, "");
 }
 
 Error another_disk() {
@@ -47,7 +71,8 @@ RemoteObserver::RemoteObserver(Tree& tree, Feed& feed, DeleteGuard& guard, const
       flow_(flow),
       cursor_(tree.store().setting("cursor")),
       is_listing_(tree.store().setting("listed").empty()),
-      is_foreign_(!tree.store().setting("foreign").empty()) {}
+      is_foreign_(!tree.store().setting("foreign").empty()),
+      lost_changes_(tree, feed) {}
 
 Result<bool> RemoteObserver::observe() {
   if (!expects_news_ && !feed_.has_news(cursor_)) return true;
@@ -80,6 +105,7 @@ Result<> RemoteObserver::read_listing() {
 Result<> RemoteObserver::read_feed() {
   TRY(const FeedPage page, feed_.changes(cursor_));
   if (page.refusal == FeedPage::Refusal::foreign) TRY_OK(check_successor(tree_.store(), feed_, page.restore.has_value()));
+  if (tells_of_loss(page)) lost_changes_.begin(cursor_);
   // After another restore of the same backup, an earlier version on the server may be one that this computer's edit never saw.
   if (page.restore) tree_.store().set("diverged", !page.restore->is_complete && page.restore->prefixes.empty() ? "1" : "");
   if (page.restore && !is_listing_) tree_.store().set(kHasFeedGap, "");
@@ -89,9 +115,11 @@ Result<> RemoteObserver::read_feed() {
     return {};
   }
   if (page.refusal != FeedPage::Refusal::none) {
+    if (page.hides_restore) tree_.store().set(kHidesRestore, "1");
     list_again(page.refusal, page.restore.has_value());
     return {};
   }
+  if (!is_listing_) TRY_OK(lost_changes_.review(page));
   for (const std::string& id : page.changed_by_restore) remember_replaced(tree_, id);
   for (const RemoteNode& node : page.changes) apply(node);
   for (const std::string& id : page.changed_by_restore) note_changed_by_restore(tree_, id);
@@ -107,6 +135,7 @@ Result<> RemoteObserver::read_feed() {
   if (is_listing_ && !page.more) {
     // A listing does not say why a node is absent, so it is no reason to delete the local copy, or to upload it.
     if (!keeps_bases) withhold_unlisted();
+    note_hidden_restore(tree_);
     for (const Key key : tree_.children(Side::local, kMissing)) {
       const ItemPtr item = tree_.get(key);
       if (!item || !item->synced || item->remote) continue;
@@ -160,7 +189,9 @@ Result<> RemoteObserver::read_comparison() {
   if (!comparison_->undone_to.empty()) return read_restored_states();
   Comparison comparison = *std::exchange(comparison_, std::nullopt);
   const auto add = [&](const RemoteNode& node) {
-    comparison.nodes[node.id] = is_known_state(tree_, node) ? nullptr : std::make_unique<RemoteNode>(node);
+    const bool is_known = is_known_state(tree_, node);
+    comparison.nodes[node.id] = is_known ? nullptr : std::make_unique<RemoteNode>(node);
+    if (!is_known && comparison.restore) comparison.scope.add_place(node);
   };
   if (comparison.cursor.empty() || !comparison.next_page.empty()) {
     TRY(const ListingPage page, list_present_disk(tree_.store(), feed_, comparison.next_page));
@@ -227,7 +258,10 @@ Result<> RemoteObserver::read_restored_states() {
     comparison.restore->cursor.clear();
     return finish_restore(comparison);
   }
-  for (const RemoteNode& node : page.changes) comparison.restored.try_emplace(node.id, node);
+  for (const RemoteNode& node : page.changes) {
+    comparison.restored.try_emplace(node.id, node);
+    comparison.scope.add_place(node);
+  }
   comparison.undone_to = page.cursor;
   if (page.more) {
     comparison_ = std::move(comparison);
@@ -253,7 +287,14 @@ Result<> RemoteObserver::finish_restore(Comparison& comparison) {
   for (auto& [id, node] : comparison.nodes) {
     if (node) nodes.push_back(std::move(*node));
   }
-  rebase(nodes, restore);
+  if (!restore.prefixes.empty()) {
+    // Without the changes since the loss, a node that has moved may have been anywhere.
+    for (const RemoteNode& node : nodes) {
+      if (restore.cursor.empty() && has_other_place(tree_, node)) comparison.scope.add_node(node.id);
+    }
+    comparison.scope.resolve(tree_, restore.prefixes);
+  }
+  rebase(nodes, restore, comparison.scope);
   if (!restore.prefixes.empty() && restore.cursor.empty()) {
     list_again(FeedPage::Refusal::foreign, true);  // for the lost changes
     return {};
@@ -264,21 +305,21 @@ Result<> RemoteObserver::finish_restore(Comparison& comparison) {
   return {};
 }
 
-// A change is left out if the node's path before or after it is, and paths are known only while the tree has a whole state.
-void RemoteObserver::rebase(const std::vector<RemoteNode>& nodes, const RestorePoint& restore) {
+// Paths are known only while the tree has a whole state.
+void RemoteObserver::rebase(const std::vector<RemoteNode>& nodes, const RestorePoint& restore, const UndoneScope& scope) {
   using enum RestorePoint::Later;
-  std::vector<std::tuple<ItemPtr, RestorePoint::Later, std::optional<std::string>>> known;
+  std::vector<std::pair<ItemPtr, std::optional<std::string>>> known;
   known.reserve(nodes.size());
   for (const RemoteNode& node : nodes) {
     const ItemPtr item = tree_.store().with_id(node.id);
-    known.emplace_back(item, item ? fate_of(tree_, *item, restore) : none, item ? tree_.path(Side::remote, *item) : std::nullopt);
+    known.emplace_back(item, item ? tree_.path(Side::remote, *item) : std::nullopt);
   }
   for (const RemoteNode& node : nodes) apply(node);
   std::vector<std::string> undeleted;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    const auto& [before, fate, path] = known[i];
+    const auto& [before, path] = known[i];
     const ItemPtr after = tree_.store().with_id(nodes[i].id);
-    const RestorePoint::Later later = after ? std::max(fate, fate_of(tree_, *after, restore)) : fate;
+    const RestorePoint::Later later = restore.prefixes.empty() || scope.covers(nodes[i].id) ? restore.later : lost;
     if (later == left_out && path && before->kind == Kind::file) {
       const bool is_same = after && tree_.path(Side::remote, *after) == path && after->remote->content == before->remote->content;
       if (!is_same) remember_left_out(tree_.store(), *path, *before->remote);
@@ -293,7 +334,10 @@ void RemoteObserver::rebase(const std::vector<RemoteNode>& nodes, const RestoreP
     rebase_on_restore(item, *before->remote, later, clock_.wall());
     // This is the present state, so the node may have left after the restore.
     if (!item.remote && restore.cursor.empty()) note_unknown_fate(item);
-    if (is_lost_node(item) || std::ranges::any_of(item.sent, &Sent::updates)) remember_lost(tree_.store(), *after->synced);
+    if (is_lost_node(item) || std::ranges::any_of(item.sent, &Sent::updates)) {
+      remember_lost(tree_.store(), *after->synced);
+      lost_changes_.add(*after->synced);
+    }
     if (item != *after) tree_.save(std::move(item));
   }
   for (const std::string& id : undeleted) delete_again_if_replaced(tree_, id);
@@ -337,6 +381,7 @@ Result<> RemoteObserver::merge_with_foreign_disk() {
     if (is_restored) note_restored_rules(tree_, item);
     if (is_restored) item.is_moved_by_restore = has_two_parents(item);
     if (known_bases_.contains(item.key)) return forget_reused_content(item);
+    if (item.synced && (!item.remote || item.remote->digest != item.synced->digest)) lost_changes_.add(*item.synced);
     if (is_restored && item.synced) remember_lost(tree_.store(), *item.synced);
     if (is_restored && item.is_moved_by_restore)
       return mark_overtaken(item);  // it must not return to the folder that it has left

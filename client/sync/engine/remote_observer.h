@@ -10,7 +10,9 @@
 
 #include "client/sync/engine/delete_guard.h"
 #include "client/sync/engine/known_bases.h"
+#include "client/sync/engine/lost_changes.h"
 #include "client/sync/engine/tree.h"
+#include "client/sync/engine/undone_scope.h"
 #include "client/sync/feed.h"
 
 namespace gabion::sync {
@@ -24,6 +26,7 @@ class RemoteObserver {
   // The next observe() reads the feed even if the long poll has reported nothing.
   void expect_news() { expects_news_ = true; }
   bool is_listing() const { return is_listing_; }
+  LostChanges& lost_changes() { return lost_changes_; }
 
  private:
   // A listing that takes the place of the feed after the cursor. It is applied at once, when it is complete.
@@ -34,6 +37,7 @@ class RemoteObserver {
     std::optional<RestorePoint> restore;
     std::string undone_to;                       // a cursor; empty until `nodes` is complete
     std::map<std::string, RemoteNode> restored;  // the nodes that have changed since the restore, as they were
+    UndoneScope scope;                           // of RestorePoint::prefixes
   };
 
   Result<> read_listing();
@@ -43,7 +47,7 @@ class RemoteObserver {
   Result<> read_restored_states();
   Result<> finish_restore(Comparison& comparison);
   std::vector<RemoteNode> absent_from(const Comparison& comparison);
-  void rebase(const std::vector<RemoteNode>& nodes, const RestorePoint& restore);
+  void rebase(const std::vector<RemoteNode>& nodes, const RestorePoint& restore, const UndoneScope& scope);
   void list_again(FeedPage::Refusal refusal, bool is_restored);
   void withhold_unlisted();
   void abandon_listing();
@@ -71,6 +75,7 @@ class RemoteObserver {
   std::set<Key> earlier_;  // the files of which a foreign disk has an earlier version
   std::optional<Comparison> comparison_;
   KnownBases known_bases_;
+  LostChanges lost_changes_;
   bool expects_news_ = true;
 };
 

@@ -1,6 +1,7 @@
 #include "client/sync/engine/restore_rule.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "client/sync/engine/deletion_rule.h"
 #include "client/sync/engine/left_out_versions.h"
@@ -12,7 +13,7 @@ namespace gabion::sync {
 namespace {
 
 // Stored as Synced::content. No server's content id has a space.
-constexpr std::string_view kLeftOutContent = "left out", kDeletedByRestoreContent = "deleted by a restore";
+constexpr std::string_view kLeftOutContent = "left out", kUndoneContent = "undone in place";
 constexpr std::string_view kNoVersion = "no version";  // also as Synced::digest
 
 // A restored disk uses the content ids of lost versions again.
@@ -68,6 +69,24 @@ Op leave_out(const ItemPtr& file, bool follows) {
   if (follows) return {Op::Type::set_aside, file};
   return {Op::Type::unsyncable, file, nullptr,
           "A restore of the disk left this version out. To upload it again, run: gabion-sync include PATH"};
+}
+
+bool follows_server(Flow flow) { return flow == Flow::both || flow == Flow::download; }
+
+// For a local file whose merge base is left out. Absent if the user has edited it since.
+std::optional<Op> keep_out(const Tree& tree, const ItemPtr& file, Flow flow) {
+  if (file->local->digest.empty()) return Op{Op::Type::hash, file};
+  if (file->remote && file->remote->digest == file->local->digest) return Op{Op::Type::agree_on_content, file};
+  if (file->local->digest != file->synced->digest) return std::nullopt;
+  const ItemPtr replaced = tree.at(Side::remote, file->local->place);
+  if (replaced && replaced->synced && !tree.path(Side::local, *replaced)) return Op{Op::Type::wait, file};
+  return leave_out(file, follows_server(flow));
+}
+
+// The file whose local side the step parts from its merge base, so that it would be uploaded.
+ItemPtr parted_by(const Op& op) {
+  if (op.type == Op::Type::take_over) return op.other;
+  return op.type == Op::Type::unsync || op.type == Op::Type::leave_behind || op.type == Op::Type::keep_name ? op.item : nullptr;
 }
 
 }  // namespace
@@ -153,20 +172,21 @@ void delete_again_if_replaced(Tree& tree, const std::string& id) {
   tree.save(std::move(deleted));
 }
 
-RestorePoint::Later fate_of(const Tree& tree, const Item& item, const RestorePoint& restore) {
-  if (restore.prefixes.empty()) return restore.later;
-  // A node that the disk lacks would come back below the nearest folder that it has.
-  const Item* known = &item;
-  std::string below;
-  const auto folders = tree.ancestors(Side::local, item).value_or(std::vector<ItemPtr>());
-  for (auto folder = folders.begin(); !known->remote && folder != folders.end(); known = (folder++)->get()) {
-    below.insert(0, "/" + known->local->place.name);
+void leave_out_lost_change(Tree& tree, Item item, const std::string& digest) {
+  if (!item.synced) item.synced.emplace().place = item.local->place;
+  for (const Sent& sent : std::exchange(item.sent, {})) {
+    if (sent.change == Sent::Change::move_again) item.synced->place = sent.place;
   }
-  if (!tree.path(Side::remote, *known)) return RestorePoint::Later::lost;
-  const std::string path = tree.disk_path(*known) + below + (item.kind == Kind::folder ? "/" : "");
-  const bool is_inside = std::ranges::any_of(
-      restore.prefixes, [&](const std::string& prefix) { return path.starts_with(prefix) || path + "//" == prefix; });
-  return is_inside ? restore.later : RestorePoint::Later::lost;
+  item.is_moved_by_restore = has_two_parents(item);
+  if (!digest.empty()) {
+    item.synced->content = kLeftOutContent;
+    item.synced->digest = digest;
+    const Stamp& stamp = item.local->stamp;
+    remember_left_out(tree.store(), tree.shown_path(item), Remote{{}, {}, {}, digest, stamp.size, stamp.attributes});
+  }
+  note_restored_rules(tree, item);
+  if (tree.at(Side::remote, item.local->place)) note_removed_folder(tree, item);
+  tree.save(std::move(item));
 }
 
 void note_changed_by_restore(Tree& tree, const std::string& id) {
@@ -176,7 +196,8 @@ void note_changed_by_restore(Tree& tree, const std::string& id) {
   note_removed_folder(tree, *known);
   Item item = *known;
   item.is_moved_by_restore = has_two_parents(item);
-  if (item.kind == Kind::file && !item.remote && !is_left_out(item)) item.synced->content = kDeletedByRestoreContent;
+  const bool is_undone = item.kind == Kind::file && (!item.remote || is_edited(Side::remote, item));
+  if (is_undone && !is_left_out(item)) item.synced->content = kUndoneContent;
   if (item != *known) tree.save(std::move(item));
 }
 
@@ -213,6 +234,9 @@ bool has_restored_rules(const Tree& tree, const Item& file) {
 }
 
 Op adjust_after_restore(const Tree& tree, Op op, Flow flow) {
+  if (const ItemPtr file = parted_by(op); file && is_left_out(*file) && tree.path(Side::local, *file)) {
+    return keep_out(tree, file, flow).value_or(std::move(op));
+  }
   if (op.type == Op::Type::bind && op.item->kind == Kind::folder) return keep_folders_apart(tree, std::move(op), flow);
   if (op.type == Op::Type::rename_conflict && op.item->kind == Kind::file && !op.item->synced && !op.item->remote) {
     return share_conflict_copy(tree, std::move(op));
@@ -225,11 +249,11 @@ Op adjust_after_restore(const Tree& tree, Op op, Flow flow) {
 }
 
 bool is_left_out(const Item& item) {
-  return item.synced && (item.synced->content == kLeftOutContent || item.synced->content == kDeletedByRestoreContent);
+  return item.synced && (item.synced->content == kLeftOutContent || item.synced->content == kUndoneContent);
 }
 
 std::optional<Op> plan_left_out(const Tree& tree, const ItemPtr& item, Flow flow) {
-  const bool follows = flow == Flow::both || flow == Flow::download;
+  const bool follows = follows_server(flow);
   if (is_remembered_left_out(tree, *item)) return leave_out(item, follows);
   // It must not become a conflict copy of the restored file.
   const ItemPtr occupant = item->remote ? tree.at(Side::local, item->remote->place) : nullptr;
@@ -237,16 +261,11 @@ std::optional<Op> plan_left_out(const Tree& tree, const ItemPtr& item, Flow flow
   // Moving a left-out file over another is left out as a whole, so it does not delete that one.
   if (occupant && is_left_out(*occupant) && item->synced && !item->local) return Op{Op::Type::unsync, item};
   if (!is_left_out(*item) || !tree.path(Side::local, *item)) return std::nullopt;
-  if (follows && item->synced->content == kDeletedByRestoreContent &&
-      (item->remote || deletion_covers(tree, Side::local, *item))) {
+  if (item->synced->content == kUndoneContent &&
+      (item->remote ? item->remote->digest != item->local->digest : follows && deletion_covers(tree, Side::local, *item))) {
     return std::nullopt;
   }
-  if (item->local->digest.empty()) return Op{Op::Type::hash, item};
-  if (item->remote && item->remote->digest == item->local->digest) return Op{Op::Type::agree_on_content, item};
-  if (item->local->digest != item->synced->digest) return Op{Op::Type::unsync, item};
-  const ItemPtr replaced = tree.at(Side::remote, item->local->place);
-  if (replaced && replaced->synced && !tree.path(Side::local, *replaced)) return Op{Op::Type::wait, item};
-  return leave_out(item, follows);
+  return keep_out(tree, item, flow).value_or(Op{Op::Type::unsync, item});
 }
 
 void release_left_out(Tree& tree, const Item& top) {
@@ -257,8 +276,10 @@ void release_left_out(Tree& tree, const Item& top) {
   tree.for_below(Side::local, top.key, allow);
   if (top.kind == Kind::file) allow(top);
   if (was_remembered) tree.save(top);  // for another pass
-  const auto release = [](Item& item) {
+  const auto release = [&](Item& item) {
     if (!is_left_out(item)) return;
+    // Such a file is not listed as left out, so the user cannot mean it.
+    if (item.synced->content == kUndoneContent && tree.path(Side::local, item) == tree.path(Side::remote, item)) return;
     if (item.remote) return take_content_as_base(item, *item.remote);
     item.synced.reset();
   };

@@ -29,16 +29,16 @@ bool is_overtaken(const Item& item);
 // For a merge base that is kept, whose content id the restored disk may have used again.
 void forget_reused_content(Item& item);
 
-// What became of the later changes at the item's path on the server.
-RestorePoint::Later fate_of(const Tree& tree, const Item& item, const RestorePoint& restore);
-// For a node that a restore in place has changed. A deleted file counts as left out where the deletion would not remove it.
+// For an item whose lost changes were undone before they were sent again. `digest` is that of its lost version, if it has one.
+void leave_out_lost_change(Tree& tree, Item item, const std::string& digest);
+// For a node that was put back in place. The local file follows as usual, and counts as left out where that would keep it.
 void note_changed_by_restore(Tree& tree, const std::string& id);
 // For a version that the restored disk lacks, and that other computers may have too.
 void remember_lost(Store& store, const Synced& version);
 // For a folder that a restore has moved, and that contains unsent work.
 Op held_after_restore(const ItemPtr& folder);
 // Nothing is created in such a folder, and all computers share one conflict copy of a lost version.
-// Work is not merged into another folder of the same name, which may have other readers.
+// Work is not merged into another folder of the same name, which may have other readers. No undone version becomes a new file.
 Op adjust_after_restore(const Tree& tree, Op op, Flow flow);
 // For a local folder whose node a restore has removed.
 void note_removed_folder(Tree& tree, const Item& item);

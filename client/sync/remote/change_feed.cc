@@ -44,11 +44,11 @@ Outcome<FeedPage> explain_refused_cursor(Caller& caller, std::string_view disk, 
                                          const Failure& failure) {
   std::optional<FeedPage> page = refused_page(failure);
   if (!page) return failure;
-  if (page->refusal == FeedPage::Refusal::list_again) {
+  if (page->refusal != FeedPage::Refusal::foreign) {
     TRY(const auto point, ask_restore_point(caller, disk, cursor));
     page->hides_restore = point && point->later == RestorePoint::Later::left_out;
+    return *std::move(page);
   }
-  if (page->refusal != FeedPage::Refusal::foreign) return *std::move(page);
   TRY(page->restore, ask_restore_point(caller, disk, cursor));
   if (!page->restore && failure.reason != "ForeignCursor") return failure;
   return *std::move(page);
@@ -114,6 +114,12 @@ Result<FeedPage> ChangeFeed::read_refusal(const std::string& cursor, const Failu
   auto page = explain_refused_cursor(reader_, disk_, cursor, failure);
   if (!page) return feed_error(page.error());
   return *std::move(page);
+}
+
+Result<std::optional<RestorePoint>> ChangeFeed::restore_point(const std::string& cursor) {
+  auto point = ask_restore_point(reader_, disk_, cursor);
+  if (!point) return feed_error(point.error());
+  return *std::move(point);
 }
 
 Result<FeedPage> ChangeFeed::states_before(const std::string& cursor) {

@@ -27,6 +27,7 @@ class ChangeFeed final : public Feed {
 
   Result<ListingPage> list(const std::string& page) override;
   Result<FeedPage> changes(const std::string& cursor) override;
+  Result<std::optional<RestorePoint>> restore_point(const std::string& cursor) override;
   Result<FeedPage> states_before(const std::string& cursor) override;
   Result<std::vector<RemoteNode>> history(const std::string& path) override;
   bool has_news(const std::string& cursor) override;

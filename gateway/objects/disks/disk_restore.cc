@@ -41,6 +41,23 @@ std::vector<std::string> restore_ids(const BucketAccess& disk) {
   return ids;
 }
 
+bool puts_back(const metadata::JournalEntry& change) {
+  if (change.origin().undoes() || change.origin().cause() == metadata::CAUSE_RESTORE) return true;
+  return change.kind() == metadata::JOURNAL_DELETE && change.has_before() && !change.node().deleted() &&
+         !change.node().is_folder() && change.node().content() != change.before().content();
+}
+
+void add_rewind(DiskRestore& restore, const UndoneSpan& span) {
+  constexpr int kRewindsMax = 20;  // so that the document fits with the longest paths
+  auto& spans = *restore.mutable_rewound();
+  *spans.Add() = span;
+  if (spans.size() <= kRewindsMax) return;
+  spans[1].set_from_us(std::min(spans[0].from_us(), spans[1].from_us()));
+  spans[1].set_to_us(std::max(spans[0].to_us(), spans[1].to_us()));
+  spans[1].clear_prefix();
+  spans.erase(spans.begin());
+}
+
 bool is_undone(const DiskRestore& restore, std::string_view key, WallMicros time) {
   return std::ranges::any_of(restore.undone(), [&](const UndoneSpan& span) { return span_covers(span, key, time); });
 }

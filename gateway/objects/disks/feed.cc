@@ -13,6 +13,7 @@
 #include "gateway/objects/inner_call.h"
 #include "gateway/objects/rules/catalog.h"
 #include "gateway/objects/rules/renewal.h"
+#include "metadata/level.h"
 
 namespace gabion::gateway::objects {
 namespace {
@@ -120,15 +121,24 @@ std::optional<std::string> visible_file(const Call& call, const std::string& key
   return key.starts_with(share->root) ? std::optional(key.substr(share->root.size()) + "//") : std::nullopt;
 }
 
-// Lost changes count as left out where a restore in place has gone back to before them.
-void apply_undone_spans(const Call& call, const std::string& key, const std::string& shown, RestorePoint& point) {
-  const WallMicros seen = time_of_cursor(unmasked_cursor(key, shown)).value_or(0);
-  for (const UndoneSpan& span : restore_of(call).undone()) {
-    const auto prefix = span.exact() ? visible_file(call, span.prefix()) : visible_prefix(call, span.prefix());
-    if (!prefix || seen <= span.from_us() || seen >= span.to_us()) continue;
-    point.later = RestorePoint::Later::left_out;
-    point.time = span.from_us();
-    point.prefixes.push_back(*prefix);
+WallMicros seen_until(const std::string& key, const std::string& shown) {
+  return time_of_cursor(unmasked_cursor(key, shown)).value_or(0);
+}
+
+// The changes up to `seen` are left out where a later restore in place or rewind has gone back to a state without them. If they
+// were lost, that may be any state.
+void apply_undone_spans(const Call& call, WallMicros seen, bool were_lost, RestorePoint& point) {
+  // A share that has moved since the recovery may have been under any prefix.
+  const bool is_in_doubt = were_lost && call.bucket.share && restore_of(call).has_opened_sequence() &&
+                           call.bucket.share->placement > restore_of(call).opened_sequence();
+  for (const auto* spans : {&restore_of(call).undone(), &restore_of(call).rewound()}) {
+    for (const UndoneSpan& span : *spans) {
+      const auto prefix = span.exact() ? visible_file(call, span.prefix()) : visible_prefix(call, span.prefix());
+      if ((!prefix && !is_in_doubt) || (!were_lost && seen <= span.from_us()) || seen >= span.to_us()) continue;
+      point.later = RestorePoint::Later::left_out;
+      point.time = span.from_us();
+      point.prefixes.push_back(prefix.value_or(""));
+    }
   }
   if (std::ranges::count(point.prefixes, std::string()) != 0) point.prefixes.clear();
 }
@@ -147,7 +157,9 @@ std::optional<RestorePoint> find_restore_point(const Call& call, const std::stri
     point.complete = point.complete && former.complete();
     if (const auto is_past = is_past_point(call, former, shown)) {
       if (*is_past) point.later = leaves_out ? left_out : lost;
-      if (point.later == lost) apply_undone_spans(call, former.cursor_key(), shown, point);
+      // The old server may have kept running, or have had a clock that was ahead.
+      const WallMicros seen = std::min<WallMicros>(seen_until(former.cursor_key(), shown), restore.started_us());
+      if (point.later == lost) apply_undone_spans(call, seen, true, point);
       return point;
     }
     point.cursor.clear();
@@ -161,7 +173,9 @@ std::optional<RestorePoint> find_restore_point(const Call& call, const std::stri
     point.time = restore.former(0).point_us();
     point.later = restore.former(0).leaves_out() ? left_out : lost;
   }
-  if (point.later != left_out) apply_undone_spans(call, own_cursor_key(call), shown, point);  // also after a snapshot
+  // Also after a snapshot. An older cursor is of another disk that had this name.
+  const bool were_lost = point.later == lost || time.value_or(0) > call.bucket.record.created_us();
+  if (point.later != left_out) apply_undone_spans(call, time.value_or(0), were_lost, point);
   if (point.later == none) return std::nullopt;
   return point;
 }
@@ -260,7 +274,7 @@ task<Outcome<RestorePoint>> Trees::restore_point(const Call& call, const std::st
   const auto read = co_await read_changes(backend_, call, cursor, 1);
   if (read || read.error().code == &kCursorExpired || read.error().code == &kListAgain) {
     RestorePoint in_place;
-    apply_undone_spans(call, own_cursor_key(call), cursor, in_place);
+    apply_undone_spans(call, seen_until(own_cursor_key(call), cursor), false, in_place);
     if (in_place.later != RestorePoint::Later::none) co_return in_place;
     co_return Failure(kForeignCursor, "The cursor is valid, and no restore has undone what it has seen.");
   }
@@ -269,6 +283,31 @@ task<Outcome<RestorePoint>> Trees::restore_point(const Call& call, const std::st
   const auto point = find_restore_point(call, cursor, shown_cursor(backend_, call, page));
   if (!point) co_return Failure(kForeignCursor);
   co_return *point;
+}
+
+task<Outcome<>> Trees::record_rewind(const Call& call, const std::string& folder, const std::string& cursor) const {
+  constexpr int kAttempts = 16;
+  if (!has_level(backend_, metadata::kLevelRestorePoints)) co_return Outcome<>();
+  UndoneSpan span;
+  span.set_to_us(backend_.clock.wall());
+  span.set_from_us(cursor.empty() ? span.to_us() : seen_until(own_cursor_key(call), cursor));
+  span.set_prefix(call.bucket.full_key(folder));
+  for (int attempt = 1;; ++attempt) {
+    const auto stored = co_await backend_.metadata.document(call.context, call.bucket.record.id(), metadata::DOCUMENT_RESTORE);
+    if (!stored && stored.error().code != Errc::not_found) co_return failure(call, stored.error());
+    DiskRestore restore;
+    if (stored) restore = *decode_disk_restore(stored->content());
+    add_rewind(restore, span);
+    metadata::Command command;
+    metadata::SetDocument& document = *command.mutable_set_document();
+    document.set_bucket(call.bucket.record.id());
+    document.set_kind(metadata::DOCUMENT_RESTORE);
+    document.set_content(restore.SerializeAsString());
+    document.set_revision(stored ? stored->revision() : 0);
+    const auto written = co_await commit(backend_, call, std::move(command));
+    if (written) co_return Outcome<>();
+    if (written.error().code != &kChangedMeanwhile || attempt == kAttempts) co_return written.error();
+  }
 }
 
 task<Outcome<std::uint64_t>> Trees::sequence_at(const Call& call, std::optional<std::string> cursor) const {

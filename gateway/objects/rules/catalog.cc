@@ -71,6 +71,7 @@ Outcome<> prepare_for_disk(const Backend& backend, const Call& call, metadata::C
   if (call.identity && has_level(backend, metadata::kLevelRights)) {
     command.mutable_origin()->set_author(call.visited_folder ? std::string(kVisitorAuthor) : call.identity->id);
   }
+  if (call.undoes && has_level(backend, metadata::kLevelRestorePoints)) command.mutable_origin()->set_undoes(true);
   return call.bucket.share ? confine_command(call.bucket, command) : Outcome<>();
 }
 

@@ -168,6 +168,7 @@ task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& jo
   }
   if (is_disk && is_successor) {
     *restore.mutable_undone() = earlier.undone();
+    *restore.mutable_rewound() = earlier.rewound();
     CO_TRY(const SecretKey secret, SecretKey::from_raw(then.ids_secret()));
     FormerDisk& former = *restore.add_former();
     former.set_cursor_key(gateway::objects::cursor_key(OpaqueIds(secret), saved.id(), earlier));
@@ -207,11 +208,18 @@ task<Result<void>> close_disk(const Services& services, Jobs& jobs, Tracker& tra
   co_return co_await write_disk_state(services, std::move(disk));
 }
 
-task<Result<void>> record_undone_span(const Services& services, const Job& job, const Source& source, metadata::BucketId target) {
+task<Result<void>> record_undone_span(const Services& services, Tracker& tracker, const Source& source,
+                                      metadata::BucketId target) {
+  const Job& job = tracker.job();
   CO_TRY(const bool keeps_points, co_await keeps_restore_points(services));
   if (!keeps_points || job.dry_run()) co_return Result<void>();
   CO_TRY(DiskState state, co_await read_disk_state(services, target));
   if (!job.leaves_out() && state.restore.undone().empty()) co_return Result<void>();
+  if (job.leaves_out() && !state.restore.former().empty()) {
+    tracker.note(
+        "computers move the changes that the recovery has lost here to .gabion/left-out instead of sending them again, "
+        "also for files that cannot be restored");
+  }
   add_span(job, source.buckets.front(), state.restore);
   CO_CHECK(add_former_origin(source.then, source.buckets.front().saved, state.restore));
   co_return co_await write_disk_state(services, std::move(state));

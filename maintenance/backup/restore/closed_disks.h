@@ -13,7 +13,8 @@ task<Result<metadata::Bucket>> as_closed(const Services& services, const Job& jo
 // For a restore in place, or one that continues after it had ended.
 task<Result<void>> close_disk(const Services& services, Jobs& jobs, Tracker& tracker, metadata::BucketId target);
 // For a restore in place.
-task<Result<void>> record_undone_span(const Services& services, const Job& job, const Source& source, metadata::BucketId target);
+task<Result<void>> record_undone_span(const Services& services, Tracker& tracker, const Source& source,
+                                      metadata::BucketId target);
 // Opens a disk that the job has created, after its last version is loaded. One that lacks files stays closed, since computers
 // would fill the gaps with whatever versions they have.
 task<Result<void>> open_loaded_disk(const Services& services, Tracker& tracker, const Source& source, const SourceBucket& bucket,

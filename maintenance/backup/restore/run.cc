@@ -357,7 +357,7 @@ task<Result<void>> Run::change_in_place(const Source& source) {
   // A path with nothing under it fails after the deletions, and must not make computers set work aside.
   const bool may_find_nothing = metadata::is_disk(target->id()) && !job_.prefix().empty();
   if (job_.progress().phase() == (may_find_nothing ? PHASE_VERSIONS : PHASE_DELETIONS)) {
-    CO_CHECK(co_await record_undone_span(services_, job_, source, target->id()));
+    CO_CHECK(co_await record_undone_span(services_, tracker_, source, target->id()));
   }
   if (job_.progress().phase() == PHASE_VERSIONS) co_return co_await write_earlier_objects(services_, tracker_, source, *target);
   if (!job_.progress().keeps_unknown()) CO_CHECK(co_await delete_later_objects(services_, tracker_, source, *target));
