@@ -38,18 +38,6 @@ std::size_t memory_budget(const Config& config) {
 
 bool is_chunkserver(const Config& config) { return describe_node(config).chunkserver(); }
 
-// A running node does not read its log, so damage in one copy would show only after the loss of the others.
-task<void> renew_log_at_scrubs(metadata::LocalMetadata& member, const Membership& membership, StopFlag& stopping, Clock& clock) {
-  for (WallMicros seen = 0; !stopping; co_await stopping.sleep(clock, kAskInterval)) {
-    const WallMicros began = membership.state().scrubbed_us();
-    if (seen == 0) seen = began;
-    // A full or sick drive that is still in use would block the checkpoint.
-    if (began == seen || !std::ranges::all_of(member.full_drives(), &metadata::FullMetadataDrive::suspended)) continue;
-    seen = began;
-    co_await member.checkpoint();
-  }
-}
-
 task<std::set<DriveId>> probe_down_drives(gateway::data::Placement& placement, Clock& clock) {
   Context ctx;
   ctx.deadline = clock.now() + kProbeTimeout;
@@ -408,9 +396,6 @@ void Storage::start() {
   rotation_->start(background_.executor());
   spawn(background_.executor(), gate_, "watch", watch());
   spawn(background_.executor(), gate_, "watch the metadata space", watch_metadata_space());
-  if (auto* const member = metadata_->member()) {
-    spawn(background_.executor(), gate_, "renew the metadata log", renew_log_at_scrubs(*member, membership_, stopping_, clock_));
-  }
   spawn(background_.executor(), gate_, "keep the membership", keep_membership());
   spawn(background_.executor(), gate_, "keep the copies of the master key", keep_key_copies());
   spawn(background_.executor(), gate_, "follow the authority", follow_authority());

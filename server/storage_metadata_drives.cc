@@ -17,7 +17,6 @@ namespace {
 
 constexpr Duration kCopiesInterval = std::chrono::seconds(1);
 constexpr Duration kCopyRetry = std::chrono::minutes(1);
-constexpr std::uint64_t kCopyRoom = 64 * MiB;  // beyond the reserve for shards
 
 void sort_by_free_space(std::vector<LocalDrive*>& drives) {
   std::map<const LocalDrive*, std::uint64_t> available;
@@ -69,11 +68,10 @@ LocalDrive* find_removed(const metadata::ClusterState& state, LocalDrives& drive
   return removed;
 }
 
-// A copy is rewritten now and then, so it needs twice its size.
-std::uint64_t room_for_a_copy(const LocalDrives& drives) {
+std::uint64_t largest_copy(const LocalDrives& drives) {
   std::uint64_t largest = 0;
   for (const auto& drive : drives.all()) largest = std::max(largest, drive->metadata_bytes.load());
-  return std::max(kCopyRoom, 2 * largest);
+  return largest;
 }
 
 std::set<DriveId> full_drives_of(const metadata::LocalMetadata& member) {
@@ -173,7 +171,7 @@ LocalDrive* Storage::plan_metadata_copies() {
   std::size_t copies = 0;
   bool is_any_sick = false, is_copy_leaving = false;
   const std::set<DriveId> full = full_drives_of(*metadata_->member());
-  const std::uint64_t room = room_for_a_copy(drives_);
+  const std::uint64_t room = metadata::cluster::room_for_metadata_copy(largest_copy(drives_));
   LocalDrive* roomiest = nullptr;
   LocalDrive* dedicated = nullptr;
   for (const metadata::DriveInfo& info : state.drives()) {

@@ -56,6 +56,7 @@ Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& 
   orders.paused = state.background().paused();
   for (const Job& job : state.jobs()) {
     if (job.state() != JOB_RUNNING && job.state() != JOB_PAUSED) continue;
+    if (job.kind() == JOB_SCRUB && job.state() == JOB_RUNNING && !orders.paused) orders.copy_check = job.id();
     const auto index = index_of(job.workers(), node);
     if (!index || index_of(job.finished_workers(), node)) continue;
     Orders::Work work;

@@ -42,11 +42,12 @@ struct Orders {
   std::optional<Work> scrub;
   std::optional<Work> orphans;
   std::optional<Work> reencode;
+  std::uint64_t copy_check = 0;  // the running scrub, for which every node checks its metadata copies; 0: none
   unsigned repair_index = 0;  // the share of repairs: of the chunk servers that are up
   unsigned repair_count = 0;  // 0: none
   bool paused = false;        // repairs, and every job
   std::vector<NodeId> up;     // nodes that are, as the leader hears
-  std::map<NodeId, unsigned> leading;  // how many groups each of those leads that has room to lead
+  std::map<NodeId, unsigned> leading;  // how many groups each of those leads that is fit to lead
 };
 Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& reply);
 

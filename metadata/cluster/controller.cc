@@ -22,6 +22,7 @@ namespace {
 constexpr Duration kCommitPatience = std::chrono::seconds(5);
 constexpr Duration kPinsPatience = std::chrono::seconds(10);
 constexpr Duration kScrubAbsenceMax = std::chrono::minutes(10);
+constexpr int kMetadataProblemsMax = 12;  // that a job names
 constexpr Duration kPinsPoll = std::chrono::milliseconds(100);
 
 bool is_worker(const Job& job, NodeId node) {
@@ -40,6 +41,33 @@ bool takes_part_in_scrub(const ClusterState& state, const Job& job, const NodeSt
   if (std::ranges::count(job.finished_workers(), static_cast<std::uint32_t>(node.node)) != 0) return true;
   const bool never_began = node.last.state_version() != 0 && std::ranges::count(node.last.jobs(), job.id(), &JobReport::job) == 0;
   return find_window(state, node.node) != nullptr || (!never_began && node.down_for < kScrubAbsenceMax);
+}
+
+// Adds the nodes' checks of their metadata copies to a scrub. False, and nothing is changed, while one is still to come.
+bool add_copy_checks(const ClusterState& state, Job& job, const std::vector<NodeStatus>& nodes, Duration down_after) {
+  std::vector<std::string> problems;
+  for (const NodeStatus& node : nodes) {
+    const NodeInfo* const info = find_node(state, node.node);
+    if (info == nullptr || !info->metadata() || (node.up && !node.last.has_copy_check())) continue;
+    const CopyCheckReport& check = node.last.copy_check();
+    const bool began = check.job() == job.id();
+    if (began && check.finished()) {
+      problems.insert(problems.end(), check.problems().begin(), check.problems().end());
+      continue;
+    }
+    const bool is_expected = began || is_worker(job, node.node);
+    if (node.up || node.down_for < (is_expected ? kScrubAbsenceMax : down_after)) return false;
+    if (is_expected && find_window(state, node.node) != nullptr) return false;
+    problems.push_back(fmt::format("the metadata of {} was not checked: the node is down", to_string(node.node)));
+  }
+  job.set_failed_blocks(job.failed_blocks() + problems.size());
+  for (const std::string& problem : problems) {
+    LOG(warn, "scrub", "a copy of the metadata has not passed", field("job", job.id()), field("problem", problem));
+    if (state.level() >= kLevelIndexedScrub && job.metadata_problems_size() < kMetadataProblemsMax) {
+      job.add_metadata_problems(problem);
+    }
+  }
+  return true;
 }
 
 }  // namespace
@@ -443,6 +471,7 @@ bool Controller::care_for_job(ClusterState& state, Job& job, const std::vector<N
     }
   }
   if (!all_finished(job)) return changed;
+  if (job.kind() == JOB_SCRUB && !add_copy_checks(state, job, nodes, options_.down_after)) return changed;
   const std::uint64_t id = job.id();
   LOG(info, "cluster", "a job is done", field("job", id), field("failed_blocks", job.failed_blocks()));
   return finish_job(state, id, options_.clock->wall()).has_value() || changed;

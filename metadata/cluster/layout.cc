@@ -151,6 +151,9 @@ std::size_t metadata_copies_for(const ClusterState& state, NodeId node) {
   return drives == 0 ? 1 : std::min<std::size_t>(erasure::default_profile(drives).parity, state.parity_shards()) + 1;
 }
 
+// A copy is rewritten now and then, so it needs twice its size.
+std::uint64_t room_for_metadata_copy(std::uint64_t largest) { return std::max<std::uint64_t>(64 * MiB, 2 * largest); }
+
 std::set<DriveId> drives_except(const ClusterState& state, const std::vector<DriveId>& working) {
   std::set<DriveId> out;
   for (const DriveInfo& drive : state.drives()) {

@@ -97,6 +97,8 @@ bool in_use(const ClusterState& state, const DriveInfo& drive);
 bool has_dedicated_drives(const ClusterState& state, NodeId node);
 // How many of the node's drives are to hold its metadata.
 std::size_t metadata_copies_for(const ClusterState& state, NodeId node);
+// The free bytes, beyond the reserve for shards, that a drive needs to take a copy, given the size of the node's largest one.
+std::uint64_t room_for_metadata_copy(std::uint64_t largest);
 // No ring that is kept has a place for it: nothing that is acknowledged depends on it.
 Result<bool> drained(const ClusterState& state, const DriveId& drive);
 

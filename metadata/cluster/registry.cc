@@ -6,7 +6,12 @@
 
 namespace gabion::metadata::cluster {
 
-bool is_out_of_metadata_space(const Heartbeat& heartbeat) {
+bool lacks_sound_copy(const Heartbeat& heartbeat) {
+  return heartbeat.metadata_copies() == 0 && (heartbeat.metadata_failed() || !heartbeat.failed_copies().empty());
+}
+
+bool is_unfit_to_lead(const Heartbeat& heartbeat) {
+  if (lacks_sound_copy(heartbeat)) return true;
   const auto& full = heartbeat.full_metadata_drives();
   return std::any_of(full.begin(), full.end(), [](const FullDriveReport& drive) { return !drive.suspended(); });
 }
@@ -108,7 +113,7 @@ HeartbeatReply Registry::receive(NodeId node, Heartbeat heartbeat) {
   for (const auto& [other, known] : known_) {
     if (known.out || !up(other)) continue;
     reply.add_up(static_cast<std::uint32_t>(other));
-    if (is_out_of_metadata_space(heard_.at(other).last)) continue;
+    if (is_unfit_to_lead(heard_.at(other).last)) continue;
     auto& leading = *reply.add_leading();
     leading.set_node(static_cast<std::uint32_t>(other));
     leading.set_groups(static_cast<std::uint32_t>(heard_.at(other).last.groups_size()));

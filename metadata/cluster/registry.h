@@ -26,8 +26,10 @@ struct NodeStatus {
   std::set<DriveId> drives;  // that the state lists for the node, except those that are out
 };
 
-// A full metadata drive keeps the node from accepting new objects as a leader.
-bool is_out_of_metadata_space(const Heartbeat& heartbeat);
+// Every copy of the node's metadata is damaged or lost, though it may still vote and serve some rows.
+bool lacks_sound_copy(const Heartbeat& heartbeat);
+// As a leader, the node would fail reads, or reject new objects because a metadata drive is full.
+bool is_unfit_to_lead(const Heartbeat& heartbeat);
 
 class Registry {
  public:

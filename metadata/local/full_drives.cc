@@ -6,7 +6,6 @@
 #include "common/disk/drive_full.h"
 #include "common/log.h"
 #include "metadata/local/local_metadata.h"
-#include "metadata/raft/group.h"
 
 namespace gabion::metadata {
 namespace {
@@ -23,7 +22,7 @@ void leave_if_leading_without_state(const LocalGroup& group) {
   if (group.state().current() != nullptr || std::ranges::any_of(group.state().status(), is_sound)) return;
   const raft::GroupStatus status = group.raft().status();
   if (!status.leads || std::ranges::count(status.members, raft::MemberRole::voter, &raft::Member::role) < 2) return;
-  dynamic_cast<raft::NodeGroup&>(group.raft()).fail(Error(Errc::unavailable, "no drive has a sound copy of the metadata"));
+  group.raft().fail(Error(Errc::unavailable, "no drive has a sound copy of the metadata"));
 }
 
 }  // namespace
@@ -175,6 +174,7 @@ task<void> LocalMetadata::check_space_now() {
     stops_writes = stops_writes || (*free < full_below() && log_->healthy(i));
   }
   if (stops_writes) co_await free_erased_rows();
+  co_await replace_damaged_copies();
   retry_renewals();
   continue_scrub();
   gate_.leave();

@@ -292,16 +292,8 @@ task<Result<void>> LocalMetadata::fail_now(std::size_t drive, std::string why) {
 }
 
 task<void> LocalMetadata::checkpoint() {
-  const auto renew = [this]() -> task<Result<void>> {
-    auto cut = co_await node_->forget();
-    // The copies depend on their tables alone from here on, so their verification starts again.
-    const bool is_verifying = scrub_.due == TimePoint::max();
-    scrub_ = {is_verifying ? TimePoint::max() : options_.clock->now(), 0, 0, {}};
-    co_return cut;
-  };
-  auto made = co_await run_on(options_.commit, renew());
-  if (made) LOG(info, "metadata", "renewed the metadata log");
-  else LOG(warn, "metadata", "cannot renew the metadata log", field("error", made.error().message));
+  const auto made = co_await run_on(options_.commit, node_->checkpoint());
+  if (!made) LOG(error, "metadata", "cannot checkpoint the metadata state", field("error", made.error().message));
 }
 
 task<Result<void>> LocalMetadata::forget_erased(std::vector<ManifestId> manifests) {
@@ -361,6 +353,7 @@ task<void> LocalMetadata::stop() { co_await run_on(options_.commit, stop_now());
 
 task<void> LocalMetadata::stop_now() {
   if (std::exchange(stopped_, true)) co_return;
+  stopping_.set();
   co_await gate_.close();
   for (LocalGroup* group : groups()) co_await group->close();
   co_await node_->stop();

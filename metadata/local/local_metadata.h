@@ -9,6 +9,7 @@
 #include <mutex>
 #include <set>
 
+#include "common/stop_flag.h"
 #include "metadata/local/local_group.h"
 #include "metadata/store/rocks_kv.h"
 
@@ -47,6 +48,18 @@ struct FailedStateCopy {
   DriveId drive;
   std::string name;
   std::string error;
+};
+
+// The result of LocalMetadata::request_check().
+struct CopyCheck {
+  struct Copy {
+    DriveId drive;
+    std::string name;
+    std::string problem;  // continues "the metadata on NAME"; empty: it is sound, or was repaired
+  };
+  std::uint64_t id = 0;
+  std::vector<Copy> copies;
+  std::string error;  // what was left undone on all drives
 };
 
 // Of all groups together.
@@ -130,6 +143,11 @@ class LocalMetadata final : private SplitHost {
   std::vector<FailedStateCopy> failed_copies() const;
   // Copies the states to all drives and cuts the log, now.
   task<void> checkpoint();
+  // Renews the log, and verifies and repairs all copies, in the background and once for each `id`. It begins with the next
+  // check_space(), and has ended when last_check() has that id.
+  void request_check(std::uint64_t id) { requested_check_ = id; }
+  std::uint64_t requested_check() const { return requested_check_; }
+  CopyCheck last_check() const;
   // Nothing is left on the drives of this node of records that were erased or replaced before the call, nor of `manifests`, which
   // no group has any more. unavailable while a group here has not heard of that, or is moving to or from this node.
   task<Result<void>> forget_erased(std::vector<ManifestId> manifests = {});
@@ -191,8 +209,20 @@ class LocalMetadata final : private SplitHost {
   task<void> free_erased_rows();
   void retry_renewals();
   // Verification of all tables (table_scrub.cc)
+  struct ScrubPass {
+    std::uint64_t id = 0;  // of the latest request; another one ends the pass
+    int rest_factor = 0;
+    std::set<std::pair<GroupId, std::size_t>> verified;  // by group and drive
+  };
+  bool goes_on(const ScrubPass& pass) const { return !stopped_ && pass.id == requested_check_; }
   void continue_scrub();
-  task<void> scrub_table();
+  task<void> scrub();
+  task<void> check_copies(ScrubPass& pass);
+  task<Result<void>> renew_log();
+  std::string problem_of(const ScrubPass& pass, std::size_t drive) const;
+  task<void> verify_copies(ScrubPass& pass);
+  task<bool> verify_copy(const ScrubPass& pass, LocalGroup& group, std::size_t drive);
+  task<void> replace_damaged_copies();
   std::uint64_t full_below() const;
   std::uint64_t roomy_from() const;
   // The error names a full drive that cannot be suspended.
@@ -215,10 +245,13 @@ class LocalMetadata final : private SplitHost {
   mutable std::mutex mutex_;
   std::map<GroupId, std::unique_ptr<LocalGroup>> groups_;  // guarded by mutex_
   FreeBytes free_ = FreeBytes(kMetadataDrivesMax);         // likewise; changed on the commit executor
+  CopyCheck last_check_;                                   // likewise
   LocalGroup* const root_;
   std::unique_ptr<MirroredLog> log_;
   std::unique_ptr<raft::RaftNode> node_;
   Gate gate_;
+  StopFlag stopping_;
+  std::atomic<std::uint64_t> requested_check_{0};
   std::atomic<std::uint64_t> joined_{0};
   // On the commit executor.
   bool started_ = false;
@@ -231,12 +264,8 @@ class LocalMetadata final : private SplitHost {
   bool is_releasing_ = false, is_resuming_ = false;
   static_assert(kMetadataDrivesMax <= 64);
   TimePoint next_renewal_ = TimePoint::min();
-  struct Scrub {
-    std::optional<TimePoint> due;
-    GroupId group = 0;
-    std::size_t drive = 0;
-    std::string table;  // the last one that was verified there
-  } scrub_;
+  std::optional<TimePoint> scrub_due_;
+  bool is_scrubbing_ = false;
   std::set<GroupId> opening_;    // right now
   std::set<GroupId> coming_;     // as soon as they can be opened
   std::set<GroupId> preparing_;  // their states are being made by who is divided

@@ -37,7 +37,7 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   void receive(NodeId from, const std::string& message);
   void on_durable();
   void on_full();
-  void fail(const Error& error);
+  void fail(const Error& error) override;
   // Makes the state durable, and tells what of the log that makes unnecessary. Nothing when that cannot be told now.
   task<Result<std::optional<Journal::Cut>>> make_durable(Keep keep);
   bool is_first_copy_due() const { return state_.is_first_copy_due(); }

@@ -112,6 +112,8 @@ class RaftGroup : public Group {
   virtual task<Result<void>> promote(Context ctx, NodeId node) = 0;  // waits until it is up to date, then it votes
   virtual task<Result<void>> remove(Context ctx, NodeId node) = 0;
   virtual task<Result<void>> transfer(Context ctx, NodeId to) = 0;
+  // This member takes no further part until its node is restarted. Only on the node's executor.
+  virtual void fail(const Error& error) = 0;
 };
 
 }  // namespace gabion::metadata::raft

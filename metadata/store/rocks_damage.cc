@@ -1,5 +1,6 @@
 // Finds damaged tables in a copy of the state, and records on its drive that the copy must be replaced.
 #include <rocksdb/convenience.h>
+#include <rocksdb/db.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -14,6 +15,18 @@ namespace {
 constexpr const char* kDamagedFile = "/damaged";  // in the numbered directory, so that it ends with that copy
 constexpr const char* kSuspectFile = "/suspect";
 constexpr std::size_t kTableNameMax = 255;
+
+// An open store does not read its CURRENT and MANIFEST files. It may replace them meanwhile, hence the second attempt.
+Result<void> verify_rocks_manifest(const std::string& path) {
+  rocksdb::DBOptions options;
+  options.env = retrying_env();
+  std::vector<std::string> families;
+  rocksdb::Status status = rocksdb::DB::ListColumnFamilies(options, path, &families);
+  if (!status.ok()) status = rocksdb::DB::ListColumnFamilies(options, path, &families);
+  if (status.ok() && families.size() == kTables) return {};
+  return Error(Errc::corrupt,
+               "the MANIFEST in " + path + " fails verification: " + (status.ok() ? "it is cut short" : status.ToString()));
+}
 
 }  // namespace
 
@@ -58,7 +71,9 @@ Result<bool> RocksStateStorage::is_marked_damaged(std::size_t drive, const Curre
 
 Result<void> RocksStateStorage::set_damaged(std::size_t drive) {
   const std::lock_guard lock(slots_[drive].mutex);
-  TRY(const auto current, load(drive));
+  auto loaded = load(drive);
+  if (!loaded && loaded.error().code == Errc::corrupt) return {};  // mark() reports that by itself
+  TRY(const auto current, std::move(loaded));
   if (!current) return {};
   return replace_file(*places_[drive].disk, directory_path(current->directory) + kDamagedFile, std::string());
 }
@@ -72,8 +87,10 @@ Result<std::string> RocksStateStorage::verify_next(std::size_t drive, const std:
   const std::string directory = directory_path(current->directory);
   // A former primary may have unfinished tables. The next checkpoint replaces all of it.
   std::vector<std::string> names;
-  if (const auto open = slots_[drive].store.lock()) {
+  const auto open = slots_[drive].store.lock();
+  if (open) {
     names = open->tables();
+    if (after.empty() && !names.empty()) TRY_OK(verify_rocks_manifest(full_path(drive, directory)));
   } else if (!current->mark.primary) {
     TRY(names, places_[drive].disk->list(directory));
   }
@@ -81,6 +98,8 @@ Result<std::string> RocksStateStorage::verify_next(std::size_t drive, const std:
   if (names.empty()) return std::string();
   std::string name = std::ranges::max(names);
   const auto verified = verify_and_record(drive, directory, name);
+  // A table that is missing but still in use was not removed by compaction.
+  if (!verified && open && std::ranges::count(open->tables(), name) != 0) return Error(Errc::corrupt, verified.error().message);
   if (verified || verified.error().code != Errc::corrupt) return name;
   if (!current->mark.primary) TRY_OK(replace_file(*places_[drive].disk, directory + kDamagedFile, std::string()));
   return verified.error();

@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <span>
 
 #include "common/check.h"
 #include "common/rocks/deferring_env.h"
@@ -165,6 +166,43 @@ rocksdb::DBOptions db_options(const RocksOptions& options) {
   db.avoid_flush_during_shutdown = true;  // the log has what was not flushed
   db.paranoid_checks = true;
   return db;
+}
+
+// A file that is missing or unreadable is damage too. The caller must not blame the drive that was to get the copy.
+Error checkpoint_error(const rocksdb::Status& status) {
+  Error error = error_of(status, "checkpoint");
+  // Only RocksDB's text tells a failed read from a rejected write.
+  const auto says = [&](std::string_view text) { return error.message.find(text) != std::string::npos; };
+  if (status.IsPathNotFound() || status.IsNotFound() || says("While reading") || says("While pread")) error.code = Errc::corrupt;
+  return error;
+}
+
+// RocksDB copies its MANIFEST into a checkpoint unverified, and takes some damage in it for the end of the file.
+Result<void> check_opens(rocksdb::DB& source, std::span<rocksdb::ColumnFamilyHandle* const> families, const std::string& path) {
+  constexpr int kOpenFiles = 20;  // the fewest that RocksDB accepts
+  std::vector<rocksdb::ColumnFamilyDescriptor> descriptors;
+  for (auto* const family : families) descriptors.emplace_back(family->GetName(), source.GetOptions(family));
+  rocksdb::DBOptions options;
+  options.env = source.GetEnv();
+  options.info_log = rocks_info_log();
+  options.max_open_files = kOpenFiles;
+  options.max_file_opening_threads = 1;
+  options.skip_stats_update_on_db_open = true;
+  std::vector<rocksdb::ColumnFamilyHandle*> handles;
+  rocksdb::DB* raw = nullptr;
+  auto status = rocksdb::DB::OpenForReadOnly(options, path, descriptors, &handles, &raw);
+  if (status.IsInvalidArgument()) status = rocksdb::Status::Corruption(path, status.ToString());  // a family is missing
+  if (!status.ok()) return checkpoint_error(status);
+  const std::unique_ptr<rocksdb::DB> db(raw);
+  std::vector<rocksdb::LiveFileMetaData> listed;
+  db->GetLiveFilesMetaData(&listed);
+  for (auto* const handle : handles) db->DestroyColumnFamilyHandle(handle);
+  std::vector<std::string> names;
+  status = options.env->GetChildren(path, &names);
+  if (!status.ok()) return checkpoint_error(status);
+  std::erase_if(names, [](const std::string& name) { return !name.ends_with(".sst"); });
+  if (names.size() != listed.size()) return checkpoint_error(rocksdb::Status::Corruption(path, "the MANIFEST lacks tables"));
+  return {};
 }
 
 }  // namespace
@@ -474,8 +512,8 @@ Result<void> RocksKv::checkpoint(const std::string& path) {
   TRY_OK(write_back());
   if (status.ok()) status = checkpoint->CreateCheckpoint(path, UINT64_MAX);
   if (files_->deferrals() != deferrals) return Error(Errc::exhausted, "the drive stopped taking writes during a checkpoint");
-  if (!status.ok()) return error_of(status, "checkpoint");
-  return {};
+  if (!status.ok()) return checkpoint_error(status);
+  return check_opens(*db_, families_, path);
 }
 
 }  // namespace gabion::metadata

@@ -82,6 +82,7 @@ class RocksKv final : public KvStore {
   bool request_rewrite();
 
   // Flushes, and makes `path`, which must not exist, a directory of hard links to everything that is stored.
+  // corrupt: the store could not be opened from these files.
   Result<void> checkpoint(const std::string& path);
   // The file names of the complete tables. The directory also has those that are being written.
   std::vector<std::string> tables() const;

@@ -4,6 +4,7 @@
 #include "common/check.h"
 #include "common/log.h"
 #include "common/planted_bugs.h"
+#include "metadata/raft/node.h"
 #include "metadata/store/state_host.h"
 
 namespace gabion::metadata {
@@ -75,7 +76,10 @@ task<void> StateHost::finish_checkpoint(Checkpoint checkpoint) {
     const std::lock_guard lock(mutex_);
     StateCopyStatus& copy = copies_[checkpoint.drives[i]];
     if (result) copy.covered = std::max(copy.covered, checkpoint.index);
-    if (result && copy.healthy) copy.damaged = false;
+    if (result && copy.healthy && std::exchange(copy.damaged, false)) {
+      LOG(info, "metadata", "a damaged copy of the state was replaced", field("group", options_.group),
+          field("drive", checkpoint.drives[i]));
+    }
     if (!copy.healthy || copy.primary) continue;
     // A full drive keeps its old copy and the log beyond it: there is no other whole copy to lose. So does one whose copy was
     // overtaken by a split.
@@ -111,7 +115,6 @@ void StateHost::set_damaged(std::size_t drive, const std::string& why) {
 }
 
 task<Result<std::string>> StateHost::verify_next(std::size_t drive, std::string after) {
-  if (const StateCopyStatus copy = status()[drive]; copy.has_failed() || copy.suspended) co_return std::string();
   co_return co_await run_for(drive, options_.background, [this, drive, after] { return storage_.verify_next(drive, after); });
 }
 
@@ -121,6 +124,26 @@ task<Result<void>> StateHost::note_damage(std::size_t drive, std::string why) {
   if (drive == primary_ && has_standby()) co_return co_await fail_now(drive, std::move(why));
   set_damaged(drive, why);
   co_return Result<void>();
+}
+
+task<bool> StateHost::prepare_replacement() {
+  const auto turn = co_await turn_.take();
+  if (current() != nullptr && copies_[primary_].damaged && has_standby()) {
+    const auto moved = co_await fail_now(primary_, "a file fails verification");
+    if (!moved) LOG(error, "metadata", "the metadata state is lost on all drives", field("error", moved.error().message));
+  }
+  if (current() == nullptr || copies_[primary_].has_failed()) co_return false;
+  bool is_due = false;
+  for (std::size_t i = 0; i < copies_.size(); ++i) {
+    StateCopyStatus& copy = copies_[i];
+    if (copy.healthy || !copy.damaged || copy.suspended || !log_->healthy(i)) continue;
+    if (is_watched(i) && watched(i).sickness() != Sickness::none) continue;
+    // Until it is replaced, it counts as failed, ranks last and does not keep the log.
+    const std::lock_guard lock(mutex_);
+    copy.healthy = is_due = true;
+    copy.covered = std::min(copy.covered, raft::kBaseIndex);
+  }
+  co_return is_due;
 }
 
 // A copy that could not be renewed does not keep the log: it is tried again with the next checkpoint.
@@ -138,7 +161,9 @@ task<Result<PinnedState>> StateHost::pin() {
   PinnedState pinned;
   pinned.index = machine_->entry();
   const std::size_t drive = pinned.drive = primary_;
-  CO_TRY(pinned.state, co_await run_for(drive, options_.background, [this, drive] { return storage_.export_open(drive); }));
+  auto exported = co_await run_for(drive, options_.background, [this, drive] { return storage_.export_open(drive); });
+  if (!exported && exported.error().code == Errc::corrupt) set_damaged(drive, exported.error().message);
+  CO_TRY(pinned.state, std::move(exported));
   co_return pinned;
 }
 

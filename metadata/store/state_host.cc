@@ -442,7 +442,10 @@ task<Result<void>> StateHost::fail_now(std::size_t drive, std::string why) {
 task<Result<void>> StateHost::move_away(std::shared_ptr<const StateView> seen, Error why) {
   const auto turn = co_await turn_.take();
   if (seen != current() || machine_ == nullptr) co_return Result<void>();
-  const bool is_last = copies_[primary_].healthy && std::ranges::count(copies_, true, &StateCopyStatus::healthy) == 1;
+  const auto can_take_over = [this](const StateCopyStatus& copy) {
+    return copy.healthy && !copy.primary && !copy.damaged && copy.covered + 1 >= entries_->first();
+  };
+  const bool is_last = copies_[primary_].healthy && std::ranges::none_of(copies_, can_take_over);
   if (why.code == Errc::corrupt && is_last && !options_.has_other_voters()) {
     set_damaged(primary_, why.message);
     co_return Result<void>();

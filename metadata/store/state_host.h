@@ -115,11 +115,14 @@ class StateHost final : public raft::ReplicatedState {
   task<Result<void>> fail_drive(std::size_t drive, std::string why);
   // `seen` cannot be read: moves away from it, unless that was done already. A last copy stays open for its other rows.
   task<Result<void>> move_away(std::shared_ptr<const StateView> seen, Error why);
-  // StateStorage::verify_next(); empty also for a copy that is known to have failed.
+  // StateStorage::verify_next().
   task<Result<std::string>> verify_next(std::size_t drive, std::string after);
   // A table of the drive's copy is damaged. The next checkpoint repairs a standby copy. The open copy is given up if another can
   // take over; else it stays in use, as most of its rows are still readable, but counts as failed.
   task<Result<void>> note_damage(std::size_t drive, std::string why);
+  // Leaves a damaged open copy once another is sound, and lets the next checkpoint replace the copies that were given up on
+  // working drives. True if that checkpoint has become due.
+  task<bool> prepare_replacement();
   std::vector<StateCopyStatus> status() const;
   // The drive has a copy that the log can bring up to date. On the commit executor.
   bool can_continue_on(std::size_t drive) const;

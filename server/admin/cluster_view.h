@@ -44,6 +44,8 @@ struct NodeView {
   bool awaited = false;          // it is out, and is taken back when it returns
   bool reserved = false;         // for maintenance: it may stop at any moment
   WallMicros maintenance_until = 0;
+  bool lacks_sound_copy = false;  // of its metadata
+  std::vector<std::string> unused_metadata_drives = {};  // paths
 };
 
 struct DriveView {
@@ -101,6 +103,7 @@ struct JobView {
   std::optional<std::uint64_t> seconds_left;
   bool deep = false;                  // of a scrub
   std::optional<ScrubView> findings;  // of the latest scrub, once it is done
+  std::vector<std::string> metadata_problems = {};  // see Job
 };
 
 // A storage class, and what is stored in it, uploads in progress included.

@@ -50,6 +50,7 @@ struct ScrubView {
   std::vector<std::string> unread_drives;
   std::uint64_t verified_objects = 0, decrypted_objects = 0, destroyed_objects = 0, suspect_objects = 0, lost_objects = 0;
   std::uint64_t failed_listings = 0;
+  std::vector<std::string> metadata_problems = {};
 };
 
 }  // namespace gabion::serve

@@ -135,6 +135,11 @@ task<Heartbeat> ClusterDuties::report() {
   report_groups(heartbeat);
   report_activity(heartbeat);
   if (const auto* const member = options_.metadata.member()) {
+    // First, so that the rest is at least as new as a check that has ended.
+    *heartbeat.mutable_copy_check() = copy_check_report(options_.self, *member, expected_, options_.drives);
+    for (std::string& path : unused_metadata_drives(options_.config, expected_, options_.drives)) {
+      heartbeat.add_unused_metadata_drives(std::move(path));
+    }
     const metadata::MetadataStatus status = member->status();
     auto copies = status.log;
     const auto works = [](const auto& copy) { return copy.healthy; };
@@ -162,6 +167,7 @@ task<Heartbeat> ClusterDuties::report() {
       const auto is_here = [&](const auto& copy) { return copy.healthy && copy.drive.raw() == drive.id(); };
       drive.set_holds_log(std::ranges::any_of(copies, is_here));
     }
+    spread_->set_unfit(metadata::cluster::is_unfit_to_lead(heartbeat));
   }
   heartbeat.set_audit_failing(options_.audit != nullptr && !options_.audit->works());
   heartbeat.set_audit_lost(options_.audit == nullptr ? 0 : options_.audit->lost().value());
@@ -228,7 +234,6 @@ void ClusterDuties::report_full_drives(Heartbeat& heartbeat) const {
       report->set_copying(true);
     }
   }
-  spread_->set_full(metadata::cluster::is_out_of_metadata_space(heartbeat));
 }
 
 void ClusterDuties::report_jobs(Heartbeat& heartbeat) const {
@@ -300,6 +305,7 @@ task<void> ClusterDuties::follow(metadata::Metadata::VersionedClusterState curre
     co_return;
   }
   options_.metadata.follow(current);
+  expected_ = expected_drives(current.state, options_.self);
   const std::uint64_t rate = current.state.background().bytes_per_second();
   workers_->core.work_limit.set(rate != 0 ? rate : options_.config.repair_bytes_per_second);
   if (members_) members_->follow(current.state);
@@ -349,6 +355,9 @@ void ClusterDuties::order(const Orders& orders) {
     verify = assignment;
   }
   workers_->scrubber.assign(verify);
+  if (auto* const member = options_.metadata.member(); member != nullptr && orders.copy_check != 0) {
+    member->request_check(orders.copy_check);
+  }
   std::optional<gateway::data::OrphanSweeper::Assignment> sweep;
   if (const auto& work = orders.orphans) {
     gateway::data::OrphanSweeper::Assignment assignment;

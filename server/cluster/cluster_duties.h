@@ -26,6 +26,7 @@
 #include "server/cluster/leader_spread.h"
 #include "server/cluster/local_drives.h"
 #include "server/cluster/metadata_members.h"
+#include "server/cluster/metadata_report.h"
 #include "server/cluster/node_metadata.h"
 #include "server/keys/master_key.h"
 
@@ -91,6 +92,7 @@ class ClusterDuties {
   const Options options_;
   const bool serves_chunks_;
   std::optional<bool> paused_;  // all repair, on the agent's executor
+  ExpectedDrives expected_;     // likewise
   std::unique_ptr<Workers> workers_;
   Keep keep_;
   std::unique_ptr<metadata::cluster::Controller> controller_;

@@ -8,7 +8,7 @@
 namespace gabion::serve {
 namespace {
 
-constexpr Duration kFullInterval = std::chrono::seconds(1);
+constexpr Duration kUnfitInterval = std::chrono::seconds(1);
 constexpr Duration kHandoverTime = std::chrono::seconds(10);
 
 using metadata::raft::GroupStatus;
@@ -17,9 +17,9 @@ using metadata::raft::MemberRole;
 }  // namespace
 
 std::optional<Handover> next_handover(NodeId self, const std::vector<GroupStatus>& groups,
-                                      const std::map<NodeId, unsigned>& leading, const std::set<NodeId>& leaving, bool full) {
+                                      const std::map<NodeId, unsigned>& leading, const std::set<NodeId>& leaving, bool unfit) {
   const auto led = std::count_if(groups.begin(), groups.end(), [](const auto& g) { return g.leads; });
-  const unsigned own = full ? std::numeric_limits<unsigned>::max() : static_cast<unsigned>(led);
+  const unsigned own = unfit ? std::numeric_limits<unsigned>::max() : static_cast<unsigned>(led);
   std::optional<Handover> out;
   unsigned fewest = own;
   // Group 0 last: whoever leads that has to hear of everybody anew.
@@ -55,30 +55,30 @@ void LeaderSpread::hear(std::map<NodeId, unsigned> leading) {
 task<void> LeaderSpread::run() {
   while (!stopping_) {
     co_await look();
-    co_await stopping_.sleep(*options_.clock, full_ ? kFullInterval : options_.interval);
+    co_await stopping_.sleep(*options_.clock, unfit_ ? kUnfitInterval : options_.interval);
   }
 }
 
 task<void> LeaderSpread::look() {
-  const bool full = full_;
+  const bool unfit = unfit_;
   std::optional<Handover> next;
   {
     const std::lock_guard lock(mutex_);
-    next = next_handover(options_.self, options_.groups(), leading_, leaving_, full);
+    next = next_handover(options_.self, options_.groups(), leading_, leaving_, unfit);
   }
   if (!next) {
     since_.reset();
     co_return;
   }
   if (!since_) since_ = options_.clock->now();
-  if (!full && options_.clock->now() - *since_ < options_.patience) co_return;
+  if (!unfit && options_.clock->now() - *since_ < options_.patience) co_return;
   since_.reset();
   Context ctx;
   ctx.deadline = options_.clock->now() + kHandoverTime;
   const auto done = co_await options_.hand_over(ctx, *next);
   if (done) {
     LOG(info, "cluster", "transferred group leadership", field("group", next->group), field("node", to_string(next->to)),
-        field("reason", full ? "a metadata drive of this node is full" : "that node leads fewer groups"));
+        field("reason", unfit ? "the metadata of this node is damaged or has no room" : "that node leads fewer groups"));
   } else {
     LOG(debug, "cluster", "cannot transfer group leadership", field("group", next->group), field("error", done.error().message));
   }

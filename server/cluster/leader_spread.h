@@ -1,6 +1,6 @@
 // LeaderSpread has the metadata's groups led by different nodes: one that has led at least two more of them than another of their
 // members for a while hands one over to that. Slow and one at a time; it makes the numbers more alike each time, so that nothing
-// is handed back. A node whose metadata drive is full hands all its groups over without waiting.
+// is handed back. A node that is unfit to lead hands all its groups over without waiting.
 // Thread-safe. What it is given outlives it; stop() before destruction.
 #pragma once
 
@@ -24,10 +24,10 @@ struct Handover {
 };
 
 // Pure. `groups` are those that `self` is a member of; `leading`: how many groups each node leads that is up; `leaving` nodes get
-// nothing. With `full`, `self` gives a group away however few it leads.
+// nothing. With `unfit`, `self` gives a group away however few it leads.
 std::optional<Handover> next_handover(NodeId self, const std::vector<metadata::raft::GroupStatus>& groups,
                                       const std::map<NodeId, unsigned>& leading, const std::set<NodeId>& leaving,
-                                      bool full = false);
+                                      bool unfit = false);
 
 struct LeaderSpreadOptions {
   NodeId self{};
@@ -44,8 +44,8 @@ class LeaderSpread {
 
   void follow(const metadata::ClusterState& state);
   void hear(std::map<NodeId, unsigned> leading);
-  void set_full(bool full) {
-    if (!full_.exchange(full) && full) stopping_.wake();
+  void set_unfit(bool unfit) {
+    if (!unfit_.exchange(unfit) && unfit) stopping_.wake();
   }
   void start(const Executor& executor) { spawn(executor, gate_, "leader spread", run()); }
   task<void> stop() {
@@ -60,7 +60,7 @@ class LeaderSpread {
   const LeaderSpreadOptions options_;
   Gate gate_;
   StopFlag stopping_;
-  std::atomic<bool> full_{false};
+  std::atomic<bool> unfit_{false};
   std::optional<TimePoint> since_;  // it has been uneven. run() alone uses it
   std::mutex mutex_;
   std::map<NodeId, unsigned> leading_;

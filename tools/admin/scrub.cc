@@ -14,6 +14,8 @@ std::string finding_lines(const boost::json::object& job) {
   for (const char* name : {"badShards", "unreadShards", "lostObjects", "suspectObjects", "failedListings"}) {
     if (number_of(findings, name) != 0) out += fmt::format("{}\t{}\n", name, number_of(findings, name));
   }
+  const auto& problems = list_of(findings, "metadataProblems");
+  if (!problems.empty()) out += fmt::format("metadataProblems\t{}\n", joined(problems, "; "));
   const auto& drives = list_of(findings, "unreadDrives");
   return drives.empty() ? out : out + fmt::format("unreadDrives\t{}\n", joined(drives, ","));
 }

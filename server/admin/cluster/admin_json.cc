@@ -88,6 +88,16 @@ std::vector<doc::Notice> notices_json(const ClusterView& view) {
     item.drives = shared.drives;
     out.push_back(std::move(item));
   }
+  for (const NodeView& node : view.nodes) {
+    if (node.unused_metadata_drives.empty()) continue;
+    doc::Notice item;
+    item.code = "METADATA_DRIVES_UNUSED";
+    item.message = fmt::format(
+        "{} keeps no metadata on {}, although metadata.drives says so. Finish any upgrade, check the mounts, take removed "
+        "drives out of the setting, and restart the node",
+        to_string(node.id), fmt::join(node.unused_metadata_drives, ", "));
+    out.push_back(std::move(item));
+  }
   return out;
 }
 

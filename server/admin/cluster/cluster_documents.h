@@ -41,10 +41,11 @@ struct Findings {
   std::vector<std::string> unread_drives;
   std::uint64_t verified_objects = 0, decrypted_objects = 0, destroyed_objects = 0, suspect_objects = 0, lost_objects = 0,
                 failed_listings = 0;
+  std::vector<std::string> metadata_problems;
 };
 BOOST_DESCRIBE_STRUCT(Findings, (),
                       (summary, bad_shards, unread_shards, unread_drives, verified_objects, decrypted_objects, destroyed_objects,
-                       suspect_objects, lost_objects, failed_listings))
+                       suspect_objects, lost_objects, failed_listings, metadata_problems))
 
 struct Worker {
   std::string node;

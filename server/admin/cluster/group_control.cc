@@ -40,6 +40,11 @@ task<Result<void>> NodeClusterControl::transfer(Context ctx, std::uint32_t group
     co_return Error(Errc::denied, fmt::format("{} is not a voting member of group {}; see: gabion admin raft status",
                                               gabion::to_string(to), group));
   }
+  const auto is_unsound = [to](const NodeReport& report) { return report.node == to && report.up && report.lacks_sound_copy; };
+  if (std::ranges::any_of(options_.reports(), is_unsound)) {
+    co_return Error(Errc::denied,
+                    fmt::format("{} has no sound copy of the metadata; see: gabion admin health", gabion::to_string(to)));
+  }
   if (known.leader == self()) co_return co_await hand_over(ctx, group, to);
   boost::json::object body;
   body["group"] = group;

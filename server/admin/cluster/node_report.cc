@@ -101,6 +101,8 @@ std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStat
     report.vault_failing = status.last.vault_failing();
     report.metadata_copies = status.last.metadata_copies();
     report.metadata_failed = status.last.metadata_failed();
+    report.lacks_sound_copy = metadata::cluster::lacks_sound_copy(status.last);
+    for (const std::string& path : status.last.unused_metadata_drives()) report.unused_metadata_drives.push_back(path);
     report.foreign_rows = status.last.foreign_rows();
     report.clock_ahead = status.last.clock_ahead_us();
     for (const auto& drive : status.last.drives()) report.drives.push_back(drive_report(drive, sharing));

@@ -55,6 +55,8 @@ struct NodeReport {
   std::vector<JobReport> jobs;
   std::vector<FailedCopyReport> failed_copies = {};
   std::vector<std::string> slow_drives = {};
+  bool lacks_sound_copy = false;
+  std::vector<std::string> unused_metadata_drives = {};
 };
 
 std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStatus>& nodes);

@@ -161,6 +161,13 @@ task<Result<void>> survey_scrub(gateway::data::HealthRecords& records, Context c
       add_scrub_report(view, report.value, sum);
       ++reported;
     }
+    sum.metadata_problems = job.metadata_problems;
+    const std::uint64_t explained =
+        sum.bad_shards + sum.unread_shards + sum.lost_objects + sum.failed_listings + sum.metadata_problems.size();
+    if (job.state == JobState::done && job.failed_blocks > explained) {
+      sum.metadata_problems.push_back(fmt::format("the leader's log names {} damaged or unchecked copies of the metadata",
+                                                  job.failed_blocks - explained + job.metadata_problems.size()));
+    }
     if (reported != 0 && reported == job.workers.size()) job.findings = std::move(sum);
   }
   co_return Result<void>();

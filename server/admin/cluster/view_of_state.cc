@@ -57,6 +57,8 @@ NodeView node_view(const ClusterState& state, const metadata::NodeInfo& info, co
   out.audit_lost = out.up ? report->audit_lost : 0;
   out.metadata_copies = out.up ? metadata_copies(state, *report) : 0;
   out.metadata_failed = out.up && report->metadata_failed;
+  out.lacks_sound_copy = out.up && report->lacks_sound_copy;
+  if (out.up) out.unused_metadata_drives = report->unused_metadata_drives;
   out.foreign_rows = out.up ? report->foreign_rows : 0;
   out.clock_ahead = out.up ? report->clock_ahead : 0;
   if (out.up) out.full_metadata_drives = report->full_metadata_drives;
@@ -67,12 +69,12 @@ void add_failed_copies(const NodeReport* report, std::vector<Problem>& problems)
   if (report == nullptr || !report->up) return;
   const std::string node = to_string(report->node);
   const std::string action =
-      report->metadata_copies == 0
+      report->lacks_sound_copy
           ? fmt::format(
                 "do not replace a drive of {}, which has no sound copy left; replace the node if the other metadata "
                 "nodes are healthy, or else copy out what is readable and restore a backup on empty drives",
                 node)
-          : fmt::format("restart {} with all its drives, which replaces the copy; if it fails again, replace the drive", node);
+          : fmt::format("{} tries to replace the copy every minute; if this warning stays, replace the drive", node);
   for (const FailedCopyReport& copy : report->failed_copies) {
     problems.push_back({Health::warn, "METADATA_COPY_FAILED",
                         fmt::format("the copy of the metadata on {} has failed: {}", copy.drive, printable(copy.error)),
@@ -89,11 +91,10 @@ void add_slow_drives(const NodeReport* report, std::vector<Problem>& problems) {
   }
 }
 
-// The rule by which a node chooses a drive for a copy, in storage_metadata_drives.cc.
 std::uint64_t room_for_a_copy(const NodeReport& report) {
-  std::uint64_t room = 64 * MiB;
-  for (const DriveReport& drive : report.drives) room = std::max(room, 2 * drive.metadata);
-  return room;
+  std::uint64_t largest = 0;
+  for (const DriveReport& drive : report.drives) largest = std::max(largest, drive.metadata);
+  return cluster::room_for_metadata_copy(largest);
 }
 
 const DriveReport* report_of(const NodeReport& report, const metadata::DriveInfo& drive) {
@@ -255,6 +256,7 @@ JobView job_view(const metadata::Job& job, const std::vector<NodeReport>& report
   out.reason = job.reason();
   out.next = job.next();
   out.deep = job.deep();
+  for (const std::string& problem : job.metadata_problems()) out.metadata_problems.push_back(printable(problem));
   out.started = job.started_us();
   out.finished = job.finished_us();
   double slowest = 1;

@@ -183,11 +183,12 @@ doc::Findings findings_json(const ScrubView& findings) {
   out.suspect_objects = findings.suspect_objects;
   out.lost_objects = findings.lost_objects;
   out.failed_listings = findings.failed_listings;
+  out.metadata_problems = findings.metadata_problems;
   return out;
 }
 
 std::string findings_text(const ScrubView& findings) {
-  std::vector<std::string> parts;
+  std::vector<std::string> parts = findings.metadata_problems;
   if (findings.bad_shards != 0) parts.push_back(fmt::format("{} shards were bad or missing", findings.bad_shards));
   if (findings.unread_shards != 0) {
     const std::span<const std::string> drives = findings.unread_drives;

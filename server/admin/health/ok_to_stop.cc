@@ -21,6 +21,7 @@ std::string why_unavailable(const ClusterView& view, const RaftGroupView& group,
   if (node == view.nodes.end() || !node->up) return "is down";
   if (node->reserved) return "is reserved for maintenance";
   if (node->silent) return "sends no heartbeats";
+  if (node->lacks_sound_copy) return "has no sound copy of the metadata";
   for (const FullDriveView& drive : node->full_metadata_drives) {
     if (!drive.suspended) return "has a full metadata drive";
   }

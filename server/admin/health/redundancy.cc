@@ -87,7 +87,7 @@ ring::Tolerance quorum_tolerance(const ClusterView& view, const RaftGroupView& g
     if (member.role != RaftRole::voter) continue;
     ++voters;
     const auto node = std::find_if(view.nodes.begin(), view.nodes.end(), [&](const NodeView& n) { return n.id == member.node; });
-    if (node != view.nodes.end() && node->up && member.matched != 0) {
+    if (node != view.nodes.end() && node->up && !node->lacks_sound_copy && member.matched != 0) {
       copies.push_back(std::max(1, static_cast<int>(node->metadata_copies)));
     }
   }
