@@ -1,5 +1,5 @@
-"""A copy of the metadata state is damaged, or cannot be renewed, on a drive that otherwise works. Status says so until the advice
-has been followed. Then that copy alone serves every object."""
+"""A copy of the metadata state is damaged, or cannot be renewed, on a drive that otherwise works. Status says so until the copy
+has been replaced. Then that copy alone serves every object."""
 
 import json
 import shutil
@@ -16,6 +16,7 @@ from tenancy import Admin
 
 CODE = "METADATA_COPY_FAILED"
 PATIENCE = 120
+REPLACED = "a damaged copy of the state was replaced"
 
 
 def status(server):
@@ -78,13 +79,23 @@ def flipped_store(directory, family):
     return server, ledger, drives, flip_table(drives[0], family)
 
 
+def block_renewal(drive):
+    (state_of(drive) / "current.new/obstacle").mkdir(parents=True)
+
+
+def allow_renewal(drive):
+    shutil.rmtree(state_of(drive) / "current.new")
+
+
 def damaged_store(directory):
-    """The same, after the server has met the damage."""
+    """The same, after the server has met the damage, and has failed to replace the copy."""
     server, ledger, drives, table = flipped_store(directory, b"manifests")
+    block_renewal(drives[0])
     server.start()
     check_sweep(ledger, server.s3(), "with a damaged table")
     server.wait_log("the state on a drive cannot be used")
-    wait_alarm(server, drives[0], table.name)
+    server.wait_log(table.name)
+    wait_alarm(server, drives[0], "current.new")
     wait_survives(server, 1)
     check_equal(codes(status(server)), {CODE}, "the problems")
     check_equal(server.metric_sum("gabion_drive_up"), len(server.drives), "drives that serve shards")
@@ -104,10 +115,16 @@ def check_serves_without(server, ledger, others):
 
 def restart_replaces(directory, crash):
     server, ledger, drives = damaged_store(directory)
-    check("restart n1" in alarms(server)[0]["action"], "the advice is not to restart")
     if crash:
         server.kill()
+    allow_renewal(drives[0])
     server.restart()
+    wait_healthy(server)
+    check_serves_without(server, ledger, drives[1:])
+
+
+def node_replaces(server, ledger, drives):
+    server.wait_log(REPLACED, PATIENCE)
     wait_healthy(server)
     check_serves_without(server, ledger, drives[1:])
 
@@ -115,14 +132,13 @@ def restart_replaces(directory, crash):
 def renewal_fails(directory):
     server, ledger, (damaged, second, third) = damaged_store(directory)
     server.kill()
-    for drive in (damaged, third):
-        (state_of(drive) / "current.new/obstacle").mkdir(parents=True)
+    block_renewal(third)
     server.start()
     for drive in (damaged, third):
         wait_alarm(server, drive, "current.new")
     check_equal(survives(status(server)), (0, 0), "what every object survives with one sound copy")
     check("replace the drive" in alarms(server)[0]["action"], "the advice is not to replace the drive")
-    shutil.rmtree(state_of(third) / "current.new")
+    allow_renewal(third)
     server.stop()
     wipe(damaged)
     server.arguments = ["--replace", str(damaged)]
@@ -138,8 +154,7 @@ def damage_is_not_copied(directory):
     server.arguments = ["--replace", str(drives[2])]
     server.start()
     server.arguments = []
-    wait_alarm(server, drives[0], "fails verification")
-    server.restart()
+    server.wait_log(REPLACED, PATIENCE)
     wait_healthy(server)
     check_serves_without(server, ledger, drives[:2])
 
@@ -188,17 +203,17 @@ def standby_is_repaired(server, ledger, drives, table):
 
 
 def unread_damage_is_found(server, ledger, drives, _table):
-    wait_alarm(server, drives[0], "fails verification")
+    server.wait_log("fails verification", PATIENCE)
     check_sweep(ledger, server.s3(), "after the verification")
-    server.stop()
+    node_replaces(server, ledger, drives)
 
 
 def begin_join(directory):
     listen = ("--cluster-listen", f"127.0.0.1:{free_port()}")
-    first, ledger, drives, _ = rotting_store(directory / "first", copy=0, arguments=listen)
+    first, ledger, _, _ = rotting_store(directory / "first", copy=0, arguments=listen)
     second = joiner(first, directory / "second", 1)
     second.start(wait=False)
-    wait_alarm(first, drives[0], "outgoing")  # the folder of a snapshot
+    first.wait_log("outgoing", PATIENCE)  # the folder of a snapshot
     return first, second, ledger
 
 
@@ -219,6 +234,8 @@ def body(directory):
     standby = rotting_store(directory / "standby", copy=1)
     unread = rotting_store(directory / "unread", copy=0)
     last = rotting_last_copy(directory / "last")
+    retrying = damaged_store(directory / "retried")
+    allow_renewal(retrying[2][0])
     joining = begin_join(directory / "joined")
     damage_is_not_copied(directory / "copied")
     restart_replaces(directory / "stopped", crash=False)
@@ -227,6 +244,7 @@ def body(directory):
     standby_is_repaired(*standby)
     unread_damage_is_found(*unread)
     last_copy_is_named(*last)
+    node_replaces(*retrying)
     sound_snapshot_arrives(*joining)
 
 

@@ -1,19 +1,47 @@
-"""Sectors of the metadata's log and tables go bad. A scrub repairs a copy, a refused start names the damage and a remedy that
-works, and a leader without a sound copy makes way."""
+"""Files of the metadata go bad. When a scrub ends, each copy is repaired or named. A refused start names the damage and a remedy
+that works, and nothing relies on a node without a sound copy."""
 
+import json
 import time
 
 from health import wait_settled
 from ledger import Ledger
 from load import KIB, check_sweep, put_all, sweep
-from metadata_copy import check_serves_without, flip_table, standby_is_repaired, state_of, stopped_store, wait_healthy
-from operator_cli import founder, joiner
-from outcome import check, run_test, say, wait_until
+from metadata_copy import REPLACED, allow_renewal, block_renewal, check_serves_without, flip_table, state_of, wait_healthy
+from metadata_drives import flag, make_ssds, mount, unmount
+from operator_cli import admin, founder, joiner
+from outcome import check, check_equal, run_test, say, wait_until
 from scenario import BUCKET, filled
 from tenancy import Admin
 
-PATIENCE = 30
+PATIENCE = 50
+JOB_FAILED = 10
 SECTOR = 4 * KIB
+
+
+def scrub(server, *problems):
+    """Runs a scrub, which must name exactly these problems."""
+    done = admin(server, "scrub", "start", f"--wait={PATIENCE}", code=JOB_FAILED if problems else 0)
+    named = json.loads(Admin(server).run("--json", "scrub", "status"))["job"]["findings"]["metadataProblems"]
+    check_equal(len(named), len(problems), f"the number of problems in {named}")
+    for problem in problems:
+        check(problem in done.stderr, f"the scrub does not say {problem!r}: {done.stderr}")
+
+
+def overwrite(drive, pattern):
+    path = max(state_of(drive).glob(pattern))
+    with path.open("r+b") as file:
+        file.seek(path.stat().st_size // 2)
+        file.write(b"\xa5" * 8)
+
+
+DAMAGES = {
+    "table": lambda drive: flip_table(drive, b"objects"),
+    "missing-table": lambda drive: flip_table(drive, b"objects").unlink(),
+    "manifest": lambda drive: overwrite(drive, "*/MANIFEST-*"),
+    "rocks-current": lambda drive: overwrite(drive, "*/CURRENT"),
+    "current": lambda drive: overwrite(drive, "current"),
+}
 
 
 def damage_log(drive, fraction):
@@ -36,8 +64,8 @@ def scrub_renews(directory, copy, fractions):
     damaged = drives.pop(copy)
     for fraction in fractions:
         path = damage_log(damaged, fraction)
-        Admin(server).run("scrub", "start", f"--wait={PATIENCE}")
-        wait_until(lambda path=path: not path.exists(), PATIENCE, "the damaged file is deleted")
+        scrub(server)
+        check(not path.exists(), "the damaged file is left")
     check_serves_without(server, ledger, drives)
 
 
@@ -59,19 +87,41 @@ def refusal_explains(directory):
     server.stop()
 
 
-def scrub_repairs_standby(directory):
-    server, ledger, drives = stopped_store(directory)
-    Admin(server.start()).run("scrub", "start", f"--wait={PATIENCE}")  # its checkpoint replaces the first tables
-    server.wait_log("renewed the metadata log")
-    table = flip_table(drives[1], b"objects")
-    Admin(server).run("scrub", "start", f"--wait={PATIENCE}")
-    server.wait_log("a copy of the state is damaged", PATIENCE)  # before the verification that follows a start
-    standby_is_repaired(server, ledger, drives, table)
+def scrub_repairs(directory, copy, damages):
+    server, ledger, drives = serving_store(directory)
+    damaged = drives.pop(copy)
+    scrub(server)  # it writes the first tables
+    for damage in damages:
+        damage(damaged)
+        scrub(server)
+    server.wait_log(REPLACED)
+    check_serves_without(server, ledger, drives)
 
 
-def leader_makes_way(directory):
+def scrub_names(directory):
+    first, second = ssds = make_ssds(directory)
+    server, ledger = filled(directory / "server", count=20, sizes=(3 * KIB,), arguments=flag(ssds))
+    scrub(server)
+    block_renewal(second)
+    scrub(server, "n1/ssd2 cannot be renewed")
+    allow_renewal(second)
+    scrub(server)
+    server.stop()
+    unmount(first)
+    scrub(server.start(), "n1/ssd1 was not checked")
+    server.stop()
+    mount(first)
+    scrub(server.start())
+    wait_settled(server)
+    check_sweep(ledger, server.s3(), "with both drives back")
+    server.stop()
+
+
+def cluster_with_damage(directory, *arguments):
+    """Three nodes and a ledger. The third node has `arguments`, and has not noticed that its only copy is damaged."""
     first = founder(directory / "n1", 1)
-    second, third = (joiner(first, directory / name, 1).start() for name in ("n2", "n3"))
+    second = joiner(first, directory / "n2", 1).start()
+    third = joiner(first, directory / "n3", 1, *arguments).start()
     wait_settled(first)
     ledger = Ledger(directory / "ledger", 1)
     check(first.s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
@@ -79,6 +129,34 @@ def leader_makes_way(directory):
     third.restart()
     wait_settled(first)
     flip_table(third.drives[0], b"objects")
+    return first, second, third, ledger
+
+
+def unsound_node_does_not_count(directory):
+    first, second, third, _ = cluster_with_damage(directory, "--roles", "gateway,metadata")  # so it is no worker of the job
+    scrub(first, f"n3/{third.drives[0].name} is damaged and was not repaired")
+    for words in (("raft", "transfer", "--to", "n3"), ("node", "ok-to-stop", "n2")):
+        done = admin(first, *words, code=None)
+        check(done.returncode != 0 and "n3 has no sound copy" in done.stdout + done.stderr, f"{words}: {done}")
+    admin(first, "node", "ok-to-stop", "n3")
+    third.kill()
+    scrub(first, "n3 was not checked: the node is down")
+    for node in (first, second):
+        node.kill()
+
+
+def leader_hands_over(directory):
+    *nodes, ledger = cluster_with_damage(directory)
+    Admin(nodes[0]).run("raft", "transfer", "--to", "n3")
+    scrub(nodes[0], "is damaged and was not repaired")
+    nodes[2].wait_log("the metadata of this node is damaged")
+    check_sweep(ledger, nodes[0].s3(), "under another leader")
+    for node in nodes:
+        node.kill()
+
+
+def leader_makes_way(directory):
+    first, second, third, ledger = cluster_with_damage(directory)
     Admin(first).run("raft", "transfer", "--to", "n3")
     time.sleep(5)  # until the usage is saved: any write would reveal the loss
     first.s3().get(BUCKET, "")  # a listing, which reads the whole table
@@ -91,7 +169,12 @@ def leader_makes_way(directory):
 
 def body(directory):
     leader_makes_way(directory / "leader")
-    scrub_repairs_standby(directory / "tables")
+    leader_hands_over(directory / "handover")
+    unsound_node_does_not_count(directory / "unsound")
+    scrub_names(directory / "named")
+    scrub_repairs(directory / "tables", copy=1, damages=DAMAGES.values())
+    for name, damage in DAMAGES.items():
+        scrub_repairs(directory / name, copy=0, damages=(damage,))
     scrub_renews(directory / "open", copy=0, fractions=(0.5,))
     scrub_renews(directory / "standby", copy=1, fractions=(1, 0))
     refusal_explains(directory / "refused")
