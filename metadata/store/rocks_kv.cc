@@ -181,7 +181,10 @@ Error checkpoint_error(const rocksdb::Status& status) {
 Result<void> check_opens(rocksdb::DB& source, std::span<rocksdb::ColumnFamilyHandle* const> families, const std::string& path) {
   constexpr int kOpenFiles = 20;  // the fewest that RocksDB accepts
   std::vector<rocksdb::ColumnFamilyDescriptor> descriptors;
-  for (auto* const family : families) descriptors.emplace_back(family->GetName(), source.GetOptions(family));
+  for (auto* const family : families) {
+    descriptors.emplace_back(family->GetName(), source.GetOptions(family));
+    descriptors.back().options.cf_paths.clear();  // they name the directory of the source
+  }
   rocksdb::DBOptions options;
   options.env = source.GetEnv();
   options.info_log = rocks_info_log();
