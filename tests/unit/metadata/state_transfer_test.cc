@@ -395,6 +395,28 @@ TEST_CASE("a standby copy's damaged table is replaced, also if a crash prevented
   CHECK(storage.verify_next(1, "").value() == table.filename());
 }
 
+TEST_CASE("a state is copied during compaction, but not with a damaged MANIFEST") {
+  const gabion::test::TempDir first, second;
+  const auto primary = PosixDisk::open_root(first.path()).value(), standby = PosixDisk::open_root(second.path()).value();
+  SeededRng rng(1);
+  RocksStates states({{primary.get(), first.path()}, {standby.get(), second.path()}}, {}, rng);
+  StateStorage& storage = states.of(0);
+  const auto open = storage.open(0).value();
+  const auto renew = [&]() -> Result<void> { return storage.copy(0, {1}, 1, [] { return true; })[0]; };
+  for (int round = 0; round < 30; ++round) {
+    put(*open, 0, 10, "new ");
+    REQUIRE(renew().has_value());
+  }
+  for (const auto& entry : fs::directory_iterator(fs::path(first.path()) / "metadata/state/1")) {
+    if (!entry.path().filename().string().starts_with("MANIFEST")) continue;
+    REQUIRE((std::fstream(entry.path(), std::ios::in | std::ios::out).seekp(KiB) << "damage").good());
+  }
+  const auto refused = renew();
+  REQUIRE_FALSE(refused.has_value());
+  CHECK(refused.error().code == Errc::corrupt);
+  CHECK(rows(*storage.open(1).value()) == 10);
+}
+
 TEST_CASE("verification is not prolonged by new tables, and does not wait for a copy") {
   Rig rig;
   StateStorage& storage = rig.source->storage();
