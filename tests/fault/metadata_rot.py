@@ -117,7 +117,7 @@ def scrub_names(directory):
     server.stop()
 
 
-def cluster_with_damage(directory, *arguments):
+def cluster_with_damage(directory, damage, *arguments):
     """Three nodes and a ledger. The third node has `arguments`, and has not noticed that its only copy is damaged."""
     first = founder(directory / "n1", 1)
     second = joiner(first, directory / "n2", 1).start()
@@ -128,12 +128,12 @@ def cluster_with_damage(directory, *arguments):
     put_all(ledger, first.s3(), BUCKET, (2 * KIB,), count=300)
     third.restart()
     wait_settled(first)
-    flip_table(third.drives[0], b"objects")
+    DAMAGES[damage](third.drives[0])
     return first, second, third, ledger
 
 
 def unsound_node_does_not_count(directory):
-    first, second, third, _ = cluster_with_damage(directory, "--roles", "gateway,metadata")  # so it is no worker of the job
+    first, second, third, _ = cluster_with_damage(directory, "manifest", "--roles", "gateway,metadata")  # no worker of the job
     scrub(first, f"n3/{third.drives[0].name} is damaged and was not repaired")
     for words in (("raft", "transfer", "--to", "n3"), ("node", "ok-to-stop", "n2")):
         done = admin(first, *words, code=None)
@@ -146,7 +146,7 @@ def unsound_node_does_not_count(directory):
 
 
 def leader_hands_over(directory):
-    *nodes, ledger = cluster_with_damage(directory)
+    *nodes, ledger = cluster_with_damage(directory, "manifest")  # compaction could meet a table, and end the membership
     Admin(nodes[0]).run("raft", "transfer", "--to", "n3")
     scrub(nodes[0], "is damaged and was not repaired")
     nodes[2].wait_log("the metadata of this node is damaged")
@@ -156,7 +156,7 @@ def leader_hands_over(directory):
 
 
 def leader_makes_way(directory):
-    first, second, third, ledger = cluster_with_damage(directory)
+    first, second, third, ledger = cluster_with_damage(directory, "table")
     Admin(first).run("raft", "transfer", "--to", "n3")
     time.sleep(5)  # until the usage is saved: any write would reveal the loss
     first.s3().get(BUCKET, "")  # a listing, which reads the whole table
