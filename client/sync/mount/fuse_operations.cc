@@ -13,7 +13,7 @@ namespace {
 
 // For how long the kernel trusts a name and its attributes. It is never told of changes: a notification waits for the folder's
 // lock, which can hang a process that is being killed. Cached pages stay valid, as the engine gives each version its own inode.
-constexpr double kTrustSeconds = 0.25;
+constexpr double kTrustSeconds = std::chrono::duration<double>(kKernelCacheTime).count();
 
 FuseContext& context_of(fuse_req_t request) { return *static_cast<FuseContext*>(libfuse().fuse_req_userdata(request)); }
 FileSystem& files_of(fuse_req_t request) { return context_of(request).files; }

@@ -163,7 +163,7 @@ class OnDemandFolder final : public OnDemand {
 
   Phase amend(Phase phase) override {
     const Volume::Lock lock = volume_->lock();
-    return phase == Phase::idle && pins_->is_behind() ? Phase::syncing : phase;
+    return phase == Phase::idle && (pins_->is_behind() || volume_->has_stale_names()) ? Phase::syncing : phase;
   }
 
   void amend(Status& status) override {

@@ -77,7 +77,8 @@ LocalChanges VirtualFiles::take_changes() {
 FolderWait VirtualFiles::tend() {
   eventfd_t count = 0;
   if (::eventfd_read(volume_.signals(), &count) == 0) return {kNoHandle, kSignalPause};
-  return {volume_.signals(), Duration::max()};
+  const Volume::Lock lock = volume_.lock();
+  return {volume_.signals(), volume_.expire_stale_names()};
 }
 
 Result<Stamp> VirtualFiles::finish_change(const Row& row) {
@@ -141,6 +142,7 @@ Result<Stamp> VirtualFiles::move(const Seen& entry, const Seen& parent, const st
   if (catalog_.is_within(folder, row.inode)) return changed_meanwhile();
   volume_.link(row, folder, name);
   volume_.note_change(folder);
+  volume_.note_engine_move();
   return finish_change(row);
 }
 

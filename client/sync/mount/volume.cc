@@ -90,6 +90,19 @@ void Volume::unlink(Row row, Inode parent) {
   catalog_->put(row);
 }
 
+void Volume::note_engine_move() {
+  constexpr std::chrono::milliseconds kTickMargin(30);
+  names_stale_until_ = clock().now() + kKernelCacheTime + kTickMargin;
+}
+
+Duration Volume::expire_stale_names() {
+  if (!names_stale_until_) return Duration::max();
+  const Duration left = *names_stale_until_ - clock().now();
+  if (left > Duration::zero()) return left;
+  names_stale_until_.reset();
+  return Duration::zero();
+}
+
 void Volume::set_aside(Row row, std::string_view path) {
   const auto free_name = [&](Inode folder, std::string_view wanted) {
     std::string name(wanted);
@@ -106,6 +119,7 @@ void Volume::set_aside(Row row, std::string_view path) {
   }
   row.backing = Backing::unknown;
   link(row, folder, free_name(folder, names.back()));
+  note_engine_move();
   set_pinned(row, false);
 }
 

@@ -17,6 +17,8 @@
 
 namespace gabion::sync::mount {
 
+inline constexpr std::chrono::milliseconds kKernelCacheTime(250);  // of names and attributes
+
 inline constexpr std::string_view kTrashFolder = ".gabion/trash";
 inline constexpr std::string_view kRecoveredFolder = ".gabion/Recovered";  // files that the catalog does not know
 inline constexpr std::string_view kLostFolder = ".gabion/Lost";            // the names of files whose content is gone
@@ -94,6 +96,11 @@ class Volume {
   void end_rewrite(Inode inode);
   bool awaits_room(Inode inode) const { return is_open(inode) && open_.at(inode).writes_waiting > 0; }
   void set_engine_busy(bool is_busy);
+  // After the engine has moved an entry, the kernel may still find it under its old name, so the folder is not up to date.
+  void note_engine_move();
+  bool has_stale_names() const { return names_stale_until_.has_value(); }
+  // Returns how long the caller may wait before it looks at has_stale_names() and calls this again.
+  Duration expire_stale_names();
   void set_read_only(bool is_read_only) { is_read_only_ = is_read_only; }
   bool is_read_only() const { return is_read_only_; }
 
@@ -187,6 +194,7 @@ class Volume {
   bool has_new_seals_ = false;
   bool has_ballast_ = false;
   bool is_read_only_ = false;
+  std::optional<TimePoint> names_stale_until_;
   TimePoint engine_busy_until_ = TimePoint::min();
 };
 
