@@ -173,9 +173,9 @@ std::optional<RestorePoint> find_restore_point(const Call& call, const std::stri
     point.time = restore.former(0).point_us();
     point.later = restore.former(0).leaves_out() ? left_out : lost;
   }
-  // Also after a snapshot. An older cursor is of another disk that had this name.
-  const bool were_lost = point.later == lost || time.value_or(0) > call.bucket.record.created_us();
-  if (point.later != left_out) apply_undone_spans(call, time.value_or(0), were_lost, point);
+  // Also after a snapshot. A disk and its shares refuse each other's cursors anyway, and an older one is of another disk.
+  const bool may_be_own = !plain_cursor(call, shown).empty() && time.value_or(0) > call.bucket.record.created_us();
+  if (point.later != left_out) apply_undone_spans(call, time.value_or(0), point.later == lost || may_be_own, point);
   if (point.later == none) return std::nullopt;
   return point;
 }
