@@ -90,7 +90,8 @@ def refusal_explains(directory):
 def scrub_repairs(directory, copy, damages):
     server, ledger, drives = serving_store(directory)
     damaged = drives.pop(copy)
-    scrub(server)  # it writes the first tables
+    scrub(server)  # it writes tables, which starts a compaction
+    scrub(server)  # all copies have the result, so no checkpoint drops the damaged table unseen
     for damage in damages:
         damage(damaged)
         scrub(server)

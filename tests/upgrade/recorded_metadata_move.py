@@ -5,11 +5,10 @@ from pathlib import Path
 from drive_set import SECONDS, DriveSet, shift_for, unpack
 from outcome import check, run_test, wait_until
 from outside import Outside
-from tenancy import Admin
 
 
-def has_notice(server):
-    return "METADATA_DRIVES_UNUSED" in Admin(server).run("cluster", "status")
+def has_notice(drives):
+    return any(notice["code"] == "METADATA_DRIVES_UNUSED" for notice in drives.admin("cluster", "status")["notices"])
 
 
 def body(directory):
@@ -21,7 +20,7 @@ def body(directory):
     server.environment["GABION_METADATA_DRIVES"] = "ssd{1...2}"
     drives.start()
     server.wait_log("metadata.drives is not used yet")
-    wait_until(lambda: has_notice(server), SECONDS, "the status says that the setting is not in use", step=0.2)
+    wait_until(lambda: has_notice(drives), SECONDS, "the status says that the setting is not in use", step=0.2)
     check(not Path("ssd1/gabion.drive").exists(), "a drive was formatted before the upgrade was finished")
     stored = drives.client(manifest["keys"]["acme"]).get("plain", "kept/small")
     drives.admin("upgrade", "finish", "--yes")
@@ -30,7 +29,7 @@ def body(directory):
     server.restart()
     wait_until(lambda: all("metadata=no" in (drive / "gabion.drive").read_text() for drive in server.drives), SECONDS,
                "the metadata has left the data drives", step=0.2)
-    check(not has_notice(server), "the notice stays although the drives are in use")
+    check(not has_notice(drives), "the notice stays although the drives are in use")
     server.kill()
     server.start()
     moved = drives.client(manifest["keys"]["acme"]).get("plain", "kept/small")
