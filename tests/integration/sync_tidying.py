@@ -91,9 +91,11 @@ def filed_while_successor_waits(scene):
 def moved_to_another_disk(scene, laptop):
     scene.disk.fill(dict.fromkeys(["w/hr/a/edited", "w/hr/a/same", "w/pay/x", "w/saved", "w/renamed"], b"x"))
     offline(laptop, "cd w; echo e > hr/a/edited; echo n > hr/new; sed -i s/x/s/ saved; mv pay renamed ..; cd ..; mv w v")
+    (laptop.folder / "renamed").read_bytes()  # so that a mount has a copy too
     move_away(scene, "w/hr", "w/pay", "w/saved", "w/renamed")
     check("moved to another disk" in online(laptop, code=1), "the changes are not listed")
     laptop.says("Delete it", "why", laptop.folder / "renamed")
+    check_equal((laptop.folder / "renamed").read_bytes(), b"x", "the copy that stays")
     shell(laptop, "rm renamed; sed -i s/s/again/ v/saved; echo more >> v/hr/new; echo later > v/hr/later")
     laptop.sync(code=1)
     check_equal(files(scene.disk.contents()), {}, "the disk")
@@ -226,6 +228,7 @@ def whose_node_stays(scene, laptop):
     disk.fill({name: name.encode() for name in ("draft", "master", "remade/a", "copied/a", "leaving", "kept")})
     before = {name: disk.entry(name)["id"] for name in ("master", "remade", "copied", "kept")}
     offline(laptop, "mv draft master; mv leaving kept; rm -r remade copied; mkdir remade copied; touch remade/n copied/a")
+    (laptop.folder / "kept").read_bytes()  # so that a mount has a copy too
     move_away(scene, "leaving")
     check("kept (conflict" in online(laptop, code=1), "the moved file is not listed")
     shell(laptop, "rm kept?*")
