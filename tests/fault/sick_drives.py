@@ -194,7 +194,7 @@ def grown(directory, sickness):
     added = directory / "drive2"
     added.mkdir()
     with sickness.of(added / "metadata", "full"):
-        admin(server, "drive", "add", "n1", str(added), "--yes", "--wait")
+        admin(server, "drive", "add", "n1", str(added), "--yes", "--wait=8", code=7)  # still running
         wait_code(server, "METADATA_COPYING")
         wait_code(server, "METADATA_ONE_COPY")
     wait_settled(server, lambda status: survives(status) == (0, 1))
