@@ -39,7 +39,7 @@ def drives(cluster, ledger):
     check_cluster(cluster, ledger, "with a drive added")
     spare = home / "spare"
     spare.mkdir()
-    cluster.admin("drive", "replace", "n4/extra", "--with", spare, "--yes", code=5)  # it works
+    cluster.admin("drive", "replace", "n4/extra", "--with", spare, "--yes", "--wait=120", code=5)  # it works
     cluster.kill("n4", signal="TERM")
     cluster.start("n4")
     cluster.wait_up()
