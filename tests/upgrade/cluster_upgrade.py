@@ -119,7 +119,8 @@ class Upgrade:
     def check_doctor(self, via):
         def surveys_all():
             report = self.cluster.admin("doctor", via=via, code=None).stdout
-            return report and "NODE_TOO_OLD" not in report and "NODE_SILENT" not in report
+            too_old = {line.split("\t")[1] for line in report.splitlines() if "NODE_TOO_OLD" in line}
+            return report and too_old <= {"mounts"} and "NODE_SILENT" not in report  # 0.3.0 does not report its mounts
 
         wait_until(surveys_all, SECONDS, f"doctor through {via} checks old and new nodes", step=0.5)
 
