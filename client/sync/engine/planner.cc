@@ -33,6 +33,14 @@ bool pushes_move(const Item& item) {
   return item.synced && item.remote && item.local && !remote_moved(item) && item.local->place != item.remote->place;
 }
 
+// The user has moved a file that has a backup's name on the server. The program that is saving it will delete that backup.
+bool is_moved_during_save(const Item& item) {
+  if (item.kind != Kind::file || !item.remote || !item.sent.empty() || !is_displaced(Side::local, item)) return false;
+  const Place& was = item.synced->place;
+  const auto is_aside = [&](const Place& place) { return place.parent == was.parent && is_aside_name(was.name, place.name); };
+  return is_aside(item.remote->place) && !is_aside(item.local->place);
+}
+
 Op left_on_server(const ItemPtr& item) {
   return {Type::unsyncable, item, nullptr, "It was changed, moved or deleted on the server, and this folder only uploads."};
 }
@@ -318,7 +326,9 @@ class Planner : PlanChecks {
 
   // Of two moves the server's wins, but it must not take along what the user has written in another folder.
   Op keep_work_in_place(const ItemPtr& item) const {
-    if (flow_ == Flow::download || !is_move_contested(*item)) return {Type::rest, item};
+    if (flow_ == Flow::download) return {Type::rest, item};
+    if (is_moved_during_save(*item)) return {Type::unsync, item};
+    if (!is_move_contested(*item)) return {Type::rest, item};
     if (item->kind == Kind::file) {
       if (item->local->digest.empty()) return {Type::hash, item};
       return {is_edited(Side::local, *item) && item->local->digest != item->remote->digest ? Type::unsync : Type::rest, item};
@@ -329,6 +339,13 @@ class Planner : PlanChecks {
         Type::refused, item, nullptr,
         "Someone else has moved or renamed it too, so your changes in it stay on this computer. Move them out of it, or let them "
         "follow it with: gabion-sync include PATH"};
+  }
+
+  // Parking erases the record of the user's move, so the work that it protects is settled first.
+  Op park_for(const ItemPtr& item, const ItemPtr& obstacle, Key folder) const {
+    const Op contest = keep_work_in_place(obstacle);
+    if (contest.type == Type::rest) return {Type::park, obstacle, tree_.get(folder)};
+    return is_active(contest) ? contest : Op{Type::wait, item};
   }
 
   Op merge_place(const ItemPtr& item, const Location& here) const {
@@ -380,8 +397,7 @@ class Planner : PlanChecks {
       // Here the target is inside the item, so one of the folders between them is not where the server has it.
       for (ItemPtr above = tree_.get(target.parent); above && above->key != item->key;
            above = tree_.get(above->local->place.parent)) {
-        if (above->synced && above->remote && above->remote->place != above->local->place)
-          return {Type::park, above, tree_.get(kRoot)};
+        if (above->synced && above->remote && above->remote->place != above->local->place) return park_for(item, above, kRoot);
       }
       return {Type::wait, item};
     }
@@ -423,7 +439,7 @@ class Planner : PlanChecks {
     }
     if (!occupant->synced) return {Type::rename_conflict, occupant};
     if (const ItemPtr saved = saved_over(*occupant)) return {Type::keep_name, occupant, saved};
-    const Op parking{Type::park, occupant, tree_.get(occupant->local->place.parent)};
+    const Op parking = park_for(item, occupant, occupant->local->place.parent);
     if (!is_on_server(*occupant)) {
       const bool is_emptying = has_leavers(Side::local, *occupant) && gone_remotely(occupant).type == Type::wait;
       return is_emptying ? parking : Op{Type::wait, item};
