@@ -359,10 +359,38 @@ def database_with_journal(scene, laptop):
     check_equal(found, {"edited": False, "edited (conflict": True, "filed/moved": True, "deleted": True}, "which have the row")
 
 
+@in_both_kinds
+def moved_over_while_filed_in_new_folder(scene, laptop):
+    scene.disk.fill({"inbox/draft": b"draft", "hr/offer": b"offer", "public/other": b"other"})
+    offline(laptop, "mv inbox/draft hr/offer; echo salary >> hr/offer")
+    scene.disk.move("inbox/draft", "public/new/draft")
+    online(laptop)
+    found = files(scene.disk.contents())
+    check_equal([path.split("/")[0] for path, data in found.items() if b"salary" in data], ["hr"], "the folders with the edit")
+    check_equal(found["public/new/draft"], b"draft", "the filed version")
+
+
+@in_both_kinds
+def filed_during_save_by_rename(scene, laptop):
+    disk = scene.disk
+    disk.fill({"inbox/filed": b"filed", "inbox/renamed": b"renamed", "archive/other": b"other"})
+    offline(laptop, "mv inbox/filed archive; mv inbox/renamed inbox/final")
+    for name in "filed", "renamed":
+        disk.move(f"inbox/{name}", f"inbox/{name}.tmp")
+    online(laptop)
+    for name in "filed", "renamed":
+        disk.put(f"inbox/{name}", b"saved")
+        disk.delete(f"inbox/{name}.tmp")
+    laptop.sync()
+    for tree in disk.contents(), laptop.tree():
+        check_equal(files(tree), {"inbox/filed": b"saved", "inbox/renamed": b"saved", "inbox/final": b"renamed",
+                                  "archive/filed": b"filed", "archive/other": b"other"}, "the files")
+
+
 if __name__ == "__main__":
     need_mounts()
     run_cases([folder_moved_after_deletions, file_moved_after_replacement, filed_while_successor_waits, moved_under_ignore_rule,
                key_between_synced_disks, edit_in_deleted_folder, moved_to_another_disk, moved_between_synced_disks,
                moved_by_both, move_waits_for_lock, saved_after_move_away, one_way_into_lost_folder, subfolder_moved_away,
                removed_before_publishing, moved_into_lost_folder, whose_node_stays, archived_over_webdav, edit_cannot_follow,
-               restored_before_sync, database_with_journal])
+               restored_before_sync, database_with_journal, moved_over_while_filed_in_new_folder, filed_during_save_by_rename])
