@@ -6,6 +6,7 @@
 #include "client/sync/engine/carried_work.h"
 #include "client/sync/engine/executor.h"
 #include "client/sync/engine/left_out_versions.h"
+#include "client/sync/engine/move_rule.h"
 #include "client/sync/engine/restore_rule.h"
 #include "client/sync/engine/vacated_keys.h"
 #include "client/sync/names.h"
@@ -50,7 +51,9 @@ ItemPtr Executor::leaving_namesake(const Item& item) const {
     if (!other->synced || other->key == item.key || !ports_.files.is_same_name(place.name, item.remote->place.name)) return true;
     const bool leaves = tree_.locate(Side::remote, *other).state != Location::State::included ||
                         (other->remote->place != other->synced->place && other->remote->place != place);
-    if (leaves) found = other;
+    // Parking would let that work follow the other person's move.
+    const bool has_work = is_move_contested(*other) && (is_unsent_file(*other) || has_unsent_contents(tree_, *other));
+    if (leaves && !has_work) found = other;
     return !found;
   });
   return found;
