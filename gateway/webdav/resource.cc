@@ -73,7 +73,9 @@ task<void> drop_locks(const Service& service, const Resource& resource, bool its
   const Locks::Edit edit = [&](LockTable& table) {
     const WallMicros reserved_until = is_set_aside ? service.layer.clock().wall() + kSaveMicros : 0;
     for (const Lock* lock : ending) {
-      if (lock->root() == resource.at.path) table.retain(lock->token(), reserved_until);
+      // Another holder of a shared lock is not saving, and must not keep the name from the caller.
+      const bool is_own = resource.call.identity && resource.call.identity->id == lock->creator();
+      if (lock->root() == resource.at.path) table.retain(lock->token(), is_own ? reserved_until : 0);
       table.remove(lock->token());
     }
     return Outcome<>();

@@ -85,6 +85,17 @@ def unseen_edits(scene):
         check_equal(found, [(f"{way}/text (conflict).odt", b"Ann's"), (path, b"Bob's again")], f"the files after a save by {way}")
 
 
+def save_by_rename_under_shared_locks(scene):
+    disk, (_, ann), (_, bob) = scene.disk, editor(scene, "ann"), editor(scene, "bob")
+    disk.put("text", b"base")
+    _, token = (each.lock("text", "shared") for each in (ann, bob))
+    succeeds(bob.request("PUT", "new.tmp", body=b"Bob's"))
+    succeeds(bob.request("MOVE", "text", {"if": token, "destination": bob.root + "old.tmp"}))
+    check_equal(ann.request("PUT", "text", body=b"Ann's").status, 423, "a write in the middle of the save")
+    succeeds(bob.request("MOVE", "new.tmp", {"destination": bob.root + "text"}))
+    check_equal(disk.contents(), {"text": b"Bob's", "old.tmp": b"base"}, "the files")
+
+
 def saves_that_end_the_lock(scene):
     disk, (_, bob) = scene.disk, editor(scene, "bob")
     for way in "MOVE", "DELETE":
@@ -123,7 +134,7 @@ def synced_folder(scene):
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         run_scenes(directory, Tenant(server, "acme"), [every_protocol, folders_and_shares, unseen_edits, synced_folder,
-                                                       saves_that_end_the_lock], sys.argv[1:])
+                                                       saves_that_end_the_lock, save_by_rename_under_shared_locks], sys.argv[1:])
 
 
 if __name__ == "__main__":
