@@ -81,11 +81,17 @@ def is_full_of_inline_objects(directory):
     with Server(directory, drives=[mounted(directory / f"drive{number}", "200m") for number in range(2)]) as server:
         s3, count = server.s3(), 0
         check(s3.create_bucket("data").ok, "cannot create the bucket")
-        for _ in range(8):  # a checkpoint or a rewrite makes some room again
+
+        def fill_and_see_report():
+            nonlocal count
             while s3.put("data", str(count), small).ok:
                 count += 1
             pause(1)
-        wait_status(server, lambda status: "METADATA_DRIVE_FULL" in codes(status), "the full drives are reported")
+            return "METADATA_DRIVE_FULL" in codes(wait_status(server, bool, "the status is known"))
+
+        for _ in range(7):  # a checkpoint or a rewrite makes some room again, also after these rounds
+            fill_and_see_report()
+        wait_until(fill_and_see_report, 90, "the full drives are reported")
         rule = "<Rule><Status>Enabled</Status><Filter/><Expiration><Days>9</Days></Expiration></Rule>"
         rules = f"<LifecycleConfiguration>{rule}</LifecycleConfiguration>".encode()
         check_equal(s3.request("PUT", "/data", [("lifecycle", "")], body=rules).status, 200, "setting a lifecycle rule")
