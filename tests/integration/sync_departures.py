@@ -273,9 +273,32 @@ def drafts_stay(scene, laptop):
         check(all(path.startswith(top) and not path.endswith("/x") for path in tree), f"a deletion is undone in {tree}")
 
 
+@in_both_kinds
+def sync_during_save(scene, laptop):
+    disk = scene.disk
+    disk.fill(dict.fromkeys(["pub/edited", "pub/gone"], b"x"))
+    offline(laptop, "cd pub; mv edited edited.bak; mv gone gone~")
+    disk.put("pub/edited", b"theirs")
+    move_away(scene, "pub/gone")
+    laptop.run("resume")
+    laptop.sync(code=(0, 1))
+    shell(laptop, "cd pub; printf mine > edited; printf secret > gone; rm -f edited.bak gone~")
+    check_withheld(scene, laptop, ["pub/gone"])
+    check_equal(sorted(files(disk.contents()).values()), [b"mine", b"secret", b"theirs"], "the versions")
+
+
+@in_both_kinds
+def crossed_moves(scene, laptop):
+    scene.disk.fill({"pub/a": b"x", "own/b": b"x"})
+    offline(laptop, "mv pub own; printf secret > own/pub/a")
+    scene.disk.move("own", "pub/own")
+    laptop.run("resume")
+    check_withheld(scene, laptop, ["own/pub"])
+
+
 if __name__ == "__main__":
     need_mounts()
     run_cases([moved_out_of_sight, one_way_out_of_subfolder, moved_out_of_share, moved_before_expired_cursor, saved_at_old_path,
                changed_on_the_way_to_another_disk, tidied_on_a_computer, deletion_taken_for_a_move, moved_over_a_neighbor,
                moved_while_excluded, saves_are_no_moves, save_in_flight, upload_only_makes_room, drafts_stay,
-               overruled_move_replaces_nothing, withheld_placeholders])
+               overruled_move_replaces_nothing, withheld_placeholders, sync_during_save, crossed_moves])

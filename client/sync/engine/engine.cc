@@ -104,13 +104,13 @@ struct Engine::Parts {
     if (approvals.exchange()) scheduler.request_pass();
     const std::vector<Key> released = executor.release();
     finished.insert(finished.end(), released.begin(), released.end());
-    const std::uint64_t git_version = git.version();
+    const std::uint64_t git_version = git.version(), saves_version = scanner.saves().version();
     if (Result<> scanned = scanner.scan(); !scanned) {
       scanner.mark_everything();
       return std::move(scanned).error();
     }
     if (scanner.awaits_feed()) observer.expect_news();
-    if (git.version() != git_version) scheduler.request_pass();
+    if (git.version() != git_version || scanner.saves().version() != saves_version) scheduler.request_pass();
     return !scanner.is_in_round();
   }
 
@@ -255,8 +255,9 @@ Result<bool> Engine::release(const std::string& path) {
   const std::uint64_t before = parts_->tree.version();
   if (item) release_left_out(parts_->tree, *item);
   if (item) parts_->scanner.release_below(item->key);
+  const bool ends_save = parts_->scanner.saves().release(path);
   TRY_OK(parts_->commit());
-  return parts_->tree.version() != before;
+  return ends_save || parts_->tree.version() != before;
 }
 
 const std::string& Engine::withheld() const { return parts_->scanner.withheld().text(); }
@@ -302,6 +303,8 @@ Status Engine::status() {
   for (const auto& [key, reason] : parts.scanner.unreadable()) {
     if (const ItemPtr folder = parts.tree.get(key)) add_problem(status.failures, parts.tree, *folder, reason);
   }
+  for (const ItemPtr& file : parts.scanner.saves().contested_files())
+    add_problem(status.failures, parts.tree, *file, OpenSaves::kReason);
   // Items that wait are only worth listing if nothing else explains why they do.
   if (status.agrees()) status.failures = findings.waiting;
   for (const ItemPtr& item : ignored_work(parts.tree)) {
@@ -335,7 +338,9 @@ Explanation Engine::explain(const std::string& path) {
     }
     return explanation;
   }
-  explanation.state = describe(parts.tree, *item, plan(parts.tree, item, parts.ports.clock.wall(), parts.flow));
+  const Op op = plan(parts.tree, item, parts.ports.clock.wall(), parts.flow);
+  const bool awaits_save = parts.scanner.saves().holds(*item, op) || parts.scanner.saves().reserves_target(op);
+  explanation.state = awaits_save ? "It waits for a program to finish saving by rename." : describe(parts.tree, *item, op);
   if (const auto unreadable = parts.scanner.unreadable().find(item->key); unreadable != parts.scanner.unreadable().end()) {
     explanation.state = unreadable->second;
   } else if (const auto retry = parts.failures.find(*item)) {

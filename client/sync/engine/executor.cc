@@ -76,8 +76,12 @@ void Executor::change_state(const Op& op) {
   } else if (op.type == Op::Type::agree_on_content) {
     item.synced = agreed_base(item);
     item.synced->place = op.item->synced->place;
+  } else if (op.type == Op::Type::agree_on_place) {
+    item.synced->place = item.remote->place;
+  } else if (ports_.feed.is_read_only()) {
+    item.synced->place = Place();  // a reader's work is uploaded nowhere, so it may follow
   } else {
-    item.synced->place = op.type == Op::Type::agree_on_place ? item.remote->place : Place();
+    reject_move(item);
   }
   tree_.save(std::move(item));
 }

@@ -52,7 +52,7 @@ ItemPtr Executor::leaving_namesake(const Item& item) const {
     const bool leaves = tree_.locate(Side::remote, *other).state != Location::State::included ||
                         (other->remote->place != other->synced->place && other->remote->place != place);
     // Parking would let that work follow the other person's move.
-    const bool has_work = is_move_contested(*other) && (is_unsent_file(*other) || has_unsent_contents(tree_, *other));
+    const bool has_work = has_unsent_parent(*other) && (is_unsent_file(*other) || has_unsent_contents(tree_, *other));
     if (leaves && !has_work) found = other;
     return !found;
   });

@@ -31,6 +31,10 @@ void add_problem(Problems& problems, const Tree& tree, const Item& item, std::st
   if (problems.count++ < kProblemsShown) problems.first.push_back({tree.shown_path(item), std::string(reason)});
 }
 
+void add_problem(Problems& problems, const std::string& path, std::string_view reason) {
+  if (problems.count++ < kProblemsShown) problems.first.push_back({path, std::string(reason)});
+}
+
 void Failures::add(const Item& item, const Error& error, bool is_forbidden) {
   if (entries_.empty()) reasons_.clear();
   Failure& failure = entries_[item.key];

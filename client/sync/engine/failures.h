@@ -12,6 +12,7 @@ namespace gabion::sync {
 
 // Adds to a list for the user.
 void add_problem(Problems& problems, const Tree& tree, const Item& item, std::string_view reason);
+void add_problem(Problems& problems, const std::string& path, std::string_view reason);
 
 class Failures {
  public:

@@ -38,6 +38,16 @@ bool has_unsent_parent(const Item& item) { return item.is_moved_by_restore || is
 
 bool is_move_contested(const Item& item) { return has_unsent_parent(item) && item.remote->place != item.synced->place; }
 
+void reject_move(Item& item) { item.synced->place = {is_moved_by_user(item) ? item.synced->place.parent : 0, {}}; }
+
+bool is_move_rejected(const Item& item) {
+  return item.synced && item.remote && item.synced->place == Place{item.remote->place.parent, {}};
+}
+
+void retry_rejected_move(Item& item) {
+  if (is_move_rejected(item)) item.synced->place = item.remote->place;
+}
+
 bool is_overruled_move(const Tree& tree, const Item& file) {
   if (file.kind != Kind::file || !is_displaced(Side::local, file)) return false;
   if (!file.remote) return file.local->is_moved_away;

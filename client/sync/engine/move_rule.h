@@ -8,12 +8,17 @@ namespace gabion::sync {
 
 // Whether the user has put it into another folder, where the server does not have it, or a restore has undone that.
 bool has_unsent_parent(const Item& item);
-// Whether the server has also moved or renamed it.
+// Whether the server has also moved or renamed it, or the move is rejected.
 bool is_move_contested(const Item& item);
+// Lets the server's place win over a move that cannot be made, whatever the reason. The merge base keeps its folder and loses its
+// name, so the move counts as contested until it is undone. The caller saves the item.
+void reject_move(Item& item);
+bool is_move_rejected(const Item& item);
+void retry_rejected_move(Item& item);
 // Whether the user has moved the file, but the server's place for it wins. Then it replaces nothing.
 bool is_overruled_move(const Tree& tree, const Item& file);
 
-// Whether the local file's bytes must wait for such a move.
+// Whether the local file's bytes, or a new folder, must wait for such a move.
 bool upload_awaits_move(const Tree& tree, const Item& file);
 // Likewise the item's own move.
 bool move_awaits_move(const Tree& tree, const Item& item);

@@ -38,7 +38,7 @@ bool is_moved_during_save(const Item& item) {
   if (item.kind != Kind::file || !item.remote || !item.sent.empty() || !is_displaced(Side::local, item)) return false;
   const Place& was = item.synced->place;
   const auto is_aside = [&](const Place& place) { return place.parent == was.parent && is_aside_name(was.name, place.name); };
-  return is_aside(item.remote->place) && !is_aside(item.local->place);
+  return !was.name.empty() && is_aside(item.remote->place) && !is_aside(item.local->place);
 }
 
 Op left_on_server(const ItemPtr& item) {
@@ -324,7 +324,7 @@ class Planner : PlanChecks {
     return {agreed == base ? Type::rest : Type::agree_on_content, item};
   }
 
-  // Of two moves the server's wins, but it must not take along what the user has written in another folder.
+  // The server's place wins over a contested move, but it must not take along what the user has written in another folder.
   Op keep_work_in_place(const ItemPtr& item) const {
     if (flow_ == Flow::download) return {Type::rest, item};
     if (is_moved_during_save(*item)) return {Type::unsync, item};
@@ -335,6 +335,11 @@ class Planner : PlanChecks {
     }
     if (!has_unsent_contents(tree_, *item)) return {Type::rest, item};
     if (item->is_moved_by_restore) return held_after_restore(item);
+    if (is_move_rejected(*item)) {
+      return {Type::refused, item, nullptr,
+              "Someone else has moved its new folder into it, or you may not move it there, so your changes in it stay on this "
+              "computer. Move it elsewhere, or let them follow it back with: gabion-sync include PATH"};
+    }
     return {
         Type::refused, item, nullptr,
         "Someone else has moved or renamed it too, so your changes in it stay on this computer. Move them out of it, or let them "
@@ -343,6 +348,7 @@ class Planner : PlanChecks {
 
   // Parking erases the record of the user's move, so the work that it protects is settled first.
   Op park_for(const ItemPtr& item, const ItemPtr& obstacle, Key folder) const {
+    if (has_unsent_parent(*obstacle) && !is_move_contested(*obstacle)) return {Type::forget_place, obstacle};
     const Op contest = keep_work_in_place(obstacle);
     if (contest.type == Type::rest) return {Type::park, obstacle, tree_.get(folder)};
     return is_active(contest) ? contest : Op{Type::wait, item};
@@ -423,6 +429,8 @@ class Planner : PlanChecks {
     if (flow_ == Flow::upload && occupant->synced && occupant->local && remote_moved(*occupant)) {
       return {Type::rename_remote_conflict, occupant};
     }
+    // A colleague's edit must not be left under a temporary name.
+    if (is_active(keep_edit_out_of_move(occupant))) return {Type::wait, item};
     const bool is_stuck = pushes_move(*occupant) && tree_.path(Side::local, *occupant) &&
                           !can_move(Side::remote, *occupant, occupant->local->place);
     // What a deleted folder still contains may be waiting to move into the item.
@@ -460,8 +468,8 @@ Op plan(const Tree& tree, const ItemPtr& item, WallMicros now, Flow flow) {
   op = withhold_if_departed(tree, std::move(op), flow);
   op = adjust_after_restore(tree, std::move(op), flow);
   if (flow != Flow::add) op = keep_journal_with_database(tree, std::move(op));
-  const bool sends_file = (op.type == Type::create || op.type == Type::upload) && op.item->kind == Kind::file;
-  if (sends_file && flow != Flow::add && upload_awaits_move(tree, *op.item)) op.type = Type::wait;
+  const bool sends_work = op.type == Type::create || op.type == Type::upload;
+  if (sends_work && flow != Flow::add && upload_awaits_move(tree, *op.item)) op.type = Type::wait;
   if (op.type == Type::rest && !item->sent.empty()) op.type = Type::idle;
   return op;
 }

@@ -73,7 +73,8 @@ Scanner::Scanner(Tree& tree, GitActivity& git, Files& files, Arrivals* arrivals,
       clock_(clock),
       swept_per_round_(swept_per_round),
       withholds_(tree.store().setting("withholds") == "1"),
-      withheld_(tree) {
+      withheld_(tree),
+      saves_(tree, clock) {
   for (const ItemPtr& item : tree_.store().queued(Queue::placing, 0, SIZE_MAX)) {
     const Placing& intent = *item->placing;
     if (item->kind == Kind::folder) placed_folders_[{intent.base.place.parent, intent.base.place.name}] = item->key;
@@ -124,6 +125,11 @@ void Scanner::withhold_below(Key folder) {
 }
 
 void Scanner::release_below(Key key) {
+  // Including a refused folder asks for another attempt, not for what was moved into it to go back.
+  tree_.edit_below(Side::local, key, [&](Item& item) {
+    const ItemPtr folder = tree_.get(item.local->place.parent);
+    if (folder && folder->local->is_refused) retry_rejected_move(item);
+  });
   const auto allow = [](Item& item) { item.local->is_refused = item.local->is_moved_away = false; };
   tree_.edit_below(Side::local, key, allow);
   tree_.for_below(Side::local, key, [&](const Item& item) { allow_move(tree_, item); });
@@ -170,6 +176,7 @@ bool Scanner::may_have_deletions_below(Key folder) const {
 TimePoint Scanner::next_round() const {
   if (is_in_round_ || reads_everything_) return clock_.now();
   TimePoint due = sweep_.empty() ? everything_at_ + kRescanInterval : round_ended_;
+  due = std::min(due, saves_.next_review());
   if (!dirty_.empty()) due = std::min(due, dirty_since_ + kDebounce);
   if (is_looking()) due = std::min(due, std::max(concludes_at_, round_ended_ + kDebounce));
   if (!unreadable_.empty()) due = std::min(due, round_ended_ + kUnreadableRetry);
@@ -180,6 +187,7 @@ TimePoint Scanner::next_round() const {
 void Scanner::take_changes() {
   const LocalChanges changes = files_.take_changes();
   for (const Key folder : changes.folders) mark(folder);
+  for (const Key folder : saves_.review()) mark(folder);
   if (changes.everything) mark_everything();
 }
 
@@ -350,6 +358,7 @@ void Scanner::reconcile(Key folder, const std::vector<Entry>& entries) {
   });
   for (; entry != entries.end(); ++entry) arrived.push_back(&*entry);
 
+  saves_.hide(folder, entries, left, arrived);
   for (const Key key : left) set_missing(key);
   for (const auto& [key, now] : written) {
     const ItemPtr before = tree_.get(key);
@@ -407,6 +416,7 @@ void Scanner::note_move(Item& item, const Place& place) {
   if (former.parent == kMissing) former.parent = item.local->former_parent;
   if (former == place) return;
   item.local->is_refused = false;
+  retry_rejected_move(item);
   // Without a merge base, a folder will not show that it was moved.
   if (!item.synced) spare_below(tree_, Side::local, item.key);
   // The client stopped before it could remove the entry, so the move is the user's.

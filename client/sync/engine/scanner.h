@@ -21,6 +21,7 @@
 
 #include "client/sync/engine/arrivals.h"
 #include "client/sync/engine/git_activity.h"
+#include "client/sync/engine/open_saves.h"
 #include "client/sync/engine/tree.h"
 #include "client/sync/engine/withheld.h"
 #include "client/sync/files.h"
@@ -38,6 +39,8 @@ class Scanner {
   // Also of what the server has refused.
   void release_below(Key key);
   Withheld& withheld() { return withheld_; }
+  OpenSaves& saves() { return saves_; }
+  const OpenSaves& saves() const { return saves_; }
   const GitActivity& git() const { return git_; }
 
   // Continues the round, or begins one if it is due. Fails if the root has gone away.
@@ -46,7 +49,7 @@ class Scanner {
   // The round pauses before it decides on missing entries, as a long poll may not have reported their move on the server yet.
   bool awaits_feed() const { return awaits_feed_; }
   // Whether the tree has everything that has been reported.
-  bool is_quiet() const { return !is_in_round_ && dirty_.empty() && !is_looking(); }
+  bool is_quiet() const { return !is_in_round_ && dirty_.empty() && !is_looking() && saves_.next_review() == TimePoint::max(); }
   bool has_unread_folders() const { return !dirty_.empty() || !round_.empty(); }
   bool has_read_everything() const { return !reads_everything_; }
   TimePoint next_round() const;
@@ -113,6 +116,7 @@ class Scanner {
   bool reads_everything_ = true;
   bool withholds_;  // until a round has read all by the new rules; stored
   Withheld withheld_;
+  OpenSaves saves_;
   std::deque<Key> round_;
   std::vector<Key> sweep_;
   std::size_t swept_ = 0;                                // in this round

@@ -153,6 +153,11 @@ bool Scheduler::dispatch(const Item& planned, const Op& op, Findings& findings) 
   }
 
   const Item& item = *op.item;
+  if (scanner_.saves().holds(planned, op)) return false;
+  if (scanner_.saves().reserves_target(op)) {
+    add_problem(findings.failures, tree_.path(Side::remote, item).value_or(""), OpenSaves::kReason);
+    return false;
+  }
   const bool takes_other = op.type == Op::Type::bind || op.type == Op::Type::keep_name || op.type == Op::Type::take_over;
   if (executor_.is_busy(item.key) || (takes_other && executor_.is_busy(op.other->key))) return false;
   if (op.type == Op::Type::take_over && (is_held({Op::Type::delete_remotely, op.item}) || scanner_.unlisted_folder()))

@@ -132,7 +132,7 @@ class SimClient final : public Feed, public Jobs, public Filter {
       queued_.pop_back();
       const bool is_change = job.action != Job::Action::hash && job.action != Job::Action::download;
       requested_changes += is_change ? 1 : 0;
-      if (is_change && is_reader) {
+      if (is_change && (is_reader || (!forbidden_path.empty() && job.path == forbidden_path))) {
         finished.push_back({job.key, Error(Errc::denied, "read-only"), true});
       } else {
         finished.push_back({job.key, run(job)});
@@ -157,6 +157,7 @@ class SimClient final : public Feed, public Jobs, public Filter {
   std::string ignored_name;
   std::vector<std::string> excluded;
   bool is_reader = false;
+  std::string forbidden_path;  // by a policy
   int requested_changes = 0;
   TimePoint due_at;
 

@@ -1,0 +1,240 @@
+// A colleague's changes that cross a save by rename or a move, in every combination of a few of each.
+#include <catch2/catch_test_macros.hpp>
+#include <catch2/generators/catch_generators.hpp>
+
+#include "tests/sim/sync/sim_client.h"
+
+namespace gabion::sync::sim {
+namespace {
+
+constexpr Token kMine = 77, kTheirs = 88;
+
+// One computer and a disk, which both begin with d/f, d/g, p/h and s/k.
+struct Crossing {
+  explicit Crossing(Flow flow = Flow::both, bool is_windows = false) {
+    REQUIRE(client.folder.has_inodes);
+    environment.sizes_repeat = false;
+    client.folder.is_windows = is_windows;
+    there("mkdir d;mkdir p;mkdir s");
+    for (Token token = 0; const std::string path : {"d/f", "d/g", "p/h", "s/k"}) run(server, "put " + path, ++token);
+    sync();
+    client.restart_with(flow);
+    sync();
+  }
+
+  void here(const std::string& commands) { run(client.folder, commands, kMine); }
+  void there(const std::string& commands) { run(server, commands, kTheirs); }
+
+  void run(Replica& side, const std::string& commands, Token token) {
+    for (const std::string_view command : split(commands, ';')) {
+      if (command.empty()) continue;
+      const auto words = split(command, ' ');
+      const std::string_view verb = words.front(), path = words.back();
+      const std::size_t slash = path.rfind('/');
+      const Number parent = slash == std::string_view::npos ? kTop : number(side, path.substr(0, slash));
+      const std::string name(path.substr(slash + 1));
+      server.moves_away = verb == "away";
+      if (verb == "rm" || verb == "away" || (verb == "mv" && side.nodes.resolve(path))) side.remove(number(side, path));
+      if (verb == "mv") side.move(number(side, words[1]), parent, name);
+      if (verb == "mkdir") side.create(parent, name, Kind::folder, 0);
+      if (verb == "lock") server.locked = number(side, path);
+      if (verb == "forbid") client.forbidden_path = path;
+      if (verb != "put") continue;
+      if (side.nodes.resolve(path)) {
+        side.write(number(side, path), token, Replica::How::in_place);
+      } else {
+        side.create(parent, name, Kind::file, token);
+      }
+    }
+  }
+
+  static Number number(Replica& side, std::string_view path) {
+    const Node* node = side.nodes.resolve(path);
+    if (node == nullptr) throw Violation(fmt::format("{} is not there", path));
+    return node->number;
+  }
+
+  Status sync() {
+    client.step();
+    for (int steps = 0; client.engine().phase() != Phase::idle || client.is_woken(); ++steps) {
+      require(steps < 5000, "the client comes to rest");
+      if (!client.is_woken()) environment.elapsed = std::max(environment.elapsed, client.due_at.time_since_epoch());
+      client.step();
+    }
+    return client.engine().status();
+  }
+
+  void run_for(Duration time) {
+    for (const Duration end = environment.elapsed + time; environment.elapsed < end; client.step())
+      environment.elapsed += std::chrono::milliseconds(100);
+  }
+
+  // The paths of the files with that content, without the times of conflict copies.
+  static std::string paths_of(Replica& side, Token token) {
+    std::string paths;
+    for (const auto& [path, leaf] : side.nodes.picture()) {
+      if (leaf.token == token) paths += (paths.empty() ? "" : ",") + path.substr(0, path.find(" 20"));
+    }
+    return paths;
+  }
+
+  std::string outcome() {
+    std::string text = sync().agrees() ? "agrees" : "disagrees";
+    for (const Token token : {1, 2, 3, 4, kMine, kTheirs})
+      text += fmt::format(" {}:{}|{}", token, paths_of(client.folder, token), paths_of(server, token));
+    return text;
+  }
+
+  Environment environment{1};
+  SimServer server{environment};
+  SimClient client{environment, server, {"laptop", 100, 1000}};
+};
+
+}  // namespace
+
+TEST_CASE("a sync in the middle of a save by rename does not change its outcome", "[crossing]") {
+  const std::string theirs =
+      GENERATE("put d/f", "rm d/f", "away d/f", "rm d/f;put d/f", "rm d/f;mkdir d/f", "mv d/f d/n", "mv d/f p/f",
+               "mv d/f p/f;put p/f", "mv d/f p/f;put d/f", "mv d/f p/f;rm p/f", "put p/h;away d/f", "mv p/h d/f;put d/f",
+               "mv d/f t;mv p/h d/f;mv t p/h", "mv d/f t;mv d/g d/f;mv t d/g", "mv d e", "mv d p/d", "mv d p/d;mkdir d;put d/f",
+               "rm d/f;rm d/g;rm d", "away d/f;away d/g;away d");
+  using Steps = std::pair<std::string, std::string>;
+  const Steps save = GENERATE(Steps{"mv d/f d/f~", "put d/f;rm d/f~"}, Steps{"mv d/f d/f~", "put d/f"},
+                              Steps{"mv d/f d/f.bak", "put d/f;rm d/f.bak"}, Steps{"mv d/f d/f.bak", "put d/f"},
+                              Steps{"put d/n.tmp;mv d/f d/A1B2C3D4", "mv d/n.tmp d/f;rm d/A1B2C3D4"},
+                              Steps{"rm d/f;put d/f;mv d/f d/o.tmp", "put d/f;rm d/o.tmp"}, Steps{"mv d/f d/f~", "mv d/f~ d/f"});
+  const Flow flow = GENERATE(Flow::both, Flow::upload, Flow::download);
+  enum class Gap { none, running, restarted };
+  const auto outcome = [&](Gap gap) {
+    Crossing world(flow);
+    world.client.ignored_name = "f~";
+    world.here(save.first);
+    if (gap == Gap::running) world.run_for(std::chrono::seconds(3));
+    world.there(theirs);
+    if (gap != Gap::running) world.client.kill();
+    if (gap != Gap::none) {
+      CHECK(!world.sync().agrees());
+      world.environment.elapsed += std::chrono::minutes(4);
+      world.sync();
+    }
+    if (gap != Gap::running) world.client.kill();
+    world.here(save.second);
+    return world.outcome();
+  };
+  CAPTURE(theirs, save.first, save.second, flow);
+  const std::string expected = outcome(Gap::none);
+  CHECK(outcome(Gap::running) == expected);
+  CHECK(outcome(Gap::restarted) == expected);
+}
+
+TEST_CASE("a save that takes seconds keeps its node, and other files are synced meanwhile", "[crossing]") {
+  Crossing world;
+  const Number node = Crossing::number(world.server, "d/f");
+  world.here("mv d/f d/f.bak;put d/g");
+  world.run_for(std::chrono::seconds(4));
+  CHECK(Crossing::paths_of(world.server, kMine) == "d/g");
+  world.here("put d/f;rm d/f.bak");
+  CHECK(world.sync().agrees());
+  CHECK(Crossing::number(world.server, "d/f") == node);
+}
+
+TEST_CASE("the name of an open save stays vacant until the save, the user or the time ends it", "[crossing]") {
+  const bool is_rename_synced = GENERATE(false, true);
+  const std::string end = GENERATE("save", "include", "time");
+  CAPTURE(is_rename_synced, end);
+  Crossing world;
+  world.here("mv d/f d/f.bak");
+  if (is_rename_synced) {
+    CHECK(world.sync().agrees());
+    CHECK(Crossing::paths_of(world.server, 1) == "d/f.bak");
+  }
+  world.there("put d/f");
+  world.client.kill();
+  const Status status = world.sync();
+  REQUIRE(status.failures.count == 1);
+  CHECK(world.client.folder.nodes.resolve("d/f") == nullptr);
+  if (end == "save") world.here("put d/f");
+  if (end == "include") CHECK(world.client.engine().release(status.failures.first[0].path).value());
+  if (end == "time") world.environment.elapsed += std::chrono::minutes(5);
+  if (GENERATE(false, true)) world.client.kill();
+  CHECK(world.sync().agrees());
+  CHECK(Crossing::paths_of(world.client.folder, kTheirs) == "d/f");
+  CHECK(Crossing::paths_of(world.server, 1) == "d/f.bak");
+  CHECK(Crossing::paths_of(world.server, kMine) == (end == "save" ? "d/f (conflict" : ""));
+}
+
+TEST_CASE("work in a folder whose move fails stays on the computer, whatever the reason", "[crossing]") {
+  const std::string obstacle = GENERATE("mv p d/p", "mv p d/p;mv d s/d", "mv s d/s;mv p d/s/p", "mv d s/d", "mv d e",
+                                        "forbid p/n/d", "forbid p/n", "lock d/g", "away p/h;away p", "away d/f;away d/g;away d");
+  const std::string work = GENERATE("put p/n/d/f", "put p/n/d/new", "mkdir p/n/d/sub;put p/n/d/sub/new");
+  CAPTURE(obstacle, work);
+  Crossing world;
+  world.there(obstacle);
+  world.here("mkdir p/n;mv d p/n/d;" + work);
+  for (int run = 0; run < 2; ++run) {
+    world.client.kill();
+    CHECK(!world.sync().agrees());
+    CHECK(Crossing::paths_of(world.server, kMine) == "");
+    CHECK(std::ranges::count(world.server.nodes.all, "sub", &Node::name) == 0);
+    CHECK(Crossing::paths_of(world.client.folder, kMine).starts_with("p/n/d/"));
+  }
+  world.server.locked = kNone;
+  world.client.forbidden_path.clear();
+  REQUIRE(world.client.engine().release("p"));
+  world.client.kill();
+  CHECK(world.sync().agrees());
+  CHECK(Crossing::paths_of(world.server, kMine) != "");
+  if (obstacle == "forbid p/n") CHECK(Crossing::paths_of(world.server, kMine).starts_with("p/n/d/"));
+}
+
+TEST_CASE("the edit of a file whose move fails reaches no other place", "[crossing]") {
+  const std::string obstacle =
+      GENERATE("mv d/f s/f", "mv d/f d/e", "forbid p/n/f", "forbid p/n", "lock d/f", "away p/h;away p", "away d/f", "put d/f");
+  CAPTURE(obstacle);
+  Crossing world;
+  world.there(obstacle);
+  world.here("mkdir p/n;mv d/f p/n/f;put p/n/f");
+  world.client.kill();
+  const bool agrees = world.sync().agrees();
+  CHECK(Crossing::paths_of(world.server, kMine) == (agrees ? "p/n/f" : ""));
+  CHECK(Crossing::paths_of(world.client.folder, kMine) == "p/n/f");
+}
+
+TEST_CASE("a rejected move is undone if it has no work, and can be replaced by another", "[crossing]") {
+  Crossing world;
+  world.there(GENERATE("mv p d/p", "forbid p/d"));
+  world.here("mv d p/d");
+  world.client.kill();
+  const bool has_work = GENERATE(false, true);
+  if (has_work) {
+    world.here("put p/d/f");
+    CHECK(!world.sync().agrees());
+    world.here("mv p/d s/d");
+  }
+  CHECK(world.sync().agrees());
+  CHECK(Crossing::paths_of(world.server, 2) == (has_work ? "s/d/g" : "d/g"));
+  CHECK(world.client.folder.nodes.picture() == world.server.nodes.picture());
+}
+
+TEST_CASE("a folder with held work is not parked for a name that differs in case", "[crossing]") {
+  Crossing world(Flow::both, true);
+  world.there("mv d s/d;put p/D");
+  world.here("mv d p/d;put p/d/f");
+  world.client.kill();
+  const Status status = world.sync();
+  CHECK(std::ranges::count(status.failures.first, "p/D", &Problem::path) == 1);
+  CHECK(Crossing::paths_of(world.server, kMine) == "");
+  CHECK(Crossing::paths_of(world.client.folder, kMine) == "p/d/f");
+}
+
+TEST_CASE("a swap leaves a colleague's edit its name", "[crossing]") {
+  const std::string edited = GENERATE("d/f", "p/h");
+  Crossing world;
+  world.there("put " + edited);
+  world.here("mv d/f t;mv p/h d/f;mv t p/h");
+  world.client.kill();
+  CHECK(world.sync().conflicts.count == 1);
+  CHECK(Crossing::paths_of(world.server, kTheirs) == edited);
+}
+
+}  // namespace gabion::sync::sim
