@@ -72,7 +72,8 @@ def put_back_beside_a_lagging_node(nodes, ledger, directory):
     second.start(wait=False)
     third.start(wait=False)
     wait_until(lambda: "n2 has seen a later state of this node" in waiting_status(third), 60, "n3 says why it waits", 0.3)
-    check(re.search(r"n1 at \S+ does not answer, n3 at \S+ answers", waiting_status(second)), waiting_status(second))
+    members = re.compile(r"n1 at \S+ does not answer, n3 at \S+ answers")
+    wait_until(lambda: members.search(waiting_status(second)), 60, "n2 says which members answer", 0.3)
     first.start()
     for node in nodes:
         node.wait_ready(60)
