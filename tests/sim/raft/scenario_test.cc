@@ -431,6 +431,20 @@ TEST_CASE("the leadership goes where it is sent, and the leader can be removed")
   stage.finish();
 }
 
+TEST_CASE("a command after a pause does not wait for a heartbeat") {
+  Stage stage(11, 3);
+  stage->start_all();
+  const NodeId leads = stage.leader();
+  REQUIRE(stage.commit(10));
+  for (Duration pause = 60ms; pause < 500ms; pause += 7ms) {
+    stage->run_for(pause);
+    const std::size_t before = stage->oracle().acknowledgements();
+    stage.propose(leads, 1);
+    CHECK(stage->run_until([&] { return stage->oracle().acknowledgements() > before; }, 25ms));
+  }
+  stage.finish();
+}
+
 TEST_CASE("without a majority nothing is acknowledged or read, and nothing is lost") {
   Stage stage(10, 3);
   stage->start_all();
