@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "chunkserver/read_buffer.h"
 #include "common/check.h"
 #include "common/disk/watched_disk.h"
 #include "common/planted_bugs.h"
@@ -152,11 +153,12 @@ Result<std::shared_ptr<File>> DriveStore::segment_file(SegmentNumber number, Rea
 // Exactly these bytes of a segment. Much that must come from the device is read past the page cache, the first time.
 Result<Bytes> DriveStore::read_bytes(File& file, const ShardKey& key, std::uint64_t offset, std::size_t length, ReadMode mode,
                                      bool read_again) {
-  const bool direct = mode == ReadMode::wait && !read_again && length >= options_.direct_bytes;
+  const bool is_large_wait = mode == ReadMode::wait && length >= options_.direct_bytes;
+  const bool direct = is_large_wait && !read_again;
   const std::uint64_t from = direct ? offset / kDirectAlignment * kDirectAlignment : offset;
   const std::size_t skip = offset - from;
   const std::size_t size = direct ? rounded_up(skip + length, kDirectAlignment) : length;
-  const Buffer buffer(size + (direct ? kDirectAlignment : 0));
+  const Buffer buffer = is_large_wait ? large_read_buffer(size + (direct ? kDirectAlignment : 0)) : Buffer(size);
   const auto address = reinterpret_cast<std::uintptr_t>(buffer.data());
   const std::size_t unaligned = direct ? rounded_up(address, kDirectAlignment) - address : 0;
   const MutableBytes into = buffer.span().subspan(unaligned, size);
