@@ -19,6 +19,8 @@ constexpr std::size_t kRoundedFrom = 64 * KiB;
 constexpr std::size_t kMappedFrom = kBlockBytes;
 // The buffers that one upload to slow drives returns at once. Mapping them again would take a quarter of its processor time.
 constexpr std::size_t kPooledForUpload = 80 * MiB;
+// Buffers from this size on, such as those of downloads, displace pooled ones. Smaller ones are not worth the lock.
+constexpr std::size_t kShrinksPoolFrom = 512 * KiB;
 
 std::byte* allocate_aligned(std::size_t bytes) {
   if (bytes < kMappedFrom) return static_cast<std::byte*>(::operator new(bytes, std::align_val_t{64}));
@@ -31,6 +33,10 @@ std::byte* allocate_aligned(std::size_t bytes) {
 void free_aligned(std::byte* memory, std::size_t bytes) {
   if (bytes < kMappedFrom) ::operator delete(memory, std::align_val_t{64});
   else ::munmap(memory, bytes);
+}
+
+void free_all(const std::vector<MutableBytes>& buffers) {
+  for (const MutableBytes buffer : buffers) free_aligned(buffer.data(), buffer.size());
 }
 
 }  // namespace
@@ -79,33 +85,54 @@ struct MemoryBudget::State {
     used_max = std::max(used_max, used);
     line.take(tenant, bytes);
   }
-  std::byte* take_memory(std::size_t size) {
-    if (size >= kMappedFrom) {
-      const std::lock_guard lock(mutex);
-      const auto it = std::ranges::find_if(pool, [size](MutableBytes buffer) { return buffer.size() == size; });
-      if (it != pool.end()) {
-        std::byte* memory = it->data();
-        pool.erase(it);
-        pooled -= size;
-        return memory;
-      }
+  // The pool may be as large as the mapped buffers in use, or as what other requests leave of one upload's, within the budget.
+  // Returns what the caller must free.
+  std::vector<MutableBytes> shrink_pool() {
+    const std::size_t for_upload = std::min(kPooledForUpload, capacity / 3);
+    const std::size_t useful = std::max(mapped, for_upload - std::min(for_upload, used - mapped));
+    std::vector<MutableBytes> evicted;
+    for (; pooled > std::max(kPooledMax, std::min(useful, capacity - used)); pool.pop_front()) {
+      pooled -= evicted.emplace_back(pool.front()).size();
     }
-    return allocate_aligned(size);
+    return evicted;
+  }
+  std::byte* take_pooled(std::size_t size) {
+    const auto it = std::ranges::find_if(pool, [size](MutableBytes buffer) { return buffer.size() == size; });
+    if (it == pool.end()) return nullptr;
+    std::byte* memory = it->data();
+    pool.erase(it);
+    pooled -= size;
+    return memory;
+  }
+
+  // These take the lock themselves.
+  std::byte* take_memory(std::size_t size) {
+    if (size < kShrinksPoolFrom) return allocate_aligned(size);
+    std::unique_lock lock(mutex);
+    if (size < kMappedFrom) {
+      const auto evicted = shrink_pool();
+      lock.unlock();
+      free_all(evicted);
+      return allocate_aligned(size);
+    }
+    std::byte* memory = take_pooled(size);
+    if (memory == nullptr) {
+      lock.unlock();
+      memory = allocate_aligned(size);
+      lock.lock();
+    }
+    mapped += size;
+    return memory;
   }
   void return_memory(std::byte* memory, std::size_t size) {
     if (size < kMappedFrom) return free_aligned(memory, size);
-    std::vector<MutableBytes> evicted;
-    {
-      const std::lock_guard lock(mutex);
-      pool.emplace_back(memory, size);
-      pooled += size;
-      // Under load the pool may be as large as what is in use, within the budget.
-      const std::size_t useful = std::max(used, std::min(kPooledForUpload, capacity / 3));
-      for (; pooled > std::max(kPooledMax, std::min(useful, capacity - used)); pool.pop_front()) {
-        pooled -= evicted.emplace_back(pool.front()).size();
-      }
-    }
-    for (const MutableBytes buffer : evicted) free_aligned(buffer.data(), buffer.size());
+    std::unique_lock lock(mutex);
+    pool.emplace_back(memory, size);
+    pooled += size;
+    const auto evicted = shrink_pool();
+    mapped -= size;  // only after that, as its lease still counts as used
+    lock.unlock();
+    free_all(evicted);
   }
 
   const std::size_t capacity;
@@ -116,6 +143,7 @@ struct MemoryBudget::State {
   FairLine<Waiter> line;
   std::deque<MutableBytes> pool;  // mapped buffers, in the order of their return
   std::size_t pooled = 0;
+  std::size_t mapped = 0;  // in use, and so a part of `used`
 };
 
 // Takes a waiter out of the queue however its task ends.

@@ -132,6 +132,34 @@ TEST_CASE("a buffer gives its memory back with its last reference, even after th
   kept = {};
 }
 
+std::vector<Buffer> allocate_buffers(MemoryBudget& memory, std::size_t count, std::size_t size) {
+  std::vector<Buffer> buffers;
+  while (buffers.size() < count) {
+    auto lease = memory.try_acquire(Context(), size);
+    REQUIRE(lease);
+    buffers.push_back(memory.allocate(std::move(*lease), size));
+  }
+  return buffers;
+}
+
+TEST_CASE("the buffers of an upload are kept for the next one, until downloads need the memory") {
+  BudgetWorld w(1 * GiB);
+  const auto reused_by_upload = [&] {
+    int reused = 0;
+    for (const Buffer& buffer : allocate_buffers(w.memory, 6, 12 * MiB)) {
+      if (std::exchange(*buffer.data(), std::byte{1}) == std::byte{1}) ++reused;  // a new mapping holds zeros
+    }
+    return reused;
+  };
+  CHECK(reused_by_upload() == 0);
+  CHECK(reused_by_upload() == 6);
+  allocate_buffers(w.memory, 4, 1 * MiB);
+  CHECK(reused_by_upload() == 6);
+  allocate_buffers(w.memory, 72, 1 * MiB);
+  CHECK(reused_by_upload() == 2);
+  CHECK(reused_by_upload() == 6);
+}
+
 TEST_CASE("leases split and join without losing a byte") {
   sim::SimWorld world(1);
   MemoryBudget memory(world.clock(), 1000);
