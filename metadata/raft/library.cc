@@ -1,5 +1,6 @@
 #include "metadata/raft/library.h"
 
+#include <algorithm>
 #include <climits>
 #include <cstring>
 
@@ -9,7 +10,6 @@
 namespace gabion::metadata::raft {
 namespace {
 
-constexpr unsigned kInstallTimeoutMs = 24 * 3600 * 1000;  // longer than any transfer: a lost one is noticed by other means
 constexpr unsigned kEntriesInFlight = 64;
 constexpr unsigned kCatchUpRoundMs = 60'000;
 
@@ -87,7 +87,8 @@ Library::Library(Host& host, NodeId self, const Timing& timing) : impl_(std::mak
   GABION_CHECK(failed == 0, "libraft cannot be initialised");
   raft_set_election_timeout(&impl.raft, to_ms(timing.election));
   raft_set_heartbeat_timeout(&impl.raft, to_ms(timing.heartbeat));
-  raft_set_install_snapshot_timeout(&impl.raft, kInstallTimeoutMs);
+  // The message only announces a snapshot, and the member may drop it, so the leader repeats it in place of heartbeats.
+  raft_set_install_snapshot_timeout(&impl.raft, to_ms(timing.heartbeat));
   raft_set_max_inflight_entries(&impl.raft, kEntriesInFlight);
   raft_set_max_catch_up_round_duration(&impl.raft, kCatchUpRoundMs);
   raft_set_pre_vote(&impl.raft, true);
@@ -121,8 +122,19 @@ void Library::close() {
   impl.on_closed(&impl.io);
 }
 
+// libraft's leader counts a member as unreachable if it has not answered since the election timer started, and restarts that timer
+// at every tick that finds a quorum. Between two heartbeats all members would thus be unreachable, and get the next entry only
+// with the next heartbeat. Moving the start back gives them an election timeout to answer.
+void Library::Impl::tick() {
+  if (raft.state == RAFT_LEADER) {
+    if (std::exchange(led_term, raft.current_term) != raft.current_term) leads_since = raft.election_timer_start;
+    raft.election_timer_start -= std::min<raft_time>(raft.election_timeout, raft.election_timer_start - leads_since);
+  }
+  on_tick(&io);
+}
+
 void Library::tick() {
-  impl_->on_tick(&impl_->io);
+  impl_->tick();
   impl_->settle();
 }
 
@@ -243,7 +255,7 @@ bool Library::cut() {
   // The library looks whether it is time for a snapshot with every event; a tick more does no harm.
   impl_->taking = true;
   raft_set_snapshot_threshold(&raft, 1);
-  impl_->on_tick(&impl_->io);
+  impl_->tick();
   raft_set_snapshot_threshold(&raft, UINT_MAX);
   impl_->settle();
   impl_->taking = false;

@@ -13,6 +13,7 @@
 //   - a member that has cut its log refuses entries that begin before the cut, for ever: what it has is skipped
 //   - a member commits its own entries behind those that a message confirms: what is said to be committed ends with them
 //   - entries that contradict committed ones are freed twice: they are dropped, and the host is told
+//   - a leader of a quiet group delays each entry until the next heartbeat: members get longer to answer, see Impl::tick()
 //   - failed writes hang silently: a Host never reports one, it stops
 // One thread. The host's functions are called from within the calls below and must not call back.
 #pragma once

@@ -31,6 +31,8 @@ struct Library::Impl {
   raft_io_close_cb on_closed = nullptr;
   bool started = false;
   bool closed = false;
+  raft_term led_term = 0;  // the last term in which this node led
+  raft_time leads_since = 0;
 
   // What load() hands over.
   Recovered recovered;
@@ -61,6 +63,7 @@ struct Library::Impl {
   std::map<std::uint64_t, std::uint64_t> terms;  // of the log, each by the first index that is known to have it
 
   void set_callbacks();  // of io and fsm
+  void tick();
   int load(raft_term* term, raft_id* vote, raft_snapshot** out, raft_index* start, raft_entry** entries, size_t* count);
   int put_snapshot(raft_io_snapshot_put* request, const raft_snapshot* taken);
   void send(const raft_message* message);
