@@ -98,8 +98,12 @@ int make_change(Session& session, boost::json::object change, const std::string&
   planned.request["change"] = std::move(change);
   planned.text = [&session](const boost::json::object& plan) { return plan_text(session, plan); };
   planned.done = [&](const Answer& answer) {
-    const int waited = wait_also && session.options.wait ? wait_also() : static_cast<int>(Exit::ok);
-    return waited == static_cast<int>(Exit::ok) ? applied(session, answer) : waited;
+    if (!wait_also || !session.options.wait) return applied(session, answer);
+    // The job comes first: a drain that narrows the class marks its drive as draining only after the data is re-encoded.
+    const std::string job = text_of(answer.body, "job");
+    int ended = job.empty() ? static_cast<int>(Exit::ok) : follow_job(session, job);
+    if (ended == static_cast<int>(Exit::ok)) ended = wait_also();
+    return ended == static_cast<int>(Exit::ok) && job.empty() ? applied(session, answer) : ended;
   };
   return plan_and_apply(session, planned);
 }
