@@ -253,9 +253,12 @@ Result<> Engine::accept_renames() {
 Result<bool> Engine::release(const std::string& path) {
   const ItemPtr item = parts_->tree.find(Side::local, path);
   const std::uint64_t before = parts_->tree.version();
-  if (item) release_left_out(parts_->tree, *item);
-  if (item) parts_->scanner.release_below(item->key);
   const bool ends_save = parts_->scanner.saves().release(path);
+  // Such a file was listed for its save, so the user has not agreed to anything else.
+  if (item && (!ends_save || item->kind != Kind::file)) {
+    release_left_out(parts_->tree, *item);
+    parts_->scanner.release_below(item->key);
+  }
   TRY_OK(parts_->commit());
   return ends_save || parts_->tree.version() != before;
 }

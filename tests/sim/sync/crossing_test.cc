@@ -30,6 +30,10 @@ struct Crossing {
       if (command.empty()) continue;
       const auto words = split(command, ' ');
       const std::string_view verb = words.front(), path = words.back();
+      if (verb == "forbid") {
+        client.forbidden_path = path;
+        continue;
+      }
       const std::size_t slash = path.rfind('/');
       const Number parent = slash == std::string_view::npos ? kTop : number(side, path.substr(0, slash));
       const std::string name(path.substr(slash + 1));
@@ -38,7 +42,6 @@ struct Crossing {
       if (verb == "mv") side.move(number(side, words[1]), parent, name);
       if (verb == "mkdir") side.create(parent, name, Kind::folder, 0);
       if (verb == "lock") server.locked = number(side, path);
-      if (verb == "forbid") client.forbidden_path = path;
       if (verb != "put") continue;
       if (side.nodes.resolve(path)) {
         side.write(number(side, path), token, Replica::How::in_place);
@@ -161,6 +164,17 @@ TEST_CASE("the name of an open save stays vacant until the save, the user or the
   CHECK(Crossing::paths_of(world.client.folder, kTheirs) == "d/f");
   CHECK(Crossing::paths_of(world.server, 1) == "d/f.bak");
   CHECK(Crossing::paths_of(world.server, kMine) == (end == "save" ? "d/f (conflict" : ""));
+}
+
+TEST_CASE("ending the wait for a save does not bring back a file that has left", "[crossing]") {
+  Crossing world;
+  world.here("mv d/f d/f.bak");
+  world.there("away d/f");
+  world.client.kill();
+  CHECK(!world.sync().agrees());
+  CHECK(world.client.engine().release("d/f").value());
+  CHECK(world.sync().agrees());
+  CHECK(Crossing::paths_of(world.server, 1) == "");
 }
 
 TEST_CASE("work in a folder whose move fails stays on the computer, whatever the reason", "[crossing]") {
