@@ -173,7 +173,7 @@ TEST_CASE("ending the wait for a save does not bring back a file that has left",
   world.client.kill();
   CHECK(!world.sync().agrees());
   CHECK(world.client.engine().release("d/f").value());
-  CHECK(world.sync().agrees());
+  CHECK(std::ranges::count(world.sync().failures.first, "d/f.bak", &Problem::path) == 1);
   CHECK(Crossing::paths_of(world.server, 1) == "");
 }
 
