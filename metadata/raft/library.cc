@@ -122,9 +122,9 @@ void Library::close() {
   impl.on_closed(&impl.io);
 }
 
-// libraft's leader counts a member as unreachable if it has not answered since the election timer started, and restarts that timer
-// at every tick that finds a quorum. Between two heartbeats all members would thus be unreachable, and get the next entry only
-// with the next heartbeat. Moving the start back gives them an election timeout to answer.
+// libraft's leader counts a member as unreachable if it has not answered since the election timer started, and restarts that
+// timer at every tick that finds a quorum. Between two heartbeats all members would thus be unreachable, and get the next entry
+// only with the next heartbeat. Moving the start back gives them an election timeout to answer.
 void Library::Impl::tick() {
   if (raft.state == RAFT_LEADER) {
     if (std::exchange(led_term, raft.current_term) != raft.current_term) leads_since = raft.election_timer_start;
