@@ -31,7 +31,7 @@ GUEST = r"""
     systemctl reload gabion
 
     echo '# edited' >>/etc/gabion/gabion.toml
-    echo >>/root/archive/libexec/gabion
+    (cd /root/archive; echo >share/new; sha256sum share/new >>SHA256SUMS)
     /root/archive/install-service | grep 'still running the previous version'
     rm -r /root/archive
     grep '# edited' /etc/gabion/gabion.toml

@@ -17,7 +17,7 @@ namespace {
 
 constexpr const char* kCredentialsAdvice =
     "set GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY or their _FILE forms, use a context (gabion admin context add), or "
-    "run this on the server as its user or as root, with --config if its configuration is not /etc/gabion/gabion.toml";
+    "run this on the server as its user, or as root with --config if its configuration is not /etc/gabion/gabion.toml";
 
 std::string variable_text(const std::string& name) {
   const char* value = std::getenv(name.c_str());

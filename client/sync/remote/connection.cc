@@ -38,7 +38,9 @@ Failure explain_transport(const Server& server, CURLcode code, std::string_view 
                                              "If this network has a sign-in page, open it in a browser. ({})",
                                              origin, said)};
     case CURLE_SSL_CACERT_BADFILE:
-      return {Errc::unavailable, fmt::format("The CA file cannot be read or has no PEM certificate. ({})", said)};
+      return {Errc::unavailable, fmt::format("The CA file cannot be read or has no PEM certificate. "
+                                             "Choose one with: gabion-sync config ca-file FILE ({})",
+                                             said)};
     case CURLE_SSL_CONNECT_ERROR:
       return transient(fmt::format("TLS with {} failed. Check the port; a server without TLS needs http://. ({})", origin, said));
     case CURLE_GOT_NOTHING:
