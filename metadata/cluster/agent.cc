@@ -6,6 +6,7 @@
 #include "common/log.h"
 #include "metadata/cluster/clocks.h"
 #include "metadata/cluster/controller.h"
+#include "metadata/cluster/copy_checks.h"
 #include "metadata/cluster/fence.h"
 #include "metadata/cluster/hints.h"
 
@@ -54,9 +55,10 @@ bool is_rebalancing(const ClusterState& state) {
 Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& reply) {
   Orders orders;
   orders.paused = state.background().paused();
+  orders.copy_check = wanted_copy_check(state);
+  orders.reply_version = reply.state_version();
   for (const Job& job : state.jobs()) {
     if (job.state() != JOB_RUNNING && job.state() != JOB_PAUSED) continue;
-    if (job.kind() == JOB_SCRUB && job.state() == JOB_RUNNING && !orders.paused) orders.copy_check = job.id();
     const auto index = index_of(job.workers(), node);
     if (!index || index_of(job.finished_workers(), node)) continue;
     Orders::Work work;
@@ -76,7 +78,10 @@ Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& 
     if (auto* const kind = of_kind(orders, job.kind())) *kind = work;
   }
   for (const std::uint32_t up : reply.up()) orders.up.push_back(NodeId{up});
-  for (const auto& leading : reply.leading()) orders.leading[NodeId{leading.node()}] = leading.groups();
+  for (const auto& leading : reply.leading()) {
+    if (leading.groups() == kUnsoundNode) orders.unsound.push_back(NodeId{leading.node()});
+    else orders.leading[NodeId{leading.node()}] = leading.groups();
+  }
   std::vector<std::uint32_t> repairers;
   for (const NodeInfo& info : state.nodes()) {
     if (info.chunkserver() && !info.out() && std::ranges::binary_search(orders.up, NodeId{info.id()})) {

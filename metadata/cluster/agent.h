@@ -42,12 +42,14 @@ struct Orders {
   std::optional<Work> scrub;
   std::optional<Work> orphans;
   std::optional<Work> reencode;
-  std::uint64_t copy_check = 0;  // the running scrub, for which every node checks its metadata copies; 0: none
+  std::uint64_t copy_check = 0;  // see wanted_copy_check()
   unsigned repair_index = 0;  // the share of repairs: of the chunk servers that are up
   unsigned repair_count = 0;  // 0: none
   bool paused = false;        // repairs, and every job
   std::vector<NodeId> up;     // nodes that are, as the leader hears
   std::map<NodeId, unsigned> leading;  // how many groups each of those leads that is fit to lead
+  std::vector<NodeId> unsound;         // those of them whose metadata is damaged, or still to be checked for a drain
+  std::uint64_t reply_version = 0;     // of the state by which the leader judged that
 };
 Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& reply);
 

@@ -9,6 +9,7 @@
 #include "common/time_judge.h"
 #include "metadata/cluster/absences.h"
 #include "metadata/cluster/classes.h"
+#include "metadata/cluster/copy_checks.h"
 #include "metadata/cluster/each_group.h"
 #include "metadata/cluster/fence.h"
 #include "metadata/cluster/jobs.h"
@@ -60,9 +61,10 @@ bool add_copy_checks(const ClusterState& state, Job& job, const std::vector<Node
     if (is_expected && find_window(state, node.node) != nullptr) return false;
     problems.push_back(fmt::format("the metadata of {} was not checked: the node is down", to_string(node.node)));
   }
-  job.set_failed_blocks(job.failed_blocks() + problems.size());
+  const auto repaired = std::ranges::stable_partition(problems, [](const std::string& each) { return !is_repaired(each); });
+  job.set_failed_blocks(job.failed_blocks() + problems.size() - repaired.size());
   for (const std::string& problem : problems) {
-    LOG(warn, "scrub", "a copy of the metadata has not passed", field("job", job.id()), field("problem", problem));
+    LOG(warn, "scrub", "a copy of the metadata was damaged or not checked", field("job", job.id()), field("problem", problem));
     if (state.level() >= kLevelIndexedScrub && job.metadata_problems_size() < kMetadataProblemsMax) {
       job.add_metadata_problems(problem);
     }

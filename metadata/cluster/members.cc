@@ -28,17 +28,19 @@ class MemberPlan {
   }
   bool is_leaving(NodeId node) const { return find(node) == nullptr || find(node)->leaving; }
   bool is_up(NodeId node) const { return find(node) != nullptr && find(node)->up; }
+  bool is_sound(NodeId node) const { return is_up(node) && !find(node)->unsound; }
   bool is_member(NodeId node) const { return std::ranges::count(members_, node, &Member::node) != 0; }
   bool votes(NodeId node) const { return std::ranges::count(members_, Member{node, MemberRole::voter}) != 0; }
   bool stays(NodeId node) const { return !is_leaving(node) && (wanted_.empty() || std::ranges::count(wanted_, node) != 0); }
   bool is_sound_voter(const Member& member) const {
-    return member.role == MemberRole::voter && stays(member.node) && is_up(member.node);
+    return member.role == MemberRole::voter && stays(member.node) && is_sound(member.node);
   }
 
   MemberStep grow() const {
     std::size_t staying = 0, possible = 0;
     for (const Member& member : members_) staying += member.role == MemberRole::voter && stays(member.node) ? 1 : 0;
-    for (const MemberCandidate& node : candidates_) possible += stays(node.node) && (node.up || votes(node.node)) ? 1 : 0;
+    for (const MemberCandidate& node : candidates_)
+      possible += stays(node.node) && (is_sound(node.node) || votes(node.node)) ? 1 : 0;
     // Two voters are worse than one: either alone stops them. So there are three as soon as there can be, and until then one.
     const bool needs_voter = staying < (possible >= kVotersWanted ? kVotersWanted : 1);
     // The second node keeps a copy without a vote, from which an operator can recover.
@@ -47,12 +49,12 @@ class MemberPlan {
       if (member.role == MemberRole::voter || !stays(member.node)) continue;
       // A spare is left by an addition that was interrupted, and gets no entries.
       const bool is_spare = member.role == MemberRole::spare;
-      if (is_up(member.node) && (is_spare || needs_voter)) {
+      if (is_sound(member.node) && (is_spare || needs_voter)) {
         return {is_spare ? MemberStep::Kind::add : MemberStep::Kind::promote, member.node};
       }
     }
     for (const MemberCandidate& node : candidates_) {
-      if (node.up && stays(node.node) && !is_member(node.node)) return {MemberStep::Kind::add, node.node};
+      if (is_sound(node.node) && stays(node.node) && !is_member(node.node)) return {MemberStep::Kind::add, node.node};
     }
     return {};
   }
@@ -66,7 +68,8 @@ class MemberPlan {
     for (const Member& member : members_) {
       if (member.role != MemberRole::voter || member.node == going.node) continue;
       ++voters;
-      working += is_up(member.node) ? 1 : 0;
+      // A member that is down or damaged itself takes nothing with it.
+      working += (is_sound(going.node) ? is_sound(member.node) : is_up(member.node)) ? 1 : 0;
     }
     return voters != 0 && working > voters / 2;
   }

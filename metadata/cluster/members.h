@@ -24,6 +24,7 @@ struct MemberCandidate {
   NodeId node{};
   bool up = false;
   bool leaving = false;  // draining or out
+  bool unsound = false;  // see Orders; it gets no new role, and no sound member goes because it is there
 };
 
 // `members` as the group has them; `self` leads it. Nodes that are not among the candidates have left the cluster. `wanted` is

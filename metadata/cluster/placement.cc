@@ -279,7 +279,7 @@ Result<void> check_target(const ClusterState& state, const PlacementFacts& facts
   if (node == state.nodes().end()) return Error(Errc::not_found, "there is no node " + name);
   if (!node->metadata()) return Error(Errc::denied, name + " does not have the metadata role");
   if (node->draining() || node->out()) return Error(Errc::denied, name + " is leaving the cluster");
-  if (!facts.up.contains(to)) return Error(Errc::denied, name + " is not up; start it first");
+  if (!facts.up.contains(to)) return Error(Errc::denied, name + " is not up, or has damaged metadata; see: gabion admin health");
   if (facts.full.contains(to)) return Error(Errc::denied, name + " has a full metadata drive; free some space first");
   if (replicas_on(state, to) < kReplicasMax) return {};
   return Error(Errc::denied, fmt::format("{} already holds the maximum of {} groups", name, kReplicasMax));
@@ -293,7 +293,7 @@ PlacementFacts placement_facts(const std::vector<NodeStatus>& nodes) {
   for (const NodeStatus& node : nodes) {
     if (!node.up && node.down_for >= kDownAfter) facts.down.insert(node.node);
     if (!node.up) continue;
-    facts.up.insert(node.node);
+    (lacks_sound_copy(node.last) ? facts.down : facts.up).insert(node.node);
     if (node.last.full_metadata_drives_size() != 0) facts.full.insert(node.node);
     for (const GroupReport& report : node.last.groups()) {
       GroupReport& newest = facts.groups[report.group()];

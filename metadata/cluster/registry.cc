@@ -3,8 +3,17 @@
 #include <algorithm>
 
 #include "metadata/cluster/clocks.h"
+#include "metadata/cluster/copy_checks.h"
 
 namespace gabion::metadata::cluster {
+namespace {
+
+// Earlier releases run no checks.
+bool owes_check(const Heartbeat& heartbeat, std::uint64_t id) {
+  return id != 0 && heartbeat.has_copy_check() && (heartbeat.copy_check().job() != id || !heartbeat.copy_check().finished());
+}
+
+}  // namespace
 
 bool lacks_sound_copy(const Heartbeat& heartbeat) {
   return heartbeat.metadata_copies() == 0 && (heartbeat.metadata_failed() || !heartbeat.failed_copies().empty());
@@ -33,11 +42,13 @@ void Registry::set_state(const ClusterState& state, std::uint64_t version) {
   version_ = version;
   drives_.clear();
   std::map<NodeId, Known> known;
+  const std::uint64_t awaited_check = drain_needs_check(state) ? wanted_copy_check(state) : 0;
   for (const NodeInfo& node : state.nodes()) {
     const auto before = known_.find(NodeId{node.id()});
     const bool waited_for = before != known_.end() && !before->second.out;
     const TimePoint since = waited_for ? before->second.since : clock_.now();
     known[NodeId{node.id()}] = {node.gateway() || node.chunkserver(), node.out(), since};
+    if (!node.draining()) known[NodeId{node.id()}].awaited_check = awaited_check;
   }
   known_ = std::move(known);
   for (const DriveInfo& drive : state.drives()) {
@@ -113,10 +124,12 @@ HeartbeatReply Registry::receive(NodeId node, Heartbeat heartbeat) {
   for (const auto& [other, known] : known_) {
     if (known.out || !up(other)) continue;
     reply.add_up(static_cast<std::uint32_t>(other));
-    if (is_unfit_to_lead(heard_.at(other).last)) continue;
+    const Heartbeat& last = heard_.at(other).last;
+    const bool is_unsound = lacks_sound_copy(last) || owes_check(last, known.awaited_check);
+    if (!is_unsound && is_unfit_to_lead(last)) continue;
     auto& leading = *reply.add_leading();
     leading.set_node(static_cast<std::uint32_t>(other));
-    leading.set_groups(static_cast<std::uint32_t>(heard_.at(other).last.groups_size()));
+    leading.set_groups(is_unsound ? kUnsoundNode : static_cast<std::uint32_t>(last.groups_size()));
   }
   reply.set_movers_ring(settled_ring([](const Heartbeat& last) {
     return last.oldest_move_ring() == 0 ? last.ring_epoch() : std::min(last.ring_epoch(), last.oldest_move_ring());

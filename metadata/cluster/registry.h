@@ -78,6 +78,7 @@ class Registry {
     bool out = false;
     TimePoint since;  // it is one that is waited for: a node that has just joined has not been silent all the time before
     std::vector<DriveId> drives = {};  // that are not out
+    std::uint64_t awaited_check = 0;   // its metadata counts as sound only after this check; 0: none
   };
   bool up(NodeId node) const;            // with the lock held, as the following
   Duration silence(NodeId node) const;

@@ -56,6 +56,7 @@ struct CopyCheck {
     DriveId drive;
     std::string name;
     std::string problem;  // continues "the metadata on NAME"; empty: it is sound, or was repaired
+    bool was_damaged = false;
   };
   std::uint64_t id = 0;
   std::vector<Copy> copies;
@@ -213,6 +214,7 @@ class LocalMetadata final : private SplitHost {
     std::uint64_t id = 0;  // of the latest request; another one ends the pass
     int rest_factor = 0;
     std::set<std::pair<GroupId, std::size_t>> verified;  // by group and drive
+    std::set<std::size_t> damaged;                       // drives, also if repaired since
   };
   bool goes_on(const ScrubPass& pass) const { return !stopped_ && pass.id == requested_check_; }
   void continue_scrub();
@@ -220,8 +222,9 @@ class LocalMetadata final : private SplitHost {
   task<void> check_copies(ScrubPass& pass);
   task<Result<void>> renew_log();
   std::string problem_of(const ScrubPass& pass, std::size_t drive) const;
+  task<void> verify_standby_copies(ScrubPass& pass);
   task<void> verify_copies(ScrubPass& pass);
-  task<bool> verify_copy(const ScrubPass& pass, LocalGroup& group, std::size_t drive);
+  task<bool> verify_copy(ScrubPass& pass, LocalGroup& group, std::size_t drive);
   task<void> replace_damaged_copies();
   std::uint64_t full_below() const;
   std::uint64_t roomy_from() const;

@@ -58,6 +58,7 @@ task<void> LocalMetadata::check_copies(ScrubPass& pass) {
       co_await stopping_.sleep(*options_.clock, kScrubPoll);
     }
     if (!goes_on(pass)) co_return;
+    if (round == 0) co_await verify_standby_copies(pass);
     co_await replace_damaged_copies();
     // First, because afterwards the copies depend on their tables alone. It also repairs those that are known to be damaged.
     const Result<void> renewed = co_await renew_log();
@@ -71,7 +72,7 @@ task<void> LocalMetadata::check_copies(ScrubPass& pass) {
     bool may_improve = !check.error.empty();
     for (std::size_t i = 0; i < drives_.size(); ++i) {
       if (is_released(i)) continue;
-      check.copies.push_back({drives_[i].id, drive_name(i), problem_of(pass, i)});
+      check.copies.push_back({drives_[i].id, drive_name(i), problem_of(pass, i), pass.damaged.contains(i)});
       may_improve = may_improve || (!check.copies.back().problem.empty() && (log_->healthy(i) || log_->suspended(i)));
     }
     if (!may_improve) break;
@@ -99,6 +100,17 @@ std::string LocalMetadata::problem_of(const ScrubPass& pass, std::size_t drive) 
   return {};
 }
 
+// Their renewal may overwrite damage, and so hide a drive that is going bad.
+task<void> LocalMetadata::verify_standby_copies(ScrubPass& pass) {
+  const std::vector<LocalGroup*> open = groups();
+  for (LocalGroup* const group : open) {
+    const auto copies = group->state().status();
+    for (std::size_t drive = 0; drive < copies.size(); ++drive) {
+      if (!copies[drive].primary) co_await verify_copy(pass, *group, drive);
+    }
+  }
+}
+
 task<void> LocalMetadata::verify_copies(ScrubPass& pass) {
   const std::vector<LocalGroup*> open = groups();
   for (LocalGroup* const group : open) {
@@ -116,10 +128,12 @@ task<void> LocalMetadata::verify_copies(ScrubPass& pass) {
   }
 }
 
-task<bool> LocalMetadata::verify_copy(const ScrubPass& pass, LocalGroup& group, std::size_t drive) {
+task<bool> LocalMetadata::verify_copy(ScrubPass& pass, LocalGroup& group, std::size_t drive) {
   StateHost& host = group.state();
   for (std::string last; goes_on(pass) && group.is_open();) {
-    if (const StateCopyStatus copy = host.status()[drive]; copy.has_failed() || copy.suspended || copy.resumed) break;
+    const StateCopyStatus copy = host.status()[drive];
+    if (copy.damaged) pass.damaged.insert(drive);
+    if (copy.has_failed() || copy.suspended || copy.resumed) break;
     const TimePoint began = options_.clock->now();
     const auto table = co_await host.verify_next(drive, last);
     if (table && table->empty()) co_return true;
@@ -129,6 +143,7 @@ task<bool> LocalMetadata::verify_copy(const ScrubPass& pass, LocalGroup& group, 
     } else if (table.error().code == Errc::would_block) {
       co_await stopping_.sleep(*options_.clock, kScrubPoll);
     } else if (table.error().code == Errc::corrupt) {
+      pass.damaged.insert(drive);
       co_await group.note_damage(host, drive, table.error().message);
       if (host.copy_needed()) node_->checkpoint_soon();
       break;

@@ -90,12 +90,12 @@ Result<std::string> RocksStateStorage::verify_next(std::size_t drive, const std:
   const auto open = slots_[drive].store.lock();
   if (open) {
     names = open->tables();
-    if (after.empty() && !names.empty()) TRY_OK(verify_rocks_manifest(full_path(drive, directory)));
   } else if (!current->mark.primary) {
     TRY(names, places_[drive].disk->list(directory));
   }
   std::erase_if(names, [&](const std::string& name) { return (!after.empty() && name >= after) || !name.ends_with(".sst"); });
   if (names.empty()) return std::string();
+  if (after.empty()) TRY_OK(verify_rocks_manifest(full_path(drive, directory)));
   std::string name = std::ranges::max(names);
   const auto verified = verify_and_record(drive, directory, name);
   // A table that is missing but still in use was not removed by compaction.

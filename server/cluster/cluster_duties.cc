@@ -308,7 +308,7 @@ task<void> ClusterDuties::follow(metadata::Metadata::VersionedClusterState curre
   expected_ = expected_drives(current.state, options_.self);
   const std::uint64_t rate = current.state.background().bytes_per_second();
   workers_->core.work_limit.set(rate != 0 ? rate : options_.config.repair_bytes_per_second);
-  if (members_) members_->follow(current.state);
+  if (members_) members_->follow(current.state, current.version);
   if (spread_) spread_->follow(current.state);
   if (gauge_) gauge_->set_policy(metadata::cluster::policy_in_force(current.state));
   if (balancer_) balancer_->wake();
@@ -380,7 +380,7 @@ void ClusterDuties::order(const Orders& orders) {
     }
   }
   if (spread_) spread_->hear(orders.leading);
-  if (members_) members_->hear(orders.up);
+  if (members_) members_->hear(orders);
 }
 
 // To those who go through all that is on this node's drives.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/log.h"
+#include "metadata/cluster/copy_checks.h"
 
 namespace gabion::serve {
 namespace {
@@ -16,29 +17,35 @@ using metadata::cluster::MemberStep;
 
 }  // namespace
 
-void MetadataMembers::follow(const metadata::ClusterState& state) {
+void MetadataMembers::follow(const metadata::ClusterState& state, std::uint64_t version) {
   std::vector<MemberCandidate> nodes;
   for (const metadata::NodeInfo& node : state.nodes()) {
     if (node.metadata()) nodes.push_back({NodeId{node.id()}, false, node.draining() || node.out()});
   }
   const std::lock_guard lock(mutex_);
   nodes_ = std::move(nodes);
+  version_ = version;
+  needs_check_ = metadata::cluster::drain_needs_check(state);
   for (const metadata::RangeInfo& range : state.ranges()) wanted_[range.group()] = metadata::cluster::wanted_members(range);
   for (const metadata::PendingSplit& split : state.splits()) wanted_[split.child()] = wanted_[split.parent()];
   stopping_.wake();
 }
 
-void MetadataMembers::hear(std::vector<NodeId> up) {
+void MetadataMembers::hear(const metadata::cluster::Orders& orders) {
   const std::lock_guard lock(mutex_);
-  up_ = std::move(up);
+  orders_ = orders;
   heard_ = clock_.now();
 }
 
 MemberStep MetadataMembers::next_step(const metadata::raft::GroupStatus& status) const {
   const std::lock_guard lock(mutex_);
   if (!status.leads || nodes_.empty() || !heard_ || clock_.now() - *heard_ > kHeardFor) return {};
+  if (needs_check_ && orders_.reply_version < version_) return {};  // the reply may be from before the drain
   std::vector<MemberCandidate> nodes = nodes_;
-  for (MemberCandidate& node : nodes) node.up = node.node == self_ || std::ranges::count(up_, node.node) != 0;
+  for (MemberCandidate& node : nodes) {
+    node.up = node.node == self_ || std::ranges::count(orders_.up, node.node) != 0;
+    node.unsound = std::ranges::count(orders_.unsound, node.node) != 0;
+  }
   const auto wanted = wanted_.find(status.group);
   return metadata::cluster::next_member_step(self_, status.members, nodes,
                                              wanted == wanted_.end() ? std::vector<NodeId>() : wanted->second);

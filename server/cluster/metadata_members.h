@@ -10,6 +10,7 @@
 
 #include "common/async.h"
 #include "common/stop_flag.h"
+#include "metadata/cluster/agent.h"
 #include "metadata/cluster/members.h"
 
 namespace gabion::serve {
@@ -20,9 +21,9 @@ class MetadataMembers {
   using Groups = std::function<std::vector<metadata::raft::RaftGroup*>()>;
   MetadataMembers(NodeId self, Groups groups, Clock& clock) : self_(self), groups_(std::move(groups)), clock_(clock) {}
 
-  void follow(const metadata::ClusterState& state);
-  // The nodes that are up now, as the leader of group 0 says.
-  void hear(std::vector<NodeId> up);
+  void follow(const metadata::ClusterState& state, std::uint64_t version);
+  // Which nodes are up and sound now, as the leader of group 0 says.
+  void hear(const metadata::cluster::Orders& orders);
   void start(const Executor& executor) { spawn(executor, gate_, "metadata members", run()); }
   task<void> stop() {
     stopping_.set();
@@ -44,7 +45,9 @@ class MetadataMembers {
   // Guarded by mutex_.
   std::vector<metadata::cluster::MemberCandidate> nodes_;  // as the state says
   std::map<metadata::raft::GroupId, std::vector<NodeId>> wanted_;
-  std::vector<NodeId> up_;
+  std::uint64_t version_ = 0;      // of the state
+  bool needs_check_ = false;       // see drain_needs_check()
+  metadata::cluster::Orders orders_;
   std::optional<TimePoint> heard_;
 };
 

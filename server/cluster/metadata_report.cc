@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "metadata/cluster/copy_checks.h"
 #include "metadata/cluster/layout.h"
 
 namespace gabion::serve {
@@ -35,7 +36,9 @@ metadata::cluster::CopyCheckReport copy_check_report(NodeId node, const metadata
     return !expected.drives.empty() && std::ranges::none_of(expected.drives, is_same);
   });
   for (const metadata::CopyCheck::Copy& copy : check.copies) {
-    if (!copy.problem.empty()) report.add_problems(fmt::format("the metadata on {} {}", copy.name, copy.problem));
+    if (copy.problem.empty() && !copy.was_damaged) continue;
+    const std::string_view finding = copy.problem.empty() ? metadata::cluster::kCopyRepaired : std::string_view(copy.problem);
+    report.add_problems(fmt::format("the metadata on {} {}", copy.name, finding));
   }
   const bool has_dedicated = std::ranges::any_of(expected.drives, &metadata::DriveInfo::metadata_only);
   for (const metadata::DriveInfo& info : expected.drives) {

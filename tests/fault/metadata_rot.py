@@ -20,12 +20,16 @@ SECTOR = 4 * KIB
 
 
 def scrub(server, *problems):
-    """Runs a scrub, which must name exactly these problems."""
+    """Runs a scrub, which must name exactly these problems. Returns what it says about repaired copies."""
     done = admin(server, "scrub", "start", f"--wait={PATIENCE}", code=JOB_FAILED if problems else 0)
     named = json.loads(Admin(server).run("--json", "scrub", "status"))["job"]["findings"]["metadataProblems"]
-    check_equal(len(named), len(problems), f"the number of problems in {named}")
+    repaired = [finding for finding in named if finding.endswith("has been repaired")]
+    check_equal(len(named) - len(repaired), len(problems), f"the number of problems in {named}")
     for problem in problems:
         check(problem in done.stderr, f"the scrub does not say {problem!r}: {done.stderr}")
+    for finding in repaired:
+        check(finding in done.stdout + done.stderr, f"the scrub does not say {finding!r}: {done}")
+    return repaired
 
 
 def overwrite(drive, pattern):
@@ -94,7 +98,10 @@ def scrub_repairs(directory, copy, damages):
     scrub(server)  # all copies have the result, so no checkpoint drops the damaged table unseen
     for damage in damages:
         damage(damaged)
-        scrub(server)
+        repaired = scrub(server)
+        if damage is not DAMAGES["missing-table"]:  # the renewal of a standby copy adds whatever it lacks
+            check_equal(repaired, [f"the metadata on n1/{damaged.name} was damaged and has been repaired"], "the findings")
+    check_equal(scrub(server), [], "the findings of the next scrub")
     server.wait_log(REPLACED)
     check_serves_without(server, ledger, drives)
 

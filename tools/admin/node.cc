@@ -40,7 +40,10 @@ std::size_t groups_with(const boost::json::object& body, const std::string& node
 }
 
 // A node that has given everything away may still be about to leave the metadata's groups, and cannot be removed before.
-int wait_until_it_left(Session& session, const std::string& node) {
+// The nodes that stay may find damage meanwhile, which the plan of the same change then reports.
+int wait_until_it_left(Session& session, const std::string& node, const boost::json::object& change) {
+  constexpr Duration kPlanInterval = std::chrono::seconds(5);
+  TimePoint planned = session.clock.now();
   Followed followed;
   followed.path = "raft";
   followed.what = node + "'s removal from the metadata groups";
@@ -48,9 +51,15 @@ int wait_until_it_left(Session& session, const std::string& node) {
   followed.line = [node](const boost::json::object& body) {
     return fmt::format("{} is a member of {} metadata groups", node, groups_with(body, node));
   };
-  followed.end = [node](const boost::json::object& body) -> std::optional<int> {
-    if (groups_with(body, node) != 0) return std::nullopt;
-    return static_cast<int>(Exit::ok);
+  followed.end = [&](const boost::json::object& body) -> std::optional<int> {
+    if (groups_with(body, node) == 0) return static_cast<int>(Exit::ok);
+    if (session.clock.now() - planned < kPlanInterval) return std::nullopt;
+    planned = session.clock.now();
+    boost::json::object request;
+    request["change"] = change;
+    const Answer plan = session.client.post("plans", request);
+    const bool is_blocked = plan.exit == Exit::refused && plan.message.starts_with("no sound copy");
+    return is_blocked ? std::optional(session.fail(plan)) : std::nullopt;
   };
   return follow(session, followed);
 }
@@ -88,10 +97,10 @@ int node_change(Session& session, Verb verb, const std::string& node) {
     change["allowFewerVoters"] = true;
     command += " --allow-fewer-voters";
   }
-  const int ended = make_change(session, std::move(change), command);
+  const int ended = make_change(session, change, command);
   const bool leaves = verb == Verb::drain || verb == Verb::give_up;
   const bool waits = leaves && session.options.wait && !session.options.dry_run;
-  return waits && ended == static_cast<int>(Exit::ok) ? wait_until_it_left(session, node) : ended;
+  return waits && ended == static_cast<int>(Exit::ok) ? wait_until_it_left(session, node, change) : ended;
 }
 
 int node_maintenance(Session& session, const std::string& node, std::uint64_t seconds) {

@@ -37,7 +37,8 @@ int end_of(Session& session, const boost::json::object& job) {
     return session.fail(Exit::job_failed, fmt::format("{0} is done, but {1}; see: gabion admin job show {0}", name,
                                                       what_failed(job)));
   }
-  session.note(fmt::format("{} is done\n", name));
+  const std::string findings = text_of(object_of(job, "findings"), "summary");
+  session.note(fmt::format("{} is done{}{}\n", name, findings.empty() ? "" : "; ", findings));
   return static_cast<int>(Exit::ok);
 }
 

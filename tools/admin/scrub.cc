@@ -22,7 +22,8 @@ std::string finding_lines(const boost::json::object& job) {
 
 std::string scrub_result(const boost::json::object& job) {
   const auto& findings = object_of(job, "findings");
-  const bool only_bad = number_of(job, "failedBlocks") == number_of(findings, "badShards");
+  const bool only_bad =
+      number_of(job, "failedBlocks") == number_of(findings, "badShards") && list_of(findings, "metadataProblems").empty();
   std::string out = job.contains("findings") && !only_bad ? text_of(findings, "summary")
                                                           : fmt::format("{} bad", number_of(job, "failedBlocks"));
   if (!flag_of(job, "deep") || !job.contains("findings")) return out;

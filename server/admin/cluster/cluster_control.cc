@@ -300,6 +300,7 @@ PlanFacts NodeClusterControl::facts(const ClusterState& state, std::uint64_t ver
   }
   for (const NodeReport& report : options_.reports()) {
     if (report.up) out.up.push_back(report.node);
+    if (report.up && report.lacks_sound_copy) out.unsound.push_back(report.node);
     for (const DriveReport& drive : report.drives) {
       out.facts.stored_bytes += drive.used;
       out.capacities.emplace_back(drive.id, drive.capacity);

@@ -238,10 +238,44 @@ void warn_of_class(const cluster::Plan& plan, const PlanFacts& facts, std::uint6
                                  format_size(most), format_size(capacity)));
 }
 
+// The nodes that can become voters.
+std::vector<NodeId> sound_nodes(const PlanFacts& facts) {
+  std::vector<NodeId> sound = facts.up;
+  std::erase_if(sound, [&](NodeId node) { return std::ranges::count(facts.unsound, node) != 0; });
+  return sound;
+}
+
+// Rejects a drain that would never end, because next_member_step() does not leave a group to damaged nodes.
+Result<void> check_sound_voters(const ClusterState& after, NodeId drained, const PlanFacts& facts) {
+  std::vector<NodeId> damaged;
+  std::vector<std::string> names;
+  bool has_heir = false;
+  for (const metadata::NodeInfo& node : after.nodes()) {
+    if (!node.metadata() || node.draining() || node.out()) continue;
+    if (std::ranges::count(facts.unsound, NodeId{node.id()}) == 0) has_heir = true;
+    else names.push_back(to_string(damaged.emplace_back(NodeId{node.id()})));
+  }
+  const auto depends_on_damaged = [&](const RaftGroupView& group) {
+    if (std::ranges::count(group.members, drained, &RaftMemberView::node) == 0) return false;
+    if (!has_heir) return true;
+    if (std::ranges::count(facts.unsound, drained) != 0) return false;
+    const auto votes = std::ranges::count_if(group.members, [&](const RaftMemberView& member) {
+      return member.role == RaftRole::voter && std::ranges::count(damaged, member.node) != 0;
+    });
+    return 2 * static_cast<std::size_t>(votes) >= settled_voters(after, {group}, sound_nodes(facts));
+  };
+  if (damaged.empty() || std::ranges::none_of(facts.groups, depends_on_damaged)) return {};
+  return Error(Errc::denied, fmt::format("no sound copy of the metadata is on {0}, so the cluster still needs {1}: keep or "
+                                         "undrain {1}, and first drain {0}; see: gabion admin health",
+                                         fmt::join(names, ", "), to_string(drained)));
+}
+
 // A node that is given up is lost already: the plan says what that means, and does not stand in the way of the recovery.
 Result<void> check_voters(const ClusterState& before, const ClusterState& after, const Change& change, const PlanFacts& facts,
                           std::vector<std::string>& warnings) {
-  const std::size_t now = settled_voters(before, facts.groups, facts.up), left = settled_voters(after, facts.groups, facts.up);
+  if (change.kind == ChangeKind::drain_node) TRY_OK(check_sound_voters(after, change.node, facts));
+  const std::vector<NodeId> sound = sound_nodes(facts);
+  const std::size_t now = settled_voters(before, facts.groups, sound), left = settled_voters(after, facts.groups, sound);
   if (left >= now) return {};
   const std::string effect = fmt::format("the metadata would go from {} voters to {}, and could not survive the loss of {}", now,
                                          left, left == 1 ? "that node" : "either");

@@ -20,6 +20,7 @@ struct PlanFacts {
   std::vector<DriveId> working;          // drives, as their nodes say
   std::vector<DriveId> with_log;         // that hold a working copy of their node's metadata
   std::vector<NodeId> up;                // or not known to be down
+  std::vector<NodeId> unsound;           // up, without a sound copy of the metadata
   std::vector<NodeId> members;           // of any group of the metadata, whatever the state says
   std::vector<RaftGroupView> groups;
   std::vector<std::uint32_t> unknown_groups;  // whose members nobody tells

@@ -5,6 +5,7 @@
 
 #include "common/storage_classes.h"
 #include "metadata/cluster/classes.h"
+#include "metadata/cluster/copy_checks.h"
 #include "metadata/cluster/each_group.h"
 #include "metadata/level.h"
 #include "metadata/tiers.h"
@@ -162,11 +163,12 @@ task<Result<void>> survey_scrub(gateway::data::HealthRecords& records, Context c
       ++reported;
     }
     sum.metadata_problems = job.metadata_problems;
-    const std::uint64_t explained =
-        sum.bad_shards + sum.unread_shards + sum.lost_objects + sum.failed_listings + sum.metadata_problems.size();
+    const auto repaired = static_cast<std::size_t>(std::ranges::count_if(job.metadata_problems, metadata::cluster::is_repaired));
+    const std::size_t named = job.metadata_problems.size() - repaired;
+    const std::uint64_t explained = sum.bad_shards + sum.unread_shards + sum.lost_objects + sum.failed_listings + named;
     if (job.state == JobState::done && job.failed_blocks > explained) {
       sum.metadata_problems.push_back(fmt::format("the leader's log names {} damaged or unchecked copies of the metadata",
-                                                  job.failed_blocks - explained + job.metadata_problems.size()));
+                                                  job.failed_blocks - explained + named));
     }
     if (reported != 0 && reported == job.workers.size()) job.findings = std::move(sum);
   }

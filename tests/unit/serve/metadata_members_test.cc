@@ -16,6 +16,7 @@ constexpr MemberCandidate up(std::uint32_t node) { return {NodeId{node}, true, f
 constexpr MemberCandidate down(std::uint32_t node) { return {NodeId{node}, false, false}; }
 constexpr MemberCandidate leaving(std::uint32_t node) { return {NodeId{node}, true, true}; }
 constexpr MemberCandidate lost(std::uint32_t node) { return {NodeId{node}, false, true}; }
+constexpr MemberCandidate damaged(MemberCandidate node) { return {node.node, node.up, node.leaving, true}; }
 constexpr Member voter(std::uint32_t node) { return {NodeId{node}, MemberRole::voter}; }
 constexpr Member standby(std::uint32_t node) { return {NodeId{node}, MemberRole::standby}; }
 
@@ -54,6 +55,22 @@ TEST_CASE("whoever leaves is replaced first, and then removed") {
 
 TEST_CASE("nobody is removed whom the rest could not do without") {
   CHECK(step({voter(1), voter(2), voter(3)}, {up(1), lost(2), down(3)}) == MemberStep{});
+}
+
+TEST_CASE("a damaged node gets no role, and replaces no sound one") {
+  const std::vector<Member> three{voter(1), voter(2), voter(3)}, four{voter(1), voter(2), voter(3), voter(4)};
+  CHECK(step({voter(1), standby(2)}, {leaving(1), damaged(up(2))}) == MemberStep{});
+  CHECK(step({voter(1), standby(2)}, {damaged(up(1)), leaving(2)}) == MemberStep{});
+  CHECK(step({voter(1), standby(2)}, {leaving(1), damaged(up(2)), up(3)}) == MemberStep{Kind::add, NodeId{3}});
+  CHECK(step(three, {up(1), damaged(up(2)), leaving(3)}) == MemberStep{});
+  CHECK(step(three, {up(1), up(2), leaving(3), damaged(up(4)), up(5)}) == MemberStep{Kind::add, NodeId{5}});
+  CHECK(step(four, {leaving(1), damaged(up(2)), up(3), up(4)}) == MemberStep{Kind::transfer, NodeId{3}});
+}
+
+TEST_CASE("a damaged node can leave, also beside another one") {
+  CHECK(step({voter(1), standby(2)}, {damaged(leaving(1)), up(2)}) == MemberStep{Kind::promote, NodeId{2}});
+  const std::vector<Member> three{voter(1), voter(2), voter(3)};
+  CHECK(step(three, {up(1), damaged(leaving(2)), damaged(up(3))}) == MemberStep{Kind::remove, NodeId{2}});
 }
 
 TEST_CASE("a leader that leaves hands over to a voter that stays and works") {

@@ -1,0 +1,25 @@
+// When the nodes check their copies of the metadata, and how heartbeats and their replies carry the results. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "metadata/records.pb.h"
+
+namespace gabion::metadata::cluster {
+
+// As HeartbeatReply.Leading.groups: no change of members may rely on this node's metadata. Earlier releases take it for a node
+// that leads too many groups to get another.
+inline constexpr std::uint32_t kUnsoundNode = UINT32_MAX;
+
+// Ends those of CopyCheckReport.problems and Job.metadata_problems that do not fail the scrub.
+inline constexpr std::string_view kCopyRepaired = "was damaged and has been repaired";
+inline bool is_repaired(std::string_view problem) { return problem.ends_with(kCopyRepaired); }
+
+// A drain is leaving fewer than three metadata nodes, so unnoticed damage on one of them would stop the cluster.
+bool drain_needs_check(const ClusterState& state);
+
+// The id of the check that every node runs, for a scrub or for such a drain; 0: none.
+std::uint64_t wanted_copy_check(const ClusterState& state);
+
+}  // namespace gabion::metadata::cluster

@@ -1,0 +1,65 @@
+"""A drain never leaves the metadata to a node without a sound copy, whether or not that node has noticed the damage."""
+
+from health import wait_settled
+from ledger import Ledger
+from load import KIB, check_sweep, put_all
+from metadata_rot import DAMAGES, PATIENCE, cluster_with_damage, scrub
+from operator_cli import admin, founder, joiner
+from outcome import check, run_test, wait_until
+from scenario import BUCKET
+
+REFUSED = 5
+
+
+def drain(server, node, code=0):
+    return admin(server, "node", "drain", node, "--allow-fewer-voters", "--yes", f"--wait={PATIENCE}", code=code)
+
+
+def check_refused(server, node, damaged):
+    refusal = drain(server, node, code=REFUSED).stderr
+    check(f"no sound copy of the metadata is on {damaged}" in refusal, f"the refusal: {refusal}")
+
+
+def unnoticed_on_the_standby(directory):
+    first = founder(directory / "n1", 1)
+    second = joiner(first, directory / "n2", 1).start()
+    third = joiner(first, directory / "n3", 2, "--roles", "chunkserver").start()
+    wait_settled(first, healthy=False)
+    wait_until(lambda: "standby" in admin(first, "raft", "status").stdout, PATIENCE, "n2 has a copy")
+    ledger = Ledger(directory / "ledger", 1)
+    check(first.s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
+    put_all(ledger, first.s3(), BUCKET, (2 * KIB,), count=100)
+    scrub(first)
+    DAMAGES["manifest"](second.drives[0])
+    check_refused(first, "n1", damaged="n2")
+    admin(first, "node", "remove", "n1", "--yes", code=REFUSED)
+    admin(first, "node", "undrain", "n1", "--yes", f"--wait={PATIENCE}")
+    admin(first, "node", "drain", "n1", "--dry-run", code=REFUSED)
+    drain(first, "n2")
+    second.kill()
+    check_sweep(ledger, first.s3(), "without the damaged node")
+    for node in (first, third):
+        node.kill()
+
+
+def known_on_a_voter(directory):
+    first, second, third, ledger = cluster_with_damage(directory, "manifest")
+    scrub(first, "is damaged and was not repaired")
+    check_refused(first, "n2", damaged="n3")
+    fourth = joiner(first, directory / "n4", 1).start()
+    drain(first, "n2")
+    drain(first, "n3")
+    for node in (second, third):
+        node.kill()
+    check_sweep(ledger, fourth.s3(), "on the sound nodes")
+    for node in (first, fourth):
+        node.kill()
+
+
+def body(directory):
+    unnoticed_on_the_standby(directory / "standby")
+    known_on_a_voter(directory / "voter")
+
+
+if __name__ == "__main__":
+    run_test(body)
