@@ -1,6 +1,7 @@
 // Finds damaged tables in a copy of the state, and records on its drive that the copy must be replaced.
 #include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
+#include <rocksdb/sst_file_reader.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -26,6 +27,17 @@ Result<void> verify_rocks_manifest(const std::string& path) {
   if (status.ok() && families.size() == kTables) return {};
   return Error(Errc::corrupt,
                "the MANIFEST in " + path + " fails verification: " + (status.ok() ? "it is cut short" : status.ToString()));
+}
+
+// Copies that have each been open use the same names for different tables. Empty: it cannot be read.
+std::string table_identity(const std::string& path) {
+  rocksdb::Options options;
+  options.env = retrying_env();
+  rocksdb::SstFileReader reader(options);
+  if (!reader.Open(path).ok()) return {};
+  const auto properties = reader.GetTableProperties();
+  if (properties == nullptr || properties->db_session_id.empty() || properties->orig_file_number == 0) return {};
+  return fmt::format("{}/{}", properties->db_session_id, properties->orig_file_number);
 }
 
 }  // namespace
@@ -58,6 +70,29 @@ bool RocksStateStorage::has_damaged_table(std::size_t drive, const Current& curr
   if (!verified && verified.error().code == Errc::corrupt) return true;
   forget_damaged_table(drive);
   return false;
+}
+
+// A sound copy takes over instead. The other drive is not locked, as the table is verified after it has arrived.
+Result<void> RocksStateStorage::restore_damaged_table(std::size_t drive, const Current& current) {
+  Disk& disk = *places_[drive].disk;
+  TRY(const std::string name, read_file(disk, root_ + kSuspectFile, kTableNameMax));
+  const std::string directory = directory_path(current.directory), table = directory + "/" + name;
+  const std::string arriving = root_ + "/restored", identity = table_identity(full_path(drive, table));
+  for (std::size_t other = 0; other < places_.size() && !identity.empty(); ++other) {
+    if (other == drive) continue;
+    const auto theirs = load(other);
+    if (!theirs || !*theirs) continue;
+    if (const auto is_marked = is_marked_damaged(other, **theirs); !is_marked || !*is_marked) continue;
+    (void)disk.remove(arriving);  // what a crash has left
+    const bool is_copied = copy_file(other, directory_path((*theirs)->directory) + "/" + name, drive, arriving).has_value();
+    if (!is_copied || !verify_table(full_path(drive, arriving)) || table_identity(full_path(drive, arriving)) != identity)
+      continue;
+    TRY_OK(disk.rename(arriving, table));
+    LOG(warn, "metadata", "a damaged table was restored from another drive", field("path", full_path(drive, table)));
+    return disk.sync_dir(directory);
+  }
+  (void)disk.remove(arriving);
+  return Error(Errc::not_found, "no other drive has this table");
 }
 
 // A file that stays costs one more verification at the next start.

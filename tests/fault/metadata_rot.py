@@ -125,6 +125,20 @@ def scrub_names(directory):
     server.stop()
 
 
+def copies_mend_each_other(directory):
+    first, second = ssds = make_ssds(directory)
+    server, ledger = filled(directory / "server", count=100, sizes=(3 * KIB,), arguments=flag(ssds))
+    scrub(server)
+    scrub(server)
+    flip_table(first, b"manifests")
+    flip_table(second, b"objects")
+    admin(server, "scrub", "start", f"--wait={PATIENCE}", code=JOB_FAILED)
+    server.restart()
+    scrub(server)
+    check_sweep(ledger, server.s3(), "after the restart")
+    server.stop()
+
+
 def cluster_with_damage(directory, damage, *arguments):
     """Three nodes and a ledger. The third node has `arguments`, and has not noticed that its only copy is damaged."""
     first = founder(directory / "n1", 1)
@@ -176,6 +190,7 @@ def leader_makes_way(directory):
 
 
 def body(directory):
+    copies_mend_each_other(directory / "both")
     leader_makes_way(directory / "leader")
     leader_hands_over(directory / "handover")
     unsound_node_does_not_count(directory / "unsound")

@@ -1,12 +1,14 @@
-"""A drain never leaves the metadata to a node without a sound copy, whether or not that node has noticed the damage."""
+"""A drain never leaves the metadata to a node or drive without a sound copy."""
 
 from health import wait_settled
 from ledger import Ledger
 from load import KIB, check_sweep, put_all
+from metadata_copy import flip_table, wait_alarm
+from metadata_drives import flag, make_ssds, mount, unmount
 from metadata_rot import DAMAGES, PATIENCE, cluster_with_damage, scrub
 from operator_cli import admin, founder, joiner
 from outcome import check, run_test, wait_until
-from scenario import BUCKET
+from scenario import BUCKET, filled
 
 REFUSED = 5
 
@@ -20,7 +22,7 @@ def check_refused(server, node, damaged):
     check(f"no sound copy of the metadata is on {damaged}" in refusal, f"the refusal: {refusal}")
 
 
-def unnoticed_on_the_standby(directory):
+def voter_and_standby(directory):
     first = founder(directory / "n1", 1)
     second = joiner(first, directory / "n2", 1).start()
     third = joiner(first, directory / "n3", 2, "--roles", "chunkserver").start()
@@ -30,6 +32,11 @@ def unnoticed_on_the_standby(directory):
     check(first.s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
     put_all(ledger, first.s3(), BUCKET, (2 * KIB,), count=100)
     scrub(first)
+    return first, second, third, ledger
+
+
+def unnoticed_on_the_standby(directory):
+    first, second, third, ledger = voter_and_standby(directory)
     DAMAGES["manifest"](second.drives[0])
     check_refused(first, "n1", damaged="n2")
     admin(first, "node", "remove", "n1", "--yes", code=REFUSED)
@@ -56,7 +63,41 @@ def known_on_a_voter(directory):
         node.kill()
 
 
+def known_on_the_only_voter(directory):
+    first, second, third, ledger = voter_and_standby(directory)
+    DAMAGES["manifest"](first.drives[0])
+    scrub(first, "is damaged and was not repaired")
+    check_refused(first, "n2", damaged="n1")
+    drain(second, "n1")
+    first.kill()
+    check_sweep(ledger, second.s3(), "on the former standby")
+    for node in (second, third):
+        node.kill()
+
+
+def sound_drive_is_away(directory):
+    first, second, spare = make_ssds(directory, 3)
+    server, ledger = filled(directory / "server", count=20, sizes=(3 * KIB,), arguments=flag((first, second)))
+    scrub(server)  # it starts a compaction, which must not meet the damage
+    scrub(server)
+    server.stop()
+    unmount(second)
+    flip_table(first, b"manifests")
+    wait_alarm(server.start(), first, "")
+    replace = ("replace", "n1/ssd2", "--with", spare)
+    for words in (("drain", "n1/ssd2"), replace):
+        refusal = admin(server, "drive", *words, "--yes", code=REFUSED).stderr
+        check("n1/ssd2 may have the only sound copy" in refusal, f"the refusal: {refusal}")
+    admin(server, "drive", *replace, "--accept-data-loss", "--dry-run")
+    server.kill()
+    mount(second)
+    check_sweep(ledger, server.start().s3(), "with the drive back")
+    server.kill()
+
+
 def body(directory):
+    sound_drive_is_away(directory / "drive")
+    known_on_the_only_voter(directory / "sole")
     unnoticed_on_the_standby(directory / "standby")
     known_on_a_voter(directory / "voter")
 

@@ -310,6 +310,43 @@ Result<void> check_metadata_stays(const ClusterState& state, const Change& chang
   return {};
 }
 
+// Of a change to a drive: its name, if it is down and may have a copy that its node needs.
+Result<std::string> drive_with_last_copy(const ClusterState& state, const Change& change, const PlanFacts& facts) {
+  TRY(const DriveId id, find_drive_named(state, change.drive));
+  const metadata::DriveInfo* const drive = cluster::find_drive(state, id);
+  if (drive == nullptr || std::ranges::count(facts.unsound, NodeId{drive->node()}) == 0) return std::string();
+  // Only a data drive itself records whether it has a copy.
+  return std::ranges::count(facts.working, id) == 0 ? cluster::drive_name(*drive) : std::string();
+}
+
+// Of a change to a node: its name, if all other metadata nodes are damaged.
+std::string node_with_last_copy(const ClusterState& state, NodeId id, const PlanFacts& facts) {
+  const auto is_unsound = [&](NodeId node) { return std::ranges::count(facts.unsound, node) != 0; };
+  const metadata::NodeInfo* const node = cluster::find_node(state, id);
+  if (node == nullptr || !node->metadata() || facts.unsound.empty() || is_unsound(id)) return {};
+  const bool has_other = std::ranges::any_of(state.nodes(), [&](const metadata::NodeInfo& other) {
+    return other.metadata() && !other.out() && other.id() != node->id() && !is_unsound(NodeId{other.id()});
+  });
+  return has_other ? std::string() : to_string(id);
+}
+
+// An operator wipes what the cluster has given up.
+Result<void> check_last_copy(const ClusterState& state, const Change& change, const PlanFacts& facts,
+                             std::vector<std::string>& warnings) {
+  const ChangeKind kind = change.kind;
+  const bool is_node = kind == ChangeKind::give_up_node || kind == ChangeKind::remove_node;
+  std::string holder = is_node ? node_with_last_copy(state, change.node, facts) : std::string();
+  if (kind == ChangeKind::drain_drive || kind == ChangeKind::remove_drive || kind == ChangeKind::replace_drive) {
+    TRY(holder, drive_with_last_copy(state, change, facts));
+  }
+  if (holder.empty()) return {};
+  warnings.push_back(fmt::format("{} may have the only sound copy of the metadata, as those in use are damaged", holder));
+  if (change.accept_data_loss) return {};
+  return Error(Errc::denied, fmt::format("{}: {}; if it is lost, use {} with --accept-data-loss", warnings.back(),
+                                         is_node ? "bring it back" : "bring it back and restart its node",
+                                         is_node ? "node give-up" : "drive replace"));
+}
+
 // The share of all objects' bytes that each drive has to store.
 Result<std::map<DriveId, double>> loads_by_drive(const ClusterState& state) {
   TRY(const ring::Ring ring, ring::Ring::decode(state.ring()));
@@ -395,6 +432,7 @@ Result<PlannedChange> plan_change(const ClusterState& state, const Change& chang
   PlannedChange out;
   Plan& plan = out.plan;
   const ClusterState after = cluster::when_narrow(next.state);
+  TRY_OK(check_last_copy(state, change, facts, plan.warnings));
   TRY_OK(check_voters(cluster::when_narrow(state), after, change, facts, plan.warnings));
   if (shrinks(change.kind)) TRY_OK(check_room(next.plan, after, facts, plan.warnings));
   if (change.kind == ChangeKind::remove_drive) TRY_OK(check_metadata_stays(state, change, facts, plan.warnings));

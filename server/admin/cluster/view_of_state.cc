@@ -71,8 +71,9 @@ void add_failed_copies(const NodeReport* report, std::vector<Problem>& problems)
   const std::string action =
       report->lacks_sound_copy
           ? fmt::format(
-                "do not replace a drive of {}, which has no sound copy left; replace the node if the other metadata "
-                "nodes are healthy, or else copy out what is readable and restore a backup on empty drives",
+                "do not replace a drive of {}, which has no sound copy left; if one is down, bring it back and restart; "
+                "otherwise replace the node if the other metadata nodes are healthy, "
+                "or else copy out what is readable and restore a backup on empty drives",
                 node)
           : fmt::format("{} tries to replace the copy every minute; if this warning stays, replace the drive", node);
   for (const FailedCopyReport& copy : report->failed_copies) {
@@ -155,12 +156,13 @@ std::size_t pending_metadata_copies(const ClusterState& state, const metadata::D
   if (!drive.metadata_only() && !has_copy) return 0;
   const StayingDrives staying = staying_drives(state, *report);
   const std::size_t goal = std::clamp<std::size_t>(staying.up, 1, wanted);
-  return goal - std::min(goal, staying.with_copy);
+  return report->lacks_sound_copy ? goal : goal - std::min(goal, staying.with_copy);
 }
 
 void add_stuck_drain(const ClusterState& state, const metadata::DriveInfo& drive, const NodeReport* report,
                      std::vector<Problem>& problems) {
   if (!drive.draining() || report == nullptr || !report->up || report->drives.empty()) return;
+  if (report->lacks_sound_copy) return;  // space is not the cause
   if (pending_metadata_copies(state, drive, report) <= staying_drives(state, *report).with_room) return;
   problems.push_back({Health::warn, "METADATA_DRIVE_FULL",
                       fmt::format("too few drives have room to take the metadata from {}", cluster::drive_name(drive)),
