@@ -178,6 +178,15 @@ struct Rig {
   Gate gate;
 };
 
+struct TwoCopies {
+  const gabion::test::TempDir first, second;
+  const std::unique_ptr<Disk> primary = PosixDisk::open_root(first.path()).value();
+  const std::unique_ptr<Disk> standby = PosixDisk::open_root(second.path()).value();
+  SeededRng rng{1};
+  RocksStates states{{{primary.get(), first.path()}, {standby.get(), second.path()}}, {}, rng};
+  StateStorage& storage = states.of(0);
+};
+
 }  // namespace
 
 TEST_CASE("a state arrives whole, and counts once it is committed") {
@@ -377,12 +386,7 @@ TEST_CASE("a damaged table is not sent to another node, and its owner is told") 
   CHECK_FALSE(rig.source->storage().mark(0).value().value().has_damaged_table);
 }
 
-TEST_CASE("a standby copy's damaged table is replaced, also if a crash prevented the marker") {
-  const gabion::test::TempDir first, second;
-  const auto primary = PosixDisk::open_root(first.path()).value(), standby = PosixDisk::open_root(second.path()).value();
-  SeededRng rng(1);
-  RocksStates states({{primary.get(), first.path()}, {standby.get(), second.path()}}, {}, rng);
-  StateStorage& storage = states.of(0);
+TEST_CASE_METHOD(TwoCopies, "a standby copy's damaged table is replaced, also if a crash prevented the marker") {
   const auto open = storage.open(0).value();
   put(*open, 0, 5000, "new ");
   REQUIRE(open->flush().has_value());
@@ -395,12 +399,7 @@ TEST_CASE("a standby copy's damaged table is replaced, also if a crash prevented
   CHECK(storage.verify_next(1, "").value() == table.filename());
 }
 
-TEST_CASE("a state is copied during compaction, but not with a damaged MANIFEST") {
-  const gabion::test::TempDir first, second;
-  const auto primary = PosixDisk::open_root(first.path()).value(), standby = PosixDisk::open_root(second.path()).value();
-  SeededRng rng(1);
-  RocksStates states({{primary.get(), first.path()}, {standby.get(), second.path()}}, {}, rng);
-  StateStorage& storage = states.of(0);
+TEST_CASE_METHOD(TwoCopies, "a state is copied during compaction, but not with a damaged MANIFEST") {
   const auto open = storage.open(0).value();
   const auto renew = [&]() -> Result<void> { return storage.copy(0, {1}, 1, [] { return true; })[0]; };
   for (int round = 0; round < 30; ++round) {
