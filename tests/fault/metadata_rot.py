@@ -125,17 +125,20 @@ def scrub_names(directory):
     server.stop()
 
 
-def copies_mend_each_other(directory):
+def copies_mend_each_other(directory, reopened):
     first, second = ssds = make_ssds(directory)
     server, ledger = filled(directory / "server", count=100, sizes=(3 * KIB,), arguments=flag(ssds))
     scrub(server)
     scrub(server)
     flip_table(first, b"manifests")
     flip_table(second, b"objects")
-    admin(server, "scrub", "start", f"--wait={PATIENCE}", code=JOB_FAILED)
-    server.restart()
+    if reopened:  # the node moves to the second copy before it knows of the damage there
+        server.kill()
+        sweep(ledger, server.start().s3())
+        admin(server, "scrub", "start", f"--wait={PATIENCE}", code=JOB_FAILED)
+        server.restart()
     scrub(server)
-    check_sweep(ledger, server.s3(), "after the restart")
+    check_sweep(ledger, server.s3(), "after the repair")
     server.stop()
 
 
@@ -190,7 +193,8 @@ def leader_makes_way(directory):
 
 
 def body(directory):
-    copies_mend_each_other(directory / "both")
+    copies_mend_each_other(directory / "both", reopened=False)
+    copies_mend_each_other(directory / "both-reopened", reopened=True)
     leader_makes_way(directory / "leader")
     leader_hands_over(directory / "handover")
     unsound_node_does_not_count(directory / "unsound")

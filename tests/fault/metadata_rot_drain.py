@@ -84,7 +84,7 @@ def sound_drive_is_away(directory):
     unmount(second)
     flip_table(first, b"manifests")
     wait_alarm(server.start(), first, "")
-    replace = ("replace", "n1/ssd2", "--with", spare)
+    replace = ("replace", "n1/ssd2", "--with", str(spare))
     for words in (("drain", "n1/ssd2"), replace):
         refusal = admin(server, "drive", *words, "--yes", code=REFUSED).stderr
         check("n1/ssd2 may have the only sound copy" in refusal, f"the refusal: {refusal}")
