@@ -2,6 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
+#include "common/planted_bugs.h"
 #include "tests/sim/sync/sim_client.h"
 
 namespace gabion::sync::sim {
@@ -42,6 +43,7 @@ struct Crossing {
       if (verb == "mv") side.move(number(side, words[1]), parent, name);
       if (verb == "mkdir") side.create(parent, name, Kind::folder, 0);
       if (verb == "lock") server.locked = number(side, path);
+      if (verb == "old") side.create(parent, name, Kind::file, 1);  // with the first content of d/f
       if (verb != "put") continue;
       if (side.nodes.resolve(path)) {
         side.write(number(side, path), token, Replica::How::in_place);
@@ -166,6 +168,33 @@ TEST_CASE("the name of an open save stays vacant until the save, the user or the
   CHECK(Crossing::paths_of(world.server, kMine) == (end == "save" ? "d/f (conflict" : ""));
 }
 
+TEST_CASE("a save that was taken for a rename is withheld if its file leaves", "[crossing]") {
+  const std::string backup = GENERATE("d/f.bak", "d/f~");
+  // A move by a computer that has not seen the rename arrives as a new file.
+  const std::string theirs =
+      GENERATE("old p/f", "old p/n", "put p/f", "mv d p/d", "mv d/f.bak p/n", "away d/f.bak", "put p/other", "old d/other");
+  if (backup == "d/f~" && theirs.find(".bak") != std::string::npos) return;  // the server lacks an ignored backup
+  const int minutes = GENERATE(0, 6, 600);
+  const bool syncs_between = GENERATE(false, true);
+  CAPTURE(backup, theirs, minutes, syncs_between);
+  Crossing world;
+  world.client.ignored_name = "f~";
+  world.here("mv d/f " + backup);
+  CHECK(world.sync().agrees());
+  world.environment.elapsed += std::chrono::minutes(minutes);
+  world.sync();
+  world.there(theirs);
+  if (syncs_between) world.sync();
+  world.client.kill();
+  world.here(world.client.folder.nodes.resolve("d") != nullptr ? "put d/f" : "mkdir d;put d/f");
+  std::string expected = theirs.ends_with("other") ? "d/f" : "";
+  if (theirs == "mv d p/d" && !syncs_between) expected = "p/d/f";
+  CHECK(world.sync().agrees() == !expected.empty());
+  CHECK(Crossing::paths_of(world.server, kMine) == expected);
+  REQUIRE(world.client.engine().release("d/f"));
+  CHECK(world.sync().agrees());
+}
+
 TEST_CASE("ending the wait for a save does not bring back a file that has left", "[crossing]") {
   Crossing world;
   world.here("mv d/f d/f.bak");
@@ -175,6 +204,9 @@ TEST_CASE("ending the wait for a save does not bring back a file that has left",
   CHECK(world.client.engine().release("d/f").value());
   CHECK(std::ranges::count(world.sync().failures.first, "d/f.bak", &Problem::path) == 1);
   CHECK(Crossing::paths_of(world.server, 1) == "");
+  world.here("put d/f");
+  world.sync();
+  CHECK(Crossing::paths_of(world.server, kMine) == "");
 }
 
 TEST_CASE("work in a folder whose move fails stays on the computer, whatever the reason", "[crossing]") {
@@ -198,7 +230,7 @@ TEST_CASE("work in a folder whose move fails stays on the computer, whatever the
   world.client.kill();
   CHECK(world.sync().agrees());
   CHECK(Crossing::paths_of(world.server, kMine) != "");
-  if (obstacle == "forbid p/n") CHECK(Crossing::paths_of(world.server, kMine).starts_with("p/n/d/"));
+  if (obstacle.starts_with("forbid")) CHECK(Crossing::paths_of(world.server, kMine).starts_with("p/n/d/"));
 }
 
 TEST_CASE("the edit of a file whose move fails reaches no other place", "[crossing]") {
@@ -214,31 +246,70 @@ TEST_CASE("the edit of a file whose move fails reaches no other place", "[crossi
   CHECK(Crossing::paths_of(world.client.folder, kMine) == "p/n/f");
 }
 
-TEST_CASE("a rejected move is undone if it has no work, and can be replaced by another", "[crossing]") {
+TEST_CASE("a refused move waits with all later work until it can be made, or is replaced by another", "[crossing]") {
+  struct Refusal {
+    std::string target, obstacle, removal;
+  };
+  const Refusal refusal = GENERATE(Refusal{"p/d", "mv p d/p", "mv d/p p"}, Refusal{"p/d", "forbid p/d", "forbid none"},
+                                   Refusal{"q", "forbid q", "forbid none"});
+  const std::string work = GENERATE("put {0}/f", "put {0}/new", "mv {0}/f {0}/f~;put {0}/f;rm {0}/f~", "mv s/k {0}/k;put {0}/k");
+  const std::string end = GENERATE_COPY(refusal.target, std::string("d"), std::string("s/d"));
+  CAPTURE(refusal.obstacle, work, end);
   Crossing world;
-  world.there(GENERATE("mv p d/p", "forbid p/d"));
-  world.here("mv d p/d");
+  world.there(refusal.obstacle);
+  const Picture before = world.server.nodes.picture();
+  world.here("mv d " + refusal.target);
   world.client.kill();
-  const bool has_work = GENERATE(false, true);
-  if (has_work) {
-    world.here("put p/d/f");
-    CHECK(!world.sync().agrees());
-    world.here("mv p/d s/d");
+  REQUIRE(std::ranges::count(world.sync().failures.first, refusal.target, &Problem::path) == 1);
+  world.here(fmt::format(fmt::runtime(work), refusal.target));
+  const std::string written = Crossing::paths_of(world.client.folder, kMine);
+  CHECK(!world.sync().agrees());
+  CHECK(world.server.nodes.picture() == before);
+  if (end == refusal.target) {
+    world.there(refusal.removal);
+  } else {
+    world.here(fmt::format("mv {} {}", refusal.target, end));
   }
+  world.environment.elapsed += std::chrono::minutes(5);
   CHECK(world.sync().agrees());
-  CHECK(Crossing::paths_of(world.server, 2) == (has_work ? "s/d/g" : "d/g"));
+  CHECK(Crossing::paths_of(world.server, kMine) == end + written.substr(refusal.target.size()));
   CHECK(world.client.folder.nodes.picture() == world.server.nodes.picture());
 }
 
-TEST_CASE("a folder with held work is not parked for a name that differs in case", "[crossing]") {
-  Crossing world(Flow::both, true);
-  world.there("mv d s/d;put p/D");
-  world.here("mv d p/d;put p/d/f");
+TEST_CASE("a reader's move is undone", "[crossing]") {
+  Crossing world;
+  world.client.is_reader = true;
+  world.there(GENERATE("", "mv p d/p"));
+  world.here(GENERATE("mv d q", "mv d p/d", "mkdir n;mv d n/d"));
   world.client.kill();
-  const Status status = world.sync();
-  CHECK(std::ranges::count(status.failures.first, "p/D", &Problem::path) == 1);
+  world.sync();
+  CHECK(Crossing::paths_of(world.client.folder, 1) == "d/f");
+}
+
+TEST_CASE("a save keeps its name while its folder waits after two moves", "[crossing]") {
+  const std::string target = GENERATE("p/d", "q");
+  Crossing world;
+  world.there(GENERATE("mv d s/d", "mv d e"));
+  world.here(fmt::format("mv d {0};mv {0}/f {0}/f~;put {0}/f;rm {0}/f~", target));
+  world.client.kill();
+  CHECK(!world.sync().agrees());
+  CHECK(Crossing::paths_of(world.client.folder, kMine) == target + "/f");
   CHECK(Crossing::paths_of(world.server, kMine) == "");
-  CHECK(Crossing::paths_of(world.client.folder, kMine) == "p/d/f");
+}
+
+TEST_CASE("a folder with held work is not parked for a name that differs in case", "[crossing]") {
+  const auto places_of_work = [] {
+    Crossing world(Flow::both, true);
+    world.there("mv d s/d;put p/D");
+    world.here("mv d p/d;put p/d/f");
+    world.client.kill();
+    const bool is_listed = std::ranges::count(world.sync().failures.first, "p/D", &Problem::path) == 1;
+    return fmt::format("{}|{}|{}", Crossing::paths_of(world.client.folder, kMine), Crossing::paths_of(world.server, kMine),
+                       is_listed);
+  };
+  CHECK(places_of_work() == "p/d/f||true");
+  const PlantedBug bug(Bug::sync_move_takes_edit);
+  CHECK(places_of_work() == "s/d/f|s/d/f|false");
 }
 
 TEST_CASE("a swap leaves a colleague's edit its name", "[crossing]") {
