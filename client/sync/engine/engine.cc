@@ -8,6 +8,7 @@
 #include "client/sync/engine/approvals.h"
 #include "client/sync/engine/carried_work.h"
 #include "client/sync/engine/explain.h"
+#include "client/sync/engine/move_rule.h"
 #include "client/sync/engine/remote_observer.h"
 #include "client/sync/engine/restore_rule.h"
 #include "client/sync/engine/scheduler.h"
@@ -259,8 +260,13 @@ Result<bool> Engine::release(const std::string& path) {
     release_left_out(parts_->tree, *item);
     parts_->scanner.release_below(item->key);
   }
+  const bool retries_move = item && pushes_move(*item);
+  if (retries_move) {
+    parts_->failures.remove(item->key);
+    parts_->scheduler.request_pass();
+  }
   TRY_OK(parts_->commit());
-  return ends_save || parts_->tree.version() != before;
+  return ends_save || retries_move || parts_->tree.version() != before;
 }
 
 const std::string& Engine::withheld() const { return parts_->scanner.withheld().text(); }

@@ -76,12 +76,8 @@ void Executor::change_state(const Op& op) {
   } else if (op.type == Op::Type::agree_on_content) {
     item.synced = agreed_base(item);
     item.synced->place = op.item->synced->place;
-  } else if (op.type == Op::Type::agree_on_place) {
-    item.synced->place = item.remote->place;
-  } else if (ports_.feed.is_read_only()) {
-    item.synced->place = Place();  // a reader's work is uploaded nowhere, so it may follow
   } else {
-    reject_move(item);
+    item.synced->place = op.type == Op::Type::agree_on_place ? item.remote->place : Place();
   }
   tree_.save(std::move(item));
 }

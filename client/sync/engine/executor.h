@@ -24,6 +24,7 @@ class Executor {
   bool is_busy(Key key) const { return running_.contains(key) || claimed_.contains(key); }
   bool is_idle() const { return running_.empty(); }
   // Whether more jobs may start. Large files have a limit of their own, so that they never keep small work waiting.
+  bool is_reader() const { return ports_.feed.is_read_only(); }
   bool has_room() const;
   bool has_room_for(const Op& op) const;
 
@@ -73,6 +74,7 @@ class Executor {
   Result<> change_folder(const LocalChange& change, Item& item);
   Result<> place_download(Item& item, const std::optional<Seen>& current, const Seen& parent);
   std::string free_name(Side side, const Item& item, Key parent, const std::string& label) const;
+  void note_failure(const Running& job, const Item& item, const FinishedJob& done);
   void finish(const Running& job, const Item& before, JobOutput output);
   // Returns false if the planner is to undo the change.
   bool set_aside_forbidden(const Running& job, const Item& item);

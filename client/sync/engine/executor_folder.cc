@@ -5,6 +5,7 @@
 
 #include "client/sync/engine/carried_work.h"
 #include "client/sync/engine/executor.h"
+#include "client/sync/engine/late_saves.h"
 #include "client/sync/engine/left_out_versions.h"
 #include "client/sync/engine/move_rule.h"
 #include "client/sync/engine/restore_rule.h"
@@ -52,8 +53,8 @@ ItemPtr Executor::leaving_namesake(const Item& item) const {
     const bool leaves = tree_.locate(Side::remote, *other).state != Location::State::included ||
                         (other->remote->place != other->synced->place && other->remote->place != place);
     // Parking would let that work follow the other person's move.
-    const bool has_work = has_unsent_parent(*other) && (is_unsent_file(*other) || has_unsent_contents(tree_, *other));
-    if (leaves && !has_work) found = other;
+    const bool has_work = has_unsent_move(*other) && (is_unsent_file(*other) || has_unsent_contents(tree_, *other));
+    if (leaves && (!has_work || planted(Bug::sync_move_takes_edit))) found = other;
     return !found;
   });
   return found;
@@ -88,6 +89,7 @@ void Executor::prepare_local_change(const Op& op) {
   }
   if (item.local && item.kind == Kind::folder && op.type != Op::Type::delete_locally) scanner_.withhold_below(item.key);
   if (item.kind == Kind::folder && op.type == Op::Type::move_locally) note_carried_work(tree_, item.key);
+  if (item.kind == Kind::folder && has_two_parents(item)) guard_late_saves_in(tree_, item.key, ports_.clock.wall());
   if (takes_rules_away(tree_, op)) scanner_.withhold_below(item.local->place.parent);
   // After a crash, these changes must not look like the user's.
   if (item.synced && (op.type == Op::Type::move_locally || op.type == Op::Type::park || op.type == Op::Type::delete_locally)) {

@@ -217,7 +217,7 @@ bool Executor::collect() {
       continue;
     }
     const bool is_repeated = failures_.find(*item).has_value();
-    failures_.add(*item, done.result.error(), done.is_forbidden);
+    note_failure(job, *item, done);
     const bool sends_no_file = job.action == Job::Action::remove || job.action == Job::Action::move;
     if (done.is_forbidden || (done.result.error().code == Errc::conflict && sends_no_file)) refused_.push_back(done.key);
     if (done.result.error().code != Errc::conflict || !item->local) continue;
@@ -230,6 +230,15 @@ bool Executor::collect() {
     }
   }
   return changed_server;
+}
+
+// A writer's move is never undone, as the work that follows would reach the old place.
+void Executor::note_failure(const Running& job, const Item& item, const FinishedJob& done) {
+  if (!done.is_forbidden || job.action != Job::Action::move || is_reader())
+    return failures_.add(item, done.result.error(), done.is_forbidden);
+  failures_.add(item, {Errc::denied,
+                       "You may not move or rename it like this, so the move and your changes in it wait on this "
+                       "computer. Move it back or elsewhere, or ask for the permission."});
 }
 
 bool Executor::set_aside_forbidden(const Running& job, const Item& item) {

@@ -15,7 +15,7 @@ std::string allowance_setting(const Item& folder) { return "may_carry " + std::t
 std::string moved_over_setting(const Item& file) { return "moved_over " + std::to_string(file.key); }
 
 bool is_move_undecided(const Tree& tree, const Item& folder) {
-  return folder.kind == Kind::folder && has_unsent_parent(folder) && !is_move_contested(folder) &&
+  return folder.kind == Kind::folder && has_two_parents(folder) && has_unsent_move(folder) && !is_move_contested(folder) &&
          tree.store().setting(allowance_setting(folder)) != folder.remote->revision;
 }
 
@@ -29,23 +29,42 @@ bool was_removed_from(const Tree& tree, const Item& item, Key folder) {
 }
 
 bool is_moved_by_user(const Item& item) {
-  return has_two_parents(item) && item.synced->place.parent != 0 && item.local->place.parent != item.synced->place.parent;
+  if (!item.synced || !item.local || !item.remote || item.synced->place.parent == 0) return false;
+  const Place &place = item.local->place, &base = item.synced->place;
+  if (item.kind == Kind::folder) return place != base && place != item.remote->place;
+  return has_two_parents(item) && place.parent != base.parent;
 }
 
 }  // namespace
 
-bool has_unsent_parent(const Item& item) { return item.is_moved_by_restore || is_moved_by_user(item); }
-
-bool is_move_contested(const Item& item) { return has_unsent_parent(item) && item.remote->place != item.synced->place; }
-
-void reject_move(Item& item) { item.synced->place = {is_moved_by_user(item) ? item.synced->place.parent : 0, {}}; }
-
-bool is_move_rejected(const Item& item) {
-  return item.synced && item.remote && item.synced->place == Place{item.remote->place.parent, {}};
+bool pushes_move(const Item& item) {
+  return item.synced && item.remote && item.local && item.remote->place == item.synced->place &&
+         item.local->place != item.remote->place;
 }
 
-void retry_rejected_move(Item& item) {
-  if (is_move_rejected(item)) item.synced->place = item.remote->place;
+bool has_unsent_move(const Item& item) { return item.is_moved_by_restore || is_moved_by_user(item); }
+
+bool is_move_contested(const Item& item) { return has_unsent_move(item) && item.remote->place != item.synced->place; }
+
+bool is_in_contested_folder(const Tree& tree, const Item& item) {
+  const auto folders = tree.ancestors(Side::local, item).value_or(std::vector<ItemPtr>());
+  return std::ranges::any_of(folders, [](const ItemPtr& each) { return is_moved_by_user(*each) && is_move_contested(*each); });
+}
+
+bool closes_cycle(const Tree& tree, const Item& folder) {
+  if (folder.kind != Kind::folder || !pushes_move(folder) || !has_two_parents(folder)) return false;
+  Key key = folder.local->place.parent;
+  for (std::set<Key> visited; key != folder.key && visited.insert(key).second;) {
+    const ItemPtr above = tree.get(key);
+    if (!above || (!above->local && !above->remote)) break;
+    key = place_on(!above->remote || pushes_move(*above) ? Side::local : Side::remote, *above).parent;
+  }
+  return key == folder.key;
+}
+
+bool is_move_blocked(const Tree& tree, const Item& item) {
+  const ItemPtr folder = pushes_move(item) ? tree.get(item.local->place.parent) : nullptr;
+  return (folder && folder->local && folder->local->is_refused) || closes_cycle(tree, item);
 }
 
 bool is_overruled_move(const Tree& tree, const Item& file) {
@@ -56,14 +75,14 @@ bool is_overruled_move(const Tree& tree, const Item& file) {
 
 bool upload_awaits_move(const Tree& tree, const Item& file) {
   const auto folders = tree.ancestors(Side::local, file).value_or(std::vector<ItemPtr>());
-  return has_unsent_parent(file) || std::ranges::any_of(folders, [](const ItemPtr& each) { return has_unsent_parent(*each); });
+  return has_unsent_move(file) || std::ranges::any_of(folders, [](const ItemPtr& each) { return has_unsent_move(*each); });
 }
 
 bool move_awaits_move(const Tree& tree, const Item& item) {
   const auto folders = tree.ancestors(Side::local, item).value_or(std::vector<ItemPtr>());
   return std::ranges::any_of(folders, [&](const ItemPtr& folder) {
     // If one contains the other on the server, the folder's move may be waiting for this one.
-    return has_unsent_parent(*folder) && !tree.is_within(Side::remote, item.key, folder->key) &&
+    return has_unsent_move(*folder) && !tree.is_within(Side::remote, item.key, folder->key) &&
            !tree.is_within(Side::remote, folder->key, item.key);
   });
 }
@@ -94,7 +113,7 @@ bool blocks_move(const Tree& tree, const Item& item) {
 }
 
 void allow_move(Tree& tree, const Item& item) {
-  const bool follows = item.kind == Kind::folder && is_move_contested(item);
+  const bool follows = item.kind == Kind::folder && (is_move_contested(item) || closes_cycle(tree, item));
   if (!follows && !carries_removed_item(tree, item)) return;
   Item folder = item;
   folder.is_moved_by_restore = false;

@@ -1,20 +1,23 @@
-// A folder decides who can read what is in it. So nothing is sent into a folder, or a file, that the server has in another folder
-// than the one in which the user has put it.
+// An item's path decides who can read it. So nothing is sent into a folder, or a file, that the server has in another place than
+// the one in which the user has put it. A move that cannot be made stays pending.
 #pragma once
 
 #include "client/sync/engine/tree.h"
 
 namespace gabion::sync {
 
-// Whether the user has put it into another folder, where the server does not have it, or a restore has undone that.
-bool has_unsent_parent(const Item& item);
-// Whether the server has also moved or renamed it, or the move is rejected.
+// Whether the item's move on this computer is still to be made on the server.
+bool pushes_move(const Item& item);
+// Whether the user has put it into another folder, or renamed the folder, and the server lacks that, or a restore has undone it.
+bool has_unsent_move(const Item& item);
+// Whether the server has also moved or renamed it.
 bool is_move_contested(const Item& item);
-// Lets the server's place win over a move that cannot be made, whatever the reason. The merge base keeps its folder and loses its
-// name, so the move counts as contested until it is undone. The caller saves the item.
-void reject_move(Item& item);
-bool is_move_rejected(const Item& item);
-void retry_rejected_move(Item& item);
+// Whether the user and the server have both moved a folder above it.
+bool is_in_contested_folder(const Tree& tree, const Item& item);
+// Whether the moves of both sides together would put the folder that the user has moved into itself.
+bool closes_cycle(const Tree& tree, const Item& folder);
+// Whether its move does that, or leads into a new folder that the server has refused.
+bool is_move_blocked(const Tree& tree, const Item& item);
 // Whether the user has moved the file, but the server's place for it wins. Then it replaces nothing.
 bool is_overruled_move(const Tree& tree, const Item& file);
 
@@ -30,7 +33,7 @@ bool has_unsent_contents(const Tree& tree, const Item& folder);
 bool carries_removed_item(const Tree& tree, const Item& folder);
 // Whether it is such an item. It is not merged until the user decides, as nothing would show the removal afterwards.
 bool blocks_move(const Tree& tree, const Item& item);
-// The user's decision: the folder follows the server's move, or carries those items.
+// The user's decision: the folder goes where the server has it, or carries those items.
 void allow_move(Tree& tree, const Item& item);
 
 // Whether the server has it, or a folder above it, in another folder than this computer has seen.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/late_saves.h"
 #include "client/sync/names.h"
 #include "common/aside_name.h"
 #include "common/encoding.h"
@@ -86,7 +87,10 @@ void OpenSaves::hide(Key folder, const std::vector<Entry>& entries, std::vector<
     if (name.empty()) return false;
     const auto [save, is_new] = saves_.try_emplace({folder, name}, Save{Stage::hidden, clock_.wall(), {}});
     if (is_new) ++version_;
-    if (save->second.stage != Stage::hidden) return false;
+    if (save->second.stage != Stage::hidden) {
+      if (const ItemPtr file = tree_.at(Side::local, {folder, name})) expect_late_save(tree_, *file, clock_.wall());
+      return false;
+    }
     save->second.backup = entry->name;
     hidden.insert({name, entry->name});  // an earlier backup may have had that name
     return true;

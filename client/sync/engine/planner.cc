@@ -28,17 +28,12 @@ bool remote_edited(const Item& item) { return is_edited(Side::remote, item); }
 
 bool remote_moved(const Item& item) { return item.remote->place != item.synced->place; }
 
-// Whether the item's move on this computer is still to be made on the server.
-bool pushes_move(const Item& item) {
-  return item.synced && item.remote && item.local && !remote_moved(item) && item.local->place != item.remote->place;
-}
-
 // The user has moved a file that has a backup's name on the server. The program that is saving it will delete that backup.
 bool is_moved_during_save(const Item& item) {
   if (item.kind != Kind::file || !item.remote || !item.sent.empty() || !is_displaced(Side::local, item)) return false;
   const Place& was = item.synced->place;
   const auto is_aside = [&](const Place& place) { return place.parent == was.parent && is_aside_name(was.name, place.name); };
-  return !was.name.empty() && is_aside(item.remote->place) && !is_aside(item.local->place);
+  return is_aside(item.remote->place) && !is_aside(item.local->place);
 }
 
 Op left_on_server(const ItemPtr& item) {
@@ -335,11 +330,6 @@ class Planner : PlanChecks {
     }
     if (!has_unsent_contents(tree_, *item)) return {Type::rest, item};
     if (item->is_moved_by_restore) return held_after_restore(item);
-    if (is_move_rejected(*item)) {
-      return {Type::refused, item, nullptr,
-              "Someone else has moved its new folder into it, or you may not move it there, so your changes in it stay on this "
-              "computer. Move it elsewhere, or let them follow it back with: gabion-sync include PATH"};
-    }
     return {
         Type::refused, item, nullptr,
         "Someone else has moved or renamed it too, so your changes in it stay on this computer. Move them out of it, or let them "
@@ -348,7 +338,7 @@ class Planner : PlanChecks {
 
   // Parking erases the record of the user's move, so the work that it protects is settled first.
   Op park_for(const ItemPtr& item, const ItemPtr& obstacle, Key folder) const {
-    if (has_unsent_parent(*obstacle) && !is_move_contested(*obstacle)) return {Type::forget_place, obstacle};
+    if (has_unsent_move(*obstacle) && !is_move_contested(*obstacle)) return {Type::wait, item};
     const Op contest = keep_work_in_place(obstacle);
     if (contest.type == Type::rest) return {Type::park, obstacle, tree_.get(folder)};
     return is_active(contest) ? contest : Op{Type::wait, item};
@@ -371,7 +361,14 @@ class Planner : PlanChecks {
       return {Type::unsyncable, item, nullptr, "It was moved to a path that is excluded from the sync."};
     if (Op refusal = check_local_path(item, here); refusal.type != Type::rest) return refusal;
     const Place& target = item->local->place;
-    if (is_in_refused_folder(*item)) return {Type::forget_place, item};
+    if (is_move_blocked(tree_, *item)) {
+      return {Type::refused, item, nullptr,
+              closes_cycle(tree_, *item)
+                  ? "Someone else has moved its new folder into it, so the move and your changes in it wait on this computer. "
+                    "Move it elsewhere, or let it go back with them: gabion-sync include PATH"
+                  : "You may not create its new folder, so the move and your changes in it wait on this computer. Move it back "
+                    "or elsewhere, or try again with: gabion-sync include PATH"};
+    }
     if (is_in_moved_away_folder(*item)) {
       return {Type::refused, item, nullptr,
               "You moved it into a folder that has gone to another disk or place, so the server keeps it in its old place. Move "
@@ -384,14 +381,7 @@ class Planner : PlanChecks {
           "or go ahead with: gabion-sync include PATH"};
     }
     if (!is_on_both_sides(target.parent) || move_awaits_move(tree_, *item)) return {Type::wait, item};
-    if (tree_.is_within(Side::remote, target.parent, item->key)) {
-      // On the server the target is still inside the item. If no local move will change that, the two sides' moves form a cycle.
-      for (ItemPtr above = tree_.get(target.parent); above && above->key != item->key;
-           above = tree_.get(above->remote->place.parent)) {
-        if (pushes_move(*above)) return {Type::wait, item};
-      }
-      return {Type::forget_place, item};
-    }
+    if (tree_.is_within(Side::remote, target.parent, item->key)) return {Type::wait, item};  // for the target's own move
     const ItemPtr occupant = tree_.at(Side::remote, target);
     return occupant ? free_remote_name(item, occupant) : Op{Type::move_remotely, item};
   }
@@ -403,7 +393,7 @@ class Planner : PlanChecks {
       // Here the target is inside the item, so one of the folders between them is not where the server has it.
       for (ItemPtr above = tree_.get(target.parent); above && above->key != item->key;
            above = tree_.get(above->local->place.parent)) {
-        if (above->synced && above->remote && above->remote->place != above->local->place) return park_for(item, above, kRoot);
+        if (has_two_parents(*above)) return park_for(item, above, kRoot);
       }
       return {Type::wait, item};
     }
@@ -431,7 +421,7 @@ class Planner : PlanChecks {
     }
     // A colleague's edit must not be left under a temporary name.
     if (is_active(keep_edit_out_of_move(occupant))) return {Type::wait, item};
-    const bool is_stuck = pushes_move(*occupant) && tree_.path(Side::local, *occupant) &&
+    const bool is_stuck = pushes_move(*occupant) && !is_move_blocked(tree_, *occupant) && tree_.path(Side::local, *occupant) &&
                           !can_move(Side::remote, *occupant, occupant->local->place);
     // What a deleted folder still contains may be waiting to move into the item.
     const bool is_replaced_folder =
@@ -445,6 +435,8 @@ class Planner : PlanChecks {
     if (occupant->kind == Kind::other) {
       return {Type::unsyncable, item, nullptr, "An entry that is not synced has its name on this computer."};
     }
+    // While the folder waits, each save would be put aside for the old version.
+    if (!occupant->synced && occupant->kind == Kind::file && is_in_contested_folder(tree_, *occupant)) return {Type::wait, item};
     if (!occupant->synced) return {Type::rename_conflict, occupant};
     if (const ItemPtr saved = saved_over(*occupant)) return {Type::keep_name, occupant, saved};
     const Op parking = park_for(item, occupant, occupant->local->place.parent);

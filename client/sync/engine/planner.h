@@ -24,7 +24,7 @@ struct Op {
     // Changes of the state alone
     agree_on_place,
     agree_on_content,
-    forget_place,  // of the merge base, so that the server's place wins: see reject_move()
+    forget_place,  // of the merge base, so that the server's place wins
     expire_sent,
     refuse,         // like its folder: see Local::is_refused
     leave_behind,   // as unsync, but see Local::is_moved_away

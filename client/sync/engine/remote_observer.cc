@@ -7,6 +7,7 @@
 #include "client/sync/engine/deletion_rule.h"
 #include "client/sync/engine/departure_rule.h"
 #include "client/sync/engine/disk_lineage.h"
+#include "client/sync/engine/late_saves.h"
 #include "client/sync/engine/left_out_versions.h"
 #include "client/sync/engine/move_rule.h"
 #include "client/sync/engine/restore_rule.h"
@@ -443,6 +444,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
     if (item.local) item.local->is_moved_away = has_left && !planted(Bug::sync_ignore_moved_away);
     if (node.moved_away) note_moved_away(tree_, item);
     if (is_overtaken(item)) note_unknown_fate(item);
+    if (has_left && !is_own && flow_ != Flow::add) guard_late_saves_in(tree_, item.key, clock_.wall());
     if (has_left) note_departing_version(item);
     item.remote.reset();
     item.sent.clear();
@@ -482,6 +484,7 @@ void RemoteObserver::apply(const RemoteNode& node) {
   const bool departs = item.synced && item.synced->place.parent != parent && (is_filed || !item.remote);
   const Key key = item.key;
   item.remote = std::move(remote);
+  if ((departs || !known) && item.kind == Kind::file && flow_ != Flow::add) guard_late_saves_like(tree_, item, clock_.wall());
   tree_.save(std::move(item));
   if (departs && flow_ != Flow::add && !is_foreign_) note_departure(tree_, key, clock_.wall());
   if (is_filed) note_filing(tree_, key);

@@ -125,11 +125,6 @@ void Scanner::withhold_below(Key folder) {
 }
 
 void Scanner::release_below(Key key) {
-  // Including a refused folder asks for another attempt, not for what was moved into it to go back.
-  tree_.edit_below(Side::local, key, [&](Item& item) {
-    const ItemPtr folder = tree_.get(item.local->place.parent);
-    if (folder && folder->local->is_refused) retry_rejected_move(item);
-  });
   const auto allow = [](Item& item) { item.local->is_refused = item.local->is_moved_away = false; };
   tree_.edit_below(Side::local, key, allow);
   tree_.for_below(Side::local, key, [&](const Item& item) { allow_move(tree_, item); });
@@ -416,7 +411,6 @@ void Scanner::note_move(Item& item, const Place& place) {
   if (former.parent == kMissing) former.parent = item.local->former_parent;
   if (former == place) return;
   item.local->is_refused = false;
-  retry_rejected_move(item);
   // Without a merge base, a folder will not show that it was moved.
   if (!item.synced) spare_below(tree_, Side::local, item.key);
   // The client stopped before it could remove the entry, so the move is the user's.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/move_rule.h"
 #include "client/sync/names.h"
 
 namespace gabion::sync {
@@ -117,7 +118,12 @@ void Scheduler::schedule(Key key, Findings& findings) {
     const ItemPtr item = tree_.get(key);
     if (!item || std::ranges::find(kPlannedQueues, item->queue) == kPlannedQueues.end()) return failures_.remove(key);
     if (item->kind == Kind::file && item->local && !item->synced && !item->remote) guards_.remote.note_arrival(*item->local);
-    if (executor_.is_busy(key) || !dispatch(*item, plan(tree_, item, clock_.wall(), flow_of(*item)), findings)) return;
+    if (executor_.is_busy(key)) return;
+    Op op = plan(tree_, item, clock_.wall(), flow_of(*item));
+    // A reader's move is not kept to be sent later.
+    if (op.type == Op::Type::refused && executor_.is_reader() && is_move_blocked(tree_, *item))
+      op = {Op::Type::forget_place, item};
+    if (!dispatch(*item, op, findings)) return;
   }
 }
 
