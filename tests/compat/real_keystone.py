@@ -93,7 +93,9 @@ def body(directory):
         check_same_file(directory / "back", directory / "cat", "the object in the mapped tenant")
 
         def rights(token):
-            return [Account(server, f"/v1/AUTH_{project}", token).request(method, "photos/cat").status for method in ("GET", "DELETE")]
+            account = Account(server, f"/v1/AUTH_{project}", token)
+            wait_until(lambda: account.request("HEAD", "photos/cat").status != 503, 120, "Keystone judges the token", step=1)
+            return [account.request(method, "photos/cat").status for method in ("GET", "DELETE")]
 
         check_equal(rights(keystone.token("reader", "research")), [200, 403], "the reader role")
         check_equal(rights(keystone.admin_token), [401, 401], "a project without a tenant")

@@ -89,8 +89,8 @@ def same_as_minio(directory, broker):
     broker.create("ours")
     minio = Minio(installed(PROGRAMS / "minio"), directory / "minio", broker.minio_environment("theirs")).start()
     source = S3("127.0.0.1", minio.port, MINIO_ROOT)
-    subscribe(source, "photos", f"arn:minio:sqs::theirs:{KIND}")
-    arn = f"arn:gabion:sqs::theirs:{KIND}"
+    arn, minio_arn = f"arn:gabion:sqs::theirs:{KIND}", f"arn:minio:sqs::theirs:{KIND}"
+    subscribe(source, "photos", minio_arn)
     with serving(directory, {"theirs": broker.url("ours")}, "--customer-keys-over-http=yes") as server:
         subscribe(server.s3(), "photos", arn)
         for ours, theirs in zip(messages(server.s3(), "ours"), messages(source, "theirs"), strict=True):
@@ -99,11 +99,11 @@ def same_as_minio(directory, broker):
         target = Target(server)
         target.add_remote("minio", minio.endpoint, MINIO_ROOT)
         done = target.run("start", "minio", "--tenant", "acme", "--wait")
-        check(f"add theirs to events.targets and use {arn}" in done.stdout + done.stderr, f"the import's advice: {done.stdout}")
+        check(f"add theirs to events.targets and use {minio_arn}" in done.stdout, f"the import's advice: {done.stdout}")
         minio.stop()
 
         other = client(server, Admin(server).key("tenant", "create", "other"))
-        subscribe(other, "photos", arn)
+        subscribe(other, "photos", minio_arn)
         other.put("photos", "b", b"1")
         wait_key(broker, "ours", "other:photos/b")
 

@@ -2,9 +2,9 @@
 
 from brokers import subscribe
 from operator_cli import admin, problems, wait_code, wait_code_gone, wait_status
-from outcome import check, run_test
-from server import Server, free_port
-from shifted import DAY, SharedShift
+from outcome import check, check_equal, run_test
+from server import ROOT, Server, free_port
+from shifted import DAY, SharedShift, ShiftedClient
 
 
 def body(directory):
@@ -23,7 +23,8 @@ def body(directory):
         check("default:photos" in problems(status)["EVENTS_LOST"], "the bucket is not named")
         wait_code_gone(server, "EVENTS_FAILING")
         server.restart()
-        server.s3().put("photos", "later", b"2")
+        s3 = ShiftedClient("127.0.0.1", server.port, ROOT, clock.seconds)
+        check_equal(s3.put("photos", "later", b"2").status, 200, "a later upload")
         check("EVENTS_LOST" in problems(wait_code(server, "EVENTS_FAILING")), "a restart has ended the alarm")
         admin(server, "health", "acknowledge", "EVENTS_LOST")
         wait_code_gone(server, "EVENTS_LOST")
