@@ -4,13 +4,14 @@
 
 #include "client/sync/engine/vacated_keys.h"
 #include "client/sync/names.h"
+#include "client/sync/source.h"
 #include "common/encoding.h"
 #include "common/text.h"
 
 namespace gabion::sync {
 namespace {
 
-// Words of the form FILE:FOLDER:NAME:DIGEST:SINCE, the newest first, with the name and the digest in hexadecimal.
+// Words of the form FILE:FOLDER:NAME:DIGEST:SIZE:SINCE, the newest first, with the name and the digest in hexadecimal.
 constexpr const char* kLateSavesSetting = "late_saves";
 constexpr std::size_t kLateSavesMax = 100;
 constexpr WallMicros kLateSaveLifetime = 24 * 3'600'000'000ull;
@@ -19,6 +20,7 @@ struct LateSave {
   Key file = 0;
   Place place;
   std::string digest;
+  std::uint64_t size = 0;
   WallMicros since = 0;
 };
 
@@ -28,11 +30,12 @@ std::vector<LateSave> read_late_saves(const Tree& tree, WallMicros now) {
   for (const std::string_view word : split(words, ' ')) {
     const auto parts = split(word, ':');
     const auto number = [&](std::size_t index) { return parse_u64(parts[index]).value_or(0); };
-    if (parts.size() != 5 || number(4) + kLateSaveLifetime <= now) continue;
+    if (parts.size() != 6 || number(5) + kLateSaveLifetime <= now) continue;
     saves.push_back({static_cast<Key>(number(0)),
                      {static_cast<Key>(number(1)), hex_decode(parts[2]).value_or("")},
                      hex_decode(parts[3]).value_or(""),
-                     number(4)});
+                     number(4),
+                     number(5)});
   }
   return saves;
 }
@@ -49,12 +52,12 @@ void expect_late_save(Tree& tree, const Item& file, WallMicros now) {
   if (file.local->is_moved_away) return note_vacated_by_move(tree.store(), tree.shown_path(file), now);
   if (!file.synced) return;
   std::vector<LateSave> saves = read_late_saves(tree, now);
-  saves.insert(saves.begin(), {file.key, file.local->place, file.synced->digest, now});
+  saves.insert(saves.begin(), {file.key, file.local->place, file.synced->digest, file.local->stamp.size, now});
   if (saves.size() > kLateSavesMax) saves.resize(kLateSavesMax);
   std::string words;
   for (const LateSave& save : saves) {
-    words += fmt::format("{}:{}:{}:{}:{} ", save.file, save.place.parent, hex_encode(as_bytes(save.place.name)),
-                         hex_encode(as_bytes(save.digest)), save.since);
+    words += fmt::format("{}:{}:{}:{}:{}:{} ", save.file, save.place.parent, hex_encode(as_bytes(save.place.name)),
+                         hex_encode(as_bytes(save.digest)), save.size, save.since);
   }
   tree.store().set(kLateSavesSetting, words);
 }
@@ -62,7 +65,8 @@ void expect_late_save(Tree& tree, const Item& file, WallMicros now) {
 void guard_late_saves_like(Tree& tree, const Item& file, WallMicros now) {
   const Remote& remote = *file.remote;
   for (const LateSave& save : read_late_saves(tree, now)) {
-    const bool has_content = remote.size != 0 && !remote.digest.empty() && remote.digest == save.digest;
+    const bool is_unknown = remote.digest.empty() || is_stand_in(remote.digest) || is_stand_in(save.digest);
+    const bool has_content = remote.size != 0 && (is_unknown ? remote.size == save.size : remote.digest == save.digest);
     const bool is_like = file.key == save.file || remote.place.name == save.place.name || has_content;
     if (!is_like || remote.place.parent == save.place.parent) continue;
     guard_vacant_name(tree, save.place, now);
