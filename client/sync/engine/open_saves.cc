@@ -7,6 +7,7 @@
 
 #include "client/sync/engine/deletion_rule.h"
 #include "client/sync/engine/late_saves.h"
+#include "client/sync/engine/move_rule.h"
 #include "client/sync/names.h"
 #include "common/aside_name.h"
 #include "common/encoding.h"
@@ -48,6 +49,8 @@ bool is_save_contested(const Tree& tree, const ItemPtr& file) {
     if (!item->synced) return item->local->is_moved_away || tree.at(Side::remote, item->local->place) != nullptr;
     return !item->remote || item->remote->place != item->synced->place || is_edited(Side::remote, *item);
   };
+  // The first step would reach the server long before the second.
+  if (upload_awaits_move(tree, *file)) return true;
   return is_changed(file) || std::ranges::any_of(tree.ancestors(Side::local, *file).value_or(std::vector<ItemPtr>()), is_changed);
 }
 

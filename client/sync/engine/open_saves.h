@@ -17,7 +17,7 @@ namespace gabion::sync {
 class OpenSaves {
  public:
   static constexpr std::string_view kReason =
-      "It was changed on the server, and a program seems to be saving it here, as it was renamed to a backup name. It waits for "
+      "A program seems to be saving it here, as it was renamed to a backup name, so other changes to it wait for "
       "that save for up to five minutes. If there is none, run: gabion-sync include PATH";
 
   OpenSaves(Tree& tree, const Clock& clock);
@@ -33,7 +33,7 @@ class OpenSaves {
   bool holds(const Item& planned, const Op& op) const;
   // Whether it would put something where the new file is expected.
   bool reserves_target(const Op& op) const;
-  // The files that are being saved, and that the server has changed.
+  // The files that are being saved, and that the server has changed or that wait for a move.
   std::vector<ItemPtr> contested_files() const;
   // When the next of the short waits ends; TimePoint::max() if there is none.
   TimePoint next_review() const { return next_review_; }

@@ -261,7 +261,11 @@ TEST_CASE("a refused move waits with all later work until it can be made, or is 
   world.here("mv d " + refusal.target);
   world.client.kill();
   REQUIRE(std::ranges::count(world.sync().failures.first, refusal.target, &Problem::path) == 1);
-  world.here(fmt::format(fmt::runtime(work), refusal.target));
+  const bool syncs_each_step = GENERATE(false, true);
+  for (const std::string_view step : split(work, ';')) {
+    world.here(fmt::format(fmt::runtime(step), refusal.target));
+    if (syncs_each_step) world.sync();
+  }
   const std::string written = Crossing::paths_of(world.client.folder, kMine);
   CHECK(!world.sync().agrees());
   CHECK(world.server.nodes.picture() == before);
