@@ -76,7 +76,8 @@ task<Result<void>> LocalGroup::open(StateStorage& storage, MirroredLog& log, raf
   StateHost::Options options = options_.state;
   options.storage = &storage;
   options.has_other_voters = [this] {
-    return std::ranges::count(raft().status().members, raft::MemberRole::voter, &raft::Member::role) > 1;
+    // One of two cannot take over without this node's vote.
+    return std::ranges::count(raft().status().members, raft::MemberRole::voter, &raft::Member::role) > 2;
   };
   auto made = std::make_unique<Replica>();
   made->state = std::make_unique<StateHost>(std::move(options));

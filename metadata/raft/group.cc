@@ -360,7 +360,8 @@ task<Result<std::optional<Journal::Cut>>> NodeGroup::make_durable(Keep keep) {
   if (failure_ || !snapshot || snapshot->index > durable) co_return std::optional<Journal::Cut>();
   Journal::Cut cut;
   cut.snapshot = *snapshot;
-  const bool all = keep == Keep::nothing || only_voter_ || sizes_.empty();
+  // A standby that misses the last entries before a restart must not need the whole state, which may be damaged.
+  const bool all = keep == Keep::nothing || (only_voter_ && members_.size() == 1) || sizes_.empty();
   cut.first = all ? snapshot->index + 1 : std::min(first_in_memory_, snapshot->index + 1);
   co_return std::optional<Journal::Cut>(std::move(cut));
 }

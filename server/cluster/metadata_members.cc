@@ -24,6 +24,8 @@ void MetadataMembers::follow(const metadata::ClusterState& state, std::uint64_t 
   }
   const std::lock_guard lock(mutex_);
   nodes_ = std::move(nodes);
+  drains_next_.clear();
+  for (const std::uint32_t node : state.narrowing().drain_nodes()) drains_next_.push_back(NodeId{node});
   version_ = version;
   needs_check_ = metadata::cluster::drain_needs_check(state);
   for (const metadata::RangeInfo& range : state.ranges()) wanted_[range.group()] = metadata::cluster::wanted_members(range);
@@ -41,14 +43,15 @@ MemberStep MetadataMembers::next_step(const metadata::raft::GroupStatus& status)
   const std::lock_guard lock(mutex_);
   if (!status.leads || nodes_.empty() || !heard_ || clock_.now() - *heard_ > kHeardFor) return {};
   if (needs_check_ && orders_.reply_version < version_) return {};  // the reply may be from before the drain
+  const std::vector<NodeId> wanted = wanted_.contains(status.group) ? wanted_.at(status.group) : std::vector<NodeId>();
   std::vector<MemberCandidate> nodes = nodes_;
   for (MemberCandidate& node : nodes) {
     node.up = node.node == self_ || std::ranges::count(orders_.up, node.node) != 0;
     node.unsound = std::ranges::count(orders_.unsound, node.node) != 0;
+    // Re-encoding reads all metadata, and would never end under a damaged leader.
+    if (node.unsound && wanted.empty() && std::ranges::count(drains_next_, node.node) != 0) node.leaving = true;
   }
-  const auto wanted = wanted_.find(status.group);
-  return metadata::cluster::next_member_step(self_, status.members, nodes,
-                                             wanted == wanted_.end() ? std::vector<NodeId>() : wanted->second);
+  return metadata::cluster::next_member_step(self_, status.members, nodes, wanted);
 }
 
 task<void> MetadataMembers::run() {

@@ -47,6 +47,7 @@ class MetadataMembers {
   std::map<metadata::raft::GroupId, std::vector<NodeId>> wanted_;
   std::uint64_t version_ = 0;      // of the state
   bool needs_check_ = false;       // see drain_needs_check()
+  std::vector<NodeId> drains_next_;  // once the data has a narrower code
   metadata::cluster::Orders orders_;
   std::optional<TimePoint> heard_;
 };

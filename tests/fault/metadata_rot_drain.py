@@ -2,8 +2,8 @@
 
 from health import wait_settled
 from ledger import Ledger
-from load import KIB, check_sweep, put_all
-from metadata_copy import flip_table, wait_alarm
+from load import KIB, check_sweep, put_all, sweep
+from metadata_copy import flip_table, state_of, wait_alarm
 from metadata_drives import flag, make_ssds, mount, unmount
 from metadata_rot import DAMAGES, PATIENCE, cluster_with_damage, scrub
 from operator_cli import admin, founder, joiner
@@ -22,17 +22,21 @@ def check_refused(server, node, damaged):
     check(f"no sound copy of the metadata is on {damaged}" in refusal, f"the refusal: {refusal}")
 
 
-def voter_and_standby(directory):
-    first = founder(directory / "n1", 1)
-    second = joiner(first, directory / "n2", 1).start()
-    third = joiner(first, directory / "n3", 2, "--roles", "chunkserver").start()
+def fill_with_standby(first, directory):
     wait_settled(first, healthy=False)
     wait_until(lambda: "standby" in admin(first, "raft", "status").stdout, PATIENCE, "n2 has a copy")
     ledger = Ledger(directory / "ledger", 1)
     check(first.s3().create_bucket(BUCKET).ok, "the bucket cannot be made")
     put_all(ledger, first.s3(), BUCKET, (2 * KIB,), count=100)
     scrub(first)
-    return first, second, third, ledger
+    return ledger
+
+
+def voter_and_standby(directory):
+    first = founder(directory / "n1", 1)
+    second = joiner(first, directory / "n2", 1).start()
+    third = joiner(first, directory / "n3", 2, "--roles", "chunkserver").start()
+    return first, second, third, fill_with_standby(first, directory)
 
 
 def unnoticed_on_the_standby(directory):
@@ -75,6 +79,27 @@ def known_on_the_only_voter(directory):
         node.kill()
 
 
+def restarted_voter_hands_over(directory):
+    """The standby has missed entries, and the drain needs a narrower code."""
+    first = founder(directory / "n1", 3)
+    second = joiner(first, directory / "n2", 3).start()
+    ledger = fill_with_standby(first, directory)
+    scrub(first)  # the compaction that the first one started must not meet the damage
+    second.stop()
+    check(first.s3().create_bucket("missed").ok, "the bucket cannot be made")
+    first.stop()
+    for drive in first.drives:
+        if any(state_of(drive).glob("*/*.sst")):
+            flip_table(drive, b"manifests")
+    first.start()
+    second.start()
+    check(sweep(ledger, first.s3()), "no read has met the damage")
+    check("re-encoded" in drain(second, "n1").stderr, "the drain kept the code")
+    first.kill()
+    check_sweep(ledger, second.s3(), "on the former standby")
+    second.kill()
+
+
 def sound_drive_is_away(directory):
     first, second, spare = make_ssds(directory, 3)
     server, ledger = filled(directory / "server", count=20, sizes=(3 * KIB,), arguments=flag((first, second)))
@@ -98,6 +123,7 @@ def sound_drive_is_away(directory):
 def body(directory):
     sound_drive_is_away(directory / "drive")
     known_on_the_only_voter(directory / "sole")
+    restarted_voter_hands_over(directory / "restarted")
     unnoticed_on_the_standby(directory / "standby")
     known_on_a_voter(directory / "voter")
 
