@@ -72,7 +72,7 @@ bool RocksStateStorage::has_damaged_table(std::size_t drive, const Current& curr
   return false;
 }
 
-// A sound copy takes over instead. The other drive is not locked, as the table is verified after it has arrived.
+// The other drive is not locked, as the table is verified after it has arrived.
 Result<void> RocksStateStorage::restore_damaged_table(std::size_t drive, const Current& current) {
   Disk& disk = *places_[drive].disk;
   TRY(const std::string name, read_file(disk, root_ + kSuspectFile, kTableNameMax));
@@ -82,7 +82,6 @@ Result<void> RocksStateStorage::restore_damaged_table(std::size_t drive, const C
     if (other == drive) continue;
     const auto theirs = load(other);
     if (!theirs || !*theirs) continue;
-    if (const auto is_marked = is_marked_damaged(other, **theirs); !is_marked || !*is_marked) continue;
     (void)disk.remove(arriving);  // what a crash has left
     const bool is_copied = copy_file(other, directory_path((*theirs)->directory) + "/" + name, drive, arriving).has_value();
     if (!is_copied || !verify_table(full_path(drive, arriving)) || table_identity(full_path(drive, arriving)) != identity)

@@ -95,7 +95,7 @@ class RocksStateStorage final : public StateStorage {
   // For a table of the drive's copy, or a link to one. The name of a damaged table is recorded for the next start.
   Result<void> verify_and_record(std::size_t drive, const std::string& directory, const std::string& name);
   bool has_damaged_table(std::size_t drive, const Current& current) const;
-  // Replaces the recorded table by the same one of another drive whose copy is damaged elsewhere. Not while it is open.
+  // Replaces the recorded table by the same one of another drive, whose copy may be old or damaged. Not while it is open.
   Result<void> restore_damaged_table(std::size_t drive, const Current& current);
   void forget_damaged_table(std::size_t drive) const;
   Result<bool> is_marked_damaged(std::size_t drive, const Current& current) const;

@@ -5,7 +5,7 @@ from ledger import Ledger
 from load import KIB, check_sweep, put_all, sweep
 from metadata_copy import flip_table, state_of, wait_alarm
 from metadata_drives import flag, make_ssds, mount, unmount
-from metadata_rot import DAMAGES, PATIENCE, cluster_with_damage, scrub
+from metadata_rot import DAMAGES, JOB_FAILED, PATIENCE, cluster_with_damage, scrub, serving_store
 from operator_cli import admin, founder, joiner
 from outcome import check, run_test, wait_until
 from scenario import BUCKET, filled
@@ -120,7 +120,31 @@ def sound_drive_is_away(directory):
     server.kill()
 
 
+def old_copy_returns(directory):
+    server, ledger, drives = serving_store(directory)
+    scrub(server)
+    scrub(server)
+    server.stop()
+    away = drives.pop()
+    unmount(away)
+    server.start().stop()  # the log is cut, so the absent copy cannot take over
+    for drive in server.drives:
+        if any(state_of(drive).glob("*/*.sst")):
+            flip_table(drive, b"manifests")
+    check(sweep(ledger, server.start().s3()), "no read has met the damage")
+    admin(server, "scrub", "start", f"--wait={PATIENCE}", code=JOB_FAILED)
+    refusal = admin(server, "drive", "drain", f"n1/{drives[0].name}", "--dry-run", code=REFUSED).stderr
+    check("may have the only sound copy" in refusal, f"the refusal: {refusal}")
+    server.stop()
+    mount(away)
+    server.start().wait_log("restored from another drive")
+    check_sweep(ledger, server.s3(), "with the drive back")
+    scrub(server)
+    server.kill()
+
+
 def body(directory):
+    old_copy_returns(directory / "old")
     sound_drive_is_away(directory / "drive")
     known_on_the_only_voter(directory / "sole")
     restarted_voter_hands_over(directory / "restarted")

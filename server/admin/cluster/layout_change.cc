@@ -310,13 +310,12 @@ Result<void> check_metadata_stays(const ClusterState& state, const Change& chang
   return {};
 }
 
-// Of a change to a drive: its name, if it is down and may have a copy that its node needs.
+// Of a change to a drive: its name, if its node is damaged. Even an old or damaged copy may have the table that it needs.
 Result<std::string> drive_with_last_copy(const ClusterState& state, const Change& change, const PlanFacts& facts) {
   TRY(const DriveId id, find_drive_named(state, change.drive));
   const metadata::DriveInfo* const drive = cluster::find_drive(state, id);
   if (drive == nullptr || std::ranges::count(facts.unsound, NodeId{drive->node()}) == 0) return std::string();
-  // Only a data drive itself records whether it has a copy.
-  return std::ranges::count(facts.working, id) == 0 ? cluster::drive_name(*drive) : std::string();
+  return cluster::drive_name(*drive);
 }
 
 // Of a change to a node: its name, if all other metadata nodes are damaged.
@@ -343,7 +342,7 @@ Result<void> check_last_copy(const ClusterState& state, const Change& change, co
   warnings.push_back(fmt::format("{} may have the only sound copy of the metadata, as those in use are damaged", holder));
   if (change.accept_data_loss) return {};
   return Error(Errc::denied, fmt::format("{}: {}; if it is lost, use {} with --accept-data-loss", warnings.back(),
-                                         is_node ? "bring it back" : "bring it back and restart its node",
+                                         is_node ? "bring it back" : "keep it or bring it back, and see: gabion admin health",
                                          is_node ? "node give-up" : "drive replace"));
 }
 
