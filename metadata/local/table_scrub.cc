@@ -133,7 +133,8 @@ task<bool> LocalMetadata::verify_copy(ScrubPass& pass, LocalGroup& group, std::s
   for (std::string last; goes_on(pass) && group.is_open();) {
     const StateCopyStatus copy = host.status()[drive];
     if (copy.damaged) pass.damaged.insert(drive);
-    if (copy.has_failed() || copy.suspended || copy.resumed) break;
+    // An open copy that is known to be damaged is read too: that records which table the next start has to restore.
+    if ((copy.has_failed() && !copy.primary) || copy.suspended || copy.resumed) break;
     const TimePoint began = options_.clock->now();
     const auto table = co_await host.verify_next(drive, last);
     if (table && table->empty()) co_return true;
