@@ -1,7 +1,12 @@
 #include "client/sync/engine/departure_rule.h"
 
+#include <utility>
+
+#include "client/sync/engine/carried_work.h"
 #include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/move_rule.h"
 #include "client/sync/engine/vacated_keys.h"
+#include "common/aside_name.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::sync {
@@ -37,10 +42,24 @@ void note_departure(Tree& tree, Key key, WallMicros now) {
   note_vacated_by_filing(tree.store(), *item, now);
   const ItemPtr next = tree.at(Side::local, item->synced->place);
   if (!next || next->kind != Kind::file) return;
+  if (!next->synced || pushes_move(*next)) return withhold_successor(tree, *next);
   Item saved = *next;
   saved.local->is_moved_away = true;
-  if (!next->synced) return tree.save(std::move(saved));
   if (next->key == key && is_unrelated_successor(tree, *next)) tree.split_off_local(saved);
+}
+
+void withhold_successor(Tree& tree, Item entry) {
+  entry.local->is_moved_away = true;
+  const bool is_moved_file = entry.kind == Kind::file && pushes_move(entry) && entry.sent.empty();
+  const ItemPtr replaced = is_moved_file ? tree.at(Side::remote, entry.local->place) : nullptr;
+  if (!is_moved_file || (replaced && replaced->synced)) return tree.save(std::move(entry));
+  const bool is_temporary = is_aside_name(entry.local->place.name, entry.synced->place.name);
+  if (!is_unsent_file(entry) && !(is_temporary && has_two_parents(entry))) return tree.save(std::move(entry));
+  Item work;
+  work.local = std::exchange(entry.local, std::nullopt);
+  if (!is_temporary) entry.synced.reset();  // the server keeps it
+  tree.save(std::move(entry));
+  tree.add(std::move(work));
 }
 
 // Of a single file, the mover's computer may only have guessed it. A folder's deletion comes after those of its files.

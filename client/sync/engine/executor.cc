@@ -71,6 +71,8 @@ void Executor::change_state(const Op& op) {
   }
   if (op.type == Op::Type::expire_sent) {
     item.sent.clear();
+  } else if (op.type == Op::Type::contest_move) {
+    item.synced->place.name.clear();
   } else if (op.type == Op::Type::refuse) {
     item.local->is_refused = true;
   } else if (op.type == Op::Type::agree_on_content) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "client/sync/engine/departure_rule.h"
 #include "client/sync/engine/vacated_keys.h"
 #include "client/sync/names.h"
 #include "client/sync/source.h"
@@ -71,10 +72,7 @@ void guard_late_saves_like(Tree& tree, const Item& file, WallMicros now) {
     if (!is_like || remote.place.parent == save.place.parent) continue;
     guard_vacant_name(tree, save.place, now);
     const ItemPtr next = tree.at(Side::local, save.place);
-    if (!next || next->kind != Kind::file || next->synced) continue;
-    Item saved = *next;
-    saved.local->is_moved_away = true;
-    tree.save(std::move(saved));
+    if (next && next->kind == Kind::file && !next->synced) withhold_successor(tree, *next);
   }
 }
 

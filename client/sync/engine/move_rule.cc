@@ -51,6 +51,14 @@ bool is_in_contested_folder(const Tree& tree, const Item& item) {
   return std::ranges::any_of(folders, [](const ItemPtr& each) { return is_moved_by_user(*each) && is_move_contested(*each); });
 }
 
+bool leaves_moved_folder(const Tree& tree, const Item& item) {
+  if (!has_two_parents(item) || item.synced->place.parent == 0 || has_unsent_move(item)) return false;
+  const auto folders = tree.ancestors(Side::local, item).value_or(std::vector<ItemPtr>());
+  return std::ranges::any_of(folders, [&](const ItemPtr& folder) {
+    return is_moved_by_user(*folder) && !tree.is_within(Side::remote, item.key, folder->key);
+  });
+}
+
 bool closes_cycle(const Tree& tree, const Item& folder) {
   if (folder.kind != Kind::folder || !pushes_move(folder) || !has_two_parents(folder)) return false;
   Key key = folder.local->place.parent;
@@ -81,9 +89,8 @@ bool upload_awaits_move(const Tree& tree, const Item& file) {
 bool move_awaits_move(const Tree& tree, const Item& item) {
   const auto folders = tree.ancestors(Side::local, item).value_or(std::vector<ItemPtr>());
   return std::ranges::any_of(folders, [&](const ItemPtr& folder) {
-    // If one contains the other on the server, the folder's move may be waiting for this one.
-    return has_unsent_move(*folder) && !tree.is_within(Side::remote, item.key, folder->key) &&
-           !tree.is_within(Side::remote, folder->key, item.key);
+    // If it contains the folder on the server, the folder's move may be waiting for this one.
+    return has_unsent_move(*folder) && !tree.is_within(Side::remote, folder->key, item.key);
   });
 }
 

@@ -14,6 +14,8 @@ bool has_unsent_move(const Item& item);
 bool is_move_contested(const Item& item);
 // Whether the user and the server have both moved a folder above it.
 bool is_in_contested_folder(const Tree& tree, const Item& item);
+// Whether the server alone has moved it, out of a folder whose move by the user is unsent.
+bool leaves_moved_folder(const Tree& tree, const Item& item);
 // Whether the moves of both sides together would put the folder that the user has moved into itself.
 bool closes_cycle(const Tree& tree, const Item& folder);
 // Whether its move does that, or leads into a new folder that the server has refused.

@@ -175,7 +175,7 @@ bool OpenSaves::holds(const Item& planned, const Op& op) const {
 bool OpenSaves::reserves_target(const Op& op) const {
   const bool creates = op.type == Op::Type::make_folder || (op.type == Op::Type::download && !op.item->local);
   if (!creates && op.type != Op::Type::move_locally) return false;
-  return saves_.contains({op.item->remote->place.parent, op.item->remote->place.name});
+  return expects_file_at(op.item->remote->place);
 }
 
 std::vector<ItemPtr> OpenSaves::contested_files() const {

@@ -31,7 +31,8 @@ class OpenSaves {
 
   // Whether the operation involves a file that is being saved, or would change its path.
   bool holds(const Item& planned, const Op& op) const;
-  // Whether it would put something where the new file is expected.
+  bool expects_file_at(const Place& place) const { return saves_.contains({place.parent, place.name}); }
+  // Whether the operation would put something there.
   bool reserves_target(const Op& op) const;
   // The files that are being saved, and that the server has changed or that wait for a move.
   std::vector<ItemPtr> contested_files() const;

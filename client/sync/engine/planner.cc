@@ -323,17 +323,28 @@ class Planner : PlanChecks {
   Op keep_work_in_place(const ItemPtr& item) const {
     if (flow_ == Flow::download) return {Type::rest, item};
     if (is_moved_during_save(*item)) return {Type::unsync, item};
-    if (!is_move_contested(*item)) return {Type::rest, item};
+    const bool leaves = leaves_moved_folder(tree_, *item);
+    if (!leaves && !is_move_contested(*item)) return {Type::rest, item};
     if (item->kind == Kind::file) {
       if (item->local->digest.empty()) return {Type::hash, item};
       return {is_edited(Side::local, *item) && item->local->digest != item->remote->digest ? Type::unsync : Type::rest, item};
     }
     if (!has_unsent_contents(tree_, *item)) return {Type::rest, item};
+    if (leaves) return {Type::contest_move, item};
     if (item->is_moved_by_restore) return held_after_restore(item);
     return {
         Type::refused, item, nullptr,
         "Someone else has moved or renamed it too, so your changes in it stay on this computer. Move them out of it, or let them "
         "follow it with: gabion-sync include PATH"};
+  }
+
+  // Once the folder's move is made, nothing shows that the server has taken these parts from its old place.
+  Op keep_work_in_parts(const ItemPtr& folder) const {
+    Op op{Type::rest, folder};
+    tree_.for_below(Side::local, folder->key, [&](const Item& part) {
+      if (!is_active(op) && leaves_moved_folder(tree_, part)) op = keep_work_in_place(tree_.get(part.key));
+    });
+    return op;
   }
 
   // Parking erases the record of the user's move, so the work that it protects is settled first.
@@ -382,6 +393,7 @@ class Planner : PlanChecks {
     }
     if (!is_on_both_sides(target.parent) || move_awaits_move(tree_, *item)) return {Type::wait, item};
     if (tree_.is_within(Side::remote, target.parent, item->key)) return {Type::wait, item};  // for the target's own move
+    if (Op part = keep_work_in_parts(item); is_active(part)) return part;
     const ItemPtr occupant = tree_.at(Side::remote, target);
     return occupant ? free_remote_name(item, occupant) : Op{Type::move_remotely, item};
   }
@@ -415,7 +427,7 @@ class Planner : PlanChecks {
   Op free_remote_name(const ItemPtr& item, const ItemPtr& occupant) const {
     if (!is_on_server(*occupant)) return {Type::unsyncable, item, nullptr, "An ignored entry has its name on the server."};
     if (const ItemPtr saved = saved_over(*occupant)) return {Type::keep_name, occupant, saved};
-    if (flow_ == Flow::download || planted(Bug::sync_no_swap)) return {Type::wait, item};
+    if (flow_ == Flow::download || move_awaits_move(tree_, *item) || planted(Bug::sync_no_swap)) return {Type::wait, item};
     if (flow_ == Flow::upload && occupant->synced && occupant->local && remote_moved(*occupant)) {
       return {Type::rename_remote_conflict, occupant};
     }

@@ -25,6 +25,7 @@ struct Op {
     agree_on_place,
     agree_on_content,
     forget_place,  // of the merge base, so that the server's place wins
+    contest_move,  // the merge base loses its name, as if the user had moved the folder too
     expire_sent,
     refuse,         // like its folder: see Local::is_refused
     leave_behind,   // as unsync, but see Local::is_moved_away

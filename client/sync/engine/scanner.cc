@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/sync/engine/deletion_rule.h"
+#include "client/sync/engine/departure_rule.h"
 #include "client/sync/engine/move_rule.h"
 #include "client/sync/engine/vacated_keys.h"
 #include "client/sync/names.h"
@@ -37,10 +38,7 @@ void set_stamp(Local& local, const Stamp& stamp) {
 void pass_on_marks(Tree& tree, const Local& former) {
   tree.pass_on_key(former.kms_key, former.place);
   const ItemPtr next = former.is_moved_away ? tree.at(Side::local, former.place) : nullptr;
-  if (!next) return;
-  Item heir = *next;
-  heir.local->is_moved_away = true;
-  tree.save(std::move(heir));
+  if (next) withhold_successor(tree, *next);
 }
 
 // The conflict copies come first, so that the file itself takes precedence.
@@ -446,9 +444,9 @@ void Scanner::attach(Key folder, const Entry& entry) {
   item.local->skip = entry.skip;
   set_stamp(*item.local, entry.stamp);
   if (is_new && !withheld_.text().empty()) item.local->is_refused = withheld_.was_refused(tree_.shown_path(item), entry.stamp);
-  if (item.kind == Kind::file && !item.synced && was_vacated_by_move(tree_, item, clock_.wall()))
-    item.local->is_moved_away = true;
   missing_.erase(item.key);
+  if (item.kind == Kind::file && (!item.synced || pushes_move(item)) && was_vacated_by_move(tree_, item, clock_.wall()))
+    return withhold_successor(tree_, std::move(item));
   if (item.kind == Kind::folder) visit(item.key);
   tree_.save(std::move(item));
 }

@@ -133,6 +133,8 @@ Flow Scheduler::flow_of(const Item& item) {
   if (undoes_deletions_ && item.synced && !item.local) return Flow::download;
   const auto retry = flow_ == Flow::both && item.synced ? failures_.find(item) : std::nullopt;
   if (!retry || !retry->is_forbidden) return flow_;
+  // What looks like a deletion may yet become an edit.
+  if (!item.local && item.remote && scanner_.saves().expects_file_at(item.remote->place)) return flow_;
   failures_.remove(item.key);
   return Flow::download;
 }

@@ -252,7 +252,8 @@ TEST_CASE("a refused move waits with all later work until it can be made, or is 
   };
   const Refusal refusal = GENERATE(Refusal{"p/d", "mv p d/p", "mv d/p p"}, Refusal{"p/d", "forbid p/d", "forbid none"},
                                    Refusal{"q", "forbid q", "forbid none"});
-  const std::string work = GENERATE("put {0}/f", "put {0}/new", "mv {0}/f {0}/f~;put {0}/f;rm {0}/f~", "mv s/k {0}/k;put {0}/k");
+  const std::string work = GENERATE("put {0}/f", "put {0}/new", "mv {0}/f {0}/f~;put {0}/f;rm {0}/f~", "mv s/k {0}/k;put {0}/k",
+                                    "mv {0}/f {0}/n;put {0}/f");
   const std::string end = GENERATE_COPY(refusal.target, std::string("d"), std::string("s/d"));
   CAPTURE(refusal.obstacle, work, end);
   Crossing world;
@@ -278,6 +279,55 @@ TEST_CASE("a refused move waits with all later work until it can be made, or is 
   CHECK(world.sync().agrees());
   CHECK(Crossing::paths_of(world.server, kMine) == end + written.substr(refusal.target.size()));
   CHECK(world.client.folder.nodes.picture() == world.server.nodes.picture());
+}
+
+TEST_CASE("work in a moved folder does not follow a part that a colleague has taken out", "[crossing]") {
+  const std::string work = GENERATE("put p/d/f", "put p/d/s/k", "put p/d/s/new", "rm p/d/s/k;put p/d/s/k");
+  CAPTURE(work);
+  Crossing world;
+  world.there("mv s d/s");
+  world.sync();
+  world.there(GENERATE("", "forbid p/d"));
+  world.there("mv d/f f;mv d/s s");
+  world.here("mv d p/d;" + work);
+  for (int run = 0; run < 2; ++run) {
+    world.client.kill();
+    CHECK(!world.sync().agrees());
+    CHECK(Crossing::paths_of(world.server, kMine) == "");
+    CHECK(Crossing::paths_of(world.client.folder, kMine).starts_with("p/d/"));
+    world.there("forbid none");
+  }
+  CHECK(world.client.engine().release("p/d").value());
+  CHECK(world.sync().agrees());
+}
+
+TEST_CASE("a save is withheld also if its temporary file was synced", "[crossing]") {
+  const std::string temporary = GENERATE("d/x.tmp", "d/.f1234", "s/x.tmp");
+  const std::string theirs = GENERATE("mv d/f p/f", "away d/f");
+  const bool syncs_between = GENERATE(false, true);
+  CAPTURE(temporary, theirs, syncs_between);
+  Crossing world;
+  world.there("put " + temporary);
+  world.sync();
+  world.there(theirs);
+  world.here("mv d/f d/f.bak");
+  world.client.kill();
+  if (syncs_between) world.sync();
+  world.here(fmt::format("put {0};mv {0} d/f;rm d/f.bak", temporary));
+  CHECK(!world.sync().agrees());
+  CHECK(Crossing::paths_of(world.server, kMine) == "");
+  CHECK(Crossing::paths_of(world.client.folder, kMine) == "d/f");
+}
+
+TEST_CASE("a slow save is an edit if its first step was a forbidden deletion", "[crossing]") {
+  Crossing world;
+  world.client.ignored_name = "f~";
+  world.here("forbid d/f;mv d/f d/f~");
+  CHECK(!world.sync().agrees());
+  world.here("forbid none;put d/f;rm d/f~");
+  world.client.kill();
+  CHECK(world.sync().agrees());
+  CHECK(Crossing::paths_of(world.server, kMine) == "d/f");
 }
 
 TEST_CASE("a reader's move is undone", "[crossing]") {
