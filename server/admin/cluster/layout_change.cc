@@ -245,6 +245,18 @@ std::vector<NodeId> sound_nodes(const PlanFacts& facts) {
   return sound;
 }
 
+// A damaged leader cannot give a new member its state, so only the members that follow it can take over.
+bool is_last_sound_member(const ClusterState& after, const RaftGroupView& group, NodeId drained, const PlanFacts& facts) {
+  const auto is_sound = [&](NodeId node) { return std::ranges::count(facts.unsound, node) == 0; };
+  if (is_sound(group.leader) || !is_sound(drained)) return false;
+  const auto can_take_over = [&](const RaftMemberView& member) {
+    const metadata::NodeInfo* const node = cluster::find_node(after, member.node);
+    return node != nullptr && !node->draining() && !node->out() && is_sound(member.node) && member.matched.value_or(0) != 0;
+  };
+  return std::ranges::count(group.members, drained, &RaftMemberView::node) != 0 &&
+         std::ranges::none_of(group.members, can_take_over);
+}
+
 // Rejects a drain that would never end, because next_member_step() does not leave a group to damaged nodes.
 Result<void> check_sound_voters(const ClusterState& after, NodeId drained, const PlanFacts& facts) {
   std::vector<NodeId> damaged;
@@ -264,7 +276,12 @@ Result<void> check_sound_voters(const ClusterState& after, NodeId drained, const
     });
     return 2 * static_cast<std::size_t>(votes) >= settled_voters(after, {group}, sound_nodes(facts));
   };
-  if (damaged.empty() || std::ranges::none_of(facts.groups, depends_on_damaged)) return {};
+  if (damaged.empty() || std::ranges::none_of(facts.groups, depends_on_damaged)) {
+    const auto needs_it = [&](const RaftGroupView& group) { return is_last_sound_member(after, group, drained, facts); };
+    const auto group = std::ranges::find_if(facts.groups, needs_it);
+    if (group == facts.groups.end()) return {};
+    names = {to_string(group->leader)};
+  }
   return Error(Errc::denied, fmt::format("no sound copy of the metadata is on {0}, so the cluster still needs {1}: keep or "
                                          "undrain {1}, and first drain {0}; see: gabion admin health",
                                          fmt::join(names, ", "), to_string(drained)));

@@ -71,6 +71,25 @@ TEST_CASE("voters: a drain that costs one needs an override, unless a node that 
   CHECK(rig.plan(drain).error().code == Errc::denied);
 }
 
+TEST_CASE("voters: the standby of a damaged leader stays until another member has the state") {
+  ControlRig rig;
+  set_voters(rig, {1});
+  rig.reports[0].lacks_sound_copy = true;
+  auto& members = rig.reports[0].groups[0].members;
+  members.push_back({NodeId{2}, serve::RaftRole::standby, 1000});
+  members.push_back({NodeId{3}, serve::RaftRole::standby, 0});
+  auto current = rig.state();
+  current.state.mutable_nodes(0)->set_draining(true);
+  rig.store(std::move(current.state), current.version);
+  Change drain = of_node(ChangeKind::drain_node, 2);
+  drain.allow_fewer_voters = true;
+  const auto refused = rig.plan(drain);
+  REQUIRE(refused.has_error());
+  CHECK(refused.error().message.starts_with("no sound copy of the metadata is on n1"));
+  members.back().matched = 1000;
+  CHECK(rig.plan(drain).has_value());
+}
+
 TEST_CASE("voters: giving up a lost one is not refused, and the plan says what remains") {
   ControlRig rig;
   set_voters(rig, {1, 2, 3});
