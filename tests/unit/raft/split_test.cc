@@ -207,6 +207,7 @@ TEST_CASE("a member that missed the split votes in the new group, so that this b
     divided.trio.node(lost).stop();
     divided.trio.node(3).start({});
     CHECK(&divided.child_leader() == &divided.trio.node(3 - lost));  // nobody else has the state
+    divided.settle_child();  // until node 3 opens the child, its leader has no quorum and may step down
     divided.write_to_child(77);
     divided.settle_child();
     CHECK(divided.trio.node(3).states_that_came() == 2);
