@@ -1,5 +1,6 @@
 #include "client/sync/engine/departure_rule.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "client/sync/engine/carried_work.h"
@@ -23,6 +24,16 @@ bool has_departed(const Tree& tree, const Item& item, Flow flow) {
   // A file that the user has moved too stays where the user has put it.
   const Key folder = item.local->place.parent, base = item.synced->place.parent;
   return item.remote->place.parent != folder && (base == folder || base == 0);
+}
+
+// Whether it looks like the temporary file of a save, and brings new bytes to its folder. Any other move is deliberate.
+bool is_synced_temporary(const Tree& tree, const Item& file) {
+  if (file.kind != Kind::file || !pushes_move(file)) return false;
+  if (const ItemPtr replaced = tree.at(Side::remote, file.local->place); replaced && replaced->synced) return false;
+  const std::string &was = file.synced->place.name, &name = file.local->place.name;
+  const bool is_temporary = was != name && (is_aside_name(name, was) || was.starts_with('.') || file.remote->size == 0);
+  const bool is_move_sent = std::ranges::count(file.sent, Sent::Change::move, &Sent::change) != 0;
+  return is_temporary && !is_move_sent && (is_unsent_file(file) || has_two_parents(file));
 }
 
 }  // namespace
@@ -50,14 +61,9 @@ void note_departure(Tree& tree, Key key, WallMicros now) {
 
 void withhold_successor(Tree& tree, Item entry) {
   entry.local->is_moved_away = true;
-  const bool is_moved_file = entry.kind == Kind::file && pushes_move(entry) && entry.sent.empty();
-  const ItemPtr replaced = is_moved_file ? tree.at(Side::remote, entry.local->place) : nullptr;
-  if (!is_moved_file || (replaced && replaced->synced)) return tree.save(std::move(entry));
-  const bool is_temporary = is_aside_name(entry.local->place.name, entry.synced->place.name);
-  if (!is_unsent_file(entry) && !(is_temporary && has_two_parents(entry))) return tree.save(std::move(entry));
+  if (!is_synced_temporary(tree, entry)) return tree.save(std::move(entry));
   Item work;
   work.local = std::exchange(entry.local, std::nullopt);
-  if (!is_temporary) entry.synced.reset();  // the server keeps it
   tree.save(std::move(entry));
   tree.add(std::move(work));
 }

@@ -13,8 +13,7 @@ Op withhold_if_departed(const Tree& tree, Op op, Flow flow);
 // When the server has moved a synced item to another folder. A new file in its place may be a save of it.
 void note_departure(Tree& tree, Key key, WallMicros now);
 
-// Saves an entry that has taken the name of one that has left. A synced file with new bytes for that folder parts from its node,
-// as it may be the temporary file of a save.
+// Saves an entry that has taken the name of one that has left. The temporary file of a save parts from its node.
 void withhold_successor(Tree& tree, Item entry);
 
 // When the feed marks the item as moved away, before it loses its node. The caller saves it.
