@@ -1,13 +1,9 @@
 #include "client/sync/engine/departure_rule.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "client/sync/engine/carried_work.h"
 #include "client/sync/engine/deletion_rule.h"
-#include "client/sync/engine/move_rule.h"
 #include "client/sync/engine/vacated_keys.h"
-#include "common/aside_name.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::sync {
@@ -26,15 +22,7 @@ bool has_departed(const Tree& tree, const Item& item, Flow flow) {
   return item.remote->place.parent != folder && (base == folder || base == 0);
 }
 
-// Whether it looks like the temporary file of a save, and brings new bytes to its folder. Any other move is deliberate.
-bool is_synced_temporary(const Tree& tree, const Item& file) {
-  if (file.kind != Kind::file || !pushes_move(file)) return false;
-  if (const ItemPtr replaced = tree.at(Side::remote, file.local->place); replaced && replaced->synced) return false;
-  const std::string &was = file.synced->place.name, &name = file.local->place.name;
-  const bool is_temporary = was != name && (is_aside_name(name, was) || was.starts_with('.') || file.remote->size == 0);
-  const bool is_move_sent = std::ranges::count(file.sent, Sent::Change::move, &Sent::change) != 0;
-  return is_temporary && !is_move_sent && (is_unsent_file(file) || has_two_parents(file));
-}
+std::string held_move_setting(const Item& file) { return "held_move " + std::to_string(file.key); }
 
 }  // namespace
 
@@ -53,19 +41,30 @@ void note_departure(Tree& tree, Key key, WallMicros now) {
   note_vacated_by_filing(tree.store(), *item, now);
   const ItemPtr next = tree.at(Side::local, item->synced->place);
   if (!next || next->kind != Kind::file) return;
-  if (!next->synced || pushes_move(*next)) return withhold_successor(tree, *next);
+  if (!next->synced || is_displaced(Side::local, *next)) return withhold_successor(tree, *next);
   Item saved = *next;
   saved.local->is_moved_away = true;
   if (next->key == key && is_unrelated_successor(tree, *next)) tree.split_off_local(saved);
 }
 
 void withhold_successor(Tree& tree, Item entry) {
-  entry.local->is_moved_away = true;
-  if (!is_synced_temporary(tree, entry)) return tree.save(std::move(entry));
-  Item work;
-  work.local = std::exchange(entry.local, std::nullopt);
+  const ItemPtr replaced = tree.at(Side::remote, entry.local->place);
+  if (entry.kind != Kind::file || entry.local->is_moved_away || !is_displaced(Side::local, entry)) {
+    entry.local->is_moved_away = true;
+  } else if (!replaced || !replaced->synced) {
+    tree.store().set(held_move_setting(entry), "1");
+  }
   tree.save(std::move(entry));
-  tree.add(std::move(work));
+}
+
+bool is_held_successor(const Tree& tree, const Item& item) {
+  return is_displaced(Side::local, item) && !tree.store().setting(held_move_setting(item)).empty();
+}
+
+void release_successor(Tree& tree, const Item& item) {
+  if (tree.store().setting(held_move_setting(item)).empty()) return;
+  tree.store().set(held_move_setting(item), "");
+  tree.set_queue(item, item.queue);  // to be planned again
 }
 
 // Of a single file, the mover's computer may only have guessed it. A folder's deletion comes after those of its files.

@@ -13,8 +13,11 @@ Op withhold_if_departed(const Tree& tree, Op op, Flow flow);
 // When the server has moved a synced item to another folder. A new file in its place may be a save of it.
 void note_departure(Tree& tree, Key key, WallMicros now);
 
-// Saves an entry that has taken the name of one that has left. The temporary file of a save parts from its node.
+// Saves an entry that has taken the name of one that has left. A synced file that the user has moved there may be the
+// temporary file of a save, so its move is held.
 void withhold_successor(Tree& tree, Item entry);
+bool is_held_successor(const Tree& tree, const Item& item);
+void release_successor(Tree& tree, const Item& item);
 
 // When the feed marks the item as moved away, before it loses its node. The caller saves it.
 void note_moved_away(Tree& tree, Item& item);

@@ -55,7 +55,7 @@ bool leaves_moved_folder(const Tree& tree, const Item& item) {
   if (!has_two_parents(item) || item.synced->place.parent == 0 || has_unsent_move(item)) return false;
   const auto folders = tree.ancestors(Side::local, item).value_or(std::vector<ItemPtr>());
   return std::ranges::any_of(folders, [&](const ItemPtr& folder) {
-    return is_moved_by_user(*folder) && !tree.is_within(Side::remote, item.key, folder->key);
+    return is_displaced(Side::local, *folder) && !tree.is_within(Side::remote, item.key, folder->key);
   });
 }
 

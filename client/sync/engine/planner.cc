@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/sync/engine/add_planner.h"
+#include "client/sync/engine/carried_work.h"
 #include "client/sync/engine/database_rule.h"
 #include "client/sync/engine/deletion_rule.h"
 #include "client/sync/engine/departure_rule.h"
@@ -58,6 +59,7 @@ class Planner : PlanChecks {
     if (flow_ != Flow::download && blocks_move(tree_, *item)) return {Type::wait, item};
     const bool is_there = there.state == State::included;
     if (!item->local) return is_there ? gone_locally(item) : Op{Type::unsync, item};
+    if (Op hold = hold_moved_work(item); hold.type != Type::rest) return hold;
     if (Op rescue = spare_replaced_file(item); rescue.type != Type::rest) return rescue;
     if (!is_there) return gone_remotely(item);
     if (const ItemPtr saved = saved_over(*item)) return {Type::keep_name, item, saved};
@@ -338,10 +340,15 @@ class Planner : PlanChecks {
         "follow it with: gabion-sync include PATH"};
   }
 
-  // Once the folder's move is made, nothing shows that the server has taken these parts from its old place.
-  Op keep_work_in_parts(const ItemPtr& folder) const {
-    Op op{Type::rest, folder};
-    tree_.for_below(Side::local, folder->key, [&](const Item& part) {
+  // Comes before any step that would erase the record of the user's move.
+  Op hold_moved_work(const ItemPtr& item) const {
+    Op op{Type::rest, item};
+    if (flow_ == Flow::download || !is_displaced(Side::local, *item)) return op;
+    if (is_held_successor(tree_, *item)) {
+      if (pushes_move(*item)) return left_behind(item);
+      return {!item->remote || is_unsent_file(*item) ? Type::leave_behind : Type::rest, item};
+    }
+    tree_.for_below(Side::local, item->key, [&](const Item& part) {
       if (!is_active(op) && leaves_moved_folder(tree_, part)) op = keep_work_in_place(tree_.get(part.key));
     });
     return op;
@@ -393,7 +400,6 @@ class Planner : PlanChecks {
     }
     if (!is_on_both_sides(target.parent) || move_awaits_move(tree_, *item)) return {Type::wait, item};
     if (tree_.is_within(Side::remote, target.parent, item->key)) return {Type::wait, item};  // for the target's own move
-    if (Op part = keep_work_in_parts(item); is_active(part)) return part;
     const ItemPtr occupant = tree_.at(Side::remote, target);
     return occupant ? free_remote_name(item, occupant) : Op{Type::move_remotely, item};
   }

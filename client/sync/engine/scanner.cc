@@ -125,8 +125,12 @@ void Scanner::withhold_below(Key folder) {
 void Scanner::release_below(Key key) {
   const auto allow = [](Item& item) { item.local->is_refused = item.local->is_moved_away = false; };
   tree_.edit_below(Side::local, key, allow);
-  tree_.for_below(Side::local, key, [&](const Item& item) { allow_move(tree_, item); });
-  if (const ItemPtr top = tree_.get(key)) allow_move(tree_, *top);
+  const auto allow_its_move = [&](const Item& item) {
+    release_successor(tree_, item);
+    allow_move(tree_, item);
+  };
+  tree_.for_below(Side::local, key, allow_its_move);
+  if (const ItemPtr top = tree_.get(key)) allow_its_move(*top);
   for (ItemPtr above = tree_.get(key); above && above->local; above = tree_.get(above->local->place.parent)) {
     Item item = *above;
     allow(item);
@@ -339,7 +343,9 @@ void Scanner::reconcile(Key folder, const std::vector<Entry>& entries) {
     for (; entry != entries.end() && entry->name < name; ++entry) arrived.push_back(&*entry);
     if (entry == entries.end() || entry->name != name || !is_same_entry(*child, *entry)) {
       left.push_back(child->key);
-      if (!child->local->kms_key.empty() || child->local->is_moved_away) marked.push_back(*child->local);
+      Local former = *child->local;
+      former.is_moved_away |= is_held_successor(tree_, *child);
+      if (!former.kms_key.empty() || former.is_moved_away) marked.push_back(std::move(former));
       return true;
     }
     if (child->local->stamp != entry->stamp) written.emplace_back(child->key, &*entry);
@@ -408,6 +414,7 @@ void Scanner::note_move(Item& item, const Place& place) {
   Place former = item.local->place;
   if (former.parent == kMissing) former.parent = item.local->former_parent;
   if (former == place) return;
+  if (item.synced && (former.parent != place.parent || former == item.synced->place)) release_successor(tree_, item);
   item.local->is_refused = false;
   // Without a merge base, a folder will not show that it was moved.
   if (!item.synced) spare_below(tree_, Side::local, item.key);
@@ -445,7 +452,8 @@ void Scanner::attach(Key folder, const Entry& entry) {
   set_stamp(*item.local, entry.stamp);
   if (is_new && !withheld_.text().empty()) item.local->is_refused = withheld_.was_refused(tree_.shown_path(item), entry.stamp);
   missing_.erase(item.key);
-  if (item.kind == Kind::file && (!item.synced || pushes_move(item)) && was_vacated_by_move(tree_, item, clock_.wall()))
+  if (item.kind == Kind::file && (!item.synced || is_displaced(Side::local, item)) &&
+      was_vacated_by_move(tree_, item, clock_.wall()))
     return withhold_successor(tree_, std::move(item));
   if (item.kind == Kind::folder) visit(item.key);
   tree_.save(std::move(item));

@@ -38,7 +38,8 @@ Key filed_from(const Tree& tree, const Place& place, WallMicros now) {
 
 bool was_vacated_by_filing(const Tree& tree, const Item& file, WallMicros now) {
   if (tree.store().setting("filed_from").empty()) return false;
-  if (filed_from(tree, file.local->place, now) != 0) return true;
+  // The user may move the file itself back.
+  if (const Key moved = filed_from(tree, file.local->place, now); moved != 0) return moved != file.key;
   std::vector<std::string> names{file.local->place.name};
   for (const ItemPtr& folder : tree.ancestors(Side::local, file).value_or(std::vector<ItemPtr>())) {
     // If it is the moved folder itself, the file goes to its new place.
@@ -46,7 +47,7 @@ bool was_vacated_by_filing(const Tree& tree, const Item& file, WallMicros now) {
     ItemPtr namesake = moved == 0 || moved == folder->key ? nullptr : tree.get(moved);
     for (auto name = names.rbegin(); namesake && name != names.rend(); ++name)
       namesake = tree.at(Side::remote, {namesake->key, *name});
-    if (namesake) return true;
+    if (namesake) return namesake->key != file.key;
     names.push_back(folder->local->place.name);
   }
   return false;

@@ -289,6 +289,7 @@ TEST_CASE("work in a moved folder does not follow a part that a colleague has ta
   world.sync();
   world.there(GENERATE("", "forbid p/d"));
   world.there("mv d/f f;mv d/s s");
+  world.there(GENERATE("", "mv d/g g;rm d"));
   world.here("mv d p/d;" + work);
   for (int run = 0; run < 2; ++run) {
     world.client.kill();
@@ -302,10 +303,11 @@ TEST_CASE("work in a moved folder does not follow a part that a colleague has ta
 }
 
 TEST_CASE("a save is withheld also if its temporary file was synced", "[crossing]") {
-  const std::string temporary = GENERATE("d/x.tmp", "d/.f1234", "s/x.tmp");
+  const std::string temporary = GENERATE("d/x.tmp", "d/sed1234", "s/f");
+  const bool is_written_again = GENERATE(false, true), is_deleted = GENERATE(false, true);
   const std::string theirs = GENERATE("mv d/f p/f", "away d/f");
   const bool syncs_between = GENERATE(false, true);
-  CAPTURE(temporary, theirs, syncs_between);
+  CAPTURE(temporary, is_written_again, is_deleted, theirs, syncs_between);
   Crossing world;
   world.there("put " + temporary);
   world.sync();
@@ -313,10 +315,21 @@ TEST_CASE("a save is withheld also if its temporary file was synced", "[crossing
   world.here("mv d/f d/f.bak");
   world.client.kill();
   if (syncs_between) world.sync();
-  world.here(fmt::format("put {0};mv {0} d/f;rm d/f.bak", temporary));
-  CHECK(!world.sync().agrees());
-  CHECK(Crossing::paths_of(world.server, kMine) == "");
-  CHECK(Crossing::paths_of(world.client.folder, kMine) == "d/f");
+  if (is_deleted) world.there("rm " + temporary);
+  if (is_written_again) world.here("put " + temporary);
+  world.here(fmt::format("mv {} d/f;rm d/f.bak", temporary));
+  world.client.kill();
+  for (const std::string step : {"", "put d/next", "mv d/next d/f", "rm d/f;put d/f"}) {
+    world.here(step);
+    CHECK(!world.sync().agrees());
+    CHECK(world.server.nodes.resolve("d/f") == nullptr);
+    CHECK(world.client.folder.nodes.resolve("d/f") != nullptr);
+    if (step.empty()) CHECK(Crossing::paths_of(world.server, kMine) == "");
+    world.environment.elapsed += std::chrono::hours(25);
+  }
+  CHECK(world.client.engine().release("d/f").value());
+  CHECK(world.sync().agrees());
+  CHECK(Crossing::paths_of(world.server, kMine) == "d/f");
 }
 
 TEST_CASE("a slow save is an edit if its first step was a forbidden deletion", "[crossing]") {
