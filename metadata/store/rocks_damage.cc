@@ -88,6 +88,9 @@ Result<void> RocksStateStorage::restore_damaged_table(std::size_t drive, const C
       continue;
     TRY_OK(disk.rename(arriving, table));
     LOG(warn, "metadata", "a damaged table was restored from another drive", field("path", full_path(drive, table)));
+    TRY_OK(disk.sync_dir(directory));
+    // A copy that has been open may be the only recent one, so that no other can replace it.
+    if (!current.mark.primary || !disk.remove(directory + kDamagedFile)) return {};
     return disk.sync_dir(directory);
   }
   (void)disk.remove(arriving);

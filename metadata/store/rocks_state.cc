@@ -183,12 +183,12 @@ Result<std::optional<StateMark>> RocksStateStorage::mark(std::size_t drive) {
   const std::lock_guard lock(slots_[drive].mutex);
   TRY(auto current, load(drive));
   if (!current) return std::optional<StateMark>();
-  TRY(const bool is_damaged, is_marked_damaged(drive, *current));
-  if (is_damaged) return Error(Errc::corrupt, full_path(drive, directory_path(current->directory)) + " is marked as damaged");
   current->mark.has_damaged_table = has_damaged_table(drive, *current);
   if (current->mark.has_damaged_table && slots_[drive].store.expired() && restore_damaged_table(drive, *current)) {
     current->mark.has_damaged_table = has_damaged_table(drive, *current);
   }
+  TRY(const bool is_damaged, is_marked_damaged(drive, *current));
+  if (is_damaged) return Error(Errc::corrupt, full_path(drive, directory_path(current->directory)) + " is marked as damaged");
   return std::optional<StateMark>(current->mark);
 }
 

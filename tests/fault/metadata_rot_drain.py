@@ -120,7 +120,7 @@ def sound_drive_is_away(directory):
     server.kill()
 
 
-def old_copy_returns(directory):
+def old_copy_returns(directory, marked):
     server, ledger, drives = serving_store(directory)
     scrub(server)
     scrub(server)
@@ -136,6 +136,9 @@ def old_copy_returns(directory):
     refusal = admin(server, "drive", "drain", f"n1/{drives[0].name}", "--dry-run", code=REFUSED).stderr
     check("may have the only sound copy" in refusal, f"the refusal: {refusal}")
     server.stop()
+    if marked:  # as when a read makes the node move to a copy while a scrub finds the damage in it
+        for drive in drives:
+            max(state_of(drive).glob("*/CURRENT")).with_name("damaged").touch()
     mount(away)
     server.start().wait_log("restored from another drive")
     check_sweep(ledger, server.s3(), "with the drive back")
@@ -144,7 +147,8 @@ def old_copy_returns(directory):
 
 
 def body(directory):
-    old_copy_returns(directory / "old")
+    old_copy_returns(directory / "old", marked=False)
+    old_copy_returns(directory / "marked", marked=True)
     sound_drive_is_away(directory / "drive")
     known_on_the_only_voter(directory / "sole")
     restarted_voter_hands_over(directory / "restarted")
