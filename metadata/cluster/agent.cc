@@ -78,10 +78,8 @@ Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& 
     if (auto* const kind = of_kind(orders, job.kind())) *kind = work;
   }
   for (const std::uint32_t up : reply.up()) orders.up.push_back(NodeId{up});
-  for (const auto& leading : reply.leading()) {
-    if (leading.groups() == kUnsoundNode) orders.unsound.push_back(NodeId{leading.node()});
-    else orders.leading[NodeId{leading.node()}] = leading.groups();
-  }
+  for (const std::uint32_t unsound : reply.unsound()) orders.unsound.push_back(NodeId{unsound});
+  for (const auto& leading : reply.leading()) orders.leading[NodeId{leading.node()}] = leading.groups();
   std::vector<std::uint32_t> repairers;
   for (const NodeInfo& info : state.nodes()) {
     if (info.chunkserver() && !info.out() && std::ranges::binary_search(orders.up, NodeId{info.id()})) {

@@ -1,4 +1,4 @@
-// When the nodes check their copies of the metadata, and how heartbeats and their replies carry the results. Pure.
+// When the nodes check their copies of the metadata, and how heartbeats carry the results. Pure.
 #pragma once
 
 #include <cstdint>
@@ -7,10 +7,6 @@
 #include "metadata/records.pb.h"
 
 namespace gabion::metadata::cluster {
-
-// As HeartbeatReply.Leading.groups: no change of members may rely on this node's metadata. Earlier releases take it for a node
-// that leads too many groups to get another.
-inline constexpr std::uint32_t kUnsoundNode = UINT32_MAX;
 
 // Ends those of CopyCheckReport.problems and Job.metadata_problems that do not fail the scrub.
 inline constexpr std::string_view kCopyRepaired = "was damaged and has been repaired";

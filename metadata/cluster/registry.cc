@@ -126,10 +126,11 @@ HeartbeatReply Registry::receive(NodeId node, Heartbeat heartbeat) {
     reply.add_up(static_cast<std::uint32_t>(other));
     const Heartbeat& last = heard_.at(other).last;
     const bool is_unsound = lacks_sound_copy(last) || owes_check(last, known.awaited_check);
-    if (!is_unsound && is_unfit_to_lead(last)) continue;
+    if (is_unsound) reply.add_unsound(static_cast<std::uint32_t>(other));
+    if (is_unsound || is_unfit_to_lead(last)) continue;
     auto& leading = *reply.add_leading();
     leading.set_node(static_cast<std::uint32_t>(other));
-    leading.set_groups(is_unsound ? kUnsoundNode : static_cast<std::uint32_t>(last.groups_size()));
+    leading.set_groups(static_cast<std::uint32_t>(last.groups_size()));
   }
   reply.set_movers_ring(settled_ring([](const Heartbeat& last) {
     return last.oldest_move_ring() == 0 ? last.ring_epoch() : std::min(last.ring_epoch(), last.oldest_move_ring());
