@@ -106,7 +106,13 @@ task<void> LocalMetadata::verify_standby_copies(ScrubPass& pass) {
   for (LocalGroup* const group : open) {
     const auto copies = group->state().status();
     for (std::size_t drive = 0; drive < copies.size(); ++drive) {
-      if (!copies[drive].primary) co_await verify_copy(pass, *group, drive);
+      if (!copies[drive].primary) {
+        co_await verify_copy(pass, *group, drive);
+      } else if (group->is_open() && !copies[drive].suspended) {
+        // The renewal also meets damage in the small files of the open copy, and may repair it before it ends.
+        const auto first = co_await group->state().verify_next(drive, std::string());
+        if (!first && first.error().code == Errc::corrupt) pass.damaged.insert(drive);
+      }
     }
   }
 }
