@@ -1,5 +1,7 @@
 #include "server/admin/cluster/stored_survey.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 
