@@ -31,7 +31,7 @@ class Wine:
         self.client, self.prefix, self.helper = self.package / "gabion-sync.exe", directory / "wine", directory / "helper.exe"
         self.prefix.mkdir()
         # Without mscoree and mshtml, Wine downloads neither Mono nor Gecko.
-        self.variables = {"WINEPREFIX": str(self.prefix), "WINEDEBUG": "-all",
+        self.variables = {"WINEPREFIX": str(self.prefix), "WINEDEBUG": "-all,err+module",
                           "WINEDLLOVERRIDES": "mscoree,mshtml,winemenubuilder.exe,winedbg.exe=d"} | (environment or {})
         self.environment = clean_environment(directory) | self.variables
         subprocess.run(["x86_64-w64-mingw32-gcc-posix", "-municode", "-o", self.helper,
