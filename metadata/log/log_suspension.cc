@@ -91,7 +91,10 @@ task<Result<void>> MirroredLog::copy_segments_to(std::size_t replica) {
     CO_CHECK(co_await run_on_suspended(replica, remove));
   }
   const Operation open = [first = segments_.rbegin()->first](LogReplica& files) { return files.open_tail(first); };
-  co_return co_await run_on_suspended(replica, open);
+  CO_CHECK(co_await run_on_suspended(replica, open));
+  // Another program may fill the drive before the next append would reserve this space.
+  const Operation reserve = [](LogReplica& files) { return files.hold_spare(); };
+  co_return co_await run_on_suspended(replica, reserve);
 }
 
 task<Result<void>> MirroredLog::resume(std::size_t drive) {

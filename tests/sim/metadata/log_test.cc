@@ -232,6 +232,17 @@ TEST_CASE("after a kill the log opens on a full drive, in the space of the spare
   CHECK(log->last_index() == 1);
 }
 
+TEST_CASE("a resumed replica has its spare even if its drive fills before the next append") {
+  Fixture fixture(2);
+  auto log = fixture.open().value();
+  fixture.world.run(log->suspend(0));
+  REQUIRE(fixture.append(*log, {std::string(600, '1')}).has_value());
+  REQUIRE(fixture.world.run(log->resume(0)).has_value());
+  fixture.fill(0);
+  CHECK(fixture.append(*log, {std::string(600, '2')}).has_value());
+  CHECK(log->healthy(0));
+}
+
 TEST_CASE("a suspended replica lets the log continue, and has everything once it is resumed") {
   Fixture fixture(3);
   std::vector<std::string> expected;
