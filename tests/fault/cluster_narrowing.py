@@ -40,7 +40,7 @@ def kill_while_it_works(cluster, leaving):
 def body(directory):
     cluster = Cluster(directory / "cluster", nodes=7, drives_per_node=1, settings=["background.repair_rate=1048576"])
     with cluster:
-        ledger = filled(cluster, directory, BUCKET, SIZES, count=8)
+        ledger = filled(cluster, directory, BUCKET, SIZES, count=24)  # so that recoding outlasts a slow election
         cluster.admin("range", "split", "--bucket", BUCKET, "--key", "seed/2", "--yes", "--wait=60", timeout=90)
         seventh = cluster.number_of("n7")
         cluster.admin("node", "drain", seventh, "--yes", "--wait=300", timeout=400)
