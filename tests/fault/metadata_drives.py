@@ -69,6 +69,12 @@ def mount(*paths):
         away(path).rename(path)
 
 
+def try_to_delete(path):
+    """Fails if a running node adds a file meanwhile."""
+    shutil.rmtree(path, ignore_errors=True)
+    return not path.exists()
+
+
 def new_node(directory):
     ssds = make_ssds(directory, 3)
     check_refused(Server(directory / "server", arguments=flag(ssds[:1])), "at least two")
@@ -209,7 +215,7 @@ def idle_leader_loses_both(directory):
     check(first.s3().create_bucket(BUCKET).ok and first.s3().put(BUCKET, "kept", b"kept").ok, "a PUT failed")
     time.sleep(5)  # until the usage is saved: any write would reveal the loss
     for ssd in ssds:
-        shutil.rmtree(ssd)
+        wait_until(lambda ssd=ssd: try_to_delete(ssd), 10, "the drive is deleted")
     first.wait_log("cannot continue without the drive")
     check(any("leaves the group" in line for line in first.log_lines()), "a node without a log stays in its group")
     for node in others:
