@@ -246,6 +246,7 @@ def inflict_allowed_loss(store, damaged, whole_nodes):
 
 def heal(store, replace):
     """Corrects the clock and starts the nodes. Absent drives return, or are replaced if their node runs."""
+    was_scrub_due = store.clock.seconds > 30 * DAY
     store.clock.set(0)
     admin_until_accepted(store, "repair", "resume")
     restart = [node for node in store.nodes if not node.running() or set(node.drives) & set(store.absent)]
@@ -261,6 +262,10 @@ def heal(store, replace):
         store.mount(drive)
     start_together(*restart)
     full = (len(store.nodes) // 3, PARITY)
+    repaired = wait_settled(store.running(), lambda status: survives(status) == full, healthy=False)
+    if was_scrub_due and "JOB_FAILED_BLOCKS" in codes(repaired):  # it met the damage; only another scrub clears the warning
+        say("  the scrub is repeated")
+        admin_until_accepted(store, "scrub", "start", "--wait")
     wait_settled(store.running(), lambda status: survives(status) == full)
     store.compare("after healing")
 
