@@ -118,6 +118,12 @@ def false_alarm(site):
     site.check_settled({**AFTER, **work, "both": b"2", copies[0]: b"3"}, busy, idle)
 
 
+def fill_with_text_as_id(site):
+    """Any 16 bytes are an id, so the client must read no meaning into them."""
+    site.disk.do("mkdir", parent="root", name="docs", node=b" 000000000000099".hex())
+    site.disk.fill(GOOD)
+
+
 def check_only_prefix_left_out(site, laptop, folder):
     want = {path.replace("moved", folder): data for path, data in GOOD.items()}
     site.check_settled({**want, "new/deep/file": b"new", "same": b"lost"}, laptop)
@@ -125,7 +131,7 @@ def check_only_prefix_left_out(site, laptop, folder):
 
 
 def prefix_after_a_recovery(site):
-    site.disk.fill(GOOD)
+    fill_with_text_as_id(site)
     laptop, then, backup = site.computer(), site.point(), site.last_backup()
     site.disk.put("same", b"lost")
     change(site, laptop)
@@ -136,7 +142,7 @@ def prefix_after_a_recovery(site):
 
 
 def prefix_after_a_snapshot(site):
-    site.disk.fill(GOOD)
+    fill_with_text_as_id(site)
     laptop, then = site.computer(), site.point()
     site.server.stop()
     snapshot = Snapshot(site.server.drives, site.fresh("snapshot"))

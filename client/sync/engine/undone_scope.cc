@@ -8,14 +8,16 @@
 namespace gabion::sync {
 namespace {
 
-// An item without a node gets a space and its key.
-std::string id_in_scope(const Item& item) { return item.id.empty() ? " " + std::to_string(item.key) : item.id; }
+// Followed by the item's key. It is longer than a node's id, which can be any 16 bytes.
+constexpr std::string_view kNoNode = "item without a node ";
+
+std::string id_in_scope(const Item& item) { return item.id.empty() ? std::string(kNoNode) + std::to_string(item.key) : item.id; }
 
 // What the node's children have as their parent; 0 if the tree lacks it.
 Key key_as_parent(const Tree& tree, const std::string& id) {
   if (id == tree.top_id()) return kRoot;
   if (id == kRootId) return kOutside;
-  if (id.starts_with(' ')) return static_cast<Key>(parse_u64(id.substr(1)).value_or(0));
+  if (id.starts_with(kNoNode)) return static_cast<Key>(parse_u64(id.substr(kNoNode.size())).value_or(0));
   const ItemPtr item = tree.store().with_id(id);
   return item ? item->key : 0;
 }
