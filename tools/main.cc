@@ -95,12 +95,13 @@ std::optional<int> parse_words(CLI::App& app, std::vector<std::string> given) {
   }
 }
 
-int run_server(const gabion::serve::Config& config, ConfigFlags& flags) {
+int run_server(gabion::serve::Config config, ConfigFlags& flags) {
   if (config.drives.empty()) {
     warn_of_variables();
     fmt::print(stderr, "gabion: no drives: name at least one directory, as in `gabion serve /srv/gabion/drive{{1...6}}`\n");
     return kExitUsage;
   }
+  config.cluster_marker = gabion::serve::effective_cluster_marker(config);
   // SIGHUP reads the file and the environment again for the settings that may change while running.
   return gabion::serve::run_node(config, [&flags] { return flags.load(); }, gabion::gateway::console::embedded_bundle());
 }
