@@ -8,15 +8,47 @@ from roots import archive, debian, entering, output_of, root_function, unpack
 CASES = r"""
     refused() { if /archive/install-service 2>/error; then false; else grep "$1" /error; fi; }
 
-    mkdir -m 700 /opt/gabion
+    chmod 700 /usr/local/lib
     refused 'other users cannot run'
-    rmdir /opt/gabion
+    chmod 755 /usr/local/lib
+
+    mkdir /etc/gabion
+    mount -t tmpfs -o size=64k tmpfs /etc/gabion
+    fallocate -l 64k /etc/gabion/filler
+    refused 'No space'
+    rm /etc/gabion/filler
 
     ln -s /archive/install-service /root/link
     /root/link
-    rm /opt/gabion/*/lib/libssl*
+    cmp /etc/gabion/gabion.toml /archive/share/conf/debian/gabion.toml
+    rm /usr/local/lib/gabion/*/lib/libssl*
     /archive/install-service
     gabion --version
+
+    library=$(realpath /usr/local/lib/gabion/*/lib/librdkafka.so.1)
+    before=$(stat -c %a:%u "$library")
+    for damage in 'chmod 600' 'chmod 777' 'chown gabion'; do
+      $damage "$library"
+      /archive/install-service
+      [ "$(stat -c %a:%u "$library")" = "$before" ]
+    done
+
+    mkdir -p /etc/systemd/system/gabion.service.d
+    for unit in /etc/systemd/system/gabion.service{,.d/override.conf}; do
+      printf '[Service]\nExecStart=\nExecStart=/opt/mine/bin/gabion serve\n' >$unit
+      refused "Change $unit"
+      sed -i s,/opt/mine,/usr/local, $unit
+      /archive/install-service
+    done
+
+    # A server that is started by hand, while the service's drives are not mounted.
+    marker=$(sed -n s/^Environment=GABION_CLUSTER_MARKER=//p /usr/local/lib/systemd/system/gabion.service)
+    install -D /dev/null "$marker"
+    serve() { timeout 15 unshare --net gabion serve "$@" 2>&1 || true; }
+    serve --config /etc/gabion/gabion.toml | grep 'already has a node'
+    serve /var/lib/gabion/drive/ | grep 'already has a node'
+    mkdir /other
+    serve --config /etc/gabion/gabion.toml --listen 0.0.0.0:9000 --admin-listen 0.0.0.0:9001 /other | grep 'created a new cluster'
 
     for file in libexec/gabion-sync share/conf/gabion.service; do
       cp /archive/$file /kept
