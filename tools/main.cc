@@ -12,6 +12,7 @@
 #include "common/typed.h"
 #include "gateway/console/bundle.h"
 #include "server/cluster/metadata_recovery.h"
+#include "server/cluster/node_marker.h"
 #include "server/config/config.h"
 #include "server/config/local_server.h"
 #include "server/config/variables.h"
@@ -101,7 +102,8 @@ int run_server(gabion::serve::Config config, ConfigFlags& flags) {
     fmt::print(stderr, "gabion: no drives: name at least one directory, as in `gabion serve /srv/gabion/drive{{1...6}}`\n");
     return kExitUsage;
   }
-  config.cluster_marker = gabion::serve::effective_cluster_marker(config);
+  const bool names_marker = flags.texts.contains("cluster.marker") || std::getenv("GABION_CLUSTER_MARKER") != nullptr;
+  if (!names_marker) gabion::serve::adopt_service_marker(config);
   // SIGHUP reads the file and the environment again for the settings that may change while running.
   return gabion::serve::run_node(config, [&flags] { return flags.load(); }, gabion::gateway::console::embedded_bundle());
 }

@@ -5,10 +5,14 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "common/text.h"
 #include "server/cluster/devices.h"
 
 namespace gabion::serve {
 namespace {
+
+constexpr const char* kServiceMarker = "/var/lib/gabion-node/marker";  // as in conf/gabion.service
+constexpr std::string_view kDrivePathsSuffix = "drives";
 
 std::string marker_text(const ClusterId& cluster) { return cluster.to_hex() + "\n"; }
 
@@ -17,6 +21,22 @@ std::string marker_name(const Config& config) { return std::filesystem::path(con
 Result<std::string> read_marker(const Config& config) {
   TRY(const auto folder, open_marker_folder(config));
   return read_file(*folder, marker_name(config), KiB);
+}
+
+// One on each line.
+Result<std::string> read_drive_paths(const Config& config) {
+  TRY(const auto folder, open_marker_folder(config));
+  return read_file(*folder, name_beside_marker(config, kDrivePathsSuffix), MiB);
+}
+
+std::string absolute_drive_path(const std::string& drive) {
+  std::error_code ignored;
+  return std::filesystem::absolute(drive, ignored);
+}
+
+bool is_same_drive_path(const std::string& drive, std::string_view listed) {
+  std::error_code absent;
+  return absolute_drive_path(drive) == listed || std::filesystem::equivalent(drive, listed, absent);
 }
 
 }  // namespace
@@ -51,10 +71,22 @@ Result<void> check_node_marker(const Config& config, const std::optional<Cluster
 Result<void> write_node_marker(const Config& config, const ClusterId& cluster) {
   if (config.cluster_marker.empty()) return {};
   const auto text = read_marker(config);
-  if (text) return {};
-  if (text.error().code != Errc::not_found) return text.error();
+  if (!text && text.error().code != Errc::not_found) return text.error();
   TRY(const auto folder, open_marker_folder(config));
-  return replace_file(*folder, marker_name(config), marker_text(cluster));
+  if (!text) TRY_OK(replace_file(*folder, marker_name(config), marker_text(cluster)));
+  std::string paths;
+  for (const std::string& drive : config.drives) paths += absolute_drive_path(drive) + "\n";
+  if (const auto listed = read_drive_paths(config); listed && *listed == paths) return {};
+  return replace_file(*folder, name_beside_marker(config, kDrivePathsSuffix), paths);
+}
+
+void adopt_service_marker(Config& config) {
+  Config service;
+  service.cluster_marker = kServiceMarker;
+  const auto listed = read_drive_paths(service);
+  if (listed && std::ranges::find_first_of(config.drives, split(*listed, '\n'), is_same_drive_path) != config.drives.end()) {
+    config.cluster_marker = kServiceMarker;
+  }
 }
 
 bool could_create_cluster(const Config& config) {

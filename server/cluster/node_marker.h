@@ -15,7 +15,10 @@ Result<std::unique_ptr<PosixDisk>> open_marker_folder(const Config& config);
 std::string name_beside_marker(const Config& config, std::string_view suffix);
 // An error if the file exists and the drives are empty (nullopt) or belong to another cluster.
 Result<void> check_node_marker(const Config& config, const std::optional<ClusterId>& of_drives);
+// Also lists the paths of the drives beside it.
 Result<void> write_node_marker(const Config& config, const ClusterId& cluster);
+// Gives a server that is started by hand the marker of the systemd service, if it has one of that service's drives.
+void adopt_service_marker(Config& config);
 // Whether a start with empty mount points would create a cluster.
 bool could_create_cluster(const Config& config);
 

@@ -5,7 +5,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
@@ -32,8 +31,6 @@ using KeyPair = std::pair<std::string, std::string>;
 
 constexpr std::size_t kEnvironmentFileMax = 1 * MiB;
 constexpr const char* kNotedDrive = "DRIVE";
-constexpr const char* kMarkerVariable = "GABION_CLUSTER_MARKER";
-constexpr const char* kServiceMarker = "/var/lib/gabion-node/marker";  // as in conf/gabion.service
 
 std::string note_path(std::uint16_t port) { return fmt::format("/dev/shm/gabion-credentials-{}-{}", ::geteuid(), port); }
 
@@ -50,16 +47,9 @@ auto lookup_in(const FileVariables& variables) {
   };
 }
 
-bool may_exist(const char* path) { return ::access(path, F_OK) == 0 || errno == EACCES; }
-
-bool is_same_folder(const std::string& one, const std::string& other) {
-  std::error_code unreadable;
-  return one == other || std::filesystem::equivalent(one, other, unreadable);
-}
-
 std::string installed_config() {
   for (const char* path : {"/etc/gabion/gabion.toml", "/usr/local/etc/gabion/gabion.toml"}) {
-    if (may_exist(path)) return path;
+    if (::access(path, F_OK) == 0 || errno == EACCES) return path;
   }
   return {};
 }
@@ -153,21 +143,6 @@ Result<KeyPair> local_credentials(const std::string& config_file, std::uint16_t 
   TRY(const net::ListenAddress address, listen_address(loaded->config.admin_listen));
   if (!is_named && address.port != admin_port) return Error(Errc::not_found, "the installed server has another port");
   return find_credentials(variables, loaded->config.drives);
-}
-
-std::string effective_cluster_marker(const Config& config) {
-  const std::string file = installed_config();
-  if (file.empty()) return config.cluster_marker;
-  const auto readable = variables_beside(file);
-  FileVariables variables = readable ? *readable : FileVariables();
-  const std::string marker = variables.contains(kMarkerVariable) ? lookup_in(variables)(kMarkerVariable) : kServiceMarker;
-  variables.erase(kMarkerVariable);
-  const auto service = load(file, {}, lookup_in(variables));
-  if (!service || !may_exist(marker.c_str())) return config.cluster_marker;
-  const bool names_own = !config.cluster_marker.empty() && config.cluster_marker != service->config.cluster_marker;
-  const bool shares_drive =
-      std::ranges::find_first_of(config.drives, service->config.drives, is_same_folder) != config.drives.end();
-  return shares_drive && !names_own ? marker : config.cluster_marker;
 }
 
 CredentialsNote::CredentialsNote(const Config& config, std::uint16_t admin_port) {

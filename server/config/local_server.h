@@ -1,5 +1,5 @@
-// How a command finds the server on its own machine, with that server's root credentials and marker. It reads only files that its
-// user may read anyway. Blocks.
+// How `gabion admin` finds the server on its own machine and that server's root credentials. It reads only files that its user
+// may read anyway. Blocks.
 #pragma once
 
 #include <cstdint>
@@ -20,10 +20,6 @@ std::multimap<std::string, std::string> parse_environment_file(std::string_view 
 std::string local_admin_endpoint(const std::string& config_file);
 // Access key and secret key of the server with this admin port. not_found if none is known.
 Result<std::pair<std::string, std::string>> local_credentials(const std::string& config_file, std::uint16_t admin_port);
-
-// The `cluster.marker` that applies. A server that is started by hand on drives of the installed service gets that service's
-// marker, unless it names another than the service's configuration file does.
-std::string effective_cluster_marker(const Config& config);
 
 // While it lives, a private file in /dev/shm tells other programs of the same user which files have the server's root
 // credentials. It holds paths and no secret. Credentials that came in variables are not announced.

@@ -8,6 +8,12 @@ from roots import archive, debian, entering, output_of, root_function, unpack
 CASES = r"""
     refused() { if /archive/install-service 2>/error; then false; else grep "$1" /error; fi; }
 
+    for unit in /usr/{,local/}lib/systemd/{system/gabion,user/gabion-sync}.service; do
+      install -D /dev/null $unit
+      refused "displace $unit"
+      rm $unit
+    done
+
     chmod 700 /usr/local/lib
     refused 'other users cannot run'
     chmod 755 /usr/local/lib
@@ -33,22 +39,32 @@ CASES = r"""
       [ "$(stat -c %a:%u "$library")" = "$before" ]
     done
 
-    mkdir -p /etc/systemd/system/gabion.service.d
-    for unit in /etc/systemd/system/gabion.service{,.d/override.conf}; do
+    mkdir -p {/etc,/usr/lib}/systemd/system/gabion.service.d
+    for unit in /etc/systemd/system/gabion.service {/etc,/usr/lib}/systemd/system/gabion.service.d/override.conf; do
       printf '[Service]\nExecStart=\nExecStart=/opt/mine/bin/gabion serve\n' >$unit
-      refused "Change $unit"
+      refused "$unit:ExecStart=/opt/mine"
       sed -i s,/opt/mine,/usr/local, $unit
       /archive/install-service
     done
 
     # A server that is started by hand, while the service's drives are not mounted.
+    serve() {  # LOGGED ARGUMENT...
+      : >/log
+      unshare --net gabion serve --listen 0.0.0.0:9000 --admin-listen 0.0.0.0:9001 "${@:2}" >/log 2>&1 &
+      while kill -0 $! && ! grep -q '"serving"' /log; do sleep 0.5; done
+      kill $! || true
+      wait
+      grep "$1" /log
+    }
     marker=$(sed -n s/^Environment=GABION_CLUSTER_MARKER=//p /usr/local/lib/systemd/system/gabion.service)
-    install -D /dev/null "$marker"
-    serve() { timeout 15 unshare --net gabion serve "$@" 2>&1 || true; }
-    serve --config /etc/gabion/gabion.toml | grep 'already has a node'
-    serve /var/lib/gabion/drive/ | grep 'already has a node'
-    mkdir /other
-    serve --config /etc/gabion/gabion.toml --listen 0.0.0.0:9000 --admin-listen 0.0.0.0:9001 /other | grep 'created a new cluster'
+    mkdir /other "${marker%/*}"
+    GABION_CLUSTER_MARKER=$marker serve 'created a new cluster' --config /etc/gabion/gabion.toml
+    serve '"serving"' --config /etc/gabion/gabion.toml
+    mount -t tmpfs tmpfs /var/lib/gabion/drive
+    serve 'already has a node' --config /etc/gabion/gabion.toml
+    serve 'created a new cluster' --config /etc/gabion/gabion.toml /other
+    echo 'a mistake' >>/etc/gabion/gabion.toml
+    serve 'already has a node' var/lib/gabion/drive/
 
     for file in libexec/gabion-sync share/conf/gabion.service; do
       cp /archive/$file /kept

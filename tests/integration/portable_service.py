@@ -32,7 +32,7 @@ GUEST = r"""
 
     echo '# edited' >>/etc/gabion/gabion.toml
     (cd /root/archive; echo >share/new; sha256sum share/new >>SHA256SUMS)
-    /root/archive/install-service | grep 'still running the previous version'
+    /root/archive/install-service | grep 'restart it'
     rm -r /root/archive
     grep '# edited' /etc/gabion/gabion.toml
     kill -KILL $pid
