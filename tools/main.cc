@@ -102,8 +102,7 @@ int run_server(gabion::serve::Config config, ConfigFlags& flags) {
     fmt::print(stderr, "gabion: no drives: name at least one directory, as in `gabion serve /srv/gabion/drive{{1...6}}`\n");
     return kExitUsage;
   }
-  const bool names_marker = flags.texts.contains("cluster.marker") || std::getenv("GABION_CLUSTER_MARKER") != nullptr;
-  if (!names_marker) gabion::serve::adopt_service_marker(config);
+  gabion::serve::adopt_service_marker(config, flags.texts.contains("drives") ? "" : flags.file);
   // SIGHUP reads the file and the environment again for the settings that may change while running.
   return gabion::serve::run_node(config, [&flags] { return flags.load(); }, gabion::gateway::console::embedded_bundle());
 }

@@ -1,8 +1,10 @@
 #include "server/cluster/node_marker.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 
 #include "common/text.h"
@@ -11,7 +13,8 @@
 namespace gabion::serve {
 namespace {
 
-constexpr const char* kServiceMarker = "/var/lib/gabion-node/marker";  // as in conf/gabion.service
+constexpr const char* kServiceFolder = "/var/lib/gabion-node";  // as in conf/gabion.service
+constexpr const char* kServiceConfig = "/etc/gabion/gabion.toml";
 constexpr std::string_view kDrivePathsSuffix = "drives";
 
 std::string marker_text(const ClusterId& cluster) { return cluster.to_hex() + "\n"; }
@@ -29,14 +32,24 @@ Result<std::string> read_drive_paths(const Config& config) {
   return read_file(*folder, name_beside_marker(config, kDrivePathsSuffix), MiB);
 }
 
-std::string absolute_drive_path(const std::string& drive) {
+std::string absolute_form(const std::string& path) {
   std::error_code ignored;
-  return std::filesystem::absolute(drive, ignored);
+  return std::filesystem::absolute(path, ignored);
 }
 
-bool is_same_drive_path(const std::string& drive, std::string_view listed) {
+bool is_same_path(const std::string& given, std::string_view known) {
   std::error_code absent;
-  return absolute_drive_path(drive) == listed || std::filesystem::equivalent(drive, listed, absent);
+  return absolute_form(given) == known || std::filesystem::equivalent(given, known, absent);
+}
+
+bool has_listed_drive(const Config& config) {
+  const auto listed = read_drive_paths(config);
+  return listed && std::ranges::find_first_of(config.drives, split(*listed, '\n'), is_same_path) != config.drives.end();
+}
+
+bool runs_as_service() {
+  const char* const folders = std::getenv("STATE_DIRECTORY");  // from systemd
+  return folders != nullptr && std::ranges::count(split(folders, ':'), std::string_view(kServiceFolder)) != 0;
 }
 
 }  // namespace
@@ -59,13 +72,12 @@ Result<void> check_node_marker(const Config& config, const std::optional<Cluster
     return Error(Errc::invalid, "cluster.marker cannot be read: " + text.error().message);
   }
   if (of_drives && *text == marker_text(*of_drives)) return {};
-  return Error(
-      Errc::invalid,
-      fmt::format(
-          "{}: check that the right disks are mounted and listed, also those of `drive add`. To start with these, delete {}",
-          of_drives ? "the drives belong to another cluster than this machine's node"
-                    : "all drives are empty, but this machine already has a node",
-          config.cluster_marker));
+  return Error(Errc::invalid,
+               fmt::format("{}: check that the right disks are mounted and listed, also those of `drive add`. A second node on "
+                           "this machine needs its own cluster.marker. To replace the node with these drives, delete {}",
+                           of_drives ? "the drives belong to another cluster than this machine's node"
+                                     : "all drives are empty, but this machine already has a node",
+                           config.cluster_marker));
 }
 
 Result<void> write_node_marker(const Config& config, const ClusterId& cluster) {
@@ -75,18 +87,16 @@ Result<void> write_node_marker(const Config& config, const ClusterId& cluster) {
   TRY(const auto folder, open_marker_folder(config));
   if (!text) TRY_OK(replace_file(*folder, marker_name(config), marker_text(cluster)));
   std::string paths;
-  for (const std::string& drive : config.drives) paths += absolute_drive_path(drive) + "\n";
+  for (const std::string& drive : config.drives) paths += absolute_form(drive) + "\n";
   if (const auto listed = read_drive_paths(config); listed && *listed == paths) return {};
   return replace_file(*folder, name_beside_marker(config, kDrivePathsSuffix), paths);
 }
 
-void adopt_service_marker(Config& config) {
-  Config service;
-  service.cluster_marker = kServiceMarker;
-  const auto listed = read_drive_paths(service);
-  if (listed && std::ranges::find_first_of(config.drives, split(*listed, '\n'), is_same_drive_path) != config.drives.end()) {
-    config.cluster_marker = kServiceMarker;
-  }
+void adopt_service_marker(Config& config, const std::string& config_file) {
+  if (!config.cluster_marker.empty()) return;
+  config.cluster_marker = fmt::format("{}/marker", kServiceFolder);
+  const bool has_service_config = is_same_path(config_file, kServiceConfig) && ::access(kServiceFolder, W_OK) == 0;
+  if (!runs_as_service() && !has_service_config && !has_listed_drive(config)) config.cluster_marker.clear();
 }
 
 bool could_create_cluster(const Config& config) {

@@ -17,8 +17,9 @@ std::string name_beside_marker(const Config& config, std::string_view suffix);
 Result<void> check_node_marker(const Config& config, const std::optional<ClusterId>& of_drives);
 // Also lists the paths of the drives beside it.
 Result<void> write_node_marker(const Config& config, const ClusterId& cluster);
-// Gives a server that is started by hand the marker of the systemd service, if it has one of that service's drives.
-void adopt_service_marker(Config& config);
+// Sets the default of `cluster.marker` for the systemd service, and for any server with that service's configuration file or one
+// of its drives. `config_file` is empty if the command line names the drives.
+void adopt_service_marker(Config& config, const std::string& config_file);
 // Whether a start with empty mount points would create a cluster.
 bool could_create_cluster(const Config& config);
 

@@ -14,6 +14,10 @@ CASES = r"""
       rm $unit
     done
 
+    touch /usr/local/bin/gabion
+    refused 'replace /usr/local/bin/gabion'
+    rm /usr/local/bin/gabion
+
     chmod 700 /usr/local/lib
     refused 'other users cannot run'
     chmod 755 /usr/local/lib
@@ -56,13 +60,18 @@ CASES = r"""
       wait
       grep "$1" /log
     }
-    marker=$(sed -n s/^Environment=GABION_CLUSTER_MARKER=//p /usr/local/lib/systemd/system/gabion.service)
-    mkdir /other "${marker%/*}"
-    GABION_CLUSTER_MARKER=$marker serve 'created a new cluster' --config /etc/gabion/gabion.toml
+    mkdir /other /third
+    serve 'created a new cluster' --config /etc/gabion/gabion.toml
     serve '"serving"' --config /etc/gabion/gabion.toml
     mount -t tmpfs tmpfs /var/lib/gabion/drive
     serve 'already has a node' --config /etc/gabion/gabion.toml
     serve 'created a new cluster' --config /etc/gabion/gabion.toml /other
+    export STATE_DIRECTORY=/var/lib/gabion:/var/lib/gabion-node  # as under systemd
+    serve 'already has a node' /third
+    echo 'cluster.marker = "/own-marker"' >/own.toml
+    serve 'created a new cluster' --config /own.toml /third
+    [ -s /own-marker ]
+    unset STATE_DIRECTORY
     echo 'a mistake' >>/etc/gabion/gabion.toml
     serve 'already has a node' var/lib/gabion/drive/
 

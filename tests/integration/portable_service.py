@@ -29,6 +29,8 @@ GUEST = r"""
     s3 '_disk/v1/photos/thumbnail?path=a.png' -o /root/a.jpg
     vipsheader /root/a.jpg | grep 360x360
     systemctl reload gabion
+    grep -z '^STATE_DIRECTORY=.*:/var/lib/gabion-node$' /proc/$pid/environ
+    grep -x /var/lib/gabion/drive /var/lib/gabion-node/marker.drives
 
     echo '# edited' >>/etc/gabion/gabion.toml
     (cd /root/archive; echo >share/new; sha256sum share/new >>SHA256SUMS)
