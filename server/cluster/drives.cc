@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <filesystem>
 #include <set>
 
@@ -32,6 +34,14 @@ struct Found {
 };
 
 Error about(const std::string& path, const std::string& text) { return Error(Errc::invalid, path + ": " + text); }
+
+Result<void> lock_new_drive(OpenDrive& drive) {
+  const auto locked = drive.disk->lock(kLockFile);
+  if (locked) return {};
+  std::string text = locked.error().message;
+  if (text.ends_with(std::strerror(EROFS))) text += ". A systemd service needs it in ReadWritePaths=";
+  return about(drive.path, text);
+}
 
 // Empty, or holding no more than what an interrupted formatting leaves. Names that begin with `besides` do not count.
 Result<bool> is_blank(Disk& disk, std::string_view besides, const std::vector<std::string>& bucket_folders = {}) {
@@ -171,7 +181,7 @@ Result<DriveSet> format_fresh(Found found, erasure::Profile profile, const Clust
   set.fresh = true;
   set.drives = std::move(found.identified);
   for (OpenDrive& drive : found.blank) {
-    if (auto locked = drive.disk->lock(kLockFile); !locked) return about(drive.path, locked.error().message);
+    TRY_OK(lock_new_drive(drive));
     const bool metadata = dedicated != 0 ? drive.metadata_only : drive.position <= profile.parity;
     TRY_OK(format_replacement(drive, set.cluster, metadata, clock, rng));
     set.drives.push_back(std::move(drive));
@@ -245,7 +255,7 @@ Result<void> lock_if_writable(OpenDrive& drive) {
 }
 
 Result<void> make_drive(OpenDrive& drive, const ClusterId& cluster, bool metadata, Clock& clock, Rng& rng) {
-  if (auto locked = drive.disk->lock(kLockFile); !locked) return about(drive.path, locked.error().message);
+  TRY_OK(lock_new_drive(drive));
   if (!drive.identity.drive.is_zero()) return {};
   return format_replacement(drive, cluster, metadata, clock, rng);
 }
@@ -288,7 +298,7 @@ Result<DriveSet> open_drives(const Config& config, erasure::Profile profile, con
           field("drive", drive.path));
       continue;
     }
-    if (auto locked = drive.disk->lock(kLockFile); !locked) return about(drive.path, locked.error().message);
+    TRY_OK(lock_new_drive(drive));
     set.replacements.push_back(std::move(drive));
   }
   return set;

@@ -8,9 +8,9 @@ from roots import archive, debian, entering, output_of, root_function, unpack
 CASES = r"""
     refused() { if /archive/install-service 2>/error; then false; else grep "$1" /error; fi; }
 
-    for unit in /usr/{,local/}lib/systemd/{system/gabion,user/gabion-sync}.service; do
+    for unit in {/etc,/usr/lib,/usr/local/lib}/systemd/{system/gabion,user/gabion-sync}.service; do
       install -D /dev/null $unit
-      refused "displace $unit"
+      refused "$unit is another unit"
       rm $unit
     done
 
@@ -44,8 +44,8 @@ CASES = r"""
     done
 
     mkdir -p {/etc,/usr/lib}/systemd/system/gabion.service.d
-    for unit in /etc/systemd/system/gabion.service {/etc,/usr/lib}/systemd/system/gabion.service.d/override.conf; do
-      printf '[Service]\nExecStart=\nExecStart=/opt/mine/bin/gabion serve\n' >$unit
+    for unit in {/etc,/usr/lib}/systemd/system/gabion.service.d/override.conf; do
+      printf '[Service]\nExecStart=\nExecStart=/opt/mine/bin/gabion\\\n serve\n' >$unit
       refused "$unit:ExecStart=/opt/mine"
       sed -i s,/opt/mine,/usr/local, $unit
       /archive/install-service
@@ -69,6 +69,9 @@ CASES = r"""
     export STATE_DIRECTORY=/var/lib/gabion:/var/lib/gabion-node  # as under systemd
     serve 'already has a node' /third
     echo 'cluster.marker = "/own-marker"' >/own.toml
+    mount -t tmpfs -o ro tmpfs /mnt
+    serve ReadWritePaths --config /own.toml /mnt
+    umount /mnt
     serve 'created a new cluster' --config /own.toml /third
     [ -s /own-marker ]
     unset STATE_DIRECTORY
