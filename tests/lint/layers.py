@@ -133,7 +133,8 @@ LAYERS = {
     "gateway/links": DIALECT + ["gateway/previews", "gateway/files", "gateway/usage/books.h", "metadata/metadata.h"],
     "gateway/webdav": DIALECT + ["gateway/files", "gateway/moves"],
     "tools": BASE + ["gateway/console/bundle.h", "server/node.h", "server/minio_command.h",
-                     "server/cluster/metadata_recovery.h", "server/config", "tools/admin", "tools/backup", "tools/bench"],
+                     "server/cluster/metadata_recovery.h", "server/cluster/node_marker.h", "server/config", "tools/admin",
+                     "tools/backup", "tools/bench"],
     "tools/admin": CURL + ["maintenance/backup/repository/target.h", "maintenance/import/minio", "client/s3", "gateway/audit", "gateway/aws/xml.h", "gateway/billing",
                            "server/admin/described.h",
                            *(f"server/admin/{name}_documents.h" for name in (
