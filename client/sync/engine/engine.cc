@@ -239,7 +239,13 @@ std::uint64_t Engine::generation() const {
   return parts_->busy_steps + parts_->tree.version() + parts_->scanner.rounds() + parts_->scheduler.passes();
 }
 
-void Engine::refresh() { parts_->refresh(); }
+void Engine::refresh() {
+  // The caller waits for the outcome of the next attempt.
+  parts_->obstacle.reset();
+  parts_->reconnect_delay = {};
+  parts_->refresh();
+}
+
 Phase Engine::phase() const { return parts_->phase(); }
 
 const std::map<std::string, std::string>& Engine::renamed_exclusions() const { return parts_->scope.renamed_exclusions(); }

@@ -356,6 +356,20 @@ TEST_CASE("a reader is not asked to approve a deletion") {
   CHECK(world.client.folder.nodes.all.size() == 9);
 }
 
+TEST_CASE("a requested sync reports its own outcome, not an earlier failure") {
+  OneClient world;
+  world.sync();
+  world.client.folder.is_mounted = false;
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    world.client.step();
+    REQUIRE(world.client.engine().phase() == Phase::stopped);
+    world.client.engine().refresh();
+    CHECK(world.client.engine().phase() == Phase::scanning);
+  }
+  world.client.folder.is_mounted = true;
+  CHECK(world.sync().agrees());
+}
+
 TEST_CASE("a labelled name is valid whatever its length") {
   std::string name;
   while (name.size() < 248) name += "\xE6\x96\x87";
