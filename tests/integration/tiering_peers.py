@@ -47,8 +47,9 @@ def use(server, peer, keeps_versions):
     check_reads(s3, "data", contents)
     admin(server, "class", "verify", COLD, "--read", "100%")
     restore_with_cli(server, contents["small"])
-    wait_until(lambda: len(blocks(peer.s3())) == 3, PATIENCE, "the restored block is erased")
-    must(peer.s3().delete("cold", blocks(peer.s3())[0]))
+    # A second listing may show the erased block again, between the removal of its delete marker and that of its version.
+    left = wait_until(lambda: len(keys := blocks(peer.s3())) == 3 and keys, PATIENCE, "the restored block is erased")
+    must(peer.s3().delete("cold", left[0]))
     check("large" in admin(server, "class", "verify", COLD, code=10).stdout, "the damaged object is not named")
     must(server.s3().delete("data", "large"))
     admin(server, "class", "recall", COLD)
