@@ -7,6 +7,7 @@
 #include <array>
 #include <boost/json.hpp>
 
+#include "common/disk/mounts.h"
 #include "common/net/tls.h"
 #include "common/net/udp.h"
 #include "common/text.h"
@@ -121,6 +122,7 @@ Result<std::unique_ptr<NodeAudit>> NodeAudit::open(NodeAuditOptions options) {
   std::unique_ptr<NodeAudit> out(new NodeAudit(options));
   std::vector<Disk*> disks = options.drives;
   if (!options.config.audit_directory.empty()) {
+    TRY_OK(check_outlasts_service(options.config.audit_directory));
     auto directory = PosixDisk::open_root(options.config.audit_directory);
     const auto locked = directory ? (*directory)->lock(kAuditLockFile) : Result<void>(directory.error());
     if (!locked) return Error(Errc::invalid, "audit.directory: " + locked.error().message);

@@ -14,6 +14,7 @@
 #include "server/cluster/metadata_recovery.h"
 #include "server/cluster/node_marker.h"
 #include "server/config/config.h"
+#include "server/config/image_variables.h"
 #include "server/config/local_server.h"
 #include "server/config/variables.h"
 #include "server/minio_command.h"
@@ -101,6 +102,10 @@ int run_server(gabion::serve::Config config, ConfigFlags& flags) {
     warn_of_variables();
     fmt::print(stderr, "gabion: no drives: name at least one directory, as in `gabion serve /srv/gabion/drive{{1...6}}`\n");
     return kExitUsage;
+  }
+  if (const auto checked = gabion::serve::check_image_variables(config, flags.file, flags.given(), flags.presets); !checked) {
+    print_problem(checked.error().message);
+    return kExitConfig;
   }
   gabion::serve::adopt_service_marker(config, flags.texts.contains("drives") ? "" : flags.file);
   // SIGHUP reads the file and the environment again for the settings that may change while running.

@@ -8,6 +8,7 @@
 
 #include "common/async.h"
 #include "common/disk/disk.h"
+#include "common/disk/mounts.h"
 #include "common/ids.h"
 #include "common/log.h"
 #include "maintenance/backup/passphrases.h"
@@ -180,7 +181,15 @@ task<Result<std::shared_ptr<repository::Target>>> Backups::target_of(Context ctx
 
 task<Result<std::vector<std::string>>> Backups::probe(Context ctx, Definition definition) {
   constexpr WallMicros kProbeLock = 60'000'000;
-  if (definition.remote().empty() || definition.read_only()) co_return std::vector<std::string>();
+  if (definition.read_only()) co_return std::vector<std::string>();
+  if (definition.remote().empty()) {
+    auto examine = [directory = definition.directory()]() -> Result<std::vector<std::string>> {
+      TRY_OK(check_outlasts_service(directory));
+      const std::string warning = warning_if_temporary(directory);
+      return warning.empty() ? std::vector<std::string>() : std::vector{warning};
+    };
+    co_return co_await offload(needs_.blocking, std::move(examine));
+  }
   const remotes::Place place = place_of(definition);
   s3client::Probe trial;
   // In the one folder that a target without a repository may have.

@@ -72,7 +72,7 @@ class Backups {
   // Creates the repository, or continues one of this cluster that the passphrase opens. Fills in ids, times and the key.
   // With `read_only`, it opens any repository and writes nothing to it.
   task<Result<Definition>> add(Context ctx, Definition definition, std::string passphrase);
-  // Tries what the backup needs of a target at a remote. The texts say what it lacks, but can do without.
+  // Tries what the backup needs of its target. The texts say what it lacks, but can do without.
   task<Result<std::vector<std::string>>> probe(Context ctx, Definition definition);
   using Edit = std::function<void(Definition&)>;  // it may be called several times
   task<Result<Definition>> change(Context ctx, std::string name, Edit edit);

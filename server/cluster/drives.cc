@@ -9,6 +9,7 @@
 #include <set>
 
 #include "chunkserver/format.h"
+#include "common/disk/mounts.h"
 #include "common/log.h"
 #include "gateway/audit/segments.h"
 #include "server/cluster/joining.h"
@@ -36,6 +37,7 @@ struct Found {
 Error about(const std::string& path, const std::string& text) { return Error(Errc::invalid, path + ": " + text); }
 
 Result<void> lock_new_drive(OpenDrive& drive) {
+  TRY_OK(check_outlasts_service(drive.path));
   const auto locked = drive.disk->lock(kLockFile);
   if (locked) return {};
   std::string text = locked.error().message;

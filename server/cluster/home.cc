@@ -10,7 +10,7 @@
 #include <set>
 
 #include "common/crypto/digest.h"
-#include "common/text.h"
+#include "common/disk/mounts.h"
 
 namespace gabion::serve {
 namespace {
@@ -44,20 +44,8 @@ std::set<std::string> permanent_network_addresses() {
 
 // The path, and the directory that is mounted there: two containers may see different volumes at one path.
 std::string mounted_path(const std::string& directory) {
-  std::error_code failure;
-  const std::string path = std::filesystem::weakly_canonical(directory, failure).string() + "/";
-  std::ifstream mounts("/proc/self/mountinfo");
-  std::string source;
-  std::size_t longest = 0;
-  for (std::string line; std::getline(mounts, line);) {
-    const auto fields = split(line, ' ');
-    if (fields.size() < 5) continue;
-    const std::string point = fields[4] == "/" ? "/" : std::string(fields[4]) + "/";
-    if (point.size() < longest || !path.starts_with(point)) continue;
-    longest = point.size();
-    source = fields[3];
-  }
-  return path + " " + source;
+  const MountedPath mount = find_mount(directory);
+  return mount.path + " " + mount.source;
 }
 
 // It survives a rename and another mount point, but not a copy.

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "common/disk/mounts.h"
 #include "common/text.h"
 #include "server/cluster/devices.h"
 
@@ -66,6 +67,7 @@ std::string name_beside_marker(const Config& config, std::string_view suffix) {
 
 Result<void> check_node_marker(const Config& config, const std::optional<ClusterId>& of_drives) {
   if (config.cluster_marker.empty()) return {};
+  TRY_OK(check_outlasts_service(config.cluster_marker));
   const auto text = read_marker(config);
   if (!text) {
     if (of_drives || text.error().code == Errc::not_found) return {};

@@ -1,0 +1,55 @@
+#include "server/config/image_variables.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+
+#include "chunkserver/identity.h"
+
+namespace gabion::serve {
+namespace {
+
+// As in conf/container/Containerfile.
+constexpr std::string_view kImageDrive = "/data", kImageAdminListen = "0.0.0.0:9001";
+
+const char* getenv_without_image(const char* name) {
+  const char* const value = std::getenv(name);
+  if (value == nullptr) return nullptr;
+  const std::string_view variable = name;
+  const bool is_of_image =
+      (variable == "GABION_DRIVES" && value == kImageDrive) || (variable == "GABION_ADMIN_LISTEN" && value == kImageAdminListen);
+  return is_of_image ? nullptr : value;
+}
+
+}  // namespace
+
+Result<void> check_image_variables(Config& config, const std::string& file, const Flags& flags,
+                                   const std::vector<Preset>& presets) {
+  if (file.empty()) return {};
+  const auto own = load(file, flags, getenv_without_image, presets);
+  if (!own) return {};  // the file relies on the variables
+  const auto conflict = [&](std::string_view variable, std::string_view value, std::string_view key) {
+    return fmt::format(
+        "{0}={1}, which the container image sets, overrides `{2}` in {3}. Set {0} to the value that you want, and "
+        "remove `{2}` from the file",
+        variable, value, key, file);
+  };
+  const bool names_address = own->origins.at("admin.listen") != "default";
+  if (names_address && config.admin_listen == kImageAdminListen && own->config.admin_listen != kImageAdminListen) {
+    config.warnings.push_back(conflict("GABION_ADMIN_LISTEN", kImageAdminListen, "admin.listen"));
+  }
+  const auto folder = [](const std::string& path) { return std::filesystem::path(path + "/").lexically_normal(); };
+  if (own->config.drives.empty() || std::ranges::equal(own->config.drives, config.drives, {}, folder, folder)) return {};
+  if (std::error_code absent; !std::filesystem::exists(fmt::format("{}/{}", kImageDrive, chunkserver::kIdentityFile), absent)) {
+    return Error(Errc::invalid, conflict("GABION_DRIVES", kImageDrive, "drives"));
+  }
+  config.warnings.push_back(
+      fmt::format("`drives` in {} is ignored: this node's data is in {}, from GABION_DRIVES. Keep that "
+                  "volume, and add other drives with `gabion admin drive add`",
+                  file, kImageDrive));
+  return {};
+}
+
+}  // namespace gabion::serve

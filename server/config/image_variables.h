@@ -1,0 +1,14 @@
+// The container image sets GABION_DRIVES and GABION_ADMIN_LISTEN, so they override a configuration file although the operator has
+// not set them. The file cannot win instead, because existing containers would then start without their data.
+#pragma once
+
+#include "server/config/config.h"
+
+namespace gabion::serve {
+
+// Refuses to create a node on the image's drive if the file names others. For any other conflict, adds a warning to `config`,
+// which was loaded from the other arguments.
+Result<void> check_image_variables(Config& config, const std::string& file, const Flags& flags,
+                                   const std::vector<Preset>& presets);
+
+}  // namespace gabion::serve
