@@ -1,8 +1,10 @@
 #include "common/disk/mounts.h"
 
+#include <linux/magic.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
-#include <algorithm>
+#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -11,7 +13,7 @@
 
 namespace gabion {
 
-// The lines of mountinfo are "ID PARENT DEVICE SOURCE POINT OPTIONS... - TYPE ...".
+// The lines of mountinfo are "ID PARENT DEVICE SOURCE POINT ...".
 MountedPath find_mount(const std::string& directory) {
   std::error_code failure;
   MountedPath found;
@@ -20,13 +22,11 @@ MountedPath find_mount(const std::string& directory) {
   std::size_t longest = 0;
   for (std::string line; std::getline(mounts, line);) {
     const auto fields = split(line, ' ');
-    const auto dash = std::ranges::find(fields, "-");
-    if (fields.size() < 5 || fields.end() - dash < 2) continue;
+    if (fields.size() < 5) continue;
     const std::string point = fields[4] == "/" ? "/" : std::string(fields[4]) + "/";
     if (point.size() < longest || !found.path.starts_with(point)) continue;
     longest = point.size();
     found.source = fields[3];
-    found.file_system = dash[1];
   }
   return found;
 }
@@ -41,11 +41,23 @@ Result<void> check_outlasts_service(const std::string& directory) {
                                   "stops. Choose a directory outside /tmp and /var/tmp");
 }
 
-std::string warning_if_temporary(const std::string& directory) {
-  const std::string type = find_mount(directory).file_system;
-  if (type == "tmpfs" || type == "ramfs") return directory + " is in memory, and will be lost when the machine restarts";
-  if (type == "overlay") return directory + " is on an overlay file system; in a container, it will be lost with the container";
-  return {};
+std::string temporary_file_system(const std::string& directory) {
+  struct statfs system{};
+  for (std::filesystem::path path = directory; ::statfs(path.c_str(), &system) != 0; path = path.parent_path()) {
+    if (errno != ENOENT || !path.has_relative_path()) return {};
+  }
+  switch (system.f_type) {
+    case OVERLAYFS_SUPER_MAGIC: return "overlay";
+    case RAMFS_MAGIC: return "ramfs";
+    case TMPFS_MAGIC: return "tmpfs";
+    default: return {};
+  }
+}
+
+std::string_view why_temporary(std::string_view file_system) {
+  if (file_system.starts_with("overlay")) return "on an overlay file system, which is lost when its container is replaced";
+  const bool is_memory = file_system.starts_with("tmpfs") || file_system.starts_with("ramfs");
+  return is_memory ? "in memory, which is lost at a restart" : "";
 }
 
 }  // namespace gabion

@@ -168,7 +168,14 @@ task<Result<std::shared_ptr<repository::Target>>> Backups::target_of(Context ctx
                                                                      std::function<bool()> stopping) {
   std::shared_ptr<repository::Target> target;
   if (definition.remote().empty()) {
-    auto open_root = [directory = definition.directory()] { return PosixDisk::open_root(directory); };
+    auto open_root = [this, directory = definition.directory()] {
+      auto opened = PosixDisk::open_root(directory);
+      const bool is_temporary = opened && !temporary_file_system(directory).empty();
+      const std::lock_guard lock(mutex_);
+      std::erase(temporary_directories_, directory);
+      if (is_temporary) temporary_directories_.push_back(directory);
+      return opened;
+    };
     CO_TRY(std::shared_ptr<Disk> disk, co_await offload(needs_.blocking, std::move(open_root)));
     target = repository::directory_target(std::move(disk), needs_.blocking);
   } else {
@@ -179,14 +186,19 @@ task<Result<std::shared_ptr<repository::Target>>> Backups::target_of(Context ctx
   co_return definition.read_only() ? repository::read_only_target(std::move(target)) : target;
 }
 
+std::vector<std::string> Backups::temporary_directories() const {
+  const std::lock_guard lock(mutex_);
+  return temporary_directories_;
+}
+
 task<Result<std::vector<std::string>>> Backups::probe(Context ctx, Definition definition) {
   constexpr WallMicros kProbeLock = 60'000'000;
   if (definition.read_only()) co_return std::vector<std::string>();
   if (definition.remote().empty()) {
     auto examine = [directory = definition.directory()]() -> Result<std::vector<std::string>> {
       TRY_OK(check_outlasts_service(directory));
-      const std::string warning = warning_if_temporary(directory);
-      return warning.empty() ? std::vector<std::string>() : std::vector{warning};
+      const std::string_view why = why_temporary(temporary_file_system(directory));
+      return why.empty() ? std::vector<std::string>() : std::vector{fmt::format("{} is {}", directory, why)};
     };
     co_return co_await offload(needs_.blocking, std::move(examine));
   }

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -74,6 +75,8 @@ class Backups {
   task<Result<Definition>> add(Context ctx, Definition definition, std::string passphrase);
   // Tries what the backup needs of its target. The texts say what it lacks, but can do without.
   task<Result<std::vector<std::string>>> probe(Context ctx, Definition definition);
+  // The targets that were on temporary storage when this node last opened them. Asking a hung mount again would block.
+  std::vector<std::string> temporary_directories() const;
   using Edit = std::function<void(Definition&)>;  // it may be called several times
   task<Result<Definition>> change(Context ctx, std::string name, Edit edit);
   // Gives the number that Status.verify has when it is done.
@@ -102,6 +105,8 @@ class Backups {
 
   const Needs needs_;
   gateway::data::HealthRecords records_;
+  mutable std::mutex mutex_;
+  std::vector<std::string> temporary_directories_;
 };
 
 }  // namespace gabion::backup

@@ -7,6 +7,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "common/disk/mounts.h"
+
 namespace gabion::serve {
 
 std::string device_name(std::uint64_t device_number, const std::string& sysfs) {
@@ -27,6 +29,7 @@ DeviceLocation locate_directory(const std::string& path) {
   std::getline(boot_id, location.machine);
   location.file_system = status.st_dev;
   location.device = device_name(status.st_dev, "/sys");
+  if (const std::string type = temporary_file_system(path); !type.empty()) location.device.insert(0, type + "-");
   return location;
 }
 

@@ -11,7 +11,7 @@ namespace gabion::serve {
 struct DeviceLocation {
   std::string machine;  // the kernel's boot ID; empty: the location is not known
   std::uint64_t file_system = 0;
-  std::string device;  // "sda"; "MAJOR:MINOR" for a file system without a block device
+  std::string device;  // "sda"; "MAJOR:MINOR" for a file system without a block device, as "tmpfs-0:23" if it is temporary
 };
 
 DeviceLocation locate_directory(const std::string& path);

@@ -10,6 +10,7 @@
 
 #include "common/async.h"
 #include "common/check.h"
+#include "common/disk/mounts.h"
 #include "common/log.h"
 #include "metadata/cluster/layout.h"
 #include "server/config/descriptors.h"
@@ -71,6 +72,9 @@ void LocalDrives::log_shared_devices() const {
 }
 
 LocalDrive& LocalDrives::adopt_one(OpenDrive open) {
+  if (const std::string_view why = why_temporary(open.location.device); !why.empty()) {
+    LOG(warn, "serve", fmt::format("this drive is {}; use a disk or a volume to keep the data", why), field("drive", open.path));
+  }
   drives_.push_back(std::make_unique<LocalDrive>(std::move(open), clock_, config_));
   return *drives_.back();
 }

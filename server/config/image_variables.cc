@@ -13,6 +13,12 @@ namespace {
 
 // As in conf/container/Containerfile.
 constexpr std::string_view kImageDrive = "/data", kImageAdminListen = "0.0.0.0:9001";
+constexpr std::string_view kProgramOfImage = "/usr/local/bin/gabion-ready", kUsualConfig = "/etc/gabion/gabion.toml";
+
+bool is_present(const std::filesystem::path& path) {
+  std::error_code ignored;
+  return std::filesystem::exists(path, ignored);
+}
 
 const char* getenv_without_image(const char* name) {
   const char* const value = std::getenv(name);
@@ -27,7 +33,14 @@ const char* getenv_without_image(const char* name) {
 
 Result<void> check_image_variables(Config& config, const std::string& file, const Flags& flags,
                                    const std::vector<Preset>& presets) {
-  if (file.empty()) return {};
+  if (!is_present(kProgramOfImage)) return {};
+  const bool is_new_on_image_drive = std::ranges::count(config.drives, kImageDrive) != 0 &&
+                                     !is_present(std::filesystem::path(kImageDrive) / chunkserver::kIdentityFile);
+  if (file.empty() && is_present(kUsualConfig)) {
+    const std::string unread = fmt::format("{0} is not read: set GABION_CONFIG={0}, or remove the file", kUsualConfig);
+    if (is_new_on_image_drive && !flags.contains("drives")) return Error(Errc::invalid, unread);
+    config.warnings.push_back(unread);
+  }
   const auto own = load(file, flags, getenv_without_image, presets);
   if (!own) return {};  // the file relies on the variables
   const auto conflict = [&](std::string_view variable, std::string_view value, std::string_view key) {
@@ -42,9 +55,7 @@ Result<void> check_image_variables(Config& config, const std::string& file, cons
   }
   const auto folder = [](const std::string& path) { return std::filesystem::path(path + "/").lexically_normal(); };
   if (own->config.drives.empty() || std::ranges::equal(own->config.drives, config.drives, {}, folder, folder)) return {};
-  if (std::error_code absent; !std::filesystem::exists(fmt::format("{}/{}", kImageDrive, chunkserver::kIdentityFile), absent)) {
-    return Error(Errc::invalid, conflict("GABION_DRIVES", kImageDrive, "drives"));
-  }
+  if (is_new_on_image_drive) return Error(Errc::invalid, conflict("GABION_DRIVES", kImageDrive, "drives"));
   config.warnings.push_back(
       fmt::format("`drives` in {} is ignored: this node's data is in {}, from GABION_DRIVES. Keep that "
                   "volume, and add other drives with `gabion admin drive add`",

@@ -6,8 +6,8 @@
 
 namespace gabion::serve {
 
-// Refuses to create a node on the image's drive if the file names others. For any other conflict, adds a warning to `config`,
-// which was loaded from the other arguments.
+// In the image, refuses to create a node on its drive if the file names others, or if a mounted file would not be read. For any
+// other conflict, adds a warning to `config`, which was loaded from the other arguments.
 Result<void> check_image_variables(Config& config, const std::string& file, const Flags& flags,
                                    const std::vector<Preset>& presets);
 

@@ -18,6 +18,7 @@ USAGE, UNCHECKED, UNAVAILABLE, WARNINGS = 2, 8, 9, 11
 CHECKS = ["master-key", "backup", "tls", "web-url", "devices", "mounts", "redundancy", "voters", "clocks", "open-files",
           "previews", "health"]
 SECONDS = 90
+TEMPORARY = {"TEMPORARY_DRIVE", "TEMPORARY_BACKUP"}  # if the test's own folder is in memory or in a container
 
 
 def doctor(server, *arguments, code=None):
@@ -31,10 +32,11 @@ def expect(server, name, *codes):
 
     def found():
         checks = {each["name"]: each for each in json.loads(doctor(server, "--json").stdout or "{}").get("items", [])}
-        return checks[name] if checks and {each["code"] for each in checks[name]["findings"]} == set(codes) else None
+        return checks[name] if checks and {each["code"] for each in checks[name]["findings"]} - TEMPORARY == set(codes) else None
 
     result = wait_until(found, SECONDS, f"the findings of {name} are {codes}", step=0.3)
-    check_equal((result["state"] == "ok", "summary" in result), (not codes, not codes), f"whether {name} passes")
+    passes = not result["findings"]
+    check_equal((result["state"] == "ok", "summary" in result), (passes, passes), f"whether {name} passes")
     check(all(each["action"] for each in result["findings"]), f"a finding has no advice: {result}")
     return "\n".join(f"{each['message']}: {each['action']}" for each in result["findings"])
 
@@ -123,12 +125,12 @@ def tls(server):
     expect(server, "tls", "TLS_AT_PROXY")
     doctor(server, code=UNCHECKED)
     doctor(server, "--ignore", "tls", code=WARNINGS)
-    check("ignored\ttls\tTLS_AT_PROXY" in doctor(server, "--ignore", "tls,redundancy", code=0).stdout, "it is not named")
+    check("ignored\ttls\tTLS_AT_PROXY" in doctor(server, "--ignore", "tls,redundancy,mounts", code=0).stdout, "it is not named")
     make_certificate(server.directory, "node")
     server.arguments += ["--tls-certificate", str(server.directory / "chain.pem"), "--tls-key", str(server.directory / "key.pem")]
     server.restart()
     expect(server, "tls")
-    doctor(server, "--ignore", "redundancy", code=0)
+    doctor(server, "--ignore", "redundancy,mounts", code=0)
 
 
 def drives(server):

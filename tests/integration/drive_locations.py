@@ -45,7 +45,7 @@ def shared_device(server):
     size = space.f_blocks * space.f_frsize
     check(size - 3 < status["capacity"]["rawBytes"] <= size, f"{status['capacity']} on a file system of {size} bytes")
     check_equal(status["health"], "ok", "health with a notice")
-    notices = [(notice["code"], notice["drives"]) for notice in status["notices"]]
+    notices = [(notice["code"], notice["drives"]) for notice in status["notices"] if notice["code"] != "TEMPORARY_DRIVE"]
     check_equal(notices, [("SHARED_DEVICE", ["n1/drive1", "n1/drive2", "n1/drive3"])], "notices")
     check("on one device" in status["redundancy"]["summary"], f"the summary has no remark: {status['redundancy']}")
     check("SHARED_DEVICE" in admin(server, "cluster", "status").stdout, "the text of status has no notice")

@@ -5,8 +5,8 @@ import os
 from pathlib import Path
 
 from operator_cli import admin
-from outcome import can_mount, check, check_equal, run_test
-from server import Server
+from outcome import can_mount, check, check_equal, run_test, wait_until
+from server import Server, binary
 
 USAGE = 2
 CONTAINERFILE = Path(__file__).resolve().parents[2] / "conf/container/Containerfile"
@@ -40,22 +40,37 @@ def service(directory):
         check(erased in admin(server, "drive", "add", "n1", str(private), "--yes", code=None).stderr, "an added drive")
         check("in memory" in admin(server, *add, "memory", str(directory / "memory/backup")).stderr, "no warning of a tmpfs")
         admin(server, *add, "kept", str(directory / "tmp-beside"))
+        check("TEMPORARY_BACKUP\tbackup memory " in admin(server, "doctor", code=None).stdout, "the doctor accepts a tmpfs")
     Confined(directory, [private], setup + "; SYSTEMD_EXEC_PID=1").start().stop()  # as a child of another service
+
+
+def drive_in_memory(directory):
+    with Confined(directory, 2, "mount -t tmpfs tmpfs drive2") as server:
+        server.wait_log("this drive is in memory")
+        wait_until(lambda: "n1/drive2 is in memory" in admin(server, "status", code=None).stdout, 30, "the status has a notice")
+        check("TEMPORARY_DRIVE" in admin(server, "doctor", code=None).stdout, "the doctor accepts a tmpfs")
 
 
 def image(directory):
     line = next(line for line in CONTAINERFILE.read_text().splitlines() if line.startswith("ENV "))
     variables = dict(pair.split("=") for pair in line.split()[1:])
-    tops = " ".join(top.name for top in Path("/").iterdir() if top.is_dir() and top.name != "data")
+    tops = " ".join(top.name for top in Path("/").iterdir() if top.is_dir() and top.name not in ("data", "etc", "bitnami"))
     setup = ("mkdir -p root volume disk; mount --make-unbindable -t tmpfs tmpfs root; mkdir root/data; mount --bind volume root/data;"
-             f"for top in {tops}; do mkdir root/$top; mount --rbind /$top root/$top; done")
+             f"for top in {tops}; do mkdir root/$top; mount --rbind /$top root/$top; done;"
+             f"mkdir -p root/etc/gabion; mount --bind {CONTAINERFILE.parent} root/usr/local/bin; mount -t tmpfs tmpfs root/dev/shm")
 
-    def container(config):
-        return Confined(directory, 0, setup, "unshare --root root", config=config, environment=variables)
+    def container(config, more="true"):
+        return Confined(directory, 0, f"{setup}; {more}", "unshare --root root", config=config, environment=variables)
 
     others = f'drives = ["{directory}/disk"]\n'
     container(others).refuses("overrides `drives`")
-    check_equal(os.listdir(directory / "volume"), [], "the volume after the refusal")
+    container(None, "touch root/etc/gabion/gabion.toml").refuses("is not read")
+    bitnami = container(None, f"mkdir -p root/bitnami/minio; mount --bind disk root/bitnami/minio; PATH={Path(binary()).parent}:$PATH")
+    bitnami.command[-1] = "/usr/local/bin/minio"
+    bitnami.verb_and_ports = lambda: ["server", *Server.verb_and_ports(bitnami)[1:]]
+    bitnami.start().stop()
+    check((directory / "disk/data/gabion.drive").exists(), "with flags, the entry point does not use Bitnami's volume")
+    check_equal(os.listdir(directory / "volume"), [], "the image's own volume")
     with container('drives = ["/data/"]\n') as server:
         check(server.s3().create_bucket("kept").ok, "a write")
     with container(others) as server:
@@ -66,6 +81,7 @@ def image(directory):
 def body(directory):
     if can_mount(directory):
         service(directory / "service")
+        drive_in_memory(directory / "memory")
         image(directory / "image")
 
 

@@ -88,6 +88,12 @@ std::vector<doc::Notice> notices_json(const ClusterView& view) {
     item.drives = shared.drives;
     out.push_back(std::move(item));
   }
+  for (const TemporaryDrives& temporary : temporary_drives(view)) {
+    doc::Notice& item = out.emplace_back();
+    item.code = "TEMPORARY_DRIVE";
+    item.message = temporary.message;
+    item.drives = temporary.drives;
+  }
   for (const NodeView& node : view.nodes) {
     if (node.unused_metadata_drives.empty()) continue;
     doc::Notice item;

@@ -248,6 +248,19 @@ std::string check_mounts(const ClusterSurvey& survey, doc::Check& check) {
     add_warning(check, "MOUNTS_UNGUARDED", exposed + " would create a new, empty cluster if the disks failed to mount",
                 "set cluster.marker to a file on the system disk, or cluster.create to no; then restart the node");
   }
+  for (const TemporaryDrives& temporary : temporary_drives(survey.view)) {
+    add_warning(check, "TEMPORARY_DRIVE", temporary.message,
+                "move the data to a disk or volume: gabion admin drive add NODE PATH, then drive drain DRIVE");
+  }
+  for (const SurveyedBackup& backup : survey.backups.value_or(std::vector<SurveyedBackup>())) {
+    const std::string nodes = nodes_with_setup(survey, [&](const doc::NodeSetup& setup) {
+      return setup.temporary_backup_directories && std::ranges::count(*setup.temporary_backup_directories, backup.directory) != 0;
+    });
+    if (nodes.empty()) continue;
+    add_warning(check, "TEMPORARY_BACKUP",
+                fmt::format("backup {} is in the memory or the container of {}, and will be lost with it", backup.name, nodes),
+                "add a backup on a disk, a volume or a remote, and remove this one");
+  }
   const std::string old = nodes_with_setup(survey, [](const auto& setup) { return !setup.could_create_cluster.has_value(); });
   if (!old.empty()) add_unchecked(check, "NODE_TOO_OLD", "an older program runs on " + old, "upgrade it");
   add_nodes_without_setup(survey, check);

@@ -24,6 +24,7 @@ struct SurveyedBackup {
   bool whole_cluster = false;
   bool first_pass_done = false;
   std::string tier_beside = {};  // a remote class on the same server
+  std::string directory = {};
 };
 
 struct ClusterSurvey {

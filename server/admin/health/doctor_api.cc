@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/json/value_to.hpp>
 
 #include "common/async.h"
 #include "maintenance/backup/backups.h"
@@ -46,6 +47,11 @@ Result<doc::NodeSetup> read_node_setup(const boost::json::object& body) {
   if (body.contains("couldCreateCluster")) {
     TRY(setup.could_create_cluster, flag_in(body, "couldCreateCluster"));
   }
+  if (const auto* const directories = body.if_contains("temporaryBackupDirectories")) {
+    const auto texts = boost::json::try_value_to<std::vector<std::string>>(*directories);
+    if (!texts) return Error(Errc::invalid, "\"temporaryBackupDirectories\" must be a list of strings");
+    setup.temporary_backup_directories = *texts;
+  }
   return setup;
 }
 
@@ -58,6 +64,7 @@ bool DoctorApi::serves(std::string_view path) const { return path == kDoctorPath
 doc::NodeSetup DoctorApi::own_setup() const {
   doc::NodeSetup setup = needs_.setup();
   setup.time_micros = needs_.clock.wall();
+  setup.temporary_backup_directories = needs_.backups.temporary_directories();
   return setup;
 }
 
@@ -114,7 +121,8 @@ task<Result<boost::json::object>> DoctorApi::check_cluster(Context ctx) {
       if (definition.removed_us() != 0 || definition.read_only()) continue;
       const bool whole_cluster = definition.tenant().empty() && definition.bucket().empty();
       CO_TRY(std::string tier, co_await needs_.backups.places().tier_beside(ctx, backup::place_of(definition)));
-      survey.backups->push_back({definition.name(), whole_cluster, each.status.protected_until_us() != 0, std::move(tier)});
+      survey.backups->push_back(
+          {definition.name(), whole_cluster, each.status.protected_until_us() != 0, std::move(tier), definition.directory()});
     }
   }
   ctx.deadline = std::min(ctx.deadline, needs_.clock.now() + kNodeSetupTime);

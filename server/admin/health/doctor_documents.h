@@ -20,10 +20,12 @@ struct NodeSetup {
   std::optional<std::string> web_url;
   std::optional<std::string> previews_problem;  // why it makes no thumbnails, although disk.previews is on
   std::optional<bool> could_create_cluster;     // if it started with empty mount points
+  std::optional<std::vector<std::string>> temporary_backup_directories;
 };
 BOOST_DESCRIBE_STRUCT(NodeSetup, (),
                       (master_key_on_drives, master_key_machine, master_key_device, tls, trusts_proxies, open_file_limit,
-                       open_files_needed, time_micros, web_url, previews_problem, could_create_cluster))
+                       open_files_needed, time_micros, web_url, previews_problem, could_create_cluster,
+                       temporary_backup_directories))
 
 // From best to worst.
 enum class CheckState { ok, warn, unchecked };

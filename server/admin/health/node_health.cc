@@ -1,10 +1,12 @@
 #include "server/admin/health/node_health.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
 
+#include "common/disk/mounts.h"
 #include "server/admin/cluster/voters.h"
 
 namespace gabion::serve {
@@ -71,6 +73,18 @@ void add_voter_and_space_problems(const ClusterView& view, std::vector<Problem>&
   add_too_few_voters(view, problems);
   for (const NodeView& node : view.nodes) add_full_metadata_drives(view, node, problems);
   add_full_drives(view, problems);
+}
+
+std::vector<TemporaryDrives> temporary_drives(const ClusterView& view) {
+  std::map<std::string_view, std::vector<std::string>> names;  // by reason
+  for (const DriveView& drive : view.drives) {
+    if (!drive.out) names[why_temporary(drive.device)].push_back(drive.name);
+  }
+  std::vector<TemporaryDrives> out;
+  for (const auto& [why, drives] : names) {
+    if (!why.empty()) out.push_back({fmt::format("the data of {} is {}", fmt::join(drives, ", "), why), drives});
+  }
+  return out;
 }
 
 std::vector<SharedDevice> shared_devices(const ClusterView& view) {

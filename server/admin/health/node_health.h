@@ -16,6 +16,13 @@ struct SharedDevice {
   std::vector<std::string> drives;  // their names; two or more
 };
 std::vector<SharedDevice> shared_devices(const ClusterView& view);
+
+// Drives in memory, or in a container's own file system.
+struct TemporaryDrives {
+  std::string message;
+  std::vector<std::string> drives;
+};
+std::vector<TemporaryDrives> temporary_drives(const ClusterView& view);
 bool shares_device(const ClusterView& view, const DriveView& drive);
 
 }  // namespace gabion::serve
