@@ -9,7 +9,7 @@ import tempfile
 from pathlib import Path
 
 from operator_cli import admin, founder, joiner
-from outcome import at_end, check, check_equal, run_test, say, wait_until
+from outcome import at_end, check, check_equal, run_test, runs_on_temporary_storage, say, wait_until
 from server import Server, binary
 from shifted import shifted_environment
 from tls import make_certificate
@@ -18,7 +18,8 @@ USAGE, UNCHECKED, UNAVAILABLE, WARNINGS = 2, 8, 9, 11
 CHECKS = ["master-key", "backup", "tls", "web-url", "devices", "mounts", "redundancy", "voters", "clocks", "open-files",
           "previews", "health"]
 SECONDS = 90
-TEMPORARY = {"TEMPORARY_DRIVE", "TEMPORARY_BACKUP"}  # if the test's own folder is in memory or in a container
+TEMPORARY = {"TEMPORARY_DRIVE", "TEMPORARY_BACKUP"} if runs_on_temporary_storage() else set()
+FAILING = "redundancy,mounts" if TEMPORARY else "redundancy"
 
 
 def doctor(server, *arguments, code=None):
@@ -125,12 +126,12 @@ def tls(server):
     expect(server, "tls", "TLS_AT_PROXY")
     doctor(server, code=UNCHECKED)
     doctor(server, "--ignore", "tls", code=WARNINGS)
-    check("ignored\ttls\tTLS_AT_PROXY" in doctor(server, "--ignore", "tls,redundancy,mounts", code=0).stdout, "it is not named")
+    check("ignored\ttls\tTLS_AT_PROXY" in doctor(server, "--ignore", f"tls,{FAILING}", code=0).stdout, "it is not named")
     make_certificate(server.directory, "node")
     server.arguments += ["--tls-certificate", str(server.directory / "chain.pem"), "--tls-key", str(server.directory / "key.pem")]
     server.restart()
     expect(server, "tls")
-    doctor(server, "--ignore", "redundancy,mounts", code=0)
+    doctor(server, "--ignore", FAILING, code=0)
 
 
 def drives(server):

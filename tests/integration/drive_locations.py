@@ -5,7 +5,7 @@ import os
 import shutil
 
 from operator_cli import admin, admin_json, problems, wait_status
-from outcome import check, check_equal, run_test
+from outcome import check, check_equal, run_test, runs_on_temporary_storage
 from server import Server
 
 
@@ -45,8 +45,9 @@ def shared_device(server):
     size = space.f_blocks * space.f_frsize
     check(size - 3 < status["capacity"]["rawBytes"] <= size, f"{status['capacity']} on a file system of {size} bytes")
     check_equal(status["health"], "ok", "health with a notice")
-    notices = [(notice["code"], notice["drives"]) for notice in status["notices"] if notice["code"] != "TEMPORARY_DRIVE"]
-    check_equal(notices, [("SHARED_DEVICE", ["n1/drive1", "n1/drive2", "n1/drive3"])], "notices")
+    notices = [(notice["code"], notice["drives"]) for notice in status["notices"]]
+    codes = ["SHARED_DEVICE", "TEMPORARY_DRIVE"] if runs_on_temporary_storage() else ["SHARED_DEVICE"]
+    check_equal(notices, [(code, ["n1/drive1", "n1/drive2", "n1/drive3"]) for code in codes], "notices")
     check("on one device" in status["redundancy"]["summary"], f"the summary has no remark: {status['redundancy']}")
     check("SHARED_DEVICE" in admin(server, "cluster", "status").stdout, "the text of status has no notice")
     check_equal(admin(server, "drive", "ls").stdout.count("(shared)"), 3, "drives flagged in the listing")

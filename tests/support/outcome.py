@@ -74,6 +74,12 @@ def can_mount(directory):
     return True
 
 
+def runs_on_temporary_storage():
+    """Whether the tests' folders are in memory or in a container, which the server reports."""
+    kind = subprocess.run(["stat", "-f", "-c", "%T", tempfile.gettempdir()], capture_output=True, text=True, check=True).stdout
+    return kind.startswith(("tmpfs", "ramfs", "overlay"))
+
+
 def say(text):
     print(text, flush=True)
 
