@@ -150,7 +150,7 @@ class VaultPlace final : public MasterKeyPlace {
 Result<std::shared_ptr<MasterKeyPlace>> guarded_place(const Config& config, std::shared_ptr<MasterKeyPlace> plain, Seal& seal,
                                                       Executor executor, Clock& clock, MetricsRegistry& registry) {
   if (config.master_key == "sealed") return std::shared_ptr<MasterKeyPlace>(std::make_shared<OperatorsPlace>(seal));
-  if (config.master_key != "vault") return std::shared_ptr<MasterKeyPlace>();
+  if (config.master_key != "vault") return plain;
   VaultOptions options;
   options.address = config.vault_address;
   options.key = config.vault_key;

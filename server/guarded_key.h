@@ -8,7 +8,7 @@
 
 namespace gabion::serve {
 
-// The one that the configuration names; nullptr: none of these. Vault is asked on `executor`, and wraps the key that a node had
+// The one that the configuration names, or else `plain`. Vault is asked on `executor`, and wraps the key that a node had
 // in its `plain` place before.
 Result<std::shared_ptr<MasterKeyPlace>> guarded_place(const Config& config, std::shared_ptr<MasterKeyPlace> plain, Seal& seal,
                                                       Executor executor, Clock& clock, MetricsRegistry& registry);

@@ -560,7 +560,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
   const GetEnv getenv = [](const char* name) { return std::getenv(name); };
   const EarlyPorts::Options early{config, certificates.tls(), threads.executors(), clock, rng, registry};
   Seal seal(early);
-  auto key_place = guarded_place(config, plain_place(getenv), seal, threads.executors().front(), clock, registry);
+  auto key_place = guarded_place(config, plain_place(getenv, config.drives), seal, threads.executors().front(), clock, registry);
   if (!key_place) return refuse(key_place.error());
   notify_status("opening the drives and waiting for a metadata quorum");
   std::optional<QuorumWait> wait(std::in_place, early);

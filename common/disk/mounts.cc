@@ -1,9 +1,12 @@
 #include "common/disk/mounts.h"
 
+#include <fcntl.h>
 #include <linux/magic.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
@@ -12,6 +15,15 @@
 #include "common/text.h"
 
 namespace gabion {
+namespace {
+
+// A container engine names such a volume with 64 hexadecimal digits.
+bool is_anonymous_volume(const std::filesystem::path& source) {
+  const std::string name = source.parent_path().filename();
+  return source.filename() == "_data" && name.size() == 64 && name.find_first_not_of("0123456789abcdef") == std::string::npos;
+}
+
+}  // namespace
 
 // The lines of mountinfo are "ID PARENT DEVICE SOURCE POINT ...".
 MountedPath find_mount(const std::string& directory) {
@@ -27,8 +39,14 @@ MountedPath find_mount(const std::string& directory) {
     if (point.size() < longest || !found.path.starts_with(point)) continue;
     longest = point.size();
     found.source = fields[3];
+    found.point = point;
   }
   return found;
+}
+
+bool is_mount_point(const std::string& path) {
+  struct statx status{};
+  return ::statx(AT_FDCWD, path.c_str(), 0, 0, &status) == 0 && (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
 }
 
 Result<void> check_outlasts_service(const std::string& directory) {
@@ -42,6 +60,7 @@ Result<void> check_outlasts_service(const std::string& directory) {
 }
 
 std::string temporary_file_system(const std::string& directory) {
+  if (is_anonymous_volume(find_mount(directory).source)) return "anonymous";
   struct statfs system{};
   for (std::filesystem::path path = directory; ::statfs(path.c_str(), &system) != 0; path = path.parent_path()) {
     if (errno != ENOENT || !path.has_relative_path()) return {};
@@ -56,8 +75,15 @@ std::string temporary_file_system(const std::string& directory) {
 
 std::string_view why_temporary(std::string_view file_system) {
   if (file_system.starts_with("overlay")) return "on an overlay file system, which is lost when its container is replaced";
+  if (file_system.starts_with("anonymous")) return "in a volume without a name, which the next container may not get";
   const bool is_memory = file_system.starts_with("tmpfs") || file_system.starts_with("ramfs");
   return is_memory ? "in memory, which is lost at a restart" : "";
+}
+
+bool vanishes_before(const std::string& file, const std::vector<std::string>& drives) {
+  if (temporary_file_system(file).empty() && check_outlasts_service(file)) return false;
+  const std::string own = find_mount(file).point;
+  return std::ranges::any_of(drives, [&own](const std::string& drive) { return find_mount(drive).point != own; });
 }
 
 }  // namespace gabion

@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/result.h"
 
@@ -11,16 +12,20 @@ namespace gabion {
 struct MountedPath {
   std::string path;    // without links, and with a final slash
   std::string source;  // the directory that is mounted, as a path in its own file system; empty without /proc
+  std::string point;   // where it is mounted
 };
 
 MountedPath find_mount(const std::string& directory);
+bool is_mount_point(const std::string& path);  // false before Linux 5.8
 
 // An error if this process is a systemd service, and the directory is in its PrivateTmp=.
 Result<void> check_outlasts_service(const std::string& directory);
 
-// "tmpfs", "ramfs" or "overlay", which is a container's root. Empty for any other file system.
+// "tmpfs", "ramfs", "overlay" for a container's root, or "anonymous" for its volume without a name. Otherwise empty.
 std::string temporary_file_system(const std::string& directory);
 // Empty unless the text begins with one of those names. Does not block.
 std::string_view why_temporary(std::string_view file_system);
+// Whether the file is in one of those places or in PrivateTmp=, unless all the drives are on the same mount.
+bool vanishes_before(const std::string& file, const std::vector<std::string>& drives);
 
 }  // namespace gabion

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "common/disk/mounts.h"
 #include "common/encoding.h"
 #include "common/log.h"
 #include "server/keys/environment.h"
@@ -18,7 +19,9 @@ bool same(const std::vector<SecretKey>& one, const std::vector<SecretKey>& other
 
 class PlainPlace final : public MasterKeyPlace {
  public:
-  explicit PlainPlace(const std::function<const char*(const char*)>& getenv) : getenv_(getenv) {}
+  PlainPlace(const std::function<const char*(const char*)>& getenv, const std::vector<std::string>& drive_paths)
+      : getenv_(getenv),
+        is_file_temporary_(getenv(kFileVariable) != nullptr && vanishes_before(getenv(kFileVariable), drive_paths)) {}
 
   Result<std::vector<SecretKey>> load(const std::vector<Disk*>& drives, const RootCredentials&) override {
     TRY(auto text, from_environment(kVariable, getenv_));
@@ -39,6 +42,7 @@ class PlainPlace final : public MasterKeyPlace {
     std::error_code unresolved;
     const std::filesystem::path path = std::filesystem::canonical(file, unresolved);  // a link stays one
     if (unresolved) return Error(Errc::unavailable, std::string(file) + ": " + unresolved.message());
+    if (is_mount_point(path)) return Error(Errc::unavailable, path.string() + " cannot be replaced: mount its folder instead");
     TRY(const auto folder, PosixDisk::open_root(path.parent_path().string()));
     return replace_file(*folder, path.filename().string(), text_of(keys) + "\n");
   }
@@ -52,12 +56,13 @@ class PlainPlace final : public MasterKeyPlace {
     Custody out;
     out.on_drives = where() == Where::drives || found_on_drives_.find(name) != std::string::npos;
     out.in_file = getenv_(kFileVariable) != nullptr;
-    out.by_hand = getenv_(kVariable) != nullptr;
+    out.by_hand = getenv_(kVariable) != nullptr || is_file_temporary_;
     return out;
   }
 
  private:
   const std::function<const char*(const char*)> getenv_;
+  const bool is_file_temporary_;
   std::string found_on_drives_;  // names of keys
 };
 
@@ -97,8 +102,9 @@ void MasterKeyPlace::proven(const std::vector<Disk*>& drives, const std::vector<
   if (!kept) LOG(warn, "serve", "not all drives have the master key", field("error", kept.error().message));
 }
 
-std::shared_ptr<MasterKeyPlace> plain_place(const std::function<const char*(const char*)>& getenv) {
-  return std::make_shared<PlainPlace>(getenv);
+std::shared_ptr<MasterKeyPlace> plain_place(const std::function<const char*(const char*)>& getenv,
+                                            const std::vector<std::string>& drive_paths) {
+  return std::make_shared<PlainPlace>(getenv, drive_paths);
 }
 
 }  // namespace gabion::serve

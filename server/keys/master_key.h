@@ -34,7 +34,7 @@ struct RootCredentials {
 struct Custody {
   bool on_drives = false;    // as it is
   bool in_file = false;      // which the node writes anew with the next key
-  bool by_hand = false;      // operators give it at each start
+  bool by_hand = false;      // operators give it at each start; with in_file, the file is a temporary copy of theirs
   bool left_behind = false;  // where the node had it from, before Vault wrapped it
   std::string vault_key;     // that wraps it; empty: none
   std::uint32_t vault_version = 0;
@@ -59,7 +59,8 @@ class MasterKeyPlace {
   virtual bool vault_failing() const { return false; }  // see VaultWatch::failing()
 };
 
-// GABION_MASTER_KEY, the file that GABION_MASTER_KEY_FILE names, or else the drives.
-std::shared_ptr<MasterKeyPlace> plain_place(const std::function<const char*(const char*)>& getenv);
+// GABION_MASTER_KEY, the file that GABION_MASTER_KEY_FILE names, or else the drives. Only custody() needs their paths.
+std::shared_ptr<MasterKeyPlace> plain_place(const std::function<const char*(const char*)>& getenv,
+                                            const std::vector<std::string>& drive_paths = {});
 
 }  // namespace gabion::serve

@@ -49,6 +49,9 @@ int cluster_rotate_master_key(Session& session, const std::string& key_file) {
     wish["masterKey"] = strip(*key);
   }
   const Answer answer = session.client.post("cluster/master-key", wish);
+  if (answer.exit == Exit::ok && !session.options.json) {
+    session.note("the old key will no longer open the data: replace your copies, and any that is deployed to the nodes\n");
+  }
   if (answer.exit != Exit::ok || !session.options.wait) return show_change(session, answer);
   Followed followed;
   followed.path = "cluster/master-key";
