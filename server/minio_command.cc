@@ -137,6 +137,9 @@ Result<MinioStart> prepare_minio_start(const MinioFlags& minio, const std::strin
       if (!volume.empty()) start.flags.emplace("drives", volume);
     }
   }
+  if (const std::string folder = take_variable(variables, "MINIO_DATA_DIR"); !folder.empty() && !start.flags.contains("drives")) {
+    start.flags.emplace("drives", folder);
+  }
   if (minio.quiet) start.presets.push_back({"log.level", "warn", "--quiet"});
   if (minio.json) start.presets.push_back({"log.format", "json", "--json"});
   const std::string browser = take_variable(variables, "MINIO_BROWSER");

@@ -8,6 +8,7 @@
 #include <boost/json.hpp>
 
 #include "common/disk/mounts.h"
+#include "common/log.h"
 #include "common/net/tls.h"
 #include "common/net/udp.h"
 #include "common/text.h"
@@ -123,6 +124,9 @@ Result<std::unique_ptr<NodeAudit>> NodeAudit::open(NodeAuditOptions options) {
   std::vector<Disk*> disks = options.drives;
   if (!options.config.audit_directory.empty()) {
     TRY_OK(check_outlasts_service(options.config.audit_directory));
+    if (const std::string_view why = why_temporary(temporary_file_system(options.config.audit_directory)); !why.empty()) {
+      LOG(warn, "serve", "audit.directory is " + std::string(why));
+    }
     auto directory = PosixDisk::open_root(options.config.audit_directory);
     const auto locked = directory ? (*directory)->lock(kAuditLockFile) : Result<void>(directory.error());
     if (!locked) return Error(Errc::invalid, "audit.directory: " + locked.error().message);

@@ -73,7 +73,7 @@ void LocalDrives::log_shared_devices() const {
 
 LocalDrive& LocalDrives::adopt_one(OpenDrive open) {
   if (const std::string_view why = why_temporary(open.location.device); !why.empty()) {
-    LOG(warn, "serve", fmt::format("this drive is {}; use a disk or a volume to keep the data", why), field("drive", open.path));
+    LOG(warn, "serve", fmt::format("this drive is {}; use a disk or a named volume", why), field("drive", open.path));
   }
   drives_.push_back(std::make_unique<LocalDrive>(std::move(open), clock_, config_));
   return *drives_.back();

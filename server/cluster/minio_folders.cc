@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "common/disk/mounts.h"
 #include "gateway/objects/names.h"
 #include "server/cluster/drives.h"
 
@@ -45,6 +46,18 @@ bool is_folder_without_files(const fs::path& folder) {
   return !failed;
 }
 
+Result<void> check_without_volumes(const fs::path& folder) {
+  std::error_code failed;
+  bool is_mounted = is_mount_point(folder);
+  for (fs::recursive_directory_iterator it(folder, failed), end; !failed && it != end; it.increment(failed)) {
+    is_mounted = is_mounted || is_mount_point(it->path());
+  }
+  if (!is_mounted) return {};
+  return Error(Errc::invalid, fmt::format("the volume in {} would stay empty, because objects are not stored in their bucket's "
+                                          "folder. Mount it at {}, and set MINIO_DEFAULT_BUCKETS={}",
+                                          folder.string(), folder.parent_path().string(), folder.filename().string()));
+}
+
 Result<void> create_durably(const fs::path& folder) {
   std::error_code failed;
   if (!folder.has_relative_path() || fs::exists(folder, failed)) return {};
@@ -70,6 +83,7 @@ Result<void> find_bucket_folders(const std::string& drive, std::vector<fs::path>
                                "and upload them after the start",
                                it->path().string()));
     }
+    TRY_OK(check_without_volumes(it->path()));
     folders.push_back(it->path());
   }
   if (failed) return Error(Errc::invalid, fmt::format("{}: {}", drive, failed.message()));

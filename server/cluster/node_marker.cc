@@ -103,7 +103,7 @@ void adopt_service_marker(Config& config, const std::string& config_file) {
 
 bool could_create_cluster(const Config& config) {
   if (config.cluster_create == "no" || !config.cluster_join.empty()) return false;
-  if (config.cluster_marker.empty() || !read_marker(config)) return true;
+  if (config.cluster_marker.empty() || !read_marker(config) || !temporary_file_system(config.cluster_marker).empty()) return true;
   const auto is_beside = [own = locate_directory(config.cluster_marker).file_system](const std::string& path) {
     return locate_directory(path).file_system == own;
   };

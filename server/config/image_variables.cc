@@ -7,6 +7,8 @@
 #include <filesystem>
 
 #include "chunkserver/identity.h"
+#include "common/text_file.h"
+#include "server/config/local_server.h"
 
 namespace gabion::serve {
 namespace {
@@ -29,6 +31,20 @@ const char* getenv_without_image(const char* name) {
   return is_of_image ? nullptr : value;
 }
 
+// A message for each file that the systemd service would read.
+std::vector<std::string> unread_files(const std::string& config_file) {
+  constexpr const char* kEnvironment = "/etc/gabion/environment";
+  std::vector<std::string> out;
+  if (config_file.empty() && is_present(kUsualConfig)) {
+    out.push_back(fmt::format("{0} is not read: set GABION_CONFIG={0}, or remove the file", kUsualConfig));
+  }
+  const auto text = read_text_file(kEnvironment, MiB);
+  if (const auto name = text ? unset_variable_in(*text) : std::nullopt) {
+    out.push_back(fmt::format("{} is not read: set {} in the container's environment, or remove the file", kEnvironment, *name));
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<void> check_image_variables(Config& config, const std::string& file, const Flags& flags,
@@ -36,8 +52,7 @@ Result<void> check_image_variables(Config& config, const std::string& file, cons
   if (!is_present(kProgramOfImage)) return {};
   const bool is_new_on_image_drive = std::ranges::count(config.drives, kImageDrive) != 0 &&
                                      !is_present(std::filesystem::path(kImageDrive) / chunkserver::kIdentityFile);
-  if (file.empty() && is_present(kUsualConfig)) {
-    const std::string unread = fmt::format("{0} is not read: set GABION_CONFIG={0}, or remove the file", kUsualConfig);
+  for (const std::string& unread : unread_files(file)) {
     if (is_new_on_image_drive && !flags.contains("drives")) return Error(Errc::invalid, unread);
     config.warnings.push_back(unread);
   }

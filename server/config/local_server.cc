@@ -125,6 +125,16 @@ std::string local_admin_endpoint(const std::string& config_file) {
   return fmt::format("{}://{}:{}", loaded->config.speaks_tls() ? "https" : "http", host, address->port);
 }
 
+std::optional<std::string> unset_variable_in(std::string_view text) {
+  std::map<std::string, std::string> last;
+  for (const auto& [name, value] : parse_environment_file(text)) last[name] = value;
+  for (const auto& [name, value] : last) {
+    const char* const own = std::getenv(name.c_str());
+    if (name.starts_with("GABION_") && value != (own != nullptr ? own : "")) return name;
+  }
+  return std::nullopt;
+}
+
 Result<KeyPair> local_credentials(const std::string& config_file, std::uint16_t admin_port) {
   const bool is_named = !config_file.empty() || std::getenv("GABION_DRIVES") != nullptr;
   if (config_file.empty()) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -14,6 +15,8 @@ namespace gabion::serve {
 
 // The NAME=VALUE lines of a file such as systemd's EnvironmentFile.
 std::multimap<std::string, std::string> parse_environment_file(std::string_view text);
+// The name of a GABION_ variable to which such a file gives another value than this process has.
+std::optional<std::string> unset_variable_in(std::string_view text);
 
 // `config_file` is a server's configuration, beside which may be the file `environment`; empty: that of the installed service.
 // The URL of its admin port; empty if the configuration cannot be read.

@@ -47,6 +47,7 @@ constexpr Untranslated kUntranslated[] = {
     {"CERT_PASSWD", Protects::when_on, "the private key must not be encrypted"},
     {"COMPRESS", Protects::never, "compression is a setting of each tenant"},
     {"CONFIG", Protects::when_on, "MinIO's YAML file is not read; GABION_CONFIG names a TOML file"},
+    {"DISTRIBUTED_MODE_ENABLED", Protects::when_on, "start one node, and join the others with `gabion admin node add`"},
     {"IAM_OPA_", Protects::when_on, kUsePolicies},
     {"IDENTITY_LDAP_", Protects::when_on, "connect the directory with `gabion admin ldap`"},
     {"IDENTITY_OPENID_", Protects::when_on, "set GABION_OPENID_ISSUER and GABION_OPENID_CLIENT_ID"},
@@ -142,6 +143,9 @@ Result<MinioVariables> read_minio_variables(const char* const* environment) {
   if (file.empty()) return variables;
   const auto text = read_text_file(file, MiB);
   if (!text) return Error(Errc::invalid, "MINIO_CONFIG_ENV_FILE: " + text.error().message);
+  if (const auto unread = unset_variable_in(*text)) {
+    return Error(Errc::invalid, fmt::format("only MINIO_ variables are read from {}: set {} in the environment", file, *unread));
+  }
   for (const auto& [name, value] : parse_environment_file(*text)) {
     if (name.starts_with(kMinioPrefix) && !value.empty()) variables[name] = value;
   }

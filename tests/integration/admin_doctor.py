@@ -65,8 +65,11 @@ def open_files(server):
 def mounts(server):
     expect(server, "mounts", "MOUNTS_UNGUARDED")
     server.arguments += ["--cluster-marker", str(on_another_device() / "marker")]
-    server.restart()
-    expect(server, "mounts")
+    expect(server.restart(), "mounts", "MOUNTS_UNGUARDED")  # the marker is in memory
+    marker = server.directory / "marker"
+    is_system_disk = marker.parent.stat().st_dev == Path("/").stat().st_dev and not runs_on_temporary_storage()
+    server.arguments[-2:] = ["--cluster-marker", str(marker)] if is_system_disk else ["--cluster-create", "no"]
+    expect(server.restart(), "mounts")
 
 
 def master_key(server):
@@ -81,7 +84,8 @@ def master_key(server):
     server.environment["GABION_MASTER_KEY_FILE"] = shutil.move(beside, on_another_device())
     (server.drives[0] / "master.key").unlink()
     server.restart()
-    admin(server, "cluster", "rotate-master-key", "--wait")
+    beside.write_text("5a" * 32)
+    admin(server, "cluster", "rotate-master-key", "--wait", "--key-file", str(beside))
     expect(server, "master-key")
     check_equal(list(server.directory.rglob("master.key")), [], "copies of the key")
     check_equal(server.s3().get("data", "plan").body, b"x" * 20_000, "the object")

@@ -119,9 +119,16 @@ def check_variables(directory):
 def check_refused_variables(directory):
     for name, value in {"KMS_SECRET_KEY": "key:AAAA", "API_ROOT_ACCESS": "off", "AUDIT_WEBHOOK_ENABLE_A": "on", "SCHEME": "https",
                         "IDENTITY_LDAP_SERVER_ADDR": "127.0.0.1:1", "POLICY_PLUGIN_URL": "http://127.0.0.1:1",
-                        "STORAGE_CLASS_STANDARD": "EC:4", "NOTIFY_WEBHOOK_ENABLE": "on", "ROOT_PASSWORD": ""}.items():
+                        "STORAGE_CLASS_STANDARD": "EC:4", "NOTIFY_WEBHOOK_ENABLE": "on", "ROOT_PASSWORD": "",
+                        "DISTRIBUTED_MODE_ENABLED": "yes"}.items():
         server = AsMinio(directory / name, environment={f"MINIO_{name}": value})
         check(f"MINIO_{name}" in refusal(server) and not any(server.drives[0].iterdir()), server.log_tail())
+    (directory / "env").write_text(f"GABION_REGION=eu-west-3\nMINIO_DATA_DIR='{directory}/my data'\n")
+    server = AsMinio(directory / "file", drives=0, environment={"MINIO_CONFIG_ENV_FILE": directory / "env"})
+    check("set GABION_REGION in the environment" in refusal(server), server.log_tail())
+    server.environment["GABION_REGION"] = "eu-west-3"
+    server.start().stop()
+    check((directory / "my data/gabion.drive").exists(), "MINIO_DATA_DIR is not the drive")
     server = AsMinio(directory / "no-password")
     server.credentials_environment = {}
     with server:

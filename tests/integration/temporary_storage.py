@@ -2,13 +2,15 @@
 volume while the configuration names other drives."""
 
 import os
+import subprocess
 from pathlib import Path
 
 from operator_cli import admin
-from outcome import can_mount, check, check_equal, run_test, wait_until
+from outcome import can_mount, check, check_equal, leave_out, run_test, wait_until
 from server import Server, binary
 
 USAGE = 2
+KEY = "5a" * 32
 CONTAINERFILE = Path(__file__).resolve().parents[2] / "conf/container/Containerfile"
 
 
@@ -33,6 +35,9 @@ def service(directory):
         Confined(directory, 1, setup, environment={variable: str(path)}).refuses(erased)
     (directory / "link").symlink_to(private)
     (directory / "passphrase").write_text("long enough for a backup\n")
+    key_file = {"GABION_MASTER_KEY_FILE": str(directory / "keyed/tmp/key")}
+    with Confined(directory / "keyed", 1, f"{setup}; echo {KEY} >tmp/key", environment=key_file) as server:
+        keeps_master_key(server)
     with Confined(directory, 1, setup) as server:
         add = ("backup", "add", "--passphrase-file", str(directory / "passphrase"))
         for target in ("tmp", "tmp/backup", "link/backup"):
@@ -44,11 +49,38 @@ def service(directory):
     Confined(directory, [private], setup + "; SYSTEMD_EXEC_PID=1").start().stop()  # as a child of another service
 
 
-def drive_in_memory(directory):
-    with Confined(directory, 2, "mount -t tmpfs tmpfs drive2") as server:
-        server.wait_log("this drive is in memory")
-        wait_until(lambda: "n1/drive2 is in memory" in admin(server, "status", code=None).stdout, 30, "the status has a notice")
-        check("TEMPORARY_DRIVE" in admin(server, "doctor", code=None).stdout, "the doctor accepts a tmpfs")
+def temporary_places(directory):
+    """What the server says of each, and the commands that mount it at "place"."""
+    yield "in memory", "mkdir -p place; mount -t tmpfs tmpfs place"
+    overlay = ("mkdir -p place layers; mount -t tmpfs tmpfs layers; mkdir layers/1 layers/2 layers/3;"
+               "mount -t overlay -o lowerdir=layers/1,upperdir=layers/2,workdir=layers/3 overlay place")
+    if subprocess.run(["unshare", "--mount", "sh", "-ec", overlay], cwd=directory, check=False).returncode == 0:
+        yield "on an overlay", overlay
+    else:
+        leave_out("mounts", "an overlay cannot be mounted")
+    volume = "volumes/" + "3f" * 32 + "/_data"
+    yield "in a volume without a name", f"mkdir -p place {volume}; mount --bind {volume} place"
+
+
+def temporary_drive(directory, why, setup):
+    with Confined(directory, [directory / "place"], setup) as server:
+        server.wait_log("this drive is " + why)
+        wait_until(lambda: "n1/place is " + why in admin(server, "status", code=None).stdout, 30, "the status has a notice")
+        check("TEMPORARY_DRIVE" in admin(server, "doctor", code=None).stdout, f"the doctor accepts a drive {why}")
+
+
+def keeps_master_key(server):
+    done = admin(server, "cluster", "rotate-master-key", code=None)
+    check(done.returncode != 0 and "would be lost" in done.stderr, f"a rotation into a temporary file: {done}")
+
+
+def temporary_files(directory, why, setup):
+    files = {"GABION_MASTER_KEY_FILE": "place/key", "GABION_CLUSTER_MARKER": "place/marker", "GABION_AUDIT_DIRECTORY": "place"}
+    environment = {name: str(directory / path) for name, path in files.items()}
+    with Confined(directory, 1, f"{setup}; echo {KEY} >place/key", environment=environment) as server:
+        keeps_master_key(server)
+        check("MOUNTS_UNGUARDED" in admin(server, "doctor", code=None).stdout, f"the doctor accepts a marker {why}")
+        server.wait_log("audit.directory is " + why)
 
 
 def image(directory):
@@ -65,11 +97,22 @@ def image(directory):
     others = f'drives = ["{directory}/disk"]\n'
     container(others).refuses("overrides `drives`")
     container(None, "touch root/etc/gabion/gabion.toml").refuses("is not read")
-    bitnami = container(None, f"mkdir -p root/bitnami/minio; mount --bind disk root/bitnami/minio; PATH={Path(binary()).parent}:$PATH")
-    bitnami.command[-1] = "/usr/local/bin/minio"
-    bitnami.verb_and_ports = lambda: ["server", *Server.verb_and_ports(bitnami)[1:]]
-    bitnami.start().stop()
-    check((directory / "disk/data/gabion.drive").exists(), "with flags, the entry point does not use Bitnami's volume")
+    container(None, "echo GABION_DRIVES=/mnt >root/etc/gabion/environment").refuses("is not read")
+
+    def as_minio(volume, point, more="true"):
+        server = container(None, f"{more}; mkdir -p {volume} root/{point}; mount --bind {volume} root/{point};"
+                                 f"PATH={Path(binary()).parent}:$PATH")
+        server.command[-1] = "/usr/local/bin/minio"
+        server.verb_and_ports = lambda: ["server", *Server.verb_and_ports(server)[1:]]
+        return server
+
+    for volume, point, drive in (("a", "bitnami", "a/minio/data"), ("b", "bitnami/minio", "b/data"), ("c", "bitnami/minio/data", "c")):
+        as_minio(volume, point).start().stop()
+        check((directory / drive / "gabion.drive").exists(), f"the entry point does not use a volume at /{point}")
+    as_minio("named", "data", "mkdir -p root/bitnami/minio/certs").start().stop()
+    check((directory / "named/gabion.drive").exists(), "the entry point prefers a folder that is no volume")
+    for point in ("data/photos", "data/photos/2024"):
+        as_minio("photos", point, "mount -t tmpfs tmpfs root/data").refuses("would stay empty")
     check_equal(os.listdir(directory / "volume"), [], "the image's own volume")
     with container('drives = ["/data/"]\n') as server:
         check(server.s3().create_bucket("kept").ok, "a write")
@@ -81,7 +124,9 @@ def image(directory):
 def body(directory):
     if can_mount(directory):
         service(directory / "service")
-        drive_in_memory(directory / "memory")
+        for number, (why, setup) in enumerate(temporary_places(directory)):
+            temporary_drive(directory / f"drive{number}", why, setup)
+            temporary_files(directory / f"files{number}", why, setup)
         image(directory / "image")
 
 
