@@ -56,6 +56,7 @@ task<void> Storage::keep_key_copies() {
     std::vector<Disk*> disks = drives_.metadata_disks();
     std::erase_if(disks, [up = drives_.disks_up()](Disk* disk) { return std::ranges::count(up, disk) == 0; });
     auto look = [this, disks, &lacked]() -> Result<bool> {
+      secrets_.place->watch(cluster_, secrets_.master_key.current());
       const std::vector<Disk*> earlier = std::exchange(lacked, lacking_master_key(disks, secrets_));
       if (lacked.empty() || lacked != earlier) return false;
       TRY_OK(restore_master_key(lacked, disks, secrets_));

@@ -36,6 +36,7 @@ struct NodeView {
   bool audit_failing = false;    // its audit log cannot be written
   std::uint64_t audit_lost = 0;  // records since it started
   bool vault_failing = false;    // Vault would not decrypt its master key at its next start
+  bool key_missing = false;      // its master key file no longer has the key
   std::int64_t clock_ahead = 0;  // microseconds; the node goes by the time of the cluster
   std::uint64_t foreign_rows = 0;  // rows of another key that its metadata store returned since it started
   std::vector<FullDriveView> full_metadata_drives;

@@ -172,6 +172,7 @@ task<Heartbeat> ClusterDuties::report() {
   heartbeat.set_audit_failing(options_.audit != nullptr && !options_.audit->works());
   heartbeat.set_audit_lost(options_.audit == nullptr ? 0 : options_.audit->lost().value());
   heartbeat.set_vault_failing(options_.key_place != nullptr && options_.key_place->vault_failing());
+  heartbeat.set_key_missing(options_.key_place != nullptr && options_.key_place->file_lacks_key());
   heartbeat.set_foreign_rows(metadata::foreign_rows().value());
   const auto pinned = workers_->core.pins.all();
   heartbeat.set_more_pinned(pinned.size() > kPinnedMax);

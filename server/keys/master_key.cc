@@ -1,12 +1,11 @@
 #include "server/keys/master_key.h"
 
-#include <filesystem>
-
 #include "common/disk/mounts.h"
 #include "common/encoding.h"
 #include "common/log.h"
 #include "server/keys/environment.h"
 #include "server/keys/kept_text.h"
+#include "server/keys/key_file.h"
 
 namespace gabion::serve {
 namespace {
@@ -20,8 +19,12 @@ bool same(const std::vector<SecretKey>& one, const std::vector<SecretKey>& other
 class PlainPlace final : public MasterKeyPlace {
  public:
   PlainPlace(const std::function<const char*(const char*)>& getenv, const std::vector<std::string>& drive_paths)
-      : getenv_(getenv),
-        is_file_temporary_(getenv(kFileVariable) != nullptr && vanishes_before(getenv(kFileVariable), drive_paths)) {}
+      : getenv_(getenv) {
+    const char* const path = getenv(kFileVariable);
+    if (path == nullptr) return;
+    file_ = std::make_unique<MasterKeyFile>(path);
+    is_file_temporary_ = vanishes_before(path, drive_paths);
+  }
 
   Result<std::vector<SecretKey>> load(const std::vector<Disk*>& drives, const RootCredentials&) override {
     TRY(auto text, from_environment(kVariable, getenv_));
@@ -33,19 +36,19 @@ class PlainPlace final : public MasterKeyPlace {
   }
 
   Result<void> keep(const std::vector<Disk*>& drives, const std::vector<SecretKey>& keys) override {
+    if (file_) return file_->keep(keys);
     TRY(const auto given, from_environment(kVariable, getenv_));
     if (!given) return keep_text(drives, kMasterKeyFile, text_of(keys));
     const auto known = parse_master_keys(*given);
     if (known && same(*known, keys)) return {};
-    const char* file = getenv_(kFileVariable);
-    if (file == nullptr) return Error(Errc::denied, "GABION_MASTER_KEY is set on this node: update it to the new key");
-    std::error_code unresolved;
-    const std::filesystem::path path = std::filesystem::canonical(file, unresolved);  // a link stays one
-    if (unresolved) return Error(Errc::unavailable, std::string(file) + ": " + unresolved.message());
-    if (is_mount_point(path)) return Error(Errc::unavailable, path.string() + " cannot be replaced: mount its folder instead");
-    TRY(const auto folder, PosixDisk::open_root(path.parent_path().string()));
-    return replace_file(*folder, path.filename().string(), text_of(keys) + "\n");
+    return Error(Errc::denied, "GABION_MASTER_KEY is set on this node: update it to the new key");
   }
+
+  void watch(const ClusterId& cluster, const SecretKey& key) override {
+    if (file_) file_->watch(cluster, key);
+  }
+
+  bool file_lacks_key() const override { return file_ && file_->lacks_key(); }
 
   Where where() const override {
     const bool given = getenv_(kVariable) != nullptr || getenv_(kFileVariable) != nullptr;
@@ -62,7 +65,8 @@ class PlainPlace final : public MasterKeyPlace {
 
  private:
   const std::function<const char*(const char*)> getenv_;
-  const bool is_file_temporary_;
+  std::unique_ptr<MasterKeyFile> file_;
+  bool is_file_temporary_ = false;
   std::string found_on_drives_;  // names of keys
 };
 

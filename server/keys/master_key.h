@@ -10,6 +10,7 @@
 
 #include "common/crypto/master_keys.h"
 #include "common/disk/disk.h"
+#include "common/ids.h"
 
 namespace gabion::serve {
 
@@ -51,12 +52,14 @@ class MasterKeyPlace {
   virtual Result<void> keep(const std::vector<Disk*>& drives, const std::vector<SecretKey>& keys) = 0;
   // They have opened what the cluster has: drives that have others get these.
   virtual void proven(const std::vector<Disk*>& drives, const std::vector<SecretKey>& keys);
+  virtual void watch(const ClusterId&, const SecretKey&) {}  // see MasterKeyFile::watch()
   enum class Where { environment, drives, guarded };  // on the drives as it is, for whoever finds them
   virtual Where where() const { return Where::guarded; }
   // Of the key with this name. After load() any thread may ask, also for the next; they do not block.
   virtual Custody custody(const std::string& name) const = 0;
   virtual VaultTransit* vault() const { return nullptr; }
   virtual bool vault_failing() const { return false; }  // see VaultWatch::failing()
+  virtual bool file_lacks_key() const { return false; }
 };
 
 // GABION_MASTER_KEY, the file that GABION_MASTER_KEY_FILE names, or else the drives. Only custody() needs their paths.

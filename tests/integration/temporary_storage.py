@@ -2,6 +2,7 @@
 volume while the configuration names other drives."""
 
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -79,7 +80,8 @@ def temporary_files(directory, why, setup):
     environment = {name: str(directory / path) for name, path in files.items()}
     with Confined(directory, 1, f"{setup}; echo {KEY} >place/key", environment=environment) as server:
         keeps_master_key(server)
-        check("MOUNTS_UNGUARDED" in admin(server, "doctor", code=None).stdout, f"the doctor accepts a marker {why}")
+        report = admin(server, "doctor", code=None).stdout
+        check("MOUNTS_UNGUARDED" in report and re.search(f"key file of n1 is (only )?{why}", report), report)
         server.wait_log("audit.directory is " + why)
 
 

@@ -99,6 +99,7 @@ std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStat
     report.audit_failing = status.last.audit_failing();
     report.audit_lost = status.last.audit_lost();
     report.vault_failing = status.last.vault_failing();
+    report.key_missing = status.last.key_missing();
     report.metadata_copies = status.last.metadata_copies();
     report.metadata_failed = status.last.metadata_failed();
     report.lacks_sound_copy = metadata::cluster::lacks_sound_copy(status.last);

@@ -46,6 +46,7 @@ struct NodeReport {
   bool audit_failing = false;
   std::uint64_t audit_lost = 0;
   bool vault_failing = false;
+  bool key_missing = false;
   std::int64_t clock_ahead = 0;
   unsigned metadata_copies = 0;
   bool metadata_failed = false;

@@ -53,6 +53,7 @@ NodeView node_view(const ClusterState& state, const metadata::NodeInfo& info, co
   out.up = report != nullptr && report->up;
   out.down_seconds = report == nullptr || report->up ? 0 : report->down_seconds;
   out.vault_failing = out.up && report->vault_failing;
+  out.key_missing = out.up && report->key_missing;
   out.audit_failing = out.up && report->audit_failing;
   out.audit_lost = out.up ? report->audit_lost : 0;
   out.metadata_copies = out.up ? metadata_copies(state, *report) : 0;

@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <map>
 
+#include "common/disk/mounts.h"
 #include "common/span_text.h"
 #include "metadata/cluster/clocks.h"
 #include "server/admin/cluster/voters.h"
@@ -68,8 +69,16 @@ std::string check_master_key(const ClusterSurvey& survey, doc::Check& check) {
                 "GABION_MASTER_KEY_FILE and restart; once it serves, delete master.key from every drive and restart again; "
                 "then run gabion admin cluster rotate-master-key, and keep a copy of the new key");
   }
+  std::string summary = "no node keeps the master key on its drives";
   for (const SurveyedNode& node : survey.nodes) {
     if (!node.setup || !node.setup->master_key_device) continue;
+    const std::string& device = node.setup->master_key_device.value();
+    if (device.starts_with("tmpfs") || device.starts_with("ramfs")) {  // where secret managers deliver a copy
+      summary += fmt::format("; the key file of {} is only in memory, so keep its source", to_string(node.id));
+    } else if (const std::string_view why = why_temporary(device); !why.empty()) {
+      add_warning(check, "TEMPORARY_MASTER_KEY", fmt::format("the master key file of {} is {}", to_string(node.id), why),
+                  "copy the file to a disk or named volume now, set GABION_MASTER_KEY_FILE, and restart the node");
+    }
     const auto drive = std::ranges::find_if(survey.view.drives, [&](const DriveView& each) {
       return !each.out && each.machine == node.setup->master_key_machine && each.device == node.setup->master_key_device;
     });
@@ -77,10 +86,10 @@ std::string check_master_key(const ClusterSurvey& survey, doc::Check& check) {
     add_warning(
         check, "MASTER_KEY_BESIDE_DRIVE",
         fmt::format("the master key file of {} is on the same device ({}) as {}", to_string(node.id), drive->device, drive->name),
-        "move the file to a device that holds no drive, set GABION_MASTER_KEY_FILE, and restart the node");
+        "move the file to a disk that holds no drive, set GABION_MASTER_KEY_FILE, and restart the node");
   }
   add_nodes_without_setup(survey, check);
-  return "no node keeps the master key on its drives";
+  return summary;
 }
 
 std::string check_backup(const ClusterSurvey& survey, doc::Check& check) {

@@ -157,8 +157,14 @@ void integrity_problems(const ClusterView& view, std::vector<Problem>& out) {
   }
 }
 
-void vault_problems(const ClusterView& view, std::vector<Problem>& out) {
+void master_key_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const NodeView& node : view.nodes) {
+    if (node.key_missing) {
+      out.push_back({Health::warn, "MASTER_KEY_MISSING",
+                     fmt::format("{} would not start again: its master key file no longer has the key", to_string(node.id)),
+                     "do not restart; restore the file, or run gabion admin cluster rotate-master-key --key-file NEW --wait, "
+                     "and make NEW the node's key file"});
+    }
     if (!node.vault_failing) continue;
     out.push_back({Health::warn, "VAULT_FAILING",
                    fmt::format("{} would be sealed after a restart: Vault does not decrypt its master key", to_string(node.id)),
@@ -280,7 +286,7 @@ std::vector<Problem> problems(const ClusterView& view) {
   node_problems(view, out);
   drive_problems(view, out);
   audit_problems(view, out);
-  vault_problems(view, out);
+  master_key_problems(view, out);
   clock_problems(view, out);
   job_problems(view, out);
   authority_problems(view, out);
