@@ -24,7 +24,10 @@ Result<SecretKey> load_audit_key(const std::vector<Disk*>& drives, const MasterK
   TRY(auto wrapped, read_wrapped(drives));
   if (!wrapped) wrapped = wrap_key(master, gateway::audit::signing_seed(master.current(), cluster), kPurpose, rng);
   const auto key = unwrap_key(master, *wrapped, kPurpose);
-  if (!key) return Error(Errc::invalid, "the master key is not the one this node used before: " + key.error().message);
+  if (!key) {
+    return Error(Errc::invalid, "the master key is not the one this node used before: " + key.error().message +
+                                    ". A rotation leaves a copy of the new key beside a key file, as FILE.cluster-ID");
+  }
   TRY_OK(keep_text(drives, kAuditKeyFile, hex_encode(as_bytes(*wrapped))));
   return *key;
 }

@@ -27,15 +27,16 @@ class MasterKeyFile {
   using OpenFile = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
 
   OpenFile open() const { return {std::fopen(path_.c_str(), "re"), std::fclose}; }
-  Result<std::vector<SecretKey>> read() const;
+  Result<void> update_note(const std::vector<SecretKey>& keys) const;
   bool is_locked_by_another_cluster() const;
   std::filesystem::path note_of_another_cluster(const std::filesystem::path& file) const;  // or empty
 
   const std::string path_;
-  // The cluster's ID gives a number for two marks: a read lock on that byte, which works on a read-only mount, and an empty
-  // note beside the file, which remains while the cluster is stopped.
+  // The cluster's ID gives a number for two marks: a read lock on that byte, which works on a read-only mount, and a note
+  // beside the file, which remains while the cluster is stopped. From the first rotation on, the note has a copy of the keys,
+  // because a start script may overwrite the file with the old one.
   OpenFile locked_{nullptr, std::fclose};
-  std::atomic<std::int64_t> own_byte_ = 1;
+  std::atomic<std::int64_t> own_byte_ = 0;  // until the first watch()
   std::atomic<bool> lacks_key_ = false;
 };
 

@@ -24,6 +24,7 @@ class PlainPlace final : public MasterKeyPlace {
     if (path == nullptr) return;
     file_ = std::make_unique<MasterKeyFile>(path);
     is_file_temporary_ = vanishes_before(path, drive_paths);
+    if (is_file_temporary_) LOG(warn, "serve", "the master key file is temporary: keep a lasting copy", field("file", path));
   }
 
   Result<std::vector<SecretKey>> load(const std::vector<Disk*>& drives, const RootCredentials&) override {

@@ -1,5 +1,8 @@
 """A rotation does not overwrite another cluster's key. A node reports a key file that has lost its key, and the advice saves the data."""
 
+import re
+from pathlib import Path
+
 from operator_cli import admin
 from outcome import check, check_equal, run_test, wait_until
 from server import Server
@@ -10,6 +13,7 @@ FIRST, FOREIGN, NEXT = (digits * 32 for digits in ("1a", "2b", "3c"))
 def refuses_rotation(server, text, *arguments):
     done = admin(server, "cluster", "rotate-master-key", *arguments, code=None)
     check(done.returncode != 0 and text in done.stderr, f"a rotation: {done}")
+    return done.stderr
 
 
 def wait_reported(server, expected):
@@ -27,18 +31,27 @@ def body(directory):
         with Server(directory / "staging", drives=1, environment=environment) as staging:
             refuses_rotation(staging, "another cluster uses")
             refuses_rotation(live, "another cluster uses", "--key-file", str(supplied))
-        refuses_rotation(live, "another cluster has used")
+        stale = refuses_rotation(live, "another cluster has used")
         check_equal(file.read_text(), FIRST, "the shared file")
+        Path(re.search(r"move away (\S+)", stale)[1]).unlink()
+        admin(live, "cluster", "rotate-master-key", "--wait")
+        live.stop()
+        file.write_text(FIRST)  # as a start script that copies it from a secret
+        check(live.start(wait=False).wait_exit() != 0 and "FILE.cluster-ID" in live.log_tail(1), live.log_tail())
+        [copy] = directory.glob("key.cluster-*")
+        file.write_text(copy.read_text())
+        live.start()
         file.unlink()
         wait_reported(live, True)
         refuses_rotation(live, "no longer has")
-        file.write_text(FIRST + "\r\n", encoding="utf-16")
+        file.write_text(copy.read_text(), encoding="utf-16")
         wait_reported(live, False)
         file.write_text(FOREIGN)
         wait_reported(live, True)
         refuses_rotation(live, "no longer has")
         admin(live, "cluster", "rotate-master-key", "--wait", "--key-file", str(supplied))
         check_equal(file.read_text(), FOREIGN, "the other key")
+        check_equal(copy.read_text().split(), [NEXT], "the keys in the copy")
         live.environment = {"GABION_MASTER_KEY_FILE": str(supplied)}
         check_equal(live.restart().s3().get("data", "key").body, b"kept", "the object")
 

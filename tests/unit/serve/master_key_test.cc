@@ -47,6 +47,7 @@ TEST_CASE("a key that takes the place of another is found at the next start, on 
   const auto given = node.load(false);
   REQUIRE(given.has_value());
   const SecretKey last = SecretKey::random(node.rng);
+  given->place->watch(ClusterId::random(node.rng), next);
   REQUIRE(given->place->keep({node.disk.get()}, {next, last}).has_value());
   REQUIRE(given->place->keep({node.disk.get()}, {last}).has_value());
   CHECK(text_of(node.load(false)->master_key.all()) == text_of({last}));
