@@ -20,6 +20,7 @@ namespace {
 // A container engine names such a volume with 64 hexadecimal digits.
 bool is_anonymous_volume(const std::filesystem::path& source) {
   const std::string name = source.parent_path().filename();
+  if (name == "kubernetes.io~empty-dir") return true;
   return source.filename() == "_data" && name.size() == 64 && name.find_first_not_of("0123456789abcdef") == std::string::npos;
 }
 
@@ -40,6 +41,7 @@ MountedPath find_mount(const std::string& directory) {
     longest = point.size();
     found.source = fields[3];
     found.point = point;
+    found.device = fields[2];
   }
   return found;
 }
@@ -47,6 +49,15 @@ MountedPath find_mount(const std::string& directory) {
 bool is_mount_point(const std::string& path) {
   struct statx status{};
   return ::statx(AT_FDCWD, path.c_str(), 0, 0, &status) == 0 && (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+}
+
+bool is_stored_within(const std::string& path, const std::string& folder) {
+  const auto on_device = [](const std::string& each) {
+    const MountedPath mount = find_mount(each);
+    const std::filesystem::path whole = mount.device + mount.source + "/" + mount.path.substr(mount.point.size());
+    return whole.lexically_normal().string();
+  };
+  return on_device(path).starts_with(on_device(folder));
 }
 
 Result<void> check_outlasts_service(const std::string& directory) {

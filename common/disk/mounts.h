@@ -13,10 +13,13 @@ struct MountedPath {
   std::string path;    // without links, and with a final slash
   std::string source;  // the directory that is mounted, as a path in its own file system; empty without /proc
   std::string point;   // where it is mounted
+  std::string device;  // MAJOR:MINOR
 };
 
 MountedPath find_mount(const std::string& directory);
 bool is_mount_point(const std::string& path);  // false before Linux 5.8
+// Also through links, and through two mounts of one file system.
+bool is_stored_within(const std::string& path, const std::string& folder);
 
 // An error if this process is a systemd service, and the directory is in its PrivateTmp=.
 Result<void> check_outlasts_service(const std::string& directory);

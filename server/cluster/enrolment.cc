@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 
+#include "chunkserver/identity.h"
 #include "common/async.h"
 #include "common/log.h"
 #include "server/cluster/cluster_port.h"
@@ -14,6 +16,19 @@
 
 namespace gabion::serve {
 namespace {
+
+Result<void> check_outside_other_drives(const std::vector<std::string>& drives) {
+  std::error_code ignored;
+  for (const std::string& drive : drives) {
+    for (auto above = std::filesystem::canonical(drive, ignored); above.has_relative_path();) {
+      above = above.parent_path();
+      if (!std::filesystem::exists(above / chunkserver::kIdentityFile, ignored)) continue;
+      return Error(Errc::invalid, fmt::format("{0} is inside the drive {1} of an existing cluster. Start on {1} for its data, "
+                                              "or choose a folder outside it", drive, above.string()));
+    }
+  }
+  return {};
+}
 
 Membership membership_of(const Joined& joined, const Config& config) {
   Membership membership;
@@ -133,6 +148,7 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
     if (begun && known) return *begun;
     if (config.cluster_join.empty()) {
       TRY_OK(check_founder(config));
+      if (!begun) TRY_OK(check_outside_other_drives(config.drives));
       TRY_OK(check_drives(profile, config));
       return make_new_cluster(rng)(begun, drives);
     }

@@ -78,6 +78,9 @@ Result<void> find_bucket_folders(const std::string& drive, std::vector<fs::path>
     if (!gateway::objects::is_valid_bucket_name(name) || (is_begun && is_name_of_drive(name))) continue;
     if (!is_folder_without_files(it->path())) {
       if (is_begun || is_name_of_drive(name)) continue;  // opening the drive decides
+      if (has_file(it->path(), kCompleteFile)) {
+        return Error(Errc::invalid, fmt::format("{} is a drive already: name it instead of {}", it->path().string(), drive));
+      }
       return Error(Errc::invalid,
                    fmt::format("{} is not an empty folder. Files in a drive do not become objects: move them away, "
                                "and upload them after the start",

@@ -50,8 +50,13 @@ std::vector<std::string> unread_files(const std::string& config_file) {
 Result<void> check_image_variables(Config& config, const std::string& file, const Flags& flags,
                                    const std::vector<Preset>& presets) {
   if (!is_present(kProgramOfImage)) return {};
-  const bool is_new_on_image_drive = std::ranges::count(config.drives, kImageDrive) != 0 &&
-                                     !is_present(std::filesystem::path(kImageDrive) / chunkserver::kIdentityFile);
+  const auto is_drive = [](const std::filesystem::path& folder) { return is_present(folder / chunkserver::kIdentityFile); };
+  if (is_drive(kImageDrive) && std::ranges::none_of(config.drives, is_drive)) {
+    return Error(Errc::invalid,
+                 "/data has a node's data, but the configured drives are new. Start on /data and use `gabion admin drive add`, "
+                 "or detach that volume to start over");
+  }
+  const bool is_new_on_image_drive = std::ranges::count(config.drives, kImageDrive) != 0 && !is_drive(kImageDrive);
   for (const std::string& unread : unread_files(file)) {
     if (is_new_on_image_drive && !flags.contains("drives")) return Error(Errc::invalid, unread);
     config.warnings.push_back(unread);

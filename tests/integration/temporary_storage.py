@@ -85,6 +85,16 @@ def temporary_files(directory, why, setup):
         server.wait_log("audit.directory is " + why)
 
 
+def inside_a_drive(directory):
+    Server(directory, 1).start().stop()
+    Confined(directory, [directory / "drive1/sub"], "true").refuses("inside the drive")
+    (directory / "passphrase").write_text("long enough for a backup\n")
+    with Confined(directory, 1, "mkdir mounted; mount --bind drive1/sub mounted; ln -s drive1 linked") as server:
+        for target in ("mounted", "linked/new"):
+            add = ("backup", "add", "--passphrase-file", str(directory / "passphrase"), "lost", str(directory / target))
+            check("inside the drive" in admin(server, *add, code=USAGE).stderr, target)
+
+
 def image(directory):
     line = next(line for line in CONTAINERFILE.read_text().splitlines() if line.startswith("ENV "))
     variables = dict(pair.split("=") for pair in line.split()[1:])
@@ -118,6 +128,7 @@ def image(directory):
     check_equal(os.listdir(directory / "volume"), [], "the image's own volume")
     with container('drives = ["/data/"]\n') as server:
         check(server.s3().create_bucket("kept").ok, "a write")
+    container(None, f"export GABION_DRIVES={directory}/disk").refuses("the configured drives are new")
     with container(others) as server:
         server.wait_log("this node's data is in /data")
         check(server.s3().put("kept", "key", b"text").ok, "an existing container lost its bucket")
@@ -129,6 +140,7 @@ def body(directory):
         for number, (why, setup) in enumerate(temporary_places(directory)):
             temporary_drive(directory / f"drive{number}", why, setup)
             temporary_files(directory / f"files{number}", why, setup)
+        inside_a_drive(directory / "inside")
         image(directory / "image")
 
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "common/disk/mounts.h"
 #include "common/exact_date.h"
 #include "common/text.h"
 #include "gateway/iam/accounts.h"
@@ -141,7 +142,7 @@ Result<void> check_outside_drives(const std::string& directory, const std::vecto
   for (const std::string& drive : drives) {
     std::error_code code;
     const std::string root = (std::filesystem::absolute(drive, code) / "").lexically_normal().string();
-    if (!code && (directory + "/").starts_with(root)) {
+    if (!code && ((directory + "/").starts_with(root) || is_stored_within(directory, root))) {
       return Error(Errc::invalid, fmt::format("{} is inside the drive {}, and would be lost with it", directory, drive));
     }
   }
