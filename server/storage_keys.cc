@@ -41,8 +41,16 @@ void Storage::hear(const metadata::Record& record) {
 }
 
 task<Result<void>> Storage::keep_master_keys(std::vector<SecretKey> keys) {
-  auto keep = [this, disks = drives_.metadata_disks(), keys = std::move(keys)]() -> Result<void> {
+  // The receipt of a destruction says that the master keys up to its time are gone.
+  const auto known = keys_->known();
+  const auto awaits_rotation = [in_use = names_of(secrets_.master_key.all())](const auto& order) {
+    const auto& names = order.second->master_keys();
+    return names.empty() || std::ranges::any_of(names, [&](const auto& name) { return in_use.find(name) != std::string::npos; });
+  };
+  const bool erases = keys.size() == 1 && std::ranges::any_of(known->destructions, awaits_rotation);
+  auto keep = [this, erases, disks = drives_.metadata_disks(), keys = std::move(keys)]() -> Result<void> {
     TRY_OK(wrap_audit_key_anew(disks, MasterKeys(keys), rng_));
+    if (erases) TRY_OK(secrets_.place->erase_copies_except(keys.front()));
     return secrets_.place->keep(disks, keys);
   };
   co_return co_await offload(key_writes_, std::move(keep));

@@ -26,7 +26,7 @@ Result<SecretKey> load_audit_key(const std::vector<Disk*>& drives, const MasterK
   const auto key = unwrap_key(master, *wrapped, kPurpose);
   if (!key) {
     return Error(Errc::invalid, "the master key is not the one this node used before: " + key.error().message +
-                                    ". A rotation leaves a copy of the new key beside a key file, as FILE.cluster-ID");
+                                    ". A rotation leaves the old and the new key beside a key file, as FILE.cluster-*.*");
   }
   TRY_OK(keep_text(drives, kAuditKeyFile, hex_encode(as_bytes(*wrapped))));
   return *key;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <fstream>
 
 #include "common/disk/mounts.h"
@@ -42,15 +43,16 @@ Result<void> write_keys(const std::filesystem::path& path, const std::vector<Sec
   return Error(replaced.error().code, replaced.error().message + ". Its folder must be writable (systemd: ReadWritePaths=)");
 }
 
-}  // namespace
-
-// A replaced key must not remain in the note, whatever has happened to the file.
-Result<void> MasterKeyFile::update_note(const std::vector<SecretKey>& keys) const {
-  std::error_code ignored;
-  const std::string note = note_beside(std::filesystem::weakly_canonical(path_, ignored), own_byte_);
-  const auto noted = read_keys(note);
-  return noted && share_a_key(*noted, keys) && text_of(*noted) != text_of(keys) ? write_keys(note, keys) : Result<void>();
+std::vector<std::string> paths_that_begin_with(const std::filesystem::path& start) {
+  std::vector<std::string> out;
+  std::error_code failed;
+  for (std::filesystem::directory_iterator it(start.parent_path(), failed), end; !failed && it != end; it.increment(failed)) {
+    if (it->path().string().starts_with(start.string())) out.push_back(it->path());
+  }
+  return out;
 }
+
+}  // namespace
 
 bool MasterKeyFile::is_locked_by_another_cluster() const {
   const OpenFile file = open();
@@ -60,35 +62,45 @@ bool MasterKeyFile::is_locked_by_another_cluster() const {
   return false;
 }
 
-std::filesystem::path MasterKeyFile::note_of_another_cluster(const std::filesystem::path& file) const {
-  std::error_code failed;
-  for (std::filesystem::directory_iterator it(file.parent_path(), failed), end; !failed && it != end; it.increment(failed)) {
-    const std::string path = it->path();
-    if (path.starts_with(file.string() + kNoteInfix) && !path.starts_with(note_beside(file, own_byte_))) return path;
+Result<void> MasterKeyFile::keep(const std::vector<SecretKey>& keys) {
+  const auto known = read_keys(path_);
+  if (known && text_of(*known) == text_of(keys)) return {};
+  if (known && share_a_key(*known, keys)) {
+    auto replaced = replace(keys);
+    if (replaced || !lacks_key_) return replaced;
   }
-  return {};
+  was_denied_ = true;
+  return Error(Errc::denied, path_ + " no longer has this cluster's master key: restore it, or rotate the key with --key-file");
 }
 
-Result<void> MasterKeyFile::keep(const std::vector<SecretKey>& keys) const {
-  const auto known = read_keys(path_);
-  if (known && text_of(*known) == text_of(keys)) return update_note(keys);
-  if (known ? !share_a_key(*known, keys) : known.error().code == Errc::not_found) {
-    TRY_OK(update_note(keys));
-    return Error(Errc::denied, path_ + " no longer has this cluster's master key: restore it, or rotate the key with --key-file");
-  }
+Result<void> MasterKeyFile::replace(const std::vector<SecretKey>& keys) const {
   const auto refuse = [this](const std::string& why) { return Error(Errc::invalid, path_ + " cannot be replaced: " + why); };
-  if (!known) return refuse(known.error().message + ". Restore the file, or move it away");
   if (own_byte_ == 0) return Error(Errc::unavailable, "the node is starting");
   if (is_locked_by_another_cluster()) return refuse("another cluster uses it too. Give each its own copy, and restart them");
   std::error_code unresolved;
-  const std::filesystem::path path = std::filesystem::canonical(path_, unresolved);  // a link stays one
+  const std::string path = std::filesystem::canonical(path_, unresolved);  // a link stays one
   if (unresolved) return refuse(unresolved.message());
-  if (const auto note = note_of_another_cluster(path); !note.empty()) {
-    return refuse("another cluster has used it. Once that one has its own copy, or is gone, move away " + note.string());
-  }
   if (is_mount_point(path)) return refuse("mount its folder instead");
-  TRY_OK(write_keys(note_beside(path, own_byte_), keys));
+  const std::string own = note_beside(path, own_byte_);
+  for (const std::string& note : paths_that_begin_with(path + kNoteInfix)) {
+    if (note == own || note.size() != own.size()) continue;
+    return refuse("another cluster has used it. Once that one has its own copy, or is gone, delete " + note);
+  }
+  for (const SecretKey& key : keys) TRY_OK(write_keys(own + "." + fingerprint(key), {key}));
   return write_keys(path, keys);
+}
+
+Result<void> MasterKeyFile::erase_copies_except(const SecretKey& key) const {
+  if (own_byte_ == 0) return Error(Errc::unavailable, "the node is starting");
+  std::error_code ignored;
+  const std::string start = note_beside(std::filesystem::weakly_canonical(path_, ignored), own_byte_) + ".";
+  for (const std::filesystem::path copy : paths_that_begin_with(start)) {
+    if (copy == start + fingerprint(key)) continue;
+    TRY(const auto folder, PosixDisk::open_root(copy.parent_path()));
+    TRY_OK(folder->remove(copy.filename()));
+    TRY_OK(folder->sync_dir(""));
+  }
+  return {};
 }
 
 void MasterKeyFile::watch(const ClusterId& cluster, const SecretKey& key) {
@@ -101,7 +113,10 @@ void MasterKeyFile::watch(const ClusterId& cluster, const SecretKey& key) {
   // The path may name a new file by now.
   struct flock own = lock_of_range(F_RDLCK, own_byte_, 1);
   if (OpenFile file = open(); file && ::fcntl(::fileno(file.get()), F_OFD_SETLK, &own) == 0) locked_ = std::move(file);
-  const auto known = read_keys(path_);
+  auto known = read_keys(path_);
+  if (std::error_code ignored; is_mount_point(path_) && std::filesystem::hard_link_count(path_, ignored) == 0) {
+    known = Error(Errc::not_found, "the host has deleted or replaced the mounted file; it can still be read in the container");
+  }
   const bool lacks = !known || !share_a_key(*known, {key});
   if (lacks_key_.exchange(lacks) || !lacks) return;
   LOG(error, "serve", "the master key is no longer in its file: do not restart this node", field("file", path_),

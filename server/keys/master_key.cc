@@ -49,6 +49,10 @@ class PlainPlace final : public MasterKeyPlace {
     if (file_) file_->watch(cluster, key);
   }
 
+  Result<void> erase_copies_except(const SecretKey& key) override {
+    return file_ ? file_->erase_copies_except(key) : Result<void>();
+  }
+
   bool file_lacks_key() const override { return file_ && file_->lacks_key(); }
 
   Where where() const override {
@@ -60,6 +64,7 @@ class PlainPlace final : public MasterKeyPlace {
     Custody out;
     out.on_drives = where() == Where::drives || found_on_drives_.find(name) != std::string::npos;
     out.in_file = getenv_(kFileVariable) != nullptr;
+    out.left_behind = file_ && file_->was_denied();
     out.by_hand = getenv_(kVariable) != nullptr || is_file_temporary_;
     return out;
   }

@@ -36,7 +36,7 @@ struct Custody {
   bool on_drives = false;    // as it is
   bool in_file = false;      // which the node writes anew with the next key
   bool by_hand = false;      // operators give it at each start; with in_file, the file is a temporary copy of theirs
-  bool left_behind = false;  // where the node had it from, before Vault wrapped it
+  bool left_behind = false;  // where the node had it from, before Vault wrapped it or its file went missing
   std::string vault_key;     // that wraps it; empty: none
   std::uint32_t vault_version = 0;
 };
@@ -53,6 +53,7 @@ class MasterKeyPlace {
   // They have opened what the cluster has: drives that have others get these.
   virtual void proven(const std::vector<Disk*>& drives, const std::vector<SecretKey>& keys);
   virtual void watch(const ClusterId&, const SecretKey&) {}  // see MasterKeyFile::watch()
+  virtual Result<void> erase_copies_except(const SecretKey&) { return {}; }  // those that keep() left beside a key file
   enum class Where { environment, drives, guarded };  // on the drives as it is, for whoever finds them
   virtual Where where() const { return Where::guarded; }
   // Of the key with this name. After load() any thread may ask, also for the next; they do not block.

@@ -21,6 +21,10 @@ def wait_reported(server, expected):
                f"the status reports the key file: {expected}", step=0.3)
 
 
+def copies(file):
+    return {path.read_text().strip() for path in file.parent.glob(file.name + ".cluster-*.*")}
+
+
 def body(directory):
     file, supplied = directory / "key", directory / "next"
     file.write_text(FIRST)
@@ -33,27 +37,30 @@ def body(directory):
             refuses_rotation(live, "another cluster uses", "--key-file", str(supplied))
         stale = refuses_rotation(live, "another cluster has used")
         check_equal(file.read_text(), FIRST, "the shared file")
-        Path(re.search(r"move away (\S+)", stale)[1]).unlink()
+        Path(re.search(r"delete (\S+)", stale)[1]).unlink()
         admin(live, "cluster", "rotate-master-key", "--wait")
         live.stop()
         file.write_text(FIRST)  # as a start script that copies it from a secret
-        check(live.start(wait=False).wait_exit() != 0 and "FILE.cluster-ID" in live.log_tail(1), live.log_tail())
-        [copy] = directory.glob("key.cluster-*")
-        file.write_text(copy.read_text())
+        check(live.start(wait=False).wait_exit() != 0 and "FILE.cluster-" in live.log_tail(1), live.log_tail())
+        check(FIRST in copies(file), "a cluster that left no mark has lost its key")
+        [generated] = copies(file) - {FIRST}
+        file.write_text(generated)
         live.start()
         file.unlink()
         wait_reported(live, True)
         refuses_rotation(live, "no longer has")
-        file.write_text(copy.read_text(), encoding="utf-16")
+        file.write_text(generated + "\r\n", encoding="utf-16")
         wait_reported(live, False)
         file.write_text(FOREIGN)
         wait_reported(live, True)
         refuses_rotation(live, "no longer has")
         admin(live, "cluster", "rotate-master-key", "--wait", "--key-file", str(supplied))
         check_equal(file.read_text(), FOREIGN, "the other key")
-        check_equal(copy.read_text().split(), [NEXT], "the keys in the copy")
         live.environment = {"GABION_MASTER_KEY_FILE": str(supplied)}
         check_equal(live.restart().s3().get("data", "key").body, b"kept", "the object")
+        admin(live, "cluster", "rotate-master-key", "--wait")
+        admin(live, "destroy", "bucket", "data", "--backups", "--confirm", "data", code=None)
+        check_equal(copies(supplied), set(supplied.read_text().split()), "the keys that remain after a secure deletion")
 
 
 run_test(body)

@@ -85,6 +85,20 @@ def temporary_files(directory, why, setup):
         server.wait_log("audit.directory is " + why)
 
 
+def mounted_key_file(directory):
+    on_host, supplied = directory / "key", directory / "next"
+    server = Confined(directory, 1, "touch mounted; mount --bind key mounted", environment={"GABION_MASTER_KEY_FILE": "mounted"})
+    on_host.write_text(KEY)
+    supplied.write_text("6b" * 32)
+    with server:
+        check(server.s3().create_bucket("kept").ok, "a write")
+        on_host.unlink()
+        server.wait_log("no longer in its file")
+        admin(server, "cluster", "rotate-master-key", "--wait", "--key-file", str(supplied))
+        supplied.rename(on_host)
+        check(server.restart().s3().put("kept", "key", b"text").ok, "the supplied key does not open the store")
+
+
 def inside_a_drive(directory):
     Server(directory, 1).start().stop()
     Confined(directory, [directory / "drive1/sub"], "true").refuses("inside the drive")
@@ -140,6 +154,7 @@ def body(directory):
         for number, (why, setup) in enumerate(temporary_places(directory)):
             temporary_drive(directory / f"drive{number}", why, setup)
             temporary_files(directory / f"files{number}", why, setup)
+        mounted_key_file(directory / "key")
         inside_a_drive(directory / "inside")
         image(directory / "image")
 
