@@ -333,6 +333,7 @@ Result<void> Storage::format_replacements(std::vector<OpenDrive> replacements, c
     }
     const bool lacks_copy = config_.metadata_drives.empty() && drives_.metadata_disks().size() < profile.parity + 1;
     const bool metadata = replacement.metadata_only || lacks_copy;
+    TRY_OK(check_as_lasting(replacement.path, drives_.devices()));
     TRY_OK(format_replacement(replacement, cluster_, metadata, clock_, rng_));
     std::vector<OpenDrive> one;
     one.push_back(std::move(replacement));

@@ -62,6 +62,7 @@ Result<void> Storage::format_dedicated_drives(std::vector<OpenDrive> empty, cons
     return {};
   }
   if (empty.size() == 1 && std::ranges::none_of(drives_.all(), is_dedicated)) return Error(Errc::invalid, kTooFewMetadataDrives);
+  for (const OpenDrive& drive : empty) TRY_OK(check_as_lasting(drive.path, drives_.devices()));
   for (OpenDrive& drive : empty) TRY_OK(make_drive(drive, cluster_, true, clock_, rng_));
   drives_.adopt(std::move(empty));
   TRY_OK(write_membership(drives_.disks(), membership_));

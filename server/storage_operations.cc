@@ -165,7 +165,10 @@ task<Result<LocalDriveView>> Storage::local_drive(std::string path, ClusterContr
   }
   const auto position = static_cast<std::uint32_t>(drives_.all().size());
   // A mount that hangs holds up nobody else.
-  auto find = [this, path, position] { return find_new_drive(path, position, cluster_); };
+  auto find = [this, path, position, devices = drives_.devices()]() -> Result<OpenDrive> {
+    TRY_OK(check_as_lasting(path, devices));
+    return find_new_drive(path, position, cluster_);
+  };
   CO_TRY(OpenDrive drive, co_await offload(readers_.get_executor(), std::move(find)));
   LocalDriveView view{drive.identity.drive, path, describe_drive(drive, self()).weight()};
   if (what == ClusterControl::Drive::look) {

@@ -71,6 +71,20 @@ void LocalDrives::log_shared_devices() const {
   }
 }
 
+std::vector<std::string> LocalDrives::devices() const {
+  std::vector<std::string> out;
+  out.reserve(drives_.size());
+  for (const auto& drive : drives_) out.push_back(drive->open.location.device);
+  return out;
+}
+
+Result<void> check_as_lasting(const std::string& path, const std::vector<std::string>& devices) {
+  TRY_OK(check_outlasts_service(path));
+  const std::string_view why = why_temporary(temporary_file_system(path));
+  if (why.empty() || std::ranges::count(devices, why, why_temporary) != 0) return {};
+  return Error(Errc::invalid, fmt::format("{} is {}, unlike this node's drives. Mount a disk or named volume there", path, why));
+}
+
 LocalDrive& LocalDrives::adopt_one(OpenDrive open) {
   if (const std::string_view why = why_temporary(open.location.device); !why.empty()) {
     LOG(warn, "serve", fmt::format("this drive is {}; use a disk or a named volume", why), field("drive", open.path));

@@ -105,6 +105,7 @@ class LocalDrives {
   const std::vector<std::unique_ptr<LocalDrive>>& all() const { return drives_; }
   LocalDrive* find(const DriveId& id) const;  // nullptr: it is not here
   std::vector<Disk*> metadata_disks() const;
+  std::vector<std::string> devices() const;
   std::vector<Disk*> disks() const;
   std::vector<Disk*> disks_up() const;
 
@@ -132,5 +133,8 @@ class LocalDrives {
   std::vector<std::unique_ptr<LocalDrive>> drives_;
   std::vector<std::unique_ptr<LocalDrive>> dropped_;  // the metadata's log or the audit log may still be on them
 };
+
+// An error if a new drive would be temporary in a way that none of the node's `devices` is. Blocks.
+Result<void> check_as_lasting(const std::string& path, const std::vector<std::string>& devices);
 
 }  // namespace gabion::serve

@@ -9,7 +9,7 @@ from pathlib import Path
 from cluster import Cluster, ClusterLoad, check_cluster, fill, filled
 from health import wait_settled
 from load import KIB, MIB
-from outcome import at_end, can_mount, check, check_equal, run_test, say
+from outcome import at_end, can_mount, check, check_equal, need, run_test, say
 
 BUCKET = "data"
 STILL = 4  # objects of a MiB that are as wide as the widest class, and that the load does not write anew
@@ -38,7 +38,11 @@ def add_odd_drive(cluster, name):
     odd = Path(cluster.nodes[name]["drives"][0]).parent / "odd"
     odd.mkdir()
     if can_mount(odd):
-        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={ODD_MIB}m", "gabion", odd], check=True)
+        need("mkfs.ext4")
+        image = odd.with_suffix(".image")
+        subprocess.run(["mkfs.ext4", "-q", image, f"{ODD_MIB}m"], check=True)
+        subprocess.run(["mount", "-o", "loop", image, odd], check=True)
+        image.unlink()
         at_end.append(lambda: unmount(odd))
     before = cluster.nodes[name]["pid"]
     cluster.admin("drive", "add", number, odd, "--yes", "--wait=300", timeout=400)

@@ -70,6 +70,21 @@ def temporary_drive(directory, why, setup):
         check("TEMPORARY_DRIVE" in admin(server, "doctor", code=None).stdout, f"the doctor accepts a drive {why}")
 
 
+def added_drive(directory, why, setup):
+    place = directory / "place"
+    with Confined(directory, 3, setup + "; mkdir -p place/a place/b") as server:
+        if why in server.log_path.read_text():  # the tests' own folder is of this kind
+            admin(server, "drive", "add", "n1", str(place / "a"), "--yes")
+            return
+        for command in (("add", "n1"), ("replace", "n1/drive3", "--with")):
+            done = admin(server, "drive", *command, str(place / "a"), "--yes", code=None)
+            check(done.returncode != 0 and why in done.stderr, f"a drive {why}: {done}")
+    server.arguments = ["--metadata-drives", str(place / "a"), "--metadata-drives", str(place / "b")]
+    server.refuses(why)
+    server.drives[2], server.arguments = place / "a", ["--replace", str(place / "a")]
+    server.refuses(why)
+
+
 def keeps_master_key(server):
     done = admin(server, "cluster", "rotate-master-key", code=None)
     check(done.returncode != 0 and "would be lost" in done.stderr, f"a rotation into a temporary file: {done}")
@@ -153,6 +168,7 @@ def body(directory):
         service(directory / "service")
         for number, (why, setup) in enumerate(temporary_places(directory)):
             temporary_drive(directory / f"drive{number}", why, setup)
+            added_drive(directory / f"added{number}", why, setup)
             temporary_files(directory / f"files{number}", why, setup)
         mounted_key_file(directory / "key")
         inside_a_drive(directory / "inside")
