@@ -15,6 +15,7 @@ namespace {
 
 // As in conf/container/Containerfile.
 constexpr std::string_view kImageDrive = "/data", kImageAdminListen = "0.0.0.0:9001";
+constexpr std::string_view kBitnamiDrive = "/bitnami/minio/data";  // as in conf/container/minio
 constexpr std::string_view kProgramOfImage = "/usr/local/bin/gabion-ready", kUsualConfig = "/etc/gabion/gabion.toml";
 
 bool is_present(const std::filesystem::path& path) {
@@ -51,10 +52,11 @@ Result<void> check_image_variables(Config& config, const std::string& file, cons
                                    const std::vector<Preset>& presets) {
   if (!is_present(kProgramOfImage)) return {};
   const auto is_drive = [](const std::filesystem::path& folder) { return is_present(folder / chunkserver::kIdentityFile); };
-  if (is_drive(kImageDrive) && std::ranges::none_of(config.drives, is_drive)) {
-    return Error(Errc::invalid,
-                 "/data has a node's data, but the configured drives are new. Start on /data and use `gabion admin drive add`, "
-                 "or detach that volume to start over");
+  for (const std::string_view usual : {kImageDrive, kBitnamiDrive}) {
+    if (!is_drive(usual) || std::ranges::any_of(config.drives, is_drive)) continue;
+    return Error(Errc::invalid, fmt::format("{0} has a node's data, but the configured drives are new. Start on {0} and use "
+                                            "`gabion admin drive add`, or detach that volume to start over",
+                                            usual));
   }
   const bool is_new_on_image_drive = std::ranges::count(config.drives, kImageDrive) != 0 && !is_drive(kImageDrive);
   for (const std::string& unread : unread_files(file)) {

@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <cerrno>
 #include <charconv>
+#include <cstring>
 
 #include "common/bytes.h"
 #include "common/crypto/crc.h"
@@ -55,7 +57,9 @@ std::optional<std::string> read_kept(const std::vector<Disk*>& drives, const cha
 Result<void> check_readable(const std::vector<Disk*>& drives, const char* file) {
   for (Disk* drive : drives) {
     const auto opened = drive->open(file, OpenMode::read);
-    if (!opened && opened.error().code != Errc::not_found) return opened.error();
+    if (opened || opened.error().code == Errc::not_found) continue;
+    if (!opened.error().message.ends_with(std::strerror(EACCES))) return opened.error();
+    return Error(opened.error().code, opened.error().message + ". Give the drives to the server's user with chown -R");
   }
   return {};
 }

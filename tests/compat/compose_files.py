@@ -73,6 +73,8 @@ PROJECTS = [
     Project("ente-io/ente", "minio server $D --address :3200 --console-address :3201", "cold hot", ports=(3200, 3201),
             setup="cd $D; mc mb -p hot cold", change={"MINIO_DEFAULT_BUCKETS": "hot,cold"}),
 ]
+ADDRESS_IN_FILE = Project("address-in-file", r"""printf 'export MINIO_ADDRESS=":9100"\r\n' >~/env
+                                                 MINIO_CONFIG_ENV_FILE=~/env minio server $D""", ports=(9100, 9001))
 
 
 def shell(script, environment):
@@ -120,7 +122,7 @@ def replay(project, directory):
 def body(directory):
     network = f"ip link set lo up; ip address add {OUTSIDE}/32 dev lo; mount -t tmpfs tmpfs /dev/shm"
     subprocess.run(["sh", "-ec", network], check=True)
-    for project in PROJECTS:
+    for project in [*PROJECTS, ADDRESS_IN_FILE]:
         replay(project, directory / project.name)
 
 

@@ -150,6 +150,7 @@ def image(directory):
     for volume, point, drive in (("a", "bitnami", "a/minio/data"), ("b", "bitnami/minio", "b/data"), ("c", "bitnami/minio/data", "c")):
         as_minio(volume, point).start().stop()
         check((directory / drive / "gabion.drive").exists(), f"the entry point does not use a volume at /{point}")
+    as_minio("c", "bitnami/minio/data", "export MINIO_VOLUMES=/data").refuses("the configured drives are new")
     as_minio("named", "data", "mkdir -p root/bitnami/minio/certs").start().stop()
     check((directory / "named/gabion.drive").exists(), "the entry point prefers a folder that is no volume")
     for point in ("data/photos", "data/photos/2024"):

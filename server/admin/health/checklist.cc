@@ -255,8 +255,7 @@ std::string check_mounts(const ClusterSurvey& survey, doc::Check& check) {
   const std::string exposed = nodes_with_setup(survey, [](const auto& setup) { return setup.could_create_cluster == true; });
   if (!exposed.empty()) {
     add_warning(check, "MOUNTS_UNGUARDED", exposed + " would create a new, empty cluster if the disks failed to mount",
-                "set cluster.marker to a file on the system disk or in a named volume, or cluster.create to no; "
-                "then restart the node");
+                "set cluster.create to no or, outside a container, cluster.marker to a file on the system disk; then restart");
   }
   for (const TemporaryDrives& temporary : temporary_drives(survey.view)) {
     add_warning(check, "TEMPORARY_DRIVE", temporary.message,
