@@ -19,7 +19,7 @@ constexpr const char* kNoteInfix = ".cluster-";
 
 bool share_a_key(const std::vector<SecretKey>& one, const std::vector<SecretKey>& other) {
   return std::ranges::any_of(
-      one, [names = names_of(other)](const SecretKey& key) { return names.find(fingerprint(key)) != std::string::npos; });
+      one, [names = serve::names_of(other)](const SecretKey& key) { return names.find(fingerprint(key)) != std::string::npos; });
 }
 
 std::string note_beside(const std::filesystem::path& file, std::int64_t number) {
