@@ -57,7 +57,8 @@ bool is_stored_within(const std::string& path, const std::string& folder) {
     const std::filesystem::path whole = mount.device + mount.source + "/" + mount.path.substr(mount.point.size());
     return whole.lexically_normal().string();
   };
-  return on_device(path).starts_with(on_device(folder));
+  std::error_code unreachable;  // such a folder would count as the root
+  return std::filesystem::exists(folder, unreachable) && on_device(path).starts_with(on_device(folder));
 }
 
 Result<void> check_outlasts_service(const std::string& directory) {

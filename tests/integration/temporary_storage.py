@@ -122,6 +122,11 @@ def inside_a_drive(directory):
         for target in ("mounted", "linked/new"):
             add = ("backup", "add", "--passphrase-file", str(directory / "passphrase"), "lost", str(directory / target))
             check("inside the drive" in admin(server, *add, code=USAGE).stderr, target)
+    with Server(directory / "broken", 3) as server:
+        server.stop()
+        server.drives[2].rename(directory / "away")
+        server.drives[2].symlink_to(server.drives[2])
+        admin(server.start(), *add[:-2], "kept", str(directory / "outside"))
 
 
 def image(directory):
