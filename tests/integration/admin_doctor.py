@@ -145,11 +145,16 @@ def drives(server):
     second.mkdir()
     admin(server, "drive", "add", "n1", str(second), "--yes", "--wait")
     expect(server, "redundancy")
-    wait_until(lambda: "SHARED_DEVICE\tn1/drive1, n1/second" in doctor(server).stdout, SECONDS, "the shared device is named")
-    admin(server, "drive", "add", "n1", str(on_another_device()), "--yes", "--wait")
-    admin(server, "drive", "drain", "n1/second", "--yes", "--wait")
-    admin(server, "drive", "remove", "n1/second", "--yes")
-    expect(server, "devices", "DEVICE_UNTRACED")  # a tmpfs is no disk
+
+
+def shared_device_removed(directory):
+    with Server(directory, drives=[directory / "first", on_another_device()]) as server:
+        (directory / "second").mkdir()
+        admin(server, "drive", "add", "n1", str(directory / "second"), "--yes", "--wait")
+        wait_until(lambda: "SHARED_DEVICE\tn1/first, n1/second" in doctor(server).stdout, SECONDS, "the shared device is named")
+        admin(server, "drive", "drain", "n1/second", "--yes", "--wait")
+        admin(server, "drive", "remove", "n1/second", "--yes")
+        expect(server, "devices", "DEVICE_UNTRACED")  # a tmpfs is no disk
 
 
 def cluster(directory):
@@ -201,6 +206,7 @@ def body(directory):
             case(server)
     with Server(directory / "growing", drives=1) as server:
         drives(server)
+    shared_device_removed(directory / "shared")
     cluster(directory)
 
 
