@@ -41,8 +41,8 @@ def large_puts(server, disks):
 
 
 def lone_downloads(server, disks):
-    """A disk reads neighbouring shards without a seek. An object has sixteen."""
-    count = 4
+    """A disk reads neighbouring shards without a seek. An object has sixteen. The server's periodic writes are not counted."""
+    count = 8
     for number in range(count):
         check(server.s3().put(BUCKET, f"lone/{number}", LARGE).ok, "a PUT failed")
     costs = []
@@ -50,7 +50,7 @@ def lone_downloads(server, disks):
         with disks.measured() as cost:
             check(server.s3().get(BUCKET, f"lone/{number}").body == LARGE, "wrong bytes")
         costs.append(cost)
-    check_cost("a lone cold download", sorted(costs, key=lambda cost: cost["seeks"])[1], 1, seeks=12)
+    check_cost("a lone cold download", sorted(costs, key=lambda cost: cost["read_seeks"])[2], 1, read_seeks=12)
 
 
 def crowded_downloads(server, disks):
@@ -60,7 +60,7 @@ def crowded_downloads(server, disks):
         check(client.get(BUCKET, f"{64 * KIB}/0/0").ok, "a GET failed")
     with disks.measured() as cost, ThreadPoolExecutor(LARGE_OBJECTS) as pool:
         check(all(pool.map(lambda n: server.s3().get(BUCKET, f"large/{n}").body == LARGE, range(LARGE_OBJECTS))), "wrong bytes")
-    check_cost("a cold download", cost, LARGE_OBJECTS, read_bytes=1.5 * len(LARGE), seeks=48)
+    check_cost("a cold download", cost, LARGE_OBJECTS, read_bytes=1.5 * len(LARGE), read_seeks=48)
 
 
 def free_every_second(server, disks):

@@ -41,7 +41,7 @@ class Model {
   void read(off_t offset, off_t bytes) {
     read_bytes_ += bytes;
     const bool follows = std::abs(offset - arm_) <= kCloseBytes;
-    seeks_ += follows ? 0 : 1;
+    read_seeks_ += follows ? 0 : 1;
     occupy(transfer_time(bytes) + (follows ? Milliseconds(0) : kSeek), follows ? kReadLead : Milliseconds(0));
     arm_ = offset + bytes;
     wait(Milliseconds(0));
@@ -66,8 +66,8 @@ class Model {
 
   std::string counters() const {
     std::ostringstream out;
-    out << std::fixed << "seeks=" << seeks_ << " flushes=" << flushes_ << " read_bytes=" << read_bytes_
-        << " written_bytes=" << written_bytes_ << " disk_ms=" << busy_.count();
+    out << std::fixed << "seeks=" << read_seeks_ + write_seeks_ << " read_seeks=" << read_seeks_ << " flushes=" << flushes_
+        << " read_bytes=" << read_bytes_ << " written_bytes=" << written_bytes_ << " disk_ms=" << busy_.count();
     return out.str();
   }
 
@@ -78,7 +78,7 @@ class Model {
     bool is_first = true;
     for (const auto& [from, to] : cached_) {
       if (is_first || from > arm_ + kCloseBytes) {
-        ++seeks_;
+        ++write_seeks_;
         occupy(is_first ? kSeek : kSweepStep);
       }
       arm_ = is_first ? to : std::max(arm_, to);
@@ -97,7 +97,7 @@ class Model {
 
   std::map<off_t, off_t> cached_;  // the ends of writes, by their starts
   off_t arm_ = 0, cached_bytes_ = 0, read_bytes_ = 0, written_bytes_ = 0;
-  long seeks_ = 0, flushes_ = 0;
+  long read_seeks_ = 0, write_seeks_ = 0, flushes_ = 0;
   Milliseconds busy_{0}, idle_at_{0};
   double slowdown_ = 0;
 };
