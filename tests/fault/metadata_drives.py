@@ -107,7 +107,8 @@ def existing_node(directory):
     for ssd in ssds:
         (ssd / "notes.txt").unlink()
     load = Load(server.start(), ledger, BUCKET, workers=1, sizes=SIZES, multipart=False, seed=1).start()
-    check_equal(survives(wait_moved(server)), (0, 1), "what two copies survive")
+    wait_moved(server)
+    wait_settled(server, lambda status: survives(status) == (0, 1), seconds=5)  # the next heartbeat reports the two copies
     load.stop()
     check_equal(ledger.unknowns, 0, "requests that failed during the move")
     check_equal([line for line in server.log_lines() if "state on a drive cannot" in line], [], "errors in a healthy move")
