@@ -36,7 +36,7 @@ def check_refusals():
 def check_setup(directory):
     log = directory / "installed"
     stand_ins = {
-        "dpkg": "echo arm64",
+        "dpkg": '[ "$1" = --print-architecture ] || exec /usr/bin/dpkg "$@"; echo arm64',
         "dpkg-query": "exit 1",
         "sudo": 'exec "$@"',
         "apt-get": f'[ "$1" = update ] || exec {shlex.join(APT)} --simulate "$@" >>{shlex.quote(str(log))}',
