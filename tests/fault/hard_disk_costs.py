@@ -60,7 +60,7 @@ def crowded_downloads(server, disks):
         check(client.get(BUCKET, f"{64 * KIB}/0/0").ok, "a GET failed")
     with disks.measured() as cost, ThreadPoolExecutor(LARGE_OBJECTS) as pool:
         check(all(pool.map(lambda n: server.s3().get(BUCKET, f"large/{n}").body == LARGE, range(LARGE_OBJECTS))), "wrong bytes")
-    check_cost("a cold download", cost, LARGE_OBJECTS, read_bytes=1.5 * len(LARGE), read_seeks=48)
+    check_cost("a cold download", cost, LARGE_OBJECTS, read_bytes=1.5 * len(LARGE), seeks=48)
 
 
 def free_every_second(server, disks):
