@@ -11,7 +11,7 @@ endforeach()
 
 set(native ${PROJECT_SOURCE_DIR}/build/release)
 set(environment GABION=${native}/gabion GABION_TOOLS=${native} GABION_ARM64=${CMAKE_BINARY_DIR} PYTHONDONTWRITEBYTECODE=1
-  PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support:${PROJECT_SOURCE_DIR}/tests/compat:${PROJECT_SOURCE_DIR}/tests/integration)
+  PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support:${PROJECT_SOURCE_DIR}/tests/compat:${PROJECT_SOURCE_DIR}/tests/integration/install)
 foreach(name boards clients exchange kernel mixed_cluster packages)
   add_test(NAME arm64.${name} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py)
   set_tests_properties(arm64.${name} PROPERTIES ENVIRONMENT "${environment}")

@@ -12,6 +12,12 @@ IMPORT = re.compile(r"^\s*(?:from|import) (\w+)", re.M)
 RECORDER = "upgrade/record_"  # these write the recordings of a release, once
 
 
+def default_script(tests, name):
+    kind, _, rest = name.partition(".")
+    found = sorted(tests.glob(f"integration/*/{rest}.py")) if kind == "integration" else []
+    return found[0].relative_to(tests).as_posix() if found else f"{kind}/{rest}.py"
+
+
 def read_table(tests, problems):
     """The scripts that the table runs."""
     names, scripts = set(), set()
@@ -22,7 +28,7 @@ def read_table(tests, problems):
         if len(words) < 3 or words[1] not in SUITES or not re.fullmatch(r"\d+|-", words[2]):
             problems.append(f"{where}: expected a name, a suite ({', '.join(SUITES)}), and seconds or -")
             continue
-        script = next((word for word in words[3:] if not OPTION.match(word)), words[0].replace(".", "/") + ".py")
+        script = next((word for word in words[3:] if not OPTION.match(word)), default_script(tests, words[0]))
         if words[0] in names:
             problems.append(f"{where}: {words[0]} is listed twice")
         if not (tests / script).is_file():
@@ -35,7 +41,7 @@ def read_table(tests, problems):
 
 
 def unregistered_scripts(tests, registered):
-    texts = {path: path.read_text() for path in sorted(tests.glob("*/*.py"))}
+    texts = {path: path.read_text() for path in sorted([*tests.glob("*/*.py"), *tests.glob("integration/*/*.py")])}
     imported = {name for text in texts.values() for name in IMPORT.findall(text)}
     for path, text in texts.items():
         name = path.relative_to(tests).as_posix()
@@ -55,6 +61,8 @@ def stray_programs(tests, registered):
     for path in sorted([*tests.glob("*/**/*.sh"), *tests.glob("*/*/**/*.py")]):
         name = path.relative_to(tests)
         if name.parts[0] in ("bench", "support") or "node_modules" in name.parts or name.as_posix() in registered:
+            continue
+        if name.match("integration/*/*.py"):  # unregistered_scripts() checks these
             continue
         if not any(path.name in user.read_text() for user in (tests / name.parts[0]).glob("*.py")):
             yield f"tests/{name}: no command runs it; make it a Python script of tests/scripts.txt"

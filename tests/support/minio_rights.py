@@ -1,5 +1,5 @@
 """Policies whose meaning in MinIO is not AWS's, with the requests that each allows there. compat/minio_parity.py checks the table
-against MinIO, and integration/minio_admin_api.py against Gabion."""
+against MinIO, and integration/migration/minio_admin_api.py against Gabion."""
 
 import json
 

@@ -3,7 +3,7 @@
 import json
 import subprocess
 
-from outcome import check, wait_until
+from outcome import at_end, check, check_equal, wait_until
 from server import Server, binary, clean_environment, free_port, run_admin
 
 
@@ -61,3 +61,12 @@ def joiner(first, directory, drives, *arguments):
     token = admin(first, "cluster", "token").stdout.strip()
     joining = ["--cluster-listen", f"127.0.0.1:{free_port()}", "--join", first.arguments[1], "--token", token]
     return Server(directory, drives=drives, arguments=[*joining, *arguments])
+
+
+def start_trace(server, *arguments):
+    command = [binary(), "admin", "--endpoint", server.admin_endpoint, "trace", "--duration", "2m", *arguments]
+    environment = clean_environment(server.directory) | server.credentials_environment
+    process = subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    at_end.append(process.kill)
+    check_equal(process.stderr.readline(), "tracing; Ctrl-C ends it\n", "the start of a trace")
+    return process

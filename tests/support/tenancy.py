@@ -31,3 +31,13 @@ def client(server, credentials):
 
 def let_in(server, credentials):
     return client(server, credentials).request("GET", "/").status == 200
+
+
+def genuine(server, admin, text):
+    public = admin.run("receipt", "key").strip()
+    path = server.directory / "receipt.json"
+    path.write_text(text)
+    admin.run("receipt", "verify", str(path), "--key", public)
+    path.write_text(text.replace('"by":"', '"by":"not '))
+    admin.run("receipt", "verify", str(path), "--key", public, code=1)
+    return json.loads(text)

@@ -15,7 +15,7 @@ CORRECTED = {"metric process_cpu_seconds_total gauge": "metric process_cpu_secon
 
 def literals():
     files = [path for folder in PRODUCT for path in (REPOSITORY / folder).rglob("*") if path.suffix in (".cc", ".h")]
-    # The admin API derives its names from structs. tests/integration/admin_openapi.py holds this file against the server.
+    # The admin API derives its names from structs. tests/integration/admin/admin_openapi.py holds this file against the server.
     files.append(REPOSITORY / "docs/reference/admin-openapi.json")
     return {f"literal {name}" for path in files for name in re.findall(r'"(\w+)(?=")', path.read_text())}
 

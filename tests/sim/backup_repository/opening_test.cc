@@ -86,8 +86,8 @@ TEST_CASE("a file under the name of another one does not open") {
   CHECK(MUST(rig.world.run(rig.repository->bucket(rig.id))).problem.find("fails authentication") != std::string::npos);
 }
 
-// tests/integration/backup_offline.py reads tests/integration/recorded_backup/format-1, which this case wrote into the empty
-// folder $GABION_RECORD. A later format gets another folder beside it.
+// tests/integration/backup/backup_offline.py reads tests/integration/backup/recorded_backup/format-1, which this case wrote into
+// the empty folder $GABION_RECORD. A later format gets another folder beside it.
 TEST_CASE("record a repository", "[.record]") {
   Tuning tuning = tiny_tuning();
   tuning.block_bytes = 200;

@@ -1,5 +1,5 @@
-// The parts of share links that need several gateways, long times or large numbers. tests/integration/share_links.py has the
-// rest.
+// The parts of share links that need several gateways, long times or large numbers. tests/integration/disks/share_links.py has
+// the rest.
 #include <catch2/catch_test_macros.hpp>
 #include <chrono>
 #include <string>

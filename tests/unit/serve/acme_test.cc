@@ -1,4 +1,4 @@
-// The ACME client against a server of a few lines that checks what it is asked; tests/integration/acme.py has a real one.
+// The ACME client against a server of a few lines that checks what it is asked; tests/integration/network/acme.py has a real one.
 #include <boost/json.hpp>
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/matchers/catch_matchers_string.hpp>
