@@ -1,5 +1,6 @@
 """Every test is run by some command: a script is in tests/scripts.txt, a module is imported, a browser script is started, and a
-C++ source is in its folder's CMakeLists.txt. Fails with every file that is not, and with every wrong line of scripts.txt."""
+C++ source is in its folder's CMakeLists.txt. Fails with every file that is not, with every wrong line of scripts.txt, and with
+every integration script outside a feature's folder."""
 
 import pathlib
 import re
@@ -56,6 +57,15 @@ def unregistered_scripts(tests, registered):
             yield f"tests/{name}: no command runs it; add it to tests/scripts.txt"
 
 
+def misplaced_integration_scripts(tests):
+    for path in sorted(tests.glob("integration/*.py")):
+        yield f"tests/integration/{path.name}: move it into a feature's folder; see tests/integration/README.md"
+    folders = {}
+    for path in sorted(tests.glob("integration/*/*.py")):
+        if (first := folders.setdefault(path.name, path.parent)) != path.parent:  # a test's name does not include the folder
+            yield f"{path.relative_to(tests.parent)}: the name is taken in tests/integration/{first.name}"
+
+
 def stray_programs(tests, registered):
     """Shell scripts, and Python in a subfolder, unless a script of the same top folder names them."""
     for path in sorted([*tests.glob("*/**/*.sh"), *tests.glob("*/*/**/*.py")]):
@@ -93,7 +103,7 @@ def main(root):
     tests, problems = root / "tests", []
     registered = read_table(tests, problems)
     problems += [*unregistered_scripts(tests, registered), *stray_programs(tests, registered), *unused_browser_scripts(tests)]
-    problems += [*unopened_drive_sets(tests), *unbuilt_sources(tests)]
+    problems += [*misplaced_integration_scripts(tests), *unopened_drive_sets(tests), *unbuilt_sources(tests)]
     print("\n".join(problems) if problems else "every test is registered")
     return 1 if problems else 0
 

@@ -30,6 +30,19 @@ def unregistered_tests(checkout):
         checkout.run(*LINT, fails=True, says=[problem])
 
 
+def integration_folders(checkout):
+    checkout.write("tests/scripts.txt", f"{TABLE}integration.copies ci 1\n")
+    script = checkout.write("tests/integration/copies.py", SCRIPT)
+    checkout.run(*LINT, fails=True, says=["tests/integration/copies.py: move it"])
+    script.unlink()
+    checkout.write("tests/integration/s3/copies.py", SCRIPT)
+    checkout.run(*LINT)
+    for name, problem in (("s3/new.py", "no command"), ("s3/deeper/new.py", "no command"), ("swift/copies.py", "the name is taken")):
+        path = checkout.write(f"tests/integration/{name}", SCRIPT)
+        checkout.run(*LINT, fails=True, says=[f"tests/integration/{name}: {problem}"])
+        path.unlink()
+
+
 def seeds(checkout):
     def seed_with(name, text):
         checkout.write(name, text)
@@ -44,6 +57,7 @@ def seeds(checkout):
 def body(directory):
     checkout = Checkout(directory)
     unregistered_tests(checkout)
+    integration_folders(checkout)
     seeds(checkout)
 
 
