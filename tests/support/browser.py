@@ -6,6 +6,7 @@ import os
 import shutil
 import signal
 import subprocess
+import sys
 from pathlib import Path
 
 from outcome import check, need
@@ -40,6 +41,11 @@ def person(tenant, name, *statements):
     tenant.set_password(name, PASSWORD)
     key = Admin(tenant.server).key("key", "create", "--tenant", tenant.name, name)
     return {"tenant": tenant.name, "user": name, "password": PASSWORD, **key_of(key)}
+
+
+def chosen_group():
+    """The group of a browser script's cases that the command line names."""
+    return sys.argv[1] if sys.argv[1:] else "basics"
 
 
 def run_script(server, script, firefox=False, **given):

@@ -87,3 +87,10 @@ class Edge:
 
     def files(self):
         return list(self.cache.glob("*/*/*"))
+
+
+def two_machines(site, *more, origin):
+    addresses, port = ["127.0.0.2", "127.0.0.3"], free_port()
+    peers = ",".join(f"{address}:{port}" for address in addresses)
+    text = add_edge(site.server, f"{site.name}-pair", site.name, "--peer", peers, *more, origin=origin, address="127.0.0.2/31")
+    return text, [Edge(site.directory / address, text, address) for address in addresses]

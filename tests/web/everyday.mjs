@@ -413,5 +413,10 @@ async function layouts() {
   }
 }
 
-const more = [earlyNavigation, typedTextSurvives, sharedWithMe, searchesAgree, photosOverPlainHttp, installing, layouts];
-await run(...(given.more ? more : [editing, formats, finding, phone, linkShownAndEdited]));
+const groups = {
+  basics: [editing, formats, finding, phone, linkShownAndEdited],
+  editor: [earlyNavigation, typedTextSurvives],
+  search: [sharedWithMe, searchesAgree],
+  devices: [photosOverPlainHttp, installing, layouts],
+};
+await run(...groups[given.group]);

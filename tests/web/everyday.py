@@ -1,8 +1,6 @@
-"""Editing, finding files again, and the phone. With the argument "more", the cases for tools/test --full."""
+"""Editing, finding files again, and the phone. The argument names a group of cases in everyday.mjs."""
 
-import sys
-
-from browser import key_of, person, run_script
+from browser import chosen_group, key_of, person, run_script
 from disk_tenant import Tenant
 from outcome import run_test
 from server import Server
@@ -13,7 +11,7 @@ def body(directory):
         tenant = Tenant(server, "acme")
         people = {name: person(tenant, name) for name in ("alice", "bob", "carol", "dan")}
         tenant.admin("quota", "set", "--user", "dan", "--bytes", "100MiB")
-        run_script(server, "everyday", boss=key_of(tenant.root), more=sys.argv[1:] == ["more"], **people)
+        run_script(server, "everyday", boss=key_of(tenant.root), group=chosen_group(), **people)
 
 
 run_test(body)

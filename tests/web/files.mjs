@@ -487,6 +487,9 @@ async function phoneInChinese() {
   await inspect(page, "files-phone-grid");
 }
 
-await (given.more
-  ? run(keyboard, recovering, deletingBesideAColleague, buckets, largeFolder)
-  : run(organizing, previews, previewAddresses, s3Unreachable, hostileNames, phoneInChinese));
+const groups = {
+  basics: [organizing, previews, previewAddresses, s3Unreachable, hostileNames, phoneInChinese],
+  navigation: [keyboard, buckets, largeFolder],
+  recovery: [recovering, deletingBesideAColleague],
+};
+await run(...groups[given.group]);

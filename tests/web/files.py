@@ -1,8 +1,6 @@
-"""Browsing and changing files in the web application. With the argument "more", the cases for tools/test --full."""
+"""Browsing and changing files in the web application. The argument names a group of cases in files.mjs."""
 
-import sys
-
-from browser import key_of, person, run_script
+from browser import chosen_group, key_of, person, run_script
 from disk_tenant import Tenant
 from outcome import run_test
 from server import Server
@@ -12,7 +10,7 @@ def body(directory):
     with Server(directory) as server:
         tenant = Tenant(server, "acme")
         run_script(server, "files", boss=key_of(tenant.root), alice=person(tenant, "alice"), bob=person(tenant, "bob"),
-                   more=sys.argv[1:] == ["more"])
+                   group=chosen_group())
 
 
 run_test(body)

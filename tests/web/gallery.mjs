@@ -144,4 +144,8 @@ async function postersAndDocuments() {
   await inspect(film, "gallery-poster-zh");
 }
 
-await run(...(given.more ? [postersAndDocuments] : [visitorOnPhone, limitedLink, secondVisit, scaledInBrowser]));
+const groups = {
+  basics: [visitorOnPhone, limitedLink, secondVisit, scaledInBrowser],
+  conversions: [postersAndDocuments],
+};
+await run(...groups[given.group]);

@@ -1,8 +1,7 @@
-"""Thumbnails and the gallery, for a member and for a visitor on a phone. With "more", the previews of ffmpeg and LibreOffice."""
+"""Thumbnails and the gallery, for a member and for a visitor on a phone. With the argument "conversions", the previews of ffmpeg
+and LibreOffice."""
 
-import sys
-
-from browser import person, run_script
+from browser import chosen_group, person, run_script
 from disk_tenant import Tenant, succeeds
 from outcome import run_test
 from pictures import BLUE, HEIC, MOV, RED, converted, noise, pdf
@@ -25,7 +24,7 @@ def body(directory):
         disk.share("editor", user="alice")
         for name, data in files.items():
             succeeds(disk.s3.put(disk.name, f"Holiday/{name}", data))
-        run_script(server, "gallery", alice=alice, more=sys.argv[1:] == ["more"])
+        run_script(server, "gallery", alice=alice, group=chosen_group())
 
 
 run_test(body)

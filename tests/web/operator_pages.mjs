@@ -127,4 +127,9 @@ const suppliedMasterKey = () =>
     await page.getByLabel("Repeat the key").fill(given.nextKey);
   });
 
-await run(...(given.byHand ? [onAPhoneInChinese, storedMasterKey, suppliedMasterKey] : [classes, tenantKeys, doctor]));
+const groups = {
+  basics: [classes, tenantKeys, doctor],
+  phone: [onAPhoneInChinese],
+  master_key: [storedMasterKey, suppliedMasterKey],
+};
+await run(...groups[given.group]);

@@ -354,7 +354,7 @@ CASES += [audience, moves_and_locks, thumbnails, restore_point]
 def body(directory):
     with Server(directory / "server", drives=1) as server:
         run_cases(Tenant(server, "acme"), CASES)
-    unused = {each for each in described() - exercised if each[0] != "GetPdf"}  # it needs LibreOffice: see previews_more.py
+    unused = {each for each in described() - exercised if each[0] != "GetPdf"}  # needs LibreOffice: preview_conversions.py
     check_equal(sorted(unused), [], "what is described but was never used")
 
 

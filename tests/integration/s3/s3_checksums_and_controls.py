@@ -1,4 +1,4 @@
-"""Later additions to S3, as AWS does them: five more checksums, blocked encryption types, bucket tags through S3 Control, legal
+"""As on AWS: SHA-512, MD5 and xxHash checksums, blocked encryption types, bucket tags through S3 Control, legal
 holds that were never set, and conditional deletions of deleted keys."""
 
 import base64
