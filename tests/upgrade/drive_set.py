@@ -24,7 +24,7 @@ NETWORK, CLUSTER_PORT = "127.113.0", 11902
 MANIFEST = "manifest.json"
 REPOSITORY, PASSPHRASE = "repository", "passphrase"  # beside the drives, from level 1 on
 SECONDS = 120
-ARCHIVE_BYTES_MAX = 1 << 20
+ARCHIVE_BYTES_MAX = 2 << 20
 
 
 @functools.cache
@@ -53,6 +53,7 @@ class DriveSet:
         for number in range(1, nodes + 1):
             arguments = ["--cluster-listen", f"{NETWORK}.{number}:{CLUSTER_PORT}"] if nodes > 1 else []
             arguments += ["--join", f"{NETWORK}.1:{CLUSTER_PORT}"] if number > 1 else []
+            arguments += ["--machine-id", f"machine-{number}"]
             self.servers.append(Server(f"n{number}", 3 // nodes, arguments, environment=self.environment))
         self.front.target_port = self.servers[0].port
         self.front.reset()

@@ -14,6 +14,7 @@ from shifted import ShiftedClient
 from slapd import Slapd, password_of, user_dn
 
 REMOTE = "remote"  # its folder, beside the nodes
+METADATA_DRIVES = (Path(REMOTE, "ssd1"), Path(REMOTE, "ssd2"))  # from level 3 on
 LDAP_ADDRESS = ("127.0.0.1", CLUSTER_PORT + 1)  # any other host needs TLS
 RELAX_RULES = "1.3.6.1.4.1.4203.666.5.12"  # the LDAP control that allows setting entryUUID
 
@@ -45,10 +46,11 @@ class Webhook(ThreadingHTTPServer):
 
 
 class Outside:
-    """Create it before the nodes start. The remote's drive is part of the recording."""
+    """Create it before the nodes start. The remote's drives are part of the recording."""
 
     def __init__(self, drives, accepts_events=True):
-        self.remote, self.shift = Server(REMOTE, 1, environment=drives.environment).start(), drives.shift
+        arguments = ["--machine-id", REMOTE, *(f"--metadata-drives={path}" for path in METADATA_DRIVES if path.exists())]
+        self.remote, self.shift = Server(REMOTE, 1, arguments, environment=drives.environment).start(), drives.shift
         self.front = fixed_address(f"{NETWORK}.253", CLUSTER_PORT)
         self.front.target_port = self.remote.port
         self.webhook = Webhook(accepts_events)

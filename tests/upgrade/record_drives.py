@@ -14,10 +14,11 @@ from pathlib import Path
 
 import record_level_1
 import record_level_2
+import record_level_3
 from answers import answer_to, leaves
 from drive_set import PASSPHRASE, REPOSITORY, SECONDS, DriveSet
 from outcome import check, check_equal, run_test, say, wait_until
-from outside import Outside
+from outside import METADATA_DRIVES, Outside
 from payload import stream
 from s3 import xml_text
 from server import ROOT
@@ -274,6 +275,8 @@ def is_idle(drives):
 
 def record(directory, archive, nodes, killed):
     drives = DriveSet(directory, nodes)
+    for path in METADATA_DRIVES:
+        path.mkdir(parents=True)
     outside = Outside(drives, accepts_events=False)
     if nodes == 3:  # a merge needs three replicas
         drives.set_shift(-record_level_2.MERGE_AGE)
@@ -282,18 +285,22 @@ def record(directory, archive, nodes, killed):
     recorder = Recorder(drives, outside)
     if nodes == 3:
         record_level_2.merged_ranges(recorder)
+        record_level_3.large_shard(recorder)  # in one set only, as it does not compress
     elif not killed:  # in one set only, so that the others need no slapd
         record_level_2.directory_users(recorder)
-    for step in (accounts, *record_level_1.EARLY, *record_level_2.EARLY, plain_objects, encrypted_objects, deduplicated_objects):
+    early = (*record_level_1.EARLY, *record_level_2.EARLY, *record_level_3.EARLY)
+    for step in (record_level_3.layout, accounts, *early, plain_objects, encrypted_objects, deduplicated_objects):
         step(recorder)
     drives.admin("range", "split", "--bucket", "acme:plain", "--key", "kept/d", "--yes", f"--wait={SECONDS}")
     drives.stop()  # what came so far is in table files
     drives.start()
-    for step in (versions_and_locks, uploads_and_appends, *record_level_2.LATE, *record_level_1.LATE):
+    for step in (versions_and_locks, uploads_and_appends, *record_level_3.LATE, *record_level_2.LATE, *record_level_1.LATE):
         step(recorder)
     record_level_2.newer_backups(recorder)
+    record_level_3.restore_points(recorder)
     manifest = recorder.manifest()
     record_level_2.leave_work(recorder)
+    record_level_3.leave_work(recorder)
     record_level_1.leave_work(recorder)
     manifest["time"] = int(time.time())
     drives.kill() if killed else drives.stop()
@@ -301,7 +308,7 @@ def record(directory, archive, nodes, killed):
     # Table files share key prefixes between rows, so only the end of the name is certain to appear.
     in_tables = any(b"ast-write" in path.read_bytes() for path in drives.files() if path.suffix == ".sst")
     check_equal(in_tables, not killed, "whether the last write is in a table file rather than only in the log")
-    drives.pack(archive, manifest, REPOSITORY, PASSPHRASE, *outside.remote.drives)
+    drives.pack(archive, manifest, REPOSITORY, PASSPHRASE, *outside.remote.drives, *METADATA_DRIVES)
     say(f"{archive.name}: {archive.stat().st_size} bytes, {len(manifest['requests'])} requests")
 
 

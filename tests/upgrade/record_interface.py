@@ -16,6 +16,7 @@ TOURS = 3  # only what every tour shows is recorded, so that nothing depends on 
 UNSTEADY = re.compile(
     r"json .* \S*\.((olderVersions|stored|notices|backups|services)\[\]|(drill|device|sharedDevice|verification\.finished)\b)"
     r"|json backup (set|passphrase) \.(worker|protectedUntil)"
+    r"|json .*\.roomLimit|json drive weight \.warnings\[\]"
 )
 
 

@@ -1,7 +1,7 @@
 """Records a computer with the release's on-demand folder, and its server: `record_on_demand.py FOLDER`. See README.md.
 
-The folder has placeholders, cached, partly cached and pinned files. It is paused with changes waiting on both sides, and the
-client is killed, so its catalog is in the write-ahead log.
+The folder has placeholders, cached, partly cached, pinned and withheld files. It is paused with changes waiting on both sides,
+and the client is killed, so its catalog is in the write-ahead log.
 """
 
 import os
@@ -27,6 +27,9 @@ UPLOADED = {"written here": b"uploaded", ".gabionignore": b"*.log\n"}
 UNSENT = {"new/unsent": stream(6, 9000), "edited here": b"new here"}
 IGNORED = {"build.log": b"ignored"}
 MOVED = b"a placeholder that was moved"
+# From 0.4.0 on.
+SUMMED = {"pinned/two blocks": REMOTE["partly cached"]}
+WITHHELD = {"withheld": b"an edit of a file that went to another disk"}
 
 
 def read_head(laptop, name):
@@ -45,6 +48,15 @@ def usage_fields(laptop):
     return set(fields("gabion-sync status", laptop.usage(), ".folders[].on_demand"))
 
 
+def withhold_edit(laptop, disk):
+    laptop.run("pause")
+    laptop.wait_state("paused")
+    laptop.write(WITHHELD)
+    disk.must("POST", "moves", {"nodes": [disk.entry("withheld")["id"]], "disk": disk.api.create("other").name, "parent": "root"})
+    laptop.run("resume")
+    laptop.says("gabion-sync include", "run", "--once", code=1)
+
+
 def body(directory):
     check(len(sys.argv) == 2, "usage: record_on_demand.py FOLDER")
     archive = Path(sys.argv[1]).resolve() / "sync-on-demand.tar.xz"
@@ -53,6 +65,8 @@ def body(directory):
     disk = DiskApi(drives.client(root)).create("team")
     disk.fill(PINNED | REMOTE | {"cached": CACHED["cached"], "edited here": b"old", "deleted here": b"gone", "moved here": MOVED})
     succeeds(disk.s3.put("team", "without-digest", CACHED["without-digest"]))
+    succeeds(disk.s3.copy("team", *SUMMED, "team", "partly cached"))
+    disk.put("withheld", b"old")
     laptop = Mounted(directory / "laptop")
     laptop.run("config", "device", "laptop")
     laptop.add(f"{drives.front.endpoint}/team", ROOT, "--on-demand", "--cache", "300MB")
@@ -64,6 +78,8 @@ def body(directory):
     before = laptop.usage()["cached_bytes"]
     read_head(laptop, "partly cached")
     check(BLOCK <= laptop.usage()["cached_bytes"] - before < len(REMOTE["partly cached"]), "the file is not partly cached")
+    check(any(laptop.volume().glob("sums/*")), "no local file has block checksums")
+    withhold_edit(laptop, disk)
 
     laptop.run("pause")
     laptop.wait_state("paused")

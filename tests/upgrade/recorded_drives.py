@@ -7,6 +7,7 @@ import urllib.parse
 
 import continue_level_1
 import continue_level_2
+import continue_level_3
 from answers import check_answers
 from drive_set import SECONDS, DriveSet, recordings, shift_for, unpack
 from load import PART
@@ -154,6 +155,8 @@ def open_and_upgrade(archive, directory):
     drives.start()
     if level >= 2:
         continue_level_2.fetch_device_key(drives, manifest)
+    if level >= 3:
+        continue_level_3.after_start(drives, manifest)
     check_recorded(drives, manifest, f"{name}, opened")
     check_equal(drives.admin("upgrade", "status")["level"], level, "the feature level of drives that were only opened")
     if level < 3:
@@ -171,6 +174,8 @@ def open_and_upgrade(archive, directory):
         continue_level_1.check_backup(drives, manifest, written)
     if level >= 2:
         continue_level_2.after_restart(drives, manifest, outside)
+    if level >= 3:
+        continue_level_3.after_restart(drives, manifest, outside)
     drives.admin("scrub", "start", "--deep", f"--wait={SECONDS}")
     check_equal(drives.admin("repair", "lost")["items"], [], f"{name}: lost objects")
     drives.stop()

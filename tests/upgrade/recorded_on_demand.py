@@ -6,7 +6,7 @@ import sys
 from disk_api import DiskApi
 from drive_set import DriveSet, recordings, shift_for, unpack
 from outcome import check, check_equal, run_test, say
-from record_on_demand import CACHED, HEAD, IGNORED, MOVED, PINNED, REMOTE, UNSENT, UPLOADED
+from record_on_demand import CACHED, HEAD, IGNORED, MOVED, PINNED, REMOTE, SUMMED, UNSENT, UPLOADED, WITHHELD
 from record_on_demand import lasting_usage, read_head, usage_fields
 from recorded_sync import move_home
 from sync_client import check_same_tree
@@ -17,26 +17,30 @@ SYNCED = CACHED | PINNED | UPLOADED | UNSENT | {name: data for name, data in REM
 SYNCED |= {"pinned/": None, "new/": None, "pinned/edited there": b"new there", "moved": MOVED}
 
 
-def check_offline(laptop, manifest):
+def check_offline(laptop, manifest, local):
     """The listing includes .gabion, where a repair would put files."""
     sizes = {str(path.relative_to(laptop.folder)): path.stat().st_size for path in laptop.folder.rglob("*") if path.is_file()}
-    check_same_tree(sizes, {name: len(data) for name, data in (LOCAL | REMOTE | {"moved": MOVED}).items()}, "the listed sizes")
+    check_same_tree(sizes, {name: len(data) for name, data in (local | REMOTE | {"moved": MOVED}).items()}, "the listed sizes")
     check_equal(lasting_usage(laptop), manifest["usage"], "the limit, and the pinned and unsent bytes")
-    check_same_tree({name: laptop.read(name) for name in LOCAL}, LOCAL, "the files on this computer")
+    check_same_tree({name: laptop.read(name) for name in local}, local, "the files on this computer")
     check_equal(read_head(laptop, "partly cached"), REMOTE["partly cached"][:HEAD], "the cached part of a file")
 
 
-def check_waiting_changes(laptop, disk, front):
+def check_waiting_changes(laptop, disk, front, synced, withheld):
     cursor, node = disk.head(), disk.entry("moved here")["id"]
     check_equal(laptop.read("deleted there"), REMOTE["deleted there"], "a placeholder that only its locator finds")
     laptop.run("resume")
-    laptop.sync()
-    check_same_tree(disk.contents(), SYNCED, "the disk")
+    laptop.sync(code=(0, 1) if withheld else 0)
+    check_same_tree(disk.contents(), synced, "the disk")
     changed = {change["name"] for change in disk.changes(cursor)[0]}
     check_equal(changed, {"new", "unsent", "edited here", "deleted here", "moved"}, "the changes on the disk")
     check_equal(disk.entry("moved")["id"], node, "the node of a moved placeholder")
     check_equal([line for line in front.requests if "/nodes" in line], [], "listings in place of the recorded cursor")
-    check_same_tree(laptop.tree(), SYNCED | IGNORED, "the folder")
+    check_same_tree(laptop.tree(), synced | IGNORED | withheld, "the folder")
+    for name, data in withheld.items():
+        laptop.run("include", laptop.folder / name)
+        laptop.sync()
+        check_equal(disk.read(name), data, "a withheld file after include")
 
 
 def check_new_changes(laptop, drives, disk):
@@ -60,10 +64,11 @@ def take_over(archive, directory):
     drives, laptop = DriveSet(directory, manifest["nodes"], shift_for(manifest)), Mounted(directory / "home")
     move_home(directory / "laptop", laptop)
     laptop.environment |= drives.environment
-    check_offline(laptop.mount(), manifest)
+    summed, withheld = ({}, {}) if archive.parent.name == "0.3.0" else (SUMMED, WITHHELD)
+    check_offline(laptop.mount(), manifest, LOCAL | summed | withheld)
     drives.start()
     disk = DiskApi(drives.client(manifest["root"])).disk("team")
-    check_waiting_changes(laptop, disk, drives.front)
+    check_waiting_changes(laptop, disk, drives.front, SYNCED | summed, withheld)
     check_equal(set(manifest["fields"]) - usage_fields(laptop), set(), "fields that the status has lost")
     drives.finish_upgrade()
     check_new_changes(laptop, drives, disk)

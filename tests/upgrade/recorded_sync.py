@@ -1,12 +1,10 @@
 """gabion-sync takes over the settings, keys, databases and folders that an earlier release left. It transfers nothing that was in
 sync, carries out the changes that were waiting, and syncs new ones in both directions. Arguments: archives; by default all."""
 
-import contextlib
 import re
-import sqlite3
-import subprocess
 import sys
 import tomllib
+from pathlib import Path
 
 from answers import differences, leaves
 from disk_api import DiskApi
@@ -14,6 +12,7 @@ from drive_set import DriveSet, recordings, shift_for, unpack
 from outcome import check, check_equal, need, run_test, say
 from record_sync import HOME_MARK, ONE_WAY, TEAM_AFTER, lasting_status
 from sync_client import Computer, check_same_tree, read_tree, write_tree
+from sync_identities import update_identities
 
 FEED = re.compile(r"GET /_disk/v1/[^/]+/changes\?")
 TRANSFER = re.compile(r"(PUT|POST|DELETE) |GET /(?!_disk/)")
@@ -27,19 +26,11 @@ def move_home(unpacked, laptop):
 
 
 def install(unpacked, home):
-    """The recorded computer, as if its folders had never left it.
-
-    A database names the inode and birth time of its folder. The client takes any other folder for a copy and drops the merge
-    base, which would hide a misread database. Files with new inodes are harmless: they look as if an editor had saved them.
-    """
+    """The recorded computer, as if its folders had never left it."""
     laptop = Computer(home)
     move_home(unpacked, laptop)
     for folder in tomllib.loads((laptop.config / "settings.toml").read_text())["folder"]:
-        inode, birth = subprocess.check_output(["stat", "--format=%i %.9W", folder["path"]], env=laptop.environment).split()
-        identity = b"%s %d" % (inode, int(birth.replace(b".", b"")))
-        with contextlib.closing(sqlite3.connect(laptop.state / folder["id"] / "state.db")) as database, database:
-            changed = database.execute("UPDATE setting SET value = ? WHERE name = ?", (identity, b"root")).rowcount
-        check_equal(changed, 1, f"the rows with the identity of {folder['path']}")
+        update_identities(laptop.state / folder["id"] / "state.db", Path(folder["path"]))
     return laptop
 
 

@@ -24,6 +24,7 @@ RELEASES = {
     "0.1.0": Release("a5f3885", 0, ("4207250",)),  # the fix renames a function, without which it does not compile on Debian 13
     "0.2.0": Release("3252638c", 1),
     "0.3.0": Release("79ecc0b5", 2),
+    "0.4.0": Release("6b61d8ad", 3),
 }
 LAST = list(RELEASES)[-1]
 

@@ -16,7 +16,8 @@ from released import RELEASES, REPOSITORY
 from server import binary
 
 # The scripts start tools/cluster, run the manual's examples, and compare their passed cases with the manual's scoreboard.
-PATHS = ("tests/compat", "tests/support", "tools", "docs")
+# They also read shipped configuration files, and the description of the disk API.
+PATHS = ("tests", "tools", "docs", "conf", "gateway", ":!tests/upgrade")
 SHARED_MODULES = {"client.py", "score.py"}
 SCRIPT_SECONDS = 1800
 PRINT_TESTS = """
@@ -59,6 +60,20 @@ def apply_exceptions(version, directory):
     return lines
 
 
+def listed_tests(compat):
+    """A line NAME;SCRIPT;ARGUMENT... for each test. Releases up to 0.3.0 registered them with CMake."""
+    table = compat.with_name("scripts.txt")
+    if not table.exists():
+        (compat / "print.cmake").write_text(PRINT_TESTS)
+        return output_of("cmake", "-P", "print.cmake", cwd=compat).decode()
+    lines = []
+    for name, _suite, _seconds, *words in map(str.split, re.findall(r"^\w.*", table.read_text(), flags=re.M)):
+        command = [word for word in words if not re.match("alone$|lock=|timeout=", word)] or [name.replace(".", "/") + ".py"]
+        if command[0].startswith("compat/"):
+            lines.append(f"{name};{compat.parent}/{';'.join(command)}")
+    return re.sub(r"\{build\}(/tests/compat)?", "<installed>", "\n".join(lines))
+
+
 def registered_tests(commit, compat):
     """The script and the arguments of each test, by name."""
 
@@ -69,8 +84,7 @@ def registered_tests(commit, compat):
             name += "-" + output_of("git", "rev-parse", f"{commit}:tests/compat/{name}").decode()[:12]
         return str(Path(os.environ["GABION_TOOLS"]).resolve() / "released-clients" / name)
 
-    (compat / "print.cmake").write_text(PRINT_TESTS)
-    text = re.sub(r"<installed>/([-\w]+)", install_folder, output_of("cmake", "-P", "print.cmake", cwd=compat).decode())
+    text = re.sub(r"<installed>/([-\w]+)", install_folder, listed_tests(compat))
     tests = {name: command for name, *command in (line.removeprefix("-- ").split(";") for line in text.splitlines())}
     unused = {path.name for path in compat.glob("*.py")} - {Path(command[0]).name for command in tests.values()}
     check_equal(unused, SHARED_MODULES, "the scripts that no test runs")
