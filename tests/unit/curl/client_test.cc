@@ -189,7 +189,8 @@ TEST_CASE("a body is pulled as it is sent, and a slow source is no stall") {
   CHECK(body.back() == 'a' + 100 % 26);
 
   const Peer chunked([](PeerConnection& client) {
-    if (client.read_through("\r\n0\r\n\r\n").size() > 64 * KiB) client.write(kFine);
+    client.read(64 * KiB);  // read_through() makes a system call per byte, which on a busy machine is a real stall
+    if (client.read_through("\r\n0\r\n\r\n").ends_with("\r\n0\r\n\r\n")) client.write(kFine);
   });
   Source slow{1, 0, 2500ms};
   Options impatient;
