@@ -54,6 +54,18 @@ def paths_in(problems):
     return sorted(problem["path"] for problem in problems["first"])
 
 
+def read_output(process, stdin, progress):
+    """Raises TimeoutExpired if the process runs for SECONDS without a change in the value of progress()."""
+    while True:
+        before = progress()
+        try:
+            return b"".join(process.communicate(stdin, SECONDS))
+        except subprocess.TimeoutExpired:
+            if progress() == before:
+                raise
+            stdin = None
+
+
 class Computer:
     is_windows = False
 
@@ -71,11 +83,11 @@ class Computer:
         return subprocess.Popen([*AS_ORDINARY_USER, self.program, *arguments], env=self.environment | (environment or {}),
                                 cwd=cwd or self.home, **options)
 
-    def run(self, *arguments, code=0, stdin="", **options):
+    def run(self, *arguments, code=0, stdin="", progress=lambda: None, **options):
         """Standard output and then standard error, which must be UTF-8 without control characters."""
         process = self.spawn(*arguments, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, **options)
         try:
-            output = b"".join(process.communicate(stdin.encode(), SECONDS)).decode()
+            output = read_output(process, stdin.encode(), progress).decode()
         except subprocess.TimeoutExpired:
             process.kill()
             raise Failed(f"gabion-sync {arguments} did not end: {process.communicate()}") from None

@@ -40,10 +40,15 @@ def call(home, *command, **options):
     return done.stdout
 
 
+def sync_through_daemon(computer):
+    """Thousands of files take minutes on a busy machine, so the time limit applies to a standstill."""
+    return computer.run("run", "--once", code=(0, 5), progress=lambda: computer.status()["folders"][0]["remaining"])
+
+
 def settle(*computers):
     for _ in range(2):
         for computer in computers:
-            while "approve-deletes" in computer.sync(code=(0, 5)):
+            while "approve-deletes" in sync_through_daemon(computer):
                 computer.run("approve-deletes")
 
 
