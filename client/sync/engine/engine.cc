@@ -243,6 +243,7 @@ void Engine::refresh() {
   // The caller waits for the outcome of the next attempt.
   parts_->obstacle.reset();
   parts_->reconnect_delay = {};
+  parts_->scheduler.restart_write_waits();
   parts_->refresh();
 }
 

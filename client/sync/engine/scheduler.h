@@ -35,6 +35,8 @@ class Scheduler {
   // For deletions that were made while the folder only downloaded.
   void undo_deletions(bool undoes) { undoes_deletions_ = undoes; }
   void request_pass() { is_requested_ = true; }
+  // Files that were reported as constantly written get their full time to settle again.
+  void restart_write_waits() { written_since_.clear(); }
   // TimePoint::max() if only a job or a change can bring new work.
   TimePoint next_page() const;
   bool is_done() const { return !is_in_pass_ && !is_pass_needed() && !last_.retries_soon; }

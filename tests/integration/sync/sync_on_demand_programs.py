@@ -12,7 +12,7 @@ import sys
 from pathlib import Path
 
 from disk_tenant import Tenant
-from outcome import check, check_equal, need, run_test, say, wait_until
+from outcome import check, check_equal, need, run_test, say
 from server import Server
 from sync_client import check_same_tree, run_scenes
 from sync_mount import mounted, need_mounts
@@ -59,7 +59,6 @@ def fsx(scene):
     for seed in "123":
         run(crate("fsx", "0.3.2"), "-f", "fsx.toml", "-N", "1000", "-S", seed, "-P", ".", laptop.folder / "fsx", cwd=laptop.home)
         written = laptop.tree()
-        wait_until(lambda: "keeps writing" not in laptop.run("status", code=(0, 1)), 60, "the file has settled", 0.3)
         evict_all(laptop)
         check_same_tree(laptop.tree(), written, "the file after its eviction")
 

@@ -370,6 +370,20 @@ TEST_CASE("a requested sync reports its own outcome, not an earlier failure") {
   CHECK(world.sync().agrees());
 }
 
+TEST_CASE("a requested sync waits for a file whose long write has just ended") {
+  OneClient world;
+  world.client.folder.create(kTop, "video", Kind::file, 1);
+  world.sync();
+  for (Token token = 2; token < 300; ++token) {
+    world.environment.elapsed += std::chrono::milliseconds(50);
+    world.client.folder.write(world.local("video"), token, SimFolder::How::in_place);
+    world.client.step();
+  }
+  REQUIRE(world.client.engine().status().failures.count == 1);
+  world.client.engine().refresh();
+  CHECK(world.sync().agrees());
+}
+
 TEST_CASE("a labelled name is valid whatever its length") {
   std::string name;
   while (name.size() < 248) name += "\xE6\x96\x87";
