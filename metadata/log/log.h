@@ -65,6 +65,7 @@ class MirroredLog {
   bool has_spare() const { return spare_; }
   // The last look found none.
   bool tight() const { return tight_; }
+  bool is_tail_half_full() const { return segments_.rbegin()->second >= segment_bytes_ / 2; }
   // The entries from `from` on, as far as the segment that holds it goes; never empty unless `from` is past the end.
   task<Result<std::vector<LogEntry>>> read(std::uint64_t from);
   // The same without those that are damaged on every drive. `next`: where to go on.

@@ -97,6 +97,10 @@ void NodeGroup::submit_waiting() {
       if (!std::exchange(looking_for_spare_, true)) spawn(executor_, gate_, "space for the metadata log", look_for_spare());
       break;
     }
+    if (journal_.awaits_checkpoint()) {
+      put_back(std::move(batch));
+      break;
+    }
     submit(std::move(batch));
   }
   submitting_ = false;

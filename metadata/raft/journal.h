@@ -69,6 +69,9 @@ class Journal {
   bool has_spare() const { return log_.has_spare(); }
   bool tight() const { return log_.tight(); }
   task<void> hold_spare();
+  // The log is running out of reserved space, and a running checkpoint will free some. New entries must not outrun it.
+  bool awaits_checkpoint() const { return is_checkpointing_ && log_.tight() && log_.is_tail_half_full(); }
+  void set_checkpointing(bool is_checkpointing) { is_checkpointing_ = is_checkpointing; }
   const std::optional<Error>& failure() const { return failure_; }
   std::uint64_t bytes() const { return log_.bytes(); }
   // Positions in the mirrored log: of the oldest record there is, and of the newest.
@@ -136,6 +139,7 @@ class Journal {
   std::deque<std::pair<std::uint64_t, Event*>> flushes_;
   std::optional<Error> failure_;
   bool full_ = false;
+  bool is_checkpointing_ = false;
   bool closing_ = false;
 };
 

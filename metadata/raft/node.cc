@@ -206,6 +206,7 @@ task<void> RaftNode::make_checkpoints() {
 // log must be cut until then.
 task<Result<void>> RaftNode::checkpoint(Keep keep) {
   const auto turn = co_await checkpoint_turn_.take();
+  journal_->set_checkpointing(true);
   std::map<GroupId, Journal::Cut> cuts;
   Result<void> result;
   const auto known = journal_->groups();
@@ -227,6 +228,8 @@ task<Result<void>> RaftNode::checkpoint(Keep keep) {
   checkpoint_at_ = journal_->bytes() + options_.checkpoint_log_bytes;
   tight_at_ = journal_->bytes() + kTightCheckpointBytes;
   options_.metrics->checkpoints.add();
+  journal_->set_checkpointing(false);
+  for (auto& [id, group] : groups_) group->on_durable();  // submits the proposals that have waited
   co_return result;
 }
 
