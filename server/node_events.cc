@@ -9,7 +9,7 @@
 namespace gabion::serve {
 namespace {
 
-constexpr Duration kAnswerTime = std::chrono::seconds(10);
+constexpr Duration kWebhookTimeout = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -24,7 +24,7 @@ Result<std::unique_ptr<NodeEvents>> NodeEvents::open(const Config& config, NodeI
   if (targets.empty()) return out;
   curl::Options web;
   web.ca_file = config.events_ca_file;
-  web.time = kAnswerTime;
+  web.time = kWebhookTimeout;
   web.stopping = [events = out.get()] { return events->stopping_.is_set(); };
   TRY_OK(curl::check(web));
   out->client_ = std::make_unique<curl::Client>(clock, std::move(web));

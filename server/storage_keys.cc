@@ -58,9 +58,9 @@ task<Result<void>> Storage::keep_master_keys(std::vector<SecretKey> keys) {
 
 // A copy is restored at the second look, as a drive that is being wiped is given up by then.
 task<void> Storage::keep_key_copies() {
-  constexpr Duration kLookInterval = std::chrono::seconds(2);
+  constexpr Duration kKeyPollInterval = std::chrono::seconds(2);
   std::vector<Disk*> lacked;
-  for (bool has_failed = false; !stopping_; co_await stopping_.sleep(clock_, kLookInterval)) {
+  for (bool has_failed = false; !stopping_; co_await stopping_.sleep(clock_, kKeyPollInterval)) {
     std::vector<Disk*> disks = drives_.metadata_disks();
     std::erase_if(disks, [up = drives_.disks_up()](Disk* disk) { return std::ranges::count(up, disk) == 0; });
     auto look = [this, disks, &lacked]() -> Result<bool> {

@@ -25,7 +25,7 @@ constexpr std::array<std::string_view, 46> kSubResources = {
     "retention", "select", "select-type", "session", "storageClass", "tagging", "torrent", "uploadId", "uploads",
     "versionId", "versioning", "versions", "website"};
 
-bool is_sub_resource(std::string_view name) {
+bool is_signed_parameter(std::string_view name) {
   return std::find(kSubResources.begin(), kSubResources.end(), name) != kSubResources.end();
 }
 
@@ -36,7 +36,7 @@ std::string canonical_resource(const SignedRequest& request, std::string_view pa
   out.append(request.target.raw_path).append(path_end);
   std::vector<std::string> parts;
   for (const QueryParameter& parameter : request.target.query) {
-    if (!is_sub_resource(parameter.name)) continue;
+    if (!is_signed_parameter(parameter.name)) continue;
     parts.push_back(parameter.value.empty() ? parameter.name : parameter.name + "=" + parameter.value);
   }
   std::sort(parts.begin(), parts.end());

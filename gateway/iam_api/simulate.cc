@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kQuestionsMax = 1000;
 
-std::string_view name_of(policy::Decision decision) {
+std::string_view decision_name(policy::Decision decision) {
   if (decision == policy::Decision::allowed) return "allowed";
   return decision == policy::Decision::denied ? "explicitDeny" : "implicitDeny";
 }
@@ -51,7 +51,7 @@ void write_answer(Call& call, const policy::Rehearsal& request, policy::Decision
   call.out.open("member");
   call.out.text("EvalActionName", request.action);
   call.out.text("EvalResourceName", request.resource);
-  call.out.text("EvalDecision", name_of(decision));
+  call.out.text("EvalDecision", decision_name(decision));
   call.out.open("MatchedStatements");
   call.out.close("MatchedStatements");
   call.out.open("MissingContextValues");

@@ -18,7 +18,7 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::size_t kKeysMax = 100;
+constexpr std::size_t kWebKeysMax = 100;
 constexpr int kRsaBitsMin = 2048;
 constexpr int kRsaBitsMax = 8192;  // beyond, checking costs more than it is worth
 constexpr double kSecondsMax = 1e11;
@@ -231,7 +231,7 @@ Result<WebKeys> WebKeys::parse(std::string_view text) {
     const bool is_curve = kind == "EC" && scheme != std::end(kSchemes) && !scheme->curve.empty();
     PublicKey key = kind == "RSA" ? rsa_key(object) : is_curve ? ec_key(object, *scheme) : nullptr;
     if (!key) continue;
-    if (out.keys_.size() == kKeysMax) return Error(Errc::too_large, "the set has too many keys");
+    if (out.keys_.size() == kWebKeysMax) return Error(Errc::too_large, "the set has too many keys");
     out.keys_.push_back({text_of(object, "kid"), scheme->curve, std::move(key)});
   }
   return out;

@@ -8,7 +8,7 @@
 namespace gabion::gateway::s3 {
 namespace {
 
-constexpr std::uint64_t kMicros = 1000000;
+constexpr std::uint64_t kMicrosInSecond = 1000000;
 
 // The names of the four conditions as headers and as errors write them.
 struct ConditionNames {
@@ -28,12 +28,12 @@ std::optional<std::uint64_t> header_seconds(const Request& request, std::string_
   auto parsed = parse_http_date(*value);
   if (!parsed) parsed = parse_http_date(*value + " GMT");
   if (!parsed) return std::nullopt;
-  return *parsed / kMicros;
+  return *parsed / kMicrosInSecond;
 }
 
 struct Evaluation {
   Evaluation(const Request& r, const ConditionNames& n, const metadata::Version& v, WallMicros at)
-      : request(r), names(n), etag(etag_text(v)), modified(v.modified_us() / kMicros), now(at / kMicros) {}
+      : request(r), names(n), etag(etag_text(v)), modified(v.modified_us() / kMicrosInSecond), now(at / kMicrosInSecond) {}
 
   std::optional<std::string> list(std::string_view name) const {
     return request.joined_header(std::string(names.prefix).append(name));
@@ -133,7 +133,7 @@ S3Result<> check_replaced_conditions(const Request& request, const metadata::Ver
 bool range_applies(const Request& request, const metadata::Version& version) {
   const std::string* value = request.find_header("if-range");
   if (!value) return true;
-  if (const auto date = parse_http_date(*value)) return *date / kMicros == version.modified_us() / kMicros;
+  if (const auto date = parse_http_date(*value)) return *date / kMicrosInSecond == version.modified_us() / kMicrosInSecond;
   return unquoted(*value) == etag_text(version) && !value->starts_with("W/");
 }
 

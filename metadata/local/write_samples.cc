@@ -17,17 +17,17 @@ constexpr std::size_t kWriteSamplesMax = 128;
 using WrittenKey = std::optional<std::pair<BucketId, std::string_view>>;
 
 template <class Keyed>
-WrittenKey key_in(const Keyed& command) {
+WrittenKey written_by(const Keyed& command) {
   return std::pair<BucketId, std::string_view>(command.bucket(), command.key());
 }
 
 WrittenKey written_key(const Command& command) {
   switch (command.op_case()) {
-    case Command::kPutObject: return key_in(command.put_object());
-    case Command::kDeleteObject: return key_in(command.delete_object());
-    case Command::kPutPart: return key_in(command.put_part());
-    case Command::kCompleteUpload: return key_in(command.complete_upload());
-    case Command::kChangeVersion: return key_in(command.change_version());
+    case Command::kPutObject: return written_by(command.put_object());
+    case Command::kDeleteObject: return written_by(command.delete_object());
+    case Command::kPutPart: return written_by(command.put_part());
+    case Command::kCompleteUpload: return written_by(command.complete_upload());
+    case Command::kChangeVersion: return written_by(command.change_version());
     default: return std::nullopt;
   }
 }

@@ -4,7 +4,7 @@ namespace gabion::serve {
 namespace {
 
 // A node that does not answer an operator's question in this time is as good as gone.
-constexpr Duration kAnswerTime = std::chrono::seconds(20);
+constexpr Duration kPeerTimeout = std::chrono::seconds(20);
 
 task<Result<AdminAnswer>> ask(rpc::Peers* peers, TimePoint latest, Context ctx, NodeId node, AdminRequest request) {
   if (peers == nullptr) co_return Error(Errc::unavailable, "this node is standalone");
@@ -16,7 +16,7 @@ task<Result<AdminAnswer>> ask(rpc::Peers* peers, TimePoint latest, Context ctx, 
 
 AskNode Administration::ask_through(rpc::Peers* peers, Clock* clock) {
   return [peers, clock](Context ctx, NodeId node, AdminRequest request) {
-    return ask(peers, clock->now() + kAnswerTime, ctx, node, std::move(request));
+    return ask(peers, clock->now() + kPeerTimeout, ctx, node, std::move(request));
   };
 }
 

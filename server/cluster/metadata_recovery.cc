@@ -34,7 +34,7 @@ using metadata::raft::LoggedGroup;
 
 constexpr Duration kLayoutSearchTime = std::chrono::seconds(2);
 
-std::string names_of(const std::set<NodeId>& nodes) {
+std::string listed_nodes(const std::set<NodeId>& nodes) {
   std::vector<std::string> names;
   names.reserve(nodes.size());
   for (const NodeId node : nodes) names.push_back(to_string(node));
@@ -99,7 +99,7 @@ Result<void> check_lost_voters(const Membership& membership, const std::vector<L
   }
   return Error(Errc::invalid, fmt::format("the other voting members are {0}. If they are all lost for good, give --lost {0}; "
                                           "otherwise start one of them, which restores the quorum without any loss",
-                                          names_of(others)));
+                                          listed_nodes(others)));
 }
 
 // The groups that have lost their quorum, and of which this node is the only survivor. A node that a group was moving to counts
@@ -122,7 +122,7 @@ Result<std::vector<LoggedGroup>> groups_without_quorum(const Membership& members
     if (!others.empty()) {
       return Error(Errc::invalid, fmt::format("metadata group {0} was moving, and {1} may be a member of it too. Only one member "
                                               "can continue it: stop {1} for good, and add it to --lost",
-                                              group.group, names_of(others)));
+                                              group.group, listed_nodes(others)));
     }
     out.push_back(group);
   }
@@ -148,7 +148,7 @@ Result<std::string> check_has_groups(const Membership& membership, const std::ve
     if (left.empty()) {
       return Error(Errc::invalid, fmt::format("this node has no copy of metadata group {}: restore a backup instead", id));
     }
-    if (left.size() == 1) elsewhere += fmt::format("Group {}: run this command on {} as well.\n", id, names_of(left));
+    if (left.size() == 1) elsewhere += fmt::format("Group {}: run this command on {} as well.\n", id, listed_nodes(left));
   }
   if (unknown.empty()) return elsewhere;
   return Error(Errc::invalid, fmt::format("this node does not know which keys metadata group {} has: restore a backup instead",
@@ -173,7 +173,7 @@ Result<void> check_has_range(const ClusterState& state, const metadata::LocalGro
 }
 
 std::string describe_losses(const Membership& membership, const std::vector<LoggedGroup>& groups, const std::set<NodeId>& lost) {
-  std::string text = fmt::format("Surviving member: {}. Lost members: {}.\n", to_string(node_of(membership)), names_of(lost));
+  std::string text = fmt::format("Surviving member: {}. Lost members: {}.\n", to_string(node_of(membership)), listed_nodes(lost));
   for (const LoggedGroup& group : groups) {
     metadata::Command last;
     const bool is_dated = !group.commands.empty() && last.ParseFromString(group.commands.rbegin()->second) && last.time_us() != 0;
@@ -299,7 +299,7 @@ class MetadataRecovery {
       return Error(Errc::invalid, fmt::format("this node was down when {} joined, and does not know where the data went. Start "
                                               "all remaining nodes and try again. If that does not help, recover from the drives "
                                               "of another member, or restore a backup",
-                                              names_of(newer)));
+                                              listed_nodes(newer)));
     }
     for (const metadata::NodeInfo& node : state.nodes()) {
       const NodeId id{node.id()};
@@ -310,7 +310,7 @@ class MetadataRecovery {
     const metadata::NodeInfo* const self = metadata::cluster::find_node(state, node_of(membership_));
     if (layout_source_ != NodeId{} && (self == nullptr || self->out()) && !members.empty()) {
       return Error(Errc::invalid, fmt::format("this node was marked out, and its copy of the metadata is old: recover on {}",
-                                              names_of(members)));
+                                              listed_nodes(members)));
     }
     std::string text;
     if (layout_source_ != NodeId{}) {
@@ -319,7 +319,7 @@ class MetadataRecovery {
           "another erasure code meanwhile are lost.\n",
           to_string(layout_source_));
     }
-    if (!silent.empty()) text += fmt::format("No response from: {}.\n", names_of(silent));
+    if (!silent.empty()) text += fmt::format("No response from: {}.\n", listed_nodes(silent));
     return text;
   }
 

@@ -9,16 +9,16 @@ namespace {
 
 constexpr std::size_t kNameMax = 64;
 
-struct Named {
+struct TargetSetting {
   std::string name, value;
 };
 
-Result<Named> named(std::string_view setting, const std::string& text) {
+Result<TargetSetting> named(std::string_view setting, const std::string& text) {
   constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
   const auto end = text.find('=');
   const std::string name = text.substr(0, end);
   const bool is_name = !name.empty() && name.size() <= kNameMax && name.find_first_not_of(kLetters) == std::string::npos;
-  if (end != std::string::npos && is_name) return Named{name, text.substr(end + 1)};
+  if (end != std::string::npos && is_name) return TargetSetting{name, text.substr(end + 1)};
   return Error(Errc::invalid, fmt::format("{}: '{}' does not begin with NAME=", setting, text));
 }
 
@@ -30,7 +30,7 @@ Result<std::vector<EventTarget>> event_targets(const Config& config) {
     return std::find_if(out.begin(), out.end(), [&](const EventTarget& target) { return target.name == name; });
   };
   for (const std::string& text : config.events_webhooks) {
-    TRY(const Named webhook, named("events.webhooks", text));
+    TRY(const TargetSetting webhook, named("events.webhooks", text));
     if (find(webhook.name) != out.end()) {
       return Error(Errc::invalid, fmt::format("events.webhooks: '{}' is listed twice", webhook.name));
     }
@@ -40,7 +40,7 @@ Result<std::vector<EventTarget>> event_targets(const Config& config) {
     out.push_back(std::move(target));
   }
   for (const std::string& text : config.events_authorization_files) {
-    TRY(const Named file, named("events.authorization_files", text));
+    TRY(const TargetSetting file, named("events.authorization_files", text));
     const auto target = find(file.name);
     if (target == out.end()) {
       return Error(Errc::invalid, fmt::format("events.authorization_files: there is no webhook '{}'", file.name));
@@ -59,7 +59,7 @@ Result<std::vector<EventTarget>> event_targets(const Config& config) {
     out.push_back({entry->name, {}, {}, *std::move(broker)});
   }
   for (const std::string& text : config.events_tenants) {
-    TRY(const Named tenant, named("events.tenants", text));
+    TRY(const TargetSetting tenant, named("events.tenants", text));
     const auto target = find(tenant.name);
     if (target == out.end()) return Error(Errc::invalid, fmt::format("events.tenants: there is no target '{}'", tenant.name));
     target->tenants.push_back(tenant.value);

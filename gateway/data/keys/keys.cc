@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kDataKeyPurpose = "gabion data key";
 constexpr std::string_view kFingerprintPurpose = "gabion fingerprints of blocks";
-constexpr std::size_t kPage = 1000;
+constexpr std::size_t kKeysPage = 1000;
 constexpr Duration kRefreshInterval = std::chrono::milliseconds(250);
 constexpr Duration kReadingMax = std::chrono::seconds(2);
 
@@ -70,7 +70,7 @@ task<Result<void>> KeyStore::catch_up(Context ctx) {
       const std::lock_guard lock(mutex_);
       since = position_;
     }
-    CO_TRY(const metadata::RecordPage page, co_await metadata_.records(ctx, since, kPage));
+    CO_TRY(const metadata::RecordPage page, co_await metadata_.records(ctx, since, kKeysPage));
     more = take(since, page);
   }
   auto heard = heard_.load(std::memory_order_relaxed);

@@ -116,7 +116,7 @@ doc::Layout layout_json(const LayoutView& layout) {
   return out;
 }
 
-Result<std::string> text_of(const object& request, std::string_view name) {
+Result<std::string> text_member(const object& request, std::string_view name) {
   const auto* value = request.if_contains(name);
   if (value == nullptr || !value->is_string() || value->get_string().empty()) {
     return Error(Errc::invalid, fmt::format("\"{}\" must be a non-empty string", name));
@@ -378,13 +378,13 @@ Result<std::uint64_t> job_of(std::string_view name) {
 }
 
 Result<Change> change_of(const object& request) {
-  TRY(const std::string kind, text_of(request, "kind"));
+  TRY(const std::string kind, text_member(request, "kind"));
   const auto known = doc::enumerator_named<ChangeKind>(kind);
   if (!known) return Error(Errc::invalid, fmt::format("unknown change type '{}'", kind));
   Change change;
   change.kind = *known;
   if (names_node(change.kind)) {
-    TRY(const std::string node, text_of(request, "node"));
+    TRY(const std::string node, text_member(request, "node"));
     TRY(change.node, node_of(node));
   }
   TRY(change.allow_fewer_voters, flag_in(request, "allowFewerVoters"));
@@ -401,16 +401,16 @@ Result<Change> change_of(const object& request) {
   }
   TRY(change.weight_bytes, unsigned_in(request, "weightBytes", 0));
   if (names_drive(change.kind)) {
-    TRY(change.drive, text_of(request, "drive"));
+    TRY(change.drive, text_member(request, "drive"));
   }
   if (change.kind == ChangeKind::add_drive || change.kind == ChangeKind::replace_drive) {
-    TRY(change.path, text_of(request, "path"));
+    TRY(change.path, text_member(request, "path"));
   }
   if (change.kind == ChangeKind::set_class || change.kind == ChangeKind::remove_class) {
-    TRY(change.storage_class, text_of(request, "class"));
+    TRY(change.storage_class, text_member(request, "class"));
   }
   if (change.kind == ChangeKind::set_class) {
-    TRY(change.profile, text_of(request, "code"));
+    TRY(change.profile, text_member(request, "code"));
   }
   return change;
 }

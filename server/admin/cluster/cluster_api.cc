@@ -286,20 +286,20 @@ task<Result<object>> tell_raft(ClusterControl& control, Context ctx, Call) {
   co_return doc::write(out);
 }
 
-struct Handover {
+struct LeaderTransfer {
   std::uint32_t group = 0;
   NodeId to{};
 };
 
-Result<Handover> handover_in(const object& body) {
+Result<LeaderTransfer> handover_in(const object& body) {
   TRY(const std::uint64_t group, number_in(body, "group", 0, UINT32_MAX));
   const auto* to = body.if_contains("to");
   if (to == nullptr || !to->is_string()) return Error(Errc::invalid, "\"to\" must be a node name such as n3");
   TRY(const NodeId node, node_of(to->get_string()));
-  return Handover{static_cast<std::uint32_t>(group), node};
+  return LeaderTransfer{static_cast<std::uint32_t>(group), node};
 }
 
-object transferred(const Handover& done) {
+object transferred(const LeaderTransfer& done) {
   doc::Transferred out;
   out.group = done.group;
   out.leader = to_string(done.to);
@@ -307,13 +307,13 @@ object transferred(const Handover& done) {
 }
 
 task<Result<object>> transfer(ClusterControl& control, Context ctx, Call call) {
-  CO_TRY(const Handover wanted, handover_in(call.body));
+  CO_TRY(const LeaderTransfer wanted, handover_in(call.body));
   CO_CHECK(co_await control.transfer(ctx, wanted.group, wanted.to));
   co_return transferred(wanted);
 }
 
 task<Result<object>> hand_over(ClusterControl& control, Context ctx, Call call) {
-  CO_TRY(const Handover wanted, handover_in(call.body));
+  CO_TRY(const LeaderTransfer wanted, handover_in(call.body));
   CO_CHECK(co_await control.hand_over(ctx, wanted.group, wanted.to));
   co_return transferred(wanted);
 }
@@ -337,7 +337,7 @@ task<Result<object>> set_range_policy(ClusterControl& control, Context ctx, Call
 
 task<Result<object>> begin_move(ClusterControl& control, Context ctx, Call call) {
   if (!call.body.contains("group")) co_return Error(Errc::invalid, "\"group\" must be the number of a group");
-  CO_TRY(const Handover target, handover_in(call.body));
+  CO_TRY(const LeaderTransfer target, handover_in(call.body));
   const auto* from = call.body.if_contains("from");
   if (from == nullptr || !from->is_string()) co_return Error(Errc::invalid, "\"from\" must be a node name such as n3");
   CO_TRY(const NodeId source, node_of(from->get_string()));

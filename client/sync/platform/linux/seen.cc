@@ -10,7 +10,7 @@
 namespace gabion::sync {
 namespace {
 
-constexpr std::int64_t kSecondNs = 1'000'000'000;
+constexpr std::int64_t kNanosInSecond = 1'000'000'000;
 constexpr std::int64_t kTickNsMax = 20'000'000;
 
 Error outside_the_folder() { return {Errc::invalid, "The path does not lie in the synced folder."}; }
@@ -26,18 +26,18 @@ bool is_as_seen(const Inode& inode, const Seen& seen) {
 std::int64_t file_clock_ns() {
   timespec now{};
   ::clock_gettime(CLOCK_REALTIME_COARSE, &now);
-  return now.tv_sec * kSecondNs + now.tv_nsec;
+  return now.tv_sec * kNanosInSecond + now.tv_nsec;
 }
 
 // Two writes within one tick of that clock leave the same stamp, so a file is read only after the tick of its last change.
 Result<> outwait_tick(const Stamp& stamp) {
   // FAT counts in two seconds, exFAT in hundredths, and some older file systems in seconds.
-  const bool is_coarse = stamp.ctime_ns % (kSecondNs / 100) == 0;
+  const bool is_coarse = stamp.ctime_ns % (kNanosInSecond / 100) == 0;
   const auto changed_within = [&](std::int64_t ns) {
     const std::int64_t now = file_clock_ns();
     return stamp.ctime_ns >= now - ns && stamp.ctime_ns <= now + kTickNsMax;
   };
-  if (is_coarse && changed_within(2 * kSecondNs)) return being_written();
+  if (is_coarse && changed_within(2 * kNanosInSecond)) return being_written();
   while (changed_within(0)) std::this_thread::sleep_for(std::chrono::milliseconds(1));
   return {};
 }
