@@ -6,6 +6,7 @@
 #include "common/check.h"
 #include "common/disk/watched_disk.h"
 #include "common/planted_bugs.h"
+#include "common/use_task.h"
 
 namespace gabion::chunkserver {
 namespace {
@@ -41,7 +42,7 @@ task<std::string> cell_table_in_steps(std::vector<Bytes> pieces) {
       if (room != 0) continue;
       table += cell_table(std::exchange(step, {}));
       room = kChecksumStep;
-      co_await asio::post(co_await asio::this_coro::executor, asio::use_awaitable);
+      co_await asio::post(co_await asio::this_coro::executor, use_task);
     }
   }
   co_return table + cell_table(step);

@@ -1,23 +1,8 @@
 #include "common/async.h"
 
-#include <boost/asio/co_spawn.hpp>
-#include <cstdio>
-#include <cstdlib>
-#include <string>
+#include <boost/asio/dispatch.hpp>
 
 namespace gabion {
-
-void escaped_exception(std::string_view task_name, const std::exception_ptr& exception) {
-  std::string what = "not a std::exception";
-  try {
-    std::rethrow_exception(exception);
-  } catch (const std::exception& e) {
-    what = e.what();
-  } catch (...) {
-  }
-  std::fprintf(stderr, "task %.*s threw: %s\n", static_cast<int>(task_name.size()), task_name.data(), what.c_str());
-  std::abort();
-}
 
 void Event::set() {
   std::unique_lock lock(mutex_);
@@ -25,18 +10,17 @@ void Event::set() {
     set_ = true;
     return;
   }
-  Waiter waiter(std::move(*waiter_));
+  Resumer waiter(std::move(*waiter_));
   waiter_.reset();
   lock.unlock();
   asio::post(std::move(waiter));
 }
 
 task<void> Event::wait() {
-  return asio::async_initiate<const asio::use_awaitable_t<>, void()>([this](Waiter waiter) { enlist(std::move(waiter)); },
-                                                                     asio::use_awaitable);
+  return asio::async_initiate<const UseTask, void()>([this](Resumer waiter) { enlist(std::move(waiter)); }, use_task);
 }
 
-void Event::enlist(Waiter waiter) {
+void Event::enlist(Resumer waiter) {
   std::unique_lock lock(mutex_);
   if (!std::exchange(set_, false)) {
     GABION_CHECK(!waiter_, "two tasks wait for one event");
@@ -48,8 +32,7 @@ void Event::enlist(Waiter waiter) {
 }
 
 task<void> let_others_run() {
-  return asio::async_initiate<const asio::use_awaitable_t<>, void()>([](auto handler) { asio::post(std::move(handler)); },
-                                                                     asio::use_awaitable);
+  return asio::async_initiate<const UseTask, void()>([](auto handler) { asio::post(std::move(handler)); }, use_task);
 }
 
 task<void> Gate::close() {
@@ -59,23 +42,27 @@ task<void> Gate::close() {
 
 bool spawn(const Executor& executor, Gate& gate, std::string_view name, task<void> work) {
   if (!gate.enter()) return false;
-  asio::co_spawn(executor, std::move(work), [&gate, name](std::exception_ptr exception) {
-    if (exception) escaped_exception(name, exception);
-    gate.leave();
-  });
+  start_task(executor, std::move(work), [&gate] { gate.leave(); }, name);
   return true;
 }
 
-task<void> run_on(Executor executor, task<void> work) { return asio::co_spawn(executor, std::move(work), asio::use_awaitable); }
+task<void> run_on(Executor executor, task<void> work) {
+  co_await task_detail::OperationOf([&](Resumer resumer) {
+    // The caller may resume, and destroy this frame, before start_task() returns.
+    const Executor there = std::move(executor);
+    // The outstanding work keeps the caller's executor running until dispatch() has returned.
+    Executor home = asio::prefer(resumer.get_executor(), asio::execution::outstanding_work.tracked);
+    start_task(there, std::move(work), [home = std::move(home), caller = std::make_shared<Resumer>(std::move(resumer))] {
+      asio::dispatch(std::move(*caller));
+    });
+  });
+}
 
 void block_on(const Executor& executor, task<void> work) {
   // Shared, as the caller continues while the promise still wakes it.
   const auto done = std::make_shared<std::promise<void>>();
   auto future = done->get_future();
-  asio::co_spawn(executor, std::move(work), [done](std::exception_ptr exception) {
-    if (exception) escaped_exception("block_on", exception);
-    done->set_value();
-  });
+  start_task(executor, std::move(work), [done] { done->set_value(); }, "block_on");
   future.get();
 }
 
@@ -88,7 +75,7 @@ task<void> async_detail::call_on(Executor executor, Executor home, std::function
       asio::post(home, [handler = std::move(handler)]() mutable { std::move(handler)(); });
     });
   };
-  return asio::async_initiate<const asio::use_awaitable_t<>, void()>(std::move(start), asio::use_awaitable);
+  return asio::async_initiate<const UseTask, void()>(std::move(start), use_task);
 }
 
 task<void> async_detail::run_all(Executor executor, std::vector<task<void>> tasks) {
@@ -100,10 +87,9 @@ task<void> async_detail::run_all(Executor executor, std::vector<task<void>> task
   const auto state = std::make_shared<State>();
   state->left = tasks.size();
   for (task<void>& work : tasks) {
-    asio::co_spawn(executor, std::move(work), [state](std::exception_ptr exception) {
-      if (exception) escaped_exception("gather", exception);
+    start_task(executor, std::move(work), [state] {
       if (--state->left == 0) state->done.set();
-    });
+    }, "gather");
   }
   co_await state->done.wait();
 }

@@ -1,4 +1,4 @@
-// The ways coroutines are started and joined, so that nothing outlives what it uses and nobody calls co_spawn by hand.
+// The ways coroutines are started and joined, so that nothing outlives what it uses and nobody calls start_task by hand.
 //   Gate      counts the background tasks of a service; close() waits for them. The destructor demands it is empty.
 //   spawn     starts a task inside a gate.
 //   offload   runs a blocking function on another executor and resumes on the caller's own.
@@ -6,16 +6,10 @@
 //   gather    runs tasks at once on the caller's executor and waits for all of them.
 //   block_on  blocks a thread that runs no executor until a task elsewhere is done: for start-up and shut-down alone.
 //   Event     lets one task wait until another (on any thread) says go.
-//
-// Asio's co_spawn is expensive to compile for each result type, so the templates here keep the result in the caller's frame and
-// share one instance for task<void>, in async.cc.
 #pragma once
 
-#include <boost/asio/async_result.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <atomic>
-#include <exception>
 #include <functional>
 #include <future>
 #include <memory>
@@ -29,11 +23,9 @@
 #include "common/check.h"
 #include "common/result.h"
 #include "common/task.h"
+#include "common/use_task.h"
 
 namespace gabion {
-
-// A task that throws has a bug. spawn() reports it through this, which logs and aborts.
-[[noreturn]] void escaped_exception(std::string_view task_name, const std::exception_ptr& exception);
 
 // A one-shot, resettable wake-up. set() may be called from any thread, any number of times. At most one task waits at a
 // time. wait() returns at once when the event is set, and resets it.
@@ -50,13 +42,11 @@ class Event {
   task<void> wait();
 
  private:
-  using Waiter = asio::async_result<asio::use_awaitable_t<>, void()>::handler_type;
-
-  void enlist(Waiter waiter);
+  void enlist(Resumer waiter);
 
   std::mutex mutex_;
   bool set_ = false;
-  std::optional<Waiter> waiter_;
+  std::optional<Resumer> waiter_;
 };
 
 // Lets everything that is ready on the caller's executor run first.
@@ -104,6 +94,14 @@ task<void> call_on(Executor executor, Executor home, std::function<void()> funct
 task<void> run_all(Executor executor, std::vector<task<void>> tasks);
 
 }  // namespace async_detail
+
+// As start_task() of common/use_task.h, and `done` receives the value.
+template <class T, class Done>
+  requires(!std::is_void_v<T>)
+void start_task(const Executor& executor, task<T> work, Done done) {
+  const auto value = std::make_shared<std::optional<T>>();
+  start_task(executor, async_detail::keep_value(std::move(work), value.get()), [value, done] { done(std::move(**value)); });
+}
 
 // Runs `function` (blocking, not a coroutine) on `executor`, and destroys it there; resumes on the executor of the calling task.
 template <class Function>

@@ -2,7 +2,6 @@
 
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <algorithm>
 
 #include "common/async.h"
@@ -17,7 +16,7 @@ task<void> Clock::wait(std::shared_ptr<Event> event, Duration duration) {
 task<void> RealClock::sleep(Duration duration) {
   asio::steady_timer timer(co_await asio::this_coro::executor, duration);
   boost::system::error_code ignored;  // a cancelled wait simply returns early
-  co_await timer.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
+  co_await timer.async_wait(asio::redirect_error(use_task, ignored));
 }
 
 task<void> RealClock::wait(std::shared_ptr<Event> event, Duration duration) {

@@ -9,17 +9,14 @@
 #pragma GCC diagnostic pop
 
 #include <boost/asio/any_io_executor.hpp>
-#include <boost/asio/awaitable.hpp>
 #include <boost/asio/bind_executor.hpp>
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
-#include <boost/asio/use_awaitable.hpp>
+#include <boost/container/small_vector.hpp>
 #include <boost/json.hpp>
-#include <boost/system/result.hpp>
 #include <fmt/format.h>
 #include <google/protobuf/extension_set.h>
 #include <google/protobuf/generated_enum_util.h>
@@ -50,3 +47,15 @@
 #include <unordered_set>
 #include <utility>
 #include <vector>
+
+// Never called. The templates that it uses are instantiated here, and not again in each translation unit.
+inline void gabion_instantiate_templates(std::string text, std::string_view view) {
+  std::vector<std::string> texts{text};
+  texts.push_back(fmt::format("{} {} {} {} {} {} {} {}", text, view, text.c_str(), 0, 0U, 0L, 0UL, 0.0));
+  texts.push_back(text);
+  texts = std::vector<std::string>(texts);
+  std::ranges::sort(texts);
+  std::map<std::string, std::string>()[text] = std::optional<std::string>().value_or(text);
+  std::set<std::string>().insert(text);
+  std::vector<std::pair<std::string, std::string>>().emplace_back(text, text);
+}

@@ -5,6 +5,8 @@
 #include <ostream>
 #include <stdexcept>
 
+#include "common/check.h"
+
 namespace gabion {
 
 Error::Error() noexcept = default;
@@ -42,7 +44,11 @@ std::ostream& operator<<(std::ostream& out, const Error& error) {
   return out << to_string(error.code) << ": " << error.message;
 }
 
-void throw_exception_from_error(const Error& error, const boost::source_location&) {
+void expected_detail::abort_without_value() noexcept {
+  check_failed("has_value()", "the value of a failed result is used", __FILE__, __LINE__);
+}
+
+void throw_exception_from_error(const Error& error) {
   throw std::runtime_error(std::string(to_string(error.code)) + ": " + error.message);
 }
 

@@ -3,11 +3,12 @@
 // Plain values, no threads, no ownership. Exceptions are for start-up and bugs only.
 #pragma once
 
-#include <boost/system/result.hpp>
 #include <iosfwd>
 #include <string>
 #include <string_view>
 #include <utility>
+
+#include "common/expected.h"
 
 namespace gabion {
 
@@ -49,11 +50,11 @@ struct Error {
 
 std::ostream& operator<<(std::ostream& out, const Error& error);
 
-// Called by boost::system::result when value() is asked of an error: a bug, so it throws std::runtime_error.
-[[noreturn]] void throw_exception_from_error(const Error& error, const boost::source_location& where);
+// Called by Expected when value() is asked of an error: a bug, so it throws std::runtime_error.
+[[noreturn]] void throw_exception_from_error(const Error& error);
 
 template <class T = void>
-using Result = boost::system::result<T, Error>;
+using Result = Expected<T, Error>;
 
 // The Error of an errno value, with the call and the subject in its text. ENOENT becomes not_found, ENOSPC and EDQUOT
 // exhausted, EEXIST already_exists, the rest unavailable.
@@ -68,11 +69,11 @@ Error errno_error(int error_number, std::string_view what, std::string_view subj
 // CO_TRY and CO_CHECK are their forms for coroutines.
 #define GABION_TRY(tmp, ret, decl, ...)                  \
   auto tmp = (__VA_ARGS__);                              \
-  if (!tmp) [[unlikely]] ret std::move(tmp).error();     \
-  decl = *std::move(tmp)
+  if (!tmp) [[unlikely]] ret tmp.take_error();           \
+  decl = tmp.take_value()
 #define GABION_TRY_OK(tmp, ret, ...)                                                    \
   do {                                                                                  \
-    if (auto tmp = (__VA_ARGS__); !tmp) [[unlikely]] ret std::move(tmp).error();        \
+    if (auto tmp = (__VA_ARGS__); !tmp) [[unlikely]] ret tmp.take_error();              \
   } while (false)
 #define TRY(decl, ...) GABION_TRY(GABION_CAT(try_, __LINE__), return, decl, __VA_ARGS__)
 #define TRY_OK(...) GABION_TRY_OK(GABION_CAT(try_, __LINE__), return, __VA_ARGS__)

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
-#include <boost/asio/use_awaitable.hpp>
 
 #include "client/s3/answers.h"
 #include "client/s3/endpoint.h"
@@ -13,6 +12,7 @@
 #include "common/curl/client.h"
 #include "common/encoding.h"
 #include "common/text.h"
+#include "common/use_task.h"
 
 namespace gabion::s3client {
 namespace {
@@ -49,7 +49,7 @@ Result<void> check_credential(std::string_view name, std::string_view value, boo
 task<std::string> content_md5(Bytes bytes) {
   Digest digest(DigestKind::md5);
   for (std::size_t at = 0; at < bytes.size(); at += kHashedAtOnce) {
-    if (at != 0) co_await asio::post(co_await asio::this_coro::executor, asio::use_awaitable);
+    if (at != 0) co_await asio::post(co_await asio::this_coro::executor, use_task);
     digest.update(bytes.view().subspan(at, std::min(kHashedAtOnce, bytes.size() - at)));
   }
   co_return base64_encode(as_bytes(digest.finish()));

@@ -6,7 +6,6 @@
 // as the drive is hanging, this object included. Thread-safe.
 #pragma once
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <memory>
 #include <mutex>
@@ -44,11 +43,8 @@ class DriveCalls {
   auto wait(Executor executor, Function function) -> std::invoke_result_t<Function&> {
     std::optional<std::invoke_result_t<Function&>> outcome;
     const auto here = std::make_shared<asio::io_context>(1);
-    auto finish = [&outcome](std::exception_ptr exception, auto value) {
-      if (exception) escaped_exception("a call to a drive", exception);
-      outcome.emplace(std::move(value));
-    };
-    asio::co_spawn(*here, run_from(here, std::move(executor), std::move(function)), finish);
+    auto call = run_from(here, std::move(executor), std::move(function));
+    start_task(here->get_executor(), async_detail::keep_value(std::move(call), &outcome), [] {});
     here->run();
     return std::move(*outcome);
   }

@@ -6,10 +6,10 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <cstring>
 
 #include "common/net/tcp.h"
+#include "common/use_task.h"
 
 namespace gabion::net {
 namespace {
@@ -63,7 +63,7 @@ task<Result<SocketHandle>> connect_socket(std::string host, std::uint16_t port, 
   boost::system::error_code error;
   tcp::resolver resolver(executor);
   const auto addresses = co_await resolver.async_resolve(host, std::to_string(port),
-                                                         asio::redirect_error(asio::use_awaitable, error));
+                                                         asio::redirect_error(use_task, error));
   if (error) co_return Error(Errc::unavailable, "cannot resolve " + host + ": " + error.message());
 
   Error last(Errc::unavailable, host + " has no address");
@@ -85,7 +85,7 @@ task<Result<SocketHandle>> connect_socket(std::string host, std::uint16_t port, 
         if (!cancelled) socket->close(ignored);
       });
     }
-    co_await socket->async_connect(entry.endpoint(), asio::redirect_error(asio::use_awaitable, error));
+    co_await socket->async_connect(entry.endpoint(), asio::redirect_error(use_task, error));
     timer.cancel();
     if (!error && socket->is_open()) {
       const int on = 1;

@@ -7,10 +7,10 @@
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/redirect_error.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <cerrno>
 
 #include "common/log.h"
+#include "common/use_task.h"
 
 namespace gabion::net {
 namespace {
@@ -151,7 +151,7 @@ task<Result<SocketHandle>> Listener::accept() {
     if (errno == EAGAIN) {
       boost::system::error_code error;
       co_await socket_->acceptor.async_wait(tcp::acceptor::wait_read,
-                                            asio::redirect_error(asio::use_awaitable, error));
+                                            asio::redirect_error(use_task, error));
     } else if (is_starvation(errno)) {
       if (!starved_)
         LOG(warn, "net", "cannot accept connections, will retry", field("error", std::strerror(errno)));

@@ -8,11 +8,11 @@
 #include <algorithm>
 #include <array>
 #include <boost/asio/redirect_error.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <cerrno>
 
 #include "common/bytes.h"
 #include "common/check.h"
+#include "common/use_task.h"
 
 namespace gabion::net {
 namespace {
@@ -92,13 +92,13 @@ void SocketStream::expire() {
 
 task<boost::system::error_code> SocketStream::wait_readable() {
   boost::system::error_code error;
-  co_await socket_.async_wait(tcp::socket::wait_read, asio::redirect_error(asio::use_awaitable, error));
+  co_await socket_.async_wait(tcp::socket::wait_read, asio::redirect_error(use_task, error));
   co_return error;
 }
 
 task<boost::system::error_code> SocketStream::wait_writable() {
   boost::system::error_code error;
-  co_await socket_.async_wait(tcp::socket::wait_write, asio::redirect_error(asio::use_awaitable, error));
+  co_await socket_.async_wait(tcp::socket::wait_write, asio::redirect_error(use_task, error));
   co_return error;
 }
 

@@ -1,9 +1,9 @@
 #include "common/net/tcp.h"
 
 #include <boost/asio/redirect_error.hpp>
-#include <boost/asio/use_awaitable.hpp>
 
 #include "common/net/socket_stream.h"
+#include "common/use_task.h"
 
 namespace gabion::net {
 namespace {
@@ -18,7 +18,7 @@ class TcpStream final : public SocketStream {
     CO_CHECK(usable());
     boost::system::error_code error;
     const std::size_t n = co_await socket_.async_read_some(asio::buffer(into.data(), into.size()),
-                                                           asio::redirect_error(asio::use_awaitable, error));
+                                                           asio::redirect_error(use_task, error));
     if (!error) co_return n;
     if (error == asio::error::eof) {
       peer_closed_ = true;

@@ -28,9 +28,9 @@ std::ostream& operator<<(std::ostream& out, const S3Error& error) {
   return out;
 }
 
-void throw_exception_from_error(const S3Error& error, const boost::source_location& where) {
+void throw_exception_from_error(const S3Error& error) {
   const std::string_view name = error.code ? error.code->name : "(no error)";
-  throw std::runtime_error(std::string(name) + ": " + error.message + " at " + where.to_string());
+  throw std::runtime_error(std::string(name) + ": " + error.message);
 }
 
 // The texts of lower layers name drives, nodes and paths. They are for the log; a client gets the text of the code,

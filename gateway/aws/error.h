@@ -3,7 +3,6 @@
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html
 #pragma once
 
-#include <boost/system/result.hpp>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -39,10 +38,10 @@ struct S3Error {
 };
 
 std::ostream& operator<<(std::ostream& out, const S3Error& error);
-[[noreturn]] void throw_exception_from_error(const S3Error& error, const boost::source_location& where);
+[[noreturn]] void throw_exception_from_error(const S3Error& error);
 
 template <class T = void>
-using S3Result = boost::system::result<T, S3Error>;
+using S3Result = Expected<T, S3Error>;
 
 // What an Error of the layers below means to a client: not_found -> InternalError (callers map what they expect
 // themselves), exhausted -> SlowDown, unavailable -> ServiceUnavailable, deadline -> RequestTimeout, ...

@@ -6,6 +6,7 @@
 #include "common/disk/drive_full.h"
 #include "common/log.h"
 #include "common/planted_bugs.h"
+#include "common/use_task.h"
 #include "metadata/raft/group.h"
 
 namespace gabion::metadata::raft {
@@ -29,7 +30,7 @@ task<Result<std::string>> NodeGroup::propose(Context ctx, std::string command, P
   Proposal proposal(ctx, std::move(executor));
   proposal.command = std::move(command);
   proposal.purpose = purpose;
-  co_await asio::async_initiate<const asio::use_awaitable_t<>, void()>(
+  co_await asio::async_initiate<const UseTask, void()>(
       [this, &proposal](auto handler) {
         auto shared = std::make_shared<decltype(handler)>(std::move(handler));
         proposal.resume = [shared] { std::move (*shared)(); };
@@ -60,7 +61,7 @@ task<Result<std::string>> NodeGroup::propose(Context ctx, std::string command, P
           gate_.leave();
         });
       },
-      asio::use_awaitable);
+      use_task);
   co_return std::move(proposal.result);
 }
 

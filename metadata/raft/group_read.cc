@@ -3,6 +3,7 @@
 // docs/design/round-trips.md says why each shortcut is safe.
 #include <algorithm>
 
+#include "common/use_task.h"
 #include "metadata/raft/group.h"
 
 #include "common/planted_bugs.h"
@@ -22,7 +23,7 @@ task<Result<void>> NodeGroup::read_barrier(Context ctx) {
   if (planted(Bug::read_with_earlier_round) && complete_until.precedes(LogicalTime::next())) co_return Result<void>();
   auto executor = co_await asio::this_coro::executor;
   Reader reader(ctx, std::move(executor));
-  co_await asio::async_initiate<const asio::use_awaitable_t<>, void()>(
+  co_await asio::async_initiate<const UseTask, void()>(
       [this, &reader](auto handler) {
         auto shared = std::make_shared<decltype(handler)>(std::move(handler));
         reader.resume = [shared] { std::move (*shared)(); };
@@ -36,7 +37,7 @@ task<Result<void>> NodeGroup::read_barrier(Context ctx) {
           gate_.leave();
         });
       },
-      asio::use_awaitable);
+      use_task);
   co_return std::move(reader.result);
 }
 

@@ -14,7 +14,7 @@ BANNED = {
     r"(steady|system)_clock::now\(": ("Clock", ("common/real_time.cc", "common/log.cc", "client/", "tools/bench", "tests/")),
     r"\brand\(\)|std::random_device": ("Rng", ()),
     r"std::cout|std::cerr": ("LOG, or fmt::print in tools", ()),
-    r"\bco_spawn\(": ("spawn, gather or run_on of common/async.h", ("common/", "tests/", "client/", "tools/bench")),
+    r"\bstart_task\(": ("spawn, gather or run_on of common/async.h", ("common/", "tests/", "client/", "tools/bench")),
     r"using namespace ": ("qualified names", ("tests/",)),
     r"#include <(iostream|regex)>": ("fmt, or a small parser", ("tests/",)),
     r"#include <boost/asio\.hpp>": ("the single headers", ()),

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 #include <boost/asio/as_tuple.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
 #include <csignal>
 #include <optional>
 
 #include "common/text.h"
+#include "common/use_task.h"
 
 namespace gabion::bench {
 namespace {
@@ -17,7 +17,7 @@ namespace {
 constexpr std::size_t kBufferBytes = 128 * KiB;
 constexpr std::size_t kHeadBytesMax = 64 * KiB;
 constexpr Duration kConnectTime = std::chrono::seconds(30);
-constexpr auto kNothrow = asio::as_tuple(asio::use_awaitable);
+constexpr auto kNothrow = asio::as_tuple(use_task);
 
 Error network_error(std::string_view what, const boost::system::error_code& code) {
   if (code == asio::error::eof) return Error(Errc::end_of_stream, "the server closed the connection");

@@ -3,7 +3,6 @@
 #include <sysexits.h>
 #include <unistd.h>
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
@@ -306,9 +305,7 @@ int run_bench(const BenchOptions& options) {
   RealClock clock;
   asio::io_context control(1);
   Run run(options, clock, control);
-  asio::co_spawn(control, run.go(sizes, endpoint), [](std::exception_ptr exception) {
-    if (exception) escaped_exception("bench", exception);
-  });
+  start_task(control.get_executor(), run.go(sizes, endpoint), [] {});
   control.run();
   return run.exit_code();
 }

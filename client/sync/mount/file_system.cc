@@ -183,7 +183,7 @@ void FileSystem::close(Inode inode, Use use) {
 Answer<std::size_t> FileSystem::read(Inode inode, std::uint64_t offset, MutableBytes out, const Waiter* waiter) {
   Volume::Lock lock = volume_.lock();
   TRY(const std::size_t count, volume_.read(lock, inode, offset, out, waiter));
-  return Answer<std::size_t>(boost::system::in_place_value, count);
+  return Answer<std::size_t>(std::in_place, count);
 }
 
 Answer<> FileSystem::write(Inode inode, std::uint64_t offset, ByteView bytes, const Waiter* waiter) {

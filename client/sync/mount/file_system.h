@@ -15,7 +15,7 @@ struct Errno {
 };
 
 template <class T = void>
-using Answer = boost::system::result<T, Errno>;
+using Answer = Expected<T, Errno>;
 
 class FileSystem {
  public:

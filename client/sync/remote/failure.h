@@ -23,7 +23,7 @@ struct Failure : Error {
 };
 
 template <class T = void>
-using Outcome = boost::system::result<T, Failure>;
+using Outcome = Expected<T, Failure>;
 
 // An error as the server states it.
 struct Refusal {

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include <boost/asio/post.hpp>
-#include <boost/asio/use_awaitable.hpp>
 
+#include "common/use_task.h"
 #include "gateway/swift/web/accept.h"
 
 namespace gabion::gateway::swift::front {
@@ -59,7 +59,7 @@ task<int> BulkJob::send(http::RequestHead head, Subrequest::Source source) {
 
 task<Result<void>> BulkJob::keep_alive() {
   http::Exchange& exchange = request_.exchange;
-  co_await asio::post(co_await asio::this_coro::executor, asio::use_awaitable);
+  co_await asio::post(co_await asio::this_coro::executor, use_task);
   co_await exchange.wait_for_round();
   const TimePoint now = request_.services.site.clock.now();
   if (now - last_heartbeat_ < kHeartbeat) co_return Result<void>();

@@ -1,10 +1,10 @@
 // Two nodes in one process that call each other over TLS on loopback: the time of one small call, small calls a second with
 // many under way, bytes a second, and the CPU time of fetching shards. Both sides share the processors.
-#include <boost/asio/co_spawn.hpp>
 #include <fmt/format.h>
 
 #include <ctime>
 
+#include "common/async.h"
 #include "tests/unit/rpc/test_node.h"
 
 namespace gabion::test {
@@ -25,7 +25,7 @@ double seconds_for(TestNode& node, int callers, int calls, std::vector<Bytes> pa
   };
   const TimePoint start = node.clock.now();
   for (int i = 0; i < callers; ++i) {
-    asio::co_spawn(node.executors()[static_cast<std::size_t>(i % 2)], caller(), [](std::exception_ptr) {});
+    start_task(node.executors()[static_cast<std::size_t>(i % 2)], caller(), [] {});
   }
   done.get_future().wait();
   return std::chrono::duration<double>(node.clock.now() - start).count();

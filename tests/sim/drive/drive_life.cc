@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/use_task.h"
+
 namespace gabion::sim {
 namespace {
 
@@ -98,7 +100,7 @@ task<Result<void>> DriveLife::change(Change change) {
   if (is_shared()) ctx.tenant = static_cast<std::uint32_t>(rng_.below(4));
   if (is_shared() || drive_.options.slow_sync == Duration::zero()) {
     // So that it may come between two slices of another, or between its write and its sync.
-    for (auto i = rng_.below(8); i > 0; --i) co_await asio::post(world_.executor(), asio::use_awaitable);
+    for (auto i = rng_.below(8); i > 0; --i) co_await asio::post(world_.executor(), use_task);
     if (rng_.below(100) == 0) drive_.index.damage();
   }
   if (!change.value) {

@@ -1,8 +1,8 @@
 #include "tests/sim/metadata/scenario.h"
 
-#include <boost/asio/co_spawn.hpp>
 #include <algorithm>
 
+#include "common/async.h"
 #include "metadata/log/log_replica.h"
 #include "metadata/raft/record.h"
 #include "metadata/state/state_machine.h"
@@ -72,10 +72,7 @@ void Scenario::step() {
 
 void Scenario::drive(task<void> work) {
   bool done = false;
-  asio::co_spawn(world_.executor(), std::move(work), [&](std::exception_ptr exception) {
-    if (exception) escaped_exception("scenario", exception);
-    done = true;
-  });
+  start_task(world_.executor(), std::move(work), [&] { done = true; });
   while (!done) step();
 }
 

@@ -3,10 +3,10 @@
 // a model that applied the same commands. The same seed gives the same life.
 #pragma once
 
-#include <boost/asio/co_spawn.hpp>
 #include <optional>
 #include <string>
 
+#include "common/async.h"
 #include "metadata/local/local_metadata.h"
 #include "tests/support/fakes/memory_kv.h"
 #include "tests/support/sim/sim.h"
@@ -48,10 +48,7 @@ class Scenario {
   template <class T>
   T drive(task<T> work) {
     std::optional<T> result;
-    asio::co_spawn(world_.executor(), std::move(work), [&](std::exception_ptr exception, T value) {
-      if (exception) escaped_exception("scenario", exception);
-      result.emplace(std::move(value));
-    });
+    start_task(world_.executor(), std::move(work), [&](T value) { result.emplace(std::move(value)); });
     while (!result) step();
     return std::move(*result);
   }

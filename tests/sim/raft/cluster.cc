@@ -1,7 +1,8 @@
 #include "tests/sim/raft/cluster.h"
 
-#include <boost/asio/co_spawn.hpp>
 #include <fmt/format.h>
+
+#include "common/async.h"
 
 namespace gabion::metadata::raft::test {
 namespace {
@@ -247,10 +248,7 @@ void Cluster::run_for(Duration duration) {
 
 bool Cluster::run(task<void> work, Duration limit) {
   auto done = std::make_shared<bool>(false);
-  asio::co_spawn(world_.executor(), std::move(work), [done](std::exception_ptr exception) {
-    if (exception) escaped_exception("scenario", exception);
-    *done = true;
-  });
+  start_task(world_.executor(), std::move(work), [done] { *done = true; });
   return run_until([done] { return *done; }, limit) && *done;
 }
 
@@ -347,10 +345,7 @@ bool Cluster::close() {
     oracle_.finish(states);
   }
   bool done = false;
-  asio::co_spawn(world_.executor(), do_close(), [&done](std::exception_ptr exception) {
-    if (exception) escaped_exception("close", exception);
-    done = true;
-  });
+  start_task(world_.executor(), do_close(), [&done] { done = true; });
   const std::uint64_t end = world_.now_ns() + 200'000'000'000;
   while (!done && world_.now_ns() < end && world_.step()) {
     for (auto& each : machines_) {

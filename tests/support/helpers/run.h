@@ -1,7 +1,6 @@
 // Runs one task to its end on an io_context of the calling thread, for tests of real I/O.
 #pragma once
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <memory>
 #include <mutex>
@@ -51,10 +50,7 @@ T run(task<T> work) {
   const BorrowedIo borrowed;
   asio::io_context& io = *borrowed;
   std::optional<T> result;
-  asio::co_spawn(io, std::move(work), [&](std::exception_ptr exception, T value) {
-    if (exception) escaped_exception("test", exception);
-    result.emplace(std::move(value));
-  });
+  start_task(io.get_executor(), std::move(work), [&](T value) { result.emplace(std::move(value)); });
   io.run();
   GABION_CHECK(result.has_value(), "the task can never finish");
   return std::move(*result);
@@ -64,10 +60,7 @@ inline void run(task<void> work) {
   const BorrowedIo borrowed;
   asio::io_context& io = *borrowed;
   bool done = false;
-  asio::co_spawn(io, std::move(work), [&](std::exception_ptr exception) {
-    if (exception) escaped_exception("test", exception);
-    done = true;
-  });
+  start_task(io.get_executor(), std::move(work), [&] { done = true; });
   io.run();
   GABION_CHECK(done, "the task can never finish");
 }

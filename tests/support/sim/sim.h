@@ -6,7 +6,6 @@
 //   world.run(some_task());          // drives events until the task is done; CHECKs that it does finish
 #pragma once
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/execution.hpp>
 #include <boost/asio/execution_context.hpp>
 #include <algorithm>
@@ -79,19 +78,13 @@ class SimWorld : public boost::asio::execution_context {
   template <class T>
   T run(task<T> work) {
     std::optional<T> result;
-    asio::co_spawn(executor(), std::move(work), [&](std::exception_ptr exception, T value) {
-      if (exception) escaped_exception("simulation", exception);
-      result.emplace(std::move(value));
-    });
+    start_task(executor(), std::move(work), [&](T value) { result.emplace(std::move(value)); });
     while (!result) GABION_CHECK(step(), "the simulated task can never finish: nothing is left to happen");
     return std::move(*result);
   }
   void run(task<void> work) {
     bool done = false;
-    asio::co_spawn(executor(), std::move(work), [&](std::exception_ptr exception) {
-      if (exception) escaped_exception("simulation", exception);
-      done = true;
-    });
+    start_task(executor(), std::move(work), [&] { done = true; });
     while (!done) GABION_CHECK(step(), "the simulated task can never finish: nothing is left to happen");
   }
 

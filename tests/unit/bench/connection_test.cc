@@ -2,7 +2,6 @@
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
 #include <catch2/catch_test_macros.hpp>
 #include <deque>
@@ -14,7 +13,7 @@ namespace gabion::bench {
 namespace {
 
 using asio::ip::tcp;
-constexpr auto kNothrow = asio::as_tuple(asio::use_awaitable);
+constexpr auto kNothrow = asio::as_tuple(use_task);
 
 // Answers each request on a connection with the next text; closes after the last. One deque of answers a
 // connection.

@@ -3,6 +3,7 @@
 
 #include "chunkserver/slice_size.h"
 #include "chunkserver/write_queue.h"
+#include "common/use_task.h"
 #include "tests/unit/chunkserver/drive_world.h"
 
 namespace gabion::chunkserver::test {
@@ -101,7 +102,7 @@ TEST_CASE("slices become as large as suits the drive") {
 
 // Puts once the drive has synced so often, and tells how often it has when that is answered.
 task<std::uint64_t> put_after_syncs(World& w, std::uint64_t syncs, Context ctx, std::uint64_t key, std::size_t length) {
-  while (w.drive.metrics.syncs.value() < syncs) co_await asio::post(w.world.executor(), asio::use_awaitable);
+  while (w.drive.metrics.syncs.value() < syncs) co_await asio::post(w.world.executor(), use_task);
   const auto put = co_await w.store().put(ctx, key_of(key), std::vector(1, Bytes::copy_of(std::string(length, 'x'))));
   CHECK(put.has_value());
   co_return w.drive.metrics.syncs.value();

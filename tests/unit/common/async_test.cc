@@ -1,6 +1,5 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/thread_pool.hpp>
 #include <future>
 #include <thread>
@@ -56,8 +55,8 @@ TEST_CASE("offload runs elsewhere and resumes at home") {
   asio::io_context io(1);  // outlives the pool, whose thread posts to it
   asio::thread_pool pool(1);
   std::optional<std::pair<std::thread::id, std::thread::id>> ids;
-  asio::co_spawn(io, hop(pool.get_executor()),
-                 [&](std::exception_ptr, std::pair<std::thread::id, std::thread::id> got) { ids = got; });
+  start_task(io.get_executor(), hop(pool.get_executor()),
+             [&](std::pair<std::thread::id, std::thread::id> got) { ids = got; });
   io.run();
   REQUIRE(ids);
   CHECK(ids->first != std::this_thread::get_id());
@@ -81,7 +80,7 @@ TEST_CASE("a gate closes only when its tasks have left, and lets none in afterwa
   int count = 0;
   bool closed = false;
   REQUIRE(spawn(world.executor(), gate, "waiter", wait_then_count(event, count)));
-  asio::co_spawn(world.executor(), close_gate(gate, closed), [](std::exception_ptr) {});
+  start_task(world.executor(), close_gate(gate, closed), [] {});
   while (world.step()) {
   }
   CHECK_FALSE(closed);

@@ -1,9 +1,9 @@
 #include "gateway/http/rounds.h"
 
 #include <catch2/catch_test_macros.hpp>
-#include <boost/asio/co_spawn.hpp>
 #include <list>
 
+#include "common/async.h"
 #include "tests/unit/http/session_fixture.h"
 
 namespace gabion::test {
@@ -38,7 +38,7 @@ TEST_CASE("a request that comes behind a flood of another tenant begins behind o
   Rounds rounds(clock);
   std::vector<int> begun;
   for (int number = 0; number <= 100; ++number) {
-    asio::co_spawn(thread, begin_in_turn(rounds, number < 100 ? 1 : 2, number, begun), [](std::exception_ptr) {});
+    start_task(thread.get_executor(), begin_in_turn(rounds, number < 100 ? 1 : 2, number, begun), [] {});
   }
   thread.run();
   REQUIRE(begun.size() == 101);

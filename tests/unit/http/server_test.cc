@@ -1,7 +1,6 @@
 // The server on real sockets: TCP and TLS on loopback, limits, reload of the certificate, draining.
 #include "gateway/http/server.h"
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <catch2/catch_test_macros.hpp>
@@ -94,7 +93,7 @@ class RunningServer {
   void stop(Duration grace) {
     if (std::exchange(stopped_, true)) return;
     std::promise<void> done;
-    asio::co_spawn(io_[0], server_->stop(grace), [&done](std::exception_ptr) { done.set_value(); });
+    start_task(io_[0].get_executor(), server_->stop(grace), [&done] { done.set_value(); });
     done.get_future().wait();
   }
 
@@ -466,7 +465,7 @@ TEST_CASE("a port in use is an error, although the server's own threads share th
   CHECK(started.error().message.find(std::to_string(server.port)) != std::string::npos);
   // One that could not start can be stopped like any other.
   bool stopped = false;
-  asio::co_spawn(io, second.stop(1s), [&stopped](std::exception_ptr) { stopped = true; });
+  start_task(io.get_executor(), second.stop(1s), [&stopped] { stopped = true; });
   io.run();
   CHECK(stopped);
 }

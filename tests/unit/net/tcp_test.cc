@@ -1,7 +1,6 @@
 // TCP streams, listener and connecting, on loopback, everything on one thread.
 #include "common/net/tcp.h"
 
-#include <boost/asio/co_spawn.hpp>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/resource.h>
@@ -47,14 +46,14 @@ struct Loopback {
   template <class T>
   T run(task<T> work) {
     std::optional<T> result;
-    asio::co_spawn(io, std::move(work),
-                   [&](std::exception_ptr, T value) { result.emplace(std::move(value)); });
+    start_task(io.get_executor(), std::move(work),
+               [&](T value) { result.emplace(std::move(value)); });
     drive([&] { return result.has_value(); });
     return std::move(*result);
   }
   void run(task<void> work) {
     bool done = false;
-    asio::co_spawn(io, std::move(work), [&](std::exception_ptr) { done = true; });
+    start_task(io.get_executor(), std::move(work), [&] { done = true; });
     drive([&] { return done; });
   }
   template <class Condition>
@@ -102,8 +101,8 @@ TEST_CASE("a write larger than the socket's buffers goes on as the peer reads") 
   const std::string big(30'000'000, 'x');
   const ByteView piece = as_bytes(big);
   std::optional<bool> written;
-  asio::co_spawn(l.io, l.near->write_all({&piece, 1}),
-                 [&](std::exception_ptr, Result<void> r) { written = r.has_value(); });
+  start_task(l.io.get_executor(), l.near->write_all({&piece, 1}),
+             [&](Result<void> r) { written = r.has_value(); });
   std::size_t got = 0;
   while (got < big.size()) got += read(l, *l.far)->size();
   l.drive([&] { return written.has_value(); });
@@ -154,7 +153,7 @@ TEST_CASE("close delivers what was written, and ends when the peer has closed") 
   const ByteView piece = as_bytes("last words");
   REQUIRE(l.run(l.far->write_all({&piece, 1})));
   bool closed = false;
-  asio::co_spawn(l.io, l.far->close(), [&](std::exception_ptr) { closed = true; });
+  start_task(l.io.get_executor(), l.far->close(), [&] { closed = true; });
   CHECK(*read(l, *l.near) == "last words");
   CHECK(read(l, *l.near).error().code == Errc::end_of_stream);
   l.near.reset();
@@ -234,8 +233,8 @@ TEST_CASE("out of descriptors the listener waits, and accepts when there are som
   const rlimit none{static_cast<rlim_t>(client), before.rlim_max};
   REQUIRE(::setrlimit(RLIMIT_NOFILE, &none) == 0);
   std::optional<bool> accepted;
-  asio::co_spawn(l.io, l.listener->accept(),
-                 [&](std::exception_ptr, Result<SocketHandle> socket) { accepted = socket.has_value(); });
+  start_task(l.io.get_executor(), l.listener->accept(),
+             [&](Result<SocketHandle> socket) { accepted = socket.has_value(); });
   l.drive([&] { return l.clock.now() >= until; });
   CHECK(!accepted);
   REQUIRE(::setrlimit(RLIMIT_NOFILE, &before) == 0);

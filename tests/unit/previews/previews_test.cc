@@ -1,9 +1,8 @@
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
 #include <catch2/catch_test_macros.hpp>
 #include <deque>
 
+#include "common/async.h"
 #include "gateway/previews/cache.h"
 #include "gateway/previews/slots.h"
 
@@ -36,8 +35,8 @@ TEST_CASE("a tenant with many previews waits behind itself, in a bounded queue")
     rejected += lease ? 0 : 1;
     if (lease) held.push_back(std::move(lease));
   };
-  for (std::size_t i = 0; i < Slots::kWaitingPerTenantMax + 2; ++i) asio::co_spawn(context, request(1), asio::detached);
-  asio::co_spawn(context, request(2), asio::detached);
+  for (std::size_t i = 0; i < Slots::kWaitingPerTenantMax + 2; ++i) start_task(context.get_executor(), request(1), [] {});
+  start_task(context.get_executor(), request(2), [] {});
   std::vector<std::uint32_t> served;
   for (context.poll(); !held.empty(); context.poll()) {
     CHECK(held.size() == 1);

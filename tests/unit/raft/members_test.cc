@@ -1,9 +1,8 @@
 // LocalMetadata as a member among others: from a single node to three, with their states on simulated drives.
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
 #include <catch2/catch_test_macros.hpp>
 
+#include "common/async.h"
 #include "tests/unit/raft/trio.h"
 
 namespace gabion::metadata::test {
@@ -56,7 +55,7 @@ TEST_CASE("a leader whose applier hangs is replaced, and catches up afterwards")
     object.set_key(std::string(900, 'k') + std::to_string(i));
   }
   const auto send = [](Node& at, Command command) -> task<void> { CHECK((co_await at->commit(Context(), command)).has_value()); };
-  asio::co_spawn(trio.world().executor(), send(first, deletion), asio::detached);
+  start_task(trio.world().executor(), send(first, deletion), [] {});
   trio.world().run_for(10s);
   CHECK(!first.status().leads);
   CHECK(applier.poll() == 1);
@@ -85,7 +84,7 @@ TEST_CASE("who reads while the state moves to another drive sees all that was ac
       co_await all.world().clock().sleep(std::chrono::microseconds(1));
     }
   };
-  asio::co_spawn(trio.world().executor(), move(node, moved), asio::detached);
+  start_task(trio.world().executor(), move(node, moved), [] {});
   trio.world().run(read(trio, node, bucket, moved, seen, missed));
   CHECK(moved);
   CHECK(seen > 0);

@@ -1,9 +1,9 @@
 // Two connections over a pipe in simulated time: `client` calls, `server` answers with a ScriptedHandler.
 #pragma once
 
-#include <boost/asio/co_spawn.hpp>
 #include <memory>
 
+#include "common/async.h"
 #include "common/rpc/connection.h"
 #include "tests/support/fakes/pipe_stream.h"
 #include "tests/unit/rpc/scripted_handler.h"
@@ -47,8 +47,8 @@ struct ConnectedPair {
   // Starts a call whose result comes later.
   std::shared_ptr<std::optional<Result<rpc::Reply>>> start(std::string header, Context ctx, std::vector<Bytes> payload = {}) {
     auto result = std::make_shared<std::optional<Result<rpc::Reply>>>();
-    asio::co_spawn(world.executor(), client->call(ctx, rpc::Method::shard_put, std::move(header), std::move(payload)),
-                   [result](std::exception_ptr, Result<rpc::Reply> reply) { result->emplace(std::move(reply)); });
+    start_task(world.executor(), client->call(ctx, rpc::Method::shard_put, std::move(header), std::move(payload)),
+               [result](Result<rpc::Reply> reply) { result->emplace(std::move(reply)); });
     return result;
   }
 

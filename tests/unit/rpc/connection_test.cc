@@ -1,10 +1,10 @@
 // One connection in simulated time: many calls at once, bounds, deadlines, the death of the peer, strangers, leaving.
-#include <boost/asio/co_spawn.hpp>
 
 #include "common/rpc/connection.h"
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "common/async.h"
 #include "tests/unit/rpc/connected_pair.h"
 
 namespace gabion::test {
@@ -89,8 +89,8 @@ TEST_CASE("a server answers exhausted to a peer that ignores the bound, and the 
   spawn(pair.world.executor(), gate, "client", client.run());
   std::vector<std::optional<Errc>> codes(5);
   for (auto& code : codes) {
-    asio::co_spawn(pair.world.executor(), client.call(pair.within(60s), Method::shard_put, "hang", {}),
-                   [&code](std::exception_ptr, Result<Reply> r) { code = r ? Errc::internal : r.error().code; });
+    start_task(pair.world.executor(), client.call(pair.within(60s), Method::shard_put, "hang", {}),
+               [&code](Result<Reply> r) { code = r ? Errc::internal : r.error().code; });
   }
   pair.world.run_for(20s);  // long after a dead peer would have been given up
   CHECK(std::count(codes.begin(), codes.end(), Errc::exhausted) == 2);
@@ -136,8 +136,8 @@ TEST_CASE("a peer that says nothing any more is given up within three seconds") 
     spawn(world.executor(), gate, "client", client.run());
     world.run_for(1ms);
     std::optional<Result<Reply>> result;
-    asio::co_spawn(world.executor(), client.call({}, Method::shard_put, "echo", {}),
-                   [&](std::exception_ptr, Result<Reply> r) { result.emplace(std::move(r)); });
+    start_task(world.executor(), client.call({}, Method::shard_put, "echo", {}),
+               [&](Result<Reply> r) { result.emplace(std::move(r)); });
     world.run_for(2s);
     CHECK(!result.has_value());
     world.run_for(1100ms);

@@ -1,10 +1,10 @@
 // The greeting: nodes of one cluster find each other, everybody else is told why not.
-#include <boost/asio/co_spawn.hpp>
 
 #include "common/rpc/hello.h"
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "common/async.h"
 #include "common/rpc/frame.h"
 #include "tests/support/fakes/pipe_stream.h"
 
@@ -23,10 +23,10 @@ Outcome meet(Identity client, NodeId wanted, Identity server, Identity certified
   sim::SimWorld world(1);
   auto [s, c] = sim::make_pipe(world);
   Outcome outcome;
-  asio::co_spawn(world.executor(), receive_greeting(*s, server, certified), [&](std::exception_ptr, Result<Caller> r) {
+  start_task(world.executor(), receive_greeting(*s, server, certified), [&](Result<Caller> r) {
     outcome.server.emplace(std::move(r));
   });
-  asio::co_spawn(world.executor(), greet(*c, client, wanted), [&](std::exception_ptr, Result<void> r) {
+  start_task(world.executor(), greet(*c, client, wanted), [&](Result<void> r) {
     outcome.client.emplace(std::move(r));
   });
   world.run_for(std::chrono::seconds(1));
@@ -105,8 +105,8 @@ TEST_CASE("a peer whose versions are all too new is told") {
   sim::SimWorld world(1);
   auto [s, c] = sim::make_pipe(world);
   std::optional<Result<Caller>> server;
-  asio::co_spawn(world.executor(), receive_greeting(*s, {kOurs, NodeId{2}}, {kOurs, NodeId{1}}),
-                 [&](std::exception_ptr, Result<Caller> r) { server.emplace(std::move(r)); });
+  start_task(world.executor(), receive_greeting(*s, {kOurs, NodeId{2}}, {kOurs, NodeId{1}}),
+             [&](Result<Caller> r) { server.emplace(std::move(r)); });
   Hello hello;
   hello.version = 99;
   hello.oldest = 98;

@@ -1,8 +1,7 @@
 // Nodes that call each other over TLS on loopback: many calls, peers that die, restart, move, leave or are cut off.
 #include <catch2/catch_test_macros.hpp>
 
-#include <boost/asio/co_spawn.hpp>
-
+#include "common/async.h"
 #include "tests/support/fakes/silent_proxy.h"
 #include "tests/unit/rpc/test_node.h"
 
@@ -29,11 +28,11 @@ TEST_CASE("nodes call each other over TLS, from any thread") {
   asio::io_context other(1);
   std::optional<std::string> header;
   std::thread::id resumed_on;
-  asio::co_spawn(other, a.channel(n2).call(a.within(10s), Method::shard_put, "peer", {}),
-                 [&](std::exception_ptr, Result<Reply> r) {
-                   header = r->header;
-                   resumed_on = std::this_thread::get_id();
-                 });
+  start_task(other.get_executor(), a.channel(n2).call(a.within(10s), Method::shard_put, "peer", {}),
+             [&](Result<Reply> r) {
+               header = r->header;
+               resumed_on = std::this_thread::get_id();
+             });
   other.run();
   CHECK(header == "n1");
   CHECK(resumed_on == std::this_thread::get_id());
@@ -110,13 +109,13 @@ TEST_CASE("a thousand calls at once from two threads are all answered") {
   std::atomic<int> good{0}, done{0};
   for (int i = 0; i < 1000; ++i) {
     const std::string text = std::to_string(i);
-    asio::co_spawn(a.executors()[static_cast<std::size_t>(i % 2)],
-                   a.channel(n2).call(a.within(60s), Method::shard_put, "sleep 20",
-                                      {Bytes::copy_of(text + std::string(5000, 'x'))}),
-                   [&, text](std::exception_ptr, Result<Reply> r) {
-                     good += r && r->payload.text().starts_with(text + "x");
-                     ++done;
-                   });
+    start_task(a.executors()[static_cast<std::size_t>(i % 2)],
+               a.channel(n2).call(a.within(60s), Method::shard_put, "sleep 20",
+                                  {Bytes::copy_of(text + std::string(5000, 'x'))}),
+               [&, text](Result<Reply> r) {
+                 good += r && r->payload.text().starts_with(text + "x");
+                 ++done;
+               });
   }
   while (done < 1000) std::this_thread::sleep_for(5ms);
   CHECK(good == 1000);
@@ -243,11 +242,11 @@ TEST_CASE("no more calls wait for a connection than may be under way") {
   a.knows({{n2, "127.0.0.1", proxy.port()}});
   std::atomic<int> exhausted{0}, other{0};
   for (int i = 0; i < 6; ++i) {
-    asio::co_spawn(a.executors()[0], a.channel(n2).call(a.within(1s), Method::shard_put, "echo", {}),
-                   [&](std::exception_ptr, Result<Reply> r) {
-                     const bool full = !r && r.error().code == Errc::exhausted;
-                     ++(full ? exhausted : other);
-                   });
+    start_task(a.executors()[0], a.channel(n2).call(a.within(1s), Method::shard_put, "echo", {}),
+               [&](Result<Reply> r) {
+                 const bool full = !r && r.error().code == Errc::exhausted;
+                 ++(full ? exhausted : other);
+               });
   }
   while (exhausted + other < 6) std::this_thread::sleep_for(5ms);
   CHECK(exhausted == 2);

@@ -1,6 +1,5 @@
 // What those without a certificate can take from a server: not the places of nodes, and little of anything else.
 #include <arpa/inet.h>
-#include <boost/asio/co_spawn.hpp>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -8,6 +7,7 @@
 #include <catch2/catch_test_macros.hpp>
 #include <vector>
 
+#include "common/async.h"
 #include "tests/unit/rpc/test_node.h"
 
 namespace gabion::test {
@@ -66,8 +66,8 @@ Result<Reply> join(TestCluster& cluster, TestNode& node, std::string header) {
   asio::io_context io(1);
   std::optional<Result<Reply>> reply;
   const PeerAddress at{{}, "127.0.0.1", node.port};
-  asio::co_spawn(io, ask_to_join({cluster.clock.now() + 10s}, at, cluster.authority_prefix(), header, cluster.clock),
-                 [&](std::exception_ptr, Result<Reply> r) { reply.emplace(std::move(r)); });
+  start_task(io.get_executor(), ask_to_join({cluster.clock.now() + 10s}, at, cluster.authority_prefix(), header, cluster.clock),
+             [&](Result<Reply> r) { reply.emplace(std::move(r)); });
   io.run();
   return std::move(*reply);
 }
@@ -178,7 +178,7 @@ TEST_CASE("a stranger asks one thing at a time") {
     connection.abort();
     co_await gate.close();
   };
-  asio::co_spawn(io, talk(), [](std::exception_ptr) {});
+  start_task(io.get_executor(), talk(), [] {});
   io.run();
   REQUIRE(second.has_value());
   REQUIRE(!second->has_value());

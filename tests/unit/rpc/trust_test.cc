@@ -1,11 +1,11 @@
 // Who is let in: nodes of this cluster by their certificates, strangers as far as joining, nobody else.
-#include <boost/asio/co_spawn.hpp>
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <catch2/catch_test_macros.hpp>
 
+#include "common/async.h"
 #include "tests/unit/rpc/test_node.h"
 
 namespace gabion::test {
@@ -18,8 +18,9 @@ namespace {
 Result<Reply> join_with(TestCluster& cluster, TestNode& node, std::string prefix, std::string header = "peer") {
   asio::io_context io(1);
   std::optional<Result<Reply>> reply;
-  asio::co_spawn(io, ask_to_join({cluster.clock.now() + 10s}, {{}, "127.0.0.1", node.port}, prefix, header, cluster.clock),
-                 [&](std::exception_ptr, Result<Reply> r) { reply.emplace(std::move(r)); });
+  start_task(io.get_executor(),
+             ask_to_join({cluster.clock.now() + 10s}, {{}, "127.0.0.1", node.port}, prefix, header, cluster.clock),
+             [&](Result<Reply> r) { reply.emplace(std::move(r)); });
   io.run();
   return std::move(*reply);
 }
@@ -63,7 +64,7 @@ TEST_CASE("a stranger joins with the fingerprint of the authority, and may do no
     connection.abort();
     co_await gate.close();
   };
-  asio::co_spawn(io, misbehave(), [](std::exception_ptr) {});
+  start_task(io.get_executor(), misbehave(), [] {});
   io.run();
   REQUIRE(codes.size() == 2);
   CHECK(codes[0] == Errc::denied);
