@@ -1,4 +1,4 @@
-# The two passes of a profile-guided build; tools/build-optimised runs them. Cold libraries take no part, so they compile once.
+# The two passes of a profile-guided build; tools/build-optimised runs them.
 set(GABION_PROFILE "" CACHE STRING "generate: count into profile/ of the build folder; use: optimise by those counts, and at link time")
 
 if(GABION_PROFILE STREQUAL "generate")
@@ -12,6 +12,4 @@ elseif(GABION_PROFILE STREQUAL "use")
 elseif(GABION_PROFILE)
   message(FATAL_ERROR "GABION_PROFILE is generate or use, not ${GABION_PROFILE}")
 endif()
-foreach(option ${profile_options})
-  add_compile_options($<$<NOT:$<BOOL:$<TARGET_PROPERTY:GABION_COLD>>>:${option}>)
-endforeach()
+add_compile_options(${profile_options})

@@ -1,27 +1,13 @@
 # gateway: HTTP, identities and their policies and limits, the dialects, and the data path.
-add_subdirectory(http)
-add_subdirectory(audit)
-add_subdirectory(data)
-add_subdirectory(policy)
-add_subdirectory(iam)
-add_subdirectory(limits)
-add_subdirectory(usage)
-add_subdirectory(billing)
-add_subdirectory(brokers)
-add_subdirectory(upkeep)
-add_subdirectory(aws)
-add_subdirectory(objects)
-add_subdirectory(edge)
-add_subdirectory(s3)
-add_subdirectory(reports)
-add_subdirectory(ldap)
-add_subdirectory(iam_api)
-add_subdirectory(console)
-add_subdirectory(swift)
-add_subdirectory(files)
-add_subdirectory(moves)
-add_subdirectory(favorites)
-add_subdirectory(previews)
-add_subdirectory(links)
-add_subdirectory(disk)
-add_subdirectory(webdav)
+
+# libldap and the brokers' libraries are loaded at run time; the build needs their headers.
+find_path(LDAP_INCLUDE_DIR openldap.h REQUIRED)
+
+# The disk API serves its own description.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS disk/openapi.json)
+file(READ disk/openapi.json openapi)
+file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/generated/gateway/disk/openapi_text.h @ONLY
+     CONTENT "#pragma once\ninline constexpr const char* kOpenApiText = R\"json(@openapi@)json\";\n")
+
+gabion_component(gateway LINK metadata zstd_frame
+  Boost::json BZip2::BZip2 PkgConfig::seccomp PkgConfig::xxhash pugixml::pugixml tomlplusplus::tomlplusplus ZLIB::ZLIB)

@@ -3,30 +3,30 @@
 find_package(Catch2 3 REQUIRED)
 
 # What must be built before tests of a kind or suite can run, as tools/test asks for it: not every build needs everything.
-foreach(kind unit sim fuzz script quick ci)
+foreach(kind unit sim fuzz script quick_script quick ci)
   add_custom_target(${kind}_tests)
 endforeach()
 add_custom_target(benchmarks)
-add_dependencies(quick_tests script_tests)
+add_dependencies(quick_tests quick_script_tests)
 add_dependencies(ci_tests script_tests)
-add_dependencies(script_tests gabion gabion-sync)
+add_dependencies(script_tests quick_script_tests)
+add_dependencies(quick_script_tests gabion gabion-sync)
 if(TARGET gabion-sync-tray)  # its test fails if it was left out
   add_dependencies(script_tests gabion-sync-tray)
 endif()
 
-# The sanitizers are for what is tested. In the tests themselves they would double the time of a build, and so would
-# optimising the unit tests. `pch` is the target whose precompiled header is used: test_support or unit_pch.
+# The sanitizers are for what is tested. In the tests themselves they would double the time of a build.
+if(GABION_SANITIZE STREQUAL "thread")
+  # Atomic operations stay instrumented. The linker may take an inline function, such as the release of a shared_ptr, from a
+  # test for the whole program, and ThreadSanitizer reports races wherever it misses the synchronisation in it.
+  set(gabion_test_options -O0 -fno-sanitize-thread-memory-access)
+elseif(GABION_SANITIZE)
+  set(gabion_test_options -O0 -fno-sanitize=all -fno-sanitize=fuzzer-no-link)
+endif()
+
+# `pch` is the target whose precompiled header is used: test_support or unit_pch.
 function(gabion_test_code name pch)
-  if(pch STREQUAL "unit_pch")
-    target_compile_options(${name} PRIVATE -O0)
-  endif()
-  if(GABION_SANITIZE STREQUAL "thread")
-    # Atomic operations stay instrumented. The linker may take an inline function, such as the release of a shared_ptr, from a
-    # test for the whole program, and ThreadSanitizer reports races wherever it misses the synchronisation in it.
-    target_compile_options(${name} PRIVATE -O0 -fno-sanitize-thread-memory-access)
-  elseif(GABION_SANITIZE)
-    target_compile_options(${name} PRIVATE -O0 -fno-sanitize=all -fno-sanitize=fuzzer-no-link)
-  endif()
+  target_compile_options(${name} PRIVATE ${gabion_test_options})
   if(GABION_PCH AND name STREQUAL pch)
     target_precompile_headers(${name} PRIVATE <tests/support/pch.h>)
   elseif(GABION_PCH)
@@ -36,11 +36,12 @@ endfunction()
 
 add_subdirectory(support)
 
-# One executable of Catch2 cases, which is one ctest test with the label. A LONG one is left to tools/test --more.
+# One executable of Catch2 cases, which is one ctest test with the label. Simulations, and unit tests that take LONG to
+# build or to run, are left to tools/test --more.
 function(gabion_test name label)
   cmake_parse_arguments(ARG "LONG" "" "SOURCES;LINK" ${ARGN})
   set(suite quick)
-  if(ARG_LONG)
+  if(ARG_LONG OR label STREQUAL "sim")
     set(suite ci)
   endif()
   gabion_translation_units(units ${name} ${ARG_SOURCES})
@@ -109,13 +110,17 @@ endfunction()
 
 include(scripts.cmake)
 
-foreach(folder unit sim fuzz fault bench)
-  file(GLOB parts RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS ${folder}/*/CMakeLists.txt ${folder}/CMakeLists.txt)
+function(gabion_add_folders)  # those of the files that match the arguments
+  file(GLOB parts CONFIGURE_DEPENDS ${ARGN})
   foreach(part ${parts})
-    get_filename_component(dir ${part} DIRECTORY)
-    add_subdirectory(${dir})
+    cmake_path(GET part PARENT_PATH folder)
+    add_subdirectory(${folder})
   endforeach()
-endforeach()
+endfunction()
+
+add_subdirectory(unit)
+add_subdirectory(fault)
+gabion_add_folders(sim/*/CMakeLists.txt fuzz/*/CMakeLists.txt bench/*/CMakeLists.txt)
 if(CMAKE_CROSSCOMPILING)
   add_subdirectory(arm64)
 endif()

@@ -1,5 +1,5 @@
 """Gabion's and MinIO's tiering to the same server, in alternating rounds. Run by hand, with a folder for MinIO's programs:
-GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/tiering.py build/release/minio"""
+GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/tiering.py build/release/minio"""
 
 import os
 import statistics

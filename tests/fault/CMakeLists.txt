@@ -2,14 +2,14 @@
 foreach(library clockshift sickdrive)
   add_library(${library} SHARED ${library}.cc)
   set_target_properties(${library} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
-  add_dependencies(script_tests ${library})
+  add_dependencies(quick_script_tests ${library})
 endforeach()
 
 pkg_check_modules(fuse3 REQUIRED IMPORTED_TARGET fuse3)
 foreach(tool lossyfs blockdisk harddisk)
   add_executable(${tool} ${tool}.cc)
   target_link_libraries(${tool} PRIVATE PkgConfig::fuse3)
-  add_dependencies(script_tests ${tool})
+  add_dependencies(quick_script_tests ${tool})
 endforeach()
 
 # The server's own objects, with the planted forms of the drive engine and the metadata.

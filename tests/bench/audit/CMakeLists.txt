@@ -1,2 +1,2 @@
 # What a record in the audit log costs on this machine.
-gabion_bench(audit_bench SOURCES audit_bench.cc LINK gateway_audit)
+gabion_bench(audit_bench SOURCES audit_bench.cc LINK gateway)

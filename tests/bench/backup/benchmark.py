@@ -1,6 +1,6 @@
 """A backup beside rclone sync and restic, all into directories of the same file system. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/backup/benchmark.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/backup/benchmark.py
 
 rclone reads from the server. restic reads rclone's copy, so its time leaves out the server. The exit code is 1 if a target is
 missed. The default sizes need about 15 GB in the temporary directory. restore_rate.py measures restores.

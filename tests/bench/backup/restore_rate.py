@@ -1,6 +1,6 @@
 """The rate of a restore beside that of PUT, and the memory that it takes. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/backup/restore_rate.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/backup/restore_rate.py
 
 Each case writes objects to an empty node, backs them up to a directory, and restores them onto another empty node.
 """

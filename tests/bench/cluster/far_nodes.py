@@ -1,6 +1,6 @@
 """Gabion beside MinIO on three distant nodes with two drives each. Run by hand, as root, after building `delay_line`:
 
-    GABION=build/release/gabion GABION_TOOLS=build/release PYTHONPATH=tests/support python3 tests/bench/cluster/far_nodes.py
+    GABION=build/dist/gabion GABION_TOOLS=build/dist PYTHONPATH=tests/support python3 tests/bench/cluster/far_nodes.py
 
 The network is a model. Each node has a network namespace whose only link is delay_line, so TCP's windows count, but nothing is
 lost. The drives are in memory. The client is beside the node that it asks. Both stores run throughout and take turns in each

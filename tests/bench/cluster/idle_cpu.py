@@ -1,6 +1,6 @@
 """What an idle cluster costs: the processor time of all its nodes, as a share of one core. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/cluster/idle_cpu.py --threads
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/cluster/idle_cpu.py --threads
 
 The cluster has a bucket with a few objects, and no client. The target for four nodes is under 3%.
 """

@@ -1,6 +1,6 @@
 """How fast a lost drive is rebuilt, beside what the drives could do, and what clients notice of it. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/cluster/repair_rate.py --mib 2048
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/cluster/repair_rate.py --mib 2048
 
 A cluster of processes on this machine is filled, a drive is wiped and replaced at its path: in each round without load, then once
 while clients read at a steady rate. For comparison the same directories are written (with fdatasync) and read past the page

@@ -1,7 +1,7 @@
 """What it costs that the metadata is replicated: 1 KiB PUT through the node that leads, with one member of the metadata and with
 three, alone and from many connections at once. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/cluster/replication.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/cluster/replication.py
 
 Objects of that size are in the metadata, so each PUT is a command to commit and nothing else. From one connection every command
 is a commit of its own, from many those that wait share one. All nodes and the clients share this machine."""

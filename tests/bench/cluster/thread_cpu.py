@@ -1,6 +1,6 @@
 """The CPU time of each kind of thread, which shows the serial parts that a machine with few cores hides. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/cluster/thread_cpu.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/cluster/thread_cpu.py
 
 Figures are medians of the rounds. A thread that spends t seconds on a request limits its node to 1/t requests a second."""
 

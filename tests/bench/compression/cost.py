@@ -1,6 +1,6 @@
 """What compression saves on text logs, and what it costs on data that does not shrink. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/compression/cost.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/compression/cost.py
 
 The same objects go into a bucket with compression and one without, in turn. Costs are the server's CPU time, as medians of the
 rounds. The targets: logs shrink at least threefold, and random data costs less than 5% more.

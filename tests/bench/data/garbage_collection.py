@@ -1,6 +1,6 @@
 """How fast garbage collection is beside the fastest deletes. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/data/garbage_collection.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/data/garbage_collection.py
 
 Objects that are just too large to be stored inline are deleted with DeleteObjects during their grace period. The server is then
 restarted with a short one, so that it does nothing but collect them and compact.

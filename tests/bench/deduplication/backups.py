@@ -1,6 +1,6 @@
 """What deduplication saves on daily backups, and what it costs. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support:tests/integration/storage python3 tests/bench/deduplication/backups.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support:tests/integration/storage python3 tests/bench/deduplication/backups.py
 
 A tree of files is put into one archive each day, as tar does, after some of its files were edited, replaced, added and removed. The
 same archives go into two buckets, one of which is deduplicated, and so does data that nobody has: that shows what the search costs

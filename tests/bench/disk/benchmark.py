@@ -1,6 +1,6 @@
 """The speed of a large disk on one node with six drives. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/disk/benchmark.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/disk/benchmark.py
 
 Times are those of a client on loopback, without its parsing of the response. In the comparison of S3 rates, the disk and a flat
 bucket take short turns in a random order.

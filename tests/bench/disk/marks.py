@@ -1,6 +1,6 @@
 """What the marks add to a listing of 1,000 entries, three folders deep. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/disk/marks.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/disk/marks.py
 
 Listings with and without marks take turns. The figures are medians of the server's CPU time.
 """

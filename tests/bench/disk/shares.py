@@ -1,6 +1,6 @@
 """What a shared folder costs its member, beside the owner of a disk of a million files. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/disk/shares.py [FILES]
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/disk/shares.py [FILES]
 
 The owner is an ordinary user who manages the disk. Both take turns, and the figures are medians of the server's CPU time.
 """

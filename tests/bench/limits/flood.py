@@ -1,6 +1,6 @@
 """What a flood of one tenant does to another's requests. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/limits/flood.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/limits/flood.py
 
 One client of a quiet tenant puts and gets an object at a steady rate; first alone, then while `gabion bench` of another tenant does
 so over many connections. Quiet and flooded rounds take turns, as a machine that others use is not the same for long. The server has

@@ -1,6 +1,6 @@
 """What PUT, GET and LIST cost on a node with 20 million objects, compared with one that has a million. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/metadata/many_objects.py DIRECTORY
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/metadata/many_objects.py DIRECTORY
 
 Both stores are kept in DIRECTORY, and an interrupted run goes on where it was. Each has one drive, and its objects are tiny, so
 that the large one needs about 10 GB. The two are measured in alternating rounds, with default settings.

@@ -1,6 +1,6 @@
 """The space that an object takes in one copy of the metadata, on a node with six drives. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/metadata/object_bytes.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/metadata/object_bytes.py
 
 It adds up the table files after a clean stop. The Raft log and the ballast, which do not grow with the store, are left out."""
 

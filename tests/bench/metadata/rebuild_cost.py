@@ -1,6 +1,6 @@
 """What rebuilding a drive costs when the cluster also holds many objects that have no shard on it. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/metadata/rebuild_cost.py DIRECTORY
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/metadata/rebuild_cost.py DIRECTORY
 
 Two stores with three drives each (2+1) are kept in DIRECTORY. Both have the same large objects, and one also has many tiny ones,
 which are stored inline. In alternating rounds, the drive without metadata is wiped and replaced. The cost is the server's CPU

@@ -1,6 +1,6 @@
 """Gabion beside MinIO, SeaweedFS and Garage under the same load, taking turns in short rounds. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/peers/compare.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/peers/compare.py
 
 For each cell it prints the work per second and per CPU-second of the server's processes and Gabion's ratio to the best peer, as
 medians. A ratio is taken within each round, which cancels the machine's drift. A cold cell reads each object once,

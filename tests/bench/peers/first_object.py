@@ -1,6 +1,6 @@
 """Measures the time from the start of `server` on an empty folder to the first stored object, for Gabion and MinIO in turns.
 
-GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/peers/first_object.py build/minio [ROUNDS]
+GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/peers/first_object.py build/minio [ROUNDS]
 """
 
 import os

@@ -1,6 +1,6 @@
 """Gabion beside MinIO, both with 4+2 on six modelled hard disks (tests/fault/harddisk.cc). Needs root and 5 GiB of memory.
 
-    GABION=build/release/gabion GABION_TOOLS=build/release python3 tests/bench/peers/hard_disks.py
+    GABION=build/dist/gabion GABION_TOOLS=build/dist python3 tests/bench/peers/hard_disks.py
 
 Each round starts every server on new disks. "gabion-ssd" has two drives for metadata that take no time, and runs only the small
 PUTs. The first table has the median and the range of the rounds. The second has the seeks, flushes and disk time of one request,

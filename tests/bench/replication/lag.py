@@ -1,6 +1,6 @@
 """How far replication lags behind writes at half the write capacity. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/replication/lag.py [--size 64KiB] [--seconds 30]
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/replication/lag.py [--size 64KiB] [--seconds 30]
 
 Source and target run on this machine. The capacity is the PUT rate with both of them being written to at once, which is what
 replication asks of the machine. Each second's load comes as one burst. Meanwhile a probe is written five times a

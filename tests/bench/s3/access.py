@@ -1,6 +1,6 @@
 """What policies, ACLs and versions cost a GET of 1 KiB. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/s3/access.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/s3/access.py
 
 Buckets of one server are read in short turns and in a random order, as a machine is not the same for long; each is compared with the
 plain one of its round. That is read by the tenant's root and has none of the three, so nothing is evaluated. A second plain one shows

@@ -1,6 +1,6 @@
 """Whether the time of a refusal tells a stranger that another tenant, its bucket or a key is there. By hand, on a quiet machine:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/s3/timing.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/s3/timing.py
 
 Each round asks for all paths once, in a new order, over one connection. Of a pair, the median of the rounds' differences is shown
 with its 99.9% interval. The control is two missing buckets: a pair tells when its interval lies farther from 0 than all of the

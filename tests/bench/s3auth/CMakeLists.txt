@@ -1,2 +1,2 @@
 # What hashing and authentication cost on this machine.
-gabion_bench(s3auth_bench SOURCES s3auth_bench.cc LINK gateway_aws)
+gabion_bench(s3auth_bench SOURCES s3auth_bench.cc LINK gateway)

@@ -1,6 +1,6 @@
 """The memory of one node with four drives that serves a browser, a sync client and a backup at once. Run by hand:
 
-    GABION=build/release/gabion GABION_TOOLS=build/release PYTHONPATH=tests/support python3 tests/bench/small_machine/benchmark.py
+    GABION=build/dist/gabion GABION_TOOLS=build/dist PYTHONPATH=tests/support python3 tests/bench/small_machine/benchmark.py
 
 It adds up the resident memory of the server and its decoders, and the decoders' input, every 20 ms. It fails if the peak exceeds
 --memory, or if a file differs after a restore. The kernel enforces no limit, so nothing is hidden by reclaiming pages.

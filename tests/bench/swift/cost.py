@@ -1,6 +1,6 @@
 """What requests cost the server through Swift and through S3, and how long a large Swift listing takes. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/swift/cost.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/swift/cost.py
 
 The two APIs take short turns in a random order on one server, and each round compares their CPU time for the same requests. S3
 does not hash the payload for its signature, as Swift does not either.

@@ -1,6 +1,6 @@
 """The sync client beside rclone bisync and Syncthing, with a server of six drives on the same machine. Run by hand:
 
-    GABION=build/release/gabion GABION_TOOLS=build/release PYTHONPATH=tests/support python3 tests/bench/sync/benchmark.py
+    GABION=build/dist/gabion GABION_TOOLS=build/dist PYTHONPATH=tests/support python3 tests/bench/sync/benchmark.py
 
 Each measurement starts with new folders and a new disk, and checks that the second device ends with the same bytes. The exit
 code is 1 if a target is missed. The default sizes need about 15 GB in the temporary directory.

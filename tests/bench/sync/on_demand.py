@@ -1,6 +1,6 @@
 """Files on demand beside `rclone mount --vfs-cache-mode full`, with the server on the same machine. Run by hand:
 
-    GABION=build/release/gabion GABION_TOOLS=build/release PYTHONPATH=tests/support python3 tests/bench/sync/on_demand.py
+    GABION=build/dist/gabion GABION_TOOLS=build/dist PYTHONPATH=tests/support python3 tests/bench/sync/on_demand.py
 
 The contenders take turns, and each round has new mounts. The exit code is 1 if a target is missed.
 """

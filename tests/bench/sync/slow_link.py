@@ -1,6 +1,6 @@
 """`gabion-sync run --once` beside `rclone copy` on a slow link, and pinning beside a plain download. Run by hand:
 
-    GABION=build/release/gabion GABION_TOOLS=build/release PYTHONPATH=tests/support python3 tests/bench/sync/slow_link.py
+    GABION=build/dist/gabion GABION_TOOLS=build/dist PYTHONPATH=tests/support python3 tests/bench/sync/slow_link.py
 
 Both have their default settings and use the same server. A relay on loopback adds the delay and limits the rate. The exit code
 is 1 if a target is missed.

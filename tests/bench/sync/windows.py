@@ -1,6 +1,6 @@
 """A first sync of small files by the client for Windows under Wine, beside the Linux client and rclone bisync. Run by hand:
 
-    GABION=build/release/gabion GABION_TOOLS=build/release PYTHONPATH=tests/support python3 tests/bench/sync/windows.py
+    GABION=build/dist/gabion GABION_TOOLS=build/dist PYTHONPATH=tests/support python3 tests/bench/sync/windows.py
 
 The programs take turns. The exit code is 1 if a target is missed.
 """

@@ -1,1 +1,1 @@
-gabion_bench(sync_folder_bench SOURCES folder_bench.cc LINK sync_platform)
+gabion_bench(sync_folder_bench SOURCES folder_bench.cc LINK sync)

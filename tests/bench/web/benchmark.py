@@ -1,6 +1,6 @@
 """The speed of the web application in Chromium, against one node with six drives. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/web/benchmark.py
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/web/benchmark.py
 
 It uploads a large file with the browser and with the AWS CLI in turns, drops a folder of small files, and scrolls a large folder.
 """

@@ -1,6 +1,6 @@
 """The cost of thumbnails, against one node with six drives. Run by hand:
 
-    GABION=build/release/gabion PYTHONPATH=tests/support python3 tests/bench/web/thumbnails.py FOLDER
+    GABION=build/dist/gabion PYTHONPATH=tests/support python3 tests/bench/web/thumbnails.py FOLDER
 
 The JPEG photos in FOLDER are scaled to 12 megapixels and repeated to make fifty files. It prints the processor time of the server
 with its decoders beside that of vipsthumbnail, and what Chromium transfers for the grid on two visits.

@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_audit_record SOURCES fuzz_audit_record.cc LINK gateway_audit)
+gabion_fuzz(fuzz_audit_record SOURCES fuzz_audit_record.cc LINK gateway)

@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_backup_repository SOURCES fuzz_backup_repository.cc LINK backup_repository)
+gabion_fuzz(fuzz_backup_repository SOURCES fuzz_backup_repository.cc LINK maintenance)

@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_broker_target SOURCES fuzz_broker_target.cc LINK gateway_brokers)
+gabion_fuzz(fuzz_broker_target SOURCES fuzz_broker_target.cc LINK gateway)

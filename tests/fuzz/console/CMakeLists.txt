@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_console SOURCES fuzz_console.cc LINK gateway_console)
+gabion_fuzz(fuzz_console SOURCES fuzz_console.cc LINK gateway)

@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_frames SOURCES fuzz_frames.cc LINK gateway_data)
+gabion_fuzz(fuzz_frames SOURCES fuzz_frames.cc LINK gateway)

@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_disk_requests SOURCES fuzz_requests.cc LINK gateway_disk)
+gabion_fuzz(fuzz_disk_requests SOURCES fuzz_requests.cc LINK gateway)

@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_iam_api SOURCES fuzz_iam_api.cc LINK gateway_iam_api)
+gabion_fuzz(fuzz_iam_api SOURCES fuzz_iam_api.cc LINK gateway)

@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_iam_export SOURCES fuzz_iam_export.cc LINK minio_export)
+gabion_fuzz(fuzz_iam_export SOURCES fuzz_iam_export.cc LINK maintenance)

@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_ldap_syntax SOURCES fuzz_ldap_syntax.cc LINK gateway_ldap)
+gabion_fuzz(fuzz_ldap_syntax SOURCES fuzz_ldap_syntax.cc LINK gateway)

@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_links SOURCES fuzz_links.cc LINK gateway_links)
+gabion_fuzz(fuzz_links SOURCES fuzz_links.cc LINK gateway)

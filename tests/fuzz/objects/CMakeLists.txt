@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_objects_stored SOURCES fuzz_stored.cc LINK gateway_objects)
+gabion_fuzz(fuzz_objects_stored SOURCES fuzz_stored.cc LINK gateway)

@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_policy SOURCES policy.cc LINK gateway_policy)
+gabion_fuzz(fuzz_policy SOURCES policy.cc LINK gateway)

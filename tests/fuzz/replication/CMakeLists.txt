@@ -1,2 +1,2 @@
-gabion_fuzz(fuzz_replication_rules SOURCES fuzz_rules.cc LINK gateway_s3)
-gabion_fuzz(fuzz_s3_answers SOURCES fuzz_answers.cc LINK client_s3 remotes)
+gabion_fuzz(fuzz_replication_rules SOURCES fuzz_rules.cc LINK gateway)
+gabion_fuzz(fuzz_s3_answers SOURCES fuzz_answers.cc LINK client_s3 maintenance)

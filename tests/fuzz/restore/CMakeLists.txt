@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_restore SOURCES fuzz_restore.cc LINK backup_restore)
+gabion_fuzz(fuzz_restore SOURCES fuzz_restore.cc LINK maintenance)

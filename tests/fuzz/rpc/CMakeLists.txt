@@ -1,2 +1,2 @@
-gabion_fuzz(fuzz_rpc_frame SOURCES fuzz_rpc_frame.cc LINK rpc)
-gabion_fuzz(fuzz_join_token SOURCES fuzz_join_token.cc LINK pki)
+gabion_fuzz(fuzz_rpc_frame SOURCES fuzz_rpc_frame.cc LINK net)
+gabion_fuzz(fuzz_join_token SOURCES fuzz_join_token.cc LINK net)

@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_swift_parsers SOURCES fuzz_parsers.cc LINK gateway_swift Boost::json)
+gabion_fuzz(fuzz_swift_parsers SOURCES fuzz_parsers.cc LINK gateway Boost::json)

@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_sync_app SOURCES fuzz_sync_app.cc LINK sync_app)
+gabion_fuzz(fuzz_sync_app SOURCES fuzz_sync_app.cc LINK sync)

@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_sync_responses SOURCES fuzz_responses.cc LINK sync_remote)
+gabion_fuzz(fuzz_sync_responses SOURCES fuzz_responses.cc LINK sync)

@@ -1,2 +1,2 @@
-gabion_fuzz(fuzz_sync_item SOURCES fuzz_sync_item.cc LINK sync_engine sync_state)
-gabion_fuzz(fuzz_git_objects SOURCES fuzz_git_objects.cc LINK sync_engine)
+gabion_fuzz(fuzz_sync_item SOURCES fuzz_sync_item.cc LINK sync)
+gabion_fuzz(fuzz_git_objects SOURCES fuzz_git_objects.cc LINK sync)

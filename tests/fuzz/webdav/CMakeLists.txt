@@ -1,1 +1,1 @@
-gabion_fuzz(fuzz_webdav_parsers SOURCES fuzz_parsers.cc LINK gateway_webdav)
+gabion_fuzz(fuzz_webdav_parsers SOURCES fuzz_parsers.cc LINK gateway)

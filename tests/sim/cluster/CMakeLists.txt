@@ -1,3 +1,3 @@
-gabion_test(cluster_sim_test sim LONG
+gabion_test(cluster_sim_test sim
   SOURCES cluster_clients.cc cluster_node.cc cluster_simulation.cc cluster_sim_test.cc control_node.cc control_traffic_test.cc
-  LINK chunkserver metadata metadata_remote metadata_cluster maintenance_planted rpc gateway_limits gateway_upkeep)
+  LINK chunkserver maintenance_planted)

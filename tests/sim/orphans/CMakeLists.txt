@@ -1,3 +1,3 @@
 gabion_test(orphan_sim_test sim
   SOURCES orphan_simulation.cc orphan_sim_test.cc
-  LINK chunkserver metadata_cluster maintenance_planted)
+  LINK chunkserver maintenance_planted)

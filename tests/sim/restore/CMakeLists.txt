@@ -1,1 +1,1 @@
-gabion_test(restore_sim_test sim SOURCES restore_sim_test.cc site.cc LINK backup_restore metadata metadata_remote)
+gabion_test(restore_sim_test sim SOURCES restore_sim_test.cc site.cc LINK maintenance)

@@ -1,1 +1,1 @@
-gabion_test(sync_mount_sim_test sim SOURCES mount_sim_test.cc LINK sync_engine sync_mount)
+gabion_test(sync_mount_sim_test sim SOURCES mount_sim_test.cc LINK sync)

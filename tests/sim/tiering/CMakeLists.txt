@@ -1,1 +1,1 @@
-gabion_test(tiering_sim sim SOURCES tiering_sim_test.cc LINK metadata metadata_remote tiering)
+gabion_test(tiering_sim sim SOURCES tiering_sim_test.cc LINK maintenance)

@@ -1,1 +1,1 @@
-gabion_test(curl_test unit SOURCES client_test.cc LINK curl_transport)
+gabion_test(curl_test unit SOURCES client_test.cc LINK net)

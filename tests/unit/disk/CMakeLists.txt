@@ -1,1 +1,1 @@
-gabion_test(disk_test unit SOURCES disk_test.cc LINK gateway_disk)
+gabion_test(disk_test unit SOURCES disk_test.cc LINK gateway)

@@ -3,4 +3,4 @@ gabion_test(http_test unit
     hostile_requests_test.cc input_buffer_test.cc parsed_body_test.cc parser_test.cc
     proxy_test.cc rounds_test.cc router_test.cc swift_requests_test.cc
     session_test.cc session_timeout_test.cc server_test.cc
-  LINK gateway_http)
+  LINK gateway)

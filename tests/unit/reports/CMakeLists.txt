@@ -1,1 +1,1 @@
-gabion_test(reports_test unit SOURCES reports_test.cc LINK gateway_reports metadata)
+gabion_test(reports_test unit LONG SOURCES reports_test.cc LINK gateway)

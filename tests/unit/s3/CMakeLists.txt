@@ -6,4 +6,4 @@ gabion_test(s3_test unit
   range_test.cc tenants_test.cc unsupported_test.cc versions_test.cc xml_test.cc acl_matrix_test.cc acl_test.cc
   cors_test.cc post_object_test.cc request_payment_test.cc tags_test.cc website_test.cc lifecycle_test.cc
   notification_test.cc encryption_test.cc renaming_test.cc limited_exchange_test.cc
-  LINK gateway_s3 metadata)
+  LINK gateway)

@@ -1,1 +1,1 @@
-gabion_test(sync_app_test unit SOURCES app_test.cc LINK sync_app)
+gabion_test(sync_app_test unit SOURCES app_test.cc LINK sync)

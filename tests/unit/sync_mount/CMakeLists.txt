@@ -1,1 +1,1 @@
-gabion_test(sync_mount_test unit SOURCES volume_test.cc LINK sync_mount)
+gabion_test(sync_mount_test unit SOURCES volume_test.cc LINK sync)

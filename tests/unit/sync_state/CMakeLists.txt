@@ -1,1 +1,1 @@
-gabion_test(sync_state_test unit SOURCES database_test.cc LINK sync_state)
+gabion_test(sync_state_test unit SOURCES database_test.cc LINK sync)

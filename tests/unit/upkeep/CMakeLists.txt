@@ -1,3 +1,3 @@
-gabion_test(unit_upkeep unit
+gabion_test(unit_upkeep unit LONG
   SOURCES due_test.cc expirer_test.cc follower_test.cc job_runner_test.cc lifecycle_test.cc notifier_test.cc
-  LINK gateway_upkeep job_runner metadata metadata_remote)
+  LINK maintenance)

@@ -1,1 +1,1 @@
-gabion_test(usage_test unit SOURCES bill_test.cc books_test.cc LINK gateway_billing gateway_s3 gateway_usage metadata)
+gabion_test(usage_test unit LONG SOURCES bill_test.cc books_test.cc LINK gateway)

@@ -1,6 +1,0 @@
-file(GLOB sources CONFIGURE_DEPENDS *.cc)
-gabion_translation_units(units sync_commands ${sources})
-add_executable(gabion-sync ${units})
-target_link_libraries(gabion-sync PRIVATE sync_app CLI11::CLI11)
-target_compile_definitions(gabion-sync PRIVATE GABION_VERSION="${PROJECT_VERSION}")
-gabion_use_pch(gabion-sync)

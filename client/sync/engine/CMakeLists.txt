@@ -1,1 +1,0 @@
-gabion_component(sync_engine LINK sync_base)

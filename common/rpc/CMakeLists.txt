@@ -1,2 +1,0 @@
-# rpc: calls between nodes over any ByteStream.
-gabion_component(rpc LINK common net pki)
