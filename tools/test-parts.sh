@@ -23,7 +23,7 @@ part_log=build/full-parts.log
 
 programs() {
   lint_and_build unit_tests sim_tests benchmarks
-  checked "unit tests and simulations" run_tests release -L '^(unit|sim)$'
+  checked "unit tests and simulations" run_tests dist -L '^(unit|sim)$'
 }
 
 script_part() {  # GROUP INDEX COUNT: every COUNT-th script of a group
@@ -34,8 +34,8 @@ script_part() {  # GROUP INDEX COUNT: every COUNT-th script of a group
     clusters) selection=(-L '^full$' -E "$release_scripts" -R '\.cluster') ;;
     others) selection=(-L '^full$' -E "$release_scripts|\\.cluster") ;;
   esac
-  stage "build the release" build release script_tests
-  pattern=$(names_of_tests release "${selection[@]}" | sort | awk -v i="$2" -v n="$3" 'NR % n == i' | paste -sd '|')
+  stage "build the programs" build dist script_tests
+  pattern=$(names_of_tests dist "${selection[@]}" | sort | awk -v i="$2" -v n="$3" 'NR % n == i' | paste -sd '|')
   checked "scripts" run_scripts -R "^(${pattern//./\\.})\$"
 }
 
@@ -58,7 +58,7 @@ thread_sanitizer() {
 
 emulated_arm64() {
   [ "$HOSTTYPE" = x86_64 ] || { failed+=("the arm64 part compares two architectures, and needs an x86-64 machine"); return; }
-  stage "build the release" build release gabion gabion-sync
+  stage "build the programs" build dist gabion gabion-sync
   rm -rf build/arm64/package
   stage "build the arm64 packages" tools/package --arch arm64 --output build/arm64/package
   stage "build the arm64 tests" build arm64 arm64_tests

@@ -12,6 +12,7 @@ add_custom_target(script_tests)
 enable_testing()
 add_subdirectory(tests)
 """
+SCRIPTS = "fault.counted quick 1\nfault.mount quick 1\nintegration.longer ci 1\nintegration.slow full 1\n"
 PROGRAM = "int main() {}\n"
 PASSES, FAILS = "#!/bin/sh\n", "#!/bin/sh\nexit 1\n"
 
@@ -34,7 +35,7 @@ def body(directory):
     for name in ("main.cc", "unit.cc"):
         checkout.write(name, PROGRAM)
     checkout.write("tests/CMakeLists.txt", "include(scripts.cmake)\n")
-    checkout.write("tests/scripts.txt", "fault.counted quick 1\nfault.mount quick 1\nfault.longer ci 1\n")
+    checkout.write("tests/scripts.txt", SCRIPTS)
     count = f"open('{runs}', 'a').write('x')"
     script("counted", count)
     script("mount", "(say('output\\n' * 1000), skip('FUSE', 'no device'))")
@@ -43,6 +44,12 @@ def body(directory):
     test(fails=True, CI="true", says=["Failed: fault.mount: no test may be skipped"])
     checkout.run("tools/test", "--release", "fault.mount", says=["Skipped: fault.mount: FUSE: no device"])
 
+    for name in ("longer", "slow"):
+        checkout.write(f"tests/integration/sync/{name}.py", "")
+    for folder in ("sync", "tests/integration/sync/"):
+        checkout.run("tools/test", folder, says=["integration.longer", "1 passed, 0 failed", "1 tests of tools/test --full sync"])
+    checkout.run("tools/test", "--full", "sync", says=["build/dist", "2 passed, 0 failed"])
+
     script("counted", "sys.exit(SKIPPED)")
     test(fails=True, says=["Failed: fault.counted"])
     script("counted", "((thread := threading.Thread(target=check, args=(False, 'wrong bytes'))).start(), thread.join())")
@@ -50,10 +57,12 @@ def body(directory):
     script("counted", f"({count}, check(False, 'an object is lost'))")
     check_equal(test(fails=True, says=["Failed: fault.counted: an object is lost"]), "x", "runs of a test that fails")
 
-    for name, text, stage in (("unit.cc", "no C++", "build the tests"), ("tools/generate-references", FAILS, "generated files"),
-                              ("main.cc", "no C++", "build the server"), ("tools/lint", FAILS, "lint")):
+    for name, text, stage in (("unit.cc", "no C++", "lint and build"), ("tools/generate-references", FAILS, "generated files"),
+                              ("main.cc", "no C++", "lint and build"), ("tools/lint", FAILS, "lint and build")):
+        intact = (checkout.root / name).read_text()
         checkout.write(name, text)
         check(not test(fails=True, says=[f"Summary FAILED: {stage}"]), f"a test ran after the stage {stage!r} had failed")
+        checkout.write(name, intact)
 
 
 if __name__ == "__main__":
