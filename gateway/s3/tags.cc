@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kKeyMax = 128;  // characters, as the next
 constexpr std::size_t kValueMax = 256;
-constexpr std::string_view kHeader = "x-amz-tagging";
+constexpr std::string_view kTaggingHeader = "x-amz-tagging";
 constexpr ErrorCode kInvalidTag{"InvalidTag", 400, "The tag provided was not a valid tag."};
 
 bool is_allowed(char c) {
@@ -57,7 +57,7 @@ S3Result<> add_tag(TagSet& tags, std::string key, std::string value, int tags_ma
 S3Error invalid_header(std::string_view header) {
   return S3Error(kInvalidArgument, "The header 'x-amz-tagging' shall be encoded as UTF-8 then URLEncoded URL query parameters "
                                    "without tag name duplicates.")
-      .with("ArgumentName", std::string(kHeader))
+      .with("ArgumentName", std::string(kTaggingHeader))
       .with("ArgumentValue", is_valid_utf8(header) ? std::string(header) : std::string());
 }
 

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "client/sync/app/typed.h"
+#include "client/sync/engine/arrivals.h"
 #include "client/sync/file_path.h"
 #include "client/sync/mount/conversion.h"
 #include "client/sync/names.h"
