@@ -70,8 +70,7 @@ def tidy_unit(names: list[str], build: Path) -> bool:
     includes = "".join(f'#include "{name}"  // NOLINT(bugprone-suspicious-include)\n' for name in names)
     sources = [name for name in names if name.endswith(".cc")]  # a header is no fuzz target, and is checked where it is included
     unit.write_text(fuzz_unit.joined(sources) if names[0].startswith("tests/fuzz/") else includes)
-    # A quarter of the time would go into library templates that nothing instantiates.
-    flags = [*TIDY_FLAGS, "-fdelayed-template-parsing", "-isystem", str(build / "generated")]
+    flags = [*TIDY_FLAGS, "-isystem", str(build / "generated")]
     checks = []
     if is_for_windows(names[0]):
         flags = windows_flags()
