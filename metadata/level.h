@@ -76,6 +76,9 @@ inline constexpr Level kLevelPeople = 3;
 inline constexpr Level kLevelRoundTrips = 3;
 // Also level 3: the formats that save seeks and flushes, and drives that hold only metadata.
 inline constexpr Level kLevelHardDisks = 3;
-inline constexpr Level kNewestLevel = 3;
+// Level 4: a tenant's settings for the web application, and upload links that ask for the sender's name.
+inline constexpr Level kLevelWeb = 4;
+
+inline constexpr Level kNewestLevel = 4;
 
 }  // namespace gabion::metadata

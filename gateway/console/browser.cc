@@ -39,9 +39,10 @@ std::vector<std::string_view> session_cookies(const http::RequestHead& head) {
   return out;
 }
 
-std::string set_cookie(const http::RequestHead& head, std::string_view value) {
+std::string set_cookie(const http::RequestHead& head, std::string_view value, std::uint64_t seconds) {
+  const std::string age = value.empty() || seconds != 0 ? fmt::format("; Max-Age={}", seconds) : "";
   return fmt::format("{}={}; Path=/console{}; HttpOnly; SameSite=Strict{}", cookie_name(head), value,
-                     origin_of(head).starts_with("https:") ? "; Secure" : "", value.empty() ? "; Max-Age=0" : "");
+                     origin_of(head).starts_with("https:") ? "; Secure" : "", age);
 }
 
 }  // namespace gabion::gateway::console

@@ -1,6 +1,7 @@
 // What a request tells about the browser that sent it, and the cookie of its session. Pure.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,7 +24,7 @@ std::string origin_of(const http::RequestHead& head);
 
 // All values of the session's cookie. Any port of the host can set further ones.
 std::vector<std::string_view> session_cookies(const http::RequestHead& head);
-// The value of Set-Cookie. An empty `value` deletes the cookie.
-std::string set_cookie(const http::RequestHead& head, std::string_view value);
+// The value of Set-Cookie. An empty `value` deletes the cookie. Without `seconds`, it ends when the browser is closed.
+std::string set_cookie(const http::RequestHead& head, std::string_view value, std::uint64_t seconds = 0);
 
 }  // namespace gabion::gateway::console

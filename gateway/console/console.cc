@@ -8,6 +8,7 @@
 #include "common/text.h"
 #include "gateway/console/browser.h"
 #include "gateway/console/content.h"
+#include "gateway/console/disk_reads.h"
 #include "gateway/console/files.h"
 #include "gateway/console/forms.h"
 #include "gateway/console/inert_exchange.h"
@@ -15,6 +16,7 @@
 #include "gateway/console/relay.h"
 #include "gateway/console/rights.h"
 #include "gateway/console/vouched_user.h"
+#include "gateway/console/web_settings.h"
 #include "gateway/http/parsed_body.h"
 #include "gateway/iam/provisioning.h"
 #include "gateway/iam_api/password_links.h"
@@ -24,7 +26,7 @@ namespace {
 
 constexpr std::string_view kHome = "/console/";
 constexpr std::string_view kApi = "/console/api/";
-constexpr std::size_t kAnonymousBodyMax = 16 * KiB, kBodyMax = 16 * MiB, kPresignBodyMax = 1 * MiB;
+constexpr std::size_t kAnonymousBodyMax = 16 * KiB, kBodyMax = 16 * MiB, kJsonBodyMax = 1 * MiB;
 
 task<Outcome<std::string>> read_whole_body(http::Exchange& exchange, std::size_t limit) {
   auto body = co_await http::read_parsed_body(exchange, limit);
@@ -71,7 +73,7 @@ struct Console::Visit {
   }
   bool changes_credentials() const {
     return is("POST", "session") || is("DELETE", "session") || is("POST", "password") || is("POST", "password-link/redeem") ||
-           (head.method == "POST" && find_own_route(head.method, route) != nullptr);
+           is("PUT", "organization") || (head.method == "POST" && find_own_route(head.method, route) != nullptr);
   }
 
   http::Exchange& exchange;
@@ -124,7 +126,7 @@ task<void> Console::serve_api(http::Exchange& exchange) {
   }
   if (visit.change == Visit::Change::began && result) {
     if (options_.rights_level_reached()) co_await note_session(backend_, exchange, *visit.visitor);
-    exchange.set_header("Set-Cookie", set_cookie(visit.head, visit.visitor->cookie()));
+    exchange.set_header("Set-Cookie", set_cookie(visit.head, visit.visitor->cookie(), visit.visitor->stay_seconds()));
     (*result)["key"] = visit.visitor->key();
   }
   if (visit.alias && result) exchange.set_header("Location", "/console");
@@ -199,8 +201,15 @@ task<Outcome<json::object>> Console::answer(Visit& visit) const {
     if (!done) co_return account_failure(done.error());
     co_return *std::move(done);
   }
+  if (visit.is("PUT", "organization")) {
+    OwnCall call{backend_, visit.exchange, *visit.visitor, {}};
+    CO_TRY(call.body, co_await read_json_body(visit.exchange, kJsonBodyMax));
+    const auto changed = co_await change_web_settings(std::move(call));
+    if (!changed) co_return account_failure(changed.error());
+    co_return state(visit);
+  }
   if (visit.is("POST", "presign") && visit.s3_port) {
-    CO_TRY(const json::object body, co_await read_json_body(visit.exchange, kPresignBodyMax));
+    CO_TRY(const json::object body, co_await read_json_body(visit.exchange, kJsonBodyMax));
     const Signer signer(*visit.visitor, options_.region, iam::Service::s3, backend_.clock.wall());
     co_return presign_all(body, signer, *visit.s3_port, origin_of(visit.head));
   }
@@ -209,6 +218,12 @@ task<Outcome<json::object>> Console::answer(Visit& visit) const {
 }
 
 task<Outcome<>> Console::pass_on(Visit& visit) const {
+  if (visit.is("POST", "disk-reads") && options_.disk != nullptr && visit.s3_port) {
+    CO_TRY(const json::object reads, co_await read_json_body(visit.exchange, kJsonBodyMax));
+    const Signer reader(*visit.visitor, options_.region, iam::Service::s3, backend_.clock.wall());
+    Relay to_disks{*options_.disk, reader, visit.s3_port->authority, "/_disk/v1/"};
+    co_return co_await relay_disk_reads(visit.exchange, std::move(to_disks), reads);
+  }
   struct Api {
     std::string_view route, prefix;
     http::Handler* handler;
@@ -241,6 +256,7 @@ task<Outcome<Visitor>> Console::authenticate(Visit& visit, json::object body) co
   form.user = text_in(body, "user");
   form.password = text_in(body, "password");
   form.code = text_in(body, "code");
+  form.asks_for_code = flag_in(body, "ask_code");
   form.tidy();
   if (form.tenant.empty()) form.tenant = iam::kDefaultTenant;
   visit.claimed = iam::api::claimed_user(backend_, form);
@@ -263,10 +279,11 @@ task<Outcome<Visitor>> Console::authenticate(Visit& visit, json::object body) co
     const auto id = co_await find_vouched_user(backend_, ctx, options_.openid->settings(), person);
     visitor = id ? sign_in_.as_vouched_user(form.tenant, *id) : id.error();
   } else {
-    visitor = co_await sign_in_.with_password(ctx, std::move(form));
+    visitor = co_await sign_in_.with_password(ctx, std::move(form), flag_in(body, "stay"));
   }
   if (visitor) co_return *std::move(visitor);
   if (visitor.error().message == iam::directory_down().message) co_return Failure(kDirectoryDown, visitor.error().message);
+  if (visitor.error().message == iam::api::code_needed().message) co_return Failure(kCodeNeeded);
   const bool is_unexplained = visitor.error().message == iam::api::sign_in_failed().message;
   co_return is_unexplained ? Failure(kSignInFailed, visitor.error().message) : account_failure(visitor.error());
 }
@@ -322,6 +339,9 @@ task<Outcome<json::object>> Console::use_password_link(Visit& visit) const {
   out["user"] = owner->identity->name;
   out["reset"] = owner->has_password;
   out["second_factor"] = owner->has_second_factor;
+  if (const auto tenant = backend_.directory.tenant(owner->identity->tenant)) {
+    out["organization"] = describe_organization(tenant->data().tenant);
+  }
   co_return out;
 }
 
@@ -338,11 +358,18 @@ json::object Console::state(const Visit& visit) const {
   server["sign_in"] = is_secure || options_.plain_http;
   server["insecure"] = !is_secure;
   if (options_.openid != nullptr) server["openid"] = options_.openid->settings().name;
+  const bool has_tenants = backend_.directory.tenants().size() > 1;
+  server["several_tenants"] = has_tenants;
+  server["admin_port"] = options_.admits_operators;
   json::object out;
   out["server"] = std::move(server);
   out["session"] = nullptr;
-  if (visit.visitor && visit.change != Visit::Change::ended)
+  iam::TenantPtr tenant = has_tenants ? nullptr : backend_.directory.tenant(iam::kDefaultTenant);
+  if (visit.visitor && visit.change != Visit::Change::ended) {
     out["session"] = describe_session(backend_, visit.head, *visit.visitor);
+    tenant = backend_.directory.tenant(visit.visitor->identity->tenant);
+  }
+  if (tenant) out["organization"] = describe_organization(tenant->data().tenant);
   return out;
 }
 

@@ -1,5 +1,7 @@
 #include "gateway/console/own_account.h"
 
+#include <algorithm>
+
 #include "common/encoding.h"
 #include "common/log.h"
 #include "gateway/iam/one_time.h"
@@ -29,6 +31,7 @@ task<Result<json::object>> list_sessions(const OwnCall& call, const iam::User& u
     json::object session;
     session["id"] = note.id();
     session["created"] = iso_date(note.created_us());
+    session["expires"] = iso_date(note.expires_us());
     session["address"] = note.address();
     session["user_agent"] = note.user_agent();
     session["current"] = note.id() == call.visitor.claims.access_key();
@@ -142,7 +145,8 @@ task<void> note_session(const iam::api::Backend& backend, http::Exchange& exchan
   const iam::api::OwnEdit edit = [&](const iam::TenantData&, iam::User& user) -> Result<void> {
     auto& notes = *user.mutable_sessions();
     iam::erase_where(notes, [&](const iam::SessionNote& each) { return each.expires_us() <= backend.clock.believed(); });
-    if (notes.size() >= kSessionNotesMax) notes.erase(notes.begin());
+    const auto ends_sooner = [](const auto& a, const auto& b) { return a.expires_us() < b.expires_us(); };
+    if (notes.size() >= kSessionNotesMax) notes.erase(std::min_element(notes.begin(), notes.end(), ends_sooner));
     *notes.Add() = note;
     return {};
   };

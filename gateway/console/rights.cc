@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/text.h"
+#include "gateway/console/web_settings.h"
 #include "gateway/iam_api/authorize.h"
 #include "gateway/iam_api/facts.h"
 
@@ -37,6 +38,7 @@ json::object describe_session(const iam::api::Backend& backend, const http::Requ
   may["list_users"] = allows("iam:ListUsers", "*");
   may["view_usage"] = allows(iam::api::kViewUsageAction, "*");
   may["hand_over"] = allows(iam::api::kHandOverAction, "*");
+  may["configure_web"] = allows(kConfigureWebAction, "*");
   may["change_password"] = may_change_password(backend, head, visitor);
   json::object out;
   out["tenant"] = who.tenant;

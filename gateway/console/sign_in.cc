@@ -15,6 +15,7 @@ using iam::api::SessionClaims;
 using iam::api::sign_in_failed;
 
 constexpr WallMicros kSessionTime = WallMicros{12} * 3600 * 1'000'000;
+constexpr WallMicros kStayTime = WallMicros{30} * 86'400 * 1'000'000;
 
 std::string derived_from(const SessionClaims& claims, std::string_view purpose) {
   return hex_encode(as_bytes(hmac_sha256(claims.secret_key(), purpose)).first(16));
@@ -27,12 +28,16 @@ std::string Visitor::cookie() const { return fmt::format("{}.{}", derived_from(c
 
 std::string Visitor::key() const { return derived_from(claims, "gabion console key"); }
 
-task<Result<Visitor>> SignIn::with_password(Context ctx, iam::api::SignInForm form) const {
+std::uint64_t Visitor::stay_seconds() const {
+  return claims.expires_us() - claims.issued_us() > kSessionTime ? kStayTime / 1'000'000 : 0;
+}
+
+task<Result<Visitor>> SignIn::with_password(Context ctx, iam::api::SignInForm form, bool stays) const {
   CO_TRY(const auto user, co_await iam::api::check_sign_in(backend_, ctx, std::move(form)));
   SessionClaims claims;
   claims.set_mfa_us(user.mfa_us);
   if (user.by_directory) claims.set_proof(SessionClaims::LDAP);
-  co_return issue(user.tenant, *user.identity, std::move(claims));
+  co_return issue(user.tenant, *user.identity, std::move(claims), stays);
 }
 
 task<Result<Visitor>> SignIn::with_root_key(Context ctx, std::string access_key, std::string secret_key) const {
@@ -63,14 +68,14 @@ Result<Visitor> SignIn::as_vouched_user(std::string_view tenant_name, std::strin
   return issue(tenant, *who, std::move(claims));
 }
 
-Result<Visitor> SignIn::issue(const iam::TenantPtr& tenant, const iam::Identity& who, SessionClaims claims) const {
+Result<Visitor> SignIn::issue(const iam::TenantPtr& tenant, const iam::Identity& who, SessionClaims claims, bool stays) const {
   if (!tenant) return sign_in_failed();
   claims.set_kind(SessionClaims::SIGNED_IN);
   claims.set_tenant(who.tenant);
   claims.set_account(who.account);
   claims.set_principal(who.id);
   claims.set_issued_us(backend_.clock.wall());
-  claims.set_expires_us(claims.issued_us() + kSessionTime);
+  claims.set_expires_us(claims.issued_us() + (stays && !tenant->data().tenant.web().short_sessions() ? kStayTime : kSessionTime));
   if (claims.proof() == SessionClaims::PASSWORD) {
     const iam::User* const user = tenant->user(who.id);
     if (user == nullptr) return sign_in_failed();
@@ -93,6 +98,7 @@ Result<Visitor> SignIn::open(std::string_view token) const {
   const auto session = backend_.sessions.find(claims.access_key(), token);
   const iam::TenantPtr tenant = backend_.directory.tenant(claims.tenant());
   if (!session || !tenant || (session->identity->operates && !admits_operators_)) return sign_in_failed();
+  if (tenant->data().tenant.web().short_sessions() && now >= claims.issued_us() + kSessionTime) return sign_in_failed();
   visitor.identity = session->identity;
   visitor.token = token;
   const iam::User* const user = claims.proof() == SessionClaims::PASSWORD ? tenant->user(claims.principal()) : nullptr;
@@ -107,7 +113,8 @@ Result<Visitor> SignIn::find(std::string_view cookie, std::string_view key) cons
 }
 
 Result<Visitor> SignIn::renew(const Visitor& visitor) const {
-  return issue(backend_.directory.tenant(visitor.identity->tenant), *visitor.identity, visitor.claims);
+  return issue(backend_.directory.tenant(visitor.identity->tenant), *visitor.identity, visitor.claims,
+               visitor.stay_seconds() != 0);
 }
 
 task<Result<void>> SignIn::leave(Context ctx, const Visitor& visitor, bool everywhere) const {

@@ -16,6 +16,8 @@ struct Visitor {
   Visitor() = default;
   std::string cookie() const;
   std::string key() const;
+  // For how long the cookie is kept if the user stays signed in; otherwise 0.
+  std::uint64_t stay_seconds() const;
 
   iam::IdentityPtr identity;
   iam::api::SessionClaims claims;
@@ -29,7 +31,8 @@ class SignIn {
   // Without `admits_operators`, the root of the default tenant is no more than the root of any tenant.
   SignIn(const iam::api::Backend& backend, bool admits_operators) : backend_(backend), admits_operators_(admits_operators) {}
 
-  task<Result<Visitor>> with_password(Context ctx, iam::api::SignInForm form) const;
+  // With `stays`, the session lasts 30 days instead of 12 hours, unless the tenant forbids that.
+  task<Result<Visitor>> with_password(Context ctx, iam::api::SignInForm form, bool stays) const;
   // For a tenant's root, which has no password.
   task<Result<Visitor>> with_root_key(Context ctx, std::string access_key, std::string secret_key) const;
   // For a user whom the identity provider has vouched for.
@@ -43,7 +46,8 @@ class SignIn {
   task<Result<void>> leave(Context ctx, const Visitor& visitor, bool everywhere) const;
 
  private:
-  Result<Visitor> issue(const iam::TenantPtr& tenant, const iam::Identity& who, iam::api::SessionClaims claims) const;
+  Result<Visitor> issue(const iam::TenantPtr& tenant, const iam::Identity& who, iam::api::SessionClaims claims,
+                        bool stays = false) const;
   Result<Visitor> open(std::string_view token) const;
 
   const iam::api::Backend backend_;

@@ -63,6 +63,7 @@ task<Outcome<>> list_disks(const Service& service, Request& request) {
       item["member"] = disk.is_member;
       item["personal"] = !disk.record.home_of().empty();
       item["new"] = co_await is_new_disk(service, request, disk);
+      if (disk.share && !disk.whole_title.empty()) item["from_title"] = disk.whole_title;
       if (disk.share) item["node"] = objects::node_text(disk.share->node);
       name_person(item, "owner", tenant.get(), disk.record.home_of());
     }

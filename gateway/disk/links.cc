@@ -11,6 +11,7 @@
 #include "common/text.h"
 #include "gateway/disk/routes.h"
 #include "gateway/disk/timestamps.h"
+#include "gateway/iam_api/call.h"
 #include "gateway/links/service.h"
 #include "gateway/links/zip_download.h"
 
@@ -37,7 +38,7 @@ std::string link_origin(const Request& request) {
 
 Outcome<links::NewLink> parse_new_link(const json::object& body) {
   const Fields fields(body);
-  TRY_OK(fields.allow_only({"node", "path", "access", "code", "expires", "max_downloads", "max_files", "max_bytes"}));
+  TRY_OK(fields.allow_only({"node", "path", "access", "code", "expires", "max_downloads", "max_files", "max_bytes", "ask_name"}));
   // A forgotten member must not share the whole disk.
   if (!body.contains("node") && !body.contains("path")) return invalid(R"(A link needs "node" or "path".)");
   links::NewLink out;
@@ -45,6 +46,7 @@ Outcome<links::NewLink> parse_new_link(const json::object& body) {
   TRY(const std::string access, fields.required_text("access"));
   TRY(out.access, links::parse_access(access));
   TRY(out.code, fields.text("code"));
+  TRY(out.asks_name, fields.flag("ask_name"));
   TRY(out.max_downloads, link_limit(fields, "max_downloads"));
   TRY(out.max_files, link_limit(fields, "max_files"));
   TRY(out.max_bytes, link_limit(fields, "max_bytes"));
@@ -146,6 +148,11 @@ task<Outcome<>> list_links(const Service& service, Request& request) {
 task<Outcome<>> create_link(const Service& service, Request& request) {
   CO_TRY(const json::object sent, co_await request.read_json());
   CO_TRY(links::NewLink wanted, parse_new_link(sent));
+  if (wanted.asks_name) {
+    const auto reached = co_await service.accounts.accounts.check_web_level(request.context, "Asking for the sender's name");
+    if (!reached && reached.error().code == Errc::conflict) co_return Failure(links::kUpgradeNeeded, reached.error().message);
+    if (!reached) co_return objects::failure(request, reached.error());
+  }
   wanted.origin = link_origin(request);
   request.subject = wanted.node.path;
   CO_TRY(const links::CreatedLink created, co_await service.links.create(request, wanted));
@@ -207,6 +214,7 @@ task<Outcome<>> download_zip(const Service& service, Request& request) {
   CO_TRY(objects::Entry folder, co_await service.layer.trees.find(request, ref));
   request.subject = folder.path();
   links::ZipDownload zip(service.layer, service.links.service().zips, request, links::ZipDownload::Unreadable::fail);
+  if (const std::string* const names = request.parameter("only")) zip.select(*names);
   CO_CHECK(co_await zip.prepare(std::move(folder), std::string()));
   links::set_private_headers(request.exchange);
   const links::Sender::Recheck renew = [&service, &request] { return renew_zip_rights(service.layer, request); };

@@ -43,6 +43,11 @@ void note_seen_folder(favorites::Record& record, const std::string& node, std::u
   added.set_sequence(sequence);
 }
 
+// A folder's number is the sequence of its creation.
+std::uint64_t arrival_of(const objects::Entry& entry) {
+  return entry.state().is_folder() ? entry.version().entry().folder() : entry.state().content();
+}
+
 }  // namespace
 
 task<Outcome<>> Marks::load() {
@@ -125,13 +130,13 @@ std::uint64_t Marks::seen_in(std::string_view folder) const {
 bool Marks::is_new(const objects::Entry& entry) const {
   if (!entry.version().has_arrived_in()) return false;
   const std::string& folder = entry.version().arrived_in();
-  return folder == in_whole_disk(entry.state().parent()) && entry.state().content() > seen_in(folder);
+  return folder == in_whole_disk(entry.state().parent()) && arrival_of(entry) > seen_in(folder);
 }
 
 void Marks::add_own(const objects::Entry& entry, json::object& out) {
   if (!is_wanted_) return;
   const bool has_arrived = is_new(entry);
-  if (has_arrived) newest_listed_ = std::max(newest_listed_, entry.state().content());
+  if (has_arrived) newest_listed_ = std::max(newest_listed_, arrival_of(entry));
   set_marks(marks_of(entry.state().node()) | policy_marks(entry.path(), entry.version()) | (has_arrived ? kNewMark : 0), out);
 }
 

@@ -1,6 +1,7 @@
 // The routes of the trash, of erasing history, and of rewinding.
 #include "common/encoding.h"
 #include "common/text.h"
+#include "gateway/disk/person.h"
 #include "gateway/disk/rendering.h"
 #include "gateway/disk/routes.h"
 #include "gateway/disk/sharing.h"
@@ -9,7 +10,9 @@
 #include "gateway/files/rewind.h"
 #include "gateway/files/space.h"
 #include "gateway/files/trash.h"
+#include "gateway/iam/directory.h"
 #include "gateway/links/links.h"
+#include "gateway/links/service.h"
 #include "metadata/erased_deletion.h"
 
 namespace gabion::gateway::disk {
@@ -116,12 +119,14 @@ task<Outcome<>> list_trash(const Service& service, Request& request) {
   const bool is_whole = request.parameter("path") == nullptr && request.parameter("deletion") == nullptr;
   auto reading = is_whole ? service.layer.trees.trash(request, query) : open_deleted_folder(service, request, query);
   CO_TRY(const objects::EntryPage page, co_await std::move(reading));
+  const iam::TenantPtr tenant = service.links.service().directory.tenant(request.identity->tenant);
   json::array entries;
   for (const objects::Entry& entry : page.entries) {
     json::object shown = entry_json(request.version_ids, entry);
     shown["deleted_at"] = iso_date(entry.has_marker() ? entry.marker().modified_us() : entry.version().entry().ended_us());
     shown["deletion"] = hex_encode(as_bytes(files::deletion_of(entry)));
     if (entry.marker().entry().superseded_us() != 0) shown["name_reused"] = true;
+    name_person(shown, "deleted_by", tenant.get(), entry.deleted_by());
     entries.push_back(std::move(shown));
   }
   json::object body;

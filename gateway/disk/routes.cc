@@ -63,7 +63,7 @@ constexpr Route kRoutes[] = {
      upload_delta},
     {disk, "GET", "thumbnail", "GetThumbnail", "node path revision size page v", get_preview},
     {disk, "GET", "pdf", "GetPdf", "node path revision", get_preview},
-    {disk, "GET", "zip", "DownloadZip", "node path", download_zip},
+    {disk, "GET", "zip", "DownloadZip", "node path only", download_zip},
     {whole_disk, "GET", "links", "ListLinks", "page limit", list_links},
     {whole_disk, "POST", "links", "CreateLink", "", create_link},
     {whole_disk, "DELETE", "links", "DeleteLink", "id", delete_link},

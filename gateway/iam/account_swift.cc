@@ -40,6 +40,10 @@ task<Result<void>> Accounts::check_rights_level(Context ctx, std::string what) {
   co_return co_await check_level(*options_.metadata, ctx, metadata::kLevelRights, what);
 }
 
+task<Result<void>> Accounts::check_web_level(Context ctx, std::string what) {
+  co_return co_await check_level(*options_.metadata, ctx, metadata::kLevelWeb, what);
+}
+
 task<Result<void>> Accounts::check_upgraded(Context ctx, std::string what) {
   co_return co_await check_level(*options_.metadata, ctx, metadata::kLevelClients, what);
 }

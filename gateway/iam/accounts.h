@@ -126,6 +126,7 @@ class Accounts {
   task<Result<void>> check_upgraded(Context ctx, std::string what);
   // The same for nodes of release 0.2.0.
   task<Result<void>> check_rights_level(Context ctx, std::string what);
+  task<Result<void>> check_web_level(Context ctx, std::string what);
 
   task<Result<bool>> has_people_level(Context ctx);
 

@@ -56,6 +56,8 @@ bool SignInAttempt::is_over_limit() const { return share_.held() > kSignInsMax; 
 
 Error sign_in_failed() { return {Errc::denied, "Sign-in failed. Please check what you have entered."}; }
 
+Error code_needed() { return {Errc::denied, "Enter the code of your second factor."}; }
+
 task<Result<SignedInUser>> check_sign_in(const Backend& backend, Context ctx, SignInForm form) {
   CO_CHECK(co_await backend.directory.catch_up(ctx));
   SignedInUser out;
@@ -70,7 +72,7 @@ task<Result<SignedInUser>> check_sign_in(const Backend& backend, Context ctx, Si
   if (!out.identity) co_return sign_in_failed();
   const bool has_code = !form.code.empty();
   CO_TRY(const bool good, co_await check_sign_in_code(backend, ctx, out.identity, *tenant, std::move(form.code)));
-  if (!good) co_return sign_in_failed();
+  if (!good) co_return form.asks_for_code && !has_code ? code_needed() : sign_in_failed();
   if (has_code) out.mfa_us = backend.clock.wall();
   co_return out;
 }

@@ -20,6 +20,7 @@ struct SignInForm {
   void tidy();
 
   std::string tenant, user, password, code;
+  bool asks_for_code = false;  // a right password without the code fails with code_needed()
 };
 
 // "tenant/user" for the audit log. Empty if there is no such user, since the name may then be a password in the wrong field.
@@ -50,6 +51,7 @@ struct SignedInUser {
 task<Result<SignedInUser>> check_sign_in(const Backend& backend, Context ctx, SignInForm form);
 // denied, without telling what was wrong.
 Error sign_in_failed();
+Error code_needed();
 
 // Whether the password is a temporary one, or has expired.
 bool must_change_password(const Tenant& tenant, const Password& password, WallMicros now);

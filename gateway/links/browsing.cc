@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/text.h"
+#include "gateway/iam/brand.h"
 #include "gateway/iam/directory.h"
 #include "gateway/iam/people.h"
 #include "gateway/links/allowance.h"
@@ -103,6 +104,10 @@ task<Outcome<>> get_info(Visit& visit) {
   const iam::TenantPtr tenant = visit.service.directory.tenant(link.creator().tenant());
   const auto sender = tenant ? iam::find_person(*tenant, link.creator().id()) : std::nullopt;
   if (sender && visit.identity->kind != iam::Identity::Kind::root) out["sender"] = sender->shown();
+  if (tenant && tenant->data().tenant.has_web()) out["organization"] = iam::brand_json(tenant->data().tenant);
+  const auto& members = visit.bucket.members;
+  if (visit.top.path().empty() && members && !members->title().empty()) out["title"] = members->title();
+  if (link.asks_name()) out["ask_name"] = true;
   if (link.has_expires_us()) out["expires"] = iso_date(link.expires_us());
   if (const auto left = downloads_left(link)) out["downloads_left"] = *left;
   if (link.right() == Record::UPLOAD) {

@@ -154,6 +154,7 @@ task<Outcome<>> get_zip(Visit& visit) {
   const std::string no_key;
   CO_CHECK(check_download(visit, no_key));
   ZipDownload zip(layer, visit.service.zips, visit, ZipDownload::Unreadable::leave_out);
+  if (visit.target.find("only") != nullptr) zip.select(visit.parameter("only"));
   CO_CHECK(co_await zip.prepare(std::move(folder), visit.link.node()));
   CO_CHECK(co_await charge_download(visit, no_key));
   const Sender::Recheck renew = [&visit] { return visit.renew_rights(); };

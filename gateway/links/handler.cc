@@ -30,6 +30,11 @@ constexpr Route kVisitorRoutes[] = {
     {"GET", "pdf", "GetPdf", RequestKind::read, Needs::reading, get_preview},
     {"GET", "zip", "DownloadZip", RequestKind::read, Needs::download, get_zip},
     {"PUT", "upload", "Upload", RequestKind::write, Needs::upload, upload_file},
+    {"POST", "uploads", "BeginUpload", RequestKind::write, Needs::upload, begin_upload},
+    {"GET", "parts", "ListParts", RequestKind::write, Needs::upload, list_upload_parts},
+    {"PUT", "parts", "UploadPart", RequestKind::write, Needs::upload, upload_part},
+    {"POST", "parts", "CompleteUpload", RequestKind::write, Needs::upload, complete_upload},
+    {"DELETE", "parts", "AbortUpload", RequestKind::erase, Needs::upload, abort_upload},
 };
 
 Outcome<const Route*> find_visitor_route(const http::RequestHead& head, std::string_view name) {

@@ -68,6 +68,7 @@ Outcome<> check_options(const NewLink& wanted, WallMicros now) {
   if ((wanted.max_files || wanted.max_bytes) && wanted.access != Access::upload) {
     return bad_link("Only an upload link can have max_files and max_bytes.");
   }
+  if (wanted.asks_name && wanted.access != Access::upload) return bad_link("Only an upload link can have ask_name.");
   if (wanted.max_downloads == 0U || wanted.max_files == 0U || wanted.max_bytes == 0U) {
     return bad_link("max_downloads, max_files and max_bytes must be at least 1.");
   }
@@ -103,6 +104,7 @@ Record new_record(const objects::Call& call, const NewLink& wanted, const object
   if (!wanted.never_expires) out.set_expires_us(expiry_of(wanted, rules_of(call.bucket.members.get()), now));
   if (wanted.max_downloads) out.set_max_downloads(*wanted.max_downloads);
   if (wanted.access == Access::upload) {
+    out.set_asks_name(wanted.asks_name);
     out.set_max_files(wanted.max_files.value_or(kDefaultUploadFiles));
     out.set_max_bytes(wanted.max_bytes.value_or(kDefaultUploadBytes));
   }
@@ -118,6 +120,7 @@ Link describe_link(const Record& record, WallMicros now) {
     if (known.right == record.right()) out.access = known.access;
   }
   out.has_code = !record.verifier().empty();
+  out.asks_name = record.asks_name();
   out.created = record.created_us();
   out.creator = record.creator().name();
   if (record.has_expires_us()) out.expires = record.expires_us();
@@ -309,6 +312,7 @@ boost::json::object to_json(const Link& link) {
   out["kind"] = link.is_folder ? "folder" : "file";
   out["access"] = name_of(link.access);
   out["has_code"] = link.has_code;
+  if (link.asks_name) out["ask_name"] = true;
   out["created"] = iso_date(link.created);
   out["creator"] = link.creator;
   if (!link.creator_display_name.empty()) out["creator_display_name"] = link.creator_display_name;

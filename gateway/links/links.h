@@ -52,6 +52,7 @@ struct NewLink {
   bool never_expires = false;
   std::optional<std::uint64_t> max_downloads;         // only with Access::download
   std::optional<std::uint64_t> max_files, max_bytes;  // only with Access::upload
+  bool asks_name = false;                             // likewise; the caller has checked the feature level
   std::string origin;                                 // "https://host:port" of the S3 port; used if disk.url is not set
 };
 
@@ -101,6 +102,7 @@ struct Link {
   bool is_folder = false;
   Access access = Access::download;
   bool has_code = false;
+  bool asks_name = false;
   WallMicros created = 0;
   std::string creator;  // the user's name, or "root"
   std::string creator_display_name;

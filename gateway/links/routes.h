@@ -28,5 +28,7 @@ Route::Handler unlock;
 Route::Handler get_content, get_preview, get_zip;
 // uploading.cc
 Route::Handler upload_file;
+// multipart.cc
+Route::Handler begin_upload, list_upload_parts, upload_part, complete_upload, abort_upload;
 
 }  // namespace gabion::gateway::links

@@ -24,7 +24,9 @@ std::string sign_session(std::string_view key, std::string_view claims) {
 
 constexpr std::string_view kPageTokenPurpose = "page token";
 
-SecretKey page_token_key(std::string_view key) { return SecretKey::from_raw(hmac_sha256(key, kPageTokenPurpose)).value(); }
+SecretKey key_for(std::string_view key, std::string_view purpose) {
+  return SecretKey::from_raw(hmac_sha256(key, purpose)).value();
+}
 
 }  // namespace
 
@@ -63,13 +65,21 @@ std::optional<WallMicros> session_end(std::string_view key, std::string_view ses
 }
 
 std::string seal_page_token(std::string_view key, std::string_view token, Rng& rng) {
-  return token.empty() ? std::string() : hex_encode(as_bytes(wrap(page_token_key(key), as_bytes(token), kPageTokenPurpose, rng)));
+  return token.empty() ? std::string() : seal_for_visitor(key, kPageTokenPurpose, token, rng);
 }
 
 std::optional<std::string> open_page_token(std::string_view key, std::string_view sealed) {
   if (sealed.empty()) return std::string();
-  auto token = unwrap(page_token_key(key), hex_decode(sealed).value_or(""), kPageTokenPurpose);
-  return token ? std::optional(*std::move(token)) : std::nullopt;
+  return open_from_visitor(key, kPageTokenPurpose, sealed);
+}
+
+std::string seal_for_visitor(std::string_view key, std::string_view purpose, std::string_view text, Rng& rng) {
+  return hex_encode(as_bytes(wrap(key_for(key, purpose), as_bytes(text), purpose, rng)));
+}
+
+std::optional<std::string> open_from_visitor(std::string_view key, std::string_view purpose, std::string_view sealed) {
+  auto text = unwrap(key_for(key, purpose), hex_decode(sealed).value_or(""), purpose);
+  return text ? std::optional(*std::move(text)) : std::nullopt;
 }
 
 std::string_view session_cookie(std::string_view header) {

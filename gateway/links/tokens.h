@@ -33,6 +33,10 @@ std::optional<WallMicros> session_end(std::string_view key, std::string_view ses
 std::string seal_page_token(std::string_view key, std::string_view token, Rng& rng);
 std::optional<std::string> open_page_token(std::string_view key, std::string_view sealed);
 
+// Encrypts what a visitor brings back later, and may neither read nor change.
+std::string seal_for_visitor(std::string_view key, std::string_view purpose, std::string_view text, Rng& rng);
+std::optional<std::string> open_from_visitor(std::string_view key, std::string_view purpose, std::string_view sealed);
+
 // The value of kSessionCookie in a Cookie header; empty if it is not there.
 std::string_view session_cookie(std::string_view header);
 

@@ -164,6 +164,12 @@ std::string Visit::base() const {
   return url.substr(path).append(kLinkPrefix).append(token);
 }
 
+task<Outcome<ByteView>> Visit::read_upload() {
+  const auto piece = co_await exchange.read_body();
+  if (!piece) co_return piece.error().code == Errc::invalid ? Failure(kBadVisit) : s3::to_s3(piece.error());
+  co_return *piece;
+}
+
 task<Outcome<std::string>> Visit::read_small_body() {
   auto body = co_await http::read_parsed_body(exchange, http::kUncountedBodyBytes);
   if (body) co_return *std::move(body);

@@ -52,6 +52,8 @@ class Visit final : public objects::HttpCall {
   std::string parameter(std::string_view name) const;
   // "/_s/TOKEN", behind the path of disk.url.
   std::string base() const;
+  // The next bytes of an upload; empty at its end.
+  task<Outcome<ByteView>> read_upload();
   // The body of a request that is no upload.
   task<Outcome<std::string>> read_small_body();
 

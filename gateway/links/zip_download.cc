@@ -76,6 +76,7 @@ task<Outcome<>> ZipDownload::add_children(const Item& folder) {
       co_return page.error();
     }
     for (const objects::Entry& child : page->entries) {
+      if (&folder == &items_.front() && !selected_.empty() && !selected_.contains(child.state().name())) continue;
       if (is_folder(child) || layer_.objects.allows(call_, "s3:GetObject", child.path(), &child.version())) {
         CO_CHECK(add(child, folder.entry.name + names.choose(child.state().name())));
       } else if (unreadable_ == Unreadable::fail) {
@@ -87,12 +88,18 @@ task<Outcome<>> ZipDownload::add_children(const Item& folder) {
   co_return Outcome<>();
 }
 
+void ZipDownload::select(std::string_view names) {
+  for (const std::string_view name : split(names, '/')) selected_.emplace(name);
+}
+
 task<Outcome<>> ZipDownload::prepare(objects::Entry folder, std::string top) {
   top_ = std::move(top);
   if (!is_folder(folder)) co_return Failure(s3::kInvalidArgument, "Only a folder can be downloaded as a zip.");
   CO_CHECK(add(folder, portable_name(name_of(call_, folder))));
+  CO_CHECK(co_await add_children(items_.front()));
+  if (items_.size() <= selected_.size()) co_return Failure(s3::kNoSuchKey, "A selected file or folder does not exist.");
   // The loop appends to `items_`, which keeps references valid, but not iterators.
-  std::size_t next = 0;
+  std::size_t next = 1;
   while (next < items_.size()) {
     const Item& item = items_[next++];
     if (item.entry.name.ends_with('/')) CO_CHECK(co_await add_children(item));

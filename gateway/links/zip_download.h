@@ -8,7 +8,9 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 
 #include "gateway/links/sender.h"
 #include "gateway/links/zip_writer.h"
@@ -46,6 +48,9 @@ class ZipDownload {
   ZipDownload& operator=(const ZipDownload&) = delete;
   ~ZipDownload() { budget_.give_back(taken_); }
 
+  // Limits the archive to some children of the folder, whose names are separated by slashes. If one is missing or unreadable,
+  // prepare() fails.
+  void select(std::string_view names);
   // Sends nothing. `top` is the id of a folder that `folder` must not leave; empty for the root. kZipTooLarge; SlowDown if the
   // budget is used up; kMovedMeanwhile.
   task<objects::Outcome<>> prepare(objects::Entry folder, std::string top);
@@ -72,7 +77,8 @@ class ZipDownload {
   objects::HttpCall& call_;
   const Unreadable unreadable_;
   std::string top_;
-  std::deque<Item> items_;  // the folder itself is the first; each folder precedes its children
+  std::set<std::string> selected_;  // empty: all
+  std::deque<Item> items_;          // the folder itself is the first; each folder precedes its children
   std::size_t name_bytes_ = 0, memory_ = 0, taken_ = 0;
   ZipWriter writer_;
   std::string pending_;    // the next bytes of the archive

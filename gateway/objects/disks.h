@@ -55,6 +55,7 @@ struct VisibleDisk {
   Role role = ROLE_NONE;                    // what the caller may do to the disk as a whole, as a member or by policies
   bool is_home = false;                     // the caller's
   std::string title;                        // its display name; may be empty
+  std::string whole_title;                  // that of the disk that a share is in
   std::shared_ptr<const SharePlace> share;  // nullptr: it is a whole disk
   bool is_member = false;                   // the caller is its owner or a member, or the root that made it
   std::uint64_t invited = 0;                // see Disks::invited()

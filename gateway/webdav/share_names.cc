@@ -14,6 +14,7 @@ namespace gabion::gateway::webdav {
 namespace {
 
 constexpr Duration kShareNamesAgeMax = std::chrono::seconds(10);
+constexpr std::size_t kListedTitleBytesMax = 160, kListedOwnerBytesMax = 80;
 
 // At most `most` bytes of whole characters, which Windows accepts in a name.
 std::string name_part(std::string_view text, std::size_t most) {
@@ -27,13 +28,17 @@ std::string name_part(std::string_view text, std::size_t most) {
 }
 
 std::string listed_share_name(const iam::TenantView* tenant, const objects::VisibleDisk& share) {
-  constexpr std::size_t kTitleBytesMax = 160, kOwnerBytesMax = 80;
   const std::string& home_of = share.record.home_of();
   const auto owner = tenant != nullptr && !home_of.empty() ? iam::find_person(*tenant, home_of) : std::nullopt;
   const std::string_view from = owner ? owner->shown() : objects::name_in_tenant(share.record.name());
   // With its label, a name never passes to another share.
-  return fmt::format("{} ({}, {})", name_part(share.title, kTitleBytesMax), name_part(from, kOwnerBytesMax),
+  return fmt::format("{} ({}, {})", name_part(share.title, kListedTitleBytesMax), name_part(from, kListedOwnerBytesMax),
                      share.name.substr(share.name.rfind('-') + 1));
+}
+
+std::string listed_disk_name(const objects::VisibleDisk& disk) {
+  if (disk.title.empty() || equals_ignoring_case(disk.title, disk.name)) return disk.name;
+  return fmt::format("{} ({})", name_part(disk.title, kListedTitleBytesMax), disk.name);
 }
 
 }  // namespace
@@ -45,8 +50,8 @@ std::vector<std::string> ShareNames::assign(const objects::Call& call, const std
   const TimePoint now = layer_.clock().now();
   Recent recent{now + kShareNamesAgeMax, {}};
   for (const objects::VisibleDisk& disk : disks) {
-    names.push_back(disk.share ? listed_share_name(tenant.get(), disk) : disk.name);
-    if (!disk.share) continue;
+    names.push_back(disk.share ? listed_share_name(tenant.get(), disk) : listed_disk_name(disk));
+    if (names.back() == disk.name) continue;
     Location& share = recent.shares[to_lower(names.back())];
     share.disk = disk.name;
     share.listed_as = names.back();

@@ -1,5 +1,5 @@
-// ShareNames gives the shares in a user's list of disks names for people, of the form "TITLE (OWNER, LABEL)". No disk can have
-// such a name, and a share's fixed name works as well. Thread-safe. All that it is given must outlive it.
+// ShareNames gives a user's list of disks names for people: "TITLE (NAME)" for a disk, and "TITLE (OWNER, LABEL)" for a share. No
+// disk can have such a name, and the fixed names work as well. Thread-safe. All that it is given must outlive it.
 #pragma once
 
 #include <map>
@@ -22,7 +22,7 @@ class ShareNames {
 
   // The name to list for each of the caller's disks.
   std::vector<std::string> assign(const objects::Call& call, const std::vector<objects::VisibleDisk>& disks);
-  // Replaces a listed name with the share's fixed one. Any other name stays. It authorizes nothing.
+  // Replaces a listed name with the fixed one. Any other name stays. It authorizes nothing.
   task<Outcome<Location>> resolve(const objects::Call& call, Location location);
 
  private:

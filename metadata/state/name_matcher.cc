@@ -91,7 +91,17 @@ bool NameMatcher::matches(std::string_view name) {
   fold_name(name, name_);
   if (!query_.empty() && name_.find(query_) != std::string::npos) return true;
   const auto fits = [&](const Pattern& pattern) { return pattern.matches(name_, is_folder); };
-  return !words_.empty() && std::ranges::all_of(words_, [&](const auto& word) { return std::ranges::any_of(word, fits); });
+  missing_.clear();
+  for (std::size_t word = 0; word < words_.size(); ++word) {
+    if (std::ranges::none_of(words_[word], fits)) missing_.push_back(word);
+  }
+  return !words_.empty() && missing_.empty();
+}
+
+bool NameMatcher::matches_rest(std::string_view folder_path) {
+  fold_name(folder_path, name_);
+  const auto fits = [&](const Pattern& pattern) { return pattern.extension.empty() && pattern.matches(name_, false); };
+  return std::ranges::all_of(missing_, [&](std::size_t word) { return std::ranges::any_of(words_[word], fits); });
 }
 
 }  // namespace gabion::metadata

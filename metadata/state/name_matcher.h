@@ -19,6 +19,10 @@ class NameMatcher {
 
   // The name of a folder ends with a slash.
   bool matches(std::string_view name);
+  // After matches() has failed: whether the name matched some of the words.
+  bool matched_partly() const { return missing_.size() < words_.size(); }
+  // Whether the folders of a path match the other words. A pattern for an extension or for folders applies only to the name.
+  bool matches_rest(std::string_view folder_path);
 
  private:
   struct Pattern {
@@ -32,6 +36,7 @@ class NameMatcher {
 
   std::string query_, name_;  // folded
   std::vector<std::vector<Pattern>> words_;
+  std::vector<std::size_t> missing_;  // the words that the last name did not match
 };
 
 }  // namespace gabion::metadata

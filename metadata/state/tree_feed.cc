@@ -69,6 +69,29 @@ class FeedReader {
     }
   }
 
+  Result<void> find_deleters() {
+    TRY(const JournalBounds bounds, journal_bounds(store_, disk_));
+    const auto rows = store_.iterate_backward(Table::journal, keys::journal(disk_, 0));
+    for (TreeEntry& item : *page_.mutable_entries()) {
+      // A folder's row has only the time of its deletion, which all changes of one command share.
+      const WallMicros time = item.has_marker() ? item.marker().modified_us() : item.version().entry().ended_us();
+      std::uint64_t sequence = item.marker().sequence();
+      if (!item.has_marker()) {
+        TRY(const TreePosition last, position_at(bounds, time));
+        sequence = last.number();
+      }
+      rows->seek(keys::journal(disk_, sequence + 1));
+      TRY_OK(rows->status());
+      if (!rows->valid()) continue;
+      JournalEntry entry;
+      TRY_OK(parse_row(rows->value(), entry));
+      if (item.has_marker() ? entry.node().node() == item.state().node() && entry.node().deleted() : entry.time_us() == time) {
+        item.set_deleted_by(entry.origin().author());
+      }
+    }
+    return {};
+  }
+
  private:
   bool is_full() const {
     return static_cast<std::uint32_t>(page_.changes_size()) >= std::clamp(request_.limit(), 1U, kTreePageMax) ||
@@ -148,9 +171,14 @@ class FeedReader {
     return rows->status();
   }
 
-  // A binary search: the times of the entries ascend, as far as the clocks of the nodes agree.
   Result<void> moment(const JournalBounds& bounds) {
     if (request_.time_us() < bounds.trimmed_at) return Error(Errc::not_found, "the journal does not reach back that far");
+    TRY(*page_.mutable_next(), position_at(bounds, request_.time_us()));
+    return {};
+  }
+
+  // A binary search: the times of the entries ascend, as far as the clocks of the nodes agree.
+  Result<TreePosition> position_at(const JournalBounds& bounds, WallMicros time) const {
     const auto rows = journal_rows();
     std::uint64_t low = bounds.trimmed;  // an entry that is not later
     WallMicros low_time = bounds.trimmed_at;
@@ -160,15 +188,14 @@ class FeedReader {
       TRY_OK(rows->status());
       JournalEntry entry;
       if (rows->valid()) TRY_OK(parse_row(rows->value(), entry));
-      if (rows->valid() && entry.sequence() <= high && entry.time_us() <= request_.time_us()) {
+      if (rows->valid() && entry.sequence() <= high && entry.time_us() <= time) {
         low = entry.sequence();
         low_time = entry.time_us();
       } else {
         high = middle - 1;
       }
     }
-    *page_.mutable_next() = feed_position(low, low_time);
-    return {};
+    return feed_position(low, low_time);
   }
 
   Result<void> activity() {
@@ -202,6 +229,10 @@ class FeedReader {
 
 Result<void> read_feed(const KvStore& store, const TreeRequest& request, const TreeEntry& top, TreePage& page) {
   return FeedReader(store, request, top, page).run();
+}
+
+Result<void> find_deleters(const KvStore& store, const TreeRequest& request, TreePage& page) {
+  return FeedReader(store, request, TreeEntry::default_instance(), page).find_deleters();
 }
 
 }  // namespace gabion::metadata::reads

@@ -25,4 +25,7 @@ Result<void> parse_row(std::string_view value, Message& out) {
 // TreeRequest.within, if there is one. `store` is a snapshot.
 Result<void> read_feed(const KvStore& store, const TreeRequest& request, const TreeEntry& top, TreePage& page);
 
+// Sets TreeEntry.deleted_by for the entries of a page of the trash.
+Result<void> find_deleters(const KvStore& store, const TreeRequest& request, TreePage& page);
+
 }  // namespace gabion::metadata::reads

@@ -43,6 +43,7 @@ class TreeReader {
   Result<TreePage> run() {
     if (!request_.within().empty()) TRY_OK(enter_top());
     TRY_OK(dispatch());
+    if (request_.read() == TREE_TRASH && !page_.entries().empty()) TRY_OK(find_deleters(*store_, request_, page_));
     return std::move(page_);
   }
 
@@ -353,7 +354,11 @@ class TreeReader {
   Result<void> search() {
     NameMatcher matcher(request_.text());
     return scan_disk([&](std::string_view key, KvIterator& rows) -> Result<void> {
-      if (!matcher.matches(tree::name_in(key))) return {};
+      if (!matcher.matches(tree::name_in(key))) {
+        if (!matcher.matched_partly()) return {};
+        TRY(const Folder* const parent, folder(tree::folder_in(key)));
+        if (!matcher.matches_rest(parent->path)) return {};
+      }
       Version row;
       TRY_OK(parse_row(rows.value(), row));
       return tree::is_live(row) ? describe(key, std::move(row), *page_.add_entries()) : Result<void>();

@@ -97,7 +97,9 @@ def tree_of(disk):
     for path in filter(entries.get, ("implied/", "implied/deep/")):  # they exist only through the file below
         del entries[path]["modified"], entries[path]["revision"]
     history = {path: disk.history(path) for path in entries if not path.endswith("/")}
-    return {"entries": entries, "history": history, "trash": disk.trash(), "members": disk.must("GET", "members")["members"]}
+    # Only the change feed knows who deleted an item, and a backup does not have it.
+    trash = [{name: value for name, value in entry.items() if not name.startswith("deleted_by")} for entry in disk.trash()]
+    return {"entries": entries, "history": history, "trash": trash, "members": disk.must("GET", "members")["members"]}
 
 
 def differences(got, want, where=""):

@@ -84,6 +84,7 @@ std::vector<VisibleDisk> describe_disks(const Backend& backend, const Call& call
     visible.name = disk.name();
     visible.share = disk.share;
     if (disk.members) visible.title = disk.share ? disk.share->title : disk.members->title();
+    if (disk.members) visible.whole_title = disk.members->title();
     visible.role = role_in(backend, call, disk);
     visible.is_home = !disk.share && disk.record.home_of() == call.identity->id;
     const bool is_roots = disk.record.maker().empty() && disk.record.home_of().empty();

@@ -176,7 +176,7 @@ def reading(_tenant, disk):
     check_equal(len(disk.pages("nodes", "nodes", limit=2)), 6, "nodes in pages")
     check_equal(len(disk.changes(cursor, limit=2, wait=0)[0]), 6, "changes in pages")
     check_equal(sorted(each["path"] for each in disk.search("note", limit=2)), list(files), "matches in pages")
-    for query in ({"path": "docs"}, {"node": folder["id"]}):
+    for query in ({"path": "docs"}, {"node": folder["id"]}, {"only": "docs"}):
         with zipfile.ZipFile(io.BytesIO(succeeds(disk.call("GET", "zip", **query)).body)) as archive:
             sizes = sorted(len(archive.read(name)) for name in archive.namelist() if not name.endswith("/"))
         check_equal(sizes, list(range(5)), "the files of a zip archive")
@@ -279,7 +279,8 @@ def links(_tenant, disk):
     tomorrow = (datetime.now(timezone.utc) + timedelta(days=1)).isoformat()
     bodies = [
         {"path": "file", "access": "download", "code": "open sesame", "expires": tomorrow, "max_downloads": 3},
-        {"node": disk.entry("inbox")["id"], "access": "upload", "expires": None, "max_bytes": 1000, "max_files": 2},
+        {"node": disk.entry("inbox")["id"], "access": "upload", "expires": None, "max_bytes": 1000, "max_files": 2,
+         "ask_name": True},
         {"path": "inbox", "access": "view"},
     ]
     made = [disk.must("POST", "links", body)["id"] for body in bodies]
