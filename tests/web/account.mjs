@@ -12,6 +12,12 @@ async function signIn(page, { user, password, tenant = "" }, code = "") {
   await page.getByLabel("User name").fill(user);
   await page.getByLabel("Password").fill(password);
   await page.getByLabel("Tenant").fill(tenant);
+  await page.keyboard.press("Enter");
+  if (!code) return;
+  await page.getByLabel("One-time code").fill("000000");
+  await page.keyboard.press("Enter");
+  await page.getByText("This code did not work").waitFor();
+  await inspect(page, "sign-in-code");
   await page.getByLabel("One-time code").fill(code);
   await page.keyboard.press("Enter");
 }
@@ -104,7 +110,7 @@ async function selfService() {
 
   await button(page.getByRole("row", { name: HOSTILE_NAMES[0] }), "Sign out").click();
   await button(dialog, "Sign out").click();
-  await page.getByText("No computer is signed in").waitFor();
+  await page.getByText("No device is connected").waitFor();
   await assert.rejects(client(device).disk("GET", "disks"), /403/);
   await button(page, "Remove").click();
   await button(dialog, "Remove").click();
@@ -125,7 +131,7 @@ async function passwordEndsDevices() {
   await page.getByLabel("Also sign out my devices").check();
   await inspect(page, "account-password");
   await changePassword(page, password, "Battery-staple-9", "Battery-staple-9");
-  await page.getByText("No computer is signed in").waitFor();
+  await page.getByText("No device is connected").waitFor();
   for (const device of devices) await assert.rejects(client(device).disk("GET", "disks"), /403/);
 }
 

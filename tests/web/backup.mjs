@@ -141,6 +141,7 @@ async function noPassphraseWithoutTls() {
   await page.getByLabel("User name").fill(given.root.access_key);
   await page.getByLabel("Password").fill(given.root.secret_key);
   await button(page, "Sign in").click();
+  await page.getByText("Backup and transfer").click();
   await page.getByRole("link", { name: "Backups" }).click();
   await button(page, "Add backup").click();
   await page.getByText("The passphrase would be sent unencrypted").waitFor();

@@ -16,6 +16,10 @@ async function change(path, operation) {
 async function uploadWhile(into, meanwhile) {
   await home.put({ [`${into}/`]: "" });
   const page = await open(alice, `/files?path=${into}`);
+  // Requests go side by side only once the line has proved fast.
+  await drop(page, localFiles({ first: randomBytes(5 << 20) }));
+  await see(page, "1 upload finished");
+  await change(`${into}/first`, { op: "delete" });
   const held = new Set();
   let release;
   const released = new Promise((resolve) => (release = resolve));

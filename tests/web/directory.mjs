@@ -14,12 +14,12 @@ async function submit(page, fields) {
 }
 
 /** The secrets in the dialog with this title, which is then closed. */
-async function takeSecrets(page, title, screenshot, done = "Done") {
+async function takeSecrets(page, title, screenshot) {
   const dialog = page.getByRole("dialog", { name: title, exact: true });
   await dialog.waitFor();
   await inspect(page, screenshot);
   const secrets = await dialog.locator("code").allTextContents();
-  await press(dialog, done);
+  await press(dialog, "Done");
   return secrets;
 }
 
@@ -49,9 +49,12 @@ async function employee() {
   await inspect(phone, "device-approval-phone");
   await phone.goto(`${given.console}/console/#/account`);
   await phone.getByText("Ann's laptop").waitFor();
-  await press(phone, "创建设备");
-  await submit(phone, { 名称: "手机" });
-  const [address, user, password] = await takeSecrets(phone, "请在应用中填写", "new-device-phone", "完成");
+  await phone.getByRole("main").getByRole("link", { name: "连接设备" }).click();
+  await phone.getByRole("link", { name: "Android" }).click();
+  await submit(phone, { 设备名称: "手机" });
+  await phone.getByText("密码只显示这一次").waitFor();
+  const [address, user, password] = await phone.locator(".facts code").allTextContents();
+  await phone.goto(`${given.console}/console/#/account`);
   const readHandbook = () =>
     fetch(`${address}team/handbook.txt`, {
       headers: { Authorization: `Basic ${btoa(`${user}:${password}`)}`, "User-Agent": "Files" },
@@ -74,8 +77,8 @@ async function employee() {
   await heading(phone, "登录");
   await press(page, "End all sessions");
   await press(page.getByRole("dialog"), "End all sessions");
-  await press(page, "Use a recovery code");
-  await submit(page, { "User name": "ann", Password: given.ann.password, "Recovery code": codes[3] });
+  await submit(page, { "User name": "ann", Password: given.ann.password });
+  await submit(page, { "One-time code": codes[3] });
   await page.getByText("9 recovery codes left").waitFor();
 
   execFileSync(given.ldapmodify[0], given.ldapmodify.slice(1), { input: `dn: ${given.ann.dn}\nchangetype: delete\n` });

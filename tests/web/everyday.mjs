@@ -270,13 +270,13 @@ async function sharedWithMe() {
 }
 
 async function searchesAgree() {
-  const names = ["a (1).pdf", "a.pdf.bak", "Café 😀.txt", "x+y[2].txt", "年度报告.doc", "pdf/"];
+  const names = ["a (1).pdf", "a.pdf.bak", "Café 😀.txt", "x+y[2].txt", "年度报告.doc", "pdf/", "pdf/notes.txt"];
   const [disk] = await teamDisk("names", carol);
   await disk.put(Object.fromEntries(names.map((name) => [name, ""])));
   await client(boss).s3("PUT", "plain");
   for (const name of names) await diskOf(boss, "plain").write(name, "");
   const page = await open(boss, "/buckets/plain");
-  for (const query of ["*.pdf", "CAFE ?.t", "(1)|y[", "年??告", "pdf */", "a*p*b", "pdf"]) {
+  for (const query of ["*.pdf", "CAFE ?.t", "(1)|y[", "年??告", "pdf */", "a*p*b", "notes pdf", "pdf"]) {
     const { entries } = await disk.call("GET", `search?q=${encodeURIComponent(query)}`);
     assert.ok(entries.length > 0, query);
     await go(page, `/buckets/plain?q=${encodeURIComponent(query)}`);

@@ -477,6 +477,7 @@ async function phoneInChinese() {
     "收藏",
     "分享链接",
     "回收站",
+    "连接设备",
   ]);
   await button(page, "语言").tap();
   await page.getByRole("menuitemradio", { name: "English" }).tap();

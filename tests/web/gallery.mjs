@@ -36,7 +36,6 @@ async function visitorOnPhone() {
   page.on("request", (request) => requested.push(request.url()));
   await page.getByLabel("Access code").fill("Tulip-42");
   await button(page, "Open").tap();
-  await button(page, "Show as a grid").tap();
   await seeThumbnails(page);
   await inspect(page, "gallery-phone-grid");
 
@@ -94,7 +93,6 @@ async function secondVisit() {
   await family.put({ "Cached/a.heic": await family.read("Holiday/2 sunset.heic") });
   const pages = [await open(alice, "/disks/family?path=Cached"), await open(null, await linkTo("Cached"))];
   for (const page of pages) {
-    await button(page, "Show as a grid").click();
     await showsWidth(entry(page, "a.heic"), 360);
     await eventually(() => fromNetwork(page), [true]);
     const tab = await page.context().newPage();
@@ -121,8 +119,9 @@ async function scaledInBrowser() {
 }
 
 async function postersAndDocuments() {
-  for (const page of [await open(alice, FOLDER), await open(null, await linkTo("Holiday", { access: "view" }))]) {
-    await button(page, "Show as a grid").click();
+  const member = await open(alice, FOLDER);
+  await button(member, "Show as a grid").click();
+  for (const page of [member, await open(null, await linkTo("Holiday", { access: "view" }))]) {
     await seeThumbnails(page);
     await showsWidth(entry(page, "3 waves.mov"), 360);
     await inspect(page, "gallery-grid");

@@ -80,6 +80,10 @@ async function health() {
   const page = await open(given.root, "/cluster", { dark: true });
   await see(page, "The cluster is healthy");
   await save(page.locator("body"), "health");
+  await page.emulateMedia({ colorScheme: "light" });
+  await go(page, "/setup");
+  await see(page, "Your own account");
+  await save(page.locator("body"), "first-steps");
 }
 
 await run(pictures, photos, health);

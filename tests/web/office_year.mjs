@@ -65,10 +65,12 @@ async function gusShares() {
   await eventually(() => marksOf(page, "Acme"), ["Shared", "Has a public link"]);
 
   await go(page, "/files?path=Clients/Acme/");
-  await eventually(() => marksOf(page, "offer.txt"), ["Shared through a folder above", "A folder above has a public link"]);
+  await entry(page, "offer.txt").waitFor();
+  await see(page.locator(".page-head"), "Has a public link");
+  assert.deepEqual(await marksOf(page, "offer.txt"), []);
   await page.waitForURL(/node=/);
   acmeAddress = page.url();
-  await entry(page, "offer.txt").locator(".mark").first().click();
+  await act(page, "offer.txt", "Share");
   await see(row(page, "sales"), /Through the folder Clients.*Ann Lee, Gus O'Brien.*not signed in yet/);
   await see(row(page, "View and download"), "Through the folder Acme");
   await inspectBoth(page, gus, "share", async (phone) => {
@@ -136,7 +138,8 @@ async function aCustomerSendsFiles() {
   await see(entry(page, "second.txt"), "New");
   await eventually(async () => (await home.call("GET", "node?path=Clients&marks=true")).marks, ["shared"]);
   await page.reload();
-  await eventually(() => marksOf(page, "second.txt"), ["Shared through a folder above"]);
+  await entry(page, "second.txt").waitFor();
+  assert.equal(await entry(page, "second.txt").locator(".marks").count(), 0);
   await choose(page, FOLDER_MENU, "Activity");
   await see(row(page, "order.txt"), "Added by a visitor of an upload link");
   await inspectBoth(page, gus, "activity", async (phone) => {

@@ -161,11 +161,16 @@ async function members() {
   await dialog(owner).getByLabel("Role", { exact: true }).selectOption("Reader");
   await button(owner, "Add member").click();
   await owner.getByLabel("Role of bob").waitFor();
+  await inspect(owner, "share-members");
+  await button(dialog(owner).locator("header"), "Close").click();
+  await choose(owner, "Actions for this folder", "Versions and trash settings");
   await dialog(owner).getByLabel("Days to keep").fill("90");
-  await dialog(owner).getByLabel("Days before").fill("");
+  await dialog(owner).getByLabel("every version").fill("");
   await button(owner, "Save").click();
   await eventually(() => team.call("GET", "settings"), { history_days: 90, min_history_days: null });
-  await inspect(owner, "share-members");
+  await inspect(owner, "retention");
+  await button(dialog(owner).locator("header"), "Close").click();
+  await choose(owner, "Actions for this folder", "Members");
 
   const page = await open(bob, "/disks");
   const offered = async () => {

@@ -21,7 +21,7 @@ import { client, eventually, given, HOSTILE_NAMES, inspect, open, run } from "./
 const { alice, boss, root } = given;
 const home = await homeOf(alice);
 const MIB = 1 << 20;
-const LARGE = randomBytes(17 * MIB); // three parts
+const LARGE = randomBytes(11 * MIB); // three parts
 
 const tray = (page) => page.getByRole("region", { name: "Uploads" });
 const openUploads = async (bucket) =>
@@ -35,9 +35,9 @@ async function openFolder(name) {
 /** Cuts the connection of the last part while `cut` is set, and records the parts that arrive. */
 async function unreliable(page) {
   const line = { cut: true, arrived: [] };
-  await page.route(/partNumber=3/, (route) => (line.cut ? route.abort("connectionreset") : route.continue()));
+  await page.route(/number=3/i, (route) => (line.cut ? route.abort("connectionreset") : route.continue()));
   page.on("response", (response) => {
-    const number = new URL(response.url()).searchParams.get("partNumber");
+    const number = /number=(\d+)/i.exec(response.url())?.[1];
     if (number && response.ok() && response.request().method() === "PUT") line.arrived.push(number);
   });
   return line;
@@ -48,7 +48,7 @@ async function firstMinute() {
   const odd = Object.fromEntries(HOSTILE_NAMES.map((name) => [`Trip/odd/${name}`, randomBytes(300_000)]));
   const files = localFiles({ ...small, ...odd, "Trip/nothing/": "", "Trip/empty": "", "Trip/film.bin": LARGE });
   for (const path of ["notes/7.txt", "film.bin"]) utimesSync(`${files[0]}/${path}`, 1e9, 1e9);
-  const page = await open(root);
+  const page = await open(root, "/files");
   await see(page, "Drag a folder here");
   await inspect(page, "upload-welcome");
   await drop(page, files);
@@ -73,7 +73,7 @@ async function cutOffAndResumed() {
   await eventually(() => line.arrived.sort(), ["1", "2"]);
   await see(tray(page), "trying again");
   await button(page, "Pause all").click();
-  await see(tray(page), "Paused · 16 MiB of 17 MiB");
+  await see(tray(page), "Paused · 10 MiB of 11 MiB");
   await inspect(page, "upload-paused");
 
   await page.reload();
@@ -88,6 +88,21 @@ async function cutOffAndResumed() {
   await page.reload();
   await entry(page, "big.bin").waitFor();
   assert.equal(await tray(page).count(), 0);
+}
+
+async function visitorResumes() {
+  await home.put({ "drop/": "" });
+  const files = localFiles({ "film.bin": LARGE });
+  const page = await open(null, (await home.call("POST", "links", { path: "drop", access: "upload", max_files: 1 })).url);
+  const line = await unreliable(page);
+  await drop(page, files);
+  await eventually(() => line.arrived.sort(), ["1", "2"]);
+  await page.reload();
+  line.cut = false;
+  await drop(page, files);
+  await see(tray(page), "1 upload finished");
+  assert.deepEqual(line.arrived, ["1", "2", "3"]);
+  assert.ok((await home.read("drop/film.bin")).equals(LARGE));
 }
 
 async function pausedAndCancelled() {
@@ -241,6 +256,7 @@ async function bucketAndRefusals() {
 await run(
   firstMinute,
   cutOffAndResumed,
+  visitorResumes,
   pausedAndCancelled,
   offline,
   serverAway,

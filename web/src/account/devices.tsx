@@ -1,10 +1,7 @@
 import { Plus } from "lucide";
 import { disk } from "../api/disk";
-import type { Server } from "../api/session";
 import type * as Disk from "../generated/disk";
-import { Button, Card, common, confirm, Copyable, formatDate, formatRelative, type Load, Loaded, Name, Table } from "../kit";
-import { openDialog } from "../kit";
-import { NewDevice } from "./new_device";
+import { Button, Card, common, confirm, formatDate, formatRelative, type Load, Loaded, Name, Table } from "../kit";
 import { t } from "./texts";
 
 type Listing = Disk.Operations["ListDevices"]["response"];
@@ -19,7 +16,7 @@ export async function revokeAllDevices(): Promise<void> {
   if (errors.length > 0) throw errors[0];
 }
 
-export function Devices({ server, list }: { server: Server; list: Load<Listing["devices"]> }) {
+export function Devices({ list }: { list: Load<Listing["devices"]> }) {
   const askToRevoke = (id: string, name: string) =>
     void confirm({
       title: t("revokeDevice", { name }),
@@ -28,20 +25,13 @@ export function Devices({ server, list }: { server: Server; list: Load<Listing["
       danger: true,
       action: () => disk("DELETE", "devices", { query: { id } }).finally(list.reload),
     });
-  const create = () => void openDialog((close) => <NewDevice server={server} onClose={close} />).then(list.reload);
-  const empty = (
-    <div class="stack tight">
-      <p>{t("noDevices")}</p>
-      <Copyable text={`gabion-sync login ${server.s3_url} --browser`} />
-    </div>
-  );
   return (
     <Card
       title={t("devices")}
       subtitle={t("devicesHint")}
       actions={
-        <Button icon={Plus} onClick={create}>
-          {t("createDevice")}
+        <Button icon={Plus} href="#/connect">
+          {t("connectDevice")}
         </Button>
       }
     >
@@ -51,7 +41,7 @@ export function Devices({ server, list }: { server: Server; list: Load<Listing["
             label={t("devices")}
             rows={devices}
             rowKey={({ id }) => id}
-            empty={empty}
+            empty={<p>{t("noDevices")}</p>}
             columns={[
               { title: common("name"), cell: ({ name }) => <Name>{name}</Name> },
               { title: t("added"), cell: ({ created }) => formatDate(created), optional: true },

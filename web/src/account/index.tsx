@@ -33,7 +33,7 @@ function Profile({ server, session, onChanged }: { server: Server; session: Sess
       <Facts
         facts={[
           [t("user"), <Name>{session.display_name ? `${session.display_name} (${session.user})` : session.user}</Name>],
-          [t("tenant"), session.tenant],
+          server.several_tenants && [t("tenant"), session.tenant],
           [t("method"), t(session.second_factor ? "passwordAndCode" : session.method)],
           [t("expires"), formatDateTime(session.expires)],
           [t("version"), server.version],
@@ -55,7 +55,7 @@ function Account({ server, session }: { server: Server; session: Session }) {
         {server.disks && <Storage />}
       </div>
       {(session.method === "password" || session.method === "ldap") && <SecondFactor session={session} />}
-      {hasDevices && <Devices server={server} list={devices} />}
+      {hasDevices && <Devices list={devices} />}
       {!session.root && <Sessions renewed={session.expires} />}
       {(deviceIds || !!devices.error) && (
         <AccessKeys key={deviceIds?.join()} user={session.root ? undefined : session.user} except={deviceIds} />

@@ -1,6 +1,5 @@
 import { Plus } from "lucide";
 import { useState } from "preact/hooks";
-import { encode } from "uqr";
 import { ApiError, encodeQuery } from "../api/http";
 import { iam, iamList } from "../api/iam";
 import type { Session } from "../api/session";
@@ -8,19 +7,9 @@ import { xmlText } from "../api/xml";
 import { Button, Card, common, confirm, Copyable, formatDateTime, FormDialog, openDialog, Table } from "../kit";
 import { TextField, toast, useLoad } from "../kit";
 import { isDenied, Permitted } from "./permitted";
+import { QrCode } from "./qr_code";
 import { createRecoveryCodes, RecoveryCodes } from "./recovery_codes";
 import { t } from "./texts";
-
-/** Black on white in both themes, as scanners expect. */
-function QrCode({ text }: { text: string }) {
-  const { size, data } = encode(text, { border: 4 });
-  const modules = data.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : ""))).join("");
-  return (
-    <svg class="account-qr" role="img" aria-label={t("qrCode")} viewBox={`0 0 ${size} ${size}`} shape-rendering="crispEdges">
-      <path d={modules} />
-    </svg>
-  );
-}
 
 interface EnrolmentProps {
   session: Session;
@@ -41,7 +30,7 @@ function Enrolment({ session, seed, enable, onClose }: EnrolmentProps) {
   return (
     <FormDialog title={t("addAuthenticator")} submit={t("turnOn")} onSubmit={submit} onClose={onClose}>
       <p>{t("scan")}</p>
-      <QrCode text={`otpauth://totp/Gabion:${account}?${encodeQuery({ secret: seed, issuer: "Gabion" })}`} />
+      <QrCode label={t("qrCode")} text={`otpauth://totp/Gabion:${account}?${encodeQuery({ secret: seed, issuer: "Gabion" })}`} />
       <Copyable text={seed} />
       <p>{t("twoCodes")}</p>
       <div class="columns narrow">

@@ -1,24 +1,19 @@
 import { sendJson } from "../api/http";
 import { loadSession } from "../api/session";
-import { Badge, Button, Card, common, confirm, formatRelative, Loaded, Table, useLoad } from "../kit";
+import { Badge, Button, Card, common, confirm, formatDateTime, formatRelative, Loaded, Table, useLoad } from "../kit";
 import { t } from "./texts";
+import { browserOf, systemOf } from "./user_agent";
 
 interface Listed {
   id: string;
   created: string;
+  expires: string;
   address: string;
   user_agent: string;
   current: boolean;
 }
 
-// In this order, as each also names those after it.
-const BROWSERS = { Edge: /Edg/, Firefox: /Firefox|FxiOS/, Chrome: /Chrome|CriOS/, Safari: /Safari/ };
-const SYSTEMS = { Android: /Android/, iOS: /iPhone|iPad/, Windows: /Windows/, macOS: /Mac OS/, Linux: /Linux/ };
-
-function browserName(agent: string): string {
-  const names = [BROWSERS, SYSTEMS].map((known) => Object.entries(known).find(([, pattern]) => pattern.test(agent))?.[0]);
-  return names.filter(Boolean).join(" · ") || t("unknownBrowser");
-}
+const browserName = (agent: string) => [browserOf(agent), systemOf(agent)].filter(Boolean).join(" · ") || t("unknownBrowser");
 
 /** `renewed` changes when this browser gets a new session. */
 export function Sessions({ renewed }: { renewed: string }) {
@@ -51,6 +46,7 @@ export function Sessions({ renewed }: { renewed: string }) {
                 ),
               },
               { title: t("signedIn"), cell: ({ created }) => formatRelative(created) },
+              { title: t("expires"), cell: ({ expires }) => formatDateTime(expires), optional: true },
               {
                 title: common("actions"),
                 kind: "actions",

@@ -15,10 +15,7 @@ export const t = defineTexts({
   version: ["Server version", "服务器版本"],
   changePassword: ["Change password", "修改密码"],
   passwordChanged: ["Password changed. Your other browsers are signed out.", "密码已修改，其他浏览器已退出登录。"],
-  notAllowed: [
-    "Your permissions do not include this. An administrator of your tenant can allow it.",
-    "你没有此项权限。可请租户管理员授予。",
-  ],
+  notAllowed: ["Your permissions do not include this. An administrator can allow it.", "你没有此项权限。可请管理员授予。"],
 
   storage: ["Storage", "存储空间"],
   usedOf: ["{used} of {quota}", "已用 {used}，共 {quota}"],
@@ -34,7 +31,7 @@ export const t = defineTexts({
     "What you added there. A manager or administrator can erase it, also from the trash.",
     "你在其中添加的内容。管理者或管理员可以将其彻底删除（包括回收站中的内容）。",
   ],
-  tenantQuota: ["Quota of the tenant", "租户配额"],
+  tenantQuota: ["Quota of all users", "所有用户的总配额"],
   sizesHint: ["Without earlier versions and the trash.", "不含历史版本和回收站。"],
   quotaHint: ["Quotas also count earlier versions and the trash.", "配额也包含历史版本和回收站。"],
   moreDisks: ["And {count} smaller disk.|And {count} smaller disks.", "另有 {count} 个较小的网盘。"],
@@ -104,20 +101,10 @@ export const t = defineTexts({
 
   devices: ["Devices", "设备"],
   devicesHint: ["Computers that sync your disks, and apps that use WebDAV.", "同步网盘的电脑，以及使用 WebDAV 的应用。"],
-  noDevices: ["No computer is signed in. Install the sync client, and run:", "还没有电脑登录。请安装同步客户端，然后运行："],
+  noDevices: ["No device is connected.", "还没有连接的设备。"],
   revoke: ["Sign out", "退出登录"],
   revokeDevice: ["Sign out {name}?", "让 {name} 退出登录？"],
   revokeDeviceHint: ["It stops syncing. The files on it stay there.", "该设备将停止同步，设备上的文件会保留。"],
-  createDevice: ["Create a device", "创建设备"],
-  createDeviceHint: [
-    "Gives a file manager or a phone app its own WebDAV password, which reaches only your disks.",
-    "为文件管理器或手机应用生成专用的 WebDAV 密码，它只能访问你的网盘。",
-  ],
-  davTitle: ["Enter this in the app", "请在应用中填写"],
-  davShownOnce: ["The password is shown only once.", "密码只显示这一次。"],
-  davOff: ["WebDAV is turned off by the server’s setting disk.webdav.", "服务器的 disk.webdav 设置已关闭 WebDAV。"],
-  davAddress: ["WebDAV address", "WebDAV 地址"],
-  davUser: ["User name", "用户名"],
 
   sessions: ["Sessions", "会话"],
   sessionsHint: ["The browsers in which you are signed in.", "你已登录的浏览器。"],
@@ -132,4 +119,5 @@ export const t = defineTexts({
     "Every browser is signed out, including this one. Devices and access keys keep working.",
     "所有浏览器（包括当前这个）都将退出登录。设备和访问密钥不受影响。",
   ],
+  connectDevice: ["Connect a device", "连接设备"],
 });

@@ -14,7 +14,14 @@ export class ApiError extends Error {
 /** Query parameters. Undefined ones are left out; an empty text gives a subresource such as `?versioning=`. */
 export type Query = Record<string, string | number | boolean | undefined>;
 
+/** Takes the place of fetch. */
+export type Transport = (
+  url: string,
+  init: { method: string; headers: Record<string, string>; body: string | Blob | null; signal: AbortSignal | null },
+) => Promise<Response>;
+
 export interface RequestOptions {
+  transport?: Transport | undefined;
   query?: Query | undefined;
   headers?: Record<string, string> | undefined;
   body?: string | Blob | undefined;
@@ -75,7 +82,7 @@ export async function send(method: string, path: string, options: RequestOptions
   const query = encodeQuery(options.query);
   let reply: Reply;
   try {
-    const response = await fetch(`/console/api/${path}${query && "?"}${query}`, {
+    const response = await (options.transport ?? fetch)(`/console/api/${path}${query && "?"}${query}`, {
       method,
       headers: { ...options.headers, "X-Gabion-Console": sessionKey() },
       body: options.body ?? null,
@@ -92,14 +99,15 @@ export async function send(method: string, path: string, options: RequestOptions
 }
 
 export interface JsonOptions {
+  transport?: Transport | undefined;
   query?: Query | undefined;
   body?: unknown;
   signal?: AbortSignal | undefined;
 }
 
-export async function sendJson<T>(method: string, path: string, { query, body, signal }: JsonOptions = {}): Promise<T> {
+export async function sendJson<T>(method: string, path: string, { body, ...options }: JsonOptions = {}): Promise<T> {
   const content = body === undefined ? {} : { body: JSON.stringify(body), headers: { "Content-Type": "application/json" } };
-  const { status, text } = await send(method, path, { query, signal, ...content });
+  const { status, text } = await send(method, path, { ...options, ...content });
   const result = JSON.parse(text) as T & { error?: { code?: unknown } };
   // A slow call begins a response with status 200, and reports a later failure in its body.
   if (result.error?.code !== undefined) throw errorIn(status, text);

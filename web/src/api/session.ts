@@ -1,6 +1,7 @@
 // Who is signed in, and what the server offers.
 import { signal } from "@preact/signals";
 
+import { type Brand, brand } from "../kit";
 import { onSessionChange, sendJson, sessionKey, storeSessionKey } from "./http";
 
 export interface Session {
@@ -25,6 +26,7 @@ export interface Session {
     change_password: boolean;
     create_disks?: boolean;
     hand_over?: boolean;
+    configure_web?: boolean;
   };
 }
 
@@ -46,17 +48,28 @@ export interface Server {
   insecure: boolean;
   /** The name of the OpenID Connect provider, if there is one. */
   openid?: string;
+  several_tenants: boolean;
+  admin_port: boolean;
+}
+
+export interface Organization extends Brand {
+  stay_signed_in: boolean;
+  /** Absent if the default applies. */
+  password_rule?: { length: number; lower_case: boolean; upper_case: boolean; numbers: boolean; symbols: boolean };
 }
 
 interface State {
   server: Server;
   session: Session | null;
+  organization?: Organization;
   key?: string;
 }
 
 /** Undefined until loadSession() has finished, and null while nobody is signed in. */
 export const session = signal<Session | null | undefined>(undefined);
 export const server = signal<Server | undefined>(undefined);
+/** The user's tenant. Before a sign-in, it is known only if the server has no other. */
+export const organization = signal<Organization | undefined>(undefined);
 
 async function exchange(method: string, path: string, body?: unknown): Promise<void> {
   const key = sessionKey();
@@ -64,6 +77,7 @@ async function exchange(method: string, path: string, body?: unknown): Promise<v
   if (method === "GET" && key !== sessionKey()) return exchange(method, path); // the answer is about a replaced session
   if (state.key !== undefined) storeSessionKey(state.key);
   server.value = state.server;
+  brand.value = organization.value = state.organization;
   session.value = state.session;
 }
 
@@ -72,7 +86,7 @@ export function loadSession(): Promise<void> {
 }
 
 export type Credentials =
-  | { tenant: string; user: string; password: string; code: string }
+  | { tenant: string; user: string; password: string; code: string; stay: boolean; ask_code: true }
   | { access_key: string; secret_key: string }
   | { openid_code: string; openid_secret: string };
 
@@ -94,6 +108,10 @@ export async function signOut(): Promise<void> {
 /** Ends the user's other sessions. */
 export function changePassword(oldPassword: string, newPassword: string): Promise<void> {
   return exchange("POST", "password", { old_password: oldPassword, new_password: newPassword });
+}
+
+export function changeOrganization(changes: Partial<Omit<Organization, "password_rule">>): Promise<void> {
+  return exchange("PUT", "organization", changes);
 }
 
 onSessionChange(() => {

@@ -20,8 +20,11 @@ import {
   Link,
   ListChecks,
   LockKeyhole,
+  MonitorSmartphone,
+  Palette,
   Receipt,
   Repeat,
+  Rocket,
   ScrollText,
   Search,
   Server as ServerIcon,
@@ -35,7 +38,7 @@ import {
 } from "lucide";
 import type { ComponentType } from "preact";
 import type { Server, Session } from "../api/session";
-import type { IconNode } from "../kit";
+import { type IconNode, storedChoice } from "../kit";
 import { t } from "./texts";
 
 export type AreaLoader = () => Promise<{ default: ComponentType }>;
@@ -50,13 +53,15 @@ export const AREAS = new Map<string, AreaLoader>([
   ["shared", loadFiles],
   ["disks", loadFiles],
   ["buckets", loadFiles],
-  ["trash", loadFiles],
+  ["trash", loadFinding],
   ["search", loadFinding],
   ["recent", loadFinding],
   ["favorites", loadFinding],
   ["edit", () => import("../editor/index")],
   ["links", () => import("../sharing/index")],
   ["account", () => import("../account/index")],
+  ["connect", () => import("../account/connect")],
+  ["setup", () => import("../setup/index")],
   ["tenant", () => import("../tenant/index")],
   ["cluster", () => import("../cluster/index")],
   ["backups", loadBackup],
@@ -76,26 +81,36 @@ export interface Section {
 
 const section = (title: string, items: (Item | false)[]): Section => ({ title, items: items.filter((item) => item !== false) });
 
-export function sectionsFor(server: Server, session: Session): Section[] {
+/** Whether root has finished or dismissed the first steps in this browser. */
+export const firstSteps = storedChoice("first-steps", ["open", "done"], "open");
+
+export interface Menus {
+  files: Item[];
+  administration: Section[];
+}
+
+export function menusFor(server: Server, session: Session): Menus {
   const gateway = server.s3_url !== "";
   const disks = gateway && server.disks;
   const buckets = gateway && (session.root || session.may.list_buckets);
   const users = gateway && (session.root || session.may.list_users);
   const usage = gateway && session.may.view_usage;
   const { operator } = session;
-  return [
-    section(t("files"), [
-      disks && ["files", t("myFiles"), Folder],
-      disks && ["shared", t("shared"), UsersRound],
-      disks && ["disks", t("disks"), HardDrive],
-      buckets && ["buckets", t("bucketFiles"), FolderSearch],
-      disks && ["search", t("search"), Search],
-      disks && ["recent", t("recent"), Clock],
-      disks && ["favorites", t("favorites"), Star],
-      disks && server.links && ["links", t("links"), Link],
-      disks && ["trash", t("trash"), Trash2],
-    ]),
+  const files: (Item | false)[] = [
+    disks && ["files", t("myFiles"), Folder],
+    disks && ["shared", t("shared"), UsersRound],
+    disks && ["disks", t("disks"), HardDrive],
+    buckets && ["buckets", t("bucketFiles"), FolderSearch],
+    disks && ["search", t("search"), Search],
+    disks && ["recent", t("recent"), Clock],
+    disks && ["favorites", t("favorites"), Star],
+    disks && server.links && ["links", t("links"), Link],
+    disks && ["trash", t("trash"), Trash2],
+    disks && !session.root && ["connect", t("connect"), MonitorSmartphone],
+  ];
+  const administration = [
     section(t("tenant"), [
+      gateway && session.root && ["setup", t("setup"), Rocket],
       buckets && ["tenant/buckets", t("buckets"), Cylinder],
       users && ["tenant/users", t("users"), User],
       users && ["tenant/groups", t("groups"), Users],
@@ -103,6 +118,7 @@ export function sectionsFor(server: Server, session: Session): Section[] {
       users && ["tenant/policies", t("policies"), ShieldCheck],
       usage && ["tenant/usage", t("usage"), ChartColumn],
       usage && ["tenant/bill", t("bill"), Receipt],
+      gateway && !!session.may.configure_web && ["tenant/organization", t("organization"), Palette],
     ]),
     section(t("cluster"), [
       operator && ["cluster", t("health"), HeartPulse],
@@ -125,4 +141,11 @@ export function sectionsFor(server: Server, session: Session): Section[] {
       operator && ["remotes", t("remotes"), Cloud],
     ]),
   ].filter(({ items }) => items.length > 0);
+  return { files: files.filter((item) => item !== false), administration };
+}
+
+export function startPage({ files, administration }: Menus, session: Session): string {
+  const first = administration[0]?.items[0]?.[0];
+  if (first === "setup" && session.tenant === "default" && firstSteps.value === "open") return first;
+  return files[0]?.[0] ?? first ?? "account";
 }

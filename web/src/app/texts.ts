@@ -41,7 +41,7 @@ export const t = defineTexts({
   tenantQuota: ["All users:", "所有用户："],
   stored: ["{used} used", "已用 {used}"],
 
-  tenant: ["Tenant", "租户"],
+  tenant: ["Organization", "单位"],
   buckets: ["Buckets", "存储桶"],
   users: ["Users", "用户"],
   groups: ["Groups", "用户组"],
@@ -70,4 +70,8 @@ export const t = defineTexts({
   edges: ["Edge caches", "边缘缓存"],
   remotes: ["Remotes", "远端"],
   newShares: ["Something new is shared with you", "有新的共享内容"],
+  administration: ["Administration", "管理"],
+  setup: ["First steps", "初始设置"],
+  connect: ["Connect a device", "连接设备"],
+  organization: ["Name and sign-in", "名称与登录"],
 });

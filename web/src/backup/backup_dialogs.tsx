@@ -1,4 +1,5 @@
 // The forms that add a backup, change it, and start work on its repository.
+import { useState } from "preact/hooks";
 import { commandLine } from "../cluster/action";
 import { post } from "../cluster/api";
 import type * as Admin from "../generated/admin";
@@ -27,10 +28,35 @@ function newPassphraseIn({ passphrase, repeated }: typeof NO_PASSPHRASE): string
   return passphrase;
 }
 
+const RETENTIONS = [
+  ["30d", "keepMonth"],
+  [DEFAULT_SETTINGS.keep, "keepYear"],
+  ["", "keepOther"],
+] as const;
+
+function RetentionField({ value, onChange }: { value: string; onChange: (keep: string) => void }) {
+  const [isOther, setOther] = useState(!RETENTIONS.some(([keep]) => keep === value));
+  const choose = (keep: string) => {
+    setOther(!keep);
+    if (keep) onChange(keep);
+  };
+  return (
+    <>
+      <Select
+        label={t("keepFor")}
+        options={RETENTIONS.map(([keep, text]) => [keep, t(text)])}
+        value={isOther ? "" : value}
+        onChange={choose}
+      />
+      {isOther && <TextField required label={t("keep")} hint={t("keepHint")} {...{ value, onChange }} />}
+    </>
+  );
+}
+
 function SettingsFields({ bind, lockable }: { bind: Bind<Settings>; lockable: boolean }) {
   return (
     <>
-      <TextField required label={t("keep")} hint={t("keepHint")} {...bind("keep")} />
+      <RetentionField {...bind("keep")} />
       {lockable && (
         <TextField required type="number" min={0} max={3650} label={t("lockDays")} hint={t("lockHint")} {...bind("lockDays")} />
       )}

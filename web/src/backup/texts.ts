@@ -380,4 +380,8 @@ export const t = defineTexts({
     "These are imported only on the command line, from the file of “mc admin cluster iam export”.",
     "这些内容只能通过命令行，从“mc admin cluster iam export”导出的文件中导入。",
   ],
+  keepFor: ["How far you can go back", "可恢复的时间范围"],
+  keepMonth: ["30 days", "30 天"],
+  keepYear: ["14 days, then 8 weekly and 12 monthly states", "14 天，另有 8 个每周和 12 个每月状态"],
+  keepOther: ["Another rule", "其他规则"],
 });

@@ -97,7 +97,7 @@ export class Actions {
       const { ShareDialog } = await import("../sharing/share_dialog");
       void openDialog((close) => <ShareDialog {...{ disk, item }} changed={this.shared} onClose={close} />);
     };
-    return { label: t("share"), icon: Share2, prominent: true, part: ".mark", run };
+    return { label: t("share"), icon: Share2, prominent: true, inViewer: true, part: ".mark", run };
   }
 
   private size(folder: Item): Action | undefined {
@@ -149,6 +149,7 @@ export class Actions {
         icon: Trash2,
         key: "Delete",
         prominent: true,
+        inViewer: true,
         danger: true,
         separated: true,
         run: () => this.remove(items),
@@ -166,6 +167,7 @@ export class Actions {
       this.activity(folder),
       this.rewind(folder),
       disk?.managed && { label: t("members"), icon: Users, separated: true, run: () => openMembers(disk, this.shared) },
+      disk?.managed && { label: t("retention"), icon: History, run: () => openRetention(disk) },
       disk?.managed && !disk.mine && { label: t("renameDisk"), icon: Pencil, run: () => renameDisk(disk) },
       disk && { label: t("trash"), icon: Trash2, run: () => navigate(href(["trash"], { disk: disk.name })) },
       disk?.mayLeave && { label: t("leave"), icon: LogOut, danger: true, separated: true, run: () => void leave(disk) },
@@ -199,4 +201,9 @@ function renameDisk(disk: DiskStore) {
 async function openMembers(disk: DiskStore, closed: () => void) {
   const { Members } = await import("../sharing/members");
   void openDialog((close) => <Members disk={disk} onClose={close} />).then(closed);
+}
+
+async function openRetention(disk: DiskStore) {
+  const { RetentionDialog } = await import("../sharing/retention");
+  void openDialog((close) => <RetentionDialog disk={disk} onClose={close} />);
 }

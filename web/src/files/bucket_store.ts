@@ -91,7 +91,7 @@ export class BucketStore implements Store {
   async *search(text: string, signal: AbortSignal): AsyncGenerator<Batch> {
     const matches = matcherFor(text);
     for await (const { items, more } of this.objects("", signal)) {
-      yield { items: items.filter(({ name, folder }) => matches(name, folder)), more };
+      yield { items: items.filter(matches), more };
     }
   }
 

@@ -1,5 +1,6 @@
 import { signal as observable } from "@preact/signals";
 import { disk as callDisk, ownChanges, sharesSeen } from "../api/disk";
+import { readDisk } from "../api/disk_reads";
 import { ApiError, type JsonOptions, type Query, sendJson } from "../api/http";
 import { session } from "../api/session";
 import type * as Disk from "../generated/disk";
@@ -13,6 +14,7 @@ import { t } from "./texts";
 // The first page is small, so that it appears at once.
 const FIRST_PAGE = 500;
 const LATER_PAGES = 5000;
+const OF_OVERVIEWS = ["links", "search", "trash"];
 const OPERATIONS_MAX = 1000;
 const QUERY_BYTES_MAX = 255;
 const WAIT_SECONDS = 25;
@@ -34,12 +36,6 @@ function itemOf(node: Disk.Node, path: string): Item {
 }
 
 export const entryItem = (entry: Disk.Entry) => itemOf(entry, entry.path);
-
-/** The API gives a child only its own marks. */
-function withInherited(item: Item, { marks = [] }: Item): Item {
-  const above = (["shared", "link"] as const).filter((mark) => marks.includes(mark) || marks.includes(`${mark}_above`));
-  return above.length > 0 ? { ...item, marks: [...(item.marks ?? []), ...above.map((mark) => `${mark}_above` as const)] } : item;
-}
 
 /** The homes of colleagues that were opened with a reason since the page was loaded, by session. */
 const inspected = observable<string[]>([]);
@@ -87,7 +83,7 @@ export class DiskStore implements Store {
 
   /** Whose home it is or is in; for a share of another disk, that disk. */
   get owner() {
-    return personIn(this.listed, "owner") ?? this.listed.from;
+    return personIn(this.listed, "owner") ?? this.listed.from_title ?? this.listed.from;
   }
 
   get mayLeave() {
@@ -136,13 +132,18 @@ export class DiskStore implements Store {
     return callDisk<T>(method, `${this.name}/${route}`, options).catch(rethrow);
   }
 
+  /** A listing that shares its request with those of other disks. */
+  read<T>(route: string, query: Query, signal: AbortSignal): Promise<T> {
+    return readDisk<T>(`${this.name}/${route}`, query, signal).catch(rethrow);
+  }
+
   async *pages<Page extends { next?: string }>(route: string, query: Query, signal: AbortSignal): AsyncGenerator<Page> {
     let page: string | undefined;
     do {
-      const body = await this.call<Page>("GET", route, {
-        query: { ...query, page, limit: page ? LATER_PAGES : FIRST_PAGE },
-        signal,
-      });
+      const paged: Query = { ...query, page, limit: page ? LATER_PAGES : FIRST_PAGE };
+      const body = await (OF_OVERVIEWS.includes(route)
+        ? this.read<Page>(route, paged, signal)
+        : this.call<Page>("GET", route, { query: paged, signal }));
       yield body;
       page = body.next;
     } while (page);
@@ -152,7 +153,7 @@ export class DiskStore implements Store {
     const query = id || !path ? { node: id ?? "root", marks } : { path, marks };
     for await (const page of this.pages<Disk.Operations["ListChildren"]["response"]>("children", query, signal)) {
       const folder = entryItem(page.folder);
-      const items = page.entries.map((entry) => withInherited(entryItem(entry), folder));
+      const items = page.entries.map(entryItem);
       yield { folder, items, more: !!page.next, unseen: page.unseen };
     }
   }
@@ -215,7 +216,7 @@ export class DiskStore implements Store {
         unseen.add(latest.filter((node) => isHere(node) && node.marks?.includes("new")).at(-1)?.content);
         yield {
           items: latest.filter(isHere).map((node) => ({
-            ...withInherited(itemOf(node, folder.path + node.name + (node.kind === "folder" ? "/" : "")), folder),
+            ...itemOf(node, folder.path + node.name + (node.kind === "folder" ? "/" : "")),
             seen: { cursor, changes: Math.max(changes, this.afterOwnChange?.changes ?? 0) },
           })),
           removed: latest.filter((node) => !isHere(node)).map((node) => node.id),
@@ -263,6 +264,7 @@ export class DiskStore implements Store {
         ...entryItem(one),
         modified: Date.parse(one.deleted_at),
         revision: one.deletion,
+        deletedBy: personIn(one, "deleted_by"),
       }));
       yield { items, more: !!page.next };
     }
@@ -274,11 +276,14 @@ export class DiskStore implements Store {
   }
 
   /** Returns the error of each operation, or undefined where it succeeded. */
-  async run(operations: Disk.Operation[], signal?: AbortSignal): Promise<unknown[]> {
+  async run(operations: Disk.Operation[], options?: JsonOptions): Promise<unknown[]> {
     const errors: unknown[] = [];
     for (let first = 0; first < operations.length; first += OPERATIONS_MAX) {
       const body = { operations: operations.slice(first, first + OPERATIONS_MAX) };
-      const { results } = await this.call<{ results: Partial<Disk.OperationError>[] }>("POST", "operations", { body, signal });
+      const { results } = await this.call<{ results: Partial<Disk.OperationError>[] }>("POST", "operations", {
+        ...options,
+        body,
+      });
       results.forEach(({ error }, index) => {
         // A folder's restore names the item that stays in the trash.
         const operation = body.operations[index]!;

@@ -2,8 +2,10 @@ import { encodeQuery, sessionKey } from "../api/http";
 import { presignOne } from "../api/s3";
 import { messageOf, toastError } from "../kit";
 import { type Content, startDownload, succeeded } from "../preview/content";
+import { hasCode } from "./errors";
 import type { Item, Store } from "./store";
 import { t } from "./texts";
+import { planZips } from "./zip_selection";
 
 // Long enough to watch a film, whose player keeps asking for ranges.
 const PREVIEW_SECONDS = 6 * 3600;
@@ -57,11 +59,22 @@ export function contentOf({ name: bucket, kind }: Store): Content & Required<Pic
   };
 }
 
+/** The browser makes one zip of it. What is too large for that comes from the server, which may need several. */
+async function downloadSelection(store: Store, items: Item[]) {
+  try {
+    await (await import("./zip")).downloadZipOf(store, items, contentOf(store));
+  } catch (error) {
+    if (store.kind !== "disk" || !hasCode(error, "ZipTooLarge")) throw error;
+    for (const { parent, only } of planZips(items))
+      start(await presignOne({ action: "zip", bucket: store.name, query: { node: parent, only } }));
+  }
+}
+
 /** One file as it is, and anything else as a zip. */
 export async function download(store: Store, items: Item[]): Promise<void> {
   const only = items.length === 1 ? items[0] : undefined;
   if (only && !only.folder) await contentOf(store).download(only);
   else if (only && store.kind === "disk")
     start(await presignOne({ action: "zip", bucket: store.name, query: { node: only.id } }));
-  else await (await import("./zip")).downloadZipOf(store, items, contentOf(store));
+  else await downloadSelection(store, items);
 }

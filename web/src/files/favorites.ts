@@ -13,8 +13,8 @@ const changes = signal(0);
 
 export const isFavorite = (store: Store, { id }: Item) => changes.value > 0 && !!known.get(store)?.has(id);
 
-export async function loadFavorites(disk: DiskStore, abort?: AbortSignal, marks?: true): Promise<Item[]> {
-  const { entries } = await disk.call<Disk.Favorites>("GET", "favorites", { query: { marks }, signal: abort });
+export async function loadFavorites(disk: DiskStore, abort = new AbortController().signal, marks?: true): Promise<Item[]> {
+  const { entries } = await disk.read<Disk.Favorites>("favorites", { marks }, abort);
   known.set(disk, new Set(entries.map(({ id }) => id)));
   changes.value++;
   return entries.map(entryItem);

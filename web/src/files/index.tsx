@@ -1,4 +1,4 @@
-// The routes files, shared[/NAME], disks[/NAME], buckets[/NAME] and trash.
+// The routes files, shared[/NAME], disks[/NAME] and buckets[/NAME].
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { server, session } from "../api/session";
 import { attempt, Failure, href, Loaded, Loading, navigate, Page, route, useLoad } from "../kit";
@@ -8,7 +8,6 @@ import { BucketStore } from "./bucket_store";
 import { type DiskStore, listDisks } from "./disk_store";
 import { Buckets, ClosedHome, Disks, SharedWithMe, Welcome } from "./places";
 import { t } from "./texts";
-import { Trash } from "./trash";
 import "./files.css";
 
 const loadDisks = async (signal?: AbortSignal) => (server.value?.disks ? listDisks(!!session.value?.root, signal) : []);
@@ -37,7 +36,6 @@ function Pages({ loaded }: { loaded: DiskStore[] }) {
   const isLost = disk ? disk.closed && !isColleagues : !bucket && (!!name || query.has("folder"));
   const isLooking = useRedirect(isLost ? ALL_NODES : [], reload);
 
-  if (area === "trash") return <Trash disks={disks.filter(({ closed }) => !closed)} />;
   if (isLooking || isColleagues) return <Loading />;
   if (disk?.closed) return <ClosedHome disk={disk} />;
   if (store) return <Browser key={store.name} {...{ store, disks }} />;

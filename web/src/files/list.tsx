@@ -21,13 +21,14 @@ import {
   storedChoice,
 } from "../kit";
 import type { Content } from "../preview/content";
-import { KindIcon, Thumbnail } from "../preview/thumbnail";
+import { kindOf } from "../preview/kinds";
+import { Thumbnail } from "../preview/thumbnail";
 import { ITEMS_MAX, type Listing, type Order, useSorted } from "./listing";
 import { Marks } from "./marks";
 import { AddressedPreview } from "./preview_address";
 import { useRowDragging } from "./row_dragging";
 import { useSelection } from "./selection";
-import { type Item, parentPath } from "./store";
+import { isSystemFile, type Item, parentPath } from "./store";
 import { t } from "./texts";
 import "./list.css";
 
@@ -36,6 +37,8 @@ export interface Action extends MenuItem {
   key?: string;
   /** Also a button above the list. */
   prominent?: boolean;
+  /** Also a button of the viewer. */
+  inViewer?: boolean;
   /** A selector for the part of a row that runs it when it is clicked. */
   part?: string;
 }
@@ -58,6 +61,8 @@ interface ListProps {
   content?: Content;
   /** Shows each item's folder below its name. */
   withPaths?: boolean;
+  /** Starts as a grid if most files are photos or videos. */
+  gallery?: boolean;
   isStarred?: (item: Item) => boolean;
   /** Who has it open. */
   holderOf?: (item: Item) => string | undefined;
@@ -73,7 +78,13 @@ const TILE_HEIGHT = 176;
 const TILE_WIDTH = 164;
 const ROWS_BEYOND_VIEW = 4;
 
-const view = storedChoice("view", ["list", "grid"], "list");
+const view = storedChoice("view", ["auto", "list", "grid"], "auto");
+const systemFiles = storedChoice("system-files", ["hidden", "shown"], "hidden");
+
+function isMostlyPhotos(items: Item[]): boolean {
+  const files = items.filter(({ folder }) => !folder);
+  return files.filter((file) => ["image", "video"].includes(kindOf(file))).length * 2 > files.length;
+}
 
 function useViewport() {
   const element = useRef<HTMLDivElement>(null);
@@ -94,6 +105,7 @@ type Selection = ReturnType<typeof useSelection>;
 
 interface RowsProps extends ListProps {
   items: Item[];
+  tiles: boolean;
   selection: Selection;
   header: ComponentChildren;
   openMenu: (at: Anchor) => void;
@@ -105,7 +117,7 @@ function Rows(props: RowsProps) {
   const id = useId();
   const { element, top, width, height } = useViewport();
   const dragging = useRowDragging(selection.selected, onMove, takesFiles);
-  const tiles = view.value === "grid";
+  const { tiles } = props;
   const columns = tiles ? Math.max(2, Math.floor(width / TILE_WIDTH)) : 1;
   const rowHeight = tiles ? TILE_HEIGHT : ROW_HEIGHT;
   const rowCount = Math.ceil(items.length / columns);
@@ -198,12 +210,13 @@ function Rows(props: RowsProps) {
           <input type="checkbox" tabIndex={-1} checked={selected} aria-label={t("select", { name: formatName(item.name) })} />
         </div>
         <div role={cell} class="title" title={formatName(item.name)}>
-          {tiles ? <Thumbnail {...{ item, content }} /> : <KindIcon item={item} />}
+          <Thumbnail {...{ item, content }} small={!tiles} />
           <span class="label">
             <Name>{item.name}</Name>
             {withPaths ? (
               <small class="muted">
                 {props.dateTitle && !tiles && <span class="on-phone">{formatDate(item.modified)} · </span>}
+                {item.deletedBy && `${t("deletedBy", { name: item.deletedBy })} · `}
                 {formatName(`${item.place ?? ""}/${parentPath(item.path)}`)}
               </small>
             ) : (
@@ -288,11 +301,12 @@ interface HeaderProps {
   order: Order;
   setOrder: (order: Order) => void;
   dateTitle: string;
+  grid: boolean;
   all: boolean;
   setAll: (all: boolean) => void;
 }
 
-function Header({ order, setOrder, dateTitle, all, setAll }: HeaderProps) {
+function Header({ order, setOrder, dateTitle, grid, all, setAll }: HeaderProps) {
   const column = (by: Order["by"], title: string, className: string) => {
     const current = order.by === by;
     return (
@@ -313,7 +327,7 @@ function Header({ order, setOrder, dateTitle, all, setAll }: HeaderProps) {
       <div role="columnheader" class="pick">
         <input type="checkbox" checked={all} aria-label={t("selectAll")} onChange={() => setAll(!all)} />
       </div>
-      {view.value === "grid" && (
+      {grid && (
         <div role="columnheader" class="sort-by muted">
           {t("sortBy")}
         </div>
@@ -333,16 +347,20 @@ export function FileList(props: ListProps) {
   const [order, setOrder] = useState<Order>({ by: dateTitle ? "modified" : "name", descending: !!dateTitle });
   const [menuAt, setMenuAt] = useState<Anchor | undefined>(undefined);
   const hadFocus = useRef(false);
-  const items = useSorted(listing.items, order);
+  const ordinary = useMemo(() => listing.items?.filter((item) => !isSystemFile(item)), [listing.items]);
+  const systemCount = (listing.items?.length ?? 0) - (ordinary?.length ?? 0);
+  const hides = systemFiles.value === "hidden";
+  const items = useSorted(hides ? ordinary : listing.items, order);
   const selection = useSelection(items, subject);
   const count = selection.selected.length;
   const offered = count > 0 ? actions(selection.selected).filter((one) => !!one) : [];
-  const grid = view.value === "grid";
+  const isGallery = useMemo(() => !!props.gallery && isMostlyPhotos(items), [items]);
+  const grid = view.value === "auto" ? isGallery : view.value === "grid";
   const summary = useMemo(() => items.reduce((sum, item) => sum + item.size, 0), [items]);
 
   const header = (
     <Header
-      {...{ order, setOrder }}
+      {...{ order, setOrder, grid }}
       dateTitle={dateTitle ?? t("modified")}
       all={count > 0 && count === items.length}
       setAll={selection.setAll}
@@ -383,18 +401,23 @@ export function FileList(props: ListProps) {
           <Failure error={listing.error} retry={listing.reload} />
         </div>
       ) : items.length > 0 ? (
-        <Rows key={subject} {...props} {...{ items, selection, header, hadFocus }} openMenu={setMenuAt} />
+        <Rows key={subject} {...props} {...{ items, selection, header, hadFocus }} tiles={grid} openMenu={setMenuAt} />
       ) : (
         <div class="blank">{listing.state === "loading" ? <Loading /> : empty}</div>
       )}
-      {items.length > 0 && (
+      {items.length + systemCount > 0 && (
         <footer class="muted small">
           {listing.state === "loading" && <span class="spinner" />}
           {listing.state === "cut" ? t("cut", { max: ITEMS_MAX }) : t("itemCount", { count: items.length })}
           {summary > 0 && ` · ${formatBytes(summary)}`}
+          {systemCount > 0 && (
+            <button type="button" onClick={() => (systemFiles.value = hides ? "shown" : "hidden")}>
+              {t(hides ? "showSystem" : "hideSystem", { count: systemCount })}
+            </button>
+          )}
         </footer>
       )}
-      {props.content && <AddressedPreview {...{ items, listing }} content={props.content} />}
+      {props.content && <AddressedPreview {...{ items, listing, actions }} content={props.content} />}
       {menuAt && offered.length > 0 && (
         <Popup label={common("actions")} items={offered} at={menuAt} onClose={() => setMenuAt(undefined)} />
       )}

@@ -40,14 +40,13 @@ function Places<S extends Store & { isNew?: boolean }>({ stores, icon, detail, e
   return (
     <div class="places">
       {stores.map((store) => (
-        <a key={store.name} class="card" href={store.href({ path: "" })}>
+        <a key={store.name} class="card" title={store.name} href={store.href({ path: "" })}>
           <Icon of={icon(store)} />
           <span class="grow">
             <strong>
               <Name>{store.title}</Name>
             </strong>
             {detail && <span class="muted small">{detail(store)}</span>}
-            {store.name !== store.title && <code class="muted small">{store.name}</code>}
           </span>
           {store.isNew && <Badge tone="info">{t("mark_new")}</Badge>}
         </a>

@@ -1,4 +1,5 @@
 // Search queries. The server matches the names of a disk. For a bucket the browser does, by the same rules.
+import { type Item, parentPath } from "./store";
 
 const endings = (extensions: string) => extensions.replace(/\w+/g, "*.$&").replaceAll(" ", "|");
 
@@ -32,14 +33,17 @@ function patternTest(pattern: string): Test {
     });
 }
 
-export function matcherFor(query: string): Test {
+/** Some words may match the folders above instead of the name, unless they ask for an extension or for folders. */
+export function matcherFor(query: string): (item: Item) => boolean {
   const whole = fold(query);
   const words = whole
     .split(" ")
     .map((word) => word.split("|").filter(Boolean).map(patternTest))
     .filter(({ length }) => length > 0);
-  return (name, folder) => {
+  return ({ name, folder, path }) => {
     const folded = fold(name);
-    return folded.includes(whole) || (words.length > 0 && words.every((word) => word.some((test) => test(folded, folder))));
+    if (folded.includes(whole)) return true;
+    const missing = words.filter((word) => !word.some((test) => test(folded, folder)));
+    return missing.length < words.length && missing.every((word) => word.some((test) => test(fold(parentPath(path)), false)));
   };
 }

@@ -28,6 +28,7 @@ export interface Item {
   version?: string;
   /** The title of its disk, in a list of several. */
   place?: string;
+  deletedBy?: string;
   marks?: Mark[];
 }
 
@@ -91,6 +92,9 @@ export interface Store {
 
 /** The editor of a single shared file can only overwrite it. */
 export const mayArrange = (store: Store) => store.writable && store.share?.folder !== false;
+
+/** Whether macOS or Windows keeps the file for itself, and hides it from its user. */
+export const isSystemFile = ({ name }: { name: string }) => /^(\._|\.DS_Store$|Thumbs\.db$)/i.test(name);
 
 export const baseName = (path: string) => path.replace(/\/$/, "").split("/").at(-1) ?? "";
 

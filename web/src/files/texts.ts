@@ -47,8 +47,8 @@ export const t = defineTexts({
   ],
   zipping: ["Preparing the zip. Keep this page open.", "正在打包，请不要关闭此页面。"],
   zipTooLarge: [
-    "A zip of a selection or from a bucket can have {max} files and {size}. Download less at once.",
-    "多选或存储桶的打包下载最多 {max} 个文件、{size}，请分批下载。",
+    "A zip from a bucket can have {max} files and {size}. Download less at once.",
+    "存储桶的打包下载最多 {max} 个文件、{size}，请分批下载。",
   ],
   share: ["Share", "分享"],
   rename: ["Rename", "重命名"],
@@ -194,8 +194,8 @@ export const t = defineTexts({
   diskNameHint: ["In any language.", "可以使用任何语言。"],
   renameDisk: ["Rename disk", "重命名网盘"],
   renameDiskHint: [
-    "Its address for WebDAV, S3 and synced folders stays the same.",
-    "WebDAV、S3 和同步文件夹使用的地址保持不变。",
+    "S3 and synced folders keep working. WebDAV lists the disk under the new name.",
+    "S3 和同步文件夹不受影响。WebDAV 会以新名称列出此网盘。",
   ],
   sharedWithMe: ["Shared with me", "与我共享"],
   sharedFrom: ["From {name} · {role}", "来自 {name} · {role}"],
@@ -263,4 +263,14 @@ export const t = defineTexts({
     "What is left of a partly restored folder is listed under Trash.",
     "已部分恢复的文件夹，其余内容列在“回收站”中。",
   ],
+  allDisks: ["All disks", "所有网盘"],
+  deletedBy: ["Deleted by {name}", "由 {name} 删除"],
+  retention: ["Versions and trash settings", "版本与回收站设置"],
+  showSystem: ["Show {count} system file|Show {count} system files", "显示 {count} 个系统文件"],
+  hideSystem: ["Hide system files", "隐藏系统文件"],
+  severalZips: [
+    "The selection comes in {count} zip files. Your browser may ask to allow that.",
+    "所选内容将分为 {count} 个压缩包下载，浏览器可能会请求许可。",
+  ],
+  chooseToEmpty: ["To empty a disk's trash, choose that disk.", "要清空回收站，请先选择网盘。"],
 });

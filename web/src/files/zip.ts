@@ -1,4 +1,5 @@
-// The server zips only a whole folder of a disk. Other zips are made here, and the browser holds them until they are saved.
+// Zips of a selection or from a bucket. The browser holds them until they are saved.
+import { ApiError } from "../api/http";
 import { formatBytes, toast } from "../kit";
 import type { Content } from "../preview/content";
 import { baseName, claimName, type Item, parentPath, type Store } from "./store";
@@ -8,7 +9,7 @@ import { ZipWriter } from "./zip_writer";
 const FILES_MAX = 10_000;
 const BYTES_MAX = 1 << 30;
 
-const tooLarge = () => new Error(t("zipTooLarge", { max: FILES_MAX, size: formatBytes(BYTES_MAX) }));
+const tooLarge = () => new ApiError(0, "ZipTooLarge", t("zipTooLarge", { max: FILES_MAX, size: formatBytes(BYTES_MAX) }));
 
 /** Keys may contain "..", and characters that Windows forbids. */
 const portable = (name: string) => name.replace(/[\p{Cc}\\/:*?"<>|]|[. ]$/gu, "_") || "_";

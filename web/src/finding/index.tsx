@@ -1,4 +1,4 @@
-// The routes search, recent and favorites, which cover the user's own disks and what is shared with the user.
+// The routes search, recent, favorites and trash, which cover the user's own disks and what is shared with the user.
 import { Clock, Search as SearchIcon, Star } from "lucide";
 import { session } from "../api/session";
 import { listDrafts } from "../editor/drafts";
@@ -8,9 +8,11 @@ import { loadFavorites } from "../files/favorites";
 import { NoResults, SearchField, searchQuery } from "../files/search_field";
 import { t as files } from "../files/texts";
 import { common, Empty, Loaded, Name, Notice, Page, route, useLoad } from "../kit";
-import { Collection, type Source, withFavorites } from "./collection";
+import { Collection, withFavorites } from "./collection";
+import { fromAll } from "./overview";
 import { recentFiles } from "./recent";
 import { t } from "./texts";
+import { Trash } from "./trash";
 
 interface Props {
   disks: DiskStore[];
@@ -18,9 +20,7 @@ interface Props {
 
 function Search({ disks }: Props) {
   const query = searchQuery();
-  const source: Source = async function* (disk, signal) {
-    if (query) for await (const { items } of disk.search(query, signal)) yield items;
-  };
+  const source = fromAll(query ? disks : [], (disk, signal) => disk.search(query, signal));
   const empty = query ? (
     <NoResults />
   ) : (
@@ -59,7 +59,7 @@ function Recent({ disks }: Props) {
       <Collection
         {...{ disks, empty }}
         subject="recent"
-        source={withFavorites(recentFiles)}
+        source={withFavorites(recentFiles(disks))}
         dateTitle={t("changed")}
         tools={<p class="muted">{t("recentHint")}</p>}
       />
@@ -68,7 +68,7 @@ function Recent({ disks }: Props) {
 }
 
 async function* favoritesOf(disk: DiskStore, signal: AbortSignal) {
-  yield await loadFavorites(disk, signal, true);
+  yield { items: await loadFavorites(disk, signal, true) };
 }
 
 function Favorites({ disks }: Props) {
@@ -82,7 +82,7 @@ function Favorites({ disks }: Props) {
       <Collection
         {...{ disks, empty }}
         subject="favorites"
-        source={favoritesOf}
+        source={fromAll(disks, favoritesOf)}
         tools={<p class="muted">{t("favoritesHint")}</p>}
       />
     </Page>
@@ -91,10 +91,9 @@ function Favorites({ disks }: Props) {
 
 export default function Finding() {
   const [area] = route.value.path;
-  const Shown = area === "search" ? Search : area === "recent" ? Recent : Favorites;
-  const loaded = useLoad(
-    async (signal) => (await listDisks(!!session.value?.root, signal)).filter((disk) => !disk.administered),
-    [],
-  );
-  return <Loaded of={loaded}>{(disks) => <Shown disks={disks} />}</Loaded>;
+  const Shown = area === "search" ? Search : area === "recent" ? Recent : area === "trash" ? Trash : Favorites;
+  const loaded = useLoad((signal) => listDisks(!!session.value?.root, signal), []);
+  // An administrator can delete in disks without being a member, and then looks for that in the trash.
+  const isCovered = (disk: DiskStore) => !(area === "trash" ? disk.closed : disk.administered);
+  return <Loaded of={loaded}>{(disks) => <Shown disks={disks.filter(isCovered)} />}</Loaded>;
 }

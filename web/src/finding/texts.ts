@@ -7,8 +7,8 @@ export const t = defineTexts({
   ],
   searchTitle: ["Find files and folders by name", "按名称查找文件和文件夹"],
   searchHint: [
-    "Type words in any order, or a pattern such as IMG_20??*.jpg.",
-    "输入多个关键词（顺序不限），或使用通配符，如 IMG_20??*.jpg。",
+    "Type words from the name and its folders, or a pattern such as IMG_20??*.jpg.",
+    "输入文件名及其所在文件夹中的关键词，或使用通配符，如 IMG_20??*.jpg。",
   ],
   recent: ["Recent", "最近"],
   recentHint: ["Files that were last added or changed", "最近添加或修改的文件"],

@@ -44,6 +44,7 @@ interface TextProps extends Bound<string> {
   autofocus?: boolean;
   autocomplete?: string;
   inputMode?: "numeric" | "decimal";
+  maxLength?: number;
   min?: number | string;
   max?: number | string;
   step?: number | "any";

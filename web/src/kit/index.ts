@@ -2,6 +2,7 @@ import "./base.css";
 import "./controls.css";
 import "./surfaces.css";
 
+export * from "./brand";
 export * from "./button";
 export * from "./dialog";
 export * from "./form";

@@ -1,6 +1,6 @@
 import { ChevronRight } from "lucide";
 import type { ComponentChildren } from "preact";
-import { useEffect } from "preact/hooks";
+import { useWindowTitle } from "./brand";
 import { CopyButton } from "./button";
 import { formatName } from "./format";
 import { Icon } from "./icon";
@@ -42,7 +42,7 @@ interface PageProps extends Children {
 
 /** The frame of every page. It sets the window's title, and stacks its children. */
 export function Page({ title, subtitle, breadcrumb, actions, fill, children }: PageProps) {
-  useEffect(() => void (document.title = `${formatName(title)} · Gabion`), [title]);
+  useWindowTitle(title);
   return (
     <div class={`page ${fill ? "fill" : ""}`}>
       <header class="page-head">

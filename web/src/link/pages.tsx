@@ -1,19 +1,32 @@
 // What a visitor sees of an open link: a folder, a file, or a place to drop files.
 import { CloudUpload, Download, Eye, FolderOpen } from "lucide";
-import { useEffect, useMemo } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { FileList } from "../files/list";
 import { useListing } from "../files/listing";
 import { openPreview } from "../files/preview_address";
 import { ancestorsOf, baseName, type Item, parentPath } from "../files/store";
-import { Button, Empty, formatBytes, formatDateTime, formatName, href, navigate, Page, route } from "../kit";
+import {
+  Button,
+  Empty,
+  Form,
+  formatBytes,
+  formatDateTime,
+  formatName,
+  href,
+  navigate,
+  Page,
+  route,
+  TextField,
+  toastError,
+} from "../kit";
 import { Preview } from "../preview/viewer";
 import { DropZone, pick, type Picked } from "../upload/picking";
 import { drained, enqueue } from "../upload/queue";
+import { linkTarget } from "./target";
 import { t } from "./texts";
-import { contentOf, type Info, itemOf, linkTarget, list } from "./visit";
+import { contentOf, downloadZip, type Info, itemOf, list } from "./visit";
 
-// Each is a download of its own.
-const DOWNLOADS_AT_ONCE = 10;
+const SENDER_LENGTH_MAX = 80;
 
 interface Props {
   info: Info;
@@ -43,11 +56,11 @@ export function SharedFolder({ info, reload }: Props) {
   const open = (item: Item) => (item.folder ? navigate(hrefOf(item.path)) : openPreview(item));
   const actions = (items: Item[]) => {
     const one = items.length === 1 ? items[0] : undefined;
-    const downloadAll = () => items.forEach((item) => download?.(item));
+    const whole = one ?? (listing.state === "complete" && items.length === listing.items?.length && folder);
+    const downloadAll = () => (whole ? download?.(whole) : downloadZip(items, reload));
     return [
       one && { label: t("open"), icon: Eye, prominent: true, run: () => open(one) },
-      download &&
-        items.length <= DOWNLOADS_AT_ONCE && { label: t("download"), icon: Download, prominent: true, run: downloadAll },
+      download && { label: t("download"), icon: Download, prominent: true, run: downloadAll },
     ];
   };
   const button = download && folder && (
@@ -65,6 +78,7 @@ export function SharedFolder({ info, reload }: Props) {
       <FileList
         {...{ listing, actions }}
         subject={path}
+        gallery={!content.counted}
         tools={<p class="muted">{terms(info)}</p>}
         onOpen={open}
         onUp={() => navigate(hrefOf(parentPath(path)))}
@@ -95,25 +109,49 @@ export function SharedFile({ info, reload }: Props) {
 
 export function Inbox({ info, reload }: Props) {
   useEffect(() => drained.subscribe((count) => count > 0 && reload()), []);
-  // A link takes only files, so those of a folder arrive without it.
-  const receive = (picked: Picked[]) =>
+  const [typed, setTyped] = useState("");
+  const [sender, setSender] = useState<string>();
+  const receive = (picked: Picked[]) => {
+    const files = picked.filter(({ path }) => !path.endsWith("/"));
+    if (files.length < picked.length) toastError(t("emptyFolders", { count: picked.length - files.length }));
     enqueue(
-      linkTarget,
-      picked.filter(({ path }) => !path.endsWith("/")).map((one) => ({ ...one, clash: "fail" })),
+      linkTarget(sender),
+      files.map((one) => ({ ...one, clash: "fail" })),
     );
-  const button = (
-    <Button kind="primary" onClick={() => pick("files", receive)}>
-      {t("chooseFiles")}
-    </Button>
+  };
+  const buttons = (
+    <>
+      <Button kind="primary" onClick={() => pick("files", receive)}>
+        {t("chooseFiles")}
+      </Button>
+      <Button onClick={() => pick("folder", receive)}>{t("chooseFolder")}</Button>
+    </>
   );
   return (
     <Page fill title={t("uploadTitle", { name: info.name })} subtitle={terms(info)}>
-      <div class="link-frame">
-        <Empty icon={CloudUpload} title={t("dropFiles")} action={button}>
-          {t("uploadHint")}
-        </Empty>
-      </div>
-      <DropZone name={info.name} onDrop={receive} />
+      {info.ask_name && !sender ? (
+        <div class="card link-gate">
+          <Form submit={t("continue")} disabled={!typed.trim()} onSubmit={() => setSender(typed.trim())}>
+            <TextField
+              required
+              autofocus
+              autocomplete="name"
+              maxLength={SENDER_LENGTH_MAX}
+              label={t("yourName")}
+              hint={t("yourNameHint")}
+              value={typed}
+              onChange={setTyped}
+            />
+          </Form>
+        </div>
+      ) : (
+        <div class="link-frame">
+          <Empty icon={CloudUpload} title={t("dropFiles")} action={buttons}>
+            {t("uploadHint")}
+          </Empty>
+          <DropZone name={info.name} onDrop={receive} />
+        </div>
+      )}
     </Page>
   );
 }

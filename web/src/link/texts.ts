@@ -22,8 +22,11 @@ export const t = defineTexts({
     "下载未能开始，链接可能已失效或已达到次数上限。",
   ],
   uploadTitle: ["Send files to {name}", "向 {name} 发送文件"],
-  dropFiles: ["Drag files here", "把文件拖到这里"],
-  uploadHint: ["Other visitors cannot see what you send.", "其他访客看不到你发送的内容。"],
+  dropFiles: ["Drag files or folders here", "把文件或文件夹拖到这里"],
+  uploadHint: [
+    "Other visitors cannot see what you send. If a large file is interrupted, choose it again to continue.",
+    "其他访客看不到你发送的内容。大文件上传中断后，重新选择即可续传。",
+  ],
   roomLeft: [
     "Room for {count} more file and {size}|Room for {count} more files and {size}",
     "还可上传 {count} 个文件、共 {size}",
@@ -38,4 +41,9 @@ export const t = defineTexts({
   DownloadLimitReached: ["This link has reached its limit of downloads.", "此链接的下载次数已用完。"],
   UploadLimitReached: ["This link has no room for the file.", "此链接的剩余额度不足以上传该文件。"],
   QuotaExceeded: ["The receiver has too little free space for this file.", "接收方的剩余空间不足以存放此文件。"],
+  chooseFolder: ["Choose a folder", "选择文件夹"],
+  yourName: ["Your name", "你的姓名"],
+  yourNameHint: ["It tells the receiver whose files these are.", "便于接收方知道文件来自谁。"],
+  emptyFolders: ["{count} empty folder was left out.|{count} empty folders were left out.", "已略过 {count} 个空文件夹。"],
+  continue: ["Continue", "继续"],
 });

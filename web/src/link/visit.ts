@@ -2,11 +2,10 @@
 import { ApiError, encodeQuery, errorIn, type Query } from "../api/http";
 import { hasCode } from "../files/errors";
 import { type Batch, type Item, parentPath } from "../files/store";
-import { toastError } from "../kit";
+import { planZips } from "../files/zip_selection";
+import { type Brand, brand, toastError } from "../kit";
 import { type Content, startDownload } from "../preview/content";
 import { kindOf } from "../preview/kinds";
-import type { Target } from "../upload/queue";
-import { put, retrying } from "../upload/transfer";
 import { t } from "./texts";
 
 interface Shared {
@@ -21,6 +20,10 @@ interface Shared {
 export interface Info extends Shared {
   access: "view" | "download" | "upload";
   sender?: string;
+  organization?: Brand;
+  /** The display name of a whole disk. */
+  title?: string;
+  ask_name?: true;
   expires?: string;
   downloads_left?: number;
   files_left?: number;
@@ -55,22 +58,25 @@ let session = unlocked?.session;
 const saveSession = () => history.replaceState(unlocked, "");
 addEventListener("hashchange", saveSession);
 
-const sessionHeader = () => (session ? { "X-Gabion-Link-Session": session } : undefined);
+export const sessionHeader = () => (session ? { "X-Gabion-Link-Session": session } : undefined);
 
-function rethrow(error: unknown): never {
+export function rethrow(error: unknown): never {
   const code = KNOWN_ERRORS.find((known) => hasCode(error, known));
   throw code ? new ApiError((error as ApiError).status, code, t(code)) : error;
 }
 
-function address(route: string, query?: Query): string {
+export function address(route: string, query?: Query): string {
   const search = encodeQuery(query);
   return `${base}/${route}${search && "?"}${search}`;
 }
 
 const checked = async (response: Response) => (response.ok ? response : rethrow(errorIn(response.status, await response.text())));
 
-async function call(url: string, init: Omit<RequestInit, "headers"> & { headers?: Record<string, string> } = {}) {
-  return checked(await fetch(url, { ...init, headers: { ...init.headers, ...sessionHeader() } }));
+export async function call(url: string, init: Omit<RequestInit, "headers"> & { headers?: Record<string, string> } = {}) {
+  const response = await fetch(url, { ...init, headers: { ...init.headers, ...sessionHeader() } }).catch((error: unknown) => {
+    throw init.signal?.aborted ? error : new ApiError(0, "NetworkError", "The server cannot be reached.");
+  });
+  return checked(response);
 }
 
 export async function unlock(code?: string): Promise<void> {
@@ -85,7 +91,8 @@ export async function loadInfo(): Promise<Info | "locked" | "dead"> {
   try {
     const info = (await (await call(address("info"))).json()) as Info;
     if (!session) await unlock();
-    return info;
+    brand.value = info.organization;
+    return { ...info, name: info.title ?? info.name };
   } catch (error) {
     if (hasCode(error, "CodeNeeded")) return "locked";
     if (hasCode(error, "NoSuchLink")) return "dead";
@@ -139,15 +146,9 @@ export function contentOf({ access, downloads_left }: Info, downloaded: () => vo
   };
 }
 
-export const linkTarget: Target = {
-  async send(upload, signal) {
-    const url = () => address("upload", { name: upload.file.name });
-    const onProgress = (bytes: number) => (upload.sent = bytes);
-    const attempt = () => put({ url, body: upload.file, headers: sessionHeader(), onProgress, signal });
-    await retrying([upload], signal, attempt).catch(async (error: unknown) => {
-      // A refused upload can also end in a broken connection. Only an unreachable server pauses the queue.
-      const isOffline = hasCode(error, "ConnectionFailed") && !(await fetch(address("info"), { signal }).catch(() => false));
-      rethrow(isOffline ? new ApiError(0, "NetworkError", "The server cannot be reached.") : error);
-    });
-  },
-};
+/** `items` are in one folder. */
+export function downloadZip(items: Item[], downloaded: () => void) {
+  for (const { parent: path, only } of planZips(items))
+    startDownload(address("zip", { path, only, session }), () => toastError(t("refused")));
+  setTimeout(downloaded, 1000);
+}

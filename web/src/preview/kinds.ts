@@ -1,4 +1,3 @@
-import { File, FileArchive, FileText, Film, Folder, Image, Music } from "lucide";
 import type { Item } from "../files/store";
 
 const EXTENSIONS = {
@@ -26,16 +25,3 @@ export const needsConversion = (item: Item) => ["avi", "heic", "heif", "mkv", "t
 export function kindOf({ name, folder }: Pick<Item, "name" | "folder">): Kind {
   return folder ? "folder" : (KINDS.get(extensionOf({ name })) ?? "other");
 }
-
-export const KIND_ICONS = {
-  folder: Folder,
-  image: Image,
-  video: Film,
-  audio: Music,
-  pdf: FileText,
-  office: FileText,
-  markdown: FileText,
-  text: FileText,
-  archive: FileArchive,
-  other: File,
-};

@@ -2,7 +2,7 @@ import { Download } from "lucide";
 import { hasCode } from "../files/errors";
 import { Button, Empty, messageOf } from "../kit";
 import type { Shown } from "./content";
-import { KIND_ICONS, kindOf } from "./kinds";
+import { iconOf } from "./icons";
 import { t } from "./texts";
 
 /** Whether the server has said that it makes no preview, so that trying again does not help. */
@@ -16,12 +16,8 @@ export function NoPreview({ item, content: { download }, cause }: Shown & { caus
     </Button>
   );
   return (
-    <Empty
-      icon={KIND_ICONS[kindOf(item)]}
-      title={t(item.size === 0 ? "emptyFile" : "noPreview")}
-      action={item.size > 0 && button}
-    >
-      {download && item.size > 0 && t("downloadInstead")} {!!cause && <span lang="en">{messageOf(cause)}</span>}
+    <Empty icon={iconOf(item)} title={t(item.size === 0 ? "emptyFile" : "noPreview")} action={item.size > 0 && button}>
+      {item.size > 0 && t(download ? "downloadInstead" : "askForDownload")} {!!cause && <span lang="en">{messageOf(cause)}</span>}
     </Empty>
   );
 }

@@ -33,4 +33,8 @@ export const t = defineTexts({
   "windows-1250": ["Central European (Windows-1250)", "中欧 (Windows-1250)"],
   "windows-1251": ["Cyrillic (Windows-1251)", "西里尔文 (Windows-1251)"],
   "koi8-r": ["Cyrillic (KOI8-R)", "西里尔文 (KOI8-R)"],
+  askForDownload: [
+    "This link is only for viewing. Ask the sender for one that allows downloads.",
+    "此链接仅可查看。请向分享者索取允许下载的链接。",
+  ],
 });

@@ -4,7 +4,8 @@ import type { Item } from "../files/store";
 import { Icon, useLoad } from "../kit";
 import { limiter, sleep } from "../kit/concurrency";
 import type { Content } from "./content";
-import { extensionOf, KIND_ICONS, kindOf, needsConversion } from "./kinds";
+import { iconOf, typeOf } from "./icons";
+import { extensionOf, kindOf, needsConversion } from "./kinds";
 import { fetchRendition, TILE_SIDE } from "./renditions";
 import { scaleDown } from "./scale_down";
 
@@ -25,9 +26,9 @@ async function loadTile(item: Item, content: Content, signal: AbortSignal): Prom
   }
 }
 
-async function makeThumbnail(key: string, item: Item, content: Content, signal: AbortSignal): Promise<string> {
+async function makeThumbnail(key: string, load: () => Promise<Blob>, signal: AbortSignal): Promise<string> {
   await sleep(100, signal); // tiles that only scroll by are not fetched
-  const thumbnail = await inTurn(() => loadTile(item, content, signal));
+  const thumbnail = await inTurn(load);
   const url = URL.createObjectURL(thumbnail);
   kept.set(key, url);
   for (const [oldKey, oldUrl] of kept) {
@@ -39,15 +40,20 @@ async function makeThumbnail(key: string, item: Item, content: Content, signal: 
 }
 
 export function KindIcon({ item }: { item: Pick<Item, "name" | "folder"> }) {
-  const kind = kindOf(item);
-  return <Icon of={KIND_ICONS[kind]} class={`kind-${kind}`} />;
+  return <Icon of={iconOf(item)} class={`kind-${typeOf(item)}`} />;
 }
 
 /** The thumbnail of a picture, video or PDF. Until it is ready, and for everything else, the icon. */
-export function Thumbnail({ item, content }: { item: Item; content?: Content }) {
+export function Thumbnail({ item, content, small }: { item: Item; content?: Content; small: boolean }) {
   const key = `${item.id} ${item.revision}`;
-  const wanted = content && !content.counted && item.size > 0 && ["image", "video", "pdf"].includes(kindOf(item));
-  const { data } = useLoad(async (signal) => wanted && (kept.get(key) ?? makeThumbnail(key, item, content, signal)), [key]);
+  const wanted = content && !content.counted && item.size > 0 && ["image", "video", !small && "pdf"].includes(kindOf(item));
+  // A small one is not worth the download of the whole picture.
+  const load = (from: Content, signal: AbortSignal) => () =>
+    small ? fetchRendition(item, from, { size: TILE_SIDE }, signal) : loadTile(item, from, signal);
+  const { data } = useLoad(
+    async (signal) => wanted && (kept.get(key) ?? makeThumbnail(key, load(content, signal), signal)),
+    [key, small],
+  );
   const url = data || (wanted && kept.get(key));
   return (
     <span class="thumbnail">

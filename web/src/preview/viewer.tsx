@@ -2,9 +2,10 @@ import { ChevronLeft, ChevronRight, Download, FilePen } from "lucide";
 import type { FunctionComponent } from "preact";
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import type { Item } from "../files/store";
-import { Button, common, Dialog, Empty, formatBytes, Loaded, Notice, Select, useLoad } from "../kit";
+import { Button, common, Dialog, Empty, formatBytes, Loaded, type MenuItem, Notice, Select, useLoad } from "../kit";
 import type { Shown } from "./content";
-import { type Kind, KIND_ICONS, kindOf } from "./kinds";
+import { iconOf } from "./icons";
+import { type Kind, kindOf } from "./kinds";
 import { CsvTable } from "./csv";
 import { PagedDocument } from "./document";
 import { isShownScaled, Picture, Sound, Video } from "./media";
@@ -75,9 +76,7 @@ function Body({ item, content }: Shown) {
       setAccepted(true);
       content.counted?.();
     };
-    return (
-      <Empty icon={KIND_ICONS[kind]} title={t("previewCounts")} action={<Button onClick={accept}>{t("showPreview")}</Button>} />
-    );
+    return <Empty icon={iconOf(item)} title={t("previewCounts")} action={<Button onClick={accept}>{t("showPreview")}</Button>} />;
   }
   const View = VIEWS[kind] ?? Text;
   return <View {...{ item, content }} />;
@@ -97,12 +96,14 @@ interface ViewerProps extends Shown {
   title?: string;
   /** The files to step through, including `item`. */
   files?: Item[];
+  /** Further buttons. */
+  commands?: MenuItem[];
   onStep?: (item: Item) => void;
   onClose: () => void;
 }
 
 /** A preview that fills the window. */
-export function Viewer({ item, title = item.name, files = [item], content, onStep, onClose }: ViewerProps) {
+export function Viewer({ item, title = item.name, files = [item], content, commands, onStep, onClose }: ViewerProps) {
   const { download } = content;
   const editor = content.editor?.(item);
   const index = files.indexOf(item);
@@ -116,6 +117,7 @@ export function Viewer({ item, title = item.name, files = [item], content, onSte
     const onKeyDown = ({ key, target, altKey, metaKey }: KeyboardEvent) => {
       // With Alt or Command, an arrow is the browser's Back or Forward.
       if (altKey || metaKey || target instanceof HTMLMediaElement || target instanceof HTMLSelectElement) return;
+      if (document.querySelector("dialog:not(.full):focus-within")) return;
       if (key === "ArrowLeft" || key === "ArrowRight") step(key === "ArrowLeft" ? -1 : 1);
     };
     addEventListener("keydown", onKeyDown);
@@ -128,6 +130,9 @@ export function Viewer({ item, title = item.name, files = [item], content, onSte
       {files.length > 1 && <span class="preview-position nowrap">{`${index + 1} / ${files.length}`}</span>}
       {files.length > 1 && <Button kind="quiet" icon={ChevronRight} label={t("next")} onClick={() => step(1)} />}
       {editor && <Button kind="quiet" icon={FilePen} label={common("edit")} href={editor} />}
+      {commands?.map(({ label, icon, run }) => (
+        <Button key={label} kind="quiet" {...{ icon, label }} onClick={run} />
+      ))}
       {download && <Button kind="quiet" icon={Download} label={t("download")} onClick={() => download(item)} />}
     </>
   );

@@ -1,4 +1,4 @@
-// The route links: the share links of one disk.
+// The route links: the share links of all disks, or of one.
 import { Link as LinkIcon, ShieldCheck } from "lucide";
 import { useState } from "preact/hooks";
 import { session } from "../api/session";
@@ -6,6 +6,7 @@ import { chosenDisk, DiskChoice } from "../files/disk_choice";
 import { type DiskStore, listDisks } from "../files/disk_store";
 import { personIn } from "../files/person";
 import { parentPath } from "../files/store";
+import { type DiskFailure, DiskFailures } from "../finding/overview";
 import type * as Disk from "../generated/disk";
 import {
   Badge,
@@ -34,10 +35,17 @@ const NoLinks = () => (
   </Empty>
 );
 
-async function listLinks(disk: DiskStore, signal: AbortSignal): Promise<Disk.Link[]> {
-  const links: Disk.Link[] = [];
-  for await (const page of disk.pages<{ links: Disk.Link[]; next?: string }>("links", {}, signal)) links.push(...page.links);
-  return links.sort((a, b) => b.created.localeCompare(a.created));
+type Row = Disk.Link & { disk: DiskStore };
+
+async function listLinks(disks: DiskStore[], signal: AbortSignal) {
+  const rows: Row[] = [];
+  const failures: DiskFailure[] = [];
+  const read = async (disk: DiskStore) => {
+    for await (const { links } of disk.pages<{ links: Disk.Link[]; next?: string }>("links", {}, signal))
+      rows.push(...links.map((link) => ({ ...link, disk })));
+  };
+  await Promise.all(disks.map((disk) => read(disk).catch((error: unknown) => failures.push([disk, error]))));
+  return { rows: rows.sort((a, b) => b.created.localeCompare(a.created)), failures };
 }
 
 function usage({ access, downloads, max_downloads, uploaded_files = 0, uploaded_bytes = 0 }: Disk.Link): string {
@@ -47,11 +55,11 @@ function usage({ access, downloads, max_downloads, uploaded_files = 0, uploaded_
 }
 
 /** The links are read again when `changes` does. */
-function LinksOf({ disk, changes }: { disk: DiskStore; changes: number }) {
-  const links = useLoad((signal) => listLinks(disk, signal), [disk, changes]);
-  const nameOf = (link: Disk.Link) => linkName(disk, link);
-  const subject = (link: Disk.Link) => {
-    const { path, kind } = link;
+function LinksOf({ disks, changes }: { disks: DiskStore[]; changes: number }) {
+  const links = useLoad((signal) => listLinks(disks, signal), [disks.length, disks[0], changes]);
+  const nameOf = (link: Row) => linkName(link.disk, link);
+  const subject = (link: Row) => {
+    const { disk, path, kind } = link;
     const name = <Name>{nameOf(link)}</Name>;
     return (
       <span class="link-subject">
@@ -70,26 +78,34 @@ function LinksOf({ disk, changes }: { disk: DiskStore; changes: number }) {
   const expiry = ({ expires }: Disk.Link) => (expires ? formatDateTime(expires) : common("never"));
   return (
     <Loaded of={links}>
-      {(rows) => (
-        <Table
-          label={t("links")}
-          rows={rows}
-          rowKey={({ id }) => id}
-          empty={<NoLinks />}
-          columns={[
-            { title: common("name"), cell: subject },
-            { title: t("state"), cell: linkState },
-            { title: t("allows"), cell: access, optional: true },
-            { title: t("used"), cell: usage, optional: true },
-            { title: t("expires"), cell: expiry, optional: true },
-            disk.managed && { title: t("creator"), cell: (link) => <Name>{personIn(link, "creator")!}</Name>, optional: true },
-            {
-              title: common("actions"),
-              kind: "actions",
-              cell: (link) => <LinkButtons {...{ disk, link }} changed={links.reload} />,
-            },
-          ]}
-        />
+      {({ rows, failures }) => (
+        <>
+          <DiskFailures failures={failures} />
+          <Table
+            label={t("links")}
+            rows={rows}
+            rowKey={({ id }) => id}
+            empty={<NoLinks />}
+            columns={[
+              { title: common("name"), cell: subject },
+              disks.length > 1 && { title: t("disk"), cell: ({ disk }) => <Name>{disk.title}</Name>, optional: true },
+              { title: t("state"), cell: linkState },
+              { title: t("allows"), cell: access, optional: true },
+              { title: t("used"), cell: usage, optional: true },
+              { title: t("expires"), cell: expiry, optional: true },
+              disks.some(({ managed }) => managed) && {
+                title: t("creator"),
+                cell: (link) => <Name>{personIn(link, "creator")!}</Name>,
+                optional: true,
+              },
+              {
+                title: common("actions"),
+                kind: "actions",
+                cell: (link) => <LinkButtons disk={link.disk} link={link} changed={links.reload} />,
+              },
+            ]}
+          />
+        </>
       )}
     </Loaded>
   );
@@ -119,7 +135,7 @@ export default function Links() {
   return (
     <Page title={t("links")} subtitle={t("linksHint")} actions={actions}>
       <Card>
-        <Loaded of={disks}>{() => (disk ? <LinksOf {...{ disk, changes }} /> : <NoLinks />)}</Loaded>
+        <Loaded of={disks}>{(all) => <LinksOf disks={disk ? [disk] : all} changes={changes} />}</Loaded>
       </Card>
     </Page>
   );

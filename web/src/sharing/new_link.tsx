@@ -103,6 +103,7 @@ function LinkForm({ disk, item, onClose, title, rules, reload }: Props & { title
   const [downloads, setDownloads] = useState("");
   const [files, setFiles] = useState("1000");
   const [bytes, setBytes] = useState("10 GiB");
+  const [askName, setAskName] = useState(false);
   const [created, setCreated] = useState<Created | undefined>(undefined);
   const takesUploads = item.folder && disk.writable && rules.uploads;
   const choices: Disk.Access[] = takesUploads ? ["download", "view", "upload"] : ["download", "view"];
@@ -119,7 +120,7 @@ function LinkForm({ disk, item, onClose, title, rules, reload }: Props & { title
       code,
       expires: days ? new Date(Date.now() + Number(days) * DAY_MS).toISOString() : null,
       ...(access === "download" && downloads && { max_downloads: Number(downloads) }),
-      ...(access === "upload" && { max_files: Number(files), max_bytes: parseLimit(bytes) }),
+      ...(access === "upload" && { max_files: Number(files), max_bytes: parseLimit(bytes), ask_name: askName || undefined }),
     };
     const link = await callDisk<Disk.NewLink>("POST", `${disk.name}/links`, { body }).catch((error: unknown) => {
       if (hasCode(error, "LinkNotAllowed")) reload();
@@ -183,6 +184,7 @@ function LinkForm({ disk, item, onClose, title, rules, reload }: Props & { title
           <TextField required label={t("maxBytes")} value={bytes} onChange={setBytes} />
         </div>
       )}
+      {access === "upload" && <Checkbox label={t("askName")} hint={t("askNameHint")} value={askName} onChange={setAskName} />}
       <Checkbox
         label={t("needCode")}
         hint={rules.code_required && t("codeRequiredHint")}

@@ -135,10 +135,10 @@ export const t = defineTexts({
   ],
   history: ["Days to keep deleted files and earlier versions", "已删除文件和历史版本的保留天数"],
   historyHint: ["Shortening it erases what is older.", "缩短后，更早的内容会被清除。"],
-  minimum: ["Days before earlier versions may give way", "历史版本的最短保护天数"],
+  minimum: ["Days for which every version is kept", "每个版本至少保留的天数"],
   minimumHint: [
-    "Older versions are thinned, and erased when the quota is full. Leave it empty to keep them all.",
-    "更早的版本会被精简，并在配额用尽时被清除。留空则全部保留。",
+    "After that, only some are kept, and a full quota erases those too. Leave it empty to keep them all.",
+    "此后只保留部分版本，配额用尽时这些版本也会被清除。留空则全部保留。",
   ],
   onlyHere: [
     "This link works only on this computer. The operator can set web.url to the address that others open.",
@@ -184,4 +184,7 @@ export const t = defineTexts({
   neverExpires: ["Never expires", "永久有效"],
   newLink: ["New public link", "新建公开链接"],
   copyAddress: ["Copy address for members", "复制供成员使用的地址"],
+  disk: ["Disk", "网盘"],
+  askName: ["Ask who is sending", "要求填写发送人"],
+  askNameHint: ["Each sender's files arrive in a folder of their own.", "每位发送人的文件会放入各自的文件夹。"],
 });

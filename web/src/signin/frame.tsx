@@ -1,11 +1,10 @@
 import type { ComponentChildren } from "preact";
-import { useEffect } from "preact/hooks";
-import { Logo, Preferences } from "../kit";
+import { Logo, Preferences, useWindowTitle } from "../kit";
 import "./signin.css";
 import { t } from "./texts";
 
 export function Frame({ title, children }: { title: string; children: ComponentChildren }) {
-  useEffect(() => void (document.title = `${title} · Gabion`), [title]);
+  useWindowTitle(title);
   return (
     <main class="signin">
       <div class="row">

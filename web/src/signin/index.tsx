@@ -1,7 +1,8 @@
 // What a browser shows until it has a usable session, and the pages that stand outside of the application.
 import { useEffect, useState } from "preact/hooks";
-import { type Server, server, session, signOut } from "../api/session";
-import { Button, Copyable, Form, Loading, messageOf, Notice, route, TextField } from "../kit";
+import { organization, type Server, server, session, signOut } from "../api/session";
+import { hasCode } from "../files/errors";
+import { Button, Checkbox, common, Copyable, Form, Loading, messageOf, Notice, route, TextField, useDraft } from "../kit";
 import { unsentCount } from "../upload/queue";
 import { DeviceApproval } from "./device";
 import { Frame } from "./frame";
@@ -11,44 +12,47 @@ import { PasswordForm } from "./password_form";
 import { t } from "./texts";
 import { Welcome } from "./welcome";
 
-function PasswordSignIn() {
-  const [tenant, setTenant] = useState(lastTenant);
-  const [user, setUser] = useState("");
-  const [password, setPassword] = useState("");
+function CodeStep({ submit, back }: { submit: (code: string) => Promise<void>; back: () => void }) {
   const [code, setCode] = useState("");
-  const [recovers, setRecovers] = useState(false);
+  useEffect(() => document.querySelector<HTMLElement>("[autocomplete=one-time-code]")?.focus(), []);
   return (
-    <Form submit={t("signIn")} onSubmit={() => signInWithPassword(tenant, user, password, code)}>
-      <TextField label={t("user")} autocomplete="username" required autofocus value={user} onChange={setUser} />
+    <Form submit={t("signIn")} onSubmit={() => submit(code)} buttons={<Button onClick={back}>{common("cancel")}</Button>}>
       <TextField
-        label={t("password")}
-        type="password"
-        autocomplete="current-password"
+        label={t("code")}
+        hint={t("orRecoveryCode")}
+        autocomplete="one-time-code"
         required
-        value={password}
-        onChange={setPassword}
+        value={code}
+        onChange={setCode}
       />
-      <div class="signin-pair">
-        <TextField label={t("tenant")} placeholder="default" value={tenant} onChange={setTenant} />
-        <TextField
-          label={t(recovers ? "recoveryCode" : "code")}
-          placeholder={recovers ? "xxxx-xxxx-…" : t("codeHint")}
-          autocomplete="one-time-code"
-          {...(!recovers && { inputMode: "numeric" })}
-          value={code}
-          onChange={setCode}
-        />
-      </div>
-      {!recovers && (
-        <button type="button" class="signin-link small" onClick={() => setRecovers(true)}>
-          {t("useRecoveryCode")}
-        </button>
-      )}
     </Form>
   );
 }
 
-function SignIn({ insecure, openid }: Server) {
+function PasswordSignIn({ several_tenants, admin_port }: Server) {
+  const [{ tenant, user, password, stay }, bind] = useDraft({ tenant: lastTenant(), user: "", password: "", stay: false });
+  const [needsCode, setNeedsCode] = useState(false);
+  const submit = (code: string) =>
+    signInWithPassword(several_tenants ? tenant : "", user, password, code, stay).catch((error: unknown) => {
+      if (!hasCode(error, "CodeNeeded")) throw error;
+      setNeedsCode(true);
+    });
+  if (needsCode) return <CodeStep submit={submit} back={() => setNeedsCode(false)} />;
+  return (
+    <>
+      <Form submit={t("signIn")} onSubmit={() => submit("")}>
+        <TextField label={t("user")} autocomplete="username" required autofocus {...bind("user")} />
+        <TextField label={t("password")} type="password" autocomplete="current-password" required {...bind("password")} />
+        {several_tenants && <TextField label={t("tenant")} hint={t("tenantHint")} {...bind("tenant")} />}
+        {organization.value?.stay_signed_in !== false && <Checkbox label={t("stay")} {...bind("stay")} />}
+      </Form>
+      {admin_port && <p class="muted small">{t("rootHint")}</p>}
+    </>
+  );
+}
+
+function SignIn(props: Server) {
+  const { insecure, openid } = props;
   const [returning, setReturning] = useState(isBackFromProvider);
   const [failure, setFailure] = useState<unknown>();
   useEffect(() => {
@@ -75,8 +79,7 @@ function SignIn({ insecure, openid }: Server) {
           <p class="signin-or muted small">{t("or")}</p>
         </>
       )}
-      <PasswordSignIn />
-      <p class="muted small">{t("rootHint")}</p>
+      <PasswordSignIn {...props} />
     </>
   );
 }

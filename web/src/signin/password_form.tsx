@@ -1,8 +1,9 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { revokeAllDevices } from "../account/devices";
-import { changePassword, server, session } from "../api/session";
+import { changePassword, organization, server, session } from "../api/session";
 import { Checkbox, Form, messageOf, TextField, toastError } from "../kit";
+import { passwordRule } from "./password";
 import { t } from "./texts";
 
 export function PasswordForm({ onDone, buttons }: { onDone?: () => void; buttons: ComponentChildren }) {
@@ -23,7 +24,14 @@ export function PasswordForm({ onDone, buttons }: { onDone?: () => void; buttons
       {/* Tells a password manager whose password it is. */}
       <input hidden readOnly autocomplete="username" value={session.value?.user} />
       <TextField {...secret} label={t("oldPassword")} autocomplete="current-password" autofocus value={old} onChange={setOld} />
-      <TextField {...secret} label={t("newPassword")} autocomplete="new-password" value={wanted} onChange={setWanted} />
+      <TextField
+        {...secret}
+        label={t("newPassword")}
+        hint={passwordRule(organization.value)}
+        autocomplete="new-password"
+        value={wanted}
+        onChange={setWanted}
+      />
       <TextField {...secret} label={t("repeatPassword")} autocomplete="new-password" value={again} onChange={setAgain} />
       {server.value?.disks && (
         <Checkbox label={t("endDevices")} hint={t("endDevicesHint")} value={endDevices} onChange={setEndDevices} />

@@ -6,15 +6,11 @@ export const t = defineTexts({
   password: ["Password", "密码"],
   tenant: ["Tenant", "租户"],
   code: ["One-time code", "动态验证码"],
-  codeHint: ["If you use one", "未启用则留空"],
   rootHint: [
-    "To sign in as root, enter the access key as the user name and the secret key as the password.",
-    "以 root 身份登录时，用户名填访问密钥 ID，密码填秘密访问密钥。",
+    "To sign in as root, enter the access key as the user name and the secret key as the password. Root's session lasts 12 hours.",
+    "以 root 身份登录时，用户名填访问密钥 ID，密码填秘密访问密钥。root 的会话有效期为 12 小时。",
   ],
-  failed: [
-    "Sign-in failed. Check the user name, password and tenant, and the code if you use one.",
-    "登录失败。请检查用户名、密码和租户；如已启用两步验证，还需输入验证码。",
-  ],
+  failed: ["Sign-in failed. Check what you have entered.", "登录失败，请检查输入的内容。"],
   tooMany: ["Too many attempts. Wait five minutes and try again.", "尝试次数过多。请五分钟后再试。"],
   withProvider: ["Continue with {name}", "使用 {name} 登录"],
   or: ["or", "或"],
@@ -70,8 +66,6 @@ export const t = defineTexts({
     "Your organization's directory cannot be reached. Try again later.",
     "暂时无法连接单位的目录服务，请稍后再试。",
   ],
-  useRecoveryCode: ["Use a recovery code", "使用恢复码"],
-  recoveryCode: ["Recovery code", "恢复码"],
   orRecoveryCode: ["From your authenticator app, or a recovery code.", "输入验证器应用中的验证码，或一个恢复码。"],
 
   welcome: ["Welcome", "欢迎"],
@@ -100,4 +94,19 @@ export const t = defineTexts({
   approved: ["The device is approved", "设备已获批准"],
   approvedHint: ["It finishes signing in by itself. You can close this page.", "设备会自动完成登录，你可以关闭此页面。"],
   toAccount: ["My account", "我的账户"],
+  wrongCode: [
+    "This code did not work. Try the next one. After five wrong codes, wait five minutes.",
+    "验证码无效，请尝试下一个。连续输错五次后需等待五分钟。",
+  ],
+  tenantHint: ["Your organization's short name. Leave it empty if you were given none.", "所在单位的简称。如未被告知，请留空。"],
+  stay: ["Stay signed in for 30 days", "30 天内保持登录"],
+  defaultRule: [
+    "At least 8 characters, with three of these: lower case, upper case, numbers, symbols.",
+    "至少 8 个字符，并包含小写字母、大写字母、数字、符号中的三类。",
+  ],
+  ruleLength: ["At least {length} characters", "至少 {length} 个字符"],
+  lower_case: ["a lower-case letter", "含小写字母"],
+  upper_case: ["an upper-case letter", "含大写字母"],
+  numbers: ["a number", "含数字"],
+  symbols: ["a symbol", "含符号"],
 });

@@ -1,9 +1,10 @@
 // The page of an invitation or a password reset.
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { ApiError, sendJson } from "../api/http";
-import { Button, Facts, Form, Loaded, Name, navigate, Notice, TextField, useDraft, useLoad } from "../kit";
+import { type Organization, organization } from "../api/session";
+import { brand, Button, Facts, Form, Loaded, Name, navigate, Notice, TextField, useDraft, useLoad } from "../kit";
 import { Frame } from "./frame";
-import { signInWithPassword } from "./password";
+import { passwordRule, signInWithPassword } from "./password";
 import { t } from "./texts";
 
 interface Owner {
@@ -11,12 +12,17 @@ interface Owner {
   user: string;
   reset: boolean;
   second_factor: boolean;
+  organization?: Organization;
 }
 
 function ChoosePassword({ token, owner }: { token: string; owner: Owner }) {
   const [{ password, again, code }, bind] = useDraft({ password: "", again: "", code: "" });
   // The link is used up then. After a wrong code, only the sign-in is repeated.
   const [isSet, setIsSet] = useState(false);
+  useEffect(() => {
+    brand.value = owner.organization;
+    return () => void (brand.value = organization.value);
+  }, []);
   const submit = async () => {
     if (password !== again) throw new Error(t("passwordsDiffer"));
     if (!isSet) await sendJson("POST", "password-link/redeem", { body: { token, password } });
@@ -30,7 +36,7 @@ function ChoosePassword({ token, owner }: { token: string; owner: Owner }) {
       <p class="muted">{t(isSet ? "passwordSet" : "welcomeHint")}</p>
       <Facts facts={[[t("user"), <Name>{owner.user}</Name>], owner.tenant !== "default" && [t("tenant"), owner.tenant]]} />
       <input hidden readOnly autocomplete="username" value={owner.user} />
-      <TextField {...secret} label={t("newPassword")} autofocus {...bind("password")} />
+      <TextField {...secret} label={t("newPassword")} hint={passwordRule(owner.organization)} autofocus {...bind("password")} />
       <TextField {...secret} label={t("repeatPassword")} {...bind("again")} />
       {owner.second_factor && (
         <TextField label={t("code")} hint={t("orRecoveryCode")} autocomplete="one-time-code" required {...bind("code")} />

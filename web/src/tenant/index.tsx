@@ -7,6 +7,7 @@ import { GroupList, GroupPage } from "./identity/groups";
 import { PolicyList, PolicyPage } from "./identity/policies";
 import { RoleList, RolePage } from "./identity/roles";
 import { UserList, UserPage } from "./identity/users";
+import { OrganizationPage } from "./organization";
 import { BillPage } from "./usage/bill";
 import { UsagePage } from "./usage/usage";
 import "./tenant.css";
@@ -19,6 +20,7 @@ const PARTS = new Map<string, [all: ComponentType, one?: ComponentType<{ name: s
   ["policies", [PolicyList, PolicyPage]],
   ["usage", [UsagePage]],
   ["bill", [BillPage]],
+  ["organization", [OrganizationPage]],
 ]);
 
 export default function Tenant() {

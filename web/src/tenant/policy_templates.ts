@@ -20,9 +20,11 @@ function keysIn(folder: string): string {
 function access({ bucket, folder }: Inputs, actions: string[], who: object = {}): object[] {
   const keys = keysIn(folder);
   const within = keys === "*" ? {} : { Condition: { StringLike: { "s3:prefix": keys } } };
+  const ofBucket = ["s3:GetBucketLocation", ...(actions === WRITE && keys === "*" ? ["s3:ListBucketMultipartUploads"] : [])];
   return [
     { Effect: "Allow", ...who, Action: "s3:ListBucket", Resource: bucketArn(bucket), ...within },
     { Effect: "Allow", ...who, Action: actions, Resource: `${bucketArn(bucket)}/${keys}` },
+    { Effect: "Allow", ...who, Action: ofBucket, Resource: bucketArn(bucket) },
   ];
 }
 

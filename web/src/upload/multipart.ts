@@ -1,113 +1,92 @@
-// Uploads a large file in parts. The server's list of parts decides what is still missing.
-import { presignOne, s3, s3Xml } from "../api/s3";
-import { escapeXml, xmlAll, xmlText } from "../api/xml";
+// Uploads a large file in parts, for members and visitors. The server's list of parts decides what is still missing.
 import { hasCode } from "../files/errors";
-import { baseName } from "../files/store";
 import { formatBytes } from "../kit";
 import { inParallel } from "../kit/concurrency";
-import type { Place } from "./folders";
 import type { Upload } from "./queue";
 import { t } from "./texts";
-import { put, retrying } from "./transfer";
+import { type Put, retrying } from "./transfer";
 import { fingerprintOf, forget, remember, type Unfinished, unfinished } from "./unfinished";
 
-export const PART_BYTES = 8 << 20;
+/** The least that S3 allows. */
+export const PART_BYTES = 5 << 20;
+const FORMER_PART_BYTES = 8 << 20;
 const PARTS_MAX = 10_000;
 const OBJECT_BYTES_MAX = 5 * 2 ** 40;
 const PARTS_AT_ONCE = 4;
+
+/** The requests of one upload. Each is repeated after a failure that may pass. */
+export interface PartsApi {
+  /** Which of the earlier uploads of the same content go to the same place. */
+  find(records: Unfinished[]): Promise<Unfinished | undefined> | Unfinished | undefined;
+  /** Must not be aborted by a signal, as the upload's id would be lost. */
+  begin(): Promise<Omit<Unfinished, "fingerprint">>;
+  /** The ETags by part number. */
+  list(record: Unfinished): Promise<Map<number, string>>;
+  /** Returns the ETag. */
+  send(record: Unfinished, number: number, part: Omit<Put, "url">): Promise<string>;
+  complete(record: Unfinished, etags: string[]): Promise<unknown>;
+}
+
+export const partBytesFor = ({ size }: File, unit = PART_BYTES) => Math.ceil(size / PARTS_MAX / unit) * unit;
 
 const begun = new WeakMap<Upload, Unfinished>();
 
 export const continues = (upload: Upload, { key, uploadId }: Unfinished) =>
   upload.path === key || begun.get(upload)?.uploadId === uploadId;
 
-export async function abortMultipart(record: Unfinished): Promise<void> {
-  forget(record);
-  await s3("DELETE", record.bucket, { key: record.key, query: { uploadId: record.uploadId } });
-}
-
-export async function discardParts(upload: Upload): Promise<void> {
+/** Makes the `discard` of a Target. */
+export const discardWith = (abort: (record: Unfinished) => Promise<unknown>) => async (upload: Upload) => {
   const record = begun.get(upload);
-  if (record) await abortMultipart(record);
-}
-
-/** The ETags by part number. */
-async function listParts({ bucket, key, uploadId }: Unfinished, signal: AbortSignal): Promise<Map<number, string>> {
-  const parts = new Map<number, string>();
-  for (let marker = "0"; ;) {
-    const page = await s3Xml("GET", bucket, { key, query: { uploadId, "part-number-marker": marker }, signal });
-    for (const part of xmlAll(page, "Part")) parts.set(Number(xmlText(part, "PartNumber")), xmlText(part, "ETag"));
-    if (xmlText(page, "IsTruncated") !== "true") return parts;
-    marker = xmlText(page, "NextPartNumberMarker");
-  }
-}
-
-interface Destination {
-  bucket: string;
-  /** Of the object. */
-  headers: Record<string, string>;
-  /** Headers for the completion. */
-  conditions: (place: Place) => Record<string, string>;
-  /** Calls `use` with the file's present place, and again after a failure that may pass. */
-  atPlace: <T>(use: (place: Place) => Promise<T>) => Promise<T>;
-}
+  begun.delete(upload);
+  if (record) await abort(record);
+};
 
 /** Continues an earlier upload of the same file if the server still has it. */
-async function open(upload: Upload, { bucket, headers }: Destination, { key, parent }: Place, signal: AbortSignal) {
+async function open(upload: Upload, api: PartsApi) {
   const fingerprint = await fingerprintOf(upload.file);
-  const isHere = (one: Unfinished) =>
-    one.parent ? one.parent === parent && baseName(one.key) === baseName(key) : one.key === key;
-  const earlier = unfinished.value.find((one) => one.bucket === bucket && isHere(one) && one.fingerprint === fingerprint);
+  const earlier = begun.get(upload) ?? (await api.find(unfinished.value.filter((one) => one.fingerprint === fingerprint)));
   if (earlier) {
     begun.set(upload, earlier);
     try {
-      return { record: earlier, parts: await listParts(earlier, signal) };
+      return { record: earlier, parts: await api.list(earlier) };
     } catch (error) {
-      if (!hasCode(error, "NoSuchUpload", "AccessDenied")) throw error;
+      if (!hasCode(error, "NoSuchUpload", "AccessDenied", "NotPermitted")) throw error;
       forget(earlier);
     }
   }
-  // Not aborted by the signal, as the upload's id would be lost.
-  const uploadId = xmlText(await s3Xml("POST", bucket, { key, query: { uploads: "" }, headers }), "UploadId");
-  const record = { bucket, isDisk: !!parent, parent, key, fingerprint, uploadId, replace: upload.clash === "replace" };
+  const record = { ...(await api.begin()), fingerprint };
   remember(record);
   begun.set(upload, record);
   return { record, parts: new Map<number, string>() };
 }
 
-export async function sendParts(upload: Upload, to: Destination, signal: AbortSignal) {
+export async function sendParts(upload: Upload, api: PartsApi, signal: AbortSignal) {
   const { file } = upload;
-  const { bucket } = to;
   if (file.size > OBJECT_BYTES_MAX) throw new Error(t("tooLarge", { size: formatBytes(OBJECT_BYTES_MAX) }));
-  const partBytes = Math.ceil(file.size / PARTS_MAX / PART_BYTES) * PART_BYTES;
+  const { record, parts } = await retrying([upload], signal, () => open(upload, api));
+  const { partBytes = partBytesFor(file, FORMER_PART_BYTES) } = record;
   const numbers = Array.from({ length: Math.ceil(file.size / partBytes) }, (_, index) => index + 1);
   const partOf = (number: number) => file.slice((number - 1) * partBytes, number * partBytes);
-
-  const { record, parts } = await to.atPlace((place) => open(upload, to, place, signal));
-  const { uploadId, key } = record;
   upload.sent = [...parts.keys()].reduce((sum, number) => sum + partOf(number).size, 0);
 
-  const sendPart = async (partNumber: number) => {
+  const sendPart = async (number: number) => {
     let counted = 0;
     const onProgress = (bytes: number) => {
       upload.sent += bytes - counted;
       counted = bytes;
     };
-    const url = () => presignOne({ action: "upload", bucket, key, query: { uploadId, partNumber } }, signal);
-    parts.set(partNumber, await retrying([upload], signal, () => put({ url, body: partOf(partNumber), onProgress, signal })));
+    parts.set(
+      number,
+      await retrying([upload], signal, () => api.send(record, number, { body: partOf(number), onProgress, signal })),
+    );
   };
   await inParallel(
     numbers.filter((number) => !parts.has(number)),
     PARTS_AT_ONCE,
     sendPart,
   );
-
   signal.throwIfAborted();
-  const listed = numbers.map((one) => `<Part><PartNumber>${one}</PartNumber><ETag>${escapeXml(parts.get(one)!)}</ETag></Part>`);
-  const body = `<CompleteMultipartUpload>${listed.join("")}</CompleteMultipartUpload>`;
-  await to.atPlace((place) => {
-    const headers = { ...to.conditions(place), ...(place.key !== key && { "x-gabion-target": encodeURIComponent(place.key) }) };
-    return s3Xml("POST", bucket, { key, query: { uploadId }, headers, body });
-  });
+  const etags = numbers.map((number) => parts.get(number)!);
+  await retrying([upload], signal, () => api.complete(record, etags));
   forget(record);
 }

@@ -85,6 +85,7 @@ export interface DropTarget {
 /** While it is rendered, the whole window takes drops. `targetAt` gives another destination for a part of the page. */
 export function DropZone({ targetAt, ...whole }: DropTarget & { targetAt?: (element: Element) => DropTarget | undefined }) {
   const [over, setOver] = useState<string | undefined>(undefined);
+  const [reading, setReading] = useState(false);
   const find = ({ target }: DragEvent) => (target instanceof Element && targetAt?.(target)) || whole;
   const targetOf = useRef(find);
   targetOf.current = find;
@@ -99,7 +100,9 @@ export function DropZone({ targetAt, ...whole }: DropTarget & { targetAt?: (elem
     const drop = (event: DragEvent) => {
       setOver(undefined);
       const handle = targetOf.current(event).onDrop; // the user may leave the folder while a large drop is being read
-      if (accept(event)) void attempt(async () => handle(await dropped(event.dataTransfer!)));
+      if (!accept(event)) return;
+      setReading(true);
+      void attempt(async () => handle(await dropped(event.dataTransfer!).finally(() => setReading(false))));
     };
     const hover = (event: DragEvent) => setOver(accept(event) ? targetOf.current(event).name : undefined);
     document.addEventListener("dragenter", hover, options);
@@ -108,6 +111,15 @@ export function DropZone({ targetAt, ...whole }: DropTarget & { targetAt?: (elem
     document.addEventListener("drop", drop, options);
     return () => abort.abort();
   }, []);
+  if (reading)
+    return (
+      <div class="toasts">
+        <p class="toast" role="status">
+          <span class="spinner" />
+          {t("reading")}
+        </p>
+      </div>
+    );
   return (
     over !== undefined && (
       <div class="drop-zone">

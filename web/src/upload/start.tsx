@@ -6,13 +6,14 @@ import { baseName, claimName, type Item, parentPath, type Store } from "../files
 import { Button, Dialog, formatName, Menu, Name, openDialog, route, toastError } from "../kit";
 import { dockedPanel } from "../kit/dock";
 import { Folders } from "./folders";
-import { abortMultipart, continues } from "./multipart";
+import { continues } from "./multipart";
 import { pick, type Picked } from "./picking";
 import { clear, enqueue, queue, resume, suspend, unsentCount, type Upload } from "./queue";
+import { abortMultipart } from "./s3_parts";
 import { targetFor } from "./targets";
 import { t } from "./texts";
 import { Tray, TrayRow } from "./tray";
-import { fingerprintOf, type Unfinished, unfinished } from "./unfinished";
+import { fingerprintOf, type Unfinished, unfinished, uploader } from "./unfinished";
 
 const NAMES_SHOWN = 5;
 
@@ -126,6 +127,7 @@ let suspended: Upload[] = [];
 // Uploads wait while there is no session. They continue for the same user, and never as another.
 computed(() => (session.value?.must_change_password ? undefined : session.value?.arn)).subscribe((arn) => {
   if (arn === undefined) return void (suspended = suspend());
+  uploader.value = arn;
   if (arn === owner) resume(suspended);
   else {
     const count = unsentCount();

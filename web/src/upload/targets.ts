@@ -4,10 +4,11 @@ import { failure, rethrow } from "../files/errors";
 import { baseName, parentPath } from "../files/store";
 import type * as Disk from "../generated/disk";
 import type { Folders, Place } from "./folders";
-import { discardParts, PART_BYTES, sendParts } from "./multipart";
+import { discardWith, PART_BYTES, sendParts } from "./multipart";
 import type { Target, Upload } from "./queue";
+import { abortMultipart, s3Parts } from "./s3_parts";
 import { t } from "./texts";
-import { isTransient, put, retrying } from "./transfer";
+import { isTransient, put, retrying, withProgress } from "./transfer";
 
 export function base64Of(file: Blob): Promise<string> {
   return new Promise((resolve, reject) => {
@@ -43,7 +44,11 @@ async function sendBatch(folders: Folders, uploads: Upload[], signal: AbortSigna
         (error: unknown) => settle(upload, error),
       );
     await Promise.all([...pending].map(prepare));
-    const results = await folders.disk.run([...operations.values()], signal);
+    const transport = withProgress(
+      (fraction) => pending.forEach((one) => (one.sent = Math.floor(one.file.size * fraction))),
+      signal,
+    );
+    const results = await folders.disk.run([...operations.values()], { signal, transport });
     [...operations.keys()].forEach((upload, index) => settle(upload, results[index]));
     if (pending.size > 0) throw [...errors.values()].find(isTransient);
   };
@@ -61,12 +66,12 @@ async function send(bucket: string, folders: Folders | undefined, upload: Upload
     ...(clash !== "replace" && !path.endsWith("/") && { "If-None-Match": "*" }),
     ...(parent && { "x-gabion-if-parent": parent }),
   });
-  const atPlace = <T>(use: (place: Place) => Promise<T>) =>
-    retrying([upload], signal, () => (folders ? folders.at(path, use) : use({ key: path })));
+  const at = <T>(use: (place: Place) => Promise<T>) => (folders ? folders.at(path, use) : use({ key: path }));
+  const atPlace: typeof at = (use) => retrying([upload], signal, () => at(use));
   // Without this, a file that is to be skipped would be sent before the server refuses it.
   const isThere = ({ key }: Place) => s3("HEAD", bucket, { key, signal }).catch(() => false);
   if (clash === "skip" && (await atPlace(isThere))) throw failure("NameTaken");
-  if (file.size > PART_BYTES) return sendParts(upload, { bucket, headers, conditions, atPlace }, signal);
+  if (file.size > PART_BYTES) return sendParts(upload, s3Parts(upload, { bucket, headers, conditions, at }, signal), signal);
   const onProgress = (bytes: number) => (upload.sent = bytes);
   await atPlace((place) => {
     const url = () => presignOne({ action: "upload", bucket, key: place.key }, signal);
@@ -79,6 +84,6 @@ export function targetFor(bucket: string, folders?: Folders): Target {
   return {
     send: (upload, signal) => send(bucket, folders, upload, signal).catch(rethrow),
     sendBatch: folders && ((uploads, signal) => sendBatch(folders, uploads, signal)),
-    discard: discardParts,
+    discard: discardWith(abortMultipart),
   };
 }

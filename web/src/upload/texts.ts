@@ -54,4 +54,5 @@ export const t = defineTexts({
     "Another user signed in, so {count} upload was cancelled.|Another user signed in, so {count} uploads were cancelled.",
     "其他用户已登录，{count} 个上传已取消。",
   ],
+  reading: ["Reading the folder…", "正在读取文件夹…"],
 });

@@ -1,6 +1,7 @@
 // Sending bytes with progress, and repeating what fails on the way.
-import { ApiError, errorIn } from "../api/http";
-import { limiter, sleep } from "../kit/concurrency";
+import { ApiError, errorIn, type Transport } from "../api/http";
+import { sleep } from "../kit/concurrency";
+import { onLine } from "./line";
 import { progressed, type Upload } from "./queue";
 import { t } from "./texts";
 
@@ -8,15 +9,12 @@ const ATTEMPTS = 6;
 const FIRST_DELAY_MS = 500;
 const STALL_MS = 90_000;
 
-// Of the browser's six connections to the S3 port, two stay free for previews and downloads.
-const inTurn = limiter(4);
-
 /** Browsers refuse to read a file that has changed since it was chosen. */
 export function readBytes(blob: Blob): Promise<ArrayBuffer> {
   return blob.arrayBuffer().catch(() => Promise.reject(new Error(t("unreadable"))));
 }
 
-interface Put {
+export interface Put {
   /** Called when a connection is free, so that a presigned URL does not expire while it waits. */
   url: () => Promise<string> | string;
   body: Blob;
@@ -25,12 +23,16 @@ interface Put {
   signal: AbortSignal;
 }
 
-function request(url: string, { body, headers = {}, onProgress, signal }: Put): Promise<XMLHttpRequest> {
+function request(
+  method: string,
+  url: string,
+  { body, headers = {}, onProgress, signal }: Omit<Put, "url">,
+): Promise<XMLHttpRequest> {
   return new Promise((resolve) => {
     const xhr = new XMLHttpRequest(); // fetch does not report the progress of an upload
     const abort = () => xhr.abort();
     let stall = setTimeout(abort, STALL_MS);
-    xhr.open("PUT", url);
+    xhr.open(method, url);
     for (const [name, value] of Object.entries(headers)) xhr.setRequestHeader(name, value);
     xhr.upload.onprogress = ({ loaded }) => {
       clearTimeout(stall);
@@ -48,15 +50,27 @@ function request(url: string, { body, headers = {}, onProgress, signal }: Put): 
   });
 }
 
-/** Returns the ETag. */
-export function put(options: Put): Promise<string> {
+/** For a call of an API that carries files. `onProgress` gets the fraction that is sent. */
+export const withProgress =
+  (onProgress: (fraction: number) => void, signal: AbortSignal): Transport =>
+  (url, { method, headers, body: content }) => {
+    const body = new Blob([content ?? ""]);
+    return onLine(body.size, async () => {
+      signal.throwIfAborted();
+      const xhr = await request(method, url, { body, headers, signal, onProgress: (bytes) => onProgress(bytes / body.size) });
+      if (xhr.status === 0) throw new Error("no response");
+      return new Response(xhr.responseText, { status: xhr.status });
+    });
+  };
+
+export function put(options: Put): Promise<XMLHttpRequest> {
   const { signal, body } = options;
-  return inTurn(async () => {
+  return onLine(body.size, async () => {
     signal.throwIfAborted();
     const url = await options.url();
     signal.throwIfAborted();
-    const xhr = await request(url, options);
-    if (xhr.status >= 200 && xhr.status < 300) return xhr.getResponseHeader("ETag") ?? "";
+    const xhr = await request("PUT", url, options);
+    if (xhr.status >= 200 && xhr.status < 300) return xhr;
     options.onProgress(0);
     signal.throwIfAborted();
     if (xhr.status !== 0) throw errorIn(xhr.status, xhr.responseText);
@@ -67,7 +81,7 @@ export function put(options: Put): Promise<string> {
 
 export function isTransient(error: unknown): boolean {
   if (!(error instanceof ApiError)) return false;
-  return [0, 408, 429, 500, 502, 503, 504].includes(error.status) || error.code === "RequestTimeout";
+  return [0, 408, 429, 500, 502, 503, 504, 524].includes(error.status) || error.code === "RequestTimeout";
 }
 
 /** Tries `attempt` for about 15 seconds. */

@@ -1,6 +1,5 @@
 // The multipart uploads that this browser has begun, so that they can be continued after the page was closed.
 import { computed, signal } from "@preact/signals";
-import { session } from "../api/session";
 import { readBytes } from "./transfer";
 
 export interface Unfinished {
@@ -12,18 +11,24 @@ export interface Unfinished {
   fingerprint: string;
   uploadId: string;
   replace: boolean;
+  /** Earlier releases stored none, and used multiples of 8 MiB. */
+  partBytes?: number;
 }
 
 const SAMPLE_BYTES = 64 << 10;
 
+/** FNV-1a. */
+export const hashOf = (bytes: Uint8Array) => bytes.reduce((sum, byte) => Math.imul(sum ^ byte, 16777619), 2166136261);
+
 /** Tells files apart by size, time, and their first and last bytes. */
 export async function fingerprintOf(file: File): Promise<string> {
   const sample = new Uint8Array(await readBytes(new Blob([file.slice(0, SAMPLE_BYTES), file.slice(-SAMPLE_BYTES)])));
-  const hash = sample.reduce((sum, byte) => Math.imul(sum ^ byte, 16777619), 2166136261); // FNV-1a
-  return `${file.size} ${file.lastModified} ${hash}`;
+  return `${file.size} ${file.lastModified} ${hashOf(sample)}`;
 }
 
-const storageKey = () => `gabion.uploads ${session.value?.arn}`;
+/** Whose uploads they are: the ARN of the signed-in user, or else they are those of a visitor. */
+export const uploader = signal("visitor");
+const storageKey = () => `gabion.uploads ${uploader.value}`;
 const edits = signal(0);
 
 function read(): Unfinished[] {
@@ -35,12 +40,15 @@ function read(): Unfinished[] {
   }
 }
 
-/** Those of the signed-in user. */
 export const unfinished = computed(() => (edits.value, read()));
 
 function write(records: Unfinished[]) {
-  if (records.length > 0) localStorage.setItem(storageKey(), JSON.stringify(records));
-  else localStorage.removeItem(storageKey());
+  try {
+    if (records.length > 0) localStorage.setItem(storageKey(), JSON.stringify(records));
+    else localStorage.removeItem(storageKey());
+  } catch {
+    // Without storage, an upload can be continued only while the page is open.
+  }
   edits.value++;
 }
 

@@ -1,4 +1,5 @@
 import { Cylinder, Plus } from "lucide";
+import { useState } from "preact/hooks";
 import { disk } from "../../api/disk";
 import { bucketUsage, s3, s3Xml } from "../../api/s3";
 import { server } from "../../api/session";
@@ -6,8 +7,9 @@ import { xmlAll, xmlText } from "../../api/xml";
 import type * as Disk from "../../generated/disk";
 import { Badge, Button, Checkbox, Empty, FormDialog, Page, TextField } from "../../kit";
 import { common, formatBytes, navigate, openDialog, useDraft, useLoad } from "../../kit";
-import { LinkTo, Listing, createdColumn, explained, orElse, pageOf } from "../shared";
+import { LinkTo, Listing, caller, createdColumn, explained, orElse, pageOf } from "../shared";
 import { t as shared } from "../texts";
+import { createBucketKey } from "./bucket_key";
 import { setVersioning } from "./protection";
 import { t } from "./texts";
 
@@ -35,23 +37,29 @@ async function listBuckets(signal: AbortSignal) {
 }
 
 function NewBucket({ onClose }: { onClose: () => void }) {
-  const [draft, bind] = useDraft({ name: "", versioning: false, lock: false });
+  const [draft, bind] = useDraft({ name: "", versioning: false, lock: false, key: false });
+  // After a failure of a later step, the next attempt continues with the same bucket.
+  const [exists, setExists] = useState(false);
   const create = async () => {
     const name = draft.name.trim().toLowerCase();
     const badName = `${t("badName", { name })} ${t("nameHint")}`;
     if (!/^[a-z0-9][a-z0-9.-]+$/.test(name)) throw new Error(badName);
     const taken = shared("taken", { name });
-    await explained(s3("PUT", name, { headers: draft.lock ? { "x-amz-bucket-object-lock-enabled": "true" } : {} }), {
-      InvalidBucketName: badName,
-      BucketAlreadyOwnedByYou: taken,
-      BucketAlreadyExists: taken,
-    });
+    if (!exists)
+      await explained(s3("PUT", name, { headers: draft.lock ? { "x-amz-bucket-object-lock-enabled": "true" } : {} }), {
+        InvalidBucketName: badName,
+        BucketAlreadyOwnedByYou: taken,
+        BucketAlreadyExists: taken,
+      });
+    setExists(true);
     if (draft.versioning && !draft.lock) await setVersioning(name, "Enabled");
-    navigate(pageOf("buckets", name));
+    if (draft.key) await createBucketKey(name);
+    else navigate(pageOf("buckets", name));
   };
   return (
     <FormDialog title={t("create")} submit={common("create")} onSubmit={create} onClose={onClose}>
-      <TextField label={common("name")} hint={t("nameHint")} required {...bind("name")} />
+      <TextField label={common("name")} hint={t("nameHint")} required disabled={exists} {...bind("name")} />
+      {caller().may.list_users && <Checkbox label={t("withKey")} hint={t("withKeyHint")} {...bind("key")} />}
       <Checkbox
         label={t("versioning")}
         hint={t("versioningHint")}
@@ -59,7 +67,7 @@ function NewBucket({ onClose }: { onClose: () => void }) {
         value={draft.versioning || draft.lock}
         disabled={draft.lock}
       />
-      <Checkbox label={t("lock")} hint={`${t("lockHint")} ${t("lockAtCreation")}`} {...bind("lock")} />
+      <Checkbox label={t("lock")} hint={`${t("lockHint")} ${t("lockAtCreation")}`} disabled={exists} {...bind("lock")} />
     </FormDialog>
   );
 }

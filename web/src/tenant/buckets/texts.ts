@@ -217,4 +217,20 @@ export const t = defineTexts({
   allowedHeaders: ["Allowed request headers", "允许的请求头"],
   exposedHeaders: ["Exposed response headers", "公开的响应头"],
   maxAge: ["Seconds that browsers cache the answer", "浏览器缓存结果的秒数"],
+  withKey: ["Create a key for this bucket", "为此存储桶创建密钥"],
+  withKeyHint: [
+    "It can read, write and delete here, and reaches nothing else.",
+    "该密钥可在此读取、写入和删除，不能访问其他内容。",
+  ],
+  keyTitle: ["Settings for {bucket}", "{bucket} 的连接设置"],
+  keyShownOnce: [
+    "The secret key is shown only once. To revoke it, delete the user {name}.",
+    "秘密访问密钥只显示这一次。如需撤销，请删除用户 {name}。",
+  ],
+  program: ["Program", "程序"],
+  otherProgram: ["Another program", "其他程序"],
+  otherSettings: [
+    "Endpoint: {url}\nRegion: {region}\nBucket: {bucket}\nAccess key: {id}\nSecret key: {secret}\nPath style: yes",
+    "地址：{url}\n区域：{region}\n存储桶：{bucket}\n访问密钥 ID：{id}\n秘密访问密钥：{secret}\n路径样式：是",
+  ],
 });

@@ -15,11 +15,11 @@ import { t } from "./texts";
 
 const LEVELS = ["AmazonS3ReadOnlyAccess", "AmazonS3FullAccess", "AdministratorAccess"] as const;
 
-function NewUser({ onClose }: { onClose: () => void }) {
+export function NewUser({ administrator, onClose }: { administrator?: boolean; onClose: () => void }) {
   const [draft, bind] = useDraft(() => ({
     name: "",
     displayName: "",
-    level: "",
+    level: administrator ? "AdministratorAccess" : "",
     signsIn: true,
     invites: true,
     password: randomPassword(),

@@ -1,0 +1,72 @@
+// The route connect: how to reach one's files from a computer or phone.
+import { useState } from "preact/hooks";
+import { sendJson } from "../api/http";
+import { isLoopback } from "../api/loopback";
+import { server } from "../api/session";
+import { Card, Copyable, Facts, Form, href, Notice, Page, route, Tabs, TextField } from "../kit";
+import { t } from "./connect_texts";
+import { QrCode } from "./qr_code";
+import { type System, systemOf } from "./user_agent";
+
+const NAMES: Record<System, string> = { macOS: "Mac", Windows: "Windows", Linux: "Linux", iOS: "iPhone", Android: "Android" };
+const SYSTEMS = Object.keys(NAMES) as System[];
+
+function ownSystem(): System {
+  const system = systemOf(navigator.userAgent) ?? "Windows";
+  return system === "macOS" && navigator.maxTouchPoints > 1 ? "iOS" : system; // an iPad calls itself a Mac
+}
+
+function AppPassword({ system, address }: { system: System; address: string }) {
+  const [name = NAMES[system], setName] = useState<string>();
+  const [key, setKey] = useState<{ access_key: string; secret_key: string }>();
+  const create = async () => setKey(await sendJson<typeof key>("POST", "devices", { body: { name } }));
+  return (
+    <>
+      <p>{t(system)}</p>
+      <Facts
+        facts={[
+          [t("address"), <Copyable text={system === "Linux" ? address.replace("http", "dav") : address} />],
+          key && [t("user"), <Copyable text={key.access_key} />],
+          key && [t("password"), <Copyable text={key.secret_key} />],
+        ]}
+      />
+      {key ? (
+        <Notice tone="warning">{t("shownOnce")}</Notice>
+      ) : (
+        <Form submit={t("create")} onSubmit={create}>
+          <TextField required label={t("name")} hint={t("createHint")} value={name} onChange={setName} />
+        </Form>
+      )}
+    </>
+  );
+}
+
+export default function Connect() {
+  const { s3_url, web_url, webdav } = server.value!;
+  const system = SYSTEMS.find((one) => one === route.value.query.get("system")) ?? ownSystem();
+  const hrefOf = (one: System) => href(["connect"], { system: one });
+  const { hostname, protocol } = new URL(s3_url);
+  return (
+    <Page title={t("title")}>
+      <Tabs
+        label={t("system")}
+        tabs={SYSTEMS.map((one) => ({ label: NAMES[one], href: hrefOf(one) }))}
+        current={hrefOf(system)}
+      />
+      {(isLoopback(hostname) || protocol !== "https:") && <Notice tone="warning">{t("notPublic")}</Notice>}
+      {(system === "Windows" || system === "Linux") && (
+        <Card title={t("sync")} subtitle={t("syncHint")}>
+          <Copyable text={`gabion-sync login ${s3_url} --browser`} />
+        </Card>
+      )}
+      <div class="columns">
+        <Card title={t("inApp")}>
+          {webdav ? <AppPassword system={system} address={`${s3_url}/_dav/`} /> : <Notice>{t("davOff")}</Notice>}
+        </Card>
+        <Card title={t("phone")} subtitle={t("phoneHint")}>
+          <QrCode label={t("qrCode")} text={new URL("/console/#/connect", web_url || location.origin).href} />
+        </Card>
+      </div>
+    </Page>
+  );
+}
