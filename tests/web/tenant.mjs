@@ -234,6 +234,7 @@ async function usersAreCreatedAndDeleted() {
   const reply = await fetch(`${given.console}/console/api/session`, { method: "POST", headers, body: JSON.stringify(data) });
   assert.deepEqual((await reply.json()).session.may, {
     create_disks: false,
+    configure_web: false,
     hand_over: false,
     list_buckets: true,
     list_users: false,
