@@ -1,8 +1,8 @@
 # What the quickstart's build optimises. Without GABION_HOT_ONLY, all files have the same options.
 
-# Beside the files of the profile: code whose use depends on the processor, the drives or the options of a request, and the
-# load generator.
-set(gabion_hot_folders "^(chunkserver|client/s3|common|erasure|gateway/(aws|data|http|policy)|ring|tools/bench)/")
+# Beside the files of the profile: code whose use depends on the processor, the drives or the options of a request, the load
+# generator, and the sync engine, which its simulations run.
+set(gabion_hot_folders "^(chunkserver|client/s3|client/sync/engine|common|erasure|gateway/(aws|data|http|policy)|ring|tools/bench)/")
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/hot-files.txt)
 file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/hot-files.txt gabion_hot_files REGEX "^[^#]")

@@ -104,9 +104,8 @@ enum class Bug {
   sync_clutter_keeps_folder,    // a hidden file on the server brings a deleted folder back
   sync_rewrite_is_edit,         // the same bytes, written again without a digest, count as an edit
   sync_retry_forbidden,         // a reader's new file is sent again until the server takes it
-  sync_successor_beats_filing,  // a new file at an old path replaces the one that was filed elsewhere
-  sync_forget_successor,        // or does so if that is filed while the new one waits for its upload
-  sync_move_takes_edit,         // a moved file gets the content that the server has at its old path
+  sync_rename_is_filing,        // renaming a folder brings back what the other side has deleted from it
+  sync_delete_before_copy,      // a file that has moved to another synced folder is deleted before it is stored there
   sync_move_revives,            // moving a folder uploads all that the server has deleted from it
   sync_ignore_moved_away,       // a move to another disk counts as an ordinary deletion
 };

@@ -1,6 +1,6 @@
 # The desktop sync client for Linux; cmake/windows builds the windows/ folders. libfuse3 is loaded at run time.
 pkg_check_modules(sqlite REQUIRED IMPORTED_TARGET sqlite3)
-gabion_component(sync FOLDERS . app engine mount platform platform/linux remote state
+gabion_component(sync FOLDERS . app engine engine/* mount platform platform/linux remote state
   LINK client_s3 Boost::json CURL::libcurl PkgConfig::sqlite tomlplusplus::tomlplusplus)
 
 file(GLOB commands CONFIGURE_DEPENDS app/commands/*.cc)

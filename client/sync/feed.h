@@ -58,9 +58,9 @@ class Feed {
   virtual Result<std::vector<RemoteNode>> history(const std::string& /*path*/) { return std::vector<RemoteNode>(); }
   // Whether changes(cursor) would return a change or fail. Does not block: it keeps a long poll running from this cursor.
   virtual bool has_news(const std::string& cursor) = 0;
-  // A version of a file of at most kIgnoreFileBytesMax, by its path in the disk.
-  virtual Result<std::string> read_ignore_file(const std::string& path, const std::string& revision) = 0;
-  // The mass deletions that the user has approved on any computer: see engine/approvals.h.
+  // A version of a file of at most 4 MiB, by its path in the disk. Errc::unavailable only if another attempt may succeed.
+  virtual Result<std::string> read_version(const std::string& path, const std::string& revision) = 0;
+  // The mass deletions that the user has approved on any computer: see engine/guard/approvals.h.
   virtual Result<std::vector<std::string>> approvals() = 0;
   virtual Result<> send_approval(const std::string& approval) = 0;
   // Keeps a folder from ending when S3 empties it. Fails only if the server cannot be reached.

@@ -2,6 +2,7 @@
 // when both last agreed. Comparing each side with that merge base tells which of them changed. Plain data.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -24,22 +25,29 @@ struct Place {
   bool operator==(const Place&) const = default;
 };
 
+// Why local work has no place to go. It stays on this computer until its user includes or moves it. The values are stored.
+enum class Hold : std::uint8_t {
+  none,
+  moved_away,  // its file or folder has left what this folder syncs
+  vanished,    // likewise, or it was deleted: a listing does not say why it lacks a node
+  forbidden,
+  left_out,   // by a restore
+  unignored,  // by somebody else
+  earlier,    // for a reason that an earlier database had
+};
+
+// Whether a local file is in the history of the server's. The values are stored.
+enum class History : std::uint8_t { unchecked, new_version, earlier_version };
+
 struct Local {
   Place place;
   Key former_parent = 0;  // while the parent is kMissing
   Skip skip = Skip::none;
   Stamp stamp;
   std::string digest;  // empty until the file is hashed
-  // It is new, and the server has forbidden it. It stays here until the user changes or includes it.
-  bool is_refused = false;
-  // The named encryption key that it has had on the server, or has inherited. It is uploaded with that key as a new file too.
-  std::string kms_key = {};
-  // It or its folder has left this place by a move, or was replaced. It is not uploaded until the user includes it.
-  bool is_moved_away = false;
-  // It has taken the name of the file in the merge base, and is not uploaded yet. It may be unrelated to that file.
-  bool is_successor = false;
-  // With is_moved_away: the node may have been deleted instead, so this may be its only copy outside the trash.
-  bool is_fate_unknown = false;
+  Hold hold = Hold::none;
+  History history = History::unchecked;
+  std::string kms_key = {};  // the named encryption key that it has had on the server, which a conflict copy keeps
   bool operator==(const Local&) const = default;
 };
 
@@ -56,19 +64,40 @@ struct Remote {
 };
 
 struct Synced {
+  // What a restore of the disk has done to this version. The values are stored.
+  enum class Fate : std::uint8_t {
+    kept,
+    left_out,
+    undone,     // in place, so the disk's history still has it
+    overtaken,  // it was lost, and the disk has had another one since
+  };
+
   Place place;
-  std::string content;
+  std::string content;  // empty if the server's id for these bytes is unknown
   std::string digest;
   // These differ if the local file system rounds times or has no executable bit.
   Attributes remote_attributes;
   Attributes local_attributes;
+  Fate fate = Fate::kept;
   bool operator==(const Synced&) const = default;
 };
 
 // An intent: a request that was recorded before it was sent. When the feed shows its effect, that becomes the merge base.
 struct Sent {
-  // The last three stand for a change that a restore has lost, whichever computer sends it again. The values are stored.
-  enum class Change : std::uint8_t { create, update, move, remove, create_again, update_again, move_again };
+  // The values are stored.
+  enum class Change : std::uint8_t {
+    create,
+    update,
+    move,
+    remove,
+    // A change that a restore has lost, whichever computer sends it again
+    create_again,
+    update_again,
+    move_again,
+    // The two ends of a move between synced folders
+    move_out,
+    move_in,
+  };
   Change change = Change::create;
   Place place;
   std::string digest;
@@ -85,6 +114,14 @@ struct Placing {
   Identity identity;
   Synced base;
   bool operator==(const Placing&) const = default;
+};
+
+// What is left of a local side that the user has taken away.
+struct Gone {
+  Stamp stamp;
+  bool is_moved = false;  // to another synced folder
+
+  bool operator==(const Gone&) const = default;
 };
 
 // The list that an item is on. The values are stored.
@@ -108,28 +145,40 @@ struct Item {
   std::optional<Synced> synced;
   std::vector<Sent> sent;
   std::optional<Placing> placing;
-  // A restore has put it into another folder than it is in here. Nobody has chosen that folder for unsent work.
-  bool is_moved_by_restore = false;
+  std::optional<Gone> gone = {};
   bool operator==(const Item&) const = default;
 };
+
+// Null if the item has no such intent.
+inline const Sent* find_sent(const Item& item, Sent::Change change) {
+  const auto found = std::ranges::find(item.sent, change, &Sent::change);
+  return found == item.sent.end() ? nullptr : &*found;
+}
+
+// Of a local item: it is a new or edited file.
+inline bool is_unsent_file(const Item& item) {
+  if (item.kind != Kind::file) return false;
+  if (!item.synced) return true;
+  const Local& local = *item.local;
+  return local.digest.empty() ? local.stamp.attributes != item.synced->local_attributes : local.digest != item.synced->digest;
+}
+
+// The merge base is a version that the restored disk is not to get back.
+inline bool is_left_out(const Item& item) {
+  return item.synced && (item.synced->fate == Synced::Fate::left_out || item.synced->fate == Synced::Fate::undone);
+}
 
 // The server has it in another folder than this computer.
 inline bool has_two_parents(const Item& item) {
   return item.synced && item.local && item.remote && item.local->place.parent != item.remote->place.parent;
 }
 
-// The file has kept its modification time in a copy or a move.
-inline bool has_copied_time(const Stamp& stamp) {
-  constexpr std::int64_t kSecondNs = 1'000'000'000;
-  return stamp.attributes.mtime_ns / kSecondNs < stamp.ctime_ns / kSecondNs;
-}
-
-// The local file was replaced by one that was given an earlier time, as by a copy from a backup.
+// The local file was replaced by one of its earlier versions, as by a copy from a backup. Until its history is checked, any
+// file with an earlier time counts.
 inline bool is_reverted(const Item& item) {
   if (!item.synced || !item.local || !item.remote || item.remote->content != item.synced->content) return false;
-  const std::int64_t mtime_ns = item.local->stamp.attributes.mtime_ns;
-  return item.local->digest != item.synced->digest && mtime_ns < item.synced->local_attributes.mtime_ns &&
-         has_copied_time(item.local->stamp);
+  return item.local->digest != item.synced->digest && item.local->history != History::new_version &&
+         item.local->stamp.attributes.mtime_ns < item.synced->local_attributes.mtime_ns;
 }
 
 }  // namespace gabion::sync

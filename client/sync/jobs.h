@@ -24,6 +24,7 @@ struct Job {
     upload,       // `file`, which must have `digest`, as `node` to `name` in `parent`, which is `path`. It replaces `revision`,
                   // whose digest is `replaced_digest`; without a revision the name must be free
     move,         // `node` at `revision` to `name` in `parent`
+    move_in,      // `source_node` of `source_disk`, as `node` to `name` in `parent`
     remove,       // `node` at `revision`; a folder only if it is empty. Jobs with the same `deletion` are one item of the trash
   };
 
@@ -42,8 +43,8 @@ struct Job {
   std::string path;     // in the disk
   std::string kms_key;  // of a new file
   std::string deletion;
-  bool moves_away = false;        // the deletion is part of a move to another disk
-  bool is_bound_to_path = false;  // the upload may be another document, so it must fail if a folder above it has moved
+  bool moves_away = false;  // the deletion is part of a move to another disk
+  std::string source_disk, source_node;
 
   std::string seen;  // of a removal: the feed's cursor. The server refuses it if a folder above the node was moved after that
   // What a placeholder needs of a download, with its `name`.

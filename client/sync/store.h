@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "client/sync/item.h"
+#include "client/sync/setting.h"
 #include "common/result.h"
 
 namespace gabion::sync {
@@ -63,9 +64,19 @@ class Store {
   virtual void put(ItemPtr item) = 0;
   virtual void erase(Key key) = 0;
 
-  // Empty if it was never set.
-  virtual std::string setting(const std::string& name) = 0;
-  virtual void set(const std::string& name, const std::string& value) = 0;
+  // An empty value is the same as none.
+  virtual std::string setting(Setting name) = 0;
+  virtual void set(Setting name, const std::string& value) = 0;
+  bool flag(Setting name) { return !setting(name).empty(); }
+  void set_flag(Setting name, bool value) {
+    if (flag(name) != value) set(name, value ? "1" : "");
+  }
+
+  virtual std::string note(Note kind, const std::string& key) = 0;
+  virtual void set_note(Note kind, const std::string& key, const std::string& value) = 0;
+  virtual bool has_notes(Note kind) = 0;
+  // By one day: see kNoteDays.
+  virtual void age_notes() = 0;
 
   virtual void record(const Event& event) = 0;
   // The newest first; those of one path unless it is empty.

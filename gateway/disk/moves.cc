@@ -11,6 +11,25 @@ namespace {
 
 constexpr std::size_t kMovedNodesMax = 10'000;
 
+// An id, or an object that also chooses the name and the id at the destination.
+Outcome<moves::Item> read_moved_item(const json::value& node) {
+  moves::Item item;
+  if (!node.is_object()) {
+    TRY(*item.mutable_node(), read_node_id("nodes", node.is_string() ? std::string_view(node.get_string()) : std::string_view()));
+    return item;
+  }
+  const Fields fields(node.get_object());
+  TRY_OK(fields.allow_only({"node", "name", "new_node"}));
+  TRY(const std::string id, fields.required_text("node"));
+  TRY(const std::string new_id, fields.required_text("new_node"));
+  TRY(*item.mutable_node(), read_node_id("node", id));
+  TRY(*item.mutable_new_node(), read_node_id("new_node", new_id));
+  TRY(*item.mutable_name(), fields.required_text("name"));
+  if (item.new_node().empty()) return invalid("'new_node' must not be the root.");
+  if (item.name().find('/') != std::string::npos) return invalid("'name' must not contain a slash.");
+  return item;
+}
+
 Outcome<moves::Order> read_order(const Request& request, const json::object& body) {
   const Fields fields(body);
   TRY_OK(fields.allow_only({"nodes", "disk", "parent", "preview"}));
@@ -25,8 +44,7 @@ Outcome<moves::Order> read_order(const Request& request, const json::object& bod
     return invalid("'nodes' must be an array of 1 to 10,000 ids.");
   }
   for (const json::value& node : nodes->get_array()) {
-    const std::string_view text = node.is_string() ? std::string_view(node.get_string()) : std::string_view();
-    TRY(*order.items.emplace_back().mutable_node(), read_node_id("nodes", text));
+    TRY(order.items.emplace_back(), read_moved_item(node));
   }
   return order;
 }

@@ -55,12 +55,14 @@ struct Planner {
   // What an earlier move of the item has made is continued if it is still at this path.
   task<Outcome<>> choose_node(Item& item, const std::string& path) const {
     CO_TRY(const auto there, co_await job.find(job.target, NodeRef::by_path(path)));
+    const bool is_chosen = !item.new_node().empty();
     for (std::string node = item.node();;) {
-      node = job.new_node(node, job.record.folder(), item.name());
+      node = is_chosen ? item.new_node() : job.new_node(node, job.record.folder(), item.name());
       item.set_new_node(node);
       if (there && there->state().node() == node) co_return Outcome<>();
       CO_TRY(const auto elsewhere, co_await job.find(job.target, NodeRef::by_id(node)));
       if (!elsewhere) co_return there ? Outcome<>(files::about(path, objects::kNameTaken)) : Outcome<>();
+      if (is_chosen) co_return Failure(objects::kNodeIdTaken);
     }
   }
 
@@ -99,11 +101,12 @@ task<Outcome<Plan>> make_plan(Job& job, Inspector inspect) {
                         layer.objects.allows(job.target, "s3:ListBucketVersions", {});
   CO_TRY(planner.source_locks, co_await layer.trees.locks(job.source));
   CO_TRY(planner.target_locks, co_await layer.trees.locks(job.target));
-  std::set<std::string> names;
+  std::set<std::string> names, nodes;
   for (Item& item : *job.record.mutable_items()) {
     CO_CHECK(co_await files::keep_client_waiting(job.source));
     CO_CHECK(co_await planner.add_item(item, folder));
     if (!names.insert(item.name()).second) co_return files::about(item.name(), objects::kNameTaken);
+    if (!nodes.insert(item.new_node()).second) co_return Failure(objects::kNodeIdTaken);
   }
   job.record.set_erases(planner.plan.erases);
   job.target.relocates = planner.plan.erases;

@@ -33,6 +33,9 @@ ADMIN_FOLDERS = [f"server/admin/{part}"
 SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme",
                   "server/edges", "server/minio", *ADMIN_FOLDERS]
 
+# Each stage of the sync engine may include those before it.
+SYNC_STAGES = [f"client/sync/engine/{stage}" for stage in ("tree", "git", "rules", "guard", "observe", "plan")]
+
 # folder -> the folders (without their subfolders) and single headers that it may include, besides its own files
 LAYERS = {
     **{folder: BASE for folder in BASE + ["common/third", "common/pki", "common/rocks", "ring", "erasure", "gateway/policy"]},
@@ -43,7 +46,9 @@ LAYERS = {
     "client/s3": CURL,
     "common/windows": BASE,
     "client/sync": BASE,
-    "client/sync/engine": BASE + ["client/sync"],
+    **{stage: BASE + ["client/sync", *SYNC_STAGES[:index]] for index, stage in enumerate(SYNC_STAGES)},
+    "client/sync/engine/execute": BASE + SYNC_STAGES + ["client/sync", "client/sync/engine/ports.h", "client/sync/engine/status.h"],
+    "client/sync/engine": BASE + SYNC_STAGES + ["client/sync", "client/sync/engine/execute"],
     "client/sync/state": BASE + ["client/sync"],
     "client/sync/platform": BASE + ["client/sync"],
     "client/sync/platform/linux": BASE + ["client/sync", "client/sync/platform"],
@@ -55,8 +60,7 @@ LAYERS = {
                          + [f"client/sync/{part}" for part in ("state", "platform", "platform/linux", "remote")],
     "client/sync/app": BASE + ["client/sync", "client/sync/mount/on_demand.h", "client/sync/mount/conversion.h"]
                        + [f"client/sync/{part}" for part in ("engine", "state", "platform", "remote")],
-    "client/sync/app/commands": BASE + ["client/sync", "client/sync/mount/conversion.h", "client/sync/state/database.h",
-                                        "client/sync/engine/restore_rule.h"]
+    "client/sync/app/commands": BASE + ["client/sync", "client/sync/mount/conversion.h", "client/sync/state/database.h"]
                                 + [f"client/sync/{part}" for part in ("app", "platform", "remote", "selftest")],
     "client/sync/tray": BASE,
     "client/sync/tray/windows": BASE + [f"client/sync/{part}" for part in ("tray", "platform", "platform/windows")],
@@ -149,7 +153,7 @@ LAYERS.update({folder: BELOW_SERVER + SERVER_FOLDERS for folder in SERVER_FOLDER
 
 # include prefix -> path prefixes that may use it
 LIBRARIES = {
-    "boost/beast": ["client/sync/engine/git_objects.cc", "common/third", "gateway/http/parser"],
+    "boost/beast": ["client/sync/engine/git/git_objects.cc", "common/third", "gateway/http/parser"],
     "boost/asio/ssl": ["common/third", "common/net"],
     "boost/asio/ip": ["common/net", "server", "tools"],
     "rocksdb/": ["chunkserver", "common/rocks", "metadata/store", "server"],

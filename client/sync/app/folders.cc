@@ -62,7 +62,7 @@ json::array servers_json(const Settings& settings) {
 }  // namespace
 
 Folders::Folders(const Profile& profile, bool is_daemon, std::function<void()> wake, bool mounts)
-    : surroundings_{profile, clock_, rng_, traffic_, arrivals_, is_daemon, std::move(wake), mounts} {}
+    : surroundings_{profile, clock_, rng_, traffic_, siblings_, is_daemon, std::move(wake), mounts} {}
 
 Folders::~Folders() {
   for (const auto& worker : workers_) worker->stop();
@@ -72,6 +72,7 @@ Result<> Folders::reload() {
   TRY(settings_, surroundings_.profile.load());
   traffic_.set_limit(remote::Direction::up, settings_.upload_limit);
   traffic_.set_limit(remote::Direction::down, settings_.download_limit);
+  const Siblings::Member coming(siblings_, {}, [] {}, clock_.now());  // the workers wait for it, and so for each other
   std::vector<std::unique_ptr<Worker>> kept(settings_.folders.size());
   for (auto& worker : workers_) {
     const auto fitting = std::ranges::find_if(settings_.folders, [&](const auto& each) { return worker->fits(settings_, each); });

@@ -8,7 +8,6 @@
 
 #include "client/sync/app/progress.h"
 #include "client/sync/app/worker.h"
-#include "client/sync/engine/arrivals.h"
 
 namespace gabion::sync::app {
 
@@ -31,7 +30,7 @@ class Folders {
   RealClock clock_;
   SystemRng rng_;
   remote::Traffic traffic_{clock_};
-  Arrivals arrivals_;
+  Siblings siblings_;
   const Surroundings surroundings_;
   Settings settings_;
   ProgressMeter meter_;

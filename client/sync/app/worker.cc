@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "client/sync/app/typed.h"
-#include "client/sync/engine/arrivals.h"
 #include "client/sync/file_path.h"
 #include "client/sync/mount/conversion.h"
 #include "client/sync/names.h"
@@ -18,7 +17,6 @@
 #include "client/sync/platform/system.h"
 #include "client/sync/remote/session.h"
 #include "client/sync/state/database.h"
-#include "client/sync/state/key_database.h"
 
 namespace gabion::sync::app {
 namespace {
@@ -56,7 +54,6 @@ bool is_same_server(const Result<remote::Server>& a, const Result<remote::Server
 struct Worker::OpenFolder {
   std::unique_ptr<Store> store;
   std::unique_ptr<Store> tracking_store;
-  std::unique_ptr<FileKeys> keys;
   std::unique_ptr<LocalFiles> files;
   RuleFilter filter;
   bool has_rules = false;
@@ -75,6 +72,9 @@ Worker::Worker(const Surroundings& surroundings, const Settings& settings, Folde
       server_(settings.server(folder_)),
       device_(device_name(settings)),
       is_active_(surroundings.is_daemon && !folder_.paused),
+      member_(
+          surroundings.siblings, {server_ ? server_->origin : "", folder_.disk}, [this] { waker_.wake(); },
+          surroundings.clock.now()),
       on_demand_(on_demand),
       thread_([this] { run(); }) {}
 
@@ -129,7 +129,6 @@ std::string Worker::database_path() const { return surroundings_.profile.directo
 
 void Worker::run() {
   constexpr std::size_t kLastRunBytesMax = 16 * MiB;
-  surroundings_.arrivals.set_reading(this, is_active_);  // until the engine's first step
   const std::string path = surroundings_.profile.directory_of(folder_) + "/last-run.json";
   if (const auto text = read_whole_file(path, kLastRunBytesMax, path); text && !is_active_) {
     const std::lock_guard lock(mutex_);
@@ -138,7 +137,6 @@ void Worker::run() {
   std::error_code ignored;
   if (is_active_) std::filesystem::remove(file_path(path), ignored);
   keep_open();
-  surroundings_.arrivals.set_reading(this, false);
   // It only adds to a later status, so it may be lost.
   if (is_active_) std::ignore = replace_whole_file(path, render_last_run(report(), surroundings_.clock.wall()));
 }
@@ -151,7 +149,6 @@ void Worker::keep_open() {
     Result<> result = open();
     if (result) result = serve();
     close();
-    surroundings_.arrivals.set_reading(this, false);
     if (on_demand_ && !on_demand_->check()) on_demand_.reset();
     if (result) return;
     if (surroundings_.clock.now() - started > kRetryDelayMax) delay = kRetryDelay;
@@ -199,15 +196,12 @@ Result<> Worker::open() {
   if (on_demand_) opened->placeholder_jobs = mounted.make_jobs(session.jobs(), [this] { waker_.wake(); });
   Store& store = on_demand_ ? *opened->tracking_store : *opened->store;
   Jobs& jobs = on_demand_ ? *opened->placeholder_jobs : session.jobs();
-  if (is_active_ && server_)
-    opened->keys = open_key_database(surroundings_.profile.state_directory() + "/file-keys.db", server_->origin, folder_.id);
-  surroundings_.arrivals.identify(store, folder_.id);
   opened->engine.emplace(Ports{store, *opened->files, session.feed(), jobs, opened->filter, surroundings_.clock,
-                               opened->keys.get(), &surroundings_.arrivals},
+                               surroundings_.is_daemon ? &member_ : nullptr},
                          engine);
   awaits_first_rest_ = true;
   const std::lock_guard lock(mutex_);
-  report_.cursor = opened->store->setting("cursor");
+  report_.cursor = opened->store->setting(Setting::cursor);
   open_ = std::move(opened);
   return {};
 }
@@ -263,7 +257,7 @@ Result<> Worker::serve() {
         open_->excludes_since.reset();
       }
     }
-    surroundings_.arrivals.set_reading(this, false);
+    if (!readiness || !is_active_) open_->engine->stand_by();
     if (is_stopping()) break;  // the step may have failed for no other reason
     const remote::ServerFacts::Known facts = open_->session->server_facts();
     open_->files->set_server_time(facts.time);
@@ -384,7 +378,7 @@ void Worker::publish(const Result<>& readiness) {
   published_at_ = surroundings_.clock.now();
   const std::lock_guard lock(mutex_);
   report_.status = std::move(status);
-  report_.cursor = open_->store->setting("cursor");
+  report_.cursor = open_->store->setting(Setting::cursor);
   report_.usage = std::move(usage);
   report_.recent = std::move(recent);
   report_.polled_folders = open_->files->polled_folders();
@@ -401,6 +395,7 @@ void Worker::wait_after(const Error& error, Duration delay) {
   const TimePoint end = surroundings_.clock.now() + delay;
   while (!is_stopping() && surroundings_.clock.now() < end) {
     for (const Task& task : take_tasks()) task.reply(error);
+    member_.publish({.checked_at = surroundings_.clock.now()});
     waker_.wait(end - surroundings_.clock.now());
   }
 }

@@ -23,7 +23,7 @@ struct Surroundings {
   const Clock& clock;
   Rng& rng;
   remote::Traffic& traffic;
-  Arrivals& arrivals;
+  Siblings& siblings;
   bool is_daemon = false;        // otherwise requests are answered, but nothing is synced
   std::function<void()> wake{};  // called from any thread when a report has changed
   bool mounts = false;           // on-demand folders
@@ -85,6 +85,7 @@ class Worker {
   const std::string device_;
   const bool is_active_;
   const Waker waker_;
+  Siblings::Member member_;
   std::unique_ptr<mount::OnDemand>& on_demand_;
 
   // What the report was made from. These belong to the folder's thread.

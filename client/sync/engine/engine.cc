@@ -5,14 +5,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/sync/engine/approvals.h"
-#include "client/sync/engine/carried_work.h"
-#include "client/sync/engine/explain.h"
-#include "client/sync/engine/move_rule.h"
-#include "client/sync/engine/remote_observer.h"
-#include "client/sync/engine/restore_rule.h"
-#include "client/sync/engine/scheduler.h"
-#include "client/sync/engine/scope.h"
+#include "client/sync/engine/execute/scheduler.h"
+#include "client/sync/engine/guard/approvals.h"
+#include "client/sync/engine/observe/remote_observer.h"
+#include "client/sync/engine/observe/scope.h"
+#include "client/sync/engine/plan/explain.h"
+#include "client/sync/engine/rules/move_rule.h"
+#include "client/sync/engine/rules/restore_rule.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::sync {
@@ -31,7 +30,7 @@ struct Engine::Parts {
   Parts(Ports given, const EngineOptions& options)
       : ports(given),
         flow(options.flow),
-        tree(ports.store, ports.filter, options.top_id, ports.files.has_executable_bit(), ports.keys),
+        tree(ports.store, ports.filter, options.top_id, ports.files.has_executable_bit()),
         scope(tree, ports.feed),
         git(tree, ports.files),
         remote_guard(ports.store, git, ports.clock, Queue::gone_locally, options.deletes_max),
@@ -39,15 +38,16 @@ struct Engine::Parts {
                     flow == Flow::upload || flow == Flow::add ? UINT64_MAX : options.deletes_max),
         approvals(ports.store, ports.feed, local_guard, ports.clock),
         observer(tree, ports.feed, remote_guard, ports.clock, flow),
-        scanner(tree, git, ports.files, ports.arrivals, ports.clock, options.page_size),
+        scanner(tree, git, ports.files, ports.clock, options.page_size),
         failures(ports.clock),
-        executor(ports, tree, scanner, failures, local_guard, options.device),
-        scheduler(tree, scanner, executor, failures, {remote_guard, local_guard}, ports.clock, options),
-        root(ports.store.setting("root")),
+        handover(tree, ports.siblings, ports.clock, flow),
+        executor(ports, tree, scanner, failures, local_guard, handover, options.device),
+        scheduler(tree, scanner, executor, handover, failures, {remote_guard, local_guard}, ports.clock, options),
+        root(ports.store.setting(Setting::root)),
         clock_offset(wall_offset()),
-        only_downloaded(!ports.store.setting("only_downloaded").empty()) {
-    if (ports.store.setting("only_added").empty() != (flow == Flow::add)) return;
-    ports.store.set("only_added", flow == Flow::add ? "1" : "");
+        only_downloaded(ports.store.flag(Setting::only_downloaded)) {
+    if (ports.store.flag(Setting::only_added) == (flow == Flow::add)) return;
+    ports.store.set_flag(Setting::only_added, flow == Flow::add);
     // A folder that only adds lets items rest whose sides differ.
     tree.edit_all([](Item& item) { item.queue = Queue::changed; });
   }
@@ -78,7 +78,7 @@ struct Engine::Parts {
       });
     }
     root = std::move(identity);
-    ports.store.set("root", root);
+    ports.store.set(Setting::root, root);
     scanner.mark_everything();
     return {};
   }
@@ -105,13 +105,12 @@ struct Engine::Parts {
     if (approvals.exchange()) scheduler.request_pass();
     const std::vector<Key> released = executor.release();
     finished.insert(finished.end(), released.begin(), released.end());
-    const std::uint64_t git_version = git.version(), saves_version = scanner.saves().version();
+    const std::uint64_t git_version = git.version();
     if (Result<> scanned = scanner.scan(); !scanned) {
       scanner.mark_everything();
       return std::move(scanned).error();
     }
-    if (scanner.awaits_feed()) observer.expect_news();
-    if (git.version() != git_version || scanner.saves().version() != saves_version) scheduler.request_pass();
+    if (git.version() != git_version) scheduler.request_pass();
     return !scanner.is_in_round();
   }
 
@@ -125,6 +124,7 @@ struct Engine::Parts {
     // Neither watches nor connections can be trusted after the computer has slept.
     if (const Duration offset = wall_offset(); offset - std::exchange(clock_offset, offset) > kSuspendMin) refresh();
     if (ports.clock.now() < reconnect_at) return reconnect_at - ports.clock.now();
+    const TimePoint began = ports.clock.now();
     // What an earlier process moved into the folder must be durable before the state can refer to it.
     if (!has_flushed && ports.files.check_root()) {
       TRY_OK(ports.files.flush());
@@ -137,6 +137,7 @@ struct Engine::Parts {
       reconnect_delay = std::clamp(2 * reconnect_delay, kFirstReconnect, kReconnectMax);
       reconnect_at = ports.clock.now() + reconnect_delay;
       TRY_OK(commit());
+      handover.publish(began, false);
       return reconnect_delay;
     }
     if (std::exchange(obstacle, std::nullopt)) {
@@ -144,32 +145,37 @@ struct Engine::Parts {
       failures.clear();
       scheduler.request_pass();
     }
+    age_notes();
     is_observing = !*is_current;
     scheduler.undo_deletions(only_downloaded);
     const std::uint64_t passes = scheduler.passes();
     if (!is_observing) scheduler.plan_page(std::exchange(finished, {}));
     if (scheduler.passes() != passes) {
-      scanner.withheld().note_refused(scheduler.findings().refused, scanner.is_quiet() && scanner.unreadable().empty());
-      if (phase() == Phase::idle) {
-        prune_carried_work(tree);
-        observer.lost_changes().end_if_sent();
-      }
+      scanner.withheld().update(tree, scheduler.findings().withheld_keys, scanner.is_quiet() && scanner.unreadable().empty());
+      if (phase() == Phase::idle) observer.lost_changes().end_if_sent();
     }
     // A reader has nothing to approve.
     if (!is_observing && remote_guard.holds() && ports.feed.is_read_only()) tree.undo_deletions(Queue::gone_locally);
     if (only_downloaded != (flow == Flow::download || flow == Flow::add) && (!only_downloaded || phase() == Phase::idle)) {
       only_downloaded = !only_downloaded;
-      ports.store.set("only_downloaded", only_downloaded ? "1" : "");
+      ports.store.set_flag(Setting::only_downloaded, only_downloaded);
     }
     TRY_OK(commit());
+    handover.publish(scanner.checked_at(), is_busy());
+    // In this order, or the phase could be idle although a sibling has just stored what this folder waits for.
+    is_sibling_busy = handover.is_sibling_busy();
+    if (handover.take_news() && scheduler.awaits_siblings()) scheduler.request_pass();
     if (is_observing) return Duration::zero();
     const TimePoint now = ports.clock.now();
     return std::max(std::min({scanner.next_round(), scheduler.next_page(), now + kWaitMax}), now) - now;
   }
 
-  bool is_reading() const { return !obstacle && scanner.has_unread_folders(); }
-  void tell_arrivals(bool reads) const {
-    if (ports.arrivals != nullptr) ports.arrivals->set_reading(&tree, reads);
+  void age_notes() {
+    constexpr WallMicros kDay = 86'400'000'000;
+    const std::string today = std::to_string(ports.clock.wall() / kDay);
+    if (today == ports.store.setting(Setting::last_day)) return;
+    ports.store.set(Setting::last_day, today);
+    ports.store.age_notes();
   }
 
   Result<bool> first_obstacle() const {
@@ -177,19 +183,18 @@ struct Engine::Parts {
     return false;
   }
 
+  bool is_busy() const { return is_observing || !scanner.is_quiet() || !executor.is_idle() || !scheduler.is_done(); }
+
   Phase phase() const {
     if (obstacle) return Phase::stopped;
     if (observer.is_listing() || !scanner.has_read_everything()) return Phase::scanning;
-    return !is_observing && scanner.is_quiet() && executor.is_idle() && scheduler.is_done() ? Phase::idle : Phase::syncing;
+    return is_busy() || (scheduler.awaits_siblings() && is_sibling_busy) ? Phase::syncing : Phase::idle;
   }
 
   Problems list(Queue queue) const {
     Problems problems;
     for (const ItemPtr& item : ports.store.queued(queue, 0, kListedMax)) {
-      std::string_view otherwise = is_reverted(*item) ? "It was replaced by an older file." : "";
-      if (item->local && item->local->is_moved_away)
-        otherwise = item->local->is_fate_unknown ? "It may have been moved to another disk or place."
-                                                 : "It was moved to another disk or place.";
+      const std::string_view otherwise = is_reverted(*item) ? "It was replaced by an older file." : "";
       add_problem(problems, tree, *item, queue == Queue::unsyncable ? describe(item->local->skip) : otherwise);
     }
     if (problems.count == kListedMax) problems.count = ports.store.size_of(queue).items;
@@ -207,6 +212,7 @@ struct Engine::Parts {
   RemoteObserver observer;
   Scanner scanner;
   Failures failures;
+  Handover handover;
   Executor executor;
   Scheduler scheduler;
 
@@ -217,23 +223,24 @@ struct Engine::Parts {
   std::uint64_t busy_steps = 0;
   bool has_flushed = false;
   bool is_observing = true;
+  bool is_sibling_busy = false;
   std::optional<Error> obstacle;
   Duration reconnect_delay{};
   TimePoint reconnect_at;
 };
 
 Engine::Engine(Ports ports, const EngineOptions& options) : parts_(std::make_unique<Parts>(ports, options)) {}
-Engine::~Engine() { parts_->tell_arrivals(false); }
+Engine::~Engine() = default;
 
 Result<Duration> Engine::step() {
   const bool was_idle = phase() == Phase::idle;
-  parts_->tell_arrivals(parts_->is_reading());
   Result<Duration> wait = parts_->step();
-  parts_->tell_arrivals(parts_->is_reading());
   parts_->git.close_files();
   if (!was_idle || phase() != Phase::idle) ++parts_->busy_steps;
   return wait;
 }
+
+void Engine::stand_by() { parts_->handover.publish(parts_->ports.clock.now(), false); }
 
 std::uint64_t Engine::generation() const {
   return parts_->busy_steps + parts_->tree.version() + parts_->scanner.rounds() + parts_->scheduler.passes();
@@ -261,19 +268,14 @@ Result<> Engine::accept_renames() {
 Result<bool> Engine::release(const std::string& path) {
   const ItemPtr item = parts_->tree.find(Side::local, path);
   const std::uint64_t before = parts_->tree.version();
-  const bool ends_save = parts_->scanner.saves().release(path);
-  // Such a file was listed for its save, so the user has not agreed to anything else.
-  if (item && (!ends_save || item->kind != Kind::file)) {
-    release_left_out(parts_->tree, *item);
-    parts_->scanner.release_below(item->key);
-  }
+  if (item) parts_->scanner.release(*item);
   const bool retries_move = item && pushes_move(*item);
   if (retries_move) {
     parts_->failures.remove(item->key);
     parts_->scheduler.request_pass();
   }
   TRY_OK(parts_->commit());
-  return ends_save || retries_move || parts_->tree.version() != before;
+  return retries_move || parts_->tree.version() != before;
 }
 
 const std::string& Engine::withheld() const { return parts_->scanner.withheld().text(); }
@@ -307,7 +309,8 @@ Status Engine::status() {
   Status status;
   status.phase = parts.phase();
   if (parts.obstacle) status.obstacle = *parts.obstacle;
-  if (parts.remote_guard.holds()) status.held_on_server = parts.list(Queue::gone_locally);
+  if (parts.remote_guard.holds() && !parts.scheduler.are_deletions_uncertain())
+    status.held_on_server = parts.list(Queue::gone_locally);
   if (parts.local_guard.holds()) status.held_locally = parts.list(Queue::gone_remotely);
   status.conflicts = parts.list(Queue::conflict_copy);
   status.unsyncable = parts.list(Queue::unsyncable);
@@ -319,15 +322,10 @@ Status Engine::status() {
   for (const auto& [key, reason] : parts.scanner.unreadable()) {
     if (const ItemPtr folder = parts.tree.get(key)) add_problem(status.failures, parts.tree, *folder, reason);
   }
-  for (const ItemPtr& file : parts.scanner.saves().contested_files())
-    add_problem(status.failures, parts.tree, *file, OpenSaves::kReason);
+  status.withheld = findings.withheld;
+  status.waiting = findings.waiting;
   // Items that wait are only worth listing if nothing else explains why they do.
-  if (status.agrees()) status.failures = findings.waiting;
-  for (const ItemPtr& item : ignored_work(parts.tree)) {
-    add_problem(status.unsyncable, parts.tree, *item,
-                "Your changes are not uploaded, as its folder was moved to where an ignore rule matches it. Move it, or change "
-                "the rule.");
-  }
+  if (status.agrees()) status.failures = findings.blocked;
   if (status.phase == Phase::idle) return status;
   status.remaining = parts.ports.store.size_of(Queue::changed);
   for (const DeleteGuard* guard : {&parts.remote_guard, &parts.local_guard}) {
@@ -354,8 +352,8 @@ Explanation Engine::explain(const std::string& path) {
     }
     return explanation;
   }
-  const Op op = plan(parts.tree, item, parts.ports.clock.wall(), parts.flow);
-  const bool awaits_save = parts.scanner.saves().holds(*item, op) || parts.scanner.saves().reserves_target(op);
+  const Op op = parts_->handover.amend(item, plan(parts.tree, item, parts.ports.clock.wall(), parts.flow));
+  const bool awaits_save = parts.scanner.saves().holds(*item, op);
   explanation.state = awaits_save ? "It waits for a program to finish saving by rename." : describe(parts.tree, *item, op);
   if (const auto unreadable = parts.scanner.unreadable().find(item->key); unreadable != parts.scanner.unreadable().end()) {
     explanation.state = unreadable->second;

@@ -8,37 +8,10 @@
 #include <memory>
 #include <string>
 
+#include "client/sync/engine/ports.h"
 #include "client/sync/engine/status.h"
-#include "client/sync/feed.h"
-#include "client/sync/file_keys.h"
-#include "client/sync/files.h"
-#include "client/sync/filter.h"
-#include "client/sync/jobs.h"
-#include "client/sync/store.h"
 
 namespace gabion::sync {
-
-class Arrivals;
-
-struct Ports {
-  Store& store;
-  Files& files;
-  Feed& feed;
-  Jobs& jobs;
-  const Filter& filter;
-  const Clock& clock;
-  // Shared with the other folders; may be null.
-  FileKeys* keys = nullptr;
-  Arrivals* arrivals = nullptr;
-};
-
-struct EngineOptions {
-  std::string device;               // for the names of conflict copies
-  std::uint64_t deletes_max = 100;  // in ten minutes without approval, or 5% of the items if that is more
-  std::size_t page_size = 1000;     // items that one step plans, and entries that it reads again in the hourly sweep
-  Flow flow = Flow::both;
-  std::string top_id = std::string(kRootId);  // of the disk's folder that is synced; the same for all time
-};
 
 class Engine {
  public:
@@ -48,6 +21,8 @@ class Engine {
   // Returns how long the caller may wait before the next step, unless a port has something new. An error is final: destroy the
   // engine and its ports, and open them again.
   Result<Duration> step();
+  // In place of step() while the folder is not synced, so that the other folders do not wait for it.
+  void stand_by();
 
   // Reads the whole folder and the feed again, and retries what has failed. Call it after the filter has changed, and after a
   // pause.
@@ -57,7 +32,7 @@ class Engine {
   Result<> approve_deletes();
   Result<> reject_deletes();
 
-  // Syncs the withheld and the refused entries at or below the path; see Scanner. Returns whether there are any.
+  // Syncs the withheld entries at or below the path. Returns whether there are any.
   Result<bool> release(const std::string& path);
   // What is withheld, for the caller to keep outside the Store, and to give back before the first step.
   const std::string& withheld() const;

@@ -18,6 +18,7 @@ enum class Phase {
 struct Problem {
   std::string path;
   std::string reason;
+  Hold hold = Hold::none;
 };
 
 // The first hundred of a list.
@@ -36,8 +37,12 @@ struct Status {
   Problems failures;    // could be synced, but are not
   Problems unsyncable;  // can never be synced as they are, such as symbolic links
   Problems conflicts;   // conflict copies; the reason of each is empty
+  Problems withheld;    // until the user decides; each is also among the failures or the unsyncable
+  Problems waiting;     // for a program or another synced folder, and then synced without the user
 
-  bool agrees() const { return phase == Phase::idle && held_on_server.count + held_locally.count + failures.count == 0; }
+  bool agrees() const {
+    return phase == Phase::idle && held_on_server.count + held_locally.count + failures.count + waiting.count == 0;
+  }
 };
 
 struct Explanation {

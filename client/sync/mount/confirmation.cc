@@ -15,8 +15,8 @@ Result<> confirm_disk(const Result<remote::Server>& server, const std::string& d
     return item && item->local;
   };
   remote::Account account(*server, clock);
-  std::string cursor = store.setting("cursor");
-  for (int pages = 0; pages < kPagesMax && !store.setting("listed").empty(); ++pages) {
+  std::string cursor = store.setting(Setting::cursor);
+  for (int pages = 0; pages < kPagesMax && store.flag(Setting::is_listed); ++pages) {
     TRY(const FeedPage page, account.changes(disk, cursor));
     if (page.refusal != FeedPage::Refusal::none || std::ranges::any_of(page.changes, deletes_file)) break;
     if (!page.more) return {};

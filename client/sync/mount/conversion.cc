@@ -18,8 +18,6 @@
 namespace gabion::sync::mount {
 namespace {
 
-constexpr const char* kConversionSetting = "conversion";
-
 bool has_marker(const Conversion& folder) {
   const Result<std::string> marker = read_marker(folder.path);
   return marker && *marker == folder.id;
@@ -45,11 +43,11 @@ Result<> with_volume(const Conversion& folder, const std::function<Result<>(Volu
 Result<> prepare_conversion(const Conversion& folder, bool to_on_demand) {
   TRY(const auto store, open_database(folder.directory + "/state.db"));
   if (!to_on_demand) TRY_OK(check_volume_stays(*store));
-  store->set(kConversionSetting, to_on_demand ? "preparing on-demand" : "preparing plain");
+  store->set(Setting::conversion, to_on_demand ? "preparing on-demand" : "preparing plain");
   TRY_OK(store->commit());
   TRY_OK(with_volume(folder,
                      [&](Volume& volume) { return (to_on_demand ? prepare_on_demand : prepare_plain)(folder, *store, volume); }));
-  store->set(kConversionSetting, to_on_demand ? "finishing on-demand" : "finishing plain");
+  store->set(Setting::conversion, to_on_demand ? "finishing on-demand" : "finishing plain");
   return store->commit();
 }
 
@@ -81,7 +79,7 @@ void hand_over_item(Item& item, const Successors& successors) {
 }  // namespace
 
 Result<> check_volume_stays(Store& store) {
-  const std::string step = store.setting(kConversionSetting);
+  const std::string step = store.setting(Setting::conversion);
   if (step != "preparing on-demand" && step != "finishing plain") return {};
   return Error(Errc::unavailable, "The folder went missing while it was converted. Bring it back, or remove it.");
 }
@@ -101,7 +99,7 @@ void hand_over(Store& store, const Successors& successors, Identity former_root,
     }
   }
   // If the folder was not the one that the engine knew, it must still drop the merge base.
-  if (store.setting("root") == former_root.text()) store.set("root", root.text());
+  if (store.setting(Setting::root) == former_root.text()) store.set(Setting::root, root.text());
 }
 
 Result<> walk_folder(const FolderTree& tree, const std::string& top, const EntryVisitor& visit) {
@@ -147,7 +145,7 @@ bool has_volume(const std::string& directory) { return path_exists(directory + "
 Result<> settle_conversion(const Conversion& folder) {
   if (!has_volume(folder.directory) || !has_marker(folder)) return {};
   TRY(const auto store, open_database(folder.directory + "/state.db"));
-  const std::string step = store->setting(kConversionSetting), own = join_path(folder.path, kPrivateFolder);
+  const std::string step = store->setting(Setting::conversion), own = join_path(folder.path, kPrivateFolder);
   if (step == "preparing on-demand") TRY_OK(delete_volume(folder.directory));
   if (step == "finishing plain") TRY_OK(finish_plain(folder));
   if (step == "finishing on-demand")
@@ -158,7 +156,7 @@ Result<> settle_conversion(const Conversion& folder) {
     TRY_OK(delete_tree(own));
     TRY_OK(sync_drive(folder.path));
   }
-  store->set(kConversionSetting, "");
+  store->set(Setting::conversion, "");
   return store->commit();
 }
 

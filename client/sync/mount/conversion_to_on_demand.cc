@@ -61,7 +61,7 @@ class VolumeBuilder {
     TRY_OK(sync_drive(folder_.directory));
     TRY_OK(volume_.flush());
     hand_over(store_, successors_, tree_.origin().identity, {kRootInode, catalog_.identity()});
-    store_.set(kFlushesSetting, std::to_string(catalog_.flushes()));
+    store_.set(Setting::volume_flushes, std::to_string(catalog_.flushes()));
     return {};
   }
 

@@ -20,7 +20,6 @@ namespace {
 
 constexpr std::size_t kFetchThreadsMax = 32;
 constexpr std::size_t kPinThreads = 12;
-constexpr const char* kReadOnlySetting = "mount_read_only";
 constexpr std::size_t kProgramsShown = 3;
 constexpr std::chrono::seconds kUpkeepInterval(1);
 
@@ -83,7 +82,7 @@ class OnDemandFolder final : public OnDemand {
   Result<Ports> attach(Store& store) override {
     TRY_OK(check_volume_stays(store));
     store_ = &store;
-    set_read_only(!store.setting(kReadOnlySetting).empty());
+    set_read_only(store.flag(Setting::is_mount_read_only));
     Ports ports;
     ports.store = make_tracking_store(store, *volume_);
     if (!mount_ && !options_.mount_point.empty()) {
@@ -107,7 +106,7 @@ class OnDemandFolder final : public OnDemand {
 
   void set_read_only(bool is_read_only) override {
     const Volume::Lock lock = volume_->lock();
-    if (is_read_only != volume_->is_read_only()) store_->set(kReadOnlySetting, is_read_only ? "1" : "");
+    if (is_read_only != volume_->is_read_only()) store_->set_flag(Setting::is_mount_read_only, is_read_only);
     volume_->set_read_only(is_read_only);
   }
 

@@ -7,7 +7,7 @@ namespace {
 
 bool is_local_file(const ItemPtr& item) { return item && item->kind == Kind::file && item->local; }
 
-bool is_withheld_file(const Item& item) { return !item.synced && (item.local->is_moved_away || item.local->is_refused); }
+bool is_withheld_file(const Item& item) { return !item.synced && item.local->hold != Hold::none; }
 
 // The engine forgets a stand-in when it lists the disk again.
 bool is_same_content(const Source& source, const Remote& remote) {
@@ -37,7 +37,7 @@ class TrackingStore final : public Store {
       const Volume::Lock lock = volume_.lock();
       TRY_OK(note_dropped());
       TRY_OK(volume_.flush());
-      store_.set(kFlushesSetting, std::to_string(catalog_.flushes()));
+      store_.set(Setting::volume_flushes, std::to_string(catalog_.flushes()));
     }
     return store_.commit();
   }
@@ -54,8 +54,12 @@ class TrackingStore final : public Store {
   QueueSize size_of(Queue queue) override { return store_.size_of(queue); }
   std::uint64_t size() override { return store_.size(); }
   Key new_key() override { return store_.new_key(); }
-  std::string setting(const std::string& name) override { return store_.setting(name); }
-  void set(const std::string& name, const std::string& value) override { store_.set(name, value); }
+  std::string setting(Setting name) override { return store_.setting(name); }
+  void set(Setting name, const std::string& value) override { store_.set(name, value); }
+  std::string note(Note kind, const std::string& key) override { return store_.note(kind, key); }
+  void set_note(Note kind, const std::string& key, const std::string& value) override { store_.set_note(kind, key, value); }
+  bool has_notes(Note kind) override { return store_.has_notes(kind); }
+  void age_notes() override { store_.age_notes(); }
   void record(const Event& event) override { store_.record(event); }
   std::vector<Event> events(const std::string& path, std::size_t limit) override { return store_.events(path, limit); }
 
@@ -129,7 +133,7 @@ std::unique_ptr<Store> make_tracking_store(Store& store, Volume& volume) {
 
 void check_catalog_age(Store& store, Volume& volume) {
   const Volume::Lock lock = volume.lock();
-  volume.require_flushes(static_cast<std::int64_t>(parse_u64(store.setting(kFlushesSetting)).value_or(0)));
+  volume.require_flushes(static_cast<std::int64_t>(parse_u64(store.setting(Setting::volume_flushes)).value_or(0)));
 }
 
 }  // namespace gabion::sync::mount

@@ -6,8 +6,6 @@
 
 namespace gabion::sync::mount {
 
-inline constexpr const char* kFlushesSetting = "volume_flushes";
-
 // See Volume::require_flushes().
 void check_catalog_age(Store& store, Volume& volume);
 // Both must outlive the result.

@@ -119,12 +119,8 @@ int mode_of(const Job& job) { return job.file.stamp.attributes.executable ? 0755
 json::object describe_write(const Job& job) {
   json::object members;
   members["node"] = id_text(job.node);
-  if (job.is_bound_to_path) {
-    members["path"] = job.path;
-  } else {
-    members["parent"] = id_text(job.parent);
-    members["name"] = job.name;
-  }
+  members["parent"] = id_text(job.parent);
+  members["name"] = job.name;
   if (!job.revision.empty()) members["if_revision"] = job.revision;
   if (!job.kms_key.empty()) members["kms_key"] = job.kms_key;
   members["mtime_ns"] = job.file.stamp.attributes.mtime_ns;

@@ -147,14 +147,16 @@ Result<std::vector<RemoteNode>> ChangeFeed::history(const std::string& path) {
   return versions;
 }
 
-Result<std::string> ChangeFeed::read_ignore_file(const std::string& path, const std::string& revision) {
+Result<std::string> ChangeFeed::read_version(const std::string& path, const std::string& revision) {
   Request request("GET", object_path(disk_, path), Access::read);
   request.query["versionId"] = revision;
   auto response = reader_.send(request);
-  if (!response)
-    return Error(response.error().reason == "AccessDenied" ? Errc::denied : Errc::unavailable, response.error().message);
-  if (response->revision != revision) return malformed_response();
-  if (response->body.size() > kIgnoreFileBytesMax) return Error(Errc::too_large, "It is larger than 256 KiB.");
+  if (!response) {
+    const Failure& failure = response.error();
+    if (failure.is_transient || failure.code == Errc::cancelled) return Error(Errc::unavailable, failure.message);
+    return Error(failure.reason == "AccessDenied" ? Errc::denied : Errc::invalid, failure.message);
+  }
+  if (response->revision != revision) return Error(Errc::invalid, malformed_response().message);
   return std::move(response->body);
 }
 

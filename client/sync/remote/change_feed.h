@@ -31,7 +31,7 @@ class ChangeFeed final : public Feed {
   Result<FeedPage> states_before(const std::string& cursor) override;
   Result<std::vector<RemoteNode>> history(const std::string& path) override;
   bool has_news(const std::string& cursor) override;
-  Result<std::string> read_ignore_file(const std::string& path, const std::string& revision) override;
+  Result<std::string> read_version(const std::string& path, const std::string& revision) override;
   Result<std::vector<std::string>> approvals() override;
   Result<> send_approval(const std::string& approval) override;
   Result<> keep_folder(const std::string& id) override;

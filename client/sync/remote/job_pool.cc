@@ -9,6 +9,7 @@ namespace {
 
 constexpr int kJobRetries = 3;
 constexpr std::size_t kBatchJobsMax = 500;
+constexpr std::size_t kMovedTogetherMax = 100;  // the server moves them one after the other
 constexpr std::uint64_t kBatchBytesMax = 2 * MiB;
 // A smaller file whose attributes alone have changed is cheaper to send again in a batch than to copy with a request of its own.
 constexpr std::uint64_t kResentBytesMax = 16 * KiB;
@@ -19,6 +20,10 @@ constexpr Duration kIdleConnection = std::chrono::seconds(30);
 std::uint64_t bytes_of(const Job& job) {
   if (job.action == Job::Action::download) return job.size;
   return job.action == Job::Action::upload || job.action == Job::Action::hash ? job.file.stamp.size : 0;
+}
+
+bool can_share_request(const Job& a, const Job& b) {
+  return a.action != Job::Action::move_in || (a.source_disk == b.source_disk && a.parent == b.parent);
 }
 
 Error stopped_in_time() { return {Errc::conflict, "The job was stopped."}; }
@@ -62,6 +67,7 @@ JobPool::LaneKind JobPool::lane_for(const Job& job) {
       if (is_stand_in(job.digest)) return LaneKind::small_transfer;
       if (job.digest == job.replaced_digest && bytes_of(job) > kResentBytesMax && !is_large) return LaneKind::small_transfer;
       return is_large ? LaneKind::large_upload : LaneKind::batch;
+    case Job::Action::move_in: return LaneKind::move_in;
     default: return LaneKind::batch;
   }
 }
@@ -168,6 +174,7 @@ void JobPool::serve(LaneKind kind, Worker& worker) {
 void JobPool::take_jobs(LaneKind kind, Worker& worker) {
   std::deque<Job>& queue = lane(kind).queue;
   const std::size_t jobs_max = kind == LaneKind::batch            ? kBatchJobsMax
+                               : kind == LaneKind::move_in        ? kMovedTogetherMax
                                : kind == LaneKind::batch_download ? kBatchDownloadsMax
                                                                   : 1;
   const Direction direction = kind == LaneKind::batch_download ? Direction::down : Direction::up;
@@ -179,7 +186,8 @@ void JobPool::take_jobs(LaneKind kind, Worker& worker) {
     bytes += bytes_of(queue.front());
     worker.jobs.push_back(std::move(queue.front()));
     queue.pop_front();
-  } while (!queue.empty() && worker.jobs.size() < jobs_max && bytes + bytes_of(queue.front()) <= bytes_max);
+  } while (!queue.empty() && worker.jobs.size() < jobs_max && bytes + bytes_of(queue.front()) <= bytes_max &&
+           can_share_request(worker.jobs.front(), queue.front()));
   worker.done = 0;
   worker.caller.connection().resume();
 }
@@ -190,8 +198,9 @@ std::vector<FinishedJob> JobPool::carry_out(LaneKind kind, Worker& worker) {
   finished.reserve(worker.jobs.size());
   if (const auto outage = first.action == Job::Action::hash ? std::nullopt : context_.upstream.reachability.outage()) {
     for (const Job& job : worker.jobs) finished.push_back({job.key, *outage});
-  } else if (kind == LaneKind::batch) {
-    const std::vector<Outcome<>> results = run_batch(context_, worker.caller, worker.jobs);
+  } else if (kind == LaneKind::batch || kind == LaneKind::move_in) {
+    auto* const run = kind == LaneKind::batch ? run_batch : move_from_disk;
+    const std::vector<Outcome<>> results = run(context_, worker.caller, worker.jobs);
     for (std::size_t i = 0; i < results.size(); ++i) {
       finished.push_back(finished_job(worker.jobs[i].key, results[i] ? Outcome<JobOutput>(JobOutput()) : results[i].error()));
     }

@@ -31,7 +31,17 @@ class JobPool final : public Jobs {
   std::vector<Transfer> transfers() const;
 
  private:
-  enum class LaneKind { small_hash, large_hash, batch, batch_download, small_transfer, large_download, large_upload, count };
+  enum class LaneKind {
+    small_hash,
+    large_hash,
+    batch,
+    move_in,
+    batch_download,
+    small_transfer,
+    large_download,
+    large_upload,
+    count
+  };
 
   struct Worker {
     explicit Worker(Upstream& upstream);

@@ -137,7 +137,6 @@ class FileUpload {
 
   Outcome<> send_whole() {
     Query query{{"mtime_ns", std::to_string(job_.file.stamp.attributes.mtime_ns)}, {"mode", std::to_string(mode_of(job_))}};
-    if (job_.is_bound_to_path) query.insert({{"path", job_.path}, {"if_revision", job_.revision}});
     TRY(const auto patched, send_delta(0, query));
     if (patched) return {};
     Request request("PUT", object_path(context_.disk, job_.path), Access::write);

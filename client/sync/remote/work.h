@@ -61,6 +61,10 @@ std::vector<Outcome<>> run_batch(JobContext& context, Caller& caller, std::span<
 boost::json::object describe_write(const Job& job);
 int mode_of(const Job& job);
 
+// moves.cc: the jobs have one source disk and one parent. Returns a result for each. One that the server will not move is
+// forbidden.
+std::vector<Outcome<>> move_from_disk(JobContext& context, Caller& caller, std::span<const Job> jobs);
+
 // upload.cc: by reference, as a delta or whole, whichever sends least.
 Outcome<JobOutput> upload_file(const Work& work);
 Request upload_request(std::string method, const JobContext& context, const PendingUpload& upload);

@@ -7,6 +7,7 @@
 #include "client/sync/file_path.h"
 #include "client/sync/source.h"
 #include "client/sync/state/item_codec.h"
+#include "client/sync/state/migration.h"
 #include "client/sync/state/sqlite.h"
 #include "common/crypto/crc.h"
 #include "common/text.h"
@@ -14,7 +15,7 @@
 namespace gabion::sync {
 namespace {
 
-constexpr std::int64_t kStateFormat = 1;
+constexpr std::int64_t kStateFormat = 2;
 constexpr std::int64_t kEventsKept = 20000;
 constexpr std::size_t kCachedItemsMax = 20000;
 
@@ -23,6 +24,7 @@ constexpr const char* kPragmas =
     "PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA cache_size = -49152;"
     "PRAGMA wal_autocheckpoint = 8000; PRAGMA journal_size_limit = 67108864;";
 
+// Of format 1, from which a new database is migrated too.
 constexpr const char* kSchema = R"(
 BEGIN;
 CREATE TABLE item(key INTEGER PRIMARY KEY, id BLOB, queue INTEGER NOT NULL, remote_parent INTEGER, remote_name BLOB,
@@ -77,6 +79,8 @@ std::uint64_t bytes_to_transfer(const Item& item) {
   return item.remote && (!item.synced || item.remote->content != item.synced->content) ? item.remote->size : 0;
 }
 
+std::string_view stored_name(Setting name) { return kSettingNames.at(static_cast<std::size_t>(name)); }
+
 std::int64_t as_limit(std::size_t limit) { return static_cast<std::int64_t>(std::min<std::size_t>(limit, INT64_MAX)); }
 
 class Database final : public Store {
@@ -88,13 +92,12 @@ class Database final : public Store {
     const std::int64_t format = single_number("PRAGMA user_version");
     if (format > kStateFormat) sqlite_.fail(Errc::invalid, "a later release of gabion-sync wrote it");
     if (format == 0) sqlite_.execute(kSchema);
-    saved_last_key_ = last_key_ = static_cast<Key>(parse_u64(setting("last_key")).value_or(kRoot));
+    saved_last_key_ = last_key_ = static_cast<Key>(parse_u64(setting(Setting::last_key)).value_or(kRoot));
     if (last_key_ < single_number("SELECT max(key) FROM item")) sqlite_.fail(Errc::corrupt, "its counter of keys is wrong");
-    if (single_number("SELECT count(*) FROM sqlite_master WHERE name = 'digest'") != 0) return sqlite_.state();
-    begin();
-    sqlite_.execute(kDigestSchema);
-    for (auto page = all(0, kCachedItemsMax); !page.empty(); page = all(page.back()->key, kCachedItemsMax)) {
-      for (const ItemPtr& item : page) index_digest(*item);
+    if (single_number("SELECT count(*) FROM sqlite_master WHERE name = 'digest'") == 0) index_digests();
+    if (format < kStateFormat) {
+      begin();
+      migrate_to_format_2(sqlite_, *this);
     }
     return commit();
   }
@@ -197,14 +200,38 @@ class Database final : public Store {
     sqlite_.query("DELETE FROM item WHERE key = ?").bind(key).next();
   }
 
-  std::string setting(const std::string& name) override {
+  std::string setting(Setting name) override {
     auto query = sqlite_.query("SELECT value FROM setting WHERE name = ?");
-    return std::string(query.bind(name).next() ? query.text(0) : "");
+    return std::string(query.bind(stored_name(name)).next() ? query.text(0) : "");
   }
 
-  void set(const std::string& name, const std::string& value) override {
+  void set(Setting name, const std::string& value) override {
     begin();
-    sqlite_.query("REPLACE INTO setting(name, value) VALUES (?, ?)").bind(name).bind(value).next();
+    sqlite_.query("REPLACE INTO setting(name, value) VALUES (?, ?)").bind(stored_name(name)).bind(value).next();
+  }
+
+  std::string note(Note kind, const std::string& key) override {
+    auto query = sqlite_.query("SELECT value FROM note WHERE kind = ? AND key = ?");
+    return std::string(query.bind(static_cast<std::int64_t>(kind)).bind(key).next() ? query.text(0) : "");
+  }
+
+  void set_note(Note kind, const std::string& key, const std::string& value) override {
+    begin();
+    auto query =
+        sqlite_.query(value.empty() ? "DELETE FROM note WHERE kind = ? AND key = ?" : "REPLACE INTO note VALUES (?, ?, ?, 0)");
+    query.bind(static_cast<std::int64_t>(kind)).bind(key);
+    if (!value.empty()) query.bind(value);
+    query.next();
+  }
+
+  bool has_notes(Note kind) override {
+    return sqlite_.query("SELECT 1 FROM note WHERE kind = ?").bind(static_cast<std::int64_t>(kind)).next();
+  }
+
+  void age_notes() override {
+    begin();
+    sqlite_.query("UPDATE note SET days = days + 1").next();
+    sqlite_.query("DELETE FROM note WHERE days > ?").bind(kNoteDays).next();
   }
 
   void record(const Event& event) override {
@@ -229,7 +256,7 @@ class Database final : public Store {
 
   Result<> commit() override {
     if (!is_in_transaction_) return sqlite_.state();
-    if (last_key_ != saved_last_key_) set("last_key", std::to_string(saved_last_key_ = last_key_));
+    if (last_key_ != saved_last_key_) set(Setting::last_key, std::to_string(saved_last_key_ = last_key_));
     if (std::exchange(has_new_events_, false)) {
       sqlite_.query("DELETE FROM event WHERE number <= (SELECT max(number) FROM event) - ?").bind(kEventsKept).next();
     }
@@ -250,6 +277,14 @@ class Database final : public Store {
     if (!item.local || item.local->stamp.size <= kBatchDownloadBytesMax || item.local->digest.empty()) return;
     if (item.remote && !item.remote->locator.empty()) return;
     sqlite_.query("REPLACE INTO digest VALUES (?, ?)").bind(item.key).bind(item.local->digest).next();
+  }
+
+  void index_digests() {
+    begin();
+    sqlite_.execute(kDigestSchema);
+    for (auto page = all(0, kCachedItemsMax); !page.empty(); page = all(page.back()->key, kCachedItemsMax)) {
+      for (const ItemPtr& item : page) index_digest(*item);
+    }
   }
 
   void begin() {

@@ -4,12 +4,19 @@ namespace gabion::sync {
 namespace {
 
 constexpr std::size_t kStoredSentMax = 64;
-constexpr unsigned kHasRemote = 1, kHasLocal = 2, kHasSynced = 4, kHasPlacing = 8, kHasLocator = 16, kIsRefused = 32,
-                   kHasKeys = 64, kIsMovedAway = 128, kIsSuccessor = 256, kIsFateUnknown = 512, kIsMovedByRestore = 1024;
+constexpr unsigned kHasRemote = 1, kHasLocal = 2, kHasSynced = 4, kHasPlacing = 8, kHasLocator = 16, kHasKeys = 64,
+                   kHasMarks = 2048, kHasGone = 4096;
 
-unsigned flags_of(const Local& local) {
-  return (local.is_refused ? kIsRefused : 0) | (local.is_moved_away ? kIsMovedAway : 0) |
-         (local.is_successor ? kIsSuccessor : 0) | (local.is_fate_unknown ? kIsFateUnknown : 0);
+// Format 1 used the other bits below kHasMarks for flags.
+Hold hold_in_format_1(unsigned parts) {
+  constexpr unsigned kIsRefused = 32, kIsMovedAway = 128, kIsFateUnknown = 512;
+  if (parts & kIsMovedAway) return parts & kIsFateUnknown ? Hold::vanished : Hold::moved_away;
+  return parts & kIsRefused ? Hold::forbidden : Hold::none;
+}
+
+bool has_marks(const Item& item) {
+  return (item.local && (item.local->hold != Hold::none || item.local->history != History::unchecked)) ||
+         (item.synced && item.synced->fate != Synced::Fate::kept);
 }
 
 class ItemWriter {
@@ -123,6 +130,21 @@ void code_item(auto& coder, auto& item) {
   }
 }
 
+void code_marks(auto& coder, auto& item) {
+  if (item.local) coder.number(item.local->hold);
+  if (item.local) coder.number(item.local->history);
+  if (item.synced) coder.number(item.synced->fate);
+}
+
+void code_gone(auto& coder, auto& gone) {
+  coder.number(gone.stamp.identity.inode);
+  coder.number(gone.stamp.identity.birth_ns);
+  coder.number(gone.stamp.size);
+  coder.number(gone.stamp.ctime_ns);
+  code_attributes(coder, gone.stamp.attributes, {});
+  coder.number(gone.is_moved);
+}
+
 void code_keys(auto& coder, auto& item) {
   if (item.remote) coder.text(item.remote->kms_key, {});
   if (item.local) coder.text(item.local->kms_key, {});
@@ -136,12 +158,14 @@ std::string encode_item(const Item& item) {
   const bool has_keys = (item.remote && !item.remote->kms_key.empty()) || (item.local && !item.local->kms_key.empty());
   writer.number(item.kind);
   writer.number((item.remote ? kHasRemote : 0) | (item.local ? kHasLocal : 0) | (item.synced ? kHasSynced : 0) |
-                (item.placing ? kHasPlacing : 0) | (has_locator ? kHasLocator : 0) | (item.local ? flags_of(*item.local) : 0) |
-                (has_keys ? kHasKeys : 0) | (item.is_moved_by_restore ? kIsMovedByRestore : 0));
+                (item.placing ? kHasPlacing : 0) | (has_locator ? kHasLocator : 0) | (has_marks(item) ? kHasMarks : 0) |
+                (has_keys ? kHasKeys : 0) | (item.gone ? kHasGone : 0));
   writer.number(item.sent.size());
   code_item(writer, item);
   if (has_locator) writer.text(item.remote->locator, {});
   if (has_keys) code_keys(writer, item);
+  if (has_marks(item)) code_marks(writer, item);
+  if (item.gone) code_gone(writer, *item.gone);
   return std::move(writer.bytes);
 }
 
@@ -162,19 +186,17 @@ std::optional<Item> decode_item(const ItemColumns& columns, std::string_view byt
   if (parts & kHasLocal) {
     item->local.emplace().place = {columns.local_parent, std::string(columns.local_name)};
     item->local->stamp.identity.inode = columns.inode;
-    item->local->is_refused = (parts & kIsRefused) != 0;
-    item->local->is_moved_away = (parts & kIsMovedAway) != 0;
-    item->local->is_successor = (parts & kIsSuccessor) != 0;
-    item->local->is_fate_unknown = (parts & kIsFateUnknown) != 0;
+    item->local->hold = hold_in_format_1(parts);
   }
   if (parts & kHasSynced) item->synced.emplace();
   if (parts & kHasPlacing) item->placing.emplace();
-  item->is_moved_by_restore = (parts & kIsMovedByRestore) != 0;
   item->sent.resize(sent);
   code_item(reader, *item);
   if ((parts & kHasLocator) != 0 && item->remote) reader.text(item->remote->locator, {});
   if ((parts & kHasKeys) != 0) code_keys(reader, *item);
-  if (!reader.has_read_all()) item.reset();
+  if ((parts & kHasMarks) != 0) code_marks(reader, *item);
+  if ((parts & kHasGone) != 0) code_gone(reader, item->gone.emplace());
+  if (!reader.has_read_all() || (item->local && item->local->hold > Hold::earlier)) item.reset();
   return item;
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "client/sync/engine/git_objects.h"
+#include "client/sync/engine/git/git_objects.h"
 #include "common/check.h"
 
 namespace gabion::sync {

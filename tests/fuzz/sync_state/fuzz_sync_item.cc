@@ -1,6 +1,5 @@
 // A stored item is either refused, or reads the same after it has been written again. Any text will do as the records of saves.
-#include "client/sync/engine/late_saves.h"
-#include "client/sync/engine/open_saves.h"
+#include "client/sync/engine/observe/open_saves.h"
 #include "client/sync/state/item_codec.h"
 #include "common/check.h"
 #include "tests/sim/sync/sim_client.h"

@@ -12,10 +12,9 @@ constexpr Token kMine = 77, kTheirs = 88;
 
 // One computer and a disk, which both begin with d/f, d/g, p/h and s/k.
 struct Crossing {
-  explicit Crossing(Flow flow = Flow::both, bool is_windows = false) {
+  explicit Crossing(Flow flow = Flow::both) {
     REQUIRE(client.folder.has_inodes);
     environment.sizes_repeat = false;
-    client.folder.is_windows = is_windows;
     there("mkdir d;mkdir p;mkdir s");
     for (Token token = 0; const std::string path : {"d/f", "d/g", "p/h", "s/k"}) run(server, "put " + path, ++token);
     sync();
@@ -43,7 +42,6 @@ struct Crossing {
       if (verb == "mv") side.move(number(side, words[1]), parent, name);
       if (verb == "mkdir") side.create(parent, name, Kind::folder, 0);
       if (verb == "lock") server.locked = number(side, path);
-      if (verb == "old") side.create(parent, name, Kind::file, 1);  // with the first content of d/f
       if (verb != "put") continue;
       if (side.nodes.resolve(path)) {
         side.write(number(side, path), token, Replica::How::in_place);
@@ -117,11 +115,7 @@ TEST_CASE("a sync in the middle of a save by rename does not change its outcome"
     if (gap == Gap::running) world.run_for(std::chrono::seconds(3));
     world.there(theirs);
     if (gap != Gap::running) world.client.kill();
-    if (gap != Gap::none) {
-      CHECK(!world.sync().agrees());
-      world.environment.elapsed += std::chrono::minutes(4);
-      world.sync();
-    }
+    if (gap != Gap::none) world.run_for(std::chrono::seconds(1));
     if (gap != Gap::running) world.client.kill();
     world.here(save.second);
     return world.outcome();
@@ -143,75 +137,91 @@ TEST_CASE("a save that takes seconds keeps its node, and other files are synced 
   CHECK(Crossing::number(world.server, "d/f") == node);
 }
 
-TEST_CASE("the name of an open save stays vacant until the save, the user or the time ends it", "[crossing]") {
-  const bool is_rename_synced = GENERATE(false, true);
-  const std::string end = GENERATE("save", "include", "time");
-  CAPTURE(is_rename_synced, end);
+TEST_CASE("a new file is uploaded where its user put it, whatever had that name", "[crossing]") {
+  const std::string theirs = GENERATE("mv d/f p/f", "mv d/f d/n", "away d/f", "rm d/f", "mv d p/d", "away d/f;away d/g;away d");
+  const std::string mine = GENERATE("put d/f", "put s/k;mv s/k d/f");
+  CAPTURE(theirs, mine);
   Crossing world;
-  world.here("mv d/f d/f.bak");
-  if (is_rename_synced) {
-    CHECK(world.sync().agrees());
-    CHECK(Crossing::paths_of(world.server, 1) == "d/f.bak");
-  }
-  world.there("put d/f");
+  world.there(theirs);
+  world.sync();
+  const std::string filed = Crossing::paths_of(world.server, 1);
+  world.here(world.client.folder.nodes.resolve("d") != nullptr ? mine : "mkdir d;" + mine);
+  CHECK(world.sync().agrees());
+  CHECK(Crossing::paths_of(world.server, kMine) == "d/f");
+  CHECK(Crossing::paths_of(world.server, 1) == filed);
+}
+
+TEST_CASE("a scanner's folder that does not download uses a name again", "[crossing]") {
+  Crossing world(GENERATE(Flow::upload, Flow::add));
+  world.there(GENERATE("mv d/f p/f", "mv d/f d/n", "away d/f"));
+  world.sync();
+  const std::string filed = Crossing::paths_of(world.server, 1);
+  world.here(GENERATE("put d/f", "rm d/f;put d/f"));
+  CHECK(world.sync().agrees());
+  CHECK(Crossing::paths_of(world.server, kMine) == "d/f");
+  CHECK(Crossing::paths_of(world.server, 1) == filed);
+}
+
+TEST_CASE("an edit follows its file, whichever reaches the server first", "[crossing]") {
+  using Move = std::pair<std::string, std::string>;
+  const Move move =
+      GENERATE(Move{"mv d/f d/n", "d/n"}, Move{"mv d/f p/f", "p/f"}, Move{"mv d e", "e/f"}, Move{"mv d p/d", "p/d/f"},
+               Move{"mv d e;mkdir d", "e/f"}, Move{"mv d/f t;mv p/h d/f;mv t p/h", "p/h"});
+  const std::string save =
+      GENERATE("", "put d/f", "rm d/f;put d/f", "mv d/f d/f.bak;put d/f", "put d/f;mv d/f s/f", "put d/f;mv d q");
+  CAPTURE(move.first, save);
+  Crossing world;
+  const Number node = Crossing::number(world.server, "d/f");
+  world.here(save.empty() ? move.first : save);
+  world.there(save.empty() ? "put d/f" : move.first);
   world.client.kill();
   const Status status = world.sync();
-  REQUIRE(status.failures.count == 1);
-  CHECK(world.client.folder.nodes.resolve("d/f") == nullptr);
-  if (end == "save") world.here("put d/f");
-  if (end == "include") CHECK(world.client.engine().release(status.failures.first[0].path).value());
-  if (end == "time") world.environment.elapsed += std::chrono::minutes(5);
-  if (GENERATE(false, true)) world.client.kill();
-  CHECK(world.sync().agrees());
-  CHECK(Crossing::paths_of(world.client.folder, kTheirs) == "d/f");
-  CHECK(Crossing::paths_of(world.server, 1) == "d/f.bak");
-  CHECK(Crossing::paths_of(world.server, kMine) == (end == "save" ? "d/f (conflict" : ""));
+  CHECK(status.agrees());
+  CHECK(status.conflicts.count == 0);
+  const std::string path = world.server.nodes.path(*world.server.nodes.find(node));
+  CHECK(Crossing::paths_of(world.server, save.empty() ? kTheirs : kMine) == path);
+  if (!save.starts_with("put d/f;mv")) CHECK(path == move.second);
 }
 
-TEST_CASE("a save that was taken for a rename is withheld if its file leaves", "[crossing]") {
-  const std::string backup = GENERATE("d/f.bak", "d/f~");
-  // A move by a computer that has not seen the rename arrives as a new file.
-  const std::string theirs =
-      GENERATE("old p/f", "old p/n", "put p/f", "mv d p/d", "mv d/f.bak p/n", "away d/f.bak", "put p/other", "old d/other");
-  if (backup == "d/f~" && theirs.find(".bak") != std::string::npos) return;  // the server lacks an ignored backup
-  const int minutes = GENERATE(0, 6, 600);
-  const bool syncs_between = GENERATE(false, true);
-  CAPTURE(backup, theirs, minutes, syncs_between);
+TEST_CASE("renaming a folder keeps nothing from a deletion in it, but filing does", "[crossing]") {
+  struct Case {
+    std::string deletion, move, kept;
+  };
+  const Case one =
+      GENERATE(Case{"rm d/f", "mv d e", ""}, Case{"rm d/f;rm d/g", "mv d e", ""}, Case{"rm d/f", "mv d/f p/f", "p/f"},
+               Case{"rm d/f;rm d/g;rm d", "mv d p/d", "p/d/f"}, Case{"rm d/f;rm d/g;rm d", "mv d e", "e/f"});
+  const bool deletes_here = GENERATE(false, true);
+  CAPTURE(one.deletion, one.move, deletes_here);
   Crossing world;
-  world.client.ignored_name = "f~";
-  world.here("mv d/f " + backup);
-  CHECK(world.sync().agrees());
-  world.environment.elapsed += std::chrono::minutes(minutes);
-  world.sync();
-  world.there(theirs);
-  if (syncs_between) world.sync();
+  world.here(deletes_here ? one.deletion : one.move);
+  world.there(deletes_here ? one.move : one.deletion);
   world.client.kill();
-  world.here(world.client.folder.nodes.resolve("d") != nullptr ? "put d/f" : "mkdir d;put d/f");
-  std::string expected = theirs.ends_with("other") ? "d/f" : "";
-  if (theirs == "mv d p/d" && !syncs_between) expected = "p/d/f";
-  CHECK(world.sync().agrees() == !expected.empty());
-  CHECK(Crossing::paths_of(world.server, kMine) == expected);
-  REQUIRE(world.client.engine().release("d/f"));
   CHECK(world.sync().agrees());
+  CHECK(Crossing::paths_of(world.server, 1) == one.kept);
 }
 
-TEST_CASE("ending the wait for a save does not bring back a file that has left", "[crossing]") {
+TEST_CASE("withheld work survives saves and restarts, and moving it decides", "[crossing]") {
   Crossing world;
-  world.here("mv d/f d/f.bak");
-  world.there("away d/f");
-  world.client.kill();
-  CHECK(!world.sync().agrees());
-  CHECK(world.client.engine().release("d/f").value());
-  CHECK(std::ranges::count(world.sync().failures.first, "d/f.bak", &Problem::path) == 1);
-  CHECK(Crossing::paths_of(world.server, 1) == "");
   world.here("put d/f");
-  world.sync();
-  CHECK(Crossing::paths_of(world.server, kMine) == "");
+  world.there("away d/f;away d/g;away d");
+  for (const std::string step : {"", "put d/f", "rm d/f;put d/f", "mv d/f d/f.bak;put d/f", "rm d/f.bak", "mv d/f d/n"}) {
+    CAPTURE(step);
+    world.here(step);
+    world.client.kill();
+    const Status status = world.sync();
+    REQUIRE(status.withheld.count >= 2);
+    CHECK(status.withheld.first.back().hold == Hold::moved_away);
+    CHECK(Crossing::paths_of(world.server, kMine) == "");
+  }
+  const bool moves_folder = GENERATE(false, true);
+  world.here(moves_folder ? "mv d p/d" : "mv d/n p/n");
+  CHECK(world.sync().agrees());
+  CHECK(Crossing::paths_of(world.server, kMine) == (moves_folder ? "p/d/n" : "p/n"));
+  CHECK(world.client.folder.nodes.resolve("d") == nullptr);
 }
 
 TEST_CASE("work in a folder whose move fails stays on the computer, whatever the reason", "[crossing]") {
-  const std::string obstacle = GENERATE("mv p d/p", "mv p d/p;mv d s/d", "mv s d/s;mv p d/s/p", "mv d s/d", "mv d e",
-                                        "forbid p/n/d", "forbid p/n", "lock d/g", "away p/h;away p", "away d/f;away d/g;away d");
+  const std::string obstacle = GENERATE("forbid p/n/d", "forbid p/n", "lock d/g", "away p/h;away p", "away d/f;away d/g;away d");
   const std::string work = GENERATE("put p/n/d/f", "put p/n/d/new", "mkdir p/n/d/sub;put p/n/d/sub/new");
   CAPTURE(obstacle, work);
   Crossing world;
@@ -234,8 +244,7 @@ TEST_CASE("work in a folder whose move fails stays on the computer, whatever the
 }
 
 TEST_CASE("the edit of a file whose move fails reaches no other place", "[crossing]") {
-  const std::string obstacle =
-      GENERATE("mv d/f s/f", "mv d/f d/e", "forbid p/n/f", "forbid p/n", "lock d/f", "away p/h;away p", "away d/f", "put d/f");
+  const std::string obstacle = GENERATE("forbid p/n/f", "forbid p/n", "lock d/f", "away p/h;away p", "away d/f");
   CAPTURE(obstacle);
   Crossing world;
   world.there(obstacle);
@@ -250,8 +259,7 @@ TEST_CASE("a refused move waits with all later work until it can be made, or is 
   struct Refusal {
     std::string target, obstacle, removal;
   };
-  const Refusal refusal = GENERATE(Refusal{"p/d", "mv p d/p", "mv d/p p"}, Refusal{"p/d", "forbid p/d", "forbid none"},
-                                   Refusal{"q", "forbid q", "forbid none"});
+  const Refusal refusal = GENERATE(Refusal{"p/d", "forbid p/d", "forbid none"}, Refusal{"q", "forbid q", "forbid none"});
   const std::string work = GENERATE("put {0}/f", "put {0}/new", "mv {0}/f {0}/f~;put {0}/f;rm {0}/f~", "mv s/k {0}/k;put {0}/k",
                                     "mv {0}/f {0}/n;put {0}/f");
   const std::string end = GENERATE_COPY(refusal.target, std::string("d"), std::string("s/d"));
@@ -281,68 +289,6 @@ TEST_CASE("a refused move waits with all later work until it can be made, or is 
   CHECK(world.client.folder.nodes.picture() == world.server.nodes.picture());
 }
 
-TEST_CASE("work in a moved folder does not follow a part that a colleague has taken out", "[crossing]") {
-  const std::string work = GENERATE("put p/d/f", "put p/d/s/k", "put p/d/s/new", "rm p/d/s/k;put p/d/s/k");
-  CAPTURE(work);
-  Crossing world;
-  world.there("mv s d/s");
-  world.sync();
-  world.there(GENERATE("", "forbid p/d"));
-  world.there("mv d/f f;mv d/s s");
-  world.there(GENERATE("", "mv d/g g;rm d"));
-  world.here("mv d p/d;" + work);
-  for (int run = 0; run < 2; ++run) {
-    world.client.kill();
-    CHECK(!world.sync().agrees());
-    CHECK(Crossing::paths_of(world.server, kMine) == "");
-    CHECK(Crossing::paths_of(world.client.folder, kMine).starts_with("p/d/"));
-    world.there("forbid none");
-  }
-  CHECK(world.client.engine().release("p/d").value());
-  CHECK(world.sync().agrees());
-}
-
-TEST_CASE("a save is withheld also if its temporary file was synced", "[crossing]") {
-  const std::string temporary = GENERATE("d/x.tmp", "d/sed1234", "s/f");
-  const bool is_written_again = GENERATE(false, true), is_deleted = GENERATE(false, true);
-  const std::string theirs = GENERATE("mv d/f p/f", "away d/f");
-  const bool syncs_between = GENERATE(false, true);
-  CAPTURE(temporary, is_written_again, is_deleted, theirs, syncs_between);
-  Crossing world;
-  world.there("put " + temporary);
-  world.sync();
-  world.there(theirs);
-  world.here("mv d/f d/f.bak");
-  world.client.kill();
-  if (syncs_between) world.sync();
-  if (is_deleted) world.there("rm " + temporary);
-  if (is_written_again) world.here("put " + temporary);
-  world.here(fmt::format("mv {} d/f;rm d/f.bak", temporary));
-  world.client.kill();
-  for (const std::string step : {"", "put d/next", "mv d/next d/f", "rm d/f;put d/f"}) {
-    world.here(step);
-    CHECK(!world.sync().agrees());
-    CHECK(world.server.nodes.resolve("d/f") == nullptr);
-    CHECK(world.client.folder.nodes.resolve("d/f") != nullptr);
-    if (step.empty()) CHECK(Crossing::paths_of(world.server, kMine) == "");
-    world.environment.elapsed += std::chrono::hours(25);
-  }
-  CHECK(world.client.engine().release("d/f").value());
-  CHECK(world.sync().agrees());
-  CHECK(Crossing::paths_of(world.server, kMine) == "d/f");
-}
-
-TEST_CASE("a slow save is an edit if its first step was a forbidden deletion", "[crossing]") {
-  Crossing world;
-  world.client.ignored_name = "f~";
-  world.here("forbid d/f;mv d/f d/f~");
-  CHECK(!world.sync().agrees());
-  world.here("forbid none;put d/f;rm d/f~");
-  world.client.kill();
-  CHECK(world.sync().agrees());
-  CHECK(Crossing::paths_of(world.server, kMine) == "d/f");
-}
-
 TEST_CASE("a reader's move is undone", "[crossing]") {
   Crossing world;
   world.client.is_reader = true;
@@ -351,42 +297,6 @@ TEST_CASE("a reader's move is undone", "[crossing]") {
   world.client.kill();
   world.sync();
   CHECK(Crossing::paths_of(world.client.folder, 1) == "d/f");
-}
-
-TEST_CASE("a save keeps its name while its folder waits after two moves", "[crossing]") {
-  const std::string target = GENERATE("p/d", "q");
-  Crossing world;
-  world.there(GENERATE("mv d s/d", "mv d e"));
-  world.here(fmt::format("mv d {0};mv {0}/f {0}/f~;put {0}/f;rm {0}/f~", target));
-  world.client.kill();
-  CHECK(!world.sync().agrees());
-  CHECK(Crossing::paths_of(world.client.folder, kMine) == target + "/f");
-  CHECK(Crossing::paths_of(world.server, kMine) == "");
-}
-
-TEST_CASE("a folder with held work is not parked for a name that differs in case", "[crossing]") {
-  const auto places_of_work = [] {
-    Crossing world(Flow::both, true);
-    world.there("mv d s/d;put p/D");
-    world.here("mv d p/d;put p/d/f");
-    world.client.kill();
-    const bool is_listed = std::ranges::count(world.sync().failures.first, "p/D", &Problem::path) == 1;
-    return fmt::format("{}|{}|{}", Crossing::paths_of(world.client.folder, kMine), Crossing::paths_of(world.server, kMine),
-                       is_listed);
-  };
-  CHECK(places_of_work() == "p/d/f||true");
-  const PlantedBug bug(Bug::sync_move_takes_edit);
-  CHECK(places_of_work() == "s/d/f|s/d/f|false");
-}
-
-TEST_CASE("a swap leaves a colleague's edit its name", "[crossing]") {
-  const std::string edited = GENERATE("d/f", "p/h");
-  Crossing world;
-  world.there("put " + edited);
-  world.here("mv d/f t;mv p/h d/f;mv t p/h");
-  world.client.kill();
-  CHECK(world.sync().conflicts.count == 1);
-  CHECK(Crossing::paths_of(world.server, kTheirs) == edited);
 }
 
 }  // namespace gabion::sync::sim

@@ -45,19 +45,23 @@ class MemoryStore final : public Store {
   }
   void erase(Key key) override { undo_.emplace_back(key, replace(key, nullptr)); }
 
-  std::string setting(const std::string& name) override { return now_.settings[name]; }
-  void set(const std::string& name, const std::string& value) override {
-    undo_settings_.emplace_back(name, std::exchange(now_.settings[name], value));
+  std::string setting(Setting name) override { return now_.values.settings[name]; }
+  void set(Setting name, const std::string& value) override { changed_values().settings[name] = value; }
+  std::string note(Note kind, const std::string& key) override { return has_notes(kind) ? now_.values.notes[kind][key] : ""; }
+  void set_note(Note kind, const std::string& key, const std::string& value) override {
+    changed_values().notes[kind][key] = value;
   }
+  bool has_notes(Note kind) override { return now_.values.notes.contains(kind); }
+  void age_notes() override {}  // no run lasts that long
   void record(const Event&) override {}
   std::vector<Event> events(const std::string&, std::size_t) override { return {}; }
 
   Result<> commit() override {
-    if (undo_.empty() && undo_settings_.empty()) return {};
+    if (undo_.empty() && !committed_values_) return {};
     environment_.interrupt();
     for (const auto& [key, before] : undo_) check_local_place(key, before);
     undo_.clear();
-    undo_settings_.clear();
+    committed_values_.reset();
     committed_key_ = now_.last_key;
     environment_.interrupt();
     return {};
@@ -65,8 +69,7 @@ class MemoryStore final : public Store {
 
   void roll_back() {
     for (; !undo_.empty(); undo_.pop_back()) replace(undo_.back().first, undo_.back().second);
-    for (; !undo_settings_.empty(); undo_settings_.pop_back())
-      now_.settings[undo_settings_.back().first] = undo_settings_.back().second;
+    if (committed_values_) now_.values = *std::exchange(committed_values_, std::nullopt);
     now_.last_key = committed_key_;
   }
 
@@ -78,6 +81,16 @@ class MemoryStore final : public Store {
   }
 
  private:
+  struct Values {
+    std::map<Setting, std::string> settings;
+    std::map<Note, std::map<std::string, std::string>> notes;
+  };
+
+  Values& changed_values() {
+    if (!committed_values_) committed_values_ = now_.values;
+    return now_.values;
+  }
+
   static const Place* place_of(Side side, const Item& item) {
     if (side == Side::local) return item.local ? &item.local->place : nullptr;
     return item.remote ? &item.remote->place : nullptr;
@@ -128,12 +141,12 @@ class MemoryStore final : public Store {
   Environment& environment_;
   struct {
     std::vector<ItemPtr> items;
-    std::map<std::string, std::string> settings;
+    Values values;
     Key last_key = kRoot;
   } now_;
   std::array<std::uint64_t, 8> counts_{};
   std::vector<std::pair<Key, ItemPtr>> undo_;
-  std::vector<std::pair<std::string, std::string>> undo_settings_;
+  std::optional<Values> committed_values_;  // if they have changed since
   Key committed_key_ = kRoot;
 };
 

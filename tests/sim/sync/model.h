@@ -155,6 +155,7 @@ class Environment final : public Clock {
     unsigned open_file = 0;  // on Windows
   } faults;
   std::function<void()> user;
+  Number numbers = 0;  // the last that any replica has given to a node
   std::function<void(const std::string&)> trace;
   mutable Duration elapsed = std::chrono::hours(1);
   // Without inode numbers, nothing shows that two files of one size and time were swapped.

@@ -256,29 +256,44 @@ TEST_CASE("a deleted file stays deleted when its folder is made again") {
   CHECK(world.server.nodes.resolve("docs/old") == nullptr);
 }
 
-TEST_CASE("an old copy of the folder waits for approval, and a single reverted file does not") {
+TEST_CASE("only many earlier versions of the same files look like an old copy of the folder") {
+  const int count = GENERATE(10, 11);
+  const bool are_earlier_versions = GENERATE(true, false), approves = GENERATE(true, false);
+  CAPTURE(count, are_earlier_versions, approves);
   OneClient world;
   SimFolder& folder = world.client.folder;
-  const std::int64_t long_ago = world.environment.wall_ns() - 10'000'000'000;
-  for (const Token token : {1, 2, 3}) folder.create(kTop, std::to_string(token), Kind::file, token);
-  world.sync();
-  const auto revert = [&](const char* name, Token token) {
+  const std::int64_t long_ago = world.environment.wall_ns();
+  for (Token token = 1; token <= 12; ++token) folder.create(kTop, std::to_string(token), Kind::file, token);
+  for (const Token offset : {100, are_earlier_versions ? 0 : 200}) {
+    world.sync();
     world.environment.elapsed += std::chrono::seconds(5);
-    folder.write(world.local(name), token, Replica::How::in_place);
-    folder.set_attributes(world.local(name), {long_ago, false});
-  };
-  revert("1", 4);
-  CHECK(world.sync().agrees());
-  revert("2", 5);
-  folder.remove(world.local("3"));
-  CHECK(world.sync().held_on_server.count == 2);
-  CHECK(world.server.nodes.resolve("2")->token == 2);
-  const bool approves = GENERATE(true, false);
+    for (int i = 1; i <= count; ++i) {
+      folder.write(world.local(std::to_string(i)), offset + i, Replica::How::in_place);
+      if (offset != 100) folder.set_attributes(world.local(std::to_string(i)), {long_ago, false});
+    }
+  }
+  folder.remove(world.local("12"));
+  const bool is_held = are_earlier_versions && count == 11;
+  REQUIRE(world.sync().held_on_server.count == (is_held ? 12U : 0U));
+  if (!is_held) return;
+  CHECK(world.server.nodes.resolve("2")->token == 102);
   REQUIRE((approves ? world.client.engine().approve_deletes() : world.client.engine().reject_deletes()));
-  CHECK(world.sync().conflicts.count == (approves ? 0U : 1U));
-  CHECK(folder.nodes.resolve("2")->token == (approves ? 5 : 2));
-  CHECK((folder.nodes.resolve("3") == nullptr) == approves);
+  CHECK(world.sync().conflicts.count == 0);
+  CHECK(folder.nodes.resolve("2")->token == (approves ? 2 : 102));
+  CHECK((folder.nodes.resolve("12") == nullptr) == approves);
   CHECK(folder.nodes.picture() == world.server.nodes.picture());
+}
+
+TEST_CASE("a first sync makes no conflict copy of a version in the file's history") {
+  OneClient world;
+  world.client.folder.create(kTop, "plan", Kind::file, 1);
+  world.sync();
+  world.server.write(world.server.nodes.resolve("plan")->number, 2, Replica::How::in_place);
+  const bool is_edited = GENERATE(false, true);
+  if (is_edited) world.client.folder.write(world.local("plan"), 3, Replica::How::in_place);
+  world.client.remove_and_add();
+  CHECK(world.sync().conflicts.count == (is_edited ? 1U : 0U));
+  CHECK(world.client.folder.nodes.resolve("plan")->token == 2);
 }
 
 TEST_CASE("after the server was put back, the later text keeps its name unless somebody has edited the file since") {
@@ -338,8 +353,9 @@ TEST_CASE("a file that is written all the time is reported, and the rest is sync
     world.client.step();
   }
   const Status status = world.client.engine().status();
-  REQUIRE(status.failures.count == 1);
-  CHECK(status.failures.first[0].path == "log");
+  REQUIRE(status.waiting.count == 1);
+  CHECK(status.failures.count == 0);
+  CHECK(status.waiting.first[0].path == "log");
   CHECK(world.server.nodes.resolve("other") != nullptr);
   world.environment.elapsed += std::chrono::seconds(15);
   CHECK(world.sync().agrees());
@@ -379,7 +395,7 @@ TEST_CASE("a requested sync waits for a file whose long write has just ended") {
     world.client.folder.write(world.local("video"), token, SimFolder::How::in_place);
     world.client.step();
   }
-  REQUIRE(world.client.engine().status().failures.count == 1);
+  REQUIRE(world.client.engine().status().waiting.count == 1);
   world.client.engine().refresh();
   CHECK(world.sync().agrees());
 }

@@ -17,11 +17,13 @@ class SimClient final : public Feed, public Jobs, public Filter {
       : folder(environment), store(environment), environment_(environment), server_(server), options_(std::move(options)) {}
 
   Engine& engine() {
-    if (!engine_) engine_.emplace(Ports{store, folder, *this, *this, *this, environment_}, options_);
+    if (!engine_)
+      engine_.emplace(Ports{store, folder, *this, *this, *this, environment_, member_ ? &*member_ : nullptr}, options_);
     return *engine_;
   }
 
   void step() {
+    is_called_ = false;
     try {
       due_at = environment_.now() + engine().step().value();
       follow_renames();
@@ -35,6 +37,12 @@ class SimClient final : public Feed, public Jobs, public Filter {
   void restart_with(Flow flow) {
     kill();
     options_.flow = flow;
+  }
+
+  // As one of several folders of a process that starts.
+  void join(Siblings& siblings, const std::string& disk) {
+    kill();
+    member_.emplace(siblings, DiskAddress{"server", disk}, [this] { is_called_ = true; }, environment_.now());
   }
 
   bool is_running() const { return engine_.has_value(); }
@@ -81,7 +89,7 @@ class SimClient final : public Feed, public Jobs, public Filter {
 
   // Whether a port would wake the engine.
   bool is_woken() const {
-    return !engine_ || !queued_.empty() ||
+    return !engine_ || is_called_ || !queued_.empty() ||
            (engine_->phase() != Phase::stopped && (folder.has_events() || cursor_ != server_.head()));
   }
 
@@ -95,11 +103,20 @@ class SimClient final : public Feed, public Jobs, public Filter {
     cursor_ = page.cursor;
     return page;
   }
+  Result<FeedPage> states_before(const std::string& cursor) override {
+    TRY_OK(connect());
+    return server_.states_before(cursor);
+  }
+  Result<std::optional<RestorePoint>> restore_point(const std::string& cursor) override { return server_.restore_point(cursor); }
+  Result<std::vector<RemoteNode>> history(const std::string& path) override {
+    TRY_OK(connect());
+    return server_.history(path);
+  }
   bool has_news(const std::string& cursor) override {
     watched_ = cursor;
     return !environment_.chance(2 * environment_.faults.network) && cursor != server_.head();
   }
-  Result<std::string> read_ignore_file(const std::string&, const std::string&) override {
+  Result<std::string> read_version(const std::string&, const std::string&) override {
     throw Violation("the simulated disk has no ignore files");
   }
   Result<std::vector<std::string>> approvals() override {
@@ -136,6 +153,8 @@ class SimClient final : public Feed, public Jobs, public Filter {
         finished.push_back({job.key, Error(Errc::denied, "read-only"), true});
       } else {
         finished.push_back({job.key, run(job)});
+        finished.back().is_forbidden =
+            job.action == Job::Action::move_in && !finished.back().result && finished.back().result.error().code == Errc::denied;
       }
       trace(job, finished.back().result, "");
     }
@@ -211,7 +230,7 @@ class SimClient final : public Feed, public Jobs, public Filter {
 
   void trace(const Job& job, const Result<JobOutput>& result, std::string_view note) const {
     if (!environment_.trace) return;
-    constexpr std::array kActions = {"hash", "download", "make folder", "upload", "move", "remove"};
+    constexpr std::array kActions = {"hash", "download", "make folder", "upload", "move", "move in", "remove"};
     environment_.trace(fmt::format("{} {}{} {} [{}] {} {}: {}", options_.device, note,
                                    kActions.at(static_cast<std::size_t>(job.action)), job.file.path, job.node, job.path,
                                    job.digest, result ? "done" : result.error().message));
@@ -220,6 +239,8 @@ class SimClient final : public Feed, public Jobs, public Filter {
   Environment& environment_;
   SimServer& server_;
   EngineOptions options_;
+  bool is_called_ = false;  // by a sibling
+  std::optional<Siblings::Member> member_;
   std::optional<Engine> engine_;
   std::vector<Job> queued_;
   std::vector<std::pair<Job, Token>> late_;

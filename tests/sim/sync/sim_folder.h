@@ -145,9 +145,9 @@ class SimFolder final : public Replica, public Files {
   }
   Result<Staged> download(const Node& remote) {
     if (!is_mounted || environment_.chance(environment_.faults.full)) return Error(Errc::exhausted, "no space");
-    Staged staged{std::to_string(++numbers_), new_identity()};
+    Staged staged{std::to_string(++environment_.numbers), new_identity()};
     Node& file = staged_[staged.name] = remote;
-    file.number = numbers_;
+    file.number = environment_.numbers;
     file.stamp.identity = staged.identity;
     unflushed_.insert(file.number);
     return staged;
@@ -196,18 +196,18 @@ class SimFolder final : public Replica, public Files {
   // The lowest free inode number, as on ext4.
   Identity new_identity() {
     if (!has_inodes) return {};
-    if (is_windows) return {static_cast<std::uint64_t>(++numbers_), 0};  // NTFS has a sequence number in the id
+    if (is_windows) return {static_cast<std::uint64_t>(++environment_.numbers), 0};  // NTFS has a sequence number in the id
     const auto is_used = [&](std::uint64_t inode) {
       return std::ranges::any_of(nodes.all, [&](const Node& node) { return node.stamp.identity.inode == inode; }) ||
              std::ranges::any_of(staged_, [&](const auto& file) { return file.second.stamp.identity.inode == inode; });
     };
     std::uint64_t inode = 1 + environment_.below(16);
     while (is_used(inode)) ++inode;
-    return {inode, ++numbers_};
+    return {inode, ++environment_.numbers};
   }
 
   Node& add(Number parent, const std::string& name, Kind kind, Identity identity) {
-    return nodes.all.emplace_back(Node{++numbers_, parent, name, kind, 0, {identity, 0, 0, {}}, {}});
+    return nodes.all.emplace_back(Node{++environment_.numbers, parent, name, kind, 0, {identity, 0, 0, {}}, {}});
   }
   void stamp(Node& node, Attributes attributes) const {
     node.stamp.attributes = {is_coarse ? time(attributes.mtime_ns) : attributes.mtime_ns, attributes.executable && !is_windows};
@@ -302,7 +302,6 @@ class SimFolder final : public Replica, public Files {
 
   Environment& environment_;
   Identity marker_{1, 1};
-  Number numbers_ = 0;
   std::map<Number, Key> watches_;
   LocalChanges changes_;
   bool has_lost_events_ = false;

@@ -1,4 +1,5 @@
-// A disk on the server: conditional changes, a change feed that can expire, a trash, and restores from a snapshot.
+// A disk on the server: conditional changes, a change feed that can expire, a trash, histories, moves from another disk, and
+// restores from a snapshot or a backup.
 #pragma once
 
 #include "client/sync/feed.h"
@@ -64,6 +65,7 @@ class SimServer final : public Replica {
 
   // The request of a client, with the content that it has read.
   Result<JobOutput> apply(const Job& job, Token token) {
+    if (job.action == Job::Action::move_in) return move_in(job);
     Error refused(Errc::conflict, "refused");
     Node* node = with_id(job.node);
     const Node* parent = with_id(job.parent);
@@ -72,7 +74,6 @@ class SimServer final : public Replica {
       return refused;
     }
     if (!job.seen.empty() && !was_seen(node->number, job.seen)) return refused;
-    if (job.is_bound_to_path && nodes.resolve(job.path) != node) return refused;
     if (!creates && holds_lock(node->number)) return Error(Errc::invalid, "locked");
     if (creates || job.action == Job::Action::move) {
       if (!parent || nodes.at(parent->number, job.name) || (node && nodes.is_within(parent->number, node->number)))
@@ -84,11 +85,14 @@ class SimServer final : public Replica {
       if (nodes.has_children(node->number)) return refused;
       Node& folder = *nodes.find(node->parent);
       const Number above = folder.number;
+      const bool moved_away = std::exchange(moves_away, job.moves_away);
       remove(node->number);
+      moves_away = moved_away;
       ++deletions;
       // An implied folder becomes explicit when the disk API removes its last child.
       if (above != kTop && !nodes.has_children(above) && environment_.chance(30)) publish(*nodes.find(above));
     } else {
+      if (is_full && job.file.kind == Kind::file) return Error(Errc::exhausted, "quota");
       if (creates) node = &add(job.node, parent->number, job.name, job.file.kind);
       if (node->kind == Kind::file) {
         set_content(*node, token, job.file.stamp.size, job.file.stamp.attributes);
@@ -128,6 +132,7 @@ class SimServer final : public Replica {
     FeedPage page;
     const std::size_t position = std::stoul(cursor);
     if (position / kEpoch != epoch_) page.refusal = FeedPage::Refusal::foreign;
+    page.restore = restore_point(cursor);
     if (position / kEpoch == epoch_ && position % kEpoch < trimmed_) page.refusal = FeedPage::Refusal::expired;
     if (page.refusal != FeedPage::Refusal::none) return page;
     std::size_t end = std::min(feed_.size(), position % kEpoch + 1 + environment_.below(12));
@@ -144,7 +149,7 @@ class SimServer final : public Replica {
   }
 
   std::string head() const { return std::to_string(epoch_ * kEpoch + feed_.size()); }
-  std::string new_id() { return std::to_string(environment_.below(10)) + std::to_string(++numbers_); }
+  std::string new_id() { return std::to_string(environment_.below(10)) + std::to_string(++environment_.numbers); }
   // Tells the clients something that is not true.
   void announce(RemoteNode node) { feed_.push_back(std::move(node)); }
   void trim_feed() { trimmed_ = feed_.size(); }
@@ -152,9 +157,40 @@ class SimServer final : public Replica {
   void restore(const Nodes& snapshot) {
     nodes = snapshot;
     trash_.clear();
+    point_.reset();
+    histories_.clear();
     ++epoch_;
   }
 
+  // From a backup, so that the clients learn what has become of the later changes.
+  void recover(const Nodes& backup, RestorePoint::Later later) {
+    restore(recovered_ = backup);
+    point_ = RestorePoint{later, true, head()};
+  }
+
+  std::optional<RestorePoint> restore_point(const std::string& cursor) const {
+    return std::stoul(cursor) / kEpoch == epoch_ ? std::nullopt : point_;
+  }
+
+  // The client uses only the first state of each node.
+  FeedPage states_before(const std::string& cursor) {
+    FeedPage page = changes(cursor);
+    std::swap(nodes, recovered_);
+    for (RemoteNode& change : page.changes) {
+      change.deleted = true;
+      if (const Node* node = with_id(change.id)) change = describe(*node);
+    }
+    std::swap(nodes, recovered_);
+    return page;
+  }
+
+  std::vector<RemoteNode> history(const std::string& path) {
+    const Node* node = nodes.resolve(path);
+    return node != nullptr ? histories_[node->id] : std::vector<RemoteNode>();
+  }
+
+  SimServer* other_disk = nullptr;  // from which it can move files
+  bool is_full = false;
   bool is_share = false;  // then some changes can only be learned from a listing
   int deletions = 0;      // by clients
   int transfers = 0;
@@ -167,12 +203,31 @@ class SimServer final : public Replica {
   static constexpr std::size_t kEpoch = 100000;
   static constexpr std::size_t kChangesPerCrossing = 7;
 
+  Result<JobOutput> move_in(const Job& job) {
+    const Node *original = other_disk != nullptr ? other_disk->with_id(job.source_node) : nullptr, *parent = with_id(job.parent);
+    if (!original || !parent || with_id(job.node) || nodes.at(parent->number, job.name))
+      return Error(Errc::denied, "cannot move");
+    Node& copy = add(job.node, parent->number, job.name, Kind::file);
+    for (const RemoteNode& version : other_disk->histories_[original->id]) {
+      if (version.digest.empty() || version.content == std::to_string(original->content)) continue;
+      set_content(copy, std::stoi(version.digest), version.size, version.attributes);
+      publish(copy);
+    }
+    set_content(copy, original->token, original->stamp.size, original->stamp.attributes);
+    copy.has_digest = original->has_digest;
+    publish(copy);
+    other_disk->moves_away = true;
+    other_disk->remove(original->number);
+    other_disk->moves_away = false;
+    return JobOutput();
+  }
+
   Node* with_id(const std::string& id) {
     const auto found = std::ranges::find(nodes.all, id, &Node::id);
     return found == nodes.all.end() ? nullptr : &*found;
   }
   Node& add(const std::string& id, Number parent, const std::string& name, Kind kind) {
-    return nodes.all.emplace_back(Node{++numbers_, parent, name, kind, 0, {}, id});
+    return nodes.all.emplace_back(Node{++environment_.numbers, parent, name, kind, 0, {}, id});
   }
   void set_content(Node& node, Token token, std::uint64_t size, Attributes attributes) const {
     if (node.token != token || !node.has_digest) node.content = sequence_ + 1;
@@ -204,17 +259,20 @@ class SimServer final : public Replica {
     node.revision = ++sequence_;
     feed_.push_back(describe(node));
     node.position = feed_.size();
+    if (node.kind == Kind::file) histories_[node.id].push_back(feed_.back());
     if (keeps_versions) versions_[std::to_string(node.revision)] = node;
   }
 
   Environment& environment_;
   std::vector<RemoteNode> feed_;
   std::vector<Node> trash_;
-  std::map<std::string, Node> versions_;  // by revision
+  std::map<std::string, Node> versions_;                      // by revision
+  std::map<std::string, std::vector<RemoteNode>> histories_;  // by id
+  Nodes recovered_;
+  std::optional<RestorePoint> point_;
   std::size_t epoch_ = 0;
   std::size_t trimmed_ = 0;
   int sequence_ = 0;
-  Number numbers_ = 0;
 };
 
 }  // namespace gabion::sync::sim

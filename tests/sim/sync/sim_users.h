@@ -60,7 +60,6 @@ class SimUsers {
     } else if (node.number != kTop && node.kind != Kind::other) {
       rearrange(side, action, node, {folder, file, name});
     }
-    if (action == 's' || action == 'b') saved_by_rename_.insert(tokens);
     return action;
   }
 
@@ -72,24 +71,19 @@ class SimUsers {
   }
 
   void check_versions(bool may_duplicate) const {
-    std::set<Token> found, present;
+    std::set<Token> found;
     for (const auto& [path, leaf] : server_.nodes.picture()) {
       if (leaf.kind != Kind::file) continue;
       check_visible(path, leaf.token);
-      present.insert(leaf.token);
       require(leaf.token != kGarbage, "I1: a damaged download is never uploaded");
-      // A file that two sides have moved while it is deleted or edited is kept in both places.
-      const bool was_rescued = (has_removed_ || !alive.contains(leaf.token)) && moved_.contains(leaf.token);
-      // A save by rename that is on its way while its folder is moved may arrive, and become a conflict copy too.
-      if (has_moved_folder_ && saved_by_rename_.contains(leaf.token) &&
-          path.find("(conflict", path.rfind('/')) != std::string::npos)
-        continue;
+      // A file that two sides have moved while it is deleted is kept in both places.
+      const bool was_rescued = has_removed_ && moved_.contains(leaf.token);
       require(found.insert(leaf.token).second || may_duplicate || may_be_twice_.contains(leaf.token) || was_rescued,
               "I2: no version is there twice");
     }
     for (const Token token : alive) {
-      if (!present.contains(token) && environment_.trace) environment_.trace(fmt::format("{} is lost", token));
-      require(present.contains(token), "I1: no version is lost");
+      if (!found.contains(token) && environment_.trace) environment_.trace(fmt::format("{} is lost", token));
+      require(found.contains(token), "I1: no version is lost");
     }
   }
 
@@ -132,7 +126,6 @@ class SimUsers {
   }
 
   void note_move(Replica& side, Number number) {
-    has_moved_folder_ |= side.nodes.has_children(number);
     for (const Node& node : side.nodes.all) {
       if (side.nodes.is_within(node.number, number)) moved_.insert(node.token);
     }
@@ -158,8 +151,7 @@ class SimUsers {
   const bool has_windows_;
   std::set<Token> may_be_twice_;
   std::set<Token> moved_;
-  std::set<Token> saved_by_rename_;
-  bool has_removed_ = false, has_moved_folder_ = false;
+  bool has_removed_ = false;
   std::set<Token> backups_;  // that a user has given such a name, or written under it
 };
 

@@ -19,7 +19,7 @@ void run_seeds(Systems systems, std::uint64_t usual_count) {
   const std::uint64_t count = is_single ? 1 : from_environment("GABION_SYNC_SEEDS", usual_count);
   for (std::uint64_t seed = first; seed < first + count; ++seed) {
     INFO("GABION_SIM_SEED=" << seed);
-    REQUIRE(simulate(seed, is_single, systems) == "");
+    CHECK(simulate(seed, is_single, systems) == "");
   }
 }
 

@@ -33,7 +33,10 @@ enum class Accident {
   restored_folder,
   ignored,
   excluded,
-  linked
+  linked,
+  recovered_with_loss,
+  recovered_to_earlier_time,
+  count
 };
 
 class World {
@@ -75,6 +78,9 @@ class World {
     const Nodes old_server = server_.nodes;
     const Nodes old_folder = clients_.front().folder.nodes;
     for (int phase = 0; phase < kPhases; ++phase) {
+      causes_.clear();
+      if (theme_ == kSubfolderTheme) causes_.insert(Hold::moved_away);
+      if (server_.is_share) causes_.insert(Hold::vanished);
       choose_faults();
       const std::size_t drawn = environment_.below(100);
       const std::size_t kind = theme_ == kSubfolderTheme ? 99 : drawn;  // the other phases assume a whole disk
@@ -181,7 +187,8 @@ class World {
       bool agrees = true;
       for (SimClient& client : clients_) {
         const Status status = client.engine().status();
-        if (!client.engine().release("").value() && status.agrees()) continue;
+        if (status.agrees() && status.withheld.count == 0) continue;
+        decide_on_holds(client, status);
         agrees = false;
         if (!status.failures.first.empty())
           note(status.failures.first.front().path + ": " + status.failures.first.front().reason);
@@ -193,6 +200,15 @@ class World {
       require(round < 50, "I13: an item is never synced");
       environment_.elapsed += 5min;
       for (SimClient& client : clients_) client.step();
+    }
+  }
+
+  // The user includes only what is listed, and is asked only if this phase has given a cause.
+  void decide_on_holds(SimClient& client, const Status& status) {
+    for (const Problem& problem : status.withheld.first) {
+      note(problem.path + ": " + problem.reason);
+      require(causes_.contains(problem.hold), "I17: work waits although it has a place to go");
+      client.engine().release(problem.path).value();
     }
   }
 
@@ -313,7 +329,7 @@ class World {
   }
 
   void have_accident(const Nodes& old_server, const Nodes& old_folder) {
-    const auto accident = static_cast<Accident>(environment_.below(9));
+    const auto accident = static_cast<Accident>(environment_.below(static_cast<std::size_t>(Accident::count)));
     if (environment_.trace) note(fmt::format("== accident {}", static_cast<int>(accident)));
     SimClient& client = clients_.front();
     const Node victim = client.folder.nodes.all[environment_.below(client.folder.nodes.all.size())];
@@ -322,10 +338,11 @@ class World {
     const int local_deletions = client.folder.deletions;
     // Otherwise users go on changing things.
     const bool is_calm = environment_.chance(50);
-    const bool goes_back = accident == Accident::restored_server || accident == Accident::restored_folder;
+    const bool is_recovery = accident >= Accident::recovered_with_loss;
+    const bool goes_back = accident == Accident::restored_server || accident == Accident::restored_folder || is_recovery;
     may_duplicate_ |= !is_calm || goes_back || accident == Accident::expired_cursor;
 
-    begin_accident(accident, victim, accident == Accident::restored_server ? old_server : old_folder);
+    begin_accident(accident, victim, accident == Accident::restored_folder ? old_folder : old_server);
     if (!is_calm) change_all_sides();
     for (std::size_t steps = 5 + environment_.below(60); steps > 0 && !is_everybody_idle(); --steps) step();
     if (is_calm && accident == Accident::excluded && victim.number != kTop) {
@@ -336,6 +353,10 @@ class World {
     end_accident(accident);
     settle();
     if (!is_calm) return;
+    if (accident == Accident::recovered_to_earlier_time) {
+      require(server_.nodes.picture() == Nodes(old_server).picture(), "I18: what a restore has left out does not come back");
+    }
+    if (is_recovery) return;
     require(server_.deletions == server_deletions, "I6: what is unknown is not deleted on the server");
     require(client.folder.deletions == local_deletions || accident == Accident::excluded,
             "I6: what is unknown is not deleted here");
@@ -349,6 +370,15 @@ class World {
     if (accident == Accident::unreadable && victim.kind == Kind::folder) folder.unreadable = victim.number;
     if (accident == Accident::unmounted) folder.is_mounted = false;
     if (accident == Accident::restored_server) server_.restore(snapshot);
+    if (accident == Accident::recovered_with_loss) server_.recover(snapshot, RestorePoint::Later::lost);
+    if (accident == Accident::recovered_to_earlier_time) {
+      server_.recover(snapshot, RestorePoint::Later::left_out);
+      users_.alive.clear();
+    }
+    if (accident == Accident::ignored || accident == Accident::excluded) causes_.insert(Hold::moved_away);
+    if (accident == Accident::ignored) causes_.insert(Hold::unignored);
+    // These leave a client with a node whose fate it cannot know.
+    if (accident == Accident::expired_cursor || accident == Accident::recovered_with_loss) causes_.insert(Hold::vanished);
     if (accident == Accident::restored_folder) folder.replace_with_copy(snapshot);
     if (accident == Accident::ignored) client.ignored_name = victim.name;
     if (accident == Accident::excluded && victim.number != kTop) client.excluded = {folder.nodes.path(victim)};
@@ -417,6 +447,7 @@ class World {
     SimClient& client = clients_.front();
     client.restart_with(flow);
     client.is_reader = flow == Flow::both;
+    if (client.is_reader) causes_.insert(Hold::forbidden);
     const int requested = client.requested_changes, changes = client.folder.changes;
     may_duplicate_ = true;
     users_.written.clear();
@@ -468,6 +499,7 @@ class World {
   const bool has_windows_;
   Number top_ = kTop;  // the folder on the server that the clients sync
   SimUsers users_{environment_, server_, top_, has_windows_};
+  std::set<Hold> causes_;
   bool is_guarded_ = false;
   bool is_other_disk_ = false;
 

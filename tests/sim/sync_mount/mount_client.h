@@ -117,7 +117,7 @@ class MountClient final : public Feed, public Jobs {
     return page;
   }
   bool has_news(const std::string& cursor) override { return cursor != server_.head(); }
-  Result<std::string> read_ignore_file(const std::string&, const std::string&) override { throw Violation("no ignore files"); }
+  Result<std::string> read_version(const std::string&, const std::string&) override { throw Violation("no ignore files"); }
   Result<std::vector<std::string>> approvals() override { return std::vector<std::string>(); }
   Result<> send_approval(const std::string&) override { return {}; }
   Result<> keep_folder(const std::string&) override { return {}; }

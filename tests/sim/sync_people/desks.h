@@ -33,7 +33,7 @@ class FolderDesk : public Desk {
     const Number file = find(path), folder = find(folder_of(path));
     if (folder == kNone || (view().contains(path) && !may_change(file))) return false;
     if (file == kNone) side_.create(folder, name_of(path), kind, token);
-    if (file != kNone) side_.write(file, token, Replica::How::in_place);
+    if (file != kNone) side_.write(file, token, token % 2 == 0 ? Replica::How::in_place : Replica::How::by_rename);
     return true;
   }
   bool move(const std::string& from, const std::string& to) override {

@@ -1,14 +1,17 @@
 // What people may expect after they have worked on one disk at once. It knows only what each of them saw and did: paths, and the
-// versions in them. Every file and folder has a name of its own, such as "f12" or "d3", to which a rename adds an "r".
+// versions in them. Every file and folder has a name of its own, such as "f12" or "d3", to which a rename adds an "r". A new file
+// may take one that has become free.
 //
 //   P1  A version leaves everybody's view only if somebody has replaced it, or deleted it in the place where it was last put.
-//       A move keeps the version that its author saw. That of a folder comes too late for a part that the disk has lost already.
+//       Renaming a folder above it does not put it elsewhere. The move of a folder comes too late for a part that the disk has
+//       lost already.
 //   P2  What somebody has deleted, and nobody has touched, stays deleted.
 //   P3  A file has a conflict copy only if its bytes were changed twice.
 //   P4  What a reader writes never reaches the disk.
 //   P5  Moving a folder does not bring back a part of it that has left the disk.
 //   P6  What was moved to another disk does not come back, not even with an edit.
-//   P7  What is written to a file that somebody else has moved to another folder does not reach the folder that it has left.
+//   P7  An edit of a file that somebody else has moved to another folder does not reach the folder that it has left.
+//   P8  Work is withheld only if it has no place to go.
 #pragma once
 
 #include <set>
@@ -35,13 +38,7 @@ class Expectations {
   }
   void wrote_as_reader(Token token) { of_readers_.insert(token); }
   void replaced(Token token) { versions_[token].is_replaced = true; }
-  // By a new file of its name, rather than by an edit.
-  void succeeded(Token token) { versions_[token].has_successor = true; }
-  // The disk has it in its new place before the successor arrives.
-  void filed_before_successor(Token token) { versions_[token].has_successor = false; }
-  // Its mover has not seen what replaced it on the disk.
-  void filed_after_replacement(Token token) { versions_[token].is_replaced = versions_[token].has_successor = false; }
-  void added_by_camera(const std::string& path) { of_cameras_.insert(first_name(name_of(path))); }
+  void used_again(const std::string& path) { reused_.insert(first_name(name_of(path))); }
   void touched(const std::string& path) { touched_.merge(names_in(path)); }
 
   // Of two moves that concern each other only one can win, which is another matter than these rules.
@@ -58,9 +55,10 @@ class Expectations {
     for (const auto& [path, leaf] : view) {
       if (!is_at_or_below(path, from)) continue;
       moved_.insert(first_name(name_of(path)));
-      if (leaf.kind != Kind::file) continue;
-      if (path != from) filing.contents[leaf.token] = first_name(name_of(path));
-      versions_[leaf.token].filed_at = without_label(to + path.substr(from.size()));
+      if (leaf.kind == Kind::file && path != from) filing.contents[leaf.token] = first_name(name_of(path));
+      if (path != from && folder_of(from) == folder_of(to)) continue;
+      filed_.insert(first_name(name_of(path)));
+      if (leaf.kind == Kind::file) versions_[leaf.token].filed_at = without_label(to + path.substr(from.size()));
     }
   }
 
@@ -110,14 +108,14 @@ class Expectations {
     for (const auto& [path, leaf] : disk) {
       present.insert(leaf.token);
       const std::string name = first_name(name_of(path));
-      const bool is_undisturbed = !touched_.contains(name) && !moved_.contains(name);
-      if (deleted_.contains(path) && is_undisturbed) throw Violation("P2: " + path + " has come back");
+      const bool is_undisturbed = !touched_.contains(name) && !filed_.contains(name);
+      if (is_undisturbed && is_deleted(path)) throw Violation("P2: " + path + " has come back");
       if (of_readers_.contains(leaf.token)) throw Violation("P4: " + path + " is a reader's");
       if (versions_.contains(leaf.token) && versions_.at(leaf.token).left_folder == first_name(name_of(folder_of(path))))
         throw Violation("P7: " + path + " is in the folder that it has left");
-      const bool is_contested = (writes_.contains(name) && writes_.at(name) > 1) || is_below_move(path);
+      const bool is_contested = (writes_.contains(name) && writes_.at(name) > 1) || reused_.contains(name);
       if (name_of(path).find("(conflict") != std::string::npos && !is_contested) throw Violation("P3: " + path + " is needless");
-      if (moved_away_.contains(name) && !of_cameras_.contains(name) && !is_in_conflict(name))
+      if (moved_away_.contains(name) && !reused_.contains(name) && !is_in_conflict(name))
         throw Violation("P6: " + path + " is back from the other disk");
     }
     for (const Filing& filing : filings_) check_filing(filing, present);
@@ -130,11 +128,10 @@ class Expectations {
  private:
   struct Version {
     bool may_be_gone() const {
-      return is_replaced || has_successor || is_elsewhere ||
-             (filed_at.empty() ? !deleted_at.empty() : deleted_at.contains(filed_at));
+      return is_replaced || is_elsewhere || (filed_at.empty() ? !deleted_at.empty() : deleted_at.contains(filed_at));
     }
 
-    bool is_replaced = false, has_successor = false, is_elsewhere = false;
+    bool is_replaced = false, is_elsewhere = false;
     bool has_arrived = false, has_left = false;  // the disk
     std::string filed_at;                        // empty: nobody who saw it has moved it
     std::set<std::string> deleted_at;
@@ -145,6 +142,17 @@ class Expectations {
     std::string from, to;
     std::map<Token, std::string> contents;  // with their names; empty for a file
   };
+
+  // Under this path, or under the one that it had before a folder above it was renamed. A renamed folder is itself kept whole.
+  bool is_deleted(const std::string& path) const {
+    std::string former = path;
+    for (const Filing& filing : filings_) {
+      if (!is_at_or_below(path, filing.to)) continue;
+      if (deleted_.contains(filing.from)) return false;
+      if (folder_of(filing.from) == folder_of(filing.to)) former = filing.from + path.substr(filing.to.size());
+    }
+    return deleted_.contains(path) || deleted_.contains(former);
+  }
 
   bool is_below_move(const std::string& path) const {
     return std::ranges::any_of(names_in(path), [&](const std::string& name) { return moved_.contains(name); });
@@ -175,8 +183,8 @@ class Expectations {
   std::map<Token, Version> versions_;
   std::vector<Filing> filings_;
   std::set<Token> of_readers_;
-  std::set<std::string> deleted_;                                                   // paths
-  std::set<std::string> touched_, moved_, around_moves_, moved_away_, of_cameras_;  // names
+  std::set<std::string> deleted_;                                                       // paths
+  std::set<std::string> touched_, moved_, filed_, around_moves_, moved_away_, reused_;  // names
   std::map<std::string, int> writes_;
 };
 

@@ -24,12 +24,12 @@ constexpr const char* kHidden = ".DS_Store";
 
 // f: new file, d: new folder, e: edit, m: move, n: rename, r: remove, c: remove a folder's contents, p: load the page,
 // l: lock and open a file, or save and unlock it, s: store the same bytes again, u: delete a file and use its name again,
-// a: move to another disk.
+// v: use a name that has become vacant, a: move to another disk.
 std::string_view habits_of(Role role) {
   if (role == Role::add_only) return "ffder";
   if (role == Role::browser) return "pppfemmnrrc";
   if (role == Role::webdav) return "llllmmra";
-  return role == Role::s3 ? "ssssfer" : "fdeemmmmnrrcuu";
+  return role == Role::s3 ? "ssssfer" : "fdeemmmmnrrcuuvv";
 }
 
 enum class Locks { bind_everybody, bind_only_webdav };
@@ -58,7 +58,6 @@ class Office {
     }
     work();
     settle();
-    while (std::ranges::any_of(people_, [this](const Person& each) { return confirm_move(each); })) settle();
     // A reader who becomes an editor.
     for (SimClient& computer : computers_) {
       if (std::exchange(computer.is_reader, false)) computer.kill();
@@ -96,26 +95,19 @@ class Office {
 
   void observe() { expected_.observe(visible(*protocols_)); }
 
-  std::vector<Problem> failures_of(const Person& person) {
+  std::vector<Problem> holds_of(const Person& person) {
     if (person.computer == nullptr && person.role != Role::on_demand) return {};
-    return engine_of(person).status().failures.first;
+    return engine_of(person).status().withheld.first;
   }
   Engine& engine_of(const Person& person) {
     return person.computer != nullptr ? person.computer->engine() : mount_->process().engine;
   }
 
-  // Returns whether the computer has asked about a folder's move.
-  bool confirm_move(const Person& person) {
-    return std::ranges::any_of(failures_of(person), [&](const Problem& problem) {
-      return problem.reason.starts_with("Someone else") && engine_of(person).release(problem.path).value();
-    });
-  }
-
   // The person's view without what their computer says it keeps back after a move to another disk.
   Picture without_kept(const Person& person) {
     Picture picture = visible(*person.desk);
-    for (const Problem& problem : failures_of(person)) {
-      if (problem.reason.find("another disk") == std::string::npos) continue;
+    for (const Problem& problem : holds_of(person)) {
+      if (problem.hold != Hold::moved_away) continue;
       const std::string top = join_path(person.role == Role::subfolder ? kSubfolder : "", problem.path);
       std::erase_if(picture, [&](const auto& each) { return is_at_or_below(each.first, top); });
     }
@@ -129,6 +121,11 @@ class Office {
   }
 
   void accept_kept_files(const Person& person) {
+    for (const Problem& problem : holds_of(person)) {
+      const bool may_have_left = has_moved_away_ || person.role == Role::subfolder;
+      require(problem.hold == Hold::forbidden ? person.role == Role::reader : problem.hold == Hold::moved_away && may_have_left,
+              "P8: work is withheld without a cause");
+    }
     const Picture rest = without_kept(person);
     for (const auto& [path, leaf] : visible(*person.desk)) {
       if (!rest.contains(path)) expected_.kept_back(leaf.token);
@@ -229,6 +226,8 @@ class Office {
     if (action == 'f' || action == 'd') write(person, view, join_path(folder, fmt::format("{}{}", action, tokens_ + 1)));
     if (action == 'e' && !file.empty()) write(person, view, file);
     if (action == 'u' && !file.empty()) reuse_name(person, view, file);
+    if (action == 'v' && !vacated_.empty() && !view.contains(vacated_) && view.contains(folder_of(vacated_)))
+      write(person, view, vacated_);
     if (action == 'm' && !any.empty()) move(person, view, any, join_path(folder, name_of(any)));
     if (action == 'n' && !any.empty()) move(person, view, any, any + "r");
     if (action == 'r' && !any.empty()) remove(person, view, any);
@@ -261,8 +260,10 @@ class Office {
     if (kind == Kind::folder) return expected_.touched(path);
     expected_.wrote(path, token);
     if (person.role == Role::add_only) of_camera_.insert(token);
-    if (person.role == Role::add_only) expected_.added_by_camera(path);
-    if (person.role != Role::add_only && departures_.contains(path)) expected_.wrote_after_departure(path, token);
+    const bool is_new = person.role == Role::add_only || person.role == Role::upload_only || !view.contains(path);
+    if (is_new && name_of(path) != fmt::format("f{}", token)) expected_.used_again(path);
+    if (!is_new && departures_.contains(path)) expected_.wrote_after_departure(path, token);
+    if (is_new) departures_.erase(path);
     if (!view.contains(path)) return;
     if (person.role == Role::add_only) return drop_unsent(view.at(path).token);
     expected_.replaced(view.at(path).token);
@@ -274,23 +275,16 @@ class Office {
     note("  moved");
     if (only_reads(person)) return;
     expected_.moved(view, from, to);
-    const Token token = view.at(from).token;
-    if (server_.nodes.resolve(to) != nullptr) note_move_on_disk(view, from, to);
     if (view.at(from).kind != Kind::file) return;
-    if (const Node* now = server_.nodes.resolve(from); now != nullptr && now->token > token)
-      expected_.filed_after_replacement(token);
-  }
-
-  void note_move_on_disk(const Picture& view, const std::string& from, const std::string& to) {
-    if (view.at(from).kind == Kind::file && folder_of(from) != folder_of(to)) departures_.insert(from);
-    for (const auto& [path, leaf] : view) {
-      if (leaf.kind == Kind::file && is_at_or_below(path, from)) expected_.filed_before_successor(leaf.token);
-    }
+    vacated_ = from;
+    if (server_.nodes.resolve(to) != nullptr && folder_of(from) != folder_of(to)) departures_.insert(from);
   }
 
   void move_away(const Picture& view, const std::string& top) {
     server_.moves_away = true;
     if (protocols_->remove(top)) expected_.moved_away(view, top);
+    if (view.at(top).kind == Kind::file) vacated_ = top;
+    has_moved_away_ = true;
     server_.moves_away = false;
   }
 
@@ -305,12 +299,10 @@ class Office {
     }
   }
 
-  // That is also how programs save, so it replaces the file unless the disk has it elsewhere already.
+  // That is also how programs save, so it may replace the file.
   void reuse_name(const Person& person, Picture view, const std::string& path) {
-    const auto node = std::ranges::find(server_.nodes.all, view.at(path).token, &Node::token);
     remove(person, view, path);
-    const bool is_filed = node != server_.nodes.all.end() && server_.nodes.path(*node) != path;
-    if (!is_filed && !only_reads(person)) expected_.succeeded(view.at(path).token);
+    if (!only_reads(person)) expected_.replaced(view.at(path).token);
     view.erase(path);
     write(person, view, path);
   }
@@ -339,6 +331,8 @@ class Office {
   std::optional<Node> opened_;
   std::set<Token> of_camera_;
   std::set<std::string> departures_;  // the paths that files have left for another folder of the disk
+  std::string vacated_;               // by the last move of a file
+  bool has_moved_away_ = false;
   Token tokens_ = 0;
 };
 
@@ -377,24 +371,16 @@ TEST_CASE("nobody's work disappears when people work at once") {
   }
 }
 
-TEST_CASE("a moved file keeps its version when the disk's is replaced and goes to another disk") {
-  CHECK(run_office(13840) == "");
-}
-
 TEST_CASE("the people notice each planted bug") {
-  const std::map<Bug, std::string_view> bugs = {
-      {Bug::sync_delete_beats_filing, "P1"},    {Bug::sync_delete_beats_move, "P1"}, {Bug::sync_delete_without_cursor, "P1"},
-      {Bug::sync_clutter_keeps_folder, "P2"},   {Bug::sync_rewrite_is_edit, "P3"},   {Bug::sync_retry_forbidden, "P4"},
-      {Bug::sync_successor_beats_filing, "P1"}, {Bug::sync_forget_successor, "P1"},  {Bug::sync_move_takes_edit, "P1"},
-      {Bug::sync_move_revives, "P5"},           {Bug::sync_ignore_moved_away, "P6"}};
+  const std::map<Bug, std::string_view> bugs = {{Bug::sync_delete_beats_filing, "P1"},   {Bug::sync_delete_beats_move, "P1"},
+                                                {Bug::sync_delete_without_cursor, "P1"}, {Bug::sync_clutter_keeps_folder, "P2"},
+                                                {Bug::sync_rewrite_is_edit, "P3"},       {Bug::sync_retry_forbidden, "P4"},
+                                                {Bug::sync_rename_is_filing, "P2"},      {Bug::sync_no_rebind, "P7"},
+                                                {Bug::sync_move_revives, "P5"},          {Bug::sync_ignore_moved_away, "P6"}};
   for (const auto& [bug, expectation] : bugs) {
     const PlantedBug planted_bug(bug);
     INFO("planted bug " << static_cast<int>(bug));
     CHECK(finds(expectation));
-  }
-  {
-    const PlantedBug planted_bug(Bug::sync_ignore_moved_away);
-    CHECK(finds("P7"));
   }
   CHECK(finds("P1", Locks::bind_only_webdav));
 }

@@ -44,15 +44,15 @@ TEST_CASE("committed items, settings and keys survive, and nothing else does") {
     const Key erased = store->new_key();
     put(*store, full_item(erased, "erased"));
     store->erase(erased);
-    store->set("cursor", "one");
+    store->set(Setting::cursor, "one");
     REQUIRE(store->commit());
     put(*store, full_item(store->new_key(), "lost"));
-    store->set("cursor", "two");
+    store->set(Setting::cursor, "two");
   }
   const auto store = file.open();
   REQUIRE(store->size() == 1);
   CHECK(*store->get(2) == full_item(2, "kept"));
-  CHECK(store->setting("cursor") == "one");
+  CHECK(store->setting(Setting::cursor) == "one");
   CHECK(store->new_key() == 4);
 }
 

@@ -9,7 +9,6 @@
 #include "client/sync/app/display.h"
 #include "client/sync/app/folders.h"
 #include "client/sync/app/terminal.h"
-#include "client/sync/engine/restore_rule.h"
 #include "client/sync/file_path.h"
 #include "client/sync/mount/conversion.h"
 #include "client/sync/names.h"
@@ -126,7 +125,7 @@ void note_last_sync(const Profile& profile, const FolderSettings& folder) {
   const auto store = open_database(profile.directory_of(folder) + "/state.db");
   std::error_code error;
   if (!store || std::filesystem::is_empty(file_path(folder.path), error) || error) return;
-  const std::string position = has_left_out_files(**store) ? kHasLeftOutFiles : (*store)->setting("cursor");
+  const std::string position = has_left_out_files(**store) ? kHasLeftOutFiles : (*store)->setting(Setting::cursor);
   if (position.empty()) return;
   std::filesystem::create_directory(file_path(join_path(folder.path, kPrivateFolder)), error);  // an on-demand folder has none
   const Result<> written = replace_whole_file(join_path(folder.path, kLastSyncFile), folder.disk + "\n" + position);
