@@ -56,16 +56,24 @@ std::vector<std::string> detail_lines(const json::value& folder, std::size_t lim
   constexpr std::pair<std::string_view, std::string_view> kLists[] = {
       {"held_on_server", "Deleted or reverted here, but not yet on the server"},
       {"held_locally", "Deleted on the server or moved to another disk, but still here"},
+      {"withheld", "Waiting for your decision"},
       {"failures", "Failed"},
+      {"waiting", "Waiting"},
       {"unsyncable", "Cannot be synced"},
       {"conflicts", "Conflict copies"}};
   std::vector<std::string> lines;
   for (const json::value& warning : folder.at("warnings").as_array()) lines.push_back("  " + std::string(warning.as_string()));
   for (const auto& [member, title] : kLists) {
-    const std::uint64_t count = number_of(folder.at(member), "count");
+    if (!folder.as_object().contains(member)) continue;  // a daemon of an earlier release
+    const json::value& list = folder.at(member);
+    const std::uint64_t repeated = list.as_object().contains("also_withheld") ? number_of(list, "also_withheld") : 0;
+    const std::uint64_t count = number_of(list, "count") - repeated;
     if (count == 0) continue;
     lines.push_back(fmt::format("  {} ({}):", title, fmt::group_digits(count)));
-    const json::array& first = folder.at(member).at("first").as_array();
+    json::array first;
+    for (const json::value& entry : list.at("first").as_array()) {
+      if (repeated == 0 || !entry.as_object().contains("cause")) first.push_back(entry);
+    }
     const std::size_t shown = std::min(member.starts_with("held") ? kPathsInNews : limit, first.size());
     for (std::size_t i = 0; i < shown; ++i) {
       const std::string path = text_of(first[i], "path"), reason = text_of(first[i], "reason");

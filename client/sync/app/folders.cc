@@ -16,7 +16,9 @@ namespace json = boost::json;
 Response decide_on_deletions(Engine& engine, bool approve) {
   const Status before = engine.status();
   TRY_OK(approve ? engine.approve_deletes() : engine.reject_deletes());
-  return json::object{{"count", before.held_on_server.count + before.held_locally.count}};
+  json::object out{{"count", before.held_on_server.count + before.held_locally.count}};
+  if (holds_older_versions(before)) out["has_older_versions"] = true;
+  return out;
 }
 
 Response keep_path(mount::OnDemand* folder, const std::string& path, mount::Keep how) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <boost/json/serialize.hpp>
 #include <exception>
@@ -17,10 +18,43 @@ namespace {
 
 namespace json = boost::json;
 
-json::object problems_json(const Problems& problems) {
+// By Hold.
+constexpr std::array<std::string_view, 7> kCauses = {"",         "moved_away", "vanished", "forbidden",
+                                                     "left_out", "unignored",  "earlier"};
+
+Hold hold_of(const json::value& problem) {
+  const json::value* const cause = problem.as_object().if_contains("cause");
+  if (cause == nullptr) return Hold::none;
+  const auto* const found = std::ranges::find(kCauses, std::string_view(cause->as_string()));
+  return found == kCauses.end() ? Hold::earlier : static_cast<Hold>(found - kCauses.begin());
+}
+
+std::uint64_t listed_without_hold(const Problems& problems) {
+  return static_cast<std::uint64_t>(std::ranges::count(problems.first, Hold::none, &Problem::hold));
+}
+
+// How many of the withheld items each of the two other lists repeats. It is an estimate only if both lists are cut short.
+struct Repeated {
+  std::uint64_t failures = 0;
+  std::uint64_t unsyncable = 0;
+};
+
+Repeated count_repeated(const Problems& withheld, const Problems& failures, const Problems& unsyncable) {
+  const std::uint64_t elsewhere = std::min(withheld.count, unsyncable.first.size() - listed_without_hold(unsyncable));
+  const std::uint64_t failed = std::min(withheld.count - elsewhere, failures.count - listed_without_hold(failures));
+  return {failed, std::min(withheld.count - failed, unsyncable.count - listed_without_hold(unsyncable))};
+}
+
+json::object problems_json(const Problems& problems, std::uint64_t also_withheld = 0) {
   json::array first;
-  for (const Problem& problem : problems.first) first.push_back(json::object{{"path", problem.path}, {"reason", problem.reason}});
-  return {{"count", problems.count}, {"first", std::move(first)}};
+  for (const Problem& problem : problems.first) {
+    json::object entry{{"path", problem.path}, {"reason", problem.reason}};
+    if (problem.hold != Hold::none) entry["cause"] = kCauses.at(static_cast<std::size_t>(problem.hold));
+    first.push_back(std::move(entry));
+  }
+  json::object out{{"count", problems.count}, {"first", std::move(first)}};
+  if (also_withheld > 0) out["also_withheld"] = also_withheld;
+  return out;
 }
 
 // Throws if the JSON has another form.
@@ -28,18 +62,27 @@ Problems problems_of(const json::value& value) {
   Problems problems;
   problems.count = value.at("count").to_number<std::uint64_t>();
   for (const json::value& each : value.at("first").as_array()) {
-    problems.first.push_back({std::string(each.at("path").as_string()), std::string(each.at("reason").as_string())});
+    problems.first.push_back(
+        {std::string(each.at("path").as_string()), std::string(each.at("reason").as_string()), hold_of(each)});
   }
   return problems;
+}
+
+std::string failure_message(const Status& status) {
+  const std::uint64_t failed =
+      status.failures.count - count_repeated(status.withheld, status.failures, status.unsyncable).failures;
+  if (failed > 0) return fmt::format("{} could not be synced.", counted(failed, "item"));
+  return fmt::format("Waiting for your decision on {}.", counted(status.withheld.count, "item"));
 }
 
 std::string message_of(const Status& status, State state) {
   switch (state) {
     case State::stopped: return status.obstacle.message;
     case State::held:
-      return fmt::format("Waiting for your decision on {}.",
-                         counted(status.held_on_server.count + status.held_locally.count, "deletion"));
-    case State::failed: return fmt::format("{} could not be synced.", counted(status.failures.count, "item"));
+      return fmt::format("Waiting for your decision on {}.", counted(status.held_on_server.count + status.held_locally.count,
+                                                                     holds_older_versions(status) ? "change" : "deletion"));
+    case State::failed: return failure_message(status);
+    case State::waiting: return fmt::format("Waiting to sync {}.", counted(status.waiting.count, "item"));
     case State::scanning: return "Looking for changes.";
     case State::syncing: return "Syncing.";
     case State::paused: return "Paused.";
@@ -78,8 +121,8 @@ json::object usage_json(const FolderSettings& folder, const mount::Usage& usage)
 }  // namespace
 
 std::string_view name_of(State state) {
-  constexpr std::array<std::string_view, 9> kNames = {"stopped", "held", "failed", "scanning", "syncing",
-                                                      "paused",  "off",  "idle",   "empty"};
+  constexpr std::array<std::string_view, 10> kNames = {"stopped", "held", "failed",  "scanning", "syncing",
+                                                       "paused",  "off",  "waiting", "idle",     "empty"};
   return kNames.at(static_cast<std::size_t>(state));
 }
 
@@ -91,7 +134,12 @@ State state_of(const Report& report, bool is_paused, bool is_running) {
   if (is_running && status.phase == Phase::syncing) return State::syncing;
   if (status.held_on_server.count + status.held_locally.count > 0) return State::held;
   if (!is_running) return State::off;
-  return status.agrees() ? State::idle : State::failed;
+  if (status.failures.count > 0) return State::failed;
+  return status.agrees() ? State::idle : State::waiting;
+}
+
+bool holds_older_versions(const Status& status) {
+  return std::ranges::any_of(status.held_on_server.first, [](const Problem& held) { return !held.reason.empty(); });
 }
 
 std::string render_last_run(const Report& report, WallMicros now) {
@@ -102,14 +150,22 @@ std::string render_last_run(const Report& report, WallMicros now) {
   out["message"] = was_busy ? "Interrupted." : message_of(report.status, state);
   out["failures"] = problems_json(report.status.failures);
   out["unsyncable"] = problems_json(report.status.unsyncable);
+  out["withheld"] = problems_json(report.status.withheld);
+  out["waiting"] = problems_json(report.status.waiting);
   return json::serialize(out);
 }
 
 std::optional<LastRun> parse_last_run(std::string_view text) {
   try {
     const json::object run = parse_message(text).value();
-    return LastRun{run.at("ended").to_number<WallMicros>(), std::string(run.at("message").as_string()),
-                   problems_of(run.at("failures")), problems_of(run.at("unsyncable"))};
+    // The record of 0.4.0 lacks two lists.
+    const auto if_present = [&](std::string_view list) { return run.contains(list) ? problems_of(run.at(list)) : Problems(); };
+    return LastRun{run.at("ended").to_number<WallMicros>(),
+                   std::string(run.at("message").as_string()),
+                   problems_of(run.at("failures")),
+                   problems_of(run.at("unsyncable")),
+                   if_present("withheld"),
+                   if_present("waiting")};
   } catch (const std::exception&) {
     return std::nullopt;
   }
@@ -144,9 +200,14 @@ json::object folder_json(const FolderSettings& folder, const Report& report, Sta
   out["held_locally"] = problems_json(status.held_locally);
   const std::optional<LastRun>& last = report.last_run;
   if (last) out["last_run"] = json::object{{"time", iso_date(last->ended)}, {"message", last->message}};
-  out["failures"] = problems_json(last ? last->failures : status.failures);
-  out["unsyncable"] =
-      problems_json(last && last->unsyncable.count > status.unsyncable.count ? last->unsyncable : status.unsyncable);
+  const Problems& failures = last ? last->failures : status.failures;
+  const Problems& unsyncable = last && last->unsyncable.count > status.unsyncable.count ? last->unsyncable : status.unsyncable;
+  const Problems& withheld = last ? last->withheld : status.withheld;
+  const Repeated repeated = count_repeated(withheld, failures, unsyncable);
+  out["failures"] = problems_json(failures, repeated.failures);
+  out["unsyncable"] = problems_json(unsyncable, repeated.unsyncable);
+  out["withheld"] = problems_json(withheld);
+  out["waiting"] = problems_json(last ? last->waiting : status.waiting);
   out["conflicts"] = problems_json(status.conflicts);
   if (folder.is_on_demand()) out["on_demand"] = usage_json(folder, report.usage);
   out["recent"] = events_json(report.recent);

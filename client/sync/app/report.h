@@ -19,6 +19,8 @@ struct LastRun {
   std::string message;
   Problems failures;
   Problems unsyncable;
+  Problems withheld;
+  Problems waiting;
 };
 
 struct Report {
@@ -32,10 +34,12 @@ struct Report {
 };
 
 // The most urgent first.
-enum class State { stopped, held, failed, scanning, syncing, paused, off, idle, empty };
+enum class State { stopped, held, failed, scanning, syncing, paused, off, waiting, idle, empty };
 
 std::string_view name_of(State state);
 State state_of(const Report& report, bool is_paused, bool is_running);
+// Whether files that were replaced by older versions wait for approval, and not only deletions.
+bool holds_older_versions(const Status& status);
 
 boost::json::object folder_json(const FolderSettings& folder, const Report& report, State state);
 std::string render_last_run(const Report& report, WallMicros now);

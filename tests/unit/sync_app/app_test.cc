@@ -1,12 +1,15 @@
 #include <catch2/catch_test_macros.hpp>
 
+#include "client/sync/app/display.h"
 #include "client/sync/app/progress.h"
+#include "client/sync/app/report.h"
 #include "client/sync/app/settings.h"
 #include "client/sync/app/terminal.h"
 #include "client/sync/app/typed.h"
 #include "common/bytes.h"
 
 using namespace gabion;
+using namespace gabion::sync;
 using namespace gabion::sync::app;
 
 TEST_CASE("speeds and times are read as people type them") {
@@ -94,4 +97,53 @@ TEST_CASE("the time left follows the recent speed") {
   CHECK(meter.measure({at(41), {}, 2000, 0}).done_bytes == 0);
   meter.measure({at(50), {300, 0}, 0, 0});
   CHECK(meter.measure({at(51), {200, 0}, 0, 0}).seconds_left == 2);
+}
+
+TEST_CASE("the status says what a folder waits for, and shows each item once") {
+  Report report;
+  Status& status = report.status;
+  const auto folder = [&] { return folder_json({}, report, state_of(report, false, true)); };
+  const auto summary = [&] { return text_of(folder(), "state") + ": " + text_of(folder(), "message"); };
+  status.phase = Phase::idle;
+  status.waiting = {1, {{"db", "open"}}};
+  CHECK(summary() == "waiting: Waiting to sync 1 item.");
+
+  const Problem moved{"a", "moved", Hold::moved_away}, unignored{"b", "ignored", Hold::unignored};
+  status.withheld = {301, {moved}};
+  status.failures = {300, {moved}};
+  status.unsyncable = {2, {unignored, {"c", "link"}}};
+  CHECK(summary() == "failed: Waiting for your decision on 301 items.");
+  status.failures = {301, {moved, {"d", "unreadable"}}};
+  CHECK(summary() == "failed: 1 item could not be synced.");
+  CHECK(number_of(folder().at("failures"), "count") == 301);
+  const std::vector<std::string> lines = {"  Waiting for your decision (301):",
+                                          "    a: moved",
+                                          "    and 300 more",
+                                          "  Failed (1):",
+                                          "    d: unreadable",
+                                          "  Waiting (1):",
+                                          "    db: open",
+                                          "  Cannot be synced (1):",
+                                          "    c: link"};
+  CHECK(detail_lines(folder(), 10) == lines);
+
+  Report later;
+  later.last_run = parse_last_run(render_last_run(report, 0));
+  const boost::json::object recorded = folder_json({}, later, State::off);
+  CHECK(detail_lines(recorded, 10) == lines);
+  CHECK(text_of(recorded.at("withheld").at("first").at(0), "cause") == "moved_away");
+
+  status.held_on_server = {200, {{"e", ""}}};
+  CHECK(summary() == "held: Waiting for your decision on 200 deletions.");
+  status.held_on_server.first.push_back({"f", "older"});
+  CHECK(summary() == "held: Waiting for your decision on 200 changes.");
+}
+
+TEST_CASE("the last run and the status of 0.4.0 are understood") {
+  Report report;
+  report.last_run = parse_last_run(R"({"ended": 1, "message": "", "unsyncable": {"count": 0, "first": []},
+                                      "failures": {"count": 1, "first": [{"path": "a", "reason": "b"}]}})");
+  boost::json::object folder = folder_json({}, report, State::off);
+  for (const char* list : {"withheld", "waiting"}) CHECK(folder.erase(list) == 1);
+  CHECK(detail_lines(folder, 10) == std::vector<std::string>{"  Failed (1):", "    a: b"});
 }

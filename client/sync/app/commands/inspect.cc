@@ -55,7 +55,7 @@ Result<Exit> decide(const Profile& profile, const Arguments& arguments, Request:
     } else if (const std::uint64_t count = number_of(*response, "count"); count > 0) {
       total += count;
       print_line(fmt::format("{}: {} {}.", folder.path, decision == Request::Command::approve ? "Approved" : "Rejected",
-                             counted(count, "deletion")));
+                             counted(count, response->contains("has_older_versions") ? "change" : "deletion")));
       if (decision == Request::Command::reject && folder.flow == Flow::upload) {
         print_line("The files stay on the server. To download them, run \"gabion-sync add\" again with --two-way.");
       }
