@@ -6,7 +6,7 @@
 namespace gabion::sync::tray {
 
 // In the order of the tabs.
-enum class Tab { recent, conflicts, problems, deletions };
+enum class Tab { recent, conflicts, problems, withheld, deletions };
 
 class TrayActions {
  public:
@@ -17,6 +17,7 @@ class TrayActions {
   virtual void toggle() = 0;
   virtual void approve_deletions(const std::string& folder) = 0;
   virtual void reject_deletions(const std::string& folder) = 0;
+  virtual void upload_withheld(const std::string& path) = 0;
   virtual void quit() = 0;
 };
 

@@ -39,8 +39,12 @@ std::span<const Json> list_in(const Json& object, std::string_view name) {
 
 FileNotes notes_in(const Json& folder, std::string_view name) {
   const Json& list = field(folder, name);
-  FileNotes notes{number_in(list, "count"), {}};
-  for (const Json& note : list_in(list, "first")) notes.first.push_back({text_in(note, "path"), text_in(note, "reason")});
+  const std::uint64_t repeated = number_in(list, "also_withheld");
+  FileNotes notes{number_in(list, "count") - repeated, {}};
+  for (const Json& note : list_in(list, "first")) {
+    const std::string cause = text_in(note, "cause");
+    if (repeated == 0 || cause.empty()) notes.first.push_back({text_in(note, "path"), text_in(note, "reason"), cause});
+  }
   return notes;
 }
 
@@ -56,6 +60,10 @@ FolderState folder_from(const Json& json) {
   folder.is_on_demand = field(json, "on_demand").is_object();
   folder.held_on_server = notes_in(json, "held_on_server");
   folder.held_locally = notes_in(json, "held_locally");
+  folder.holds_older_versions =
+      std::ranges::any_of(folder.held_on_server.first, [](const FileNote& held) { return !held.reason.empty(); });
+  folder.withheld = notes_in(json, "withheld");
+  folder.waiting = notes_in(json, "waiting");
   folder.failures = notes_in(json, "failures");
   folder.unsyncable = notes_in(json, "unsyncable");
   folder.conflicts = notes_in(json, "conflicts");

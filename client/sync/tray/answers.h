@@ -11,6 +11,7 @@ namespace gabion::sync::tray {
 struct FileNote {
   std::string path;
   std::string reason;
+  std::string cause;  // of a withheld item
 };
 
 struct FileNotes {
@@ -32,11 +33,14 @@ struct FolderState {
   std::vector<std::string> warnings;
   FileNotes held_on_server;
   FileNotes held_locally;
+  FileNotes withheld;  // these are taken out of the failures and the unsyncable
+  FileNotes waiting;
   FileNotes failures;
   FileNotes unsyncable;
   FileNotes conflicts;
   std::vector<RecentFile> recent;
   bool is_on_demand = false;
+  bool holds_older_versions = false;  // and not only deletions
 
   std::uint64_t held() const { return held_on_server.count + held_locally.count; }
 };

@@ -67,6 +67,7 @@ Indicator::Indicator(TrayActions& actions, const std::string& icons, const std::
   progress_ = append_item(menu_, "");
   for (GtkWidget* item : {headline_, progress_}) gtk_widget_set_sensitive(item, FALSE);
   deletions_ = append_item(menu_, "", showing(Tab::deletions));
+  withheld_ = append_item(menu_, "", showing(Tab::withheld));
   conflicts_ = append_item(menu_, "", showing(Tab::conflicts));
   problems_ = append_item(menu_, "", showing(Tab::problems));
   append_item(menu_, gtk_separator_menu_item_new());
@@ -90,13 +91,16 @@ Indicator::Indicator(TrayActions& actions, const std::string& icons, const std::
 }
 
 void Indicator::show(const SyncState& state) {
-  const std::string headline = headline_of(state.state);
+  const std::string headline = headline_of(state);
   const std::string progress = progress_of(state);
   const std::uint64_t conflicts = count_of(state, &FolderState::conflicts);
-  const std::uint64_t problems = count_of(state, &FolderState::failures) + count_of(state, &FolderState::unsyncable);
+  const std::uint64_t problems = problems_in(state);
+  const std::uint64_t withheld = count_of(state, &FolderState::withheld);
+  const std::string review = holds_older_versions(state) ? tr("Review changes", "确认更改") : tr("Review deletions", "确认删除");
   update_item(headline_, headline, true);
   update_item(progress_, progress, !progress.empty());
-  update_item(deletions_, tr("Review deletions ({})", "确认删除 ({})", held_in(state)), held_in(state) > 0);
+  update_item(deletions_, fmt::format("{} ({})", review, held_in(state)), held_in(state) > 0);
+  update_item(withheld_, tr("To decide ({})", "待决定 ({})", withheld), withheld > 0);
   update_item(conflicts_, tr("Conflicts ({})", "冲突 ({})", conflicts), conflicts > 0);
   update_item(problems_, tr("Not synced ({})", "未同步 ({})", problems), problems > 0);
   update_item(toggle_, label_of(toggle_of(state)), !state.folders.empty());

@@ -26,6 +26,7 @@ class Indicator {
   GtkWidget* headline_;
   GtkWidget* progress_;
   GtkWidget* deletions_;
+  GtkWidget* withheld_;
   GtkWidget* conflicts_;
   GtkWidget* problems_;
   GtkWidget* folders_;

@@ -9,6 +9,7 @@ namespace gabion::sync::tray {
 namespace {
 
 constexpr int kFolderAreaHeightMax = 190;
+constexpr gint64 kDoubleClickUs = 500'000;
 
 GtkWidget* padded(GtkWidget* box, unsigned width) {
   gtk_container_set_border_width(GTK_CONTAINER(box), width);
@@ -22,16 +23,17 @@ GtkWidget* scrolling(GtkWidget* child) {
   return area;
 }
 
-void append_rows(GtkWidget* box, const std::vector<ListRow>& rows) {
-  for (const ListRow& row : rows) {
-    GtkWidget* button = gtk_button_new();
-    gtk_button_set_relief(GTK_BUTTON(button), GTK_RELIEF_NONE);
-    gtk_widget_set_tooltip_text(button, tr("Open the folder", "打开文件夹").c_str());
-    gtk_container_add(GTK_CONTAINER(button),
-                      make_box(GTK_ORIENTATION_VERTICAL, 1, {make_label(row.title), make_label(row.detail, Style::muted)}));
-    on_signal(button, "clicked", [folder = row.folder] { open_folder(folder); });
-    gtk_container_add(GTK_CONTAINER(box), button);
-  }
+GtkWidget* make_row_text(const ListRow& row) {
+  return make_box(GTK_ORIENTATION_VERTICAL, 1, {make_label(row.title), make_label(row.detail, Style::muted)});
+}
+
+GtkWidget* make_row_button(const ListRow& row) {
+  GtkWidget* button = gtk_button_new();
+  gtk_button_set_relief(GTK_BUTTON(button), GTK_RELIEF_NONE);
+  gtk_widget_set_tooltip_text(button, tr("Open the folder", "打开文件夹").c_str());
+  gtk_container_add(GTK_CONTAINER(button), make_row_text(row));
+  on_signal(button, "clicked", [folder = row.folder] { open_folder(folder); });
+  return button;
 }
 
 }  // namespace
@@ -70,6 +72,26 @@ void StatusWindow::set_tab_title(Tab tab, const std::string& text) {
     gtk_notebook_set_tab_label_text(tabs, page, text.c_str());
 }
 
+GtkWidget* StatusWindow::make_choices(const ListRow& row) {
+  GtkWidget* text = make_row_text(row);
+  gtk_widget_set_hexpand(text, TRUE);
+  GtkWidget* open = make_button(tr("_Show in folder", "在文件夹中显示(_S)"), [folder = row.folder] { open_folder(folder); });
+  GtkWidget* upload = make_button(tr("_Upload here", "上传到此处(_U)"), [this, path = row.withheld_path] {
+    // The next item moves under the pointer, and a double click must not upload it too.
+    const gint64 now = g_get_monotonic_time();
+    if (now < next_upload_us_) return;
+    next_upload_us_ = now + kDoubleClickUs;
+    actions_.upload_withheld(path);
+  });
+  return padded(make_box(GTK_ORIENTATION_HORIZONTAL, 8, {text, open, upload}), 10);
+}
+
+void StatusWindow::append_rows(GtkWidget* box, const std::vector<ListRow>& rows) {
+  for (const ListRow& row : rows) {
+    gtk_container_add(GTK_CONTAINER(box), row.withheld_path.empty() ? make_row_button(row) : make_choices(row));
+  }
+}
+
 void StatusWindow::show_rows(List& list, std::vector<ListRow> rows, const std::string& note) {
   if (rows == list.rows) return;
   remove_children(list.box);
@@ -89,7 +111,8 @@ void StatusWindow::show_deletions(const SyncState& state, std::vector<ListRow> r
     GtkWidget* reject =
         make_button(tr("_Restore them", "恢复(_R)"), [this, path = folder.path] { actions_.reject_deletions(path); });
     GtkWidget* approve =
-        make_button(tr("_Delete them", "删除(_D)"), [this, path = folder.path] { actions_.approve_deletions(path); });
+        make_button(folder.holds_older_versions ? tr("A_pply changes", "应用更改(_P)") : tr("_Delete them", "删除(_D)"),
+                    [this, path = folder.path] { actions_.approve_deletions(path); });
     gtk_style_context_add_class(gtk_widget_get_style_context(approve), GTK_STYLE_CLASS_DESTRUCTIVE_ACTION);
     GtkWidget* question =
         make_box(GTK_ORIENTATION_VERTICAL, 8, {make_label(deletion_question(folder)), make_buttons({reject, approve})});
@@ -102,7 +125,7 @@ void StatusWindow::show_deletions(const SyncState& state, std::vector<ListRow> r
 
 void StatusWindow::show(const SyncState& state) {
   gtk_image_set_from_icon_name(GTK_IMAGE(icon_), icon_of(state), GTK_ICON_SIZE_DND);
-  set_or_hide(headline_, headline_of(state.state));
+  set_or_hide(headline_, headline_of(state));
   set_or_hide(status_error_, one_line(state.error));
   gtk_button_set_label(GTK_BUTTON(toggle_), label_of(toggle_of(state)).c_str());
   gtk_widget_set_visible(toggle_, !state.folders.empty());

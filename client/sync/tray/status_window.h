@@ -1,5 +1,5 @@
-// StatusWindow shows the folders, the progress, recent files, conflicts and problems, and asks about held deletions. It offers
-// all that the menu does, for desktops without a tray. For the main thread; it must outlive the main loop.
+// StatusWindow shows the folders, the progress, recent files, conflicts and problems, and asks about held deletions and withheld
+// items. It offers all that the menu does, for desktops without a tray. For the main thread; it must outlive the main loop.
 #pragma once
 
 #include <array>
@@ -30,6 +30,8 @@ class StatusWindow {
   };
 
   List& list(Tab tab) { return lists_.at(static_cast<std::size_t>(tab)); }
+  GtkWidget* make_choices(const ListRow& row);
+  void append_rows(GtkWidget* box, const std::vector<ListRow>& rows);
   void show_rows(List& list, std::vector<ListRow> rows, const std::string& note);
   void show_deletions(const SyncState& state, std::vector<ListRow> rows);
   void set_tab_title(Tab tab, const std::string& text);
@@ -46,7 +48,8 @@ class StatusWindow {
   GtkWidget* folder_area_;
   GtkWidget* tabs_ = gtk_notebook_new();
   List folders_;
-  std::array<List, 4> lists_;
+  std::array<List, kTabs.size()> lists_;
+  gint64 next_upload_us_ = 0;
 };
 
 }  // namespace gabion::sync::tray

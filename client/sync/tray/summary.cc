@@ -25,12 +25,46 @@ std::string event_text(const std::string& what) {
   return what == "conflict" ? tr("Conflict copy", "冲突副本") : what;
 }
 
+std::string state_text(const std::string& state, bool has_failures, bool has_older_versions) {
+  if (state == "idle") return tr("Up to date", "已同步");
+  if (state == "scanning") return tr("Looking for changes", "正在检查更改");
+  if (state == "syncing") return tr("Syncing", "正在同步");
+  if (state == "paused") return tr("Paused", "已暂停");
+  if (state == "waiting") return tr("Waiting to sync some files", "部分文件等待同步");
+  if (state == "held" && has_older_versions) return tr("Changes need your approval", "更改需要您确认");
+  if (state == "held") return tr("Deletions need your approval", "删除操作需要您确认");
+  if (state == "failed" && !has_failures) return tr("Files need your decision", "有文件需要您决定");
+  if (state == "failed") return tr("Some files could not be synced", "部分文件无法同步");
+  if (state == "stopped") return tr("Sync has stopped", "同步已中断");
+  if (state == "off") return tr("Sync is not running", "同步未运行");
+  if (state == "empty") return tr("No folder is synced yet", "尚未添加同步文件夹");
+  return tr("The status is unknown", "状态未知");
+}
+
+std::string cause_text(const std::string& cause) {
+  if (cause == "moved_away")
+    return tr("It or its folder was moved out of what this folder syncs.", "它或其所在的文件夹已被移出同步范围。");
+  if (cause == "vanished") return tr("It was deleted on the server, or moved elsewhere.", "它已在服务器上被删除或移到别处。");
+  if (cause == "forbidden") return tr("You were not allowed to write here.", "您当时没有此处的写入权限。");
+  if (cause == "left_out") return tr("A restore of the disk left this version out.", "网盘恢复时未包含此版本。");
+  if (cause == "unignored")
+    return tr("It was ignored until its rule or its folder changed.", "它原先被忽略，但忽略规则或所在的文件夹已更改。");
+  return tr("An earlier sync kept it on this computer.", "之前的同步将它保留在本机。");
+}
+
 // A row opens the file's folder and never the file, which may be a program that somebody else has put there.
 ListRow file_row(const FolderState& folder, const std::string& path, const std::string& detail) {
   const std::string full = folder.path + "/" + path_on_drive(path);
   const std::string parent = full.substr(0, full.rfind('/'));
   return {one_line(path.substr(path.rfind('/') + 1)), (detail.empty() ? "" : one_line(detail) + " · ") + short_path(parent),
           parent};
+}
+
+ListRow note_row(const FolderState& folder, const FileNote& note) {
+  if (note.cause.empty()) return file_row(folder, note.path, note.reason);
+  ListRow row = file_row(folder, note.path, cause_text(note.cause));
+  row.withheld_path = folder.path + "/" + path_on_drive(note.path);
+  return row;
 }
 
 std::vector<ListRow> joined(std::vector<ListRow> first, std::vector<ListRow> second) {
@@ -42,22 +76,13 @@ std::vector<ListRow> joined(std::vector<ListRow> first, std::vector<ListRow> sec
 
 const char* icon_of(const SyncState& state) {
   const std::string& name = state.state;
-  if (name == "scanning" || name == "syncing") return "gabion-sync-syncing";
+  if (name == "scanning" || name == "syncing" || name == "waiting") return "gabion-sync-syncing";
   if (name == "paused" || name == "off" || name == "empty") return "gabion-sync-paused";
   return name == "idle" ? "gabion-sync-idle" : "gabion-sync-attention";
 }
 
-std::string headline_of(const std::string& state) {
-  if (state == "idle") return tr("Up to date", "已同步");
-  if (state == "scanning") return tr("Looking for changes", "正在检查更改");
-  if (state == "syncing") return tr("Syncing", "正在同步");
-  if (state == "paused") return tr("Paused", "已暂停");
-  if (state == "held") return tr("Deletions need your approval", "删除操作需要您确认");
-  if (state == "failed") return tr("Some files could not be synced", "部分文件无法同步");
-  if (state == "stopped") return tr("Sync has stopped", "同步已中断");
-  if (state == "off") return tr("Sync is not running", "同步未运行");
-  if (state == "empty") return tr("No folder is synced yet", "尚未添加同步文件夹");
-  return tr("The status is unknown", "状态未知");
+std::string headline_of(const SyncState& state) {
+  return state_text(state.state, count_of(state, &FolderState::failures) > 0, holds_older_versions(state));
 }
 
 std::string progress_of(const SyncState& state) {
@@ -91,12 +116,28 @@ std::uint64_t held_in(const SyncState& state) {
   return count_of(state, &FolderState::held_on_server) + count_of(state, &FolderState::held_locally);
 }
 
+std::uint64_t problems_in(const SyncState& state) {
+  return count_of(state, &FolderState::failures) + count_of(state, &FolderState::waiting) +
+         count_of(state, &FolderState::unsyncable);
+}
+
+bool holds_older_versions(const SyncState& state) {
+  return std::ranges::any_of(state.folders, &FolderState::holds_older_versions);
+}
+
+Tab first_tab(const SyncState& state) {
+  if (held_in(state) > 0) return Tab::deletions;
+  return count_of(state, &FolderState::withheld) > 0 ? Tab::withheld : Tab::recent;
+}
+
 std::vector<ListRow> folder_rows(const SyncState& state) {
   std::vector<ListRow> rows;
   rows.reserve(state.folders.size());
   for (const FolderState& folder : state.folders) {
     // The client's own sentences are in English, and say more only where they name a cause.
-    const std::string message = folder.state == "stopped" || !prefers_chinese() ? folder.message : headline_of(folder.state);
+    const std::string message = folder.state == "stopped" || !prefers_chinese()
+                                    ? folder.message
+                                    : state_text(folder.state, folder.failures.count > 0, folder.holds_older_versions);
     std::string detail = one_line(folder.url) + "\n" + one_line(message);
     for (const std::string& warning : folder.warnings) detail += "\n" + one_line(warning);
     rows.push_back({short_path(folder.path), std::move(detail), folder.path});
@@ -124,7 +165,7 @@ std::vector<ListRow> recent_rows(const SyncState& state) {
 std::vector<ListRow> note_rows(const FolderState& folder, const FileNotes& notes) {
   std::vector<ListRow> rows;
   rows.reserve(notes.first.size() + 1);
-  for (const FileNote& note : notes.first) rows.push_back(file_row(folder, note.path, note.reason));
+  for (const FileNote& note : notes.first) rows.push_back(note_row(folder, note));
   if (notes.count > rows.size()) {
     rows.push_back({tr("and {} more", "还有 {} 项", notes.count - rows.size()), short_path(folder.path), folder.path});
   }
@@ -139,7 +180,11 @@ std::vector<ListRow> note_rows(const SyncState& state, FileNotes FolderState::* 
 
 std::string deletion_question(const FolderState& folder) {
   std::string text;
-  if (folder.held_on_server.count > 0) {
+  if (folder.holds_older_versions) {
+    text = tr("{} items in {} were replaced by older versions or deleted. Do the same on the server? ",
+              "{1} 中有 {0} 项已被旧版本替换或删除。是否也在服务器上应用这些更改？", folder.held_on_server.count,
+              short_path(folder.path));
+  } else if (folder.held_on_server.count > 0) {
     text = tr("{} items were deleted from {}. Delete them on the server too? ", "{1} 中有 {0} 项已被删除。是否也从服务器删除？",
               folder.held_on_server.count, short_path(folder.path));
   }
@@ -163,16 +208,27 @@ TabContents contents_of(const SyncState& state, Tab tab) {
     return contents(tr("Recent files", "最近的文件"), 0, recent_rows(state),
                     tr("Nothing has been synced yet.", "还没有同步过文件。"));
   if (tab == Tab::problems) {
-    return contents(tr("Not synced", "未同步"),
-                    count_of(state, &FolderState::failures) + count_of(state, &FolderState::unsyncable),
-                    joined(note_rows(state, &FolderState::failures), note_rows(state, &FolderState::unsyncable)),
+    return contents(tr("Not synced", "未同步"), problems_in(state),
+                    joined(joined(note_rows(state, &FolderState::failures), note_rows(state, &FolderState::waiting)),
+                           note_rows(state, &FolderState::unsyncable)),
                     tr("No file has a problem.", "没有出现问题的文件。"));
+  }
+  if (tab == Tab::withheld) {
+    TabContents withheld =
+        contents(tr("To decide", "待决定"), count_of(state, &FolderState::withheld), note_rows(state, &FolderState::withheld),
+                 tr("No file needs your decision.", "没有需要您决定的文件。"));
+    if (withheld.rows.empty()) return withheld;
+    withheld.note =
+        tr("These items stay on this computer until you decide. Choose one to upload it where it is, or to show it in its "
+           "folder, where you can move or delete it.",
+           "在您决定之前，这些项目只保留在本机。请选择一项上传到当前位置，或在文件夹中显示后将其移动或删除。");
+    return withheld;
   }
   if (tab == Tab::deletions) {
     std::vector<ListRow> rows;
     for (const FolderState& folder : state.folders) rows = joined(std::move(rows), held_rows(folder));
-    return contents(tr("Deletions", "待确认的删除"), held_in(state), std::move(rows),
-                    tr("No deletion needs your approval.", "没有需要确认的删除操作。"));
+    return contents(holds_older_versions(state) ? tr("Changes", "待确认的更改") : tr("Deletions", "待确认的删除"), held_in(state),
+                    std::move(rows), tr("No deletion needs your approval.", "没有需要确认的删除操作。"));
   }
   TabContents conflicts = contents(tr("Conflicts", "冲突"), count_of(state, &FolderState::conflicts),
                                    note_rows(state, &FolderState::conflicts), tr("There are no conflicts.", "没有冲突。"));

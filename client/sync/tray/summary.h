@@ -13,12 +13,13 @@ namespace gabion::sync::tray {
 struct ListRow {
   std::string title;
   std::string detail;
-  std::string folder;  // to open when the row is chosen
+  std::string folder;              // to open when the row is chosen
+  std::string withheld_path = {};  // if the user can upload the item
   bool operator==(const ListRow&) const = default;
 };
 
 const char* icon_of(const SyncState& state);
-std::string headline_of(const std::string& state);
+std::string headline_of(const SyncState& state);
 // Empty unless something remains to be synced.
 std::string progress_of(const SyncState& state);
 
@@ -29,6 +30,10 @@ std::string label_of(Toggle toggle);
 
 std::uint64_t count_of(const SyncState& state, FileNotes FolderState::* list);
 std::uint64_t held_in(const SyncState& state);
+std::uint64_t problems_in(const SyncState& state);
+bool holds_older_versions(const SyncState& state);
+// The tab that the window opens with.
+Tab first_tab(const SyncState& state);
 
 std::vector<ListRow> folder_rows(const SyncState& state);
 // The newest first.
@@ -38,7 +43,7 @@ std::vector<ListRow> note_rows(const SyncState& state, FileNotes FolderState::* 
 std::vector<ListRow> held_rows(const FolderState& folder);
 std::string deletion_question(const FolderState& folder);
 
-inline constexpr std::array kTabs = {Tab::recent, Tab::conflicts, Tab::problems, Tab::deletions};
+inline constexpr std::array kTabs = {Tab::recent, Tab::conflicts, Tab::problems, Tab::withheld, Tab::deletions};
 struct TabContents {
   std::string title;
   std::string note;

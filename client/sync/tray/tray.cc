@@ -29,7 +29,7 @@ void Tray::open() {
   wants_open_ = !has_state_;
   if (!has_state_) return;
   if (state_.state == "empty") return show_setup();
-  show_status(held_in(state_) > 0 ? Tab::deletions : Tab::recent);
+  show_status(first_tab(state_));
 }
 
 void Tray::show_status(Tab tab) {
@@ -57,6 +57,8 @@ void Tray::approve_deletions(const std::string& folder) {
 }
 
 void Tray::reject_deletions(const std::string& folder) { run_client({"reject-deletes", "--", folder}, "", report_and_refresh()); }
+
+void Tray::upload_withheld(const std::string& path) { run_client({"include", "--", path}, "", report_and_refresh()); }
 
 void Tray::change_keeping(Keeping how) {
   std::vector<std::string> command = ask_for_keeping(how, state_);

@@ -23,6 +23,7 @@ class Tray final : public TrayActions {
   void toggle() override;
   void approve_deletions(const std::string& folder) override;
   void reject_deletions(const std::string& folder) override;
+  void upload_withheld(const std::string& path) override;
   void quit() override { g_application_quit(application_); }
 
  private:

@@ -1,6 +1,8 @@
-"""gabion-sync-tray on a desktop of its own, against a real server: the first run, the menu, notifications and held deletions."""
+"""gabion-sync-tray on a desktop of its own, against a real server: the first run, the menu, notifications and decisions."""
 
+import contextlib
 import os
+import sqlite3
 import subprocess
 
 from desktop import SECONDS, Desktop, end_group
@@ -139,6 +141,50 @@ def held_deletions(session, disk):
     check_equal(len(desktop.notifications), 3, f"the number of notifications in {desktop.notifications}")
 
 
+def open_database(session):
+    desktop, computer = session.desktop, session.computer
+    before = list(desktop.notifications)
+    with contextlib.closing(sqlite3.connect(computer.folder / "notes.db")) as database:
+        database.executescript("pragma journal_mode = wal; create table notes (text)")
+        desktop.wait_item("Waiting to sync some files")
+        check_equal(desktop.icon_property("IconName"), "gabion-sync-syncing", "the icon")
+        desktop.choose("Not synced (4)")  # the link, and the three files of the database
+        desktop.screenshot(STATUS, "waiting")
+    desktop.wait_item("Up to date")
+    check_equal(desktop.notifications, before, "the notifications")
+
+
+def withheld_work(session, disk, other_disk):
+    desktop, computer = session.desktop, session.computer
+    before = len(desktop.notifications)
+    edits = dict.fromkeys([f"docs/{ODD_NAME}", "notes.txt"], b"edited")
+    desktop.choose("Pause")
+    computer.wait_state("paused")
+    computer.write(edits)
+    disk.must("POST", "moves", {"nodes": [disk.entry(path)["id"] for path in edits], "disk": other_disk.name, "parent": "root"})
+    desktop.choose("Resume")
+    notification = desktop.wait_notification("Files in ~/Gabion need your decision")
+    for item in ("Pause", "Resume"):
+        desktop.choose(item)
+    for item in ("Files need your decision", "To decide (2)", "Not synced (1)"):
+        desktop.wait_item(item)
+    session.close_status()
+    desktop.click_notification(notification)
+    desktop.focus(STATUS)
+    desktop.screenshot(STATUS, "withheld")
+
+    (computer.folder / "notes.txt").unlink()
+    desktop.wait_item("To decide (1)")
+    (session.home / "files.log").unlink()
+    desktop.press("alt+s")
+    wait_until(lambda: session.log("files") == [f"{computer.folder}/docs"], SECONDS, "the file manager opens the file's folder")
+    check(b"edited" not in disk.contents().values(), "a withheld file was uploaded")
+    desktop.press("alt+u")
+    desktop.wait_item("Up to date")
+    check_equal(disk.contents().get(f"docs/{ODD_NAME}"), b"edited", "the uploaded file")
+    check_equal(len(desktop.notifications), before + 1, f"the number of notifications in {desktop.notifications}")
+
+
 def later_starts(session, tray):
     desktop, computer = session.desktop, session.computer
     session.close_status()
@@ -177,8 +223,12 @@ def body(directory):
         pause_and_conflict(session, disk)
         say("recent files, progress, pause and conflicts")
         held_deletions(session, disk)
+        open_database(session)
+        archive = tenant.api.create("archive")
+        archive.share("editor", user="alice")
+        withheld_work(session, disk, archive)
         later_starts(session, tray)
-        say("held deletions and later starts")
+        say("held deletions, waiting and withheld files, and later starts")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""The installer and the tray for Windows under Wine: installing, the first run, the menu, held deletions, an upgrade, and
+"""The installer and the tray for Windows under Wine: installing, the first run, the menu, decisions, an upgrade, and
 uninstalling. GABION_TRAY_SCREENSHOTS saves pictures of the windows."""
 
 import json
@@ -100,6 +100,23 @@ def held_deletions(session, disk):
         check_equal(("many/0" in disk.walk(), (session.folder / "many/0").exists()), (remain, remain), f"after {button}")
 
 
+def withheld_work(session, disk, other_disk):
+    name = "R&D 报告.txt"
+    session.choose("Pause")
+    session.wait_state("paused")
+    write_tree(session.folder, {name: b"edited"})
+    disk.must("POST", "moves", {"nodes": [disk.entry(name)["id"]], "disk": other_disk.name, "parent": "root"})
+    session.click(STATUS, "Resume")
+    session.wait_text(STATUS, "Files need your decision")
+    check_equal(session.tray().wait(SECONDS), 0, "the exit status of a second tray")
+    session.wait_text(STATUS, "until you decide")
+    session.desktop.press("Tab", "Home")
+    session.wait_text(STATUS, f"{name}: It or its folder was moved", "withheld")
+    session.click(STATUS, "Upload here")
+    session.wait_text(STATUS, "Up to date")
+    check_equal(disk.contents().get(name), b"edited", "the uploaded file")
+
+
 def restart_in_chinese(session):
     session.choose("Quit")
     session.wait_state("off")
@@ -136,7 +153,10 @@ def body(directory):
         say("the installer and the first run")
         pause_and_conflict(session, alice.disk("home-alice"))
         held_deletions(session, alice.disk("home-alice"))
-        say("pause, conflicts and held deletions")
+        archive = tenant.api.create("archive")
+        archive.share("editor", user="alice")
+        withheld_work(session, alice.disk("home-alice"), archive)
+        say("pause, conflicts, held deletions and withheld work")
         upgrade_and_uninstall(session, restart_in_chinese(session))
 
 

@@ -51,6 +51,7 @@ class Tray final : public TrayActions {
   void reject_deletions(const std::string& folder) override {
     run_client({"reject-deletes", "--", folder}, "", report_and_refresh());
   }
+  void upload_withheld(const std::string& path) override { run_client({"include", "--", path}, "", report_and_refresh()); }
   void quit() override { SetEvent(quit_.get()); }
 
  private:
@@ -80,7 +81,7 @@ class Tray final : public TrayActions {
     wants_open_ = !has_state_;
     if (!has_state_) return;
     if (state_.state == "empty") return show_setup();
-    show_status(held_in(state_) > 0 ? Tab::deletions : Tab::recent);
+    show_status(first_tab(state_));
   }
 
   CommandDone report_and_refresh() {

@@ -35,3 +35,5 @@
 #define IDC_RESTORE 128
 #define IDC_DELETE 129
 #define IDC_ADD 130
+#define IDC_SHOW 131
+#define IDC_UPLOAD 132

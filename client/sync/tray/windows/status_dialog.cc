@@ -10,7 +10,9 @@ namespace gabion::sync::tray {
 StatusDialog::StatusDialog(TrayActions& actions, const SyncState& state)
     : Dialog(IDD_STATUS, tr("Gabion Sync", "Gabion 同步")), actions_(actions), state_(state) {
   set_text(IDC_RESTORE, tr("&Restore them", "恢复(&R)"));
-  set_text(IDC_DELETE, tr("Delete them", "删除"));  // an access key works without Alt, so typing could press it
+  set_text(IDC_SHOW, tr("&Show in folder", "在文件夹中显示(&S)"));
+  // This and IDC_DELETE have no access key. One works without Alt, so typing could press it.
+  set_text(IDC_UPLOAD, tr("Upload here", "上传到此处"));
   set_text(IDC_ADD, tr("&Add a folder…", "添加文件夹(&A)…"));
   set_text(IDCANCEL, tr("&Close", "关闭(&C)"));
   const TCITEMW untitled{};
@@ -37,7 +39,7 @@ void StatusDialog::present(Tab tab) {
 
 void StatusDialog::update() {
   set_picture(icon_of(state_));
-  set_text(IDC_HEADLINE, headline_of(state_.state));
+  set_text(IDC_HEADLINE, headline_of(state_));
   set_text(IDC_TOGGLE, label_of(toggle_of(state_)));
   set_shown(IDC_TOGGLE, !state_.folders.empty());
   show_progress();
@@ -72,6 +74,7 @@ void StatusDialog::show_tabs() {
     tab.mask = TCIF_TEXT;
     tab.pszText = text.data();
     send(IDC_TABS, TCM_SETITEMW, i, &tab);
+    InvalidateRect(item(IDC_TABS), nullptr, TRUE);  // or the end of a longer title stays visible
   }
   const auto tab = static_cast<Tab>(send(IDC_TABS, TCM_GETCURSEL));
   TabContents contents = contents_of(state_, tab);
@@ -82,16 +85,17 @@ void StatusDialog::show_tabs() {
   const bool asks = tab == Tab::deletions && held != folders.end();
   held_folder_ = asks ? held->path : "";
   if (asks) contents = {"", deletion_question(*held), held_rows(*held)};
+  set_text(IDC_DELETE, asks && held->holds_older_versions ? tr("Apply changes", "应用更改") : tr("Delete them", "删除"));
   for (const int button : {IDC_DELETE, IDC_RESTORE}) set_shown(button, asks);
   set_text(IDC_NOTE, contents.note.empty() ? tr("Double-click a file to open its folder.", "双击文件可打开其所在的文件夹。")
                                            : contents.note);
   show_rows(std::move(contents.rows));
+  show_selection();
 }
 
 void StatusDialog::show_rows(std::vector<ListRow> rows) {
   if (rows == rows_) return;
   send(IDC_ROWS, LVM_DELETEALLITEMS);
-  set_text(IDC_DETAIL, "");
   rows_ = std::move(rows);
   LVITEMW cell{};
   cell.mask = LVIF_TEXT;
@@ -106,6 +110,12 @@ void StatusDialog::show_rows(std::vector<ListRow> rows) {
   }
 }
 
+void StatusDialog::show_selection() const {
+  const ListRow* row = selected_row();
+  set_text(IDC_DETAIL, row != nullptr ? row->title + ": " + row->detail : "");
+  for (const int button : {IDC_SHOW, IDC_UPLOAD}) set_shown(button, row != nullptr && !row->withheld_path.empty());
+}
+
 const ListRow* StatusDialog::selected_row() const {
   const int index = ListView_GetNextItem(item(IDC_ROWS), -1, LVNI_SELECTED);
   return index < 0 ? nullptr : &rows_.at(index);
@@ -114,7 +124,10 @@ const ListRow* StatusDialog::selected_row() const {
 void StatusDialog::on_command(int control, int /*event*/) {
   if (control == IDC_TOGGLE) actions_.toggle();
   if (control == IDC_ADD) actions_.show_setup();
-  if (control == IDOK && selected_row() != nullptr) open_folder(selected_row()->folder);
+  if (const ListRow* row = selected_row()) {
+    if (control == IDOK || control == IDC_SHOW) open_folder(row->folder);
+    if (control == IDC_UPLOAD) actions_.upload_withheld(row->withheld_path);
+  }
   if (held_folder_.empty()) return;
   if (control == IDC_RESTORE) actions_.reject_deletions(held_folder_);
   if (control == IDC_DELETE) actions_.approve_deletions(held_folder_);
@@ -124,7 +137,7 @@ void StatusDialog::on_notice(const NMHDR& notice) {
   if (notice.code == TCN_SELCHANGE) show_tabs();
   if (notice.idFrom != IDC_ROWS || (notice.code != LVN_ITEMCHANGED && notice.code != NM_DBLCLK)) return;
   const ListRow* row = selected_row();
-  set_text(IDC_DETAIL, row != nullptr ? row->title + ": " + row->detail : "");
+  show_selection();
   if (row != nullptr && notice.code == NM_DBLCLK) open_folder(row->folder);
 }
 

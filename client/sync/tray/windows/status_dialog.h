@@ -1,5 +1,5 @@
 // StatusDialog shows the folders, the progress, recent files, conflicts and problems, and asks about held deletions, for one
-// folder at a time. For the main thread.
+// folder at a time, and about the selected withheld item. For the main thread.
 #pragma once
 
 #include <array>
@@ -25,6 +25,7 @@ class StatusDialog final : public Dialog {
   void show_progress() const;
   void show_tabs();
   void show_rows(std::vector<ListRow> rows);
+  void show_selection() const;
   const ListRow* selected_row() const;
 
   TrayActions& actions_;

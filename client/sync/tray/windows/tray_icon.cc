@@ -74,7 +74,7 @@ void TrayIcon::update() {
   NOTIFYICONDATAW icon = request(NIF_ICON | NIF_TIP | NIF_MESSAGE);
   icon.uCallbackMessage = kIconMessage;
   icon.hIcon = load_icon(icon_of(state_), SM_CXSMICON);
-  copy_text(tr("Gabion Sync: {}", "Gabion 同步：{}", headline_of(state_.state)), icon.szTip);
+  copy_text(tr("Gabion Sync: {}", "Gabion 同步：{}", headline_of(state_)), icon.szTip);
   // Explorer forgets the icon when it restarts.
   if (!Shell_NotifyIconW(NIM_MODIFY, &icon) && Shell_NotifyIconW(NIM_ADD, &icon)) Shell_NotifyIconW(NIM_SETVERSION, &icon);
   const Concerns::News news = concerns_.update(state_, static_cast<std::int64_t>(GetTickCount64()) * 1000);
@@ -96,9 +96,9 @@ void TrayIcon::handle(UINT event) {
 
 void TrayIcon::show_menu() const {
   Menu menu;
-  menu.add(headline_of(state_.state));
+  menu.add(headline_of(state_));
   if (const std::string progress = progress_of(state_); !progress.empty()) menu.add(progress);
-  for (const Tab tab : {Tab::deletions, Tab::conflicts, Tab::problems}) {
+  for (const Tab tab : {Tab::deletions, Tab::withheld, Tab::conflicts, Tab::problems}) {
     const TabContents contents = contents_of(state_, tab);
     if (!contents.rows.empty()) menu.add(contents.title, [this, tab] { actions_.show_status(tab); });
   }
