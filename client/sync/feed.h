@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "client/sync/node.h"
+#include "common/bytes.h"
 #include "common/result.h"
 
 namespace gabion::sync {
@@ -41,6 +42,8 @@ struct FeedPage {
   bool hides_restore = false;                        // expired or list_again: some of the changes put nodes back
 };
 
+inline constexpr std::uint64_t kVersionBytesMax = 4 * MiB;
+
 class Feed {
  public:
   virtual ~Feed() = default;
@@ -58,7 +61,8 @@ class Feed {
   virtual Result<std::vector<RemoteNode>> history(const std::string& /*path*/) { return std::vector<RemoteNode>(); }
   // Whether changes(cursor) would return a change or fail. Does not block: it keeps a long poll running from this cursor.
   virtual bool has_news(const std::string& cursor) = 0;
-  // A version of a file of at most 4 MiB, by its path in the disk. Errc::unavailable only if another attempt may succeed.
+  // A version of a file of at most kVersionBytesMax, by its path in the disk. Errc::unavailable only if another attempt may
+  // succeed.
   virtual Result<std::string> read_version(const std::string& path, const std::string& revision) = 0;
   // The mass deletions that the user has approved on any computer: see engine/guard/approvals.h.
   virtual Result<std::vector<std::string>> approvals() = 0;

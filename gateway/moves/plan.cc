@@ -59,7 +59,7 @@ struct Planner {
     for (std::string node = item.node();;) {
       node = is_chosen ? item.new_node() : job.new_node(node, job.record.folder(), item.name());
       item.set_new_node(node);
-      if (there && there->state().node() == node) co_return Outcome<>();
+      if (there && there->state().node() == node && !is_chosen) co_return Outcome<>();
       CO_TRY(const auto elsewhere, co_await job.find(job.target, NodeRef::by_id(node)));
       if (!elsewhere) co_return there ? Outcome<>(files::about(path, objects::kNameTaken)) : Outcome<>();
       if (is_chosen) co_return Failure(objects::kNodeIdTaken);

@@ -117,7 +117,7 @@ class SimClient final : public Feed, public Jobs, public Filter {
     return !environment_.chance(2 * environment_.faults.network) && cursor != server_.head();
   }
   Result<std::string> read_version(const std::string&, const std::string&) override {
-    throw Violation("the simulated disk has no ignore files");
+    return Error(Errc::invalid, "The simulated files have no bytes.");
   }
   Result<std::vector<std::string>> approvals() override {
     TRY_OK(connect());

@@ -39,6 +39,9 @@ class SimUsers {
     } else if ((action == 'e' || action == 's' || action == 't') && file != kNone) {
       alive.erase(nodes.find(file)->token);
       using How = Replica::How;
+      first_versions_[tokens + 1] = first_version(nodes.find(file)->token);
+      // Nothing shows that a file that is both moved and saved by rename was not deleted.
+      has_removed_ |= action == 's' && moved_.contains(first_version(tokens + 1));
       if (is_backup(*nodes.find(file))) backups_.insert(tokens + 1);
       side.write(file, new_token(), action == 'e' ? How::in_place : action == 's' ? How::by_rename : How::keeping_time);
     } else if (action == 'b' && file != kNone && &side != &server_) {
@@ -77,7 +80,7 @@ class SimUsers {
       check_visible(path, leaf.token);
       require(leaf.token != kGarbage, "I1: a damaged download is never uploaded");
       // A file that two sides have moved while it is deleted is kept in both places.
-      const bool was_rescued = has_removed_ && moved_.contains(leaf.token);
+      const bool was_rescued = has_removed_ && moved_.contains(first_version(leaf.token));
       require(found.insert(leaf.token).second || may_duplicate || may_be_twice_.contains(leaf.token) || was_rescued,
               "I2: no version is there twice");
     }
@@ -127,9 +130,11 @@ class SimUsers {
 
   void note_move(Replica& side, Number number) {
     for (const Node& node : side.nodes.all) {
-      if (side.nodes.is_within(node.number, number)) moved_.insert(node.token);
+      if (side.nodes.is_within(node.number, number)) moved_.insert(first_version(node.token));
     }
   }
+
+  Token first_version(Token token) const { return first_versions_.contains(token) ? first_versions_.at(token) : token; }
 
   static bool is_backup(const Node& node) { return node.name.ends_with(".bak"); }
 
@@ -150,7 +155,8 @@ class SimUsers {
   const Number& top_;
   const bool has_windows_;
   std::set<Token> may_be_twice_;
-  std::set<Token> moved_;
+  std::map<Token, Token> first_versions_;
+  std::set<Token> moved_;  // first versions
   bool has_removed_ = false;
   std::set<Token> backups_;  // that a user has given such a name, or written under it
 };

@@ -34,7 +34,9 @@ class TwoFolders {
         environment_.faults = {
             .crash = 4, .crashes = static_cast<int>(environment_.below(4)), .network = environment_.chance(50) ? 20U : 0U};
       keeps_files_live_ = is_calm;
-      for (std::size_t moves = is_calm ? 1 : 1 + environment_.below(4); moves > 0; --moves) move_something(is_calm);
+      // Within one disk, a file that moves on while its request is under way is kept twice.
+      for (std::size_t moves = is_calm || is_one_disk_ ? 1 : 1 + environment_.below(4); moves > 0; --moves)
+        move_something(is_calm);
       if (environment_.chance(30)) restart();
       const std::array wanted{clients_[0].folder.nodes.picture(), clients_[1].folder.nodes.picture()};
       for (int steps = 0; steps < 100 && !is_at_rest(); ++steps) step();

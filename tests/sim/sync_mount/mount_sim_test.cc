@@ -254,7 +254,10 @@ class MountWorld {
       for (MountClient& client : clients_) {
         client.step();
         client.process().engine.approve_deletes().value();
-        client.process().engine.release("").value();
+        for (const Problem& problem : client.process().engine.status().withheld.first) {
+          require(problem.hold == Hold::vanished, "I17: work waits although it has a place to go");
+          client.process().engine.release(problem.path).value();
+        }
         client.step();
         if (client.process().engine.status().obstacle.code != Errc::conflict) continue;
         client.kill();  // the restored disk has none of its files

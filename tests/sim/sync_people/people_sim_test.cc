@@ -275,9 +275,14 @@ class Office {
     note("  moved");
     if (only_reads(person)) return;
     expected_.moved(view, from, to);
-    if (view.at(from).kind != Kind::file) return;
+    // Moving what has left is a decision, once the computer knows that.
+    const bool decides = person.role == Role::upload_only || !holds_of(person).empty();
+    for (const auto& [path, leaf] : view) {
+      if (decides && is_at_or_below(path, from)) expected_.used_again(path);
+    }
+    if (view.at(from).kind != Kind::file || server_.nodes.resolve(to) == nullptr) return;
     vacated_ = from;
-    if (server_.nodes.resolve(to) != nullptr && folder_of(from) != folder_of(to)) departures_.insert(from);
+    if (folder_of(from) != folder_of(to)) departures_.insert(from);
   }
 
   void move_away(const Picture& view, const std::string& top) {

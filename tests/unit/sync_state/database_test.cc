@@ -120,16 +120,62 @@ TEST_CASE("other files and later formats are refused") {
   std::ofstream(file.path) << std::string(5000, 'x');
   CHECK(open_database(file.path).error().code == Errc::corrupt);
   std::filesystem::remove(file.path);
-  Sqlite(file.path).execute("PRAGMA user_version = 2");
+  Sqlite(file.path).execute("PRAGMA user_version = 3");
   CHECK(open_database(file.path).error().code == Errc::invalid);
 }
 
 TEST_CASE("a record keeps the locator of an on-demand folder, and the marks of a local file") {
   Item item = full_item(2, "n");
   item.remote->locator = "locator";
-  item.local->is_refused = item.local->is_moved_away = item.local->is_successor = item.local->is_fate_unknown = true;
+  item.local->hold = Hold::left_out;
+  item.local->history = History::earlier_version;
+  item.synced->fate = Synced::Fate::undone;
+  item.gone = Gone{{{1, 2}, 3, 4, {5, true}}, true};
   CHECK(decode_item({2, item.id, Queue::changed, kRoot, "n", kMissing, item.local->place.name, ~0ull}, encode_item(item)) ==
         item);
+}
+
+TEST_CASE("a note expires unless it is written again") {
+  const StateFile file;
+  const auto store = file.open();
+  store->set_note(Note::lost_version, "old", "1");
+  store->set_note(Note::used_approval, "renewed", "1");
+  for (int day = 0; day < kNoteDays; ++day) store->age_notes();
+  CHECK(store->note(Note::lost_version, "old") == "1");
+  store->set_note(Note::used_approval, "renewed", "2");
+  store->age_notes();
+  CHECK(!store->has_notes(Note::lost_version));
+  CHECK(store->note(Note::used_approval, "renewed") == "2");
+}
+
+TEST_CASE("a database of format 1 keeps what the engine still uses, and loses the rest") {
+  const StateFile file;
+  {
+    const auto store = file.open();
+    Item item = full_item(store->new_key(), "n");
+    item.synced->content = "undone in place";
+    put(*store, item);
+    REQUIRE(store->commit());
+  }
+  {
+    Sqlite sqlite(file.path);
+    sqlite.execute("DROP TABLE note; PRAGMA user_version = 1;");
+    const std::pair<std::string_view, std::string_view> rows[] = {{"lost_cursor", "c"}, {{"lost a\0b", 8}, "label"},
+                                                                  {"resend a", ""},     {"vacated 12ab", "x"},
+                                                                  {"withholds", "0"},   {"foreign", "restored"}};
+    for (const auto& [name, value] : rows) sqlite.query("REPLACE INTO setting VALUES (?, ?)").bind(name).bind(value).next();
+  }
+  for (int run = 0; run < 2; ++run) {
+    const auto store = file.open();
+    CHECK(store->get(2)->synced->fate == Synced::Fate::undone);
+    CHECK(store->get(2)->synced->content.empty());
+    CHECK(store->setting(Setting::lost_cursor) == "c");
+    CHECK(store->note(Note::lost_version, {"a\0b", 3}) == "label");
+    CHECK(!store->has_notes(Note::version_to_resend));
+    CHECK(!store->flag(Setting::withholds));
+    CHECK(store->flag(Setting::is_restored));
+  }
+  CHECK(!Sqlite(file.path).query("SELECT 1 FROM setting WHERE name = ?").bind("vacated 12ab").next());
 }
 
 TEST_CASE("the records of format 1 stay readable") {

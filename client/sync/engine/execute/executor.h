@@ -75,7 +75,7 @@ class Executor {
   Result<> merge_git_index(Item index);
   void prepare_job(const Op& op);
   void describe_change(const Op& op, Item& item, Job& job);
-  void describe_deletion(const Item& item, Job& job) const;
+  void describe_deletion(const Item& item, Job& job);
   void prepare_local_change(const Op& op);
   ItemPtr leaving_namesake(const Item& item) const;
   void apply(const LocalChange& change);

@@ -149,12 +149,17 @@ void Executor::describe_change(const Op& op, Item& item, Job& job) {
 }
 
 // The same for everything below one deleted folder.
-void Executor::describe_deletion(const Item& item, Job& job) const {
+void Executor::describe_deletion(const Item& item, Job& job) {
   job.deletion = item.remote->revision;
   job.moves_away = item.gone && item.gone->is_moved;
   for (ItemPtr above = tree_.get(item.remote->place.parent); above && above->synced && above->remote && !above->local;
        above = tree_.get(above->remote->place.parent)) {
     job.deletion = above->remote->revision;
+    if (job.moves_away || item.kind != Kind::file || !above->gone || !above->gone->is_moved) continue;
+    // The user has taken some files out of the folder, and deleted it.
+    Item folder = *above;
+    folder.gone->is_moved = false;
+    tree_.save(std::move(folder));
   }
 }
 
@@ -209,7 +214,8 @@ bool Executor::collect() {
     }
     const bool is_repeated = failures_.find(*item).has_value();
     note_failure(job, *item, done);
-    const bool sends_no_file = job.action == Job::Action::remove || job.action == Job::Action::move;
+    const bool sends_no_file =
+        job.action == Job::Action::remove || (job.action == Job::Action::move && job.type != Op::Type::move_in);
     if (done.is_forbidden || (done.result.error().code == Errc::conflict && sends_no_file)) refused_.push_back(done.key);
     if (done.result.error().code != Errc::conflict || !item->local) continue;
     scanner_.mark(item->local->place.parent);
@@ -278,7 +284,6 @@ std::vector<Key> Executor::release() {
     if (!before || before->sent.empty()) continue;
     Item item = *before;
     item.sent.pop_back();
-    if (is_lost_node(item) && has_left(item.local->hold)) item.sent.clear();  // once included, it is a new node
     tree_.save(std::move(item));
   }
   for (const Key key : finished_) running_large_ -= running_.extract(key).mapped().is_large ? 1 : 0;

@@ -1,25 +1,9 @@
 // The executor's operations that look at a file's earlier versions. They block.
 #include "client/sync/engine/execute/executor.h"
 #include "client/sync/engine/git/git_index.h"
-#include "client/sync/source.h"
+#include "common/crypto/digest.h"
 
 namespace gabion::sync {
-namespace {
-
-constexpr std::uint64_t kGitIndexBytesMax = 4 * MiB;  // see Feed::read_version()
-
-// Null if the node's history lacks it. A version from S3 may have no digest.
-const RemoteNode* find_version(const std::vector<RemoteNode>& history, const std::string& node, const std::string& digest,
-                               const Stamp& stamp) {
-  const auto found = std::ranges::find_if(history, [&](const RemoteNode& version) {
-    if (version.id != node || version.deleted) return false;
-    if (!version.digest.empty() && !is_stand_in(digest)) return version.digest == digest;
-    return version.size == stamp.size && version.attributes.mtime_ns == stamp.attributes.mtime_ns;
-  });
-  return found == history.end() ? nullptr : &*found;
-}
-
-}  // namespace
 
 void Executor::ask_server(const Op& op) {
   ++questions_;
@@ -30,10 +14,24 @@ void Executor::ask_server(const Op& op) {
   questions_ = kQuestionsMax;  // each might wait for a timeout
 }
 
+// A version from S3, Swift or WebDAV may have no digest, so the newest few of the right size are read.
 Result<> Executor::check_history(Item file, const Item& node) {
-  TRY(const std::vector<RemoteNode> history, ports_.feed.history(tree_.disk_path(node)));
-  const bool is_known = find_version(history, node.id, file.local->digest, file.local->stamp) != nullptr;
-  file.local->history = is_known ? History::earlier_version : History::new_version;
+  constexpr int kReadsMax = 5;
+  const std::string path = tree_.disk_path(node);
+  Local& local = *file.local;
+  local.history = History::new_version;
+  TRY(std::vector<RemoteNode> history, ports_.feed.history(path));
+  for (int reads = 0; RemoteNode & version : history) {
+    if (version.id != node.id || version.deleted || version.content == node.remote->content) continue;
+    if (version.digest.empty() && version.size == local.stamp.size && version.size <= kVersionBytesMax && reads++ < kReadsMax) {
+      const Result<std::string> bytes = ports_.feed.read_version(path, version.revision);
+      if (!bytes && bytes.error().code == Errc::unavailable) return bytes.error();
+      if (bytes) version.digest = sha256(as_bytes(*bytes));
+    }
+    if (version.digest != local.digest) continue;
+    local.history = History::earlier_version;
+    break;
+  }
   tree_.save(std::move(file));
   return {};
 }
@@ -47,12 +45,12 @@ Result<> Executor::merge_git_index(Item index) {
     return bytes ? staged_entries(*bytes) : std::nullopt;
   };
   std::optional<std::string> base, there, here;
-  if (const std::optional<Seen> file = tree_.seen(tree_.get(index.key)); file && file->stamp.size <= kGitIndexBytesMax) {
+  if (const std::optional<Seen> file = tree_.seen(tree_.get(index.key)); file && file->stamp.size <= kVersionBytesMax) {
     TRY(auto reader, ports_.files.open(*file));
-    here = staged_entries(GitFile{std::move(reader), file->stamp.size}.read(0, kGitIndexBytesMax));
+    here = staged_entries(GitFile{std::move(reader), file->stamp.size}.read(0, kVersionBytesMax));
     TRY(there, staged_in(index.remote->revision));
     TRY(const std::vector<RemoteNode> history, ports_.feed.history(path));
-    if (const RemoteNode* version = find_version(history, index.id, index.synced->digest, {})) {
+    if (const auto version = std::ranges::find(history, index.synced->digest, &RemoteNode::digest); version != history.end()) {
       TRY(base, staged_in(version->revision));
     }
   }

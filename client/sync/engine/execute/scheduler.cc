@@ -160,7 +160,7 @@ void Scheduler::note_inaction(const Item& planned, const Op& op, Findings& findi
     case Op::Type::await_copy: findings.awaits_siblings = true; return add_problem(findings.waiting, tree_, planned, kAwaitsCopy);
     case Op::Type::in_use: return add_problem(findings.waiting, tree_, planned, op.reason);
     case Op::Type::withheld:
-      findings.withheld_keys.push_back(op.item->key);
+      if (op.hold != Hold::left_out) findings.withheld_keys.push_back(op.item->key);  // `add` guards those
       // These two are not the user's changes, so the sides agree without them.
       add_problem(op.hold == Hold::left_out || op.hold == Hold::unignored ? findings.unsyncable : findings.failures, tree_,
                   planned, describe(op.hold), op.hold);

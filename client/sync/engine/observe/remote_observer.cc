@@ -51,6 +51,15 @@ void note_hidden_restore(Tree& tree) {
   tree.store().set_flag(Setting::hides_restore, false);
 }
 
+// The feed also marks a file that has replaced another, whose change follows with the same content. That file has not left.
+void unmark_replacing_moves(std::vector<RemoteNode>& changes) {
+  for (std::size_t i = 0; i + 1 < changes.size(); ++i) {
+    const RemoteNode& next = changes[i + 1];
+    if (next.kind == Kind::file && !next.deleted && next.id != changes[i].id && next.content == changes[i].content)
+      changes[i].moved_away = false;
+  }
+}
+
 void note_vanished(Item& item) {
   if (item.local && item.local->hold == Hold::none) item.local->hold = Hold::vanished;
 }
@@ -103,7 +112,8 @@ Result<> RemoteObserver::read_listing() {
 }
 
 Result<> RemoteObserver::read_feed() {
-  TRY(const FeedPage page, feed_.changes(cursor_));
+  TRY(FeedPage page, feed_.changes(cursor_));
+  unmark_replacing_moves(page.changes);
   if (page.refusal == FeedPage::Refusal::foreign) TRY_OK(check_successor(tree_.store(), feed_, page.restore.has_value()));
   if (tells_of_loss(page)) lost_changes_.begin(cursor_);
   // After another restore of the same backup, an earlier version on the server may be one that this computer's edit never saw.

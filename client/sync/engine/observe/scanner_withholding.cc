@@ -5,6 +5,7 @@
 #include "client/sync/engine/observe/scanner.h"
 #include "client/sync/engine/rules/hold_rule.h"
 #include "client/sync/names.h"
+#include "common/aside_name.h"
 
 namespace gabion::sync {
 
@@ -46,18 +47,22 @@ void Scanner::release(const Item& top) {
   }
 }
 
-// An entry is known by its name, so saving the file does not release it, but moving it does.
+// An entry is known by its name, so moving it releases it. A save does not, nor the backup that it leaves.
 void Scanner::withhold(Key folder, const std::string& path, std::vector<Entry>& entries) const {
   if (!withholds_ && withheld_.text().empty()) return;
   std::set<std::string> names;
+  std::map<std::uint64_t, std::string> names_by_inode;
   tree_.store().for_children(Side::local, folder, [&](const ItemPtr& child) {
     const Local& local = *child->local;
     if (local.skip == Skip::withheld || (withholds_ && local.skip == Skip::ignored)) names.insert(local.place.name);
+    if (local.skip == Skip::withheld) names_by_inode[local.stamp.identity.inode] = local.place.name;
     return true;
   });
   for (Entry& entry : entries) {
     if (entry.kind == Kind::other) continue;
-    if (names.contains(entry.name) || withheld_.was_ignored(join_path(path, entry.name))) {
+    const auto former = names_by_inode.find(entry.stamp.identity.inode);
+    const bool is_backup = former != names_by_inode.end() && is_aside_name(former->second, entry.name);
+    if (is_backup || names.contains(entry.name) || withheld_.was_ignored(join_path(path, entry.name))) {
       entry = {entry.name, Kind::other, Skip::withheld, false, {entry.stamp.identity, 0, 0, {}}};
     }
   }

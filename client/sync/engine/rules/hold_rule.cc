@@ -15,6 +15,7 @@ void release_below(Tree& tree, Key top) {
   const auto release = [&](const Item& before) {
     if (before.kind == Kind::other || !is_withheld(before)) return;
     Item item = before;
+    if (is_lost_node(item)) item.sent.clear();  // it becomes a new node, as its id may be in use out of sight
     if (std::exchange(item.local->hold, Hold::none) == Hold::left_out) release_left_out(tree, item);
     tree.save(std::move(item));
   };
