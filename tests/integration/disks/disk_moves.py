@@ -108,6 +108,48 @@ def history_and_keys(office):
     check_equal(outcome, (400, 404, 2), "a file whose current version cannot follow")
 
 
+def chosen_names_and_ids(office):
+    old, new = office.old, office.new
+    old.fill({"a": b"1", "top/b": b"b", "c": b"c"})
+    old.put("a", b"2")
+    new.put("taken", b"t")
+    file = {"node": old.entry("a")["id"], "name": "renamed", "new_node": "1" * 32}
+    folder = {"node": old.entry("top")["id"], "name": "folder", "new_node": "2" * 32}
+    before, history = (old.contents(), new.contents()), story(old, "a")
+
+    def move(*nodes):
+        return failure(office.ann.call("POST", "moves", office.order(nodes=list(nodes))))
+
+    malformed = [{name: value for name, value in file.items() if name != missing} for missing in file]
+    malformed += [file | {"name": name} for name in ("x/y", 7)]
+    malformed += [file | {"new_node": node} for node in ("", "root", "1" * 31, "z" * 32, None)]
+    for item in *malformed, file | {"node": "root"}, file | {"unknown": 1}, [file], 7:
+        check_equal(move(item)[0], 400, f"the status for {item}")
+    for name in ".", "..", "nul\0", "n" * 2000:
+        status, code = move(file | {"name": name})
+        check(status in (400, 409), f"the name {name[:9]!r} gets {status} {code}")
+    check_equal(move(file | {"node": "3" * 32})[0], 404, "the status for an unknown node")
+    for member, taken, code in ("name", "taken", "NameTaken"), ("new_node", new.entry("taken")["id"], "NodeIdTaken"):
+        check_equal(move(file | {member: taken})[1], code, f"a {member} that the destination has")
+        check_equal(move(file, folder | {member: file[member]})[1], code, f"one {member} for two nodes")
+    check_equal((old.contents(), new.contents()), before, "both disks after the refusals")
+    check_equal(move(file, folder, old.entry("c")["id"]), (200, ""), "a move with both forms")
+    check_equal(files_of(new), {"renamed": b"2", "folder/b": b"b", "c": b"c", "taken": b"t"}, "the destination")
+    check_equal([new.entry(name)["id"] for name in ("renamed", "folder")], [file["new_node"], folder["new_node"]], "the ids")
+    check_equal(story(new, "renamed"), history, "the history")
+    check_no_trace(old)
+
+
+def chosen_id_of_another_file(office):
+    """With that file's name too, the request looks like the retry of a move."""
+    office.old.put("a", b"mine")
+    office.new.put("taken", b"theirs")
+    item = {"node": office.old.entry("a")["id"], "name": "taken", "new_node": office.new.entry("taken")["id"]}
+    response = office.ann.call("POST", "moves", office.order(nodes=[item]))
+    check(failure(response)[1] or "remainder" in json.loads(response.body), f"the move claims success: {response}")
+    check_equal((files_of(office.old), files_of(office.new)), ({"a": b"mine"}, {"taken": b"theirs"}), f"the disks after {response}")
+
+
 def quotas(office):
     office.ann.fill({"top/a": b"a" * 500, "top/b": b"b" * 300})
     office.ann.put("top/b", b"c" * 200)
@@ -289,8 +331,8 @@ def other_metadata_group(office):
     check_no_trace(office.old)
 
 
-CASES = [history_and_keys, quotas, rights, out_of_a_share, constant_saves, colleagues, simultaneous_moves,
-         renamed_during_moves, during_a_save, crash, member_removed, other_metadata_group]
+CASES = [history_and_keys, quotas, rights, out_of_a_share, constant_saves, colleagues, simultaneous_moves, renamed_during_moves,
+         during_a_save, crash, member_removed, other_metadata_group, chosen_names_and_ids, chosen_id_of_another_file]
 
 
 def body(directory):

@@ -1,5 +1,5 @@
-"""After a restore, a computer sends only its user's work and what was lost, only to the folder in which that was saved, and only
-to the recovered server. Arguments: the cases to run; by default all."""
+"""After a restore, a computer sends only its user's work and what was lost, and only to the recovered server.
+Arguments: the cases to run; by default all."""
 
 import shutil
 import sys
@@ -15,7 +15,7 @@ from sync_client import Computer
 from sync_mount import Mounted, need_mounts
 
 FILED = {"shared/hr/pay": b"old", "shared/one": b"old", "shared/idle/file": b"old", "private/kept": b"old"}
-SECRETS = {"private/hr/pay": b"secret", "private/hr/dismissals/new": b"secret", "private/one": b"secret"}
+UNSENT = {"private/hr/pay": b"secret", "private/hr/dismissals/new": b"secret", "private/one": b"secret"}
 
 
 def holders_connect_first(site):
@@ -32,7 +32,7 @@ def holders_connect_first(site):
     check(b"good" not in reader.tree().values(), f"the restored version counts as an edit: {reader.tree()}")
 
 
-def check_work_stays_private(site, restore):
+def check_work_follows(site, restore):
     site.disk.fill(FILED)
     then, backup = site.point(), site.last_backup()
     for name in ("hr", "one", "idle"):
@@ -40,27 +40,21 @@ def check_work_stays_private(site, restore):
     laptop, scanner = site.computer(), site.computer("--add-only")
     scanner.write({"private/idle/file": b"old"})
     scanner.sync()
-    laptop.write(SECRETS)
+    laptop.write(UNSENT)
     scanner.write({"private/idle/scan": b"secret"})
     restore(then, backup)
-    for _ in range(2):
-        laptop.says("A restore has moved it back", "run", "--once", code=1)
+    laptop.sync()
     scanner.sync()
-    want = {**FILED, "private/idle/scan": b"secret"}
-    site.check_settled(want)
-    check("shared/hr/dismissals/" not in site.disk.walk(), "the name of a new folder is shared")
-    (laptop.folder / "private/hr/dismissals").rename(laptop.folder / "private/dismissals")
-    laptop.sync(code=1)
-    laptop.run("include", laptop.folder / "private/hr", laptop.folder / "private/one")
-    site.check_settled({**want, "private/one": b"secret", "shared/hr/pay": b"secret", "private/dismissals/new": b"secret"}, laptop)
+    work = {path.replace("private/", "shared/"): data for path, data in UNSENT.items()}
+    site.check_settled({**FILED, **work, "shared/idle/scan": b"secret"}, laptop)
 
 
 def move_is_left_out(site):
-    check_work_stays_private(site, lambda then, backup: site.recover(backup, "--at", then))
+    check_work_follows(site, lambda then, backup: site.recover(backup, "--at", then))
 
 
 def move_is_undone_in_place(site):
-    check_work_stays_private(site, lambda then, _: site.restore(then))
+    check_work_follows(site, lambda then, _: site.restore(then))
 
 
 def move_is_lost_twice(site):
@@ -69,7 +63,7 @@ def move_is_lost_twice(site):
         site.add_backup()
         site.recover(site.repository)
 
-    check_work_stays_private(site, recover_twice)
+    check_work_follows(site, recover_twice)
 
 
 def share_docs(site):
@@ -88,8 +82,8 @@ def move_is_undone_in_a_share(site):
     laptop = site.computer(disk=share, key=guest)
     laptop.write({"private/hr/pay": b"secret"})
     site.restore(then)
-    laptop.says("A restore has moved it back", "run", "--once", code=1)
-    site.check_settled(files)
+    laptop.sync()
+    site.check_settled({**files, "docs/shared/hr/pay": b"secret"})
 
 
 def resent_and_undone(site):
@@ -171,11 +165,12 @@ def check_replacements(site, restore):
     (laptop.folder / "loot").rename(laptop.folder / "renamed")
     laptop.write({"docs/unsent": b"secret"})
     restore(then)
-    said = laptop.sync(code=(0, 1)), part.sync()
+    said = laptop.sync(), part.sync()
+    good["docs/unsent"] = b"secret"
     site.check_settled(good)
-    check("docs/unsent" in said[0] and all("key.env" in each for each in said), f"what is withheld is not named: {said}")
-    laptop.run("include", laptop.folder / "docs/unsent", laptop.folder / "key.env")
-    site.check_settled({**good, "docs/unsent": b"secret", "key.env": b"secret"}, laptop)
+    check(all("key.env" in each for each in said), f"what is withheld is not named: {said}")
+    laptop.run("include", laptop.folder / "key.env")
+    site.check_settled({**good, "key.env": b"secret"}, laptop)
 
 
 def replacements_are_left_out(site):
@@ -193,10 +188,7 @@ def replaced_folder_is_lost(site):
     site.disk.fill({"docs/later": b"secret"})
     first, second = site.computer(), site.computer()
     site.recover(backup)
-    first.sync()
-    (path,) = files_of(site.disk.contents()).keys() - GOOD.keys()
-    check(path.startswith("docs (conflict"), f"the lost folder was merged into the deleted one: {path}")
-    site.check_settled({**GOOD, path: b"secret"}, second, first)
+    site.check_settled({**GOOD, "docs/later": b"secret"}, first, second)
 
 
 def resent_and_left_out(site):
@@ -340,30 +332,29 @@ def oldest_rewind_still_counts(site):
 
 
 def check_unsent_moves(site, undo):
+    """They apply to the restored versions, and bring no undone version back."""
     moves = {"renamed": "other", "filed": "docs/filed", "over": "same", "saved": "saved.bak", "a": "tmp", "b": "a", "tmp": "b"}
-    good = {name: f"good {name}".encode() for name in moves.keys() - {"tmp"} | {"edited"}}
+    good = {name: f"good {name}".encode() for name in moves.keys() - {"tmp"} | {"edited", "sent"}}
     site.disk.fill({**GOOD, **good})
     then, cursor, entries = site.point(), site.disk.head(), site.disk.walk()
     for name in good:
         site.disk.put(name, f"evil {name}".encode())
     laptop, senders = site.computer(), [site.computer(mode) for mode in ("--upload-only", "--add-only")]
     for sender in senders:
-        sender.write({"renamed": b"evil renamed"})
+        sender.write({"sent": b"evil sent"})
         sender.sync()
     for old, new in {**moves, "edited": "mine"}.items():
         (laptop.folder / old).rename(laptop.folder / new)
     laptop.write({"mine": b"work", "saved": good["saved"]})
     undo(then, cursor, [entries[name] for name in good])
-    for sender in senders:
+    for sender in reversed(senders):
+        (sender.folder / "sent").rename(sender.folder / "wanted")
         sender.sync()
-        (sender.folder / "renamed").rename(sender.folder / "wanted")
-        sender.says("gabion-sync include", "run", "--once")
-    want = {**GOOD, **good, "mine": b"work"}
-    site.check_settled(want, laptop)
-    check_equal(len(left_out(laptop)), len(good) - 1, "the versions that were set aside")
-    senders[1].run("include", senders[1].folder / "wanted")
-    senders[1].sync()
-    site.check_settled({**want, "wanted": b"evil renamed"})
+    laptop.sync()
+    (copy,) = laptop.folder.glob("mine (conflict*")
+    origins = {"other": "renamed", "docs/filed": "filed", "same": "over", "a": "b", "b": "a", "saved": "saved", "mine": "edited",
+               "wanted": "sent"}
+    site.check_settled({**GOOD, **{path: good[origin] for path, origin in origins.items()}, copy.name: b"work"}, laptop)
 
 
 def unsent_moves_after_a_restore_in_place(site):
@@ -402,7 +393,7 @@ def rewind_before_an_expired_cursor(site):
         (laptop.folder / "same").rename(laptop.folder / "other")
         rewind(site, cursor)
         proxy.rule = expire
-        site.check_settled(GOOD, laptop)
+        site.check_settled({"other" if path == "same" else path: data for path, data in GOOD.items()}, laptop)
 
 
 def check_overlaps_are_refused(site, restore):

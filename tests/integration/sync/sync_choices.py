@@ -190,7 +190,7 @@ def rules_taken_away(scene):
         check(b"private" not in disk.contents().values(), f"an ignored file was uploaded after change {number}")
     laptop.write({"saved": b"private"})
     (laptop.folder / "saved").rename(laptop.folder / "s.key")
-    check("Cannot be synced (4)" in laptop.sync(), "the withheld files are not listed")
+    check("Waiting for your decision (4)" in laptop.sync(), "the withheld files are not listed")
     (laptop.folder / "s.key").rename(laptop.folder / "s.key.bak")
     laptop.sync()
     laptop.run("exclude", laptop.folder / "emptied")
@@ -215,27 +215,6 @@ def deleted_folder_with_ignored_files(scene):
     laptop.write({"project/src/a.c": b"a"})
     laptop.sync()
     check_same_tree(scene.disk.contents(), files, "the disk after a new file")
-
-
-def old_copy_after_a_rename(scene):
-    laptop = added(scene)
-    laptop.write({"renamed/a": b"newer", "renamed/b": b"newer", "c": b"newer", "d": b"newer"})
-    laptop.sync()
-
-    def put_back(*names):
-        laptop.write(dict.fromkeys(names, b"old"))
-        for name in names:
-            os.utime(laptop.folder / name, (1.6e9, 1.6e9))
-
-    put_back("folder/a", "folder/b")
-    shutil.rmtree(laptop.folder / "renamed")
-    for _ in range(2):
-        laptop.sync(code=5)
-    laptop.run("approve-deletes")
-    laptop.sync()
-    for name, code in (("c", 0), ("d", 5)):
-        put_back(name)
-        laptop.sync(code=code)
 
 
 def moved_folder_of_another_disk(scene):
@@ -263,7 +242,7 @@ def small_changes_of_large_files(scene):
 
 
 CASES = [subfolder, download_only, reader, upload_only, renamed_exclusion, one_approval, spent_approval, rules_taken_away,
-         deleted_folder_with_ignored_files, old_copy_after_a_rename, moved_folder_of_another_disk, small_changes_of_large_files]
+         deleted_folder_with_ignored_files, moved_folder_of_another_disk, small_changes_of_large_files]
 
 
 if __name__ == "__main__":

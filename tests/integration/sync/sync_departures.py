@@ -1,14 +1,15 @@
-"""Unsent work is never uploaded to a place that its file or folder has left by a move, and a folder takes only litter along.
+"""Unsent work follows its file, or is withheld if that has left what the folder syncs. A folder takes only litter along.
 Arguments choose cases."""
 
 import json
 import random
 import threading
 
+from disk_api import digest
 from meddler import Meddler
 from outcome import check, check_equal
 from sync_choices import added
-from sync_client import run_cases
+from sync_client import check_same_tree, run_cases
 from sync_mount import mounted, need_mounts
 from sync_people import files, shell
 from sync_tidying import in_both_kinds, move_away, offline, online, secrets
@@ -41,7 +42,18 @@ def moved_out_of_sight(scene, laptop):
     disk.mkdir("pub/remade")
     online(laptop, code=1)
     laptop.write({"pub/open/a/b": b"secret"})
-    check_withheld(scene, laptop, [*edited, "pub/open/a/b"])
+    check_withheld(scene, laptop, edited, ["pub/open/a/b"])
+
+
+@in_both_kinds
+def released_by_a_move(scene, laptop):
+    scene.disk.fill(dict.fromkeys(["hr/a/moved", "renamed", "saved"], b"x"))
+    offline(laptop, "printf secret | tee hr/a/moved renamed > saved")
+    move_away(scene, "hr", "renamed", "saved")
+    online(laptop, code=1)
+    shell(laptop, "mv hr/a/moved .; mv renamed mine; mv saved saved.bak; printf secret > saved")
+    check_withheld(scene, laptop, ["saved", "saved.bak"], ["mine", "moved"])
+    check("hr/" not in laptop.tree(), "the emptied folder stays")
 
 
 def one_way_out_of_subfolder(scene):
@@ -63,10 +75,10 @@ def upload_only_makes_room(scene):
         disk.move(old, new)
     disk.put("stub", b"theirs")
     shell(laptop, "printf mine | tee own/n stub > t; mv t swap/f")
-    laptop.sync(code=1)
+    laptop.sync()
     found = {path.split(" 2")[0]: data for path, data in files(disk.contents()).items() if data != b"x"}
     check_equal(found, {"own/n": b"mine", "own/n (conflict": b"secret", "swap/f": b"mine", "swap/f (conflict": b"G",
-                        "swap/g": b"F", "stub": b"theirs"}, "the disk")
+                        "swap/g": b"F", "stub": b"mine", "stub (conflict": b"theirs"}, "the disk")
 
 
 def moved_out_of_share(scene):
@@ -116,14 +128,13 @@ def saved_at_old_path(scene, laptop):
     disk.move("pub/backup", "own/backup.bak")
     disk.move("pub/renamed", "pub/other name")
     disk.put("own/deep/both", b"2")
-    online(laptop, code=1)
+    online(laptop)
     (copy,) = [path for path, data in disk.contents().items() if data == b"1\n"]
     check(copy.startswith("own/deep/both (conflict"), f"the conflicting edit is {copy}")
     laptop.write(dict.fromkeys(["pub/after", "pub/folder/a/b", "pub/folder/a/new"], b"secret"))
-    laptop.sync(code=1)
-    shell(laptop, "mv pub/before own/deep")
-    check_withheld(scene, laptop, ["pub/after", "pub/backup", "pub/folder/a/b"],
-                   ["own/deep/before", "pub/folder/a/new", "pub/renamed"])
+    laptop.sync()
+    check_equal(secrets(scene), ["own/deep/before", "pub/after", "pub/backup", "pub/folder/a/b", "pub/folder/a/new",
+                                 "pub/other name"], "the edits and the new files")
 
 
 @in_both_kinds
@@ -138,35 +149,6 @@ def changed_on_the_way_to_another_disk(scene, laptop):
     check_withheld(scene, colleague, ["hr/pay", "letter"])
 
 
-@in_both_kinds
-def tidied_on_a_computer(scene, laptop):
-    """The server sees each of these moves as a deletion."""
-    habits = {"over": "mv d/over k", "stub": "mv d/stub k; echo s > d/stub", "saved": "mv d/saved .; sed -i s/s/S/ saved",
-              "part": "mv d/part ~/Private; rm -r d", "remade": "mv d ~/Private/e; mkdir d; echo s > d/remade"}
-    if laptop.daemon is None:
-        habits |= {"reused": "mv d/reused ~/Private; echo s > d/reused", "filled": "mv d/filled ~/Private; mv d/b d/filled"}
-    scene.disk.fill({f"{name}/{path}": f"{name} {path}".encode() for name in habits for path in ("d/" + name, "d/b", "k")})
-    scene.tenant.api.create(scene.disk.name + "-private")
-    laptop.add(scene.url + "-private", scene.tenant.root, folder=laptop.home / "Private")
-    colleague = added(scene, name=scene.disk.name)
-    colleague.write({f"{name}/d/{name}": b"secret" for name in habits})
-    offline(laptop, "; ".join(f"(cd {name}; {script})" for name, script in habits.items()))
-    online(laptop)
-    colleague.sync(code=(0, 1))
-    kept = [path for path, data in colleague.tree().items() if data == b"secret"]
-    check_equal(len(kept), len(habits), "the number of edits")
-    check_withheld(scene, colleague, kept)
-
-
-def deletion_taken_for_a_move(scene):
-    scene.disk.fill({"in/readme": b"secret"})
-    laptop, colleague = added(scene), added(scene, name="colleague")
-    shell(colleague, "mv in filed")
-    shell(laptop, "rm -r in; echo unrelated > readme")
-    laptop.sync()
-    check_withheld(scene, colleague, ["filed/readme"])
-
-
 def saves_are_no_moves(scene):
     """Neither a pause nor a copy in another synced folder makes a save by rename end the file's history."""
     laptop, names = added(scene), ["paused", "copied", "linked"]
@@ -179,15 +161,6 @@ def saves_are_no_moves(scene):
     shell(laptop, "sed -i s/e/E/ *")
     laptop.sync()
     check_equal([scene.disk.entry(name)["id"] for name in names], nodes, "the nodes")
-
-
-def moved_over_a_neighbor(scene):
-    scene.disk.fill({"pub/draft": b"1", "pub/final": b"2"})
-    laptop = added(scene)
-    laptop.write({"pub/draft": b"secret"})
-    scene.disk.move("pub/draft", "pub/final", replace="*")
-    scene.disk.move("pub/final", "final")
-    check_withheld(scene, laptop, ["pub/draft"])
 
 
 @in_both_kinds
@@ -220,20 +193,6 @@ def withheld_placeholders(scene):
     check_equal(disk.contents(), laptop.tree(), "the disk")
 
 
-def moved_while_excluded(scene):
-    paths = ["pub/file", "pub/away", "pub/folder/a/b"]
-    scene.disk.fill(dict.fromkeys(paths, b"x"))
-    laptop = added(scene)
-    laptop.write(dict.fromkeys(paths, b"secret"))
-    laptop.run("exclude", laptop.folder / "pub")
-    laptop.sync()
-    for name in "file", "folder":
-        scene.disk.move("pub/" + name, name)
-    move_away(scene, "pub/away")
-    laptop.run("include", laptop.folder / "pub")
-    check_withheld(scene, laptop, paths)
-
-
 def save_in_flight(scene):
     """A batch, a delta, and an upload by reference."""
     large = random.Random(1).randbytes(3 << 20)
@@ -256,8 +215,7 @@ def save_in_flight(scene):
             moves.append(("in", name))
             proxy.rule = move_first
             laptop.sync()
-            found = files(scene.disk.contents(name))
-            check(found.pop(f"{name}/a/scan") == old and list(found.values()) == [new], f"{name}: both versions are not kept")
+            check_same_tree(files(scene.disk.contents(name)), {f"{name}/a/scan": new}, "the renamed folder")
 
 
 @in_both_kinds
@@ -275,6 +233,7 @@ def drafts_stay(scene, laptop):
 
 @in_both_kinds
 def sync_during_save(scene, laptop):
+    """The save takes so long that its two steps are synced separately."""
     disk = scene.disk
     disk.fill(dict.fromkeys(["pub/edited", "pub/gone"], b"x"))
     offline(laptop, "cd pub; mv edited edited.bak; mv gone gone~")
@@ -283,8 +242,9 @@ def sync_during_save(scene, laptop):
     laptop.run("resume")
     laptop.sync(code=(0, 1))
     shell(laptop, "cd pub; printf mine > edited; printf secret > gone; rm -f edited.bak gone~")
-    check_withheld(scene, laptop, ["pub/gone"])
-    check_equal(sorted(files(disk.contents()).values()), [b"mine", b"secret", b"theirs"], "the versions")
+    laptop.sync()
+    check_equal(files(disk.contents()), {"pub/edited": b"mine", "pub/gone": b"secret"}, "the files")
+    check_equal([each["digest"] for each in disk.history("pub/edited")], [*map(digest, (b"mine", b"theirs", b"x"))], "the history")
 
 
 @in_both_kinds
@@ -292,13 +252,13 @@ def crossed_moves(scene, laptop):
     scene.disk.fill({"pub/a": b"x", "own/b": b"x"})
     offline(laptop, "mv pub own; printf secret > own/pub/a")
     scene.disk.move("own", "pub/own")
-    laptop.run("resume")
-    check_withheld(scene, laptop, ["own/pub"])
+    online(laptop)
+    for tree in scene.disk.contents(), laptop.tree():
+        check_equal(files(tree), {"pub/a": b"secret", "pub/own/b": b"x"}, "the files")
 
 
 if __name__ == "__main__":
     need_mounts()
     run_cases([moved_out_of_sight, one_way_out_of_subfolder, moved_out_of_share, moved_before_expired_cursor, saved_at_old_path,
-               changed_on_the_way_to_another_disk, tidied_on_a_computer, deletion_taken_for_a_move, moved_over_a_neighbor,
-               moved_while_excluded, saves_are_no_moves, save_in_flight, upload_only_makes_room, drafts_stay,
-               overruled_move_replaces_nothing, withheld_placeholders, sync_during_save, crossed_moves])
+               changed_on_the_way_to_another_disk, saves_are_no_moves, save_in_flight, upload_only_makes_room, drafts_stay,
+               overruled_move_replaces_nothing, withheld_placeholders, sync_during_save, crossed_moves, released_by_a_move])

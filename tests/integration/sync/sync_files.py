@@ -241,6 +241,8 @@ def open_database(scene):
         for path in laptop.folder.glob("notes.db*"):
             shutil.chown(path, laptop.folder.stat().st_uid)
         check("database that is open" in laptop.sync(code=1), "the status does not explain the wait")
+        folder = laptop.status()["folders"][0]
+        check("notes.db" in paths_in(folder["waiting"]) and not folder["failures"]["count"], f"it is not just waiting: {folder}")
         check_equal(scene.disk.contents(), {}, "the disk while the database is open")
     laptop.sync()
     check_equal(list(scene.disk.contents()), ["notes.db"], "the disk after it was closed")

@@ -174,9 +174,42 @@ def commit_in_packed_and_moved_repository(scene):
     shell(laptop, "test $(git -C filed/repo rev-list --count main) = 2")
 
 
+def status_on_another_computer(scene):
+    """It rewrites the index there, which must not replace the index of a commit or of staged work."""
+    laptop, desktop = added(scene), added(scene, name="desktop")
+    formats = {"usual": ("sha1", 2), "compact": ("sha1", 4), "long": ("sha256", 2), "both": ("sha256", 4)}
+
+    def in_each(computer, script):
+        shell(computer, PRELUDE + f"for name in {' '.join(formats)}; do cd $name; {script}; cd ..; done")
+
+    for name, (digest, version) in formats.items():
+        shell(laptop, PRELUDE + f"git init -b main --template= --object-format={digest} {name}; cd {name}; "
+                                f"git config index.version {version}")
+    in_each(laptop, "echo 1 | tee part1 part2 part3; git add .; git commit -m 1")
+    laptop.sync()
+    desktop.sync()
+    for order in (desktop, laptop), (laptop, desktop):
+        in_each(desktop, 'old=$(cksum .git/index); git status; test "$old" != "$(cksum .git/index)"')
+        in_each(laptop, "echo 2 >> part1; git commit -am 2; echo 3 >> part2; git add part2")
+        for computer in order * 2:
+            computer.sync()
+        for computer in order:
+            in_each(computer, 'test "$(git --no-optional-locks status --porcelain)" = "M  part2"')
+        check_equal([path for path in laptop.tree() if "conflict" in path], [], "the conflict copies")
+
+
+def staged_on_both_computers(scene):
+    laptop, desktop = added(scene), added(scene, name="desktop")
+    work(laptop, "git init -b main --template=; echo a > a; git add a; git commit -m 1")
+    desktop.sync()
+    work(laptop, "echo b > b; git add b")
+    work(desktop, "echo c > c; git add c")
+    check_equal(len(list(desktop.folder.glob("repo/.git/index*"))), 2, "the index and its conflict copy")
+
+
 if __name__ == "__main__":
     need("git")
     run_cases([switches, packs_and_linked_tree, accidents, content_that_git_lacks, pack_is_deleted_too,
                commit_in_moved_repository, references_of_moved_repository, switch_in_moved_repository,
                commit_in_deleted_repository, commit_on_pruned_branch, commits_on_one_branch,
-               commit_in_packed_and_moved_repository])
+               commit_in_packed_and_moved_repository, status_on_another_computer, staged_on_both_computers])

@@ -127,28 +127,40 @@ def add_only(scene):
 
 
 def name_of_filed_file(scene):
-    moves = {"filed": ("in/scan", "filed/contract"), "renamed": ("in/scan", "in/contract"), "folder": ("in", "2025")}
-    reuses = {"file": "rm in/scan", "folder": "rm -r in; mkdir in", "aside": "mv in/scan in/scan.old"}
-    for flow, scripts in ("--two-way", reuses), ("--upload-only", reuses | {"overwritten": ":"}):
-        laptop = added(scene, flow, "--create", path="/" + flow, name=flow)
-        tops = {f"{move}-{reuse}": (moves[move], scripts[reuse]) for move in moves for reuse in scripts}
-        laptop.write({f"{top}/in/scan": b"contract" for top in tops})
+    """Once the computer has applied the move, the name is free."""
+    laptop, wanted = added(scene), {}
+    for old, new, path in ("in/scan", "filed/a", "filed/a"), ("in/scan", "b", "b"), ("in", "2025", "2025/scan"):
+        wanted[path] = path.encode()
+        laptop.write({"in/scan": wanted[path]})
         laptop.sync()
-        for top, (paths, script) in tops.items():
-            scene.disk.move(*(f"{flow}/{top}/{path}" for path in paths))
-            shell(laptop, f"cd {top}; {script}; printf menu > in/scan")
-        laptop.sync(code=1)
-        for top in sorted({"filed-file", "filed-aside", "filed-overwritten"} & tops.keys()):
-            laptop.run("include", laptop.folder / top)
+        scene.disk.move(old, new)
         laptop.sync()
-        for top, ((_, target), _) in tops.items():
-            found = files(scene.disk.contents(f"{flow}/{top}"))
-            check_equal(sorted(found.values()), [b"contract", b"menu"], f"{flow} {top}")
-            check(any(f"{top}/{target}" in path and data == b"contract" for path, data in found.items()), found)
-    shell(laptop, "printf edited > folder-overwritten/in/scan")
+    laptop.write({"in/scan": b"last"})
     laptop.sync()
-    found = files(scene.disk.contents("--upload-only/folder-overwritten"))
-    check_equal(sorted(found.values()), [b"contract", b"edited"], "the files after a further edit")
+    check_equal(files(scene.disk.contents()), wanted | {"in/scan": b"last"}, "the files")
+
+
+def name_reused_in_upload_only_folder(scene):
+    """Such a folder never applies the move, so the next scan must not replace the filed one."""
+    moves = {"filed": ("in/scan", "filed/contract"), "renamed": ("in/scan", "in/contract")}
+    reuses = {"file": "rm in/scan", "folder": "rm -r in; mkdir in", "aside": "mv in/scan in/scan.old", "overwritten": ":"}
+    laptop = added(scene, "--upload-only")
+    tops = {f"{move}-{reuse}": (moves[move], reuses[reuse]) for move in moves for reuse in reuses}
+    laptop.write({f"{top}/in/scan": b"contract" for top in tops})
+    laptop.sync()
+    for top, (paths, script) in tops.items():
+        scene.disk.move(*(f"{top}/{path}" for path in paths))
+        shell(laptop, f"cd {top}; {script}; printf menu > in/scan")
+    laptop.sync()
+    for top, ((_, target), _) in tops.items():
+        found = files(scene.disk.contents(top))
+        check_equal(set(found.values()), {b"contract", b"menu"}, top)
+        check(any(f"{top}/{target}" in path and data == b"contract" for path, data in found.items()), found)
+    scene.disk.move("renamed-file/in", "renamed-file/2025")
+    shell(laptop, "printf edited > renamed-file/in/scan")
+    laptop.sync()
+    wanted = {"renamed-file/2025/contract": b"contract", "renamed-file/2025/scan": b"edited"}
+    check_equal(files(scene.disk.contents("renamed-file")), wanted, "an edit below a renamed folder, which is not filed")
 
 
 def approved_before_rename(scene):
@@ -187,8 +199,7 @@ def named_keys(scene):
     habits = {"conflict": edit, "large": large, "known": ("cp ../../plain s", ":"), "deleted": edit, "emptied": edit,
               "filed": ("sed -i s/s/SS/ s", ":"), "renamed": ("mv s t", ":"), "backup": ("sed -i.1 s/s/S/ s", ":"),
               "copied": ("cp s s.bak", ":"), "slow": ("echo t > t", "mv t s"), "aside": ("mv s s.bak", "echo n > s"),
-              "both": ("sed -i.1 s/s/S/ s", ":"), "rescued": ("mv s ../out", ":"),
-              "tilde": ("mv s s~", "echo n > s"), "open": (":", "echo n > s")}
+              "both": ("sed -i.1 s/s/S/ s", ":"), "rescued": ("mv s ../out", ":"), "open": (":", "echo n > s")}
     for flow in "--two-way", "--upload-only":
         for name in habits:
             succeeds(disk.s3.put(disk.name, f"{flow}/keyed/{name}/s", b"secret",
@@ -206,14 +217,12 @@ def named_keys(scene):
         disk.move(f"{top}/filed/s", f"{top}/s")
         for step in 0, 1:
             shell(laptop, "; ".join(f"(cd keyed/{name}; {steps[step]})" for name, steps in habits.items() if steps[step] != ":"))
-            if step == 0:
-                laptop.sync(code=1)
-                laptop.run("include", laptop.folder / "keyed/filed/s")
             laptop.sync()
-        paths = files(disk.contents(flow))
-        check_equal([path for path in paths if header not in disk.s3.head(disk.name, path).headers], [flow + "/plain"],
-                    "the files without the key")
-        check_equal(len(paths), 24, "the number of files")
+        paths = files(disk.contents(top))
+        plain = [path.removeprefix(top + "/") for path in paths if header not in disk.s3.head(disk.name, path).headers]
+        new = ["aside/s", "copied/s.bak"] + (["open/s"] if flow == "--two-way" else [])
+        check_equal(plain, new, f"{flow}: the files without the key")
+        check_equal(len(paths), 21 if flow == "--two-way" else 22, f"{flow}: the number of files")
 
 
 def file_replaces_folder(scene):
@@ -246,7 +255,7 @@ def moved_out_of_sight(scene):
 
 
 def withheld_for_good(scene):
-    scene.disk.fill({".gabionignore": b"*.env\n", "a/": None, "b/": None})
+    scene.disk.fill({".gabionignore": b"*.env\n", "a/": None})
     laptop = added(scene)
     laptop.write({"a/s.env": b"private"})
     laptop.sync()
@@ -255,19 +264,19 @@ def withheld_for_good(scene):
         laptop.run("remove", laptop.folder)
         laptop.add(scene.url, scene.tenant.root)
 
-    for number, change in enumerate([lambda: scene.disk.delete(".gabionignore"), lambda: shell(laptop, "mv a/s.env b/t"),
+    for number, change in enumerate([lambda: scene.disk.delete(".gabionignore"), lambda: shell(laptop, "mv a c"),
                                      lambda: shutil.rmtree(laptop.state), add_again]):
         change()
         laptop.sync()
         check_equal(files(scene.disk.contents()), {}, f"the disk after change {number}")
-    laptop.run("include", laptop.folder / "b/t")
+    laptop.run("include", laptop.folder / "c/s.env")
     laptop.sync()
-    check_equal(files(scene.disk.contents()), {"b/t": b"private"}, "the disk after the file was included")
+    check_equal(files(scene.disk.contents()), {"c/s.env": b"private"}, "the disk after the file was included")
 
 
 CASES = [filed_and_deleted, hidden_files, equal_bytes, subfolder_emptied, reader_becomes_editor, add_only, named_keys,
          approved_before_rename, name_of_filed_file, file_replaces_folder, moved_out_of_sight, withheld_for_good,
-         approval_of_what_was_shown]
+         approval_of_what_was_shown, name_reused_in_upload_only_folder]
 
 
 if __name__ == "__main__":

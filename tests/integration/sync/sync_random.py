@@ -145,12 +145,10 @@ def kill_in_turn(server, computers):
 
 
 def settle(computers):
-    """A run may make a conflict copy, which the other computer then needs. The users include what is withheld."""
+    """A run may make a conflict copy, which the other computer then needs. Nothing leaves the disk, so nothing is withheld."""
     for computer in computers:
         computer.stop()
     for computer in computers * 3:
-        while "gabion-sync include" in computer.sync(code=(0, 1, 5)):
-            computer.run("include", computer.folder)
         computer.sync_approving()
 
 

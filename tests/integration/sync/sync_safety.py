@@ -11,6 +11,7 @@ import stat
 import subprocess
 import threading
 import urllib.parse
+import zipfile
 from concurrent.futures import ThreadPoolExecutor
 
 from disk_api import DiskApi, parsed
@@ -258,6 +259,51 @@ def mass_deletion(scene):
     check_equal(len(desktop.trash()), 150, "the files in the local trash")
 
 
+def unzip_over(computer, contents, year):
+    with zipfile.ZipFile(computer.home / "old.zip", "w") as archive:
+        for name, data in contents.items():
+            archive.writestr(zipfile.ZipInfo(name, (year, 1, 1, 0, 0, 0)), data)
+    subprocess.run(["unzip", "-qo", archive.filename, "-d", computer.folder], check=True)
+
+
+def older_files_unpacked(scene):
+    def version(text, count=12):
+        return {str(i): f"{text} {i}".encode() for i in range(count)}
+
+    laptop = scene.computer("laptop")
+    for text in "first", "second":
+        laptop.write(version(text))
+        laptop.sync()
+    unzip_over(laptop, version("foreign"), 2010)
+    laptop.sync()
+    check_both(scene, laptop, version("foreign"), "after older files that are in no history")
+    for decision, text in ("reject-deletes", "foreign"), ("approve-deletes", "first"):
+        unzip_over(laptop, version("first"), 2001)
+        check(decision in laptop.sync(code=5), "the choice is not named")
+        check_same_tree(scene.disk.contents(), version("foreign"), "the disk while an old copy is held")
+        laptop.run(decision)
+        laptop.sync()
+        check_both(scene, laptop, version(text), f"after {decision}")
+    laptop.write(version("third"))
+    laptop.sync()
+    unzip_over(laptop, version("second", 3), 2002)
+    laptop.sync()
+    check_both(scene, laptop, version("third") | version("second", 3), "after a few earlier versions")
+
+
+def first_sync_of_an_old_copy(scene):
+    disk, laptop = scene.disk, scene.bare_computer("laptop")
+    for data in b"old", b"newer":
+        disk.put("known", data)
+        succeeds(disk.s3.put(disk.name, "no digest", data))
+    disk.put("other", b"newer")
+    laptop.write(dict.fromkeys(["known", "no digest", "other"], b"old"))
+    laptop.add(scene.url, scene.tenant.root)
+    laptop.sync()
+    (copy,) = laptop.folder.glob("other (conflict*")
+    check_both(scene, laptop, dict.fromkeys(["known", "no digest", "other"], b"newer") | {copy.name: b"old"}, "in the end")
+
+
 def full_quota(scene):
     laptop, large = scene.computer("laptop"), os.urandom(3 << 20)
     scene.tenant.admin("quota", "set", "--bucket", scene.disk.name, "--bytes", "2MiB")
@@ -447,9 +493,9 @@ def login_to_another_tenant(scene):
 CASES = [rules_come_first, filed_before_its_folder_was_deleted, login_to_another_tenant, missing_folder, unreadable_folder,
          unmounted_and_full_drive, lost_or_damaged_database, database_fails_while_running, restored_server, disk_made_again,
          feed_of_destroyed_disk, refused_download, trash_gives_way, mass_deletion, full_quota, revoked_key, server_away,
-         hostile_server]
+         hostile_server, older_files_unpacked, first_sync_of_an_old_copy]
 
 
 if __name__ == "__main__":
-    need("setpriv")
+    need("setpriv", "unzip")
     run_cases(CASES)

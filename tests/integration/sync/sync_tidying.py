@@ -58,6 +58,18 @@ def folder_moved_after_deletions(scene, laptop):
 
 
 @in_both_kinds
+def folder_above_is_renamed(scene, laptop):
+    """That neither undoes a deletion nor conflicts with a save."""
+    scene.disk.fill({f"jobs/open/a/{name}": b"old" for name in ("deleted", "replaced", "appended", "same")})
+    offline(laptop, "cd jobs/open/a; rm deleted; sed -i s/old/new/ replaced; printf er >> appended")
+    scene.disk.move("jobs", "orders")
+    online(laptop)
+    wanted = {"orders/open/a/replaced": b"new", "orders/open/a/appended": b"older", "orders/open/a/same": b"old"}
+    for tree in scene.disk.contents(), laptop.tree():
+        check_equal(files(tree), wanted, "the files")
+
+
+@in_both_kinds
 def file_moved_after_replacement(scene, laptop):
     disk = scene.disk
     disk.fill(dict.fromkeys(["scan", "export", "final", "same"], b"jan") | {"draft": b"feb"})
@@ -67,8 +79,7 @@ def file_moved_after_replacement(scene, laptop):
     succeeds(disk.s3.put(disk.name, "same", b"jan"))
     disk.move("draft", "final", replace="*")
     online(laptop)
-    wanted = dict.fromkeys(["scan", "export", "final"], b"feb")
-    wanted |= {f"january/{name}": b"jan" for name in [*wanted, "same"]}
+    wanted = {f"january/{name}": b"feb" for name in ("scan", "export", "final")} | {"january/same": b"jan"}
     check_same_tree(files(disk.contents()), wanted, "the disk")
     check_same_tree(files(laptop.tree()), wanted, "the folder")
 
@@ -76,15 +87,13 @@ def file_moved_after_replacement(scene, laptop):
 def filed_while_successor_waits(scene):
     scene.disk.fill({"scan": b"contract", "in/a/scan": b"contract"})
     laptop = added(scene)
-    shell(laptop, "for f in scan in/a/scan; do rm $f; printf menu > $f; chmod 0 $f; done")
+    shell(laptop, "for f in scan in/a/scan; do rm $f; printf signed > $f; chmod 0 $f; done")
     laptop.sync(code=1)
     scene.disk.move("scan", "filed")
     scene.disk.move("in", "2025")
     shell(laptop, "chmod 600 scan in/a/scan")
     laptop.sync()
-    found = files(scene.disk.contents())
-    check_equal((found.pop("filed"), found.pop("2025/a/scan")), (b"contract", b"contract"), "what was filed")
-    check_equal(list(found.values()), [b"menu", b"menu"], "the new files")
+    check_equal(files(scene.disk.contents()), {"filed": b"signed", "2025/a/scan": b"signed"}, "the files")
 
 
 @in_both_kinds
@@ -94,7 +103,7 @@ def moved_to_another_disk(scene, laptop):
     (laptop.folder / "renamed").read_bytes()  # so that a mount has a copy too
     move_away(scene, "w/hr", "w/pay", "w/saved", "w/renamed")
     check("moved to another disk" in online(laptop, code=1), "the changes are not listed")
-    laptop.says("Delete it", "why", laptop.folder / "renamed")
+    laptop.says("gabion-sync include", "why", laptop.folder / "renamed")
     check_equal((laptop.folder / "renamed").read_bytes(), b"x", "the copy that stays")
     shell(laptop, "rm renamed; sed -i s/s/again/ v/saved; echo more >> v/hr/new; echo later > v/hr/later")
     laptop.sync(code=1)
@@ -123,41 +132,15 @@ def moved_between_synced_disks(scene, laptop):
 
 @in_both_kinds
 def moved_under_ignore_rule(scene, laptop):
-    def listed():
-        return sorted(each["path"] for each in laptop.status()["folders"][0]["unsyncable"]["first"])
-
     scene.disk.fill({"archive/.gabionignore": b"f*\n"} | dict.fromkeys(["p/f1", "p/f2", "p/full/a"], b"x"))
-    offline(laptop, "for f in f1 f3 full/a other; do echo mine > p/$f; done")
+    offline(laptop, "for f in f1 f3 full/a other; do printf secret > p/$f; done")
     scene.disk.move("p", "archive/p")
-    check("Your changes are not uploaded" in online(laptop), "the changes are not listed")
-    if laptop.daemon is None:
-        laptop.start()
-    laptop.sync()
-    check_equal(listed(), ["archive/p/f1", "archive/p/f3", "archive/p/full"], "the list")
+    online(laptop)
+    laptop.says("ignore rule", "why", laptop.folder / "archive/p/f1")
+    check_equal(secrets(scene), ["archive/p/other"], "the uploads")
     shell(laptop, "mv archive/p/f1 archive/p/f3 archive/p/full .")
     laptop.sync()
-    check_equal((listed(), list(scene.disk.contents().values()).count(b"mine\n")), ([], 4), "the list and the uploads")
-
-
-@in_both_kinds
-def key_between_synced_disks(scene, laptop):
-    disk, header = scene.disk, "x-amz-server-side-encryption-aws-kms-key-id"
-    scene.tenant.admin("kms", "create", disk.name)
-    for path in "hr/a/pay", "renamed", "over":
-        succeeds(disk.s3.put(disk.name, path, b"secret", {"x-amz-server-side-encryption": "aws:kms", header: disk.name}))
-    disk.put("hr/plain", b"public")
-    other = scene.tenant.api.create(disk.name + "-archive")
-    other.put("over", b"old", mtime_ns=1)
-    laptop.add(scene.url + "-archive", scene.tenant.root, folder=laptop.home / "Archive")
-    laptop.sync()
-    if laptop.daemon is None:
-        (laptop.state / "file-keys.db").write_bytes(b"damaged" * 1000)
-        laptop.sync(code=(0, 9))
-        laptop.sync()
-    shell(laptop, "mv hr over ../Archive; mv renamed ../Archive/new")
-    laptop.sync()
-    keyed = {path: header in other.s3.head(other.name, path).headers for path in files(other.contents())}
-    check_equal(keyed, {"hr/a/pay": True, "hr/plain": False, "new": True, "over": True}, "which files have the key")
+    check_equal(secrets(scene), ["archive/p/other", "f1", "f3", "full/a"], "the uploads after a move out of the rule's reach")
 
 
 def secrets(scene):
@@ -170,27 +153,9 @@ def moved_by_both(scene, laptop):
     offline(laptop, "mv pub/* own; cd own; mv z d/x; for f in a d/x/b d/n e/b; do printf secret > $f; done")
     for old, new in ("a", "a2"), ("d", "sub/d"), ("e", "e2"):
         scene.disk.move("pub/" + old, "pub/" + new)
-    check("Move them out of it" in online(laptop, code=1), "the folders are not listed")
-    check_equal(secrets(scene), ["own/a", "own/z"], "the files while the folders wait")
-    shell(laptop, "cd own; mv d/x/b d/x/z d/n .")
-    laptop.run("include", laptop.folder / "own/e")
-    laptop.sync()
-    check_equal(secrets(scene), ["own/a", "own/b", "own/n", "own/z", "pub/e2/b"], "the files after both remedies")
-
-
-def removed_before_publishing(scene):
-    scene.disk.fill({f"own/{name}/x/y": b"secret" for name in "abc"} | {"pub/": None})
-    laptop = added(scene)
-    shell(laptop, "cd own; mv a/x/y 1; mv b/x/y 2; rm -r c/x; mv a b c ../pub")
-    for name in "ac":
-        scene.disk.put(f"own/{name}/x/y", b"edited")
-    scene.disk.move("own/b/x/y", "own/b/z")
-    check("Move it back" in laptop.sync(code=1), "the folders are not listed")
-    check_equal(scene.disk.children("pub"), [], "what is published")
-    shell(laptop, "mv pub/a pub/b own")
-    laptop.run("include", laptop.folder / "pub/c")
-    laptop.sync()
-    check_equal(sorted(files(scene.disk.contents())), ["own/1", "own/a/x/y", "own/b/z", "pub/c/x/y"], "the files")
+    online(laptop)
+    check_equal(secrets(scene), ["pub/a2", "pub/e2/b", "pub/sub/d/n", "pub/sub/d/x/b", "pub/sub/d/x/z"], "the places of the work")
+    check_same_tree(laptop.tree(), scene.disk.contents(), "the folder")
 
 
 def moved_into_lost_folder(scene):
@@ -198,11 +163,12 @@ def moved_into_lost_folder(scene):
     laptop = added(scene)
     shell(laptop, "mv team hr")
     move_away(scene, "hr")
-    check("keeps it in its old place" in laptop.sync(code=1), "the folder is not listed")
-    shell(laptop, "rm -r hr")
+    check("hr/team" in laptop.sync(code=1), "the folder is not listed")
+    check_equal(files(scene.disk.contents()), {"team/b": b"x"}, "the disk while the move waits")
+    shell(laptop, "mv hr/team kept")
     laptop.sync()
     for tree in scene.disk.contents(), laptop.tree():
-        check_equal(files(tree), {"team/b": b"x"}, "the files")
+        check_equal(tree, {"kept/": None, "kept/b": b"x"}, "the files")
 
 
 def edit_cannot_follow(scene):
@@ -215,7 +181,7 @@ def edit_cannot_follow(scene):
     disk.delete("top/own/deleted")
     disk.move("top/pub/over", "top/own/z", replace="*")
     laptop.sync(code=1)
-    check_equal(secrets(scene), [], "the uploads")
+    check_equal(secrets(scene), ["top/pub/deleted/a/b", "top/pub/over"], "the uploads, which are the edits of deleted files")
     laptop.run("include", laptop.folder / "pub")
     laptop.sync()
     check_equal(len(secrets(scene)), 5, "the number of included files")
@@ -268,8 +234,8 @@ def saved_after_move_away(scene, laptop):
     move_away(scene, "a", "hr")
     laptop.sync()
     laptop.write(dict.fromkeys(["a", "hr/b", "other"], b"secret"))
-    laptop.sync(code=1)
-    check_equal(secrets(scene), ["other"], "the uploads")
+    laptop.sync()
+    check_equal(secrets(scene), ["a", "hr/b", "other"], "the new files")
 
 
 def one_way_into_lost_folder(scene):
@@ -284,10 +250,9 @@ def one_way_into_lost_folder(scene):
     move_away(scene, "add/add", "upload/upload")
     for computer in computers.values():
         computer.sync(code=1)
-    check_equal(secrets(scene), [], "the uploads")
+    check_equal(secrets(scene), [f"{top}/draft/{name}" for top in computers for name in "an"], "the uploads")
     for top, computer in computers.items():
-        for name in top, "draft":
-            computer.run("include", computer.folder / name)
+        computer.run("include", computer.folder / top)
         computer.sync()
     check_equal(len(secrets(scene)), 8, "the number of included files")
 
@@ -365,9 +330,9 @@ def moved_over_while_filed_in_new_folder(scene, laptop):
     offline(laptop, "mv inbox/draft hr/offer; echo salary >> hr/offer")
     scene.disk.move("inbox/draft", "public/new/draft")
     online(laptop)
-    found = files(scene.disk.contents())
-    check_equal([path.split("/")[0] for path, data in found.items() if b"salary" in data], ["hr"], "the folders with the edit")
-    check_equal(found["public/new/draft"], b"draft", "the filed version")
+    for tree in scene.disk.contents(), laptop.tree():
+        check_equal(files(tree), {"public/new/draft": b"draftsalary\n", "hr/offer": b"offer", "public/other": b"other"},
+                    "the files")
 
 
 @in_both_kinds
@@ -383,14 +348,13 @@ def filed_during_save_by_rename(scene, laptop):
         disk.delete(f"inbox/{name}.tmp")
     laptop.sync()
     for tree in disk.contents(), laptop.tree():
-        check_equal(files(tree), {"inbox/filed": b"saved", "inbox/renamed": b"saved", "inbox/final": b"renamed",
-                                  "archive/filed": b"filed", "archive/other": b"other"}, "the files")
+        check_equal(files(tree), {"inbox/filed": b"saved", "inbox/renamed": b"saved", "archive/other": b"other"}, "the files")
 
 
 if __name__ == "__main__":
     need_mounts()
     run_cases([folder_moved_after_deletions, file_moved_after_replacement, filed_while_successor_waits, moved_under_ignore_rule,
-               key_between_synced_disks, edit_in_deleted_folder, moved_to_another_disk, moved_between_synced_disks,
-               moved_by_both, move_waits_for_lock, saved_after_move_away, one_way_into_lost_folder, subfolder_moved_away,
-               removed_before_publishing, moved_into_lost_folder, whose_node_stays, archived_over_webdav, edit_cannot_follow,
-               restored_before_sync, database_with_journal, moved_over_while_filed_in_new_folder, filed_during_save_by_rename])
+               edit_in_deleted_folder, moved_to_another_disk, moved_between_synced_disks, moved_by_both, move_waits_for_lock,
+               saved_after_move_away, one_way_into_lost_folder, subfolder_moved_away, moved_into_lost_folder, whose_node_stays,
+               archived_over_webdav, edit_cannot_follow, restored_before_sync, database_with_journal,
+               moved_over_while_filed_in_new_folder, filed_during_save_by_rename, folder_above_is_renamed])
