@@ -38,7 +38,7 @@ def windows_flags() -> list[str]:
 @functools.cache
 def tool_digest() -> bytes:
     """Of what all results depend on: this file, the checks, clang-tidy and the main libraries."""
-    commands = (["clang-tidy-19", "--version"], ["clang++-19", "-E", "-P", *TIDY_FLAGS, "-xc++", "common/pch.h"])
+    commands = (["clang-tidy-22", "--version"], ["clang++-19", "-E", "-P", *TIDY_FLAGS, "-xc++", "common/pch.h"])
     inputs = [Path(__file__).read_bytes(), Path(".clang-tidy").read_bytes(), *map(subprocess.check_output, commands)]
     return hashlib.sha256(b"\0".join(inputs)).digest()
 
@@ -80,9 +80,10 @@ def tidy_unit(names: list[str], build: Path) -> bool:
         flags += ["-isystem" + flag.removeprefix("-I") for flag in desktop.split()]
     if names[0].startswith("tests/"):
         flags.append("-DGABION_PLANTED_BUGS")
+        flags += ["-idirafter", "/usr/lib/llvm-19/lib/clang/19/include"]  # for the headers of the compiler's libFuzzer
         # Catch2's macros name their argument twice, and a fixture that throws in its destructor should end the test.
         checks.append("--checks=-bugprone-use-after-move,-bugprone-exception-escape")
-    command = ["clang-tidy-19", "--quiet", "--config-file=.clang-tidy", "--warnings-as-errors=*", *checks,
+    command = ["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", "--warnings-as-errors=*", *checks,
                "--header-filter=(^|/)(" + "|".join(map(re.escape, names)) + ")$", str(unit), "--", *flags]
     done = subprocess.run(command, check=False, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     if done.returncode != 0:

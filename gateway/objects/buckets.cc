@@ -67,7 +67,7 @@ task<Outcome<>> authorize_as_begun(const Backend& backend, Call& call, const Buc
 }
 
 const std::string& tenant_or_own(const Call& call, const std::string& tenant) {
-  return tenant.empty() && call.identity ? call.identity->tenant : tenant;
+  return tenant.empty() && call.identity ? call.identity->tenant : tenant;  // NOLINT(bugprone-return-const-ref-from-parameter)
 }
 
 // For questions about a bucket that is still to be created.

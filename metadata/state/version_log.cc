@@ -185,7 +185,9 @@ Result<void> log_versions(Transaction& tx, const Step& step) {
     std::string value;
     TRY(const bool there, tx.get(Table::objects, row, value));
     TRY_OK(note_state(before, row, old_value));
-    TRY_OK(note_state(after, row, there ? Row(std::move(value)) : std::nullopt));
+    Row new_value;
+    if (there) new_value = std::move(value);
+    TRY_OK(note_state(after, row, new_value));
   }
   for (auto& [bucket, changes] : compare_states(before, std::move(after))) {
     VersionLogEntry entry;
