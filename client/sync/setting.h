@@ -29,6 +29,7 @@ enum class Setting {
   rule_sources,         // the ignore files above a synced subfolder
   is_top_moved_away,    // that subfolder has gone to another disk
   withholds,            // the next scan withholds what is no longer ignored
+  has_withheld,         // it has done so
   only_downloaded,      // local deletions are not to be sent
   only_added,
   conversion,      // the step of a change between plain and on demand
@@ -39,10 +40,10 @@ enum class Setting {
 
 // As they are stored.
 inline constexpr auto kSettingNames = std::to_array<std::string_view>(
-    {"cursor",     "listed",         "foreign",        "restored",       "diverged",       "feed_gap",       "hides_restore",
-     "restore_id", "lost_cursor",    "root",           "last_key",       "last_day",       "remote_deletes", "local_deletes",
-     "approval",   "nodes_returned", "excluded",       "rule_sources",   "top_moved_away", "withholds",      "only_downloaded",
-     "only_added", "conversion",     "volume_flushes", "mount_read_only"});
+    {"cursor",          "listed",         "foreign",    "restored",       "diverged",       "feed_gap",       "hides_restore",
+     "restore_id",      "lost_cursor",    "root",       "last_key",       "last_day",       "remote_deletes", "local_deletes",
+     "approval",        "nodes_returned", "excluded",   "rule_sources",   "top_moved_away", "withholds",      "has_withheld",
+     "only_downloaded", "only_added",     "conversion", "volume_flushes", "mount_read_only"});
 static_assert(kSettingNames.size() == static_cast<std::size_t>(Setting::count));
 
 // The kinds of records that have a key, and expire. The values are stored.

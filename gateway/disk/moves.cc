@@ -26,7 +26,7 @@ Outcome<moves::Item> read_moved_item(const json::value& node) {
   TRY(*item.mutable_new_node(), read_node_id("new_node", new_id));
   TRY(*item.mutable_name(), fields.required_text("name"));
   if (item.new_node().empty()) return invalid("'new_node' must not be the root.");
-  if (item.name().find('/') != std::string::npos) return invalid("'name' must not contain a slash.");
+  if (item.name().empty() || item.name().find('/') != std::string::npos) return invalid("'name' must be a name without a slash.");
   return item;
 }
 

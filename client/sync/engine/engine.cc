@@ -11,7 +11,6 @@
 #include "client/sync/engine/observe/scope.h"
 #include "client/sync/engine/plan/explain.h"
 #include "client/sync/engine/rules/move_rule.h"
-#include "client/sync/engine/rules/restore_rule.h"
 #include "common/planted_bugs.h"
 
 namespace gabion::sync {
@@ -137,7 +136,8 @@ struct Engine::Parts {
       reconnect_delay = std::clamp(2 * reconnect_delay, kFirstReconnect, kReconnectMax);
       reconnect_at = ports.clock.now() + reconnect_delay;
       TRY_OK(commit());
-      handover.publish(began, false);
+      // The other folders wait a while for one whose server may answer again.
+      handover.publish(obstacle->code == Errc::unavailable ? scanner.checked_at() : began, false);
       return reconnect_delay;
     }
     if (std::exchange(obstacle, std::nullopt)) {

@@ -30,6 +30,7 @@ void migrate_items(Store& store) {
       if (item.local && item.local->skip == Skip::withheld) {
         item.local->hold = Hold::unignored;
         item.queue = Queue::changed;
+        store.set_flag(Setting::has_withheld, true);
       }
       if (item != *before) store.put(std::make_shared<const Item>(std::move(item)));
     }

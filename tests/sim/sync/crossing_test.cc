@@ -200,6 +200,22 @@ TEST_CASE("renaming a folder keeps nothing from a deletion in it, but filing doe
   CHECK(Crossing::paths_of(world.server, 1) == one.kept);
 }
 
+TEST_CASE("work applies to a folder that has been in another disk meanwhile, but not to another of its name", "[crossing]") {
+  const bool is_back = GENERATE(true, false);
+  Crossing world;
+  const std::array files{*world.server.nodes.resolve("d/f"), *world.server.nodes.resolve("d/g")};
+  world.here(GENERATE("put d/f", "rm d/f;put d/f"));
+  world.here("rm d/g;put d/new");
+  world.there("away d/f;away d/g;away d;mkdir d");
+  for (const Node& file : files) {
+    world.run(world.server, "put d/" + file.name, is_back ? file.token : kTheirs);
+    if (is_back) world.server.set_attributes(Crossing::number(world.server, "d/" + file.name), file.stamp.attributes);
+  }
+  world.client.kill();
+  CHECK(world.sync().agrees() == is_back);
+  CHECK(Crossing::paths_of(world.server, kMine) == (is_back ? "d/f,d/new" : ""));
+}
+
 TEST_CASE("withheld work survives saves and restarts, and moving it decides", "[crossing]") {
   Crossing world;
   world.here("put d/f");
@@ -218,6 +234,23 @@ TEST_CASE("withheld work survives saves and restarts, and moving it decides", "[
   CHECK(world.sync().agrees());
   CHECK(Crossing::paths_of(world.server, kMine) == (moves_folder ? "p/d/n" : "p/n"));
   CHECK(world.client.folder.nodes.resolve("d") == nullptr);
+}
+
+TEST_CASE("a file that a colleague's move takes from its ignore rule stays withheld without the folder's list", "[crossing]") {
+  Crossing world;
+  world.client.ignored_name = "secret";
+  world.here("put d/secret");
+  world.sync();
+  world.there("mv d p/d");
+  while (world.client.folder.nodes.resolve("p/d") == nullptr) world.client.step();
+  world.client.ignored_name.clear();
+  for (int run = 0; run < 2; ++run) {
+    CHECK(world.sync().withheld.count == 1);
+    world.client.kill();
+  }
+  world.here("mv p/d/secret s/secret");
+  CHECK(world.sync().withheld.count == 0);
+  CHECK(Crossing::paths_of(world.server, kMine) == "s/secret");
 }
 
 TEST_CASE("work in a folder whose move fails stays on the computer, whatever the reason", "[crossing]") {

@@ -75,6 +75,7 @@ class SimClient final : public Feed, public Jobs, public Filter {
       if (environment_.chance(50)) send_late(std::move(job));
     }
     engine_.reset();
+    slow_.clear();
     store.roll_back();
     folder.end_process();
     due_at = {};
@@ -143,6 +144,7 @@ class SimClient final : public Feed, public Jobs, public Filter {
   void cancel(Key) override {}
   std::vector<FinishedJob> take_finished() override {
     std::vector<FinishedJob> finished;
+    if (slow_until_ <= environment_.now()) finished.swap(slow_);
     while (!queued_.empty() && !environment_.chance(10)) {
       environment_.interrupt();
       const Job job = std::move(queued_.back());
@@ -157,6 +159,11 @@ class SimClient final : public Feed, public Jobs, public Filter {
             job.action == Job::Action::move_in && !finished.back().result && finished.back().result.error().code == Errc::denied;
       }
       trace(job, finished.back().result, "");
+      if (job.action != Job::Action::move_in) continue;
+      // The feed shows a moved file long before the request ends that moves many.
+      slow_.push_back(std::move(finished.back()));
+      finished.pop_back();
+      slow_until_ = environment_.now() + std::chrono::seconds(environment_.below(10));
     }
     return finished;
   }
@@ -243,6 +250,8 @@ class SimClient final : public Feed, public Jobs, public Filter {
   std::optional<Siblings::Member> member_;
   std::optional<Engine> engine_;
   std::vector<Job> queued_;
+  std::vector<FinishedJob> slow_;
+  TimePoint slow_until_;
   std::vector<std::pair<Job, Token>> late_;
   std::string cursor_;
   std::string watched_;

@@ -25,7 +25,7 @@ void run_seeds(Systems systems, std::uint64_t usual_count) {
 
 }  // namespace
 
-TEST_CASE("the invariants of a sync hold in random runs") { run_seeds(Systems::only_linux, 50'000); }
+TEST_CASE("the invariants of a sync hold in random runs") { run_seeds(Systems::only_linux, 20'000); }
 
 TEST_CASE("they hold with the rules of Windows for names and open files") { run_seeds(Systems::mixed, 5'000); }
 

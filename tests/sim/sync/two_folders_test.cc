@@ -38,19 +38,45 @@ class TwoFolders {
       for (std::size_t moves = is_calm || is_one_disk_ ? 1 : 1 + environment_.below(4); moves > 0; --moves)
         move_something(is_calm);
       if (environment_.chance(30)) restart();
-      const std::array wanted{clients_[0].folder.nodes.picture(), clients_[1].folder.nodes.picture()};
+      const Pictures wanted = pictures();
       for (int steps = 0; steps < 100 && !is_at_rest(); ++steps) step();
       settle(is_calm);
-      for (const int side : {0, 1})
-        require(clients_[side].folder.nodes.picture() == wanted[side], "the folders stay as the user has left them");
+      // A request that arrives late may repeat a move that the user has undone.
+      require(is_calm ? pictures() == wanted : files_in(pictures()) == files_in(wanted),
+              "the folders stay as the user has left them");
       if (!is_calm || !can_move_) continue;
       require(disks_[0].transfers + disks_[1].transfers == transfers, "a move transfers nothing");
       require(count_versions() == versions, "a move keeps the history");
     }
   }
 
+  // Returns whether both files are kept.
+  bool move_to_name_that_is_taken_after(int steps) {
+    SimFolder &from = clients_[0].folder, &to = clients_[1].folder;
+    from.create(kTop, "x", Kind::file, 1);
+    settle(true);
+    copy(from, from.nodes.all.back(), to, kTop, "x", true);
+    from.remove(from.nodes.all.back().number);
+    for (; steps > 0; --steps) step();
+    disk(1).create(disk(1).nodes.resolve("1")->number, disk(1).nodes.resolve("1/x") != nullptr ? "y" : "x", Kind::file, 2);
+    settle(true);
+    return to.nodes.picture().size() == 2;
+  }
+
  private:
   static constexpr std::uint64_t kDeletesMax = 2;
+
+  using Pictures = std::array<Picture, 2>;
+  Pictures pictures() { return {clients_[0].folder.nodes.picture(), clients_[1].folder.nodes.picture()}; }
+
+  static std::multiset<Token> files_in(const Pictures& pictures) {
+    std::multiset<Token> tokens;
+    for (const Picture& picture : pictures) {
+      for (const auto& [path, leaf] : picture) tokens.insert(leaf.token);
+    }
+    tokens.erase(0);
+    return tokens;
+  }
 
   SimServer& disk(int side) { return disks_[is_one_disk_ ? 0 : side]; }
 
@@ -97,14 +123,24 @@ class TwoFolders {
     note(fmt::format("* {} {} from {} to {}/{}", renames ? "rename" : "copy", from.nodes.path(top), side,
                      to.nodes.path(*to.nodes.find(parent)), name));
     copy(from, top, to, parent, name, renames);
-    const Nodes before = from.nodes;
-    for (Nodes old = before; const Node& node : before.all) {
-      if (old.is_within(node.number, top.number)) from.remove(node.number);
+    remove_tree(from, top.number);
+    if (is_calm && renames && !is_one_disk_ && environment_.chance(50)) {
+      for (std::size_t steps = environment_.below(60); steps > 0; --steps) step();
+      note("* undo");
+      const Node moved = *to.nodes.at(parent, name);
+      copy(to, moved, from, top.parent, top.name, true);
+      remove_tree(to, moved.number);
     }
     if (is_calm) return;
     if (const Node& last = to.nodes.all.back(); last.kind == Kind::file && environment_.chance(30))
       to.write(last.number, ++tokens_, Replica::How::in_place);
     for (std::size_t steps = environment_.below(25); steps > 0; --steps) step();
+  }
+
+  static void remove_tree(SimFolder& folder, Number top) {
+    for (Nodes old = folder.nodes; const Node& node : old.all) {
+      if (old.is_within(node.number, top)) folder.remove(node.number);
+    }
   }
 
   void copy(SimFolder& from, const Node& node, SimFolder& to, Number parent, const std::string& name, bool renames) {
@@ -205,6 +241,13 @@ TEST_CASE("a move between two synced folders is a move on the server", "[two fol
   for (std::uint64_t seed = first; seed < first + (single != nullptr ? 1 : 2000); ++seed) {
     INFO("GABION_SIM_SEED=" << seed);
     CHECK(run_two_folders(seed, single != nullptr) == "");
+  }
+}
+
+TEST_CASE("a colleague's new file is not taken for the one that moves to its name") {
+  for (int run = 0; run < 400; ++run) {
+    CAPTURE(run);
+    CHECK(TwoFolders(run, false).move_to_name_that_is_taken_after(run / 8));
   }
 }
 

@@ -8,9 +8,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/sync/engine/rules/deletion_rule.h"
-#include "client/sync/engine/rules/move_rule.h"
-#include "client/sync/engine/rules/restore_rule.h"
 #include "client/sync/names.h"
 #include "common/planted_bugs.h"
 

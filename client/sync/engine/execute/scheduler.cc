@@ -130,7 +130,7 @@ void Scheduler::schedule(Key key, Findings& findings) {
   }
 }
 
-// A change that the server has forbidden is set aside and undone. A new file keeps failing.
+// A change that the server has forbidden is set aside and undone. A new file is withheld.
 Flow Scheduler::flow_of(const Item& item) {
   if (flow_ == Flow::add) return flow_;
   if (undoes_deletions_ && item.synced && !item.local) return Flow::download;

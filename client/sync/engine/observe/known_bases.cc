@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "client/sync/engine/rules/restore_rule.h"
 #include "client/sync/names.h"
 #include "client/sync/source.h"
 

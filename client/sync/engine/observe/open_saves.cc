@@ -1,7 +1,5 @@
 #include "client/sync/engine/observe/open_saves.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 

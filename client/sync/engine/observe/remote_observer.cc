@@ -3,12 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/sync/engine/guard/approvals.h"
 #include "client/sync/engine/observe/disk_lineage.h"
 #include "client/sync/engine/rules/deletion_rule.h"
 #include "client/sync/engine/rules/hold_rule.h"
 #include "client/sync/engine/rules/left_out_versions.h"
-#include "client/sync/engine/rules/move_rule.h"
 #include "client/sync/engine/rules/restore_rule.h"
 #include "common/planted_bugs.h"
 
@@ -90,6 +88,7 @@ Result<bool> RemoteObserver::observe() {
     TRY_OK(comparison_ ? read_comparison() : cursor_.empty() ? read_listing() : read_feed());
   }
   if (expects_news_) return false;
+  has_moved_away_ = false;
   // This begins the long poll from the new cursor, which must run while the caller waits.
   expects_news_ = feed_.has_news(cursor_);
   return true;
@@ -432,6 +431,7 @@ Key RemoteObserver::key_of_folder(const std::string& id) {
 
 void RemoteObserver::apply_deletion(Item item, const RemoteNode& node) {
   if (node.id == tree_.top_id()) tree_.store().set_flag(Setting::is_top_moved_away, node.moved_away);
+  has_moved_away_ |= node.moved_away;
   const bool is_handed_over = node.moved_away && find_sent(item, Sent::Change::move_out) != nullptr;
   if (is_handed_over || find_sent(item, Sent::Change::remove) != nullptr) {
     tree_.store().record({clock_.wall(), Event::What::deleted_remotely, tree_.shown_path(item), {}});
@@ -481,7 +481,9 @@ void RemoteObserver::apply(const RemoteNode& node) {
   // Without a merge base, the folder will not show that it was moved.
   if (!item.synced && item.remote && item.remote->place != remote.place) spare_below(tree_, Side::remote, item.key);
   item.remote = std::move(remote);
+  const bool may_be_back = has_moved_away_ && !item.local && !item.synced;
   tree_.save(std::move(item));
+  if (const ItemPtr saved = may_be_back ? tree_.store().with_id(node.id) : nullptr) reclaim_if_back(tree_, *saved);
 }
 
 // Every request names the revision that it changes. So one of them made this revision, or none, and the others will fail.

@@ -77,6 +77,7 @@ class RemoteObserver {
   KnownBases known_bases_;
   LostChanges lost_changes_;
   bool expects_news_ = true;
+  bool has_moved_away_ = false;  // any node, since the feed was last read to its end
 };
 
 }  // namespace gabion::sync

@@ -388,6 +388,7 @@ void Scanner::attach(Key folder, const Entry& entry) {
   set_stamp(*item.local, entry.stamp);
   if (entry.skip == Skip::withheld) {
     item.local->hold = Hold::unignored;
+    tree_.store().set_flag(Setting::has_withheld, true);
   } else if (is_first_scan_ && entry.kind != Kind::other && !withheld_.text().empty() &&
              withheld_.has(tree_.shown_path(item), entry.stamp)) {
     item.local->hold = Hold::earlier;

@@ -37,10 +37,9 @@ void Scanner::withhold_below(Key folder) {
 void Scanner::release(const Item& top) {
   withheld_.release_below(tree_.shown_path(top));
   release_below(tree_, top.key);
-  for (const ItemPtr& above : tree_.ancestors(Side::local, top).value_or(std::vector<ItemPtr>())) {
-    Item folder = *above;
-    if (std::exchange(folder.local->hold, Hold::none) != Hold::none) tree_.save(std::move(folder));
-  }
+  for (const ItemPtr& above : tree_.ancestors(Side::local, top).value_or(std::vector<ItemPtr>())) end_hold(tree_, *above);
+  // The user has answered the question about this folder, and not one about the ignored files in it.
+  if (top.kind == Kind::folder && top.local->hold != Hold::none) return;
   for (const ItemPtr& item : skipped_below(top.key, Skip::withheld)) {
     mark(item->local->place.parent);
     tree_.drop_local(item->key, Tree::Base::keep);
@@ -49,7 +48,7 @@ void Scanner::release(const Item& top) {
 
 // An entry is known by its name, so moving it releases it. A save does not, nor the backup that it leaves.
 void Scanner::withhold(Key folder, const std::string& path, std::vector<Entry>& entries) const {
-  if (!withholds_ && withheld_.text().empty()) return;
+  if (!withholds_ && withheld_.text().empty() && !tree_.store().flag(Setting::has_withheld)) return;
   std::set<std::string> names;
   std::map<std::uint64_t, std::string> names_by_inode;
   tree_.store().for_children(Side::local, folder, [&](const ItemPtr& child) {

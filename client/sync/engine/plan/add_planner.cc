@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "client/sync/engine/plan/plan_checks.h"
-#include "client/sync/engine/rules/deletion_rule.h"
 #include "client/sync/names.h"
 #include "common/text.h"
 

@@ -10,6 +10,10 @@ constexpr Duration kCopyMax = std::chrono::minutes(30);
 // An original that is deleted this soon after its copy was stored counts as moved too.
 constexpr Duration kStoredLifetime = std::chrono::hours(1);
 
+bool has_moved_version(const Remote& remote, const Sent& intent) {
+  return remote.attributes == intent.attributes && (remote.digest.empty() || remote.digest == intent.digest);
+}
+
 }  // namespace
 
 std::optional<Transit> Handover::transit_of(const Item& file) const {
@@ -19,10 +23,9 @@ std::optional<Transit> Handover::transit_of(const Item& file) const {
                    file.local->stamp, file.local->digest};
   }
   if (!file.gone) return std::nullopt;
-  if (const Sent* intent = find_sent(file, Sent::Change::move_in)) {
-    return file.remote ? std::optional(Transit{Transit::Stage::arrived, intent->place.name, file.gone->stamp, intent->digest})
-                       : std::nullopt;
-  }
+  // The user has moved it on, or back, while its node is still on the way here.
+  if (const Sent* intent = find_sent(file, Sent::Change::move_in))
+    return Transit{Transit::Stage::left, intent->place.name, file.gone->stamp, intent->digest};
   // What somebody else has filed elsewhere stays.
   const bool may_leave = file.synced && file.remote && file.remote->place == file.synced->place && !is_left_out(file);
   if (!may_leave || flow_ == Flow::download || flow_ == Flow::add) return std::nullopt;
@@ -35,7 +38,8 @@ void Handover::describe(Key key, const ItemPtr& file, Siblings::News& news) {
   std::optional<Transit> transit = file ? transit_of(*file) : std::nullopt;
   if (!file || file->synced) refused_.erase(key);
   if (transit) {
-    if (file->remote) std::ranges::copy(fingerprints_of(transit->name, transit->stamp), std::back_inserter(news.fingerprints));
+    if (file->remote || !file->sent.empty())
+      std::ranges::copy(fingerprints_of(transit->name, transit->stamp), std::back_inserter(news.fingerprints));
     if (!file->synced && transit->digest.empty()) last_arrival_at_ = now;
     transit->since = before && before->stage == transit->stage ? before->since : now;
     if (find_sent(*file, Sent::Change::move_out) != nullptr && transit->stage == Transit::Stage::left) {
@@ -90,12 +94,13 @@ Op Handover::amend(const ItemPtr& item, Op op) {
     return finish_move(item, *intent);
   // Within one disk the node keeps its id, and so is another item than the file.
   const ItemPtr occupant = op.item != item ? op.item : op.other;
-  if (!item->synced && !item->local && occupant && occupant->id.empty() &&
-      find_sent(*occupant, Sent::Change::move_in) != nullptr) {
-    return {Op::Type::adopt, item, occupant};
+  if (item->remote && !item->synced && !item->local && occupant && occupant->id.empty()) {
+    const Sent* intent = find_sent(*occupant, Sent::Change::move_in);
+    if (intent != nullptr && has_moved_version(*item->remote, *intent)) return {Op::Type::adopt, item, occupant};
   }
   const bool is_new = op.type == Op::Type::create && op.item == item;
-  if (const std::optional<Transit> transit = (is_new || item->gone) && has_siblings() ? transit_of(*item) : std::nullopt) {
+  if (const std::optional<Transit> transit =
+          (is_new || (item->gone && item->synced)) && has_siblings() ? transit_of(*item) : std::nullopt) {
     op = is_new ? amend_target(*transit, std::move(op)) : amend_source(item, *transit, std::move(op));
   }
   // An upload gets another id, so a late move cannot be taken for it.
@@ -119,8 +124,9 @@ Op Handover::amend_target(const Transit& transit, Op op) {
   const bool have_checked = have_siblings_checked(file->key, kCopyPause);
   const std::optional<Transit> source = member_->counterpart(transit);
   if (!source || !source->origin) {
-    // A source that is paused makes no offer.
-    return have_checked && !(source && member_->is_another_busy()) ? op : Op{Op::Type::await_siblings, file};
+    // A source that is paused makes no offer, and neither does one that has never got the node.
+    const bool may_offer = source && member_->is_another_busy() && clock_.now() < source->since + Siblings::kPatience;
+    return have_checked && !may_offer ? op : Op{Op::Type::await_siblings, file};
   }
   const Origin& origin = *source->origin;
   if (origin.address.server != member_->address().server) return op;
@@ -133,9 +139,8 @@ Op Handover::amend_target(const Transit& transit, Op op) {
 
 // The server copies the oldest version first. It is done when the user's has arrived, or the source has lost the node.
 Op Handover::finish_move(const ItemPtr& file, const Sent& intent) {
-  const Remote& remote = *file->remote;
-  const bool has_version = remote.attributes == intent.attributes && (remote.digest.empty() || remote.digest == intent.digest);
-  const std::optional<Transit> transit = !has_version && has_siblings() ? transit_of(*file) : std::nullopt;
+  const std::optional<Transit> transit =
+      file->local && !has_moved_version(*file->remote, intent) && has_siblings() ? transit_of(*file) : std::nullopt;
   if (transit && member_->may_have_synced(*transit, clock_.now())) {
     if (!have_siblings_checked(file->key, Duration::zero())) return {Op::Type::await_siblings, file};
     if (member_->counterpart(*transit)) return {Op::Type::await_copy, file};

@@ -1,6 +1,5 @@
 #include "client/sync/engine/plan/plan_checks.h"
 
-#include "client/sync/engine/rules/deletion_rule.h"
 #include "client/sync/names.h"
 
 namespace gabion::sync {

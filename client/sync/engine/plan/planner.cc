@@ -247,7 +247,8 @@ class Planner : PlanChecks {
         clutter = child;
         return true;
       }
-      const bool goes = child->synced && (!child->local || !remote_moved(*child));
+      const bool goes =
+          child->synced ? !child->local || !remote_moved(*child) : find_sent(*child, Sent::Change::move_in) != nullptr;
       type = goes ? Type::wait : Type::unsync;
       return goes;
     });

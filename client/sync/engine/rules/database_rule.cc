@@ -1,7 +1,5 @@
 #include "client/sync/engine/rules/database_rule.h"
 
-#include "client/sync/engine/rules/deletion_rule.h"
-
 namespace gabion::sync {
 namespace {
 

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 
-#include "client/sync/engine/rules/restore_rule.h"
 #include "common/planted_bugs.h"
-#include "common/text.h"
 
 namespace gabion::sync {
 namespace {

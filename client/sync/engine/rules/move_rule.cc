@@ -4,7 +4,6 @@
 #include <set>
 
 #include "client/sync/engine/rules/deletion_rule.h"
-#include "common/text.h"
 
 namespace gabion::sync {
 

@@ -5,7 +5,6 @@
 
 #include "client/sync/engine/rules/deletion_rule.h"
 #include "client/sync/engine/rules/left_out_versions.h"
-#include "client/sync/engine/rules/move_rule.h"
 #include "client/sync/names.h"
 #include "client/sync/source.h"
 
