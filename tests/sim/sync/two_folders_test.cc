@@ -16,7 +16,8 @@ class TwoFolders {
     for (const int side : {0, 1}) {
       disk(side).create(kTop, std::to_string(side), Kind::folder, 0);
       if (can_move_) disk(side).other_disk = &disk(1 - side);
-      const EngineOptions options{std::to_string(side), kDeletesMax, 1000, Flow::both, disk(side).nodes.all.back().id};
+      const std::size_t page_size = seed % 3 == 0 ? 2 : 1000;  // a large move takes many steps for one pass
+      const EngineOptions options{std::to_string(side), kDeletesMax, page_size, Flow::both, disk(side).nodes.all.back().id};
       while (!clients_.emplace_back(environment_, disk(side), options).folder.has_inodes || clients_.back().folder.is_coarse)
         clients_.pop_back();
     }

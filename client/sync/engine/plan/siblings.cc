@@ -44,6 +44,10 @@ Siblings::Member::~Member() {
 
 void Siblings::Member::announce() const {
   ++all_.version_;
+  wake_others();
+}
+
+void Siblings::Member::wake_others() const {
   for (const Member* other : all_.members_) {
     if (other != this) other->wake_();
   }
@@ -51,9 +55,10 @@ void Siblings::Member::announce() const {
 
 void Siblings::Member::publish(const News& news) {
   const std::lock_guard lock(all_.mutex_);
-  bool is_new = !has_published_ || is_busy_ != news.is_busy || checked_at_ < std::min(asked_for_, news.checked_at);
+  bool is_new = !has_published_ || checked_at_ < std::min(asked_for_, news.checked_at);
   has_published_ = true;
-  is_busy_ = news.is_busy;
+  // That is no new version: a folder that waits would plan again, and so be busy again.
+  if (std::exchange(is_busy_, news.is_busy) != news.is_busy) wake_others();
   checked_at_ = std::max(checked_at_, news.checked_at);
   synced_.insert(news.fingerprints.begin(), news.fingerprints.end());
   for (const auto& [key, transit] : news.transits) {

@@ -67,7 +67,7 @@ class Siblings {
 
     bool is_alone() const;
     bool is_another_busy() const;
-    // Grows whenever an answer may change, except by the passing of time.
+    // Grows whenever one of the answers below may change, except by the passing of time.
     std::uint64_t version() const;
     bool may_have_synced(const Transit& file, TimePoint now) const;
     // The other end of the file's way.
@@ -77,6 +77,7 @@ class Siblings {
 
    private:
     void announce() const;
+    void wake_others() const;
 
     Siblings& all_;
     const DiskAddress address_;
