@@ -78,6 +78,7 @@ namespace gabion::serve {
 namespace {
 
 constexpr int kExitUnavailable = 69;  // EX_UNAVAILABLE
+constexpr int kExitRemoved = 77;      // EX_NOPERM
 constexpr int kExitConfig = 78;       // EX_CONFIG
 
 thread_local gateway::s3::Md5Lanes* t_md5_lanes = nullptr;
@@ -351,6 +352,7 @@ Result<void> Front::open_console() {
   options.s3_location.names_bucket = names_bucket();
   options.s3 = router_ ? s3_.get() : nullptr;
   options.disk = disk_api_ ? &*disk_api_ : nullptr;
+  options.content = content_ ? &*content_ : nullptr;
   options.iam = iam_.get();
   options.admin = &console_admin_;
   options.audit = storage_.audit();
@@ -463,7 +465,8 @@ void Front::stop(Duration grace) {
 }
 
 int refuse(const Error& error) {
-  LOG(error, "serve", error.message);
+  LOG(error, "serve", with_permission_advice(error.message));
+  if (error.message == kNodeRemoved) return kExitRemoved;
   return error.code == Errc::invalid || error.code == Errc::corrupt ? kExitConfig : kExitUnavailable;
 }
 
@@ -492,6 +495,14 @@ void announce(const Config& config, const Storage& storage, const Front& front) 
 }
 
 }  // namespace
+
+std::string with_permission_advice(const std::string& message) {
+  if (message.find(std::strerror(EACCES)) == std::string::npos) return message;
+  return fmt::format(
+      "{0}. The server runs as user {1} and group {2}. Give it the path (chown -R {1}:{2}), or run it as the path's owner "
+      "(`user:` in a Compose file)",
+      message, ::geteuid(), ::getegid());
+}
 
 int run_node(const Config& config, std::function<Result<Loaded>()> reload, gateway::console::Bundle bundle) {
   end_at_once_when_told();

@@ -55,6 +55,11 @@ OpenId::Flow openid_flow(const http::RequestHead& head, const json::object& body
   return {text_in(body, "openid_secret"), origin_of(head).append(kHome)};
 }
 
+// Browsers send this header only over TLS or to their own machine, which a proxy or a published port hides from the server.
+bool is_secure_for_browser(const http::RequestHead& head) {
+  return iam::api::may_carry_password(head) || head.find("sec-fetch-site") != nullptr;
+}
+
 Failure too_many_sign_ins() { return {s3::kSlowDown, std::string(iam::api::SignInAttempt::kTooMany)}; }
 
 }  // namespace
@@ -81,8 +86,8 @@ struct Console::Visit {
   const http::RequestHead& head;
   const FormRoute* const alias;
   const std::string_view route;
-  json::object form;  // of an alias
-  std::optional<http::Address> s3_port;
+  json::object form;                          // of an alias
+  std::optional<S3Location::Found> location;  // absent on a node that is no gateway
   std::optional<Visitor> visitor;
   enum class Change : std::uint8_t { none, began, ended } change = Change::none;  // of the session
   std::string claimed;                                                            // "tenant/user" of a sign-in, if that exists
@@ -90,10 +95,17 @@ struct Console::Visit {
 
 http::Route::Match Console::match(const http::RequestHead& head) const {
   const bool is_root = head.target == "/" && (head.method == "GET" || head.method == "HEAD");
-  return is_root || head.path() == "/console" || head.target.starts_with(kHome) ? Match::yes : Match::no;
+  return is_root || head.path() == "/console" || head.target.starts_with(kHome) || is_content(head) ? Match::yes : Match::no;
+}
+
+// Under a host name that stands for a bucket, a link's path would be a key.
+bool Console::is_content(const http::RequestHead& head) const {
+  return options_.content != nullptr && !options_.s3_location.on_s3_port && ContentFront::is_for_console_port(head) &&
+         !options_.s3_location.names_bucket(head.get("host"));
 }
 
 task<void> Console::handle(http::Exchange& exchange) {
+  if (is_content(exchange.head())) return options_.content->handle_on_console_port(exchange);
   const bool is_form = exchange.head().method == "POST" && find_form_route(exchange.head().path()) != nullptr;
   return is_form || exchange.head().target.starts_with(kApi) ? serve_api(exchange) : serve_file(exchange);
 }
@@ -106,7 +118,7 @@ task<void> Console::serve_file(http::Exchange& exchange) const {
     co_return;
   }
   std::string policy = page_policy("'self'");
-  if (const auto s3_port = options_.s3_location.find(exchange.head())) policy = page_policy(policy_source(*s3_port));
+  if (const auto found = options_.s3_location.find(exchange.head())) policy = page_policy(policy_sources(*found));
   const std::string_view file = path == kHome ? "index.html" : path.starts_with(kHome) ? path.substr(kHome.size()) : "";
   co_await send_file(exchange, options_.bundle, file, std::move(policy));
 }
@@ -143,9 +155,9 @@ task<Outcome<>> Console::admit(Visit& visit) const {
     CO_TRY(visit.form, parse_form(body));
   }
   if (options_.s3 != nullptr) {
-    CO_TRY(visit.s3_port, options_.s3_location.find(visit.head));
+    CO_TRY(visit.location, options_.s3_location.find(visit.head));
   }
-  if (!options_.plain_http && !iam::api::may_carry_password(visit.head)) {
+  if (!options_.plain_http && !is_secure_for_browser(visit.head)) {
     co_return visit.is("GET", "session") ? Outcome<>() : Failure(kTlsRequired);  // that response tells the page why
   }
   if (!backend_.sessions.current()) {
@@ -223,20 +235,20 @@ task<Outcome<json::object>> Console::answer_user(Visit& visit) const {
     if (!changed) co_return account_failure(changed.error());
     co_return state(visit);
   }
-  if (visit.is("POST", "presign") && visit.s3_port) {
+  if (visit.is("POST", "presign") && visit.location) {
     CO_TRY(const json::object body, co_await read_json_body(visit.exchange, kJsonBodyMax));
     const Signer signer(*visit.visitor, options_.region, iam::Service::s3, backend_.clock.wall());
-    co_return presign_all(body, signer, *visit.s3_port, origin_of(visit.head));
+    co_return presign_all(body, signer, *visit.location, origin_of(visit.head));
   }
   CO_CHECK(co_await pass_on(visit));
   co_return json::object();
 }
 
 task<Outcome<>> Console::pass_on(Visit& visit) const {
-  if (visit.is("POST", "disk-reads") && options_.disk != nullptr && visit.s3_port) {
+  if (visit.is("POST", "disk-reads") && options_.disk != nullptr && visit.location) {
     CO_TRY(const json::object reads, co_await read_json_body(visit.exchange, kJsonBodyMax));
     const Signer reader(*visit.visitor, options_.region, iam::Service::s3, backend_.clock.wall());
-    Relay to_disks{*options_.disk, reader, visit.s3_port->authority, "/_disk/v1/"};
+    Relay to_disks{*options_.disk, reader, visit.location->content.authority, "/_disk/v1/"};
     co_return co_await relay_disk_reads(visit.exchange, std::move(to_disks), reads);
   }
   struct Api {
@@ -259,8 +271,9 @@ task<Outcome<>> Console::pass_on(Visit& visit) const {
   }
   CO_TRY(std::string body, co_await read_whole_body(visit.exchange, kBodyMax));
   const Signer signer(*visit.visitor, options_.region, is_iam ? iam::Service::iam : iam::Service::s3, backend_.clock.wall());
-  // The URLs in responses, such as those of share links, lead to the S3 port.
-  Relay to{*handler, signer, visit.s3_port ? visit.s3_port->authority : std::string(visit.head.get("host")), std::move(target)};
+  // The host also goes into the URLs of share links.
+  Relay to{*handler, signer, visit.location ? visit.location->content.authority : std::string(visit.head.get("host")),
+           std::move(target)};
   co_return co_await relay(visit.exchange, std::move(to), std::move(body));
 }
 
@@ -363,11 +376,13 @@ task<Outcome<json::object>> Console::use_password_link(Visit& visit) const {
 }
 
 json::object Console::state(const Visit& visit) const {
-  const bool is_secure = iam::api::may_carry_password(visit.head);
+  const bool is_secure = is_secure_for_browser(visit.head);
   json::object server;
   server["version"] = visit.visitor ? options_.version : "";
   server["region"] = options_.region;
-  server["s3_url"] = visit.s3_port ? fmt::format("{}://{}", visit.s3_port->scheme, visit.s3_port->authority) : "";
+  const auto url_of = [](const http::Address& address) { return fmt::format("{}://{}", address.scheme, address.authority); };
+  server["s3_url"] = visit.location ? url_of(visit.location->content) : "";
+  if (visit.location && visit.location->guess) server["s3_guess"] = url_of(*visit.location->guess);
   server["web_url"] = options_.s3_location.one_address;
   server["disks"] = options_.disk != nullptr;
   server["links"] = options_.links;

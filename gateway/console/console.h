@@ -18,6 +18,8 @@
 
 namespace gabion::gateway::console {
 
+class ContentFront;
+
 class Console final : public http::Route {
  public:
   struct Options {
@@ -32,6 +34,7 @@ class Console final : public http::Route {
     S3Location s3_location;
     // nullptr: this node does not serve the API.
     http::Handler *s3 = nullptr, *disk = nullptr, *iam = nullptr, *admin = nullptr;
+    ContentFront* content = nullptr;
     audit::Trail* audit = nullptr;
     const OpenId* openid = nullptr;
     std::function<task<void>(http::Exchange&, iam::IdentityPtr)> on_sign_in;  // runs before the response; may be empty
@@ -48,6 +51,7 @@ class Console final : public http::Route {
  private:
   struct Visit;  // a request under /console/api/
 
+  bool is_content(const http::RequestHead& head) const;
   task<void> serve_file(http::Exchange& exchange) const;
   task<void> serve_api(http::Exchange& exchange);
   task<Outcome<>> admit(Visit& visit) const;

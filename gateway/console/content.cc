@@ -9,12 +9,15 @@
 #include "common/text.h"
 #include "gateway/aws/uri.h"
 #include "gateway/console/inert_exchange.h"
+#include "gateway/console/sandboxed_exchange.h"
 #include "gateway/links/names.h"
+#include "gateway/links/tokens.h"
 
 namespace gabion::gateway::console {
 namespace {
 
 constexpr std::string_view kOriginParameter = "X-Amz-Gabion-Origin";
+constexpr std::string_view kProbePath = "/_s/";  // no link has it
 constexpr std::size_t kUrlsMax = 200;
 constexpr std::int64_t kUrlSeconds = 900, kUrlSecondsMax = 43'200;
 
@@ -58,18 +61,24 @@ std::string presentation(const json::object& request, std::string_view key, bool
 
 Outcome<http::RequestHead> content_request(const json::object& request, std::string_view origin) {
   const std::string action = text_in(request, "action"), bucket = text_in(request, "bucket"), key = text_in(request, "key");
+  const std::string origin_query = fmt::format("?{}={}", kOriginParameter, percent_encode(origin, Slash::encode));
+  http::RequestHead head;
+  head.method = action == "upload" ? "PUT" : "GET";
+  if (action == "probe") {
+    head.target = std::string(kProbePath) + origin_query;
+    return head;
+  }
   const bool is_read = action == "download" || action == "preview";
   const bool is_of_disk = action == "zip" || action == "pdf";
-  if (!is_read && !is_of_disk && action != "upload") return bad_url_request("'action' is download, preview, upload, zip or pdf.");
+  if (!is_read && !is_of_disk && action != "upload")
+    return bad_url_request("'action' is download, preview, upload, zip, pdf or probe.");
   if (bucket.empty() || bucket.front() == '.' || bucket.find('/') != std::string::npos)
     return bad_url_request("'bucket' must name a bucket.");
   if (key.empty() && !is_of_disk) return bad_url_request("'key' is required.");
   TRY(const std::string query, given_query(request));
-  http::RequestHead head;
-  head.method = action == "upload" ? "PUT" : "GET";
   head.target =
       is_of_disk ? fmt::format("/_disk/v1/{}/{}", percent_encode(bucket, Slash::encode), action) : object_path(bucket, key);
-  head.target += fmt::format("?{}={}{}", kOriginParameter, percent_encode(origin, Slash::encode), query);
+  head.target += origin_query + query;
   if (is_read) head.target += presentation(request, key, action == "preview");
   return head;
 }
@@ -83,12 +92,13 @@ Outcome<std::uint64_t> lifetime_in(const json::object& request) {
 
 }  // namespace
 
-Outcome<json::object> presign_all(const json::object& body, const Signer& signer, const http::Address& s3_port,
+Outcome<json::object> presign_all(const json::object& body, const Signer& signer, const S3Location::Found& location,
                                   std::string_view origin) {
   const json::value* const requests = body.if_contains("requests");
   if (requests == nullptr || !requests->is_array() || requests->get_array().size() > kUrlsMax) {
     return bad_url_request(fmt::format("'requests' must be a list of at most {} objects.", kUrlsMax));
   }
+  const http::Address& s3_port = location.guess && flag_in(body, "at_guess") ? *location.guess : location.content;
   json::object out;
   json::array& urls = out["urls"].emplace_array();
   for (const json::value& request : requests->get_array()) {
@@ -102,6 +112,13 @@ Outcome<json::object> presign_all(const json::object& body, const Signer& signer
   return out;
 }
 
+bool is_for_console_at_own_host(const http::RequestHead& head) {
+  if (!head.query().starts_with(kOriginParameter) || head.path() == kProbePath) return false;
+  const auto target = s3::RequestTarget::parse(head.target);
+  const s3::QueryParameter* const origin = target ? target->find(kOriginParameter) : nullptr;
+  return origin != nullptr && origin->value.ends_with(fmt::format("://{}", head.get("host")));
+}
+
 ContentFront::ContentFront(http::Handler& next, iam::api::Sessions& sessions, std::string region, Clock& clock)
     : next_(next), sessions_(sessions), clock_(clock) {
   auth_.region = std::move(region);
@@ -109,7 +126,18 @@ ContentFront::ContentFront(http::Handler& next, iam::api::Sessions& sessions, st
 }
 
 task<void> ContentFront::handle(http::Exchange& exchange) {
-  return exchange.head().query().starts_with(kOriginParameter) ? serve(exchange) : next_.handle(exchange);
+  return exchange.head().query().starts_with(kOriginParameter) ? serve(exchange, false) : next_.handle(exchange);
+}
+
+// A probe is left out: the guess is wrong if it leads here.
+bool ContentFront::is_for_console_port(const http::RequestHead& head) {
+  return head.path() != kProbePath && (head.target.starts_with(links::kLinkPrefix) || head.query().starts_with(kOriginParameter));
+}
+
+task<void> ContentFront::handle_on_console_port(http::Exchange& exchange) {
+  SandboxedExchange sandboxed(exchange);
+  const bool is_link = exchange.head().target.starts_with(links::kLinkPrefix);
+  co_await (is_link ? next_.handle(sandboxed) : serve(sandboxed, true));
 }
 
 std::string ContentFront::signed_origin(const http::RequestHead& head) const {
@@ -122,7 +150,7 @@ std::string ContentFront::signed_origin(const http::RequestHead& head) const {
   return session && session->signed_in ? origin->value : std::string();
 }
 
-task<void> ContentFront::serve(http::Exchange& exchange) {
+task<void> ContentFront::serve(http::Exchange& exchange, bool needs_session) {
   if (!sessions_.current()) co_await sessions_.catch_up(exchange.context());  // if it fails, the next handler refuses
   http::RequestHead intended = exchange.head();
   const bool is_preflight = intended.method == "OPTIONS";
@@ -136,6 +164,16 @@ task<void> ContentFront::serve(http::Exchange& exchange) {
   if (is_preflight && !origin.empty()) {
     exchange.set_header("Access-Control-Allow-Methods", intended.method);
     co_await exchange.respond(204, {});
+    co_return;
+  }
+  if (!origin.empty() && intended.path() == kProbePath) {
+    co_await exchange.respond(200, "gabion");
+    co_return;
+  }
+  if (origin.empty() && needs_session) {
+    exchange.set_header("Content-Type", "application/xml");
+    co_await exchange.respond(403,
+                              "<Error><Code>AccessDenied</Code><Message>The URL or its session has expired.</Message></Error>");
     co_return;
   }
   InertExchange inert(exchange);

@@ -7,6 +7,7 @@
 
 #include "common/text.h"
 #include "gateway/aws/claimed_key.h"
+#include "gateway/console/content.h"
 #include "gateway/console/forms.h"
 #include "gateway/console/sandboxed_exchange.h"
 #include "gateway/http/address.h"
@@ -49,6 +50,13 @@ class DirectingExchange final : public RetypingExchange {
   bool is_replaced_ = false;
 };
 
+// A proxy gives the console and S3 one origin, and nothing sandboxes the pages in buckets.
+task<void> refuse_shared_address(http::Exchange& exchange) {
+  exchange.set_header("Content-Type", "application/xml");
+  std::string body = fmt::format("<Error><Code>{}</Code><Message>{}</Message></Error>", kMisconfigured.name, kSharedAddress);
+  co_await exchange.respond(kMisconfigured.status, std::move(body));
+}
+
 }  // namespace
 
 OneAddress::OneAddress(http::Handler& application, http::Handler& apis, Options options)
@@ -60,6 +68,7 @@ task<void> OneAddress::handle(http::Exchange& exchange) {
   if (!host_.empty() && host_of_url(fmt::format("http://{}", head.get("host"))) == host_) {
     return is_for_application(head) ? application_.handle(exchange) : serve_sandboxed(exchange);
   }
+  if (is_for_console_at_own_host(head)) return refuse_shared_address(exchange);
   return opens_start_page(head) && !options_.names_bucket(head.get("host")) ? serve_with_directions(exchange)
                                                                             : apis_.handle(exchange);
 }

@@ -31,18 +31,16 @@ Failure address_mismatch(const http::RequestHead& head, const http::Address& own
 
 }  // namespace
 
-Outcome<http::Address> S3Location::find(const http::RequestHead& head) const {
+Outcome<S3Location::Found> S3Location::find(const http::RequestHead& head) const {
   TRY(const http::Address own, as_browser_writes(fmt::format("{}://{}", head.encrypted ? "https" : "http", head.get("host"))));
   const std::string& name = host.empty() ? own.host : host;
   const std::string bracketed = name.find(':') == std::string::npos ? name : "[" + name + "]";
   TRY(http::Address out, as_browser_writes(url.empty() ? fmt::format("{}://{}:{}", own.scheme, bracketed, port()) : url));
   const auto shared = as_browser_writes(one_address);
   const bool is_shared = shared && shared->secure == own.secure && shared->authority == own.authority;
-  if (!is_shared && (on_s3_port || out.authority == own.authority)) {
+  if (!is_shared && (on_s3_port || (!url.empty() && out.authority == own.authority))) {
     if (shared) return address_mismatch(head, own, one_address);
-    return Failure(kMisconfigured,
-                   "S3 has the same address, and users can publish pages there. Set web.url to this address, which sandboxes "
-                   "those pages, or give the console another host name or port.");
+    return Failure(kMisconfigured, std::string(kSharedAddress));
   }
   if (shared && names_bucket(shared->authority)) {
     return Failure(kMisconfigured, fmt::format("'{}' names a bucket. Set web.url to another host name.", shared->host));
@@ -50,13 +48,15 @@ Outcome<http::Address> S3Location::find(const http::RequestHead& head) const {
   if (names_bucket(out.authority)) {
     return Failure(kMisconfigured, fmt::format("'{}' names a bucket. Set web.s3_url to the address of the S3 port.", out.host));
   }
-  return out;
+  return url.empty() ? Found{own, std::move(out)} : Found{std::move(out), {}};
 }
 
-std::string policy_source(const http::Address& address) {
+std::string policy_sources(const S3Location::Found& found) {
+  const http::Address& address = found.guess ? *found.guess : found.content;
+  const std::string_view own = found.guess ? "'self' " : "";
   // A policy cannot name an IPv6 address.
-  if (address.authority.starts_with('[')) return fmt::format("{}://*:{}", address.scheme, address.port);
-  return fmt::format("{}://{}", address.scheme, address.authority);
+  if (address.authority.starts_with('[')) return fmt::format("{}{}://*:{}", own, address.scheme, address.port);
+  return fmt::format("{}{}://{}", own, address.scheme, address.authority);
 }
 
 }  // namespace gabion::gateway::console

@@ -92,7 +92,7 @@ const std::array kOptions = {
     Option{"web.listen", "--web-listen", "GABION_WEB_LISTEN",
            "address and port that serve only the web application, without the cluster's pages; empty: none", &Config::web_listen},
     Option{"web.s3_url", "--web-s3-url", "GABION_WEB_S3_URL",
-           "URL at which browsers reach the S3 port; empty: web.url, or the page's host with the S3 port", &Config::web_s3_url},
+           "URL at which browsers reach the S3 port; empty: web.url, or the page finds out", &Config::web_s3_url},
     Option{"web.plain_http", "--web-plain-http", "GABION_WEB_PLAIN_HTTP",
            "let browsers on other machines sign in without TLS: yes or no", &Config::web_plain_http},
     Option{"openid.issuer", "--openid-issuer", "GABION_OPENID_ISSUER",

@@ -86,7 +86,7 @@ LAYERS = {
     "gateway/iam_api": CURL + ["gateway/http", "gateway/iam", "gateway/policy", "gateway/aws", "metadata/records.pb.h",
                               "gateway/audit/trail.h", "gateway/ldap/service.h"],
     "gateway/console": BASE + ["gateway/audit/trail.h", "gateway/http", "gateway/iam", "gateway/iam_api",
-                               "gateway/aws", "gateway/links/names.h"],
+                               "gateway/aws", "gateway/links/names.h", "gateway/links/tokens.h"],
     "gateway/billing": BASE,
     "gateway/brokers": BASE + ["gateway/http/address.h"],
     "gateway/upkeep": BASE + METADATA + ["gateway/brokers/message.h", "gateway/objects/encryption.pb.h",

@@ -318,7 +318,8 @@ async function previewAddresses() {
 async function s3Unreachable() {
   await home.put({ "cut/photo.jpg": "x", "cut/paper.pdf": PDF, "cut/folder/": "" });
   const page = await open(alice, "/files?path=cut");
-  await page.context().route(`${given.s3}/**`, (route) => route.abort("connectionrefused"));
+  const isFile = ({ origin, pathname }) => origin === given.s3 && pathname !== "/_s/";
+  await page.context().route(isFile, (route) => route.abort("connectionrefused"));
   const message = `cannot get files from ${new URL(given.s3).host}`;
   await act(page, "photo.jpg", "Open");
   await see(dialog(page), message);
@@ -328,15 +329,9 @@ async function s3Unreachable() {
   await submit(page, "Close");
   await act(page, "photo.jpg", "Download");
   await see(page.locator(".toast"), message);
-  await act(page, "photo.jpg", "Share");
-  await button(page, "New public link").click();
-  await button(page, "Create link").click();
-  await see(dialog(page), "the link may not work");
-  await inspect(page, "share-unreachable");
-  await submit(page, "Done");
 
   // A refusal by a server that is reachable has its own reason.
-  await page.context().unroute(`${given.s3}/**`);
+  await page.context().unroute(isFile);
   await page.route(/\/presign$/, async (route) => {
     await home.call("POST", "operations", {
       operations: [{ op: "delete", node: (await home.entry("cut/folder")).id, if_revision: "*" }],

@@ -51,7 +51,7 @@ def files(w):
         check_equal([fetch(base + path).headers["location"] for path in ("/", "/console")], ["/console/"] * 2, "the way in")
         page = fetch(f"{base}/console/")
         policy = page.headers["content-security-policy"]
-        check(f"connect-src 'self' {w.server.endpoint};" in policy and "unsafe" not in policy, policy)
+        check(f"'self' {w.server.endpoint}; frame-src" in policy and "unsafe" not in policy, policy)
         script = base + "/console/" + re.search(r'<script type="module" src="([^"]+)"', page.body.decode())[1]
         plain, zipped = fetch(script, accept_encoding="gzip;q=0"), fetch(script, accept_encoding="br, GZIP;q=0.5")
         check(plain.body and gzip.decompress(zipped.body) == plain.body, "both encodings have the same script")
@@ -90,7 +90,7 @@ def own_rights(w):
     check_equal(failure(ann.send("PUT", "s3/open/big", bytes((16 << 20) + 1))), (400, "MaxMessageLengthExceeded"), "a long body")
     check_equal([disk["name"] for disk in ann.must("GET", "disk/disks")["disks"]], ["home-ann"], "the disks")
     link = ann.must("POST", "disk/home-ann/links", {"path": "", "access": "view"})
-    check(link["url"].startswith(f"{w.server.endpoint}/_s/"), f"a link leads to the S3 port: {link}")
+    check(link["url"].startswith(f"http://{ann.host}/_s/") and fetch(link["url"]).ok, f"a link at the page's address: {link}")
 
     boss = w.user("boss", {"Effect": "Allow", "Action": "*", "Resource": "*"})
     check_equal([one.iam("CreateGroup", GroupName="staff").status for one in (ann, boss)], [403, 200], "IAM")
@@ -140,6 +140,13 @@ def content(w):
     url = root.presign("download", "plain", "page.html")
     forged = fetch(url.replace("Origin=http", "Origin=https"), origin=origin)
     check(forged.status == 403 and "access-control-allow-origin" not in forged.headers, f"another origin in the URL: {forged}")
+    public = {"Statement": {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::plain/*"}}
+    succeeds(root.send("PUT", "s3/plain?policy=", public))
+    check_equal(fetch(url.partition("&")[0]).status, 403, "a public page at the console's port, without a session's signature")
+    at_s3 = root.must("POST", "presign", {"at_guess": True, "requests": [{"action": "probe"}]})["urls"][0]
+    check(at_s3.startswith(w.server.endpoint) and fetch(at_s3).body == b"gabion", f"the probe of the S3 port: {at_s3}")
+    shared = w.s3.send("GET", url.removeprefix(origin), {"host": root.host})
+    check_equal(shared.error_code(), "Misconfigured", "a proxy that gives S3 the console's origin")
     good = {"action": "download", "bucket": "plain", "key": "k"}
     for requests in ([good] * 201, [1], [{**good, "action": "delete"}], [{**good, "key": ""}], [{**good, "bucket": "a/b"}],
                      [{**good, "seconds": 43_201}], [{**good, "query": {"response-content-type": "text/html"}}], "x"):

@@ -129,6 +129,8 @@ def check_console(server, port, s3_port):
     plain = {"X-Forwarded-For": "192.0.2.7", "X-Forwarded-Proto": "http"}
     status = Console(server.admin_port, Client(PROXY, server.admin_port)).send("POST", "session", {}, plain).body
     check(b"TlsRequired" in status, f"the console for a remote client of a local proxy without TLS: {status}")
+    secure = Console(server.admin_port, Client(PROXY, server.admin_port)).must("GET", "session", b"", plain | {"Sec-Fetch-Site": "same-origin"})
+    check(secure["server"]["sign_in"], "the console for a browser that says that it uses TLS")
     say("the console works through nginx, and only over TLS")
 
 

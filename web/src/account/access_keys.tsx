@@ -4,6 +4,7 @@ import { server } from "../api/session";
 import { xmlText } from "../api/xml";
 import { Badge, Button, Card, common, confirm, Copyable, Dialog, formatDate, formatRelative, Menu, Notice } from "../kit";
 import { openDialog, Table, useLoad } from "../kit";
+import { WithEndpoint } from "./endpoint";
 import { isDenied, Permitted } from "./permitted";
 import { t } from "./texts";
 
@@ -30,21 +31,22 @@ function listKeys(UserName: string | undefined, signal: AbortSignal): Promise<Ke
   return iamList("ListAccessKeys", "AccessKeyMetadata", { UserName }, signal).then((all) => Promise.all(all.map(describe)));
 }
 
+function Value({ label, value }: { label: string; value: string }) {
+  return (
+    <div class="field" role="group" aria-label={label}>
+      <span class="muted small">{label}</span>
+      <Copyable text={value} />
+    </div>
+  );
+}
+
 function NewKey({ created, onClose }: { created: Element; onClose: () => void }) {
-  const values = [
-    [t("accessKey"), xmlText(created, "AccessKey/AccessKeyId")],
-    [t("secretKey"), xmlText(created, "AccessKey/SecretAccessKey")],
-    [t("endpoint"), server.value?.s3_url],
-  ].filter((pair): pair is [string, string] => !!pair[1]);
   return (
     <Dialog title={t("newKey")} onClose={onClose}>
       <Notice tone="warning">{t("shownOnce")}</Notice>
-      {values.map(([label, value]) => (
-        <div key={label} class="field" role="group" aria-label={label}>
-          <span class="muted small">{label}</span>
-          <Copyable text={value} />
-        </div>
-      ))}
+      <Value label={t("accessKey")} value={xmlText(created, "AccessKey/AccessKeyId")} />
+      <Value label={t("secretKey")} value={xmlText(created, "AccessKey/SecretAccessKey")} />
+      {server.value?.s3_url && <WithEndpoint>{(url) => <Value label={t("endpoint")} value={url} />}</WithEndpoint>}
       <div class="row buttons">
         <Button kind="primary" onClick={onClose}>
           {common("done")}

@@ -5,6 +5,7 @@ import { isLoopback } from "../api/loopback";
 import { server } from "../api/session";
 import { Card, Copyable, Facts, Form, href, Notice, Page, route, Tabs, TextField } from "../kit";
 import { t } from "./connect_texts";
+import { WithEndpoint } from "./endpoint";
 import { QrCode } from "./qr_code";
 import { type System, systemOf } from "./user_agent";
 
@@ -41,11 +42,32 @@ function AppPassword({ system, address }: { system: System; address: string }) {
   );
 }
 
+function Ways({ system, url }: { system: System; url: string }) {
+  const { web_url, webdav } = server.value!;
+  const { hostname, protocol } = new URL(url);
+  return (
+    <>
+      {(isLoopback(hostname) || protocol !== "https:") && <Notice tone="warning">{t("notPublic")}</Notice>}
+      {(system === "Windows" || system === "Linux") && (
+        <Card title={t("sync")} subtitle={t("syncHint")}>
+          <Copyable text={`gabion-sync login ${url} --browser`} />
+        </Card>
+      )}
+      <div class="columns">
+        <Card title={t("inApp")}>
+          {webdav ? <AppPassword system={system} address={`${url}/_dav/`} /> : <Notice>{t("davOff")}</Notice>}
+        </Card>
+        <Card title={t("phone")} subtitle={t("phoneHint")}>
+          <QrCode label={t("qrCode")} text={new URL("/console/#/connect", web_url || location.origin).href} />
+        </Card>
+      </div>
+    </>
+  );
+}
+
 export default function Connect() {
-  const { s3_url, web_url, webdav } = server.value!;
   const system = SYSTEMS.find((one) => one === route.value.query.get("system")) ?? ownSystem();
   const hrefOf = (one: System) => href(["connect"], { system: one });
-  const { hostname, protocol } = new URL(s3_url);
   return (
     <Page title={t("title")}>
       <Tabs
@@ -53,20 +75,7 @@ export default function Connect() {
         tabs={SYSTEMS.map((one) => ({ label: NAMES[one], href: hrefOf(one) }))}
         current={hrefOf(system)}
       />
-      {(isLoopback(hostname) || protocol !== "https:") && <Notice tone="warning">{t("notPublic")}</Notice>}
-      {(system === "Windows" || system === "Linux") && (
-        <Card title={t("sync")} subtitle={t("syncHint")}>
-          <Copyable text={`gabion-sync login ${s3_url} --browser`} />
-        </Card>
-      )}
-      <div class="columns">
-        <Card title={t("inApp")}>
-          {webdav ? <AppPassword system={system} address={`${s3_url}/_dav/`} /> : <Notice>{t("davOff")}</Notice>}
-        </Card>
-        <Card title={t("phone")} subtitle={t("phoneHint")}>
-          <QrCode label={t("qrCode")} text={new URL("/console/#/connect", web_url || location.origin).href} />
-        </Card>
-      </div>
+      <WithEndpoint>{(url) => <Ways {...{ system, url }} />}</WithEndpoint>
     </Page>
   );
 }

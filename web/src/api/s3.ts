@@ -1,4 +1,5 @@
 // S3 for everything but the content of objects, and presigned URLs for that content.
+import { movedTo, s3Address } from "./addresses";
 import { type Query, type Reply, type RequestOptions, errorIn, send, sendJson } from "./http";
 import { parseXml } from "./xml";
 
@@ -61,14 +62,15 @@ export type Presign = {
 
 const PRESIGN_BATCH = 200;
 
-/** URLs on the S3 port, in the order of `requests`. Presign again for each retry: an expired URL looks like a network error. */
+/** URLs, in the order of `requests`. Presign again for each retry: an expired URL looks like a network error. */
 export async function presign(requests: Presign[], signal?: AbortSignal): Promise<string[]> {
   const urls: string[] = [];
+  const at_guess = (await s3Address()) !== null;
   for (let first = 0; first < requests.length; first += PRESIGN_BATCH) {
     const batch = requests.slice(first, first + PRESIGN_BATCH);
-    urls.push(...(await sendJson<{ urls: string[] }>("POST", "presign", { body: { requests: batch }, signal })).urls);
+    urls.push(...(await sendJson<{ urls: string[] }>("POST", "presign", { body: { requests: batch, at_guess }, signal })).urls);
   }
-  return urls;
+  return urls.map((url) => movedTo(location.origin, url));
 }
 
 export async function presignOne(request: Presign, signal?: AbortSignal): Promise<string> {

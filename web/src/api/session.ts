@@ -37,8 +37,10 @@ export interface Server {
   /** Empty without a session. */
   version: string;
   region: string;
-  /** The base URL of the S3 port; empty on a node that is no gateway. */
+  /** Where files and links are served; empty on a node that is no gateway. With `s3_guess`, it is this page's address. */
   s3_url: string;
+  /** Where the S3 port may be, if no setting says so: see addresses.ts. */
+  s3_guess?: string;
   /** The setting web.url; may be empty. */
   web_url: string;
   /** Whether the disk API is served. */

@@ -1,4 +1,5 @@
 import { useState } from "preact/hooks";
+import { movedTo, s3Address } from "../api/addresses";
 import { disk as callDisk } from "../api/disk";
 import { ApiError } from "../api/http";
 import { isLoopback } from "../api/loopback";
@@ -15,6 +16,7 @@ import {
   CopyButton,
   Dialog,
   FormDialog,
+  Loaded,
   Notice,
   parseLimit,
   Select,
@@ -41,14 +43,16 @@ interface Created {
 /** Only the S3 port can be tried: the page's policy forbids connections to a host that serves only links. */
 async function isUnreachable(url: string, signal: AbortSignal): Promise<boolean> {
   const { origin } = new URL(url);
-  if (origin !== server.value?.s3_url) return false;
+  if (server.value?.s3_guess || origin !== server.value?.s3_url) return false;
   return fetch(`${origin}/_s/`, { method: "HEAD", mode: "no-cors", signal }).then(
     () => false,
     () => true,
   );
 }
 
-export function Result({ url, code, byAddress, onClose }: Created & { onClose: () => void }) {
+type ResultProps = Created & { onClose: () => void };
+
+function Link({ url, code, byAddress, onClose }: ResultProps) {
   const unreachable = useLoad((signal) => isUnreachable(url, signal), [url]).data;
   return (
     <>
@@ -74,6 +78,12 @@ export function Result({ url, code, byAddress, onClose }: Created & { onClose: (
       </div>
     </>
   );
+}
+
+/** The S3 port is preferred, because the page's own port may be private. */
+export function Result(props: ResultProps) {
+  const address = useLoad(s3Address, []);
+  return <Loaded of={address}>{(origin) => <Link {...props} url={movedTo(origin ?? location.origin, props.url)} />}</Loaded>;
 }
 
 function refusal(error: unknown): unknown {

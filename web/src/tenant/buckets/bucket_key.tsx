@@ -1,5 +1,6 @@
 // A key that reaches one bucket, and the settings of programs for it. The key belongs to a user that has no other purpose.
 import { useState } from "preact/hooks";
+import { WithEndpoint } from "../../account/endpoint";
 import { showOnce } from "../../account/shown_once";
 import { iam } from "../../api/iam";
 import { server } from "../../api/session";
@@ -12,8 +13,8 @@ import { t } from "./texts";
 
 export const BUCKET_KEY_POLICY = "BucketKey";
 
-function Settings({ bucket, id, secret }: { bucket: string; id: string; secret: string }) {
-  const { s3_url: url, region } = server.value!;
+function Settings({ url, bucket, id, secret }: { url: string; bucket: string; id: string; secret: string }) {
+  const { region } = server.value!;
   const variables = [
     `export AWS_ACCESS_KEY_ID=${id}`,
     `export AWS_SECRET_ACCESS_KEY=${secret}`,
@@ -55,7 +56,8 @@ export async function createBucketKey(bucket: string): Promise<void> {
     await putInline(user, BUCKET_KEY_POLICY, JSON.stringify({ Version: "2012-10-17", Statement }, null, 2));
     const key = await iam("CreateAccessKey", { UserName: name });
     const [id, secret] = [xmlText(key, "AccessKey/AccessKeyId"), xmlText(key, "AccessKey/SecretAccessKey")];
-    void showOnce(t("keyTitle", { bucket }), t("keyShownOnce", { name }), <Settings {...{ bucket, id, secret }} />);
+    const settings = <WithEndpoint>{(url) => <Settings {...{ url, bucket, id, secret }} />}</WithEndpoint>;
+    void showOnce(t("keyTitle", { bucket }), t("keyShownOnce", { name }), settings);
   } catch (error) {
     await deleteHolder(user).catch(() => undefined);
     throw error;

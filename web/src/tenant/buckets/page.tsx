@@ -1,4 +1,5 @@
 import { FolderOpen, Trash2 } from "lucide";
+import { WithEndpoint } from "../../account/endpoint";
 import { bucketUsage, s3 } from "../../api/s3";
 import { server } from "../../api/session";
 import { Button, Card, Copyable, Facts, Loaded, Page, Stat } from "../../kit";
@@ -64,13 +65,13 @@ export function BucketPage({ name }: { name: string }) {
               )}
               <Protection bucket={name} disk={disk} />
               <Card title={t("connect")}>
-                <Facts
+<WithEndpoint>{(url) => <Facts
                   facts={[
-                    [t("endpoint"), <Copyable text={server.value!.s3_url} />],
+                    [t("endpoint"), <Copyable text={url} />],
                     [t("region"), <Copyable text={server.value!.region} />],
                     ["ARN", <Copyable text={`arn:aws:s3:::${name}`} />],
                   ]}
-                />
+                />}</WithEndpoint>
               </Card>
             </>
           );
