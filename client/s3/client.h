@@ -68,6 +68,7 @@ struct Request {
   Fields query;
   Fields headers;
   Body body;
+  bool signs_empty_body = false;   // as MinIO's admin API demands
   std::function<bool()> stopping;  // polled from another thread; true ends the request with Errc::cancelled
 };
 

@@ -80,6 +80,19 @@ bool is_from_provider(const Answer& answer, const Error& refusal) {
   return !error_code(refusal).empty() || answer.headers.contains("x-amz-request-id");
 }
 
+// A proxy that unpacks gzip for clients that do not ask for it makes the ETag weak.
+bool was_unpacked(const Request& request, const Answer& answer) {
+  const bool is_read = request.method == "GET" || request.method == "HEAD";
+  return is_read && answer.header("etag").starts_with("W/") && answer.header("content-encoding").empty();
+}
+
+// The head of an answer to GET. Its transfer has ended.
+class HeadOnly final : public Download {
+ public:
+  explicit HeadOnly(Answer head) { answer = std::move(head); }
+  task<Result<Bytes>> next() override { co_return Bytes(); }
+};
+
 // Spares the transport a copy of a large body.
 Source source_of(Bytes bytes) {
   const auto give = [](Bytes piece) -> task<Result<Bytes>> { co_return piece; };
@@ -124,7 +137,7 @@ std::string HttpClient::region_of(const std::string& bucket) const {
   return found == regions_.end() ? settings_.region : found->second;
 }
 
-curl::Request HttpClient::sign(const Request& request, const std::string& region, bool in_host) const {
+curl::Request HttpClient::sign(const Request& request, const std::string& region, bool in_host, bool takes_gzip) const {
   const std::string host = in_host ? request.object.bucket + "." + authority_ : authority_;
   std::string path = in_host ? "/" : "/" + percent_encode(request.object.bucket, Slash::encode);
   if (!request.object.key.empty()) path += (in_host ? "" : "/") + percent_encode(request.object.key, Slash::keep);
@@ -137,12 +150,15 @@ curl::Request HttpClient::sign(const Request& request, const std::string& region
 
   std::string lines;
   bench::Signer signer({settings_.access_key, settings_.secret_key, region, settings_.session_token});
-  signer.sign(lines, {request.method, host, path, query, &request.headers}, bench::kUnsignedPayload, clock_.wall());
+  const std::string payload(request.signs_empty_body ? hex_encode(as_bytes(sha256({}))) : bench::kUnsignedPayload);
+  signer.sign(lines, {request.method, host, path, query, &request.headers}, payload, clock_.wall());
   for (const std::string_view line : split(lines, '\n')) {
     const std::size_t colon = line.find(": ");
     if (colon == std::string_view::npos) continue;
     out.headers.push_back({std::string(line.substr(0, colon)), std::string(line.substr(colon + 2, line.size() - colon - 3))});
   }
+  // Not signed, because proxies change it. Without it, some ask for gzip themselves and unpack an object that is stored so.
+  out.headers.push_back({"Accept-Encoding", takes_gzip ? "gzip" : "identity"});
   if (request.body.size != 0) {
     out.source = request.body.source ? request.body.source : source_of(request.body.bytes);
     out.source_length = request.body.size;
@@ -160,18 +176,20 @@ task<Result<std::unique_ptr<Download>>> HttpClient::send(Request request) {
     std::string digest = co_await content_md5(request.body.bytes);
     request.headers["content-md5"] = std::move(digest);
   }
-  // The addressing and the region may each be corrected once.
+  bool takes_gzip = false;
+  // The addressing, the region and the encoding may each be corrected once.
   for (int corrections = 0;; ++corrections) {
     const std::string region = region_of(object.bucket);
     const bool in_host = bucket_in_host_ && !object.bucket.empty();
     if (in_host && !fits_host(object.bucket)) {
       co_return Error(Errc::invalid, "the bucket's name is part of the host name, so it has only a-z, 0-9, '-' and '.'");
     }
-    CO_TRY(auto stream, co_await transport_->open(sign(request, region, in_host)));
+    CO_TRY(auto stream, co_await transport_->open(sign(request, region, in_host, takes_gzip)));
     std::unique_ptr<Download> download = std::make_unique<HttpDownload>(std::move(stream));
     Answer& answer = download->answer;
     if (answer.status / 100 == 2) {
       if (!object.bucket.empty()) has_succeeded_ = true;
+      if (was_unpacked(request, answer) && !std::exchange(takes_gzip, true)) continue;
       co_return download;
     }
     if (auto body = co_await read_all(*download, kRefusalBytesMax)) answer.body = *std::move(body);
@@ -181,6 +199,13 @@ task<Result<std::unique_ptr<Download>>> HttpClient::send(Request request) {
     Refusal refusal = parse_refusal(answer, what);
     const bool is_doubtful = answer.status == 404 && !is_from_provider(answer, refusal.error);
     const bool may_want_host = answer.status == 403 && !in_host && !has_succeeded_ && error_code(refusal.error).empty();
+    // A caching proxy turns HEAD into GET, which breaks the signature.
+    if (request.method == "HEAD" && answer.status == 403 && (!object.key.empty() || has_succeeded_)) {
+      Request get = request;
+      get.method = "GET";
+      if (object.key.empty()) get.query["max-keys"] = "0";
+      if (auto got = co_await send(std::move(get))) co_return std::unique_ptr<Download>(new HeadOnly(std::move((*got)->answer)));
+    }
     if (request.method == "HEAD" && (is_doubtful || may_want_host)) {
       const Error cause = co_await explain_head(request, refusal.error);
       if (!in_host && bucket_in_host_ && corrections == 0) continue;
@@ -192,7 +217,7 @@ task<Result<std::unique_ptr<Download>>> HttpClient::send(Request request) {
     }
     const bool moves_to_host = !in_host && wants_bucket_in_host(refusal.error);
     const bool changes_region = answer.status == 400 && !refusal.region.empty() && refusal.region != region;
-    if (corrections == 2 || (!moves_to_host && !changes_region)) co_return refusal.error;
+    if (corrections >= 2 || (!moves_to_host && !changes_region)) co_return refusal.error;
     if (moves_to_host) {
       bucket_in_host_ = true;
     } else {

@@ -37,7 +37,7 @@ class HttpClient final : public Client {
 
  private:
   HttpClient(Clock& clock, Settings settings, std::shared_ptr<curl::Transport> transport);
-  curl::Request sign(const Request& request, const std::string& region, bool in_host) const;
+  curl::Request sign(const Request& request, const std::string& region, bool in_host, bool takes_gzip) const;
   task<Error> explain_head(Request head, Error refusal);
   std::string region_of(const std::string& bucket) const;
 

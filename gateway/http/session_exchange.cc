@@ -257,6 +257,9 @@ void SessionExchange::compose_head(int status, std::optional<std::uint64_t> cont
   head.request_id = request_id_;
   head.host_id = host_.host_id();
   header_lines_ += host_.fixed_headers();
+  // Some shared caches ignore the request's credentials. Cache-Control would pass for the object's own, and tools would copy it.
+  const bool is_read = head_.method == "GET" || head_.method == "HEAD";
+  if (is_read && (head_.find("authorization") || head_.find("x-auth-token"))) header_lines_ += "Vary: *\r\n";
   head.headers = header_lines_;
   head.last_headers = last_header_lines_;
   head.content_length = content_length;

@@ -66,7 +66,7 @@ Result<> RuleFilter::append_rules(std::vector<Rule>& rules, std::string_view fil
     return Error(Errc::invalid, fmt::format("Cannot read {}: it is not a text file. Save it as UTF-8.", file));
   }
   std::size_t count = 0;
-  for (const std::string_view line : split(*text, '\n')) {
+  for (const std::string_view line : split(*text, text->find('\n') == std::string::npos ? '\r' : '\n')) {
     std::string_view rule = trimmed_rule(line);
     if (rule.empty() || rule.starts_with('#')) continue;
     // Its encoding is unknown, so the other characters match anything: too much may be ignored, but nothing is uploaded.

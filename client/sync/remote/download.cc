@@ -102,6 +102,7 @@ class Download {
     if (from >= end) return {};
     Request request("GET", object_path(work_.context.disk, job_.path), Access::read);
     request.query["versionId"] = job_.revision;
+    request.query["response-content-encoding"] = "identity";  // a proxy would unpack a file that is stored with an encoding
     if (from != 0) request.headers["range"] = fmt::format("bytes={}-", from);
     if (end != job_.size) request.headers["range"] = fmt::format("bytes={}-{}", from, end - 1);
     request.obeys_limits = true;
