@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "common/typed.h"
 #include "gateway/iam/account_edits.h"
 #include "gateway/iam/accounts.h"
 #include "gateway/iam/authority.h"
@@ -55,9 +56,10 @@ void replace_record(metadata::ChangeRecords& change, const std::string& key, std
 }  // namespace
 
 Result<void> check_given(const GivenKey& key) {
-  const bool is_name = check_name(key.id, kGivenTextMax, "").has_value() && key.id.find(',') == std::string::npos;
-  if (!is_name || key.id.size() < kGivenIdMin) {
-    return Error(Errc::invalid, "an access key has 3 to 128 letters, digits and characters of +=.@_-");
+  // Authorization headers and Swift's user names use the punctuation as separators.
+  const bool is_name = printable(key.id) == key.id && key.id.find_first_of(" ,/:") == std::string::npos;
+  if (!is_name || key.id.size() < kGivenIdMin || key.id.size() > kGivenTextMax) {
+    return Error(Errc::invalid, "an access key has 3 to 128 bytes of text, without spaces, commas, slashes and colons");
   }
   if (key.id.starts_with(kTemporaryKeyPrefix)) {
     return Error(Errc::invalid, fmt::format("access keys that begin with {} are those of sessions", kTemporaryKeyPrefix));

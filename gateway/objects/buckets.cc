@@ -47,7 +47,8 @@ task<Outcome<>> authorize_intent(const Backend& backend, Call& call, const Bucke
   if (!own && is_about_policy(actions.front())) {
     co_return Failure(s3::kMethodNotAllowed).with("Method", std::string(call.transport().method)).with("ResourceType", "POLICY");
   }
-  grant(call, actions.front(), intent.key, *allowed);
+  // The name of an imported version is resolved later, and that version is then authorized.
+  if (version || !intent.version) grant(call, actions.front(), intent.key, *allowed);
   co_return Outcome<>();
 }
 

@@ -150,6 +150,13 @@ task<Outcome<VersionId>> admit_removal(const Backend& backend, const Call& call,
   const KeyActions actions{object.version ? "s3:DeleteObjectVersion" : "s3:DeleteObject"};
   CO_CHECK(co_await admit_to_key(backend, call, call.bucket, actions, object.key, version));
   CO_CHECK(check_key(object.key));
+  if (object.version && !version) {
+    const auto imported = co_await resolve_version(backend, call, call.bucket, object);
+    if (!imported) co_return imported.error().code == &s3::kInvalidArgument ? Failure(s3::kNoSuchVersion) : imported.error();
+    version = *imported;
+    const StatedFact own_name(call, "s3:versionid", version_fact(call, version));
+    CO_CHECK(co_await admit_to_key(backend, call, call.bucket, actions, object.key, version));
+  }
   const bool is_possible = version && (version->empty() || keeps_versions(call.bucket.record));
   if (object.version && !is_possible) co_return Failure(s3::kNoSuchVersion);
   co_return version;
@@ -158,7 +165,8 @@ task<Outcome<VersionId>> admit_removal(const Backend& backend, const Call& call,
 }  // namespace
 
 task<Outcome<>> Objects::update(const Call& call, const ObjectRef& object, const Change& change) const {
-  CO_TRY(const VersionId named, resolve_version(call, call.bucket.record, object.version));
+  CO_TRY(const VersionId named, co_await resolve_version(backend_, call, call.bucket, object));
+  const StatedFact stated(call, "s3:versionid", version_fact(call, named));
   const KeyActions actions{named ? of_version(action_of(change)) : action_of(change)};
   if (change.tags && !change.deletes_tags) call.state.sent_tags = *change.tags;
   CO_TRY(const KeyActions undecided, co_await require(backend_, call, actions, object.key, named));
@@ -198,8 +206,8 @@ task<Outcome<>> Objects::update(const Call& call, const ObjectRef& object, const
 
 task<Outcome<Removed>> Objects::remove(const Call& call, const Removal& removal, const RemoveOptions& options) const {
   const ObjectRef& object = removal.object;
-  CO_TRY(const VersionId version, resolve_version(call, call.bucket.record, object.version));
-  const StatedFact named(call, "s3:versionid", object.version);
+  CO_TRY(const VersionId version, co_await resolve_version(backend_, call, call.bucket, object));
+  const StatedFact named(call, "s3:versionid", version_fact(call, version));
   const KeyActions actions{version ? "s3:DeleteObjectVersion" : "s3:DeleteObject"};
   CO_CHECK(co_await require(backend_, call, actions, object.key, version));
   if (removal.replica) {

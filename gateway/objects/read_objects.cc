@@ -11,8 +11,8 @@ namespace {
 
 task<Outcome<>> find_requested(const Backend& backend, const Call& call, KeyActions actions, const ObjectRef& object,
                                const ReadOptions& options, metadata::Object& out) {
-  CO_TRY(const VersionId version, resolve_version(call, call.bucket.record, object.version));
-  const StatedFact named(call, "s3:versionid", object.version);
+  CO_TRY(const VersionId version, co_await resolve_version(backend, call, call.bucket, object));
+  const StatedFact named(call, "s3:versionid", version_fact(call, version));
   if (version) actions = {of_version(actions.front()), of_version(actions.back())};
   KeyActions undecided = call.state.undecided;
   if (!is_granted(call, actions.front(), object.key)) {
@@ -71,8 +71,8 @@ bool Objects::denies_in(const Call& call, const KnownBucket& bucket, std::string
 }
 
 task<Outcome<>> Objects::authorize(const Call& call, std::string_view action, const ObjectRef& object) const {
-  CO_TRY(const VersionId version, resolve_version(call, call.bucket.record, object.version));
-  const StatedFact named(call, "s3:versionid", object.version);
+  CO_TRY(const VersionId version, co_await resolve_version(backend_, call, call.bucket, object));
+  const StatedFact named(call, "s3:versionid", version_fact(call, version));
   const KeyActions actions{version ? of_version(action) : action};
   CO_TRY(const KeyActions undecided, co_await require(backend_, call, actions, object.key, version));
   grant(call, actions.front(), object.key, undecided);

@@ -27,19 +27,19 @@ S3Result<CopySource> source_in_header(const Request& request, Plus plus) {
     const std::string origin = std::string(scheme).append(request.head.get("host")).append("/");
     if (!request.target.virtual_host && header.starts_with(origin)) header.remove_prefix(origin.size() - 1);
   }
-  TRY(CopySource source, parse_copy_source(header, request.version_ids, plus));
+  TRY(CopySource source, parse_copy_source(header, plus));
   source.key = request.stored_key(std::move(source.key));
   return source;
 }
 
 }  // namespace
 
-S3Result<CopySource> parse_copy_source(std::string_view header, const OpaqueIds& version_ids, Plus plus) {
+S3Result<CopySource> parse_copy_source(std::string_view header, Plus plus) {
   CopySource out;
   std::string_view path = header;
   if (const auto at = path.rfind(kVersionSuffix); at != std::string_view::npos) {
-    out.version = parse_version_text(version_ids, path.substr(at + kVersionSuffix.size()));
-    if (!out.version) return invalid_source(header, "Invalid version id specified");
+    out.version = percent_decode(path.substr(at + kVersionSuffix.size()), Plus::literal);
+    if (!out.version || out.version->empty()) return invalid_source(header, "Invalid version id specified");
     path = path.substr(0, at);
   }
   auto decoded = percent_decode(path, plus);
@@ -68,7 +68,7 @@ task<S3Result<objects::Source>> read_copy_source(const Service& service, Request
   out.bucket = objects::BucketRef::parse(named.bucket);
   if (const std::string* owner = request.find_header(kExpectedSourceOwner)) out.bucket.expected_owner = *owner;
   out.object.key = std::move(named.key);
-  if (named.version) out.object.version = version_text(request.version_ids, *named.version);
+  out.object.version = std::move(named.version);
   CO_TRY(out.options.customer_key, read_customer_key(service, request, KeyOf::source));
   if (evident_plus(request, kCopySourceHeader)) co_return out;
   CO_TRY(CopySource literal, source_in_header(request, Plus::literal));

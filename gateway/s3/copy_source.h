@@ -16,12 +16,12 @@ struct CopySource {
   CopySource() = default;
   std::string bucket;
   std::string key;
-  std::optional<std::string> version;  // that it names, by the id that the metadata has
+  std::optional<std::string> version;
 };
 
 // x-amz-copy-source: "bucket/key" or "/bucket/key", percent-encoded once, and "?versionId=" with an id behind it where a
 // version is meant. InvalidArgument for anything else.
-S3Result<CopySource> parse_copy_source(std::string_view header, const OpaqueIds& version_ids = {}, Plus plus = Plus::space);
+S3Result<CopySource> parse_copy_source(std::string_view header, Plus plus = Plus::space);
 
 // The same for the header of a request, which may also be a path-style URL of the request's own host.
 S3Result<CopySource> named_copy_source(const Request& request);

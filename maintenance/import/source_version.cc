@@ -211,6 +211,9 @@ task<Result<loader::Item>> SourceVersion::item() {
   CO_TRY(item.parts, co_await read_parts(parts));
   if (parts != 0 && item.parts.empty()) job_.note(bucket_.name, listed_.key, "the source does not tell the sizes of its parts");
   keep_sound_checksums(checksum_in(first->answer), item);
+  if (first->answer.header("x-amz-server-side-encryption").starts_with("aws:kms") && bucket_.encryption.empty()) {
+    job_.note(bucket_.name, {}, "objects with SSE-KMS are encrypted with the tenant's default key here, and reported as AES256");
+  }
   item.opaque_etag = has_opaque_etag(first->answer, listed_, item.version);
   if (opens) opened_ = std::move(first);
   item.content = [this](std::uint64_t offset) { return open(offset); };

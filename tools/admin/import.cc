@@ -131,7 +131,7 @@ Answer meant_import(Session& session, const ImportWish& wish) {
 
 // Names the working keys of imported users that the export lacks. They may have been revoked at the source, or be made here.
 Answer name_leftover_keys(Session& session, const ImportWish& wish, const minio::IamExport& files,
-                          const std::vector<minio::AccountNote>& notes) {
+                          const minio::AccountsReport& report) {
   const std::string tenant = "tenants/" + percent_encode(wish.tenant, Slash::encode);
   const Answer users = session.client.get(tenant + "/users"), keys = session.client.get(tenant + "/keys");
   if (users.exit != Exit::ok || keys.exit != Exit::ok) return users.exit != Exit::ok ? users : keys;
@@ -152,11 +152,11 @@ Answer name_leftover_keys(Session& session, const ImportWish& wish, const minio:
     if (flag_of(key, "root") || !imported.contains(text_of(key, "user"))) continue;
     const std::string owner =
         files.at("users.json").contains(id) ? id : text_of(object_of(files.at("svcaccts.json"), id), "parent");
-    if (owner == text_of(key, "user")) {
+    if ((report.users.contains(owner) ? report.users.at(owner) : owner) == text_of(key, "user")) {
       const auto is_rejected = [&id](const minio::AccountNote& note) {
         return note.is_missing && note.type == "key" && note.name == id;
       };
-      if (std::ranges::none_of(notes, is_rejected)) continue;
+      if (std::ranges::none_of(report.notes, is_rejected)) continue;
       session.terminal.err(
           fmt::format("note: key {0}: it still works here with its earlier rights. To end that, run: gabion admin "
                       "key disable {0} --tenant {1}\n",
@@ -175,9 +175,16 @@ Answer name_leftover_keys(Session& session, const ImportWish& wish, const minio:
 
 // Exit::job_failed if some were not carried over. The report goes to standard error, as the import's document follows it.
 Answer import_accounts(Session& session, const ImportWish& wish, const minio::IamExport& files) {
-  Answer last;
+  Answer last = session.client.get("remotes/" + percent_encode(wish.remote, Slash::encode));
+  if (last.exit != Exit::ok) return last;
+  const auto expiry_of = [&](const std::string& key) -> Result<WallMicros> {
+    const Answer told = session.client.get(import_path(wish.remote) + "/keys/" + percent_encode(key, Slash::encode));
+    if (told.exit != Exit::ok) return Error(Errc::unavailable, told.message);
+    return parse_iso_date(text_of(told.body, "expires")).value_or(0);
+  };
+  const minio::Source source{text_of(last.body, "accessKey"), expiry_of};
   bool has_local_changes = false;
-  const auto report = minio::carry_over(files, session.clock.wall(), [&](boost::json::object account) -> Result<void> {
+  const auto report = minio::carry_over(files, source, session.clock.wall(), [&](boost::json::object account) -> Result<void> {
     account["tenant"] = wish.tenant;
     last = session.client.post("imported-accounts", account);
     if (const std::string note = text_of(last.body, "note"); !note.empty()) {
@@ -199,7 +206,7 @@ Answer import_accounts(Session& session, const ImportWish& wish, const minio::Ia
     const std::string_view label = note.is_missing ? "not carried over" : "note";
     session.terminal.err(printable(fmt::format("{}: {} {}: {}", label, note.type, note.name, note.text)) + "\n");
   }
-  Answer leftovers = name_leftover_keys(session, wish, files, report->notes);
+  Answer leftovers = name_leftover_keys(session, wish, files, *report);
   if (leftovers.exit == Exit::ok && has_local_changes && !wish.accept_notes) {
     leftovers = {Exit::job_failed, "some accounts were changed here; review the notes, then pass --accept-notes", {}};
   }

@@ -75,6 +75,30 @@ Outcome<> prepare_for_disk(const Backend& backend, const Call& call, metadata::C
   return call.bucket.share ? confine_command(call.bucket, command) : Outcome<>();
 }
 
+task<Result<VersionId>> find_imported_version(const Backend& backend, const Call& call, const KnownBucket& bucket,
+                                              const ObjectRef& object) {
+  metadata::ListVersionsRequest list;
+  list.bucket = bucket.record.id();
+  list.prefix = object.key;
+  list.limit = 100;
+  for (bool has_more = true; has_more;) {
+    CO_TRY(const auto page, co_await backend.metadata.list_versions(lookup_context(call), list));
+    has_more = page.truncated && page.next_key_marker == object.key;
+    for (const metadata::ListedVersion& listed : page.versions) {
+      if (listed.key != object.key) break;
+      const VersionId id = listed.version_id;
+      const auto found = co_await read_version(backend, call, bucket, object.key, id, With::version);
+      if (!found && found.error().code != Errc::not_found) co_return found.error();
+      if (found && !found->version.source().replica() && found->version.source().version() == *object.version) co_return id;
+    }
+    list.key_marker = page.next_key_marker;
+    list.version_marker = page.next_version_marker;
+  }
+  // One of MinIO's is well formed, and names a version that is gone.
+  const bool is_uuid = object.version->size() == 36 && std::ranges::count(*object.version, '-') == 4;
+  co_return is_uuid ? VersionId(std::string(OpaqueIds::kBytes, '\0')) : VersionId();
+}
+
 task<Result<metadata::CommandResult>> send_command(const Backend& backend, const Call& call, metadata::Command&& command) {
   if (is_disk(call.bucket.record)) return commit_unless_locked(backend, call, std::move(command));
   return backend.metadata.commit(call.context, std::move(command));
@@ -134,13 +158,21 @@ task<Outcome<>> find_bucket(const Backend& backend, const Call& call, const Buck
   co_return Outcome<>();
 }
 
-Outcome<VersionId> resolve_version(const Call& call, const metadata::Bucket& bucket, const std::optional<std::string>& text) {
-  if (!text) return VersionId();
-  auto id = parse_version_text(call.version_ids, *text);
-  if (id && (id->empty() || keeps_versions(bucket))) return id;
-  return Failure(s3::kInvalidArgument, text->empty() ? "Version id cannot be the empty string" : "Invalid version id specified")
-      .with("ArgumentName", "versionId")
-      .with("ArgumentValue", *text);
+std::optional<std::string> version_fact(const Call& call, const VersionId& version) {
+  return version ? std::optional(version_text(call.version_ids, *version)) : std::nullopt;
+}
+
+task<Outcome<VersionId>> resolve_version(const Backend& backend, const Call& call, const KnownBucket& bucket,
+                                         const ObjectRef& object) {
+  const std::optional<std::string>& text = object.version;
+  if (!text) co_return VersionId();
+  VersionId id = parse_version_text(call.version_ids, *text);
+  if (!id && !text->empty() && keeps_versions(bucket.record) && !is_disk(bucket.record)) {
+    CO_TRY(id, answered(call, co_await find_imported_version(backend, call, bucket, object)));
+  }
+  if (id && (id->empty() || keeps_versions(bucket.record))) co_return id;
+  const char* const problem = text->empty() ? "Version id cannot be the empty string" : "Invalid version id specified";
+  co_return s3::invalid_argument(problem, "versionId", *text);
 }
 
 task<Result<metadata::Object>> read_version(const Backend& backend, const Call& call, const KnownBucket& bucket,

@@ -23,7 +23,11 @@ task<Outcome<>> read_settings(const Backend& backend, const Call& call, KnownBuc
 std::shared_ptr<const Container> decode_container(std::string_view text);
 
 // InvalidArgument for a name that no version has, also for all but "null" in a bucket that never kept versions.
-Outcome<VersionId> resolve_version(const Call& call, const metadata::Bucket& bucket, const std::optional<std::string>& text);
+// An imported version also has the name that it had at its source. Finding that takes a read for each version of the key.
+task<Outcome<VersionId>> resolve_version(const Backend& backend, const Call& call, const KnownBucket& bucket,
+                                         const ObjectRef& object);
+// What policies see as s3:versionid.
+std::optional<std::string> version_fact(const Call& call, const VersionId& version);
 
 // Reads a version as it is, which may be a delete marker.
 task<Result<metadata::Object>> read_version(const Backend& backend, const Call& call, const KnownBucket& bucket,

@@ -48,11 +48,16 @@ task<Outcome<KeyActions>> admit_elsewhere(const Backend& backend, const Call& ca
 
 task<Outcome<>> locate(const Backend& backend, const Call& call, const BucketRef& ref, const ObjectRef& object,
                        const ReadOptions& options, Located& out) {
-  const VersionId version = object.version ? parse_version_text(call.version_ids, *object.version) : std::nullopt;
-  if (object.version && !version) co_return s3::invalid_argument("Invalid version id specified", "versionId", *object.version);
+  VersionId version = object.version ? parse_version_text(call.version_ids, *object.version) : std::nullopt;
   const StatedFact named(call, "s3:versionid", object.version);
-  const KeyActions actions{version ? "s3:GetObjectVersion" : "s3:GetObject"};
-  CO_TRY(const KeyActions undecided, co_await admit_elsewhere(backend, call, ref, actions, object.key, version, out.bucket));
+  const KeyActions actions{object.version ? "s3:GetObjectVersion" : "s3:GetObject"};
+  CO_TRY(KeyActions undecided, co_await admit_elsewhere(backend, call, ref, actions, object.key, version, out.bucket));
+  std::optional<StatedFact> own_name;
+  if (object.version && !version) {
+    CO_TRY(version, co_await resolve_version(backend, call, out.bucket, object));
+    own_name.emplace(call, "s3:versionid", version_fact(call, version));
+    CO_TRY(undecided, co_await admit_elsewhere(backend, call, ref, actions, object.key, version, out.bucket));
+  }
   CO_TRY(out.object, co_await look_up(backend, call, out.bucket, undecided, object.key, version, needed(options)));
   if (out.object.version.delete_marker()) {
     co_return Failure(s3::kInvalidRequest,

@@ -4,9 +4,12 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <cctype>
 #include <set>
 #include <utility>
 
+#include "common/crypto/digest.h"
+#include "common/encoding.h"
 #include "common/text.h"
 #include "maintenance/import/minio/iam_export.h"
 #include "maintenance/import/minio/policy.h"
@@ -58,7 +61,8 @@ boost::json::array list_of_names(const Names& names) {
 
 class Carrier {
  public:
-  Carrier(const IamExport& files, WallMicros now, const PutAccount& put) : files_(files), now_(now), put_(put) {}
+  Carrier(const IamExport& files, const Source& source, WallMicros now, const PutAccount& put)
+      : files_(files), source_(source), now_(now), put_(put) {}
   Result<AccountsReport> run();
 
  private:
@@ -73,6 +77,7 @@ class Carrier {
     report_.notes.push_back({std::string(type), std::string(name), std::move(text), is_missing});
   }
   Result<bool> put(boost::json::object account);
+  std::string name_here(std::string_view type, const std::string& name);
   Names mapped(std::string_view mappings, std::string_view holder) const;
   Rights rights_of(std::string_view mappings, std::string_view holder) const;
 
@@ -80,15 +85,18 @@ class Carrier {
   Result<void> put_group(const std::string& name, const boost::json::value& group);
   Result<void> put_user(const std::string& name, const boost::json::value& user);
   Result<bool> put_root(const std::string& name);
+  WallMicros expiry_of(const std::string& id, const boost::json::value& account);
   Result<std::string> policy_of_key(const std::string& id, const boost::json::value& account);
   Result<void> put_service_account(const std::string& id, const boost::json::value& account);
 
   const IamExport& files_;
+  const Source& source_;
   const WallMicros now_;
   const PutAccount& put_;
   AccountsReport report_;
   std::map<std::string, std::string> policies_;             // their names here
-  Names denying_policies_, users_, roots_;                  // `denying_policies_` may be missing here; the others are imported
+  Names denying_policies_, roots_;                          // they may be missing here
+  Names taken_;                                             // "TYPE/NAME" in lower case
   std::map<std::string, Rights, std::less<>> memberships_;  // by user
 };
 
@@ -103,6 +111,21 @@ Result<bool> Carrier::put(boost::json::object account) {
     note(type, name, done.error().message, true);
   }
   return done.has_value();
+}
+
+// IAM allows fewer characters than MinIO, and ignores case. The suffix depends only on the name, so a later export gets the same.
+std::string Carrier::name_here(std::string_view type, const std::string& name) {
+  std::string plain;
+  for (const char c : name) {
+    const bool fits =
+        std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("+=,.@_-").find(c) != std::string::npos;
+    if (fits || !plain.ends_with('_')) plain += fits ? c : '_';
+  }
+  const bool is_allowed = plain == name && name.size() <= (type == "user" ? 64 : 128);
+  if (is_allowed && taken_.insert(to_lower(fmt::format("{}/{}", type, name))).second) return name;
+  std::string mapped = fmt::format("{:.55}-{:.8}", plain, hex_encode(as_bytes(sha256(as_bytes(name)))));
+  note(type, name, fmt::format("IAM does not allow its name, so it is '{}' here", mapped), false);
+  return mapped;
 }
 
 Names Carrier::mapped(std::string_view mappings, std::string_view holder) const {
@@ -141,12 +164,14 @@ Result<void> Carrier::put_policy(const std::string& name, const boost::json::val
          false);
   }
   if (policy->statements.empty()) return {};
-  boost::json::object account = account_of("policy", name);
+  const std::string here = name_here("policy", name);
+  boost::json::object account = account_of("policy", here);
+  if (policy->denies) denying_policies_.insert(here);
   account["document"] = policy_text(policy->statements);
   TRY(bool is_there, put(account));
-  if (is_there) policies_[name] = name;
+  if (is_there) policies_[name] = here;
   // The name may be taken, as after a set-up script has attached `readwrite`.
-  const std::string other = name + "-imported";
+  const std::string other = here + "-imported";
   if (is_there || file("policies.json").contains(other)) return {};
   account["name"] = other;
   TRY(is_there, put(std::move(account)));
@@ -160,7 +185,8 @@ Result<void> Carrier::put_policy(const std::string& name, const boost::json::val
 
 Result<void> Carrier::put_group(const std::string& name, const boost::json::value& group) {
   Rights rights = rights_of("group_mappings.json", name);
-  boost::json::object account = account_of("group", name);
+  const std::string here = name_here("group", name);
+  boost::json::object account = account_of("group", here);
   account["policies"] = list_of_names(rights.policies);
   account["disabled"] = is_off(group);
   TRY(const bool is_there, put(std::move(account)));
@@ -171,7 +197,7 @@ Result<void> Carrier::put_group(const std::string& name, const boost::json::valu
   for (const boost::json::value& user : members.get_array()) {
     if (!user.is_string()) continue;
     Rights& of_user = memberships_[std::string(user.get_string())];
-    if (is_there) of_user.groups.insert(name);
+    if (is_there) of_user.groups.insert(here);
     if (!rights.lost_denial.empty()) of_user.lost_denial = rights.lost_denial;
   }
   return {};
@@ -181,16 +207,17 @@ Result<void> Carrier::put_user(const std::string& name, const boost::json::value
   const Rights own = rights_of("user_mappings.json", name);
   const Rights& shared = memberships_[name];
   const std::string& lost = own.lost_denial.empty() ? shared.lost_denial : own.lost_denial;
-  boost::json::object account = account_of("user", name);
+  const std::string here = name_here("user", name);
+  boost::json::object account = account_of("user", here);
   account["policies"] = list_of_names(own.policies);
   account["groups"] = list_of_names(shared.groups);
   account["disabled"] = is_off(user) || !lost.empty();
   TRY(const bool is_there, put(std::move(account)));
   if (!is_there) return {};
-  users_.insert(name);
+  report_.users[name] = here;
   if (!lost.empty()) note("user", name, fmt::format("it is disabled, because the {} restricts it and is missing", lost), true);
   boost::json::object key = account_of("key", name);
-  key["user"] = name;
+  key["user"] = here;
   key["secretKey"] = text_member(user, "secretKey");
   TRY_OK(put(std::move(key)));
   return {};
@@ -198,21 +225,34 @@ Result<void> Carrier::put_user(const std::string& name, const boost::json::value
 
 // The export has the service accounts of MinIO's root, but not the root itself.
 Result<bool> Carrier::put_root(const std::string& name) {
-  if (!roots_.insert(name).second) return users_.contains(name);
+  if (!roots_.insert(name).second) return report_.users.contains(name);
   if (file("policies.json").contains(kRootPolicy)) return false;
   TRY_OK(put_policy(std::string(kRootPolicy), boost::json::parse(kAllOfS3), true));
-  boost::json::object account = account_of("user", name);
+  const std::string here = name_here("user", name);
+  boost::json::object account = account_of("user", here);
   account["policies"].emplace_array().emplace_back(kRootPolicy);
   TRY(const bool is_there, put(std::move(account)));
   if (!is_there) return false;
-  users_.insert(name);
+  report_.users[name] = here;
   note("user", name, "MinIO's root is a user with all S3 rights here; only its service accounts are imported", false);
   return true;
 }
 
+WallMicros Carrier::expiry_of(const std::string& id, const boost::json::value& account) {
+  if (!member(account, "claims").is_null() || !member(account, "expiration").is_null()) {
+    return parse_iso_date(text_member(account, "expiration")).value_or(0);
+  }
+  const auto asked = source_.expiry_of(id);
+  if (asked) return *asked;
+  note("expiry of key", id,
+       fmt::format("the export lacks it, and the source does not tell ({}). The key does not expire here", asked.error().message),
+       true);
+  return 0;
+}
+
 // Empty: it may do what its parent may. An access key has no expiry here, so the policy denies everything from then on.
 Result<std::string> Carrier::policy_of_key(const std::string& id, const boost::json::value& account) {
-  const WallMicros expires = parse_iso_date(text_member(account, "expiration")).value_or(0);
+  const WallMicros expires = expiry_of(id, account);
   if (expires != 0 && expires <= now_) return Error(Errc::not_found, "it has expired");
   const boost::json::value& given = member(account, "sessionPolicy");
   const boost::json::value& statements = member(given, "Statement");
@@ -230,22 +270,25 @@ Result<std::string> Carrier::policy_of_key(const std::string& id, const boost::j
 
 Result<void> Carrier::put_service_account(const std::string& id, const boost::json::value& account) {
   const std::string parent = text_member(account, "parent");
+  const bool is_of_user = file("users.json").contains(parent), lacks_claims = member(account, "claims").is_null();
+  // Without claims, MinIO's root looks like an identity of LDAP or OpenID Connect, unless it is the one that the import uses.
+  if (lacks_claims ? !is_of_user && parent != source_.access_key : !has_only_own_claims(account)) {
+    const std::string_view advice = lacks_claims ? ". If that is MinIO's root, give the remote its key, and repeat this" : "";
+    note("key", id, fmt::format("it belongs to '{}' of LDAP or OpenID Connect{}", parent, advice), true);
+    return {};
+  }
   const auto policy = policy_of_key(id, account);
   if (!policy) {
     note("key", id, policy.error().message, policy.error().code != Errc::not_found);
     return {};
   }
-  if (!has_only_own_claims(account)) {
-    note("key", id, fmt::format("it belongs to '{}' of LDAP or OpenID Connect", parent), true);
-    return {};
-  }
-  TRY(const bool has_parent, file("users.json").contains(parent) ? Result<bool>(users_.contains(parent)) : put_root(parent));
+  TRY(const bool has_parent, is_of_user ? Result<bool>(report_.users.contains(parent)) : put_root(parent));
   if (!has_parent) {
     note("key", id, fmt::format("its user '{}' is not imported", parent), true);
     return {};
   }
   boost::json::object key = account_of("key", id);
-  key["user"] = parent;
+  key["user"] = report_.users.at(parent);
   key["secretKey"] = text_member(account, "secretKey");
   key["document"] = *policy;
   key["description"] = trim(fmt::format("{} {}", text_member(account, "name"), text_member(account, "description")));
@@ -272,8 +315,8 @@ Result<AccountsReport> Carrier::run() {
 
 }  // namespace
 
-Result<AccountsReport> carry_over(const IamExport& files, WallMicros now, const PutAccount& put) {
-  return Carrier(files, now, put).run();
+Result<AccountsReport> carry_over(const IamExport& files, const Source& source, WallMicros now, const PutAccount& put) {
+  return Carrier(files, source, now, put).run();
 }
 
 }  // namespace gabion::minio

@@ -37,10 +37,18 @@ struct AccountNote {
 struct AccountsReport {
   std::map<std::string, std::size_t> imported;  // by type
   std::vector<AccountNote> notes;
+  std::map<std::string, std::string> users;  // those that were imported, with their names here
 };
 
 // Gets the body of POST /admin/v1/imported-accounts without the tenant. Errc::invalid refuses this one; other errors end all.
 using PutAccount = std::function<Result<void>(boost::json::object account)>;
-Result<AccountsReport> carry_over(const IamExport& files, WallMicros now, const PutAccount& put);
+
+// What exports from before mid-2024 leave out about service accounts.
+struct Source {
+  std::string access_key;                                               // with which the import reads
+  std::function<Result<WallMicros>(const std::string& key)> expiry_of;  // 0: it has none
+};
+
+Result<AccountsReport> carry_over(const IamExport& files, const Source& source, WallMicros now, const PutAccount& put);
 
 }  // namespace gabion::minio

@@ -71,6 +71,12 @@ struct ImportFinishRequest {
 };
 BOOST_DESCRIBE_STRUCT(ImportFinishRequest, (), (skip_attributes))
 
+struct SourceKey {
+  std::string access_key;
+  std::optional<Time> expires;
+};
+BOOST_DESCRIBE_STRUCT(SourceKey, (), (access_key, expires))
+
 struct ImportedAccountRequest {
   std::string tenant;
   std::string type;  // "policy", "group", "user" or "key"

@@ -24,8 +24,9 @@ constexpr std::uint64_t kFollowSecondsMax = 7 * 24 * 3600;
 struct ImportCall {
   importer::Imports& imports;
   gateway::iam::Accounts& accounts;
+  const ImportsApi::KeyExpiry& key_expiry;
   Context ctx;
-  std::string remote;  // in the path
+  std::string remote, key;  // in the path
   boost::json::object body;
 };
 using ImportAnswer = task<Result<boost::json::object>>;
@@ -171,6 +172,14 @@ ImportAnswer cancel_import(ImportCall call) {
   co_return doc::write(out);
 }
 
+ImportAnswer get_source_key(ImportCall call) {
+  CO_CHECK(co_await call.imports.find(call.ctx, call.remote));
+  CO_TRY(const WallMicros expires, co_await call.key_expiry(call.ctx, call.remote, call.key));
+  doc::SourceKey out{call.key, {}};
+  if (expires != 0) out.expires = doc::Time{expires};
+  co_return doc::write(out);
+}
+
 ImportAnswer import_account(ImportCall call) {
   namespace iam = gateway::iam;
   doc::ImportedAccount out;
@@ -203,7 +212,7 @@ struct ImportRoute {
   ImportAnswer (*run)(ImportCall);
 };
 
-constexpr std::array<ImportRoute, 7> kImportRoutes = {{
+constexpr std::array<ImportRoute, 8> kImportRoutes = {{
     {http_get<doc::ImportList>("imports", "ListImports", "All imports."), list_imports},
     {http_post<doc::Import, doc::ImportRequest>("imports", "StartImport", "Start copying buckets from a remote."), start_import},
     {http_get<doc::Import>("imports/{remote}", "GetImport", "The progress and the findings of an import."), get_import},
@@ -212,6 +221,8 @@ constexpr std::array<ImportRoute, 7> kImportRoutes = {{
     {http_post<doc::Import, doc::ImportFinishRequest>("imports/{remote}/finish", "FinishImport", "Start the last pass."),
      finish_import},
     {http_post<doc::Import>("imports/{remote}/cancel", "CancelImport", "Stop and forget an import."), cancel_import},
+    {http_get<doc::SourceKey>("imports/{remote}/keys/{key}", "GetSourceKey", "Ask MinIO when a service account expires."),
+     get_source_key},
     {http_post<doc::ImportedAccount, doc::ImportedAccountRequest>(
          "imported-accounts", "ImportAccount",
          "Create or update a policy, group, user or key of another server. The type `note` sets the named import's note about "
@@ -231,7 +242,9 @@ task<Result<boost::json::object>> ImportsApi::answer(Context ctx, std::string me
                                                      boost::json::object body) {
   CO_TRY(const auto found, find_route(kImportRoutes, method, path));
   CO_CHECK(check_body(found.route->operation, body));
-  ImportCall call{imports_, accounts_, ctx, found.names.empty() ? std::string() : found.names.front(), std::move(body)};
+  std::vector<std::string> names = found.names;
+  names.resize(2);
+  ImportCall call{imports_, accounts_, key_expiry_, ctx, std::move(names[0]), std::move(names[1]), std::move(body)};
   co_return co_await found.route->run(std::move(call));
 }
 

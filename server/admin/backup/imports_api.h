@@ -1,8 +1,10 @@
 // The routes of `gabion admin import`, and what imports add to the cluster's health. What it is given outlives it.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "server/admin/admin_part.h"
@@ -20,7 +22,11 @@ struct AdminOperation;
 
 class ImportsApi final : public AdminPart {
  public:
-  ImportsApi(importer::Imports& imports, gateway::iam::Accounts& accounts) : imports_(imports), accounts_(accounts) {}
+  // When a service account of a MinIO expires; 0: never.
+  using KeyExpiry = std::function<task<Result<WallMicros>>(Context ctx, std::string remote, std::string key)>;
+
+  ImportsApi(importer::Imports& imports, gateway::iam::Accounts& accounts, KeyExpiry key_expiry)
+      : imports_(imports), accounts_(accounts), key_expiry_(std::move(key_expiry)) {}
 
   static std::vector<AdminOperation> operations();
   bool serves(std::string_view path) const override;
@@ -30,6 +36,7 @@ class ImportsApi final : public AdminPart {
  private:
   importer::Imports& imports_;
   gateway::iam::Accounts& accounts_;
+  const KeyExpiry key_expiry_;
 };
 
 }  // namespace gabion::serve

@@ -40,7 +40,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   });
   if (!files) return 0;
   std::set<std::string> users;
-  const auto report = minio::carry_over(*files, 1'700'000'000'000'000, [&](boost::json::object account) -> Result<void> {
+  const minio::Source source{"root", [](const std::string&) -> Result<WallMicros> { return 0; }};
+  const auto report = minio::carry_over(*files, source, 1'700'000'000'000'000, [&](boost::json::object account) -> Result<void> {
     const std::string name(account.at("name").as_string());
     if (account.at("type") == "key")
       GABION_CHECK(users.contains(std::string(account.at("user").as_string())), "a key has its user");

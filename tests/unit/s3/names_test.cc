@@ -145,7 +145,7 @@ TEST_CASE("a copy source is decoded once and may name the null version") {
     CHECK(source->key == c.key);
   }
   for (const char* header : {"", "/", "bucket", "bucket/", "/bucket/", "bucket/%zz", "bucket/%00", "b b/key",
-                             "bucket/key?versionId=", "bucket/key?versionId=3HL4kqtJlcpXroDTDmJ+rmSpXd3dIbrHY", "//key"}) {
+                             "bucket/key?versionId=", "bucket/key?versionId=%zz", "//key"}) {
     INFO(header);
     const auto source = parse_copy_source(header);
     REQUIRE(source.has_error());
