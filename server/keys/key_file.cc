@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -52,7 +53,15 @@ std::vector<std::string> paths_that_begin_with(const std::filesystem::path& star
   return out;
 }
 
+bool cannot_be_replaced(const std::string& path) {
+  std::error_code unresolved;
+  const std::filesystem::path file = std::filesystem::canonical(path, unresolved);
+  return !unresolved && (is_mount_point(file) || ::access(file.parent_path().c_str(), W_OK) != 0);
+}
+
 }  // namespace
+
+MasterKeyFile::MasterKeyFile(std::string path) : path_(std::move(path)), is_read_only_(cannot_be_replaced(path_)) {}
 
 bool MasterKeyFile::is_locked_by_another_cluster() const {
   const OpenFile file = open();
@@ -65,6 +74,11 @@ bool MasterKeyFile::is_locked_by_another_cluster() const {
 Result<void> MasterKeyFile::keep(const std::vector<SecretKey>& keys) {
   const auto known = read_keys(path_);
   if (known && text_of(*known) == text_of(keys)) return {};
+  if (is_read_only_) {
+    was_denied_ = true;
+    return Error(Errc::denied,
+                 path_ + " is read-only: supply the new key with --key-file, and put it into the source of that file");
+  }
   if (known && share_a_key(*known, keys)) {
     auto replaced = replace(keys);
     if (replaced || !lacks_key_) return replaced;
@@ -80,7 +94,6 @@ Result<void> MasterKeyFile::replace(const std::vector<SecretKey>& keys) const {
   std::error_code unresolved;
   const std::string path = std::filesystem::canonical(path_, unresolved);  // a link stays one
   if (unresolved) return refuse(unresolved.message());
-  if (is_mount_point(path)) return refuse("mount its folder instead");
   const std::string own = note_beside(path, own_byte_);
   for (const std::string& note : paths_that_begin_with(path + kNoteInfix)) {
     if (note == own || note.size() != own.size()) continue;

@@ -14,15 +14,16 @@ namespace gabion::serve {
 
 class MasterKeyFile {
  public:
-  explicit MasterKeyFile(std::string path) : path_(std::move(path)) {}
+  explicit MasterKeyFile(std::string path);
 
   // Also leaves a copy of each key beside the file: a start script may put the old key back, and an unseen cluster may need it.
-  // denied: the file has lost this cluster's key, and is left as it is.
+  // denied: the file is read-only or has lost this cluster's key, and is left as it is.
   Result<void> keep(const std::vector<SecretKey>& keys);
   Result<void> erase_copies_except(const SecretKey& key) const;
   // Checks for the key, and marks the file as in use by this cluster. One thread at a time.
   void watch(const ClusterId& cluster, const SecretKey& key);
-  // These two do not block.
+  // These do not block.
+  bool is_read_only() const { return is_read_only_; }  // such as a container's secret
   bool lacks_key() const { return lacks_key_; }
   bool was_denied() const { return was_denied_; }
 
@@ -34,6 +35,7 @@ class MasterKeyFile {
   bool is_locked_by_another_cluster() const;
 
   const std::string path_;
+  const bool is_read_only_;
   // The cluster's ID gives a number for two marks: a read lock on that byte, which works on a read-only mount, and an empty
   // note beside the file, which remains while the cluster is stopped.
   OpenFile locked_{nullptr, std::fclose};

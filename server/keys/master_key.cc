@@ -65,7 +65,7 @@ class PlainPlace final : public MasterKeyPlace {
     out.on_drives = where() == Where::drives || found_on_drives_.find(name) != std::string::npos;
     out.in_file = getenv_(kFileVariable) != nullptr;
     out.left_behind = file_ && file_->was_denied();
-    out.by_hand = getenv_(kVariable) != nullptr || is_file_temporary_;
+    out.by_hand = getenv_(kVariable) != nullptr || is_file_temporary_ || (file_ && file_->is_read_only());
     return out;
   }
 

@@ -172,8 +172,8 @@ void master_key_problems(const ClusterView& view, std::vector<Problem>& out) {
     if (node.key_missing) {
       out.push_back({Health::warn, "MASTER_KEY_MISSING",
                      fmt::format("{} would not start again: its master key file no longer has the key", to_string(node.id)),
-                     "do not restart; restore the file, or run gabion admin cluster rotate-master-key --key-file NEW --wait, "
-                     "and make NEW the node's key file"});
+                     "do not restart; put the current key into the file. If no copy is left, run gabion admin cluster "
+                     "rotate-master-key --key-file NEW --wait, and make NEW the node's key file"});
     }
     if (!node.vault_failing) continue;
     out.push_back({Health::warn, "VAULT_FAILING",
