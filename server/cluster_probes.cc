@@ -6,6 +6,7 @@
 
 #include "gateway/data/placement.h"
 #include "server/admin/admin_api.h"
+#include "server/admin/json_texts.h"
 #include "server/admin/paths.h"
 #include "server/storage.h"
 
@@ -39,6 +40,8 @@ bool has_write_quorum(const DriveMap& view, erasure::Profile profile) {
 }  // namespace
 
 task<bool> ClusterProbes::passes(gateway::http::Probe probe) {
+  if (probe == gateway::http::Probe::ready && !storage_.succeeds_node()) co_return true;
+  if (probe == gateway::http::Probe::ready || probe == gateway::http::Probe::settled) co_return co_await has_settled();
   if (probe == gateway::http::Probe::maintenance) co_return co_await may_stop();
   const auto view = storage_.blocks().core().deps.placement.view();
   if (!has_read_quorum(*view, storage_.profile())) co_return false;
@@ -64,18 +67,43 @@ task<bool> ClusterProbes::may_stop() {
     }
     co_await clock_.sleep(kStopCheckPoll);
   }
-  const bool is_safe = co_await ask_leader();
+  const bool is_safe = co_await ask_leader(to_string(storage_.self()));
   const std::lock_guard lock(mutex_);
   ++checks_ended_;
   may_stop_ = is_safe;
   co_return is_safe;
 }
 
-task<bool> ClusterProbes::ask_leader() {
+// Once since the start, the cluster could have lost any node. The leader does not wait for that, so that some node always serves,
+// and nor do nodes that are too few.
+task<bool> ClusterProbes::has_settled() {
+  {
+    const std::lock_guard lock(mutex_);
+    if (has_settled_ || clock_.now() < next_settled_check_) co_return has_settled_;
+    next_settled_check_ = clock_.now() + kStopCheckInterval;
+  }
+  AdminRequest request;
+  request.method = "GET";
+  request.path = fmt::format("{}cluster", kAdminPrefix);
+  const Context ctx{.deadline = clock_.now() + kQuorumCheckTimeout};
+  const auto status = answered_body(co_await storage_.admin_api().answer(ctx, std::move(request)));
+  if (!status) co_return false;
+  const boost::json::value* const redundancy = status->if_contains("redundancy");
+  const boost::json::value* const nodes = status->if_contains("nodes");
+  if (redundancy == nullptr || nodes == nullptr) co_return false;
+  const std::string leader = text_or_none(*status, "leader");
+  if (*nodes == 1 || *nodes == 2 || leader == to_string(storage_.self())) has_settled_ = true;
+  if (has_settled_ || redundancy->at("known") != true || redundancy->at("survivesNodes") == 0) co_return has_settled_;
+  // The status still counts on a node that has just stopped, and this check does not.
+  if (co_await ask_leader(leader)) has_settled_ = true;
+  co_return has_settled_;
+}
+
+task<bool> ClusterProbes::ask_leader(std::string node) {
   AdminRequest request;
   request.method = "POST";
   request.path = fmt::format("{}nodes/ok-to-stop", kAdminPrefix);
-  request.body = fmt::format(R"({{"nodes":["{}"]}})", to_string(storage_.self()));
+  request.body = fmt::format(R"({{"nodes":["{}"]}})", node);
   const Context ctx{.deadline = clock_.now() + kStopCheckTimeout};
   const AdminAnswer answer = co_await storage_.admin_api().answer(ctx, std::move(request));
   const auto body = answered_body(answer);

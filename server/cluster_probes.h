@@ -2,7 +2,9 @@
 // Thread-safe; the arguments must outlive it.
 #pragma once
 
+#include <atomic>
 #include <mutex>
+#include <string>
 
 #include "gateway/http/probes.h"
 
@@ -18,7 +20,8 @@ class ClusterProbes {
 
  private:
   task<bool> may_stop();
-  task<bool> ask_leader();
+  task<bool> ask_leader(std::string node);  // whether that node may stop
+  task<bool> has_settled();
 
   Storage& storage_;
   Clock& clock_;
@@ -26,6 +29,8 @@ class ClusterProbes {
   std::uint64_t checks_begun_ = 0, checks_ended_ = 0;
   TimePoint next_check_;
   bool may_stop_ = false;  // by the last check
+  TimePoint next_settled_check_;
+  std::atomic<bool> has_settled_ = false;
 };
 
 }  // namespace gabion::serve

@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <cstring>
 #include <filesystem>
 
 #include "common/text.h"
-#include "common/text_file.h"
 #include "common/typed.h"
 #include "server/cluster/minio_folders.h"
 #include "server/config/addresses.h"
@@ -21,12 +21,6 @@ namespace gabion::serve {
 namespace {
 
 constexpr std::uint16_t kUsualS3Port = 9000;
-
-// An IPv6 socket takes both families, unless the machine has no IPv6 or has turned that off.
-std::string all_addresses() {
-  const auto only = read_text_file("/proc/sys/net/ipv6/bindv6only", 16);
-  return only && only->starts_with('0') ? "[::]" : "0.0.0.0";
-}
 
 std::vector<Preset> minio_defaults() {
   return {{"listen", fmt::format("{}:{}", all_addresses(), kUsualS3Port)},
@@ -76,8 +70,8 @@ Result<void> add_certificates(const MinioFlags& minio, MinioSettings& settings) 
   const std::string top = given.empty() ? parent + "/certs" : given;
   const auto exists = [](const std::string& path) { return ::access(path.c_str(), F_OK) == 0; };
   // MinIO's chart names the folder also when it mounts none.
-  if (::access(top.c_str(), R_OK | X_OK) != 0 && (given.empty() ? exists(top) : errno != ENOENT)) {
-    return Error(Errc::invalid, fmt::format("--certs-dir: user {} cannot read the folder {}", ::geteuid(), top));
+  if ((!given.empty() || exists(top)) && ::access(top.c_str(), R_OK | X_OK) != 0 && errno != ENOENT) {
+    return Error(Errc::invalid, fmt::format("--certs-dir: cannot read the folder {}: {}", top, std::strerror(errno)));
   }
   std::vector<std::string> folders = visible_entries(top);
   std::erase_if(folders, [](const std::string& path) { return path.ends_with("/CAs"); });

@@ -132,8 +132,10 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
     for (const auto& drive : drives_.all()) drives.push_back(describe_drive(drive->open, self()));
     TRY_OK(block_on(background_.executor(), found_cluster(metadata(), config_, cluster_, profile, std::move(drives), clock_)));
   }
-  auto search = std::make_unique<MemberSearch>(
-      MemberSearch::Options{*port_, clock_, self(), membership_.state(), config_.cluster_join}, background_.executor());
+  // A node that has just joined knows the addresses, and may have joined through a load balancer.
+  const std::vector<std::string> candidates = fresh ? std::vector<std::string>() : config_.cluster_join;
+  auto search = std::make_unique<MemberSearch>(MemberSearch::Options{*port_, clock_, self(), membership_.state(), candidates},
+                                               background_.executor());
   TRY(auto current, wait_for_cluster());
   TRY_OK(with_quorum([this](Context ctx) { return marks_->check_metadata(ctx, metadata()); }, "check the metadata"));
   TRY(current, wait_for_cluster());
@@ -146,6 +148,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   TRY_OK(layout_->apply(current.state));
   tenancy_->share_limits(current.state);
   level_ = current.state.level();
+  succeeds_node_ = metadata::cluster::namesake_of(current.state, self()) != nullptr;
   starts_paused_ = current.state.background().paused();
   open_data_path();
   maintenance_->attach(*blocks_);
@@ -250,8 +253,11 @@ Result<void> Storage::listen() {
     const auto* node = metadata::cluster::find_node(membership_.state(), self());
     if (node != nullptr) address = node->address();
   }
-  TRY(const net::ListenAddress at, listen_address(address));
-  return port_->listen(at);
+  TRY(const net::ListenAddress at, cluster_listen_address(address));
+  const auto listens = port_->listen(at);
+  if (listens || !listens.error().message.ends_with(std::strerror(EADDRNOTAVAIL))) return listens;
+  const Error& error = listens.error();
+  return Error(error.code, error.message + ". If this machine's address has changed, set cluster.listen to HOSTNAME:PORT");
 }
 
 // The state, as soon as somebody leads the metadata.
@@ -265,6 +271,9 @@ Result<metadata::Metadata::VersionedClusterState> Storage::wait_for_cluster() {
       return current;
     }
     if (current.error().code != Errc::unavailable && current.error().code != Errc::deadline) return current.error();
+    if (current.error().message.ends_with(to_string(self()).append(kWasRemoved))) {
+      return Error(Errc::denied, std::string(kNodeRemoved));
+    }
     renew();  // the clock may have been set since
     const std::string why = why_no_quorum();
     waiting_(secrets_, kept_alarm_settings(), why);
@@ -375,7 +384,7 @@ Result<metadata::DriveInfo> Storage::choose_lost(const metadata::ClusterState& s
 Result<void> Storage::tell_description(const metadata::ClusterState& state) {
   const auto* const known = metadata::cluster::find_node(state, self());
   metadata::NodeInfo now = describe_node(config_);
-  if (known == nullptr) return Error(Errc::denied, "this node was removed from its cluster; empty its drives to use them again");
+  if (known == nullptr) return Error(Errc::denied, std::string(kNodeRemoved));
   if (config_.cluster_listen.empty()) now.set_address(known->address());  // as `gabion admin cluster init` said
   now.set_id(known->id());
   now.set_draining(known->draining());

@@ -106,6 +106,8 @@ class Storage {
   std::size_t drives_up() const { return layout_->placement().view()->up_count(); }
   std::size_t drives_total() const { return layout_->placement().view()->ring->drives().size(); }
   // Somebody leads the metadata, and enough drives work for reading everything.
+  // Whether the cluster had another node with this one's address at the start, as after a pod has lost its volume.
+  bool succeeds_node() const { return succeeds_node_; }
   bool ready() const { return metadata_->leader() != NodeId{} && drives_up() >= profile().data; }
 
  private:
@@ -210,6 +212,7 @@ class Storage {
   Secrets secrets_;
   const OpaqueIds version_ids_{SecretKey()};
   NodeId self_{};
+  bool succeeds_node_ = false;
   Membership membership_;  // used on the background executor once start() was called, before by the thread that opens
   Event membership_changed_;
   bool opening_to_others_ = false;

@@ -147,7 +147,7 @@ task<Result<void>> Storage::open_to_others(std::string listen) {
     co_return Error(Errc::invalid,
                     "specify the cluster port: --listen ADDRESS:PORT, or cluster.listen in the node's configuration");
   }
-  CO_TRY(const net::ListenAddress address, listen_address(listen));
+  CO_TRY(const net::ListenAddress address, cluster_listen_address(listen));
   const std::string reached = config_.cluster_advertise.empty() ? listen : config_.cluster_advertise;
   CO_CHECK(check_reachable(reached));
   CO_CHECK(co_await serve::open_to_others(metadata(), secrets_, self(), reached, membership_, clock_, rng_));

@@ -82,6 +82,10 @@ std::vector<std::string> admin_variable_warnings() {
 
 // Gives the exit code if the command line is wrong or asks for help.
 std::optional<int> parse_words(CLI::App& app, std::vector<std::string> given) {
+  // MinIO also takes flags before its command.
+  if (const auto server = std::ranges::find(given, "server"); server != given.end() && given.front().starts_with('-')) {
+    std::rotate(given.begin(), server, server + 1);
+  }
   gabion::tools::CommandWords understood = gabion::tools::understand(app, std::move(given));
   std::ranges::reverse(understood.words);
   try {
@@ -116,7 +120,7 @@ int serve(ConfigFlags& flags) {
   auto loaded = flags.load();
   if (!loaded) {
     warn_of_variables();
-    print_problem(loaded.error().message);
+    print_problem(gabion::serve::with_permission_advice(loaded.error().message));
     return kExitConfig;
   }
   for (const auto& variable : gabion::serve::minio_variables_in(environ)) {
@@ -129,7 +133,7 @@ int serve_as_minio(const gabion::serve::MinioFlags& minio, ConfigFlags& flags) {
   auto start = gabion::serve::prepare_minio_start(minio, flags.file, flags.given());
   if (!start) {
     warn_of_variables();
-    fmt::print(stderr, "gabion: {}\n", gabion::printable(start.error().message, "\n"));
+    fmt::print(stderr, "gabion: {}\n", gabion::printable(gabion::serve::with_permission_advice(start.error().message), "\n"));
     return kExitConfig;
   }
   flags.texts = std::move(start->flags);

@@ -16,8 +16,8 @@ task<std::string> probe_problem(Probe probe, const Health& health, bool gives_re
     co_return gives_reason ? std::string("restart needed: ") + failure : "restart needed";
   }
   if (health.ready && !health.ready()) co_return "not ready";
-  if (probe == Probe::ready || !health.cluster) co_return std::string();
-  if (co_await health.cluster(probe)) co_return std::string();
+  if (!health.cluster || co_await health.cluster(probe)) co_return std::string();
+  if (probe == Probe::ready || probe == Probe::settled) co_return "no other node may stop yet; see: gabion admin status";
   co_return probe == Probe::maintenance ? "not safe to stop; see: gabion admin node ok-to-stop" : "too few drives or nodes";
 }
 
@@ -29,7 +29,7 @@ std::optional<Probe> find_probe(const RequestHead& head) {
   if (path.starts_with(kMinio)) path.remove_prefix(kMinio.size());
   if (!path.starts_with("/health/") || (head.method != "GET" && head.method != "HEAD")) return std::nullopt;
   if (path == "/health/live") return Probe::live;
-  if (path == "/health/ready") return Probe::ready;
+  if (path == "/health/ready") return head.query() == "settled=true" ? Probe::settled : Probe::ready;
   if (path != "/health/cluster" && path != "/health/cluster/read") return std::nullopt;
   if (std::ranges::count(split(to_lower(head.query()), '&'), "maintenance=true") != 0) return Probe::maintenance;
   return path.ends_with("/read") ? Probe::reads : Probe::writes;

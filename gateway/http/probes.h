@@ -9,13 +9,13 @@
 
 namespace gabion::gateway::http {
 
-enum class Probe { live, ready, reads, writes, maintenance };
+enum class Probe { live, ready, settled, reads, writes, maintenance };
 
 // Called on any thread. A missing function counts as healthy.
 struct Health {
   std::function<bool()> ready = nullptr;           // whether the node can serve
   std::function<const char*()> failure = nullptr;  // why the node needs a restart, or nullptr if it is live
-  // Whether the cluster serves reads, serves writes, or can do without this node. Called only while the node is ready.
+  // Decides every probe but `live`. Called only while the node is ready.
   std::function<task<bool>(Probe)> cluster = nullptr;
 };
 

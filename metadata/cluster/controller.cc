@@ -266,8 +266,15 @@ Result<bool> Controller::give_up_lost(ClusterState& state) {
     state = std::move(change->state);
     return true;
   };
+  // A newer node runs at its address, so it is not about to return.
+  const auto has_successor = [&](NodeId node) {
+    const NodeInfo* const other = namesake_of(state, node);
+    const auto runs = [other](const NodeStatus& each) { return each.up && each.node == NodeId{other->id()}; };
+    return other != nullptr && NodeId{other->id()} > node && std::ranges::any_of(registry_.nodes(), runs);
+  };
   for (const NodeStatus& node : registry_.nodes()) {
-    if (node.up || node.down_for < options_.out_after || find_window(state, node.node) != nullptr) continue;
+    if (node.up || find_window(state, node.node) != nullptr) continue;
+    if (node.down_for < options_.out_after && !has_successor(node.node)) continue;
     if (!give_up("node " + to_string(node.node), mark_node_out(state, node.node, layout_facts(state)))) continue;
     await_node(state, node.node);
     return true;

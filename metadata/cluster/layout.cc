@@ -122,6 +122,15 @@ void erase_if(google::protobuf::RepeatedPtrField<Message>& list, Gone gone) {
 
 // --- Views ---
 
+const NodeInfo* namesake_of(const ClusterState& state, NodeId node) {
+  const NodeInfo *const own = find_node(state, node), *newest = nullptr;
+  if (own == nullptr || own->address().empty()) return nullptr;
+  for (const NodeInfo& info : state.nodes()) {
+    if (&info != own && info.address() == own->address() && (newest == nullptr || info.id() > newest->id())) newest = &info;
+  }
+  return newest;
+}
+
 const NodeInfo* find_node(const ClusterState& state, NodeId node) {
   for (const NodeInfo& info : state.nodes()) {
     if (id_of(info) == node) return &info;

@@ -88,6 +88,7 @@ Result<Change> rebalance(ClusterState state, const Facts& facts);
 
 // --- Views of a state ---
 const NodeInfo* find_node(const ClusterState& state, NodeId node);
+const NodeInfo* namesake_of(const ClusterState& state, NodeId node);  // the newest other node with its address
 const DriveInfo* find_drive(const ClusterState& state, const DriveId& drive);
 std::string drive_name(const DriveInfo& drive);  // "n3/disk1"
 std::string drive_name(NodeId node, std::string_view path);

@@ -33,7 +33,7 @@ Result<void> Gatekeeper::check(NodeId node) const {
   // One that has just joined is newer than all that this node has heard of: it comes again.
   if (node > newest_) return Error(Errc::unavailable, to_string(node) + " is not yet known to this node");
   if (recovered_) return Error(Errc::denied, fmt::format("{} was removed from the cluster, or {}", to_string(node), kFencedOff));
-  return Error(Errc::denied, to_string(node) + " was removed from the cluster");
+  return Error(Errc::denied, to_string(node).append(kWasRemoved));
 }
 
 task<Result<rpc::Reply>> Gatekeeper::handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) {

@@ -20,6 +20,10 @@ namespace gabion::serve {
 // How the refusal of a node ends that must stop: see fence_watch.h.
 inline constexpr std::string_view kFencedOff = "was fenced off when the metadata was recovered without it";
 
+// How the refusal of a removed node ends, and how that node reports it.
+inline constexpr std::string_view kWasRemoved = " was removed from the cluster";
+inline constexpr std::string_view kNodeRemoved = "this node was removed from its cluster; empty its drives to use them again";
+
 // Lets only nodes of the cluster through: the certificate of one that was removed is good for up to a year. Strangers are let
 // through, as they may only join. Thread-safe.
 class Gatekeeper final : public rpc::Handler {

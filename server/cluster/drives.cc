@@ -65,6 +65,7 @@ Result<std::string> entry_in_the_way(Disk& disk, std::string_view besides, const
     if (name.starts_with(kJoinKeyFile) || (!besides.empty() && name.starts_with(besides))) continue;
     if (name == kRunMarkFile || name == std::string(kRunMarkFile) + ".new") continue;  // written after the drive was wiped
     if (name.starts_with(kLeftBehindFile)) continue;  // likewise
+    if (name == ".acme") continue;                    // in a container: see image_variables.h
     if (is_harmless_entry(name) || std::ranges::count(bucket_folders, name) != 0) continue;
     if (name != "segments") return name;
     TRY(const auto segments, disk.list(name));

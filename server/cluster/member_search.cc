@@ -20,7 +20,8 @@ task<bool> MemberSearch::find(const metadata::NodeInfo& member) {
   const NodeId node{member.id()};
   for (const std::string& address : options_.addresses) {
     if (stopping_ || !co_await options_.port.answers_at(node, address)) continue;
-    if (address == member.address()) co_return true;
+    // A load balancer leads to the member only some of the time.
+    if (address == member.address() || co_await options_.port.answers_at(node, member.address())) co_return true;
     LOG(info, "serve", "found a node at another address", field("node", to_string(node)), field("address", address));
     options_.port.redirect(node, member.address(), address);
     options_.port.set_peers(options_.state);

@@ -326,7 +326,7 @@ class MetadataRecovery {
   void listen_for_callers() {
     const metadata::NodeInfo* const self = metadata::cluster::find_node(membership_.state(), node_of(membership_));
     const auto address =
-        listen_address(config_.cluster_listen.empty() && self != nullptr ? self->address() : config_.cluster_listen);
+        cluster_listen_address(config_.cluster_listen.empty() && self != nullptr ? self->address() : config_.cluster_listen);
     port_.gatekeeper().close();
     const Result<void> listens = address ? port_.listen(*address) : Result<void>(address.error());
     if (!listens)

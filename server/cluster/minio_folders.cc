@@ -1,7 +1,6 @@
 #include "server/cluster/minio_folders.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -64,7 +63,7 @@ Result<void> create_durably(const fs::path& folder) {
   TRY_OK(create_durably(folder.parent_path()));
   fs::create_directory(folder, failed);
   if (failed) {
-    return Error(Errc::invalid, fmt::format("user {} cannot create {}: {}", ::geteuid(), folder.string(), failed.message()));
+    return Error(Errc::invalid, fmt::format("cannot create {}: {}", folder.string(), failed.message()));
   }
   TRY(const auto parent, PosixDisk::open_root(folder.parent_path()));
   return parent->sync_dir("");

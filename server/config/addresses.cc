@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "common/text.h"
+#include "common/text_file.h"
 
 namespace gabion::serve {
 namespace {
@@ -30,6 +31,20 @@ Result<net::ListenAddress> listen_address(std::string_view text) {
   return net::ListenAddress{.host = parsed.host.empty() ? "0.0.0.0" : std::move(parsed.host), .port = parsed.port};
 }
 
+// An IPv6 socket takes both families, unless the machine has no IPv6 or has turned that off.
+std::string all_addresses() {
+  const auto only = read_text_file("/proc/sys/net/ipv6/bindv6only", 16);
+  return only && only->starts_with('0') ? "[::]" : "0.0.0.0";
+}
+
+Result<net::ListenAddress> cluster_listen_address(std::string_view text) {
+  TRY(net::ListenAddress address, listen_address(text));
+  if (address.host.find(':') != std::string::npos || address.host.find_first_not_of("0123456789.") == std::string::npos) {
+    return address;
+  }
+  return listen_address(fmt::format("{}:{}", address.host == "localhost" ? "127.0.0.1" : all_addresses(), address.port));
+}
+
 Result<rpc::PeerAddress> peer_address(NodeId node, std::string_view text) {
   TRY(HostPort parsed, parse(text));
   if (parsed.host.empty()) return Error(Errc::invalid, fmt::format("'{}' has no host", text));
@@ -39,7 +54,8 @@ Result<rpc::PeerAddress> peer_address(NodeId node, std::string_view text) {
 Result<void> check_reachable(std::string_view text) {
   TRY(const HostPort parsed, parse(text));
   if (!parsed.host.empty() && parsed.host != "0.0.0.0" && parsed.host != "::" && parsed.port != 0) return {};
-  return Error(Errc::invalid, fmt::format("other nodes cannot reach this one at '{}': set cluster.advertise to HOST:PORT", text));
+  return Error(Errc::invalid, fmt::format("other nodes cannot reach this one at '{}': give its host name instead, "
+                                          "or set cluster.advertise to HOST:PORT", text));
 }
 
 }  // namespace gabion::serve

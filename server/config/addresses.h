@@ -11,6 +11,10 @@ namespace gabion::serve {
 
 // Where to listen; without a host, everywhere.
 Result<net::ListenAddress> listen_address(std::string_view text);
+// "[::]" or "0.0.0.0".
+std::string all_addresses();
+// It also takes a host name, which stands for all addresses: the name may lead to another one after the next start.
+Result<net::ListenAddress> cluster_listen_address(std::string_view text);
 // Where a node is; the host may be a name.
 Result<rpc::PeerAddress> peer_address(NodeId node, std::string_view text);
 

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "chunkserver/identity.h"
+#include "common/disk/mounts.h"
 #include "common/text_file.h"
 #include "server/config/local_server.h"
 
@@ -51,6 +52,11 @@ std::vector<std::string> unread_files(const std::string& config_file) {
 Result<void> check_image_variables(Config& config, const std::string& file, const Flags& flags,
                                    const std::vector<Preset>& presets) {
   if (!is_present(kProgramOfImage)) return {};
+  // Only the drives outlast a container, unless the default folder has a volume.
+  if (const std::filesystem::path usual = Config().acme_state;
+      config.acme_state == usual && !is_present(usual) && !is_mount_point(usual.parent_path())) {
+    config.acme_state = config.drives.front() + "/.acme";
+  }
   const auto is_drive = [](const std::filesystem::path& folder) { return is_present(folder / chunkserver::kIdentityFile); };
   for (const std::string_view usual : {kImageDrive, kBitnamiDrive}) {
     if (!is_drive(usual) || std::ranges::any_of(config.drives, is_drive)) continue;

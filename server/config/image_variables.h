@@ -7,7 +7,8 @@
 namespace gabion::serve {
 
 // In the image, refuses to create a node on its drive if the file names others, or if a mounted file would not be read. For any
-// other conflict, adds a warning to `config`, which was loaded from the other arguments.
+// other conflict, adds a warning to `config`, which was loaded from the other arguments. Also moves ACME's state to the first
+// drive.
 Result<void> check_image_variables(Config& config, const std::string& file, const Flags& flags,
                                    const std::vector<Preset>& presets);
 

@@ -141,7 +141,7 @@ Result<MinioVariables> read_minio_variables(const char* const* environment) {
   std::erase_if(variables, is_unused_image_default);
   const std::string file = take_variable(variables, "MINIO_CONFIG_ENV_FILE");
   if (file.empty()) return variables;
-  const auto text = read_text_file(file, MiB);
+  const auto text = read_text_file(locate_secret(file), MiB);
   if (!text) return Error(Errc::invalid, "MINIO_CONFIG_ENV_FILE: " + text.error().message);
   if (const auto unread = unset_variable_in(*text)) {
     return Error(Errc::invalid, fmt::format("only MINIO_ variables are read from {}: set {} in the environment", file, *unread));

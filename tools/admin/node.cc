@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/span_text.h"
+#include "common/text.h"
 #include "tools/admin/change.h"
 #include "tools/admin/commands.h"
 
@@ -64,6 +65,19 @@ int wait_until_it_left(Session& session, const std::string& node, const boost::j
   return follow(session, followed);
 }
 
+// A host name or its first label, such as that of a pod, stands for the only node with that address.
+std::string node_meant_by(Session& session, const std::string& typed) {
+  if (typed.starts_with('n') && parse_u64(typed.substr(1))) return typed;
+  std::vector<std::string> names;
+  const Answer nodes = session.client.get("nodes");
+  for (const boost::json::value& item : list_of(nodes.body, "items")) {
+    const std::string address = item.is_object() ? text_of(item.get_object(), "address") : "";
+    const bool is_label = address.starts_with(typed + ".") && typed.find_first_not_of("0123456789.") != std::string::npos;
+    if (is_label || address.starts_with(typed + ":")) names.push_back(text_of(item.get_object(), "name"));
+  }
+  return names.size() == 1 ? names.front() : typed;
+}
+
 }  // namespace
 
 int node_list(Session& session) {
@@ -84,7 +98,8 @@ int node_add(Session& session, std::uint64_t valid_seconds) {
   });
 }
 
-int node_change(Session& session, Verb verb, const std::string& node) {
+int node_change(Session& session, Verb verb, const std::string& typed) {
+  const std::string node = node_meant_by(session, typed);
   const std::string word = verb == Verb::drain     ? "drain"
                            : verb == Verb::undrain ? "undrain"
                            : verb == Verb::give_up ? "give-up"
@@ -105,7 +120,7 @@ int node_change(Session& session, Verb verb, const std::string& node) {
 
 int node_maintenance(Session& session, const std::string& node, std::uint64_t seconds) {
   boost::json::object request;
-  request["node"] = node;
+  request["node"] = node_meant_by(session, node);
   request["seconds"] = seconds;
   return session.show(session.client.post("nodes/maintenance", request), [](const boost::json::object& window) {
     if (!window.contains("until")) return fmt::format("{} is not in maintenance\n", text_of(window, "node"));
@@ -117,7 +132,8 @@ int node_maintenance(Session& session, const std::string& node, std::uint64_t se
 
 int node_ok_to_stop(Session& session, const std::vector<std::string>& nodes) {
   boost::json::object request;
-  request["nodes"] = boost::json::array(nodes.begin(), nodes.end());
+  boost::json::array& names = request["nodes"].emplace_array();
+  for (const std::string& node : nodes) names.emplace_back(node_meant_by(session, node));
   const Answer answer = session.client.post("nodes/ok-to-stop", request);
   const int shown = session.show(answer, [](const boost::json::object& check) {
     const char* const verdict = flag_of(check, "ok") ? "ok" : "NOT ok";
