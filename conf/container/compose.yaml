@@ -15,12 +15,12 @@ services:
     ports:
       - 127.0.0.1:9000:9000
       - 127.0.0.1:9001:9001
-    environment:
-      # The browser's connection arrives from the container network, so it does not count as local. Set up TLS and remove this
-      # line before the ports are published to other machines.
-      GABION_WEB_PLAIN_HTTP: "yes"
     volumes:
       - data:/data
+    healthcheck:
+      test: [CMD, gabion-ready]
+      interval: 10s
+      start_period: 1m
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]

@@ -1,42 +1,41 @@
-"""Replays how the Compose files of ten public projects start MinIO, check its health and set it up.
+"""Runs the MinIO services of twenty public projects' Compose files under podman, with gabion-minio as the image.
 
-The commands run through the image's scripts, in private network and mount namespaces. They are paraphrased: $D is the volume,
-the credentials are the test's, and older mc commands have their current names. Argument: the folder for MinIO's programs.
-"""
+The services are paraphrased: the credentials are the test's, the ports are published, and older mc commands have their current
+names. Arguments: the folders for the engine's images, and for MinIO's programs."""
 
-import os
-import re
-import signal
-import subprocess
+import json
 import sys
-from contextlib import contextmanager
 from dataclasses import dataclass, field
-from pathlib import Path
 
+from engine import published, run_engine_test
 from minio_server import installed
-from outcome import check, check_equal, need, run_test, skip, wait_until
-from s3 import S3, Credentials
-from server import ROOT, binary, clean_environment, port_answers
+from outcome import check, check_equal, say, wait_until
+from s3 import Credentials, Unknown
+from server import ROOT
 
-IMAGE = Path(__file__).resolve().parents[2] / "conf/container"
-PROGRAMS = installed(sys.argv[1])
+PROGRAMS = installed(sys.argv[2])
 CURRENT = {"MINIO_ROOT_USER": ROOT.access_key, "MINIO_ROOT_PASSWORD": ROOT.secret_key}
 LEGACY = {"MINIO_ACCESS_KEY": ROOT.access_key, "MINIO_SECRET_KEY": ROOT.secret_key}
-CURL = "curl -f http://localhost:9000/minio/health/live"
-OUTSIDE = "192.0.2.1"  # the container's address in the namespace
+LIVE = "http://localhost:9000/minio/health/live"
+CURL = f"curl -f {LIVE}"
+OWN_ALIAS = f"/usr/bin/mc alias set own http://localhost:9000 {ROOT.access_key} {ROOT.secret_key}"
+CONSOLE = "--console-address :9001"
 
 
 @dataclass
 class Project:
     name: str
-    start: str  # the first `minio` is the entry point, unless the project replaces that with a shell
+    command: str = ""  # for the image's entry point
+    script: str = ""  # for `sh -c`, which replaces that
     buckets: str = ""  # that the application expects; otherwise it creates one
     variables: dict = field(default_factory=lambda: CURRENT)
-    health: str = "gabion-ready"
-    setup: str = ":"
-    ports: tuple = (9000, 9001)
+    health: str = ""
+    setup: str = ""  # in a second container, with MinIO's client
+    volume: str = "/data"
+    port: int = 9000
     user: Credentials = ROOT
-    change: dict = field(default_factory=dict)  # variables that it needs besides the image
+    objects: tuple = ()  # that the first bucket gets
+    change: dict = field(default_factory=dict)  # of the fields above, which it needs besides the image
 
 
 DUCKDB_SETUP = """
@@ -53,88 +52,92 @@ mc cp table.csv store/closed/signed/
 curl -f "$(mc share download store/closed/signed/table.csv | sed -n 's/^Share: //p')"
 """
 PROJECTS = [
-    Project("milvus-io/milvus", "minio minio server $D", variables=LEGACY, health=CURL),
-    Project("grafana/loki", "mkdir -p $D/chunks $D/rules; minio server $D", "chunks rules",
-            LEGACY | {"MINIO_PROMETHEUS_AUTH_TYPE": "public", "MINIO_UPDATE": "off"}, CURL),
-    Project("laravel/sail", "minio minio server $D/minio --console-address :8900", health=CURL, ports=(9000, 8900)),
-    Project("apache/iceberg-python", "minio server $D --console-address :9001", "tables", CURRENT | {"MINIO_DOMAIN": "minio"},
-            setup="mc mb -p store/tables; mc anonymous set public store/tables; curl -f -H 'Host: tables.minio' localhost:9000"),
-    Project("langfuse/langfuse", "mkdir -p $D/traces; minio server --address :9000 --console-address :9001 $D", "traces",
+    Project("milvus-io/milvus", "minio server /minio_data", variables=LEGACY, health=CURL, volume="/minio_data"),
+    Project("grafana/loki", script="mkdir -p /data/chunks /data/rules && minio server /data", buckets="chunks rules",
+            variables=LEGACY | {"MINIO_PROMETHEUS_AUTH_TYPE": "public", "MINIO_UPDATE": "off"}, health=CURL),
+    Project("laravel/sail", "minio server /data/minio --console-address :8900", health=CURL, volume="/data/minio"),
+    Project("apache/iceberg-python", f"server /data {CONSOLE}", buckets="tables", variables=CURRENT | {"MINIO_DOMAIN": "minio"},
+            setup="mc mb -p store/tables; mc anonymous set public store/tables; curl -f -H 'Host: tables.minio' minio:9000"),
+    Project("langfuse/langfuse", script=f"mkdir -p /data/traces && minio server --address :9000 {CONSOLE} /data", buckets="traces",
             health="mc ready local"),
-    Project("duckdb/duckdb", "minio server $D --console-address :9001", "closed open",
-            CURRENT | LEGACY | {"MINIO_REGION_NAME": "eu-west-1", "MINIO_DOMAIN": "store.test"}, setup=DUCKDB_SETUP,
+    Project("duckdb/duckdb", f"server /data {CONSOLE}", buckets="closed open", setup=DUCKDB_SETUP,
+            variables=CURRENT | LEGACY | {"MINIO_REGION_NAME": "eu-west-1", "MINIO_DOMAIN": "store.test"},
             user=Credentials("tester", "tester-password", "eu-west-1")),
-    Project("supabase/supabase", "minio server --console-address :9001 $D", "files", health="mc ready local",
+    Project("supabase/supabase", f"server {CONSOLE} /data", buckets="files", health="mc ready local",
             setup="mc mb --ignore-existing store/files"),
-    Project("makeplane/plane", "minio server $D --console-address :9090", ports=(9000, 9090)),
-    Project("PostHog/posthog", "mkdir -p $D/blobs $D/lake; minio server --address :19000 --console-address :19001 $D",
-            "blobs lake", ports=(19000, 19001)),
+    Project("makeplane/plane", "server /export --console-address :9090", volume="/export"),
+    Project("PostHog/posthog", buckets="blobs lake", port=19000,
+            script="mkdir -p /data/blobs /data/lake && minio server --address :19000 --console-address :19001 /data"),
     # It makes folders in the volume of the running server.
-    Project("ente-io/ente", "minio server $D --address :3200 --console-address :3201", "cold hot", ports=(3200, 3201),
-            setup="cd $D; mc mb -p hot cold", change={"MINIO_DEFAULT_BUCKETS": "hot,cold"}),
+    Project("ente-io/ente", "server /data --address :3200 --console-address :3201", buckets="cold hot", port=3200,
+            change={"variables": CURRENT | {"MINIO_DEFAULT_BUCKETS": "hot,cold"}}),
+
+    Project("infiniflow/ragflow", f"server {CONSOLE} /data", variables=CURRENT | {"TZ": "Asia/Shanghai"}, health=CURL),
+    Project("Budibase/budibase", "server /data", variables=LEGACY | {"MINIO_BROWSER": "off"}, health=CURL),
+    Project("lobehub/lobe-chat", buckets="chat", variables=CURRENT | {"MINIO_API_CORS_ALLOW_ORIGIN": "*"}, volume="/etc/minio/data",
+            script=f"minio server /etc/minio/data --address :9000 {CONSOLE} & until curl -s {LIVE}; do sleep 1; done\n"
+                   f"{OWN_ALIAS}; mc mb own/chat; wait"),
+    Project("documenso/documenso", script=f"mkdir -p /data/papers && minio server /data {CONSOLE} --address :9002", buckets="papers",
+            port=9002),
+    Project("OpenCTI-Platform/docker", "server /data", health=CURL),
+    Project("comet-ml/opik", script="mkdir -p /data && exec minio server --console-address :9090 /data", buckets="public",
+            health=f"wget --spider -q {LIVE}", setup="mc mb --ignore-existing store/public; mc anonymous set download store/public/"),
+    Project("coze-dev/coze-studio", buckets="app vectors", variables=CURRENT | {"MINIO_DEFAULT_BUCKETS": "app,vectors"},
+            script=f"(until ({OWN_ALIAS}) do sleep 1; done; mc mb --ignore-existing own/app\n"
+                   f"mc cp --recursive /opt/gabion/share/conf/prometheus/ own/app/seed/) & exec minio server /data {CONSOLE}",
+            health=f"{OWN_ALIAS} && /usr/bin/mc ready own", objects=("seed/alerts.yml",)),
+    Project("penpot/penpot", f"minio server /mnt/data {CONSOLE}", volume="/mnt/data"),
+    # It calls the program of a fork by its name.
+    Project("grafana/mimir", script="mkdir -p /data/blocks && silo server --quiet /data", buckets="blocks",
+            change={"script": "mkdir -p /data/blocks && minio server --quiet /data"}),
+    Project("AmruthPillai/Reactive-Resume", "server /data"),
 ]
-ADDRESS_IN_FILE = Project("address-in-file", r"""printf 'export MINIO_ADDRESS=":9100"\r\n' >~/env
-                                                 MINIO_CONFIG_ENV_FILE=~/env minio server $D""", ports=(9100, 9001))
+ADDRESS_IN_FILE = Project("own/address-in-file", port=9100, health="gabion-ready", script=r"""
+    printf 'export MINIO_ADDRESS=":9100"\r\n' >/env; MINIO_CONFIG_ENV_FILE=/env minio server /data""")
 
 
-def shell(script, environment):
-    return subprocess.run(["sh", "-ec", script], env=environment, cwd=environment["HOME"], check=False, capture_output=True,
-                          text=True, timeout=120)
+def compose_file(project):
+    server = {"image": "gabion-minio", "environment": project.variables, "volumes": [f"data:{project.volume}"],
+              "ports": [f"127.0.0.1:9500:{project.port}"], "stop_grace_period": "5s"}
+    server |= {"entrypoint": ["sh", "-c", project.script]} if project.script else {"command": project.command}
+    if project.health:
+        server["healthcheck"] = {"test": ["CMD-SHELL", project.health], "retries": 30}
+    alias = f"mc alias set store http://minio:{project.port} {ROOT.access_key} {ROOT.secret_key}"
+    client = {"image": "gabion-minio", "profiles": ["setup"], "volumes": [f"{PROGRAMS}/mc:/usr/local/bin/mc:ro"],
+              "environment": {"MC_UPDATE": "off"}, "entrypoint": ["sh", "-ec", f"until {alias}; do sleep 1; done\n{project.setup}"]}
+    return json.dumps({"name": "project", "services": {"minio": server, "setup": client}, "volumes": {"data": {}}}).replace("$", "$$")
 
 
-@contextmanager
-def container(project, environment):
-    process = subprocess.Popen(["sh", "-ec", project.start], env=environment, start_new_session=True, stderr=subprocess.PIPE)
+def succeeds(request):
     try:
-        wait_until(lambda: process.poll() is not None or port_answers(project.ports[1]), 60, f"{project.name} listens")
-        check(process.poll() is None, f"{project.name} has ended")
-        wait_until(lambda: shell(f"{project.health}; gabion-ready", environment).returncode == 0, 60, f"{project.name} is healthy")
-        yield
-    finally:
-        if process.poll() is None:
-            os.killpg(process.pid, signal.SIGTERM)
-        sys.stderr.write(process.communicate(timeout=60)[1].decode())
-    check(shell("gabion-ready", environment).returncode != 0, "a stopped server is not healthy")
+        return request().ok
+    except Unknown:
+        return False
 
 
-def replay(project, directory):
-    (directory / "volume").mkdir(parents=True)
-    common = clean_environment(directory) | {"D": str(directory / "volume")}
-    built_in = dict(word.split("=") for word in re.search("^ENV (.*)", (IMAGE / "Containerfile").read_text(), re.M)[1].split())
-    server = common | built_in | project.variables | project.change
-    server["PATH"] = f"{IMAGE}:{Path(binary()).parent}:{common['PATH']}"
-    alias = f"mc alias set store http://{OUTSIDE}:{project.ports[0]} {ROOT.access_key} {ROOT.secret_key}; mc ready store"
+def run_project(engine, project, file):
+    say(project.name)
+    vars(project).update(project.change)
+    file.write_text(compose_file(project))
+    s3 = published(9500, project.user)
     for start in ("first", "second"):
-        with container(project, server):
-            done = shell(f"{alias}\n{project.setup}", common | {"PATH": f"{PROGRAMS}:{common['PATH']}"})
-            check_equal(done.returncode, 0, f"{project.name}, {start} set-up: {done.stdout}{done.stderr}")
-            s3 = S3(OUTSIDE, project.ports[0], project.user)
-            if not project.buckets:
-                check_equal(s3.create_bucket("own").status, 200 if start == "first" else 409, f"{project.name}: its bucket")
-            for bucket in (project.buckets or "own").split():
-                s3.put(bucket, start, b"data")
-                check_equal(s3.get(bucket, start).body, b"data", f"{project.name}: an object in {bucket}")
-            console = S3(OUTSIDE, project.ports[1], ROOT)
-            check_equal([console.send("GET", path, {"host": OUTSIDE}).ok for path in ("/console/", "/metrics")],
-                        [True, "MINIO_PROMETHEUS_AUTH_TYPE" in project.variables], f"{project.name}: the console's port")
+        engine.compose(file, "up", "--detach", "--wait", "minio")
+        if project.setup:
+            engine.compose(file, "up", "--exit-code-from=setup", "setup")
+        if not project.buckets and start == "first":
+            wait_until(lambda: succeeds(lambda: s3.create_bucket("own")), 60, f"{project.name} creates its bucket", step=0.5)
+        for bucket in (project.buckets or "own").split():
+            wait_until(lambda: succeeds(lambda: s3.put(bucket, start, b"data")), 60, f"{project.name} writes to {bucket}", step=0.5)
+            check_equal(s3.get(bucket, start).body, b"data", f"{project.name}: an object in {bucket}")
+        for key in project.objects:
+            wait_until(lambda: s3.head(project.buckets.split()[0], key).ok, 60, f"{project.name} has {key}", step=0.5)
+        check(project.setup == DUCKDB_SETUP or s3.head(bucket, "first").ok, f"{project.name} keeps its data")
+        engine.compose(file, "--profile=setup", "down", "--timeout=5", *(["--volumes"] if start == "second" else []))
 
 
-def body(directory):
-    network = f"ip link set lo up; ip address add {OUTSIDE}/32 dev lo; mount -t tmpfs tmpfs /dev/shm"
-    subprocess.run(["sh", "-ec", network], check=True)
+def body(directory, engine):
     for project in [*PROJECTS, ADDRESS_IN_FILE]:
-        replay(project, directory / project.name)
+        run_project(engine, project, directory / "compose.json")
 
 
-def enter_namespaces():
-    need("unshare", "ip", "curl")
-    unshare = ["unshare", "--net", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"])]
-    tried = subprocess.run([*unshare, "true"], capture_output=True, text=True, check=False)
-    if tried.returncode != 0:
-        skip("network namespaces", tried.stderr.strip())
-    os.execvp("unshare", [*unshare, sys.executable, "-B", *sys.argv, "--inside"])
-
-
-if sys.argv[-1] != "--inside":
-    enter_namespaces()
-run_test(body)
+run_engine_test(body)

@@ -8,7 +8,7 @@ import sys
 
 SUITES = ("quick", "ci", "full")
 OPTION = re.compile(r"alone$|lock=.|timeout=\d+$")
-IS_SCRIPT = re.compile(r"^(if __name__ == .__main__.:|run_test\(|client_test\()", re.M)
+IS_SCRIPT = re.compile(r"^(if __name__ == .__main__.:|run_(engine_)?test\(|client_test\()", re.M)
 IMPORT = re.compile(r"^\s*(?:from|import) (\w+)", re.M)
 RECORDER = "upgrade/record_"  # these write the recordings of a release, once
 

@@ -4,7 +4,10 @@ image: ""
 # The name of a Secret with the keys access-key and secret-key: the root credentials.
 rootSecret: ""
 
-# Use 1, or at least 3. Before you lower it, drain and remove the nodes: docs/operate/cluster.md#remove-a-node.
+# The name of a Secret with tls.crt and tls.key. With it, the S3 port and the admin port use TLS.
+tlsSecret: ""
+
+# Use 1, or at least 3. Before you lower it, drain the last pods: docs/guide/containers.md#change-the-size.
 replicas: 4
 
 # Lets the first pod create the cluster, once: it records that in a ConfigMap. With false, the pods have no access to the
@@ -35,6 +38,7 @@ resources:
 service:
   type: ClusterIP
   port: 9000
+  annotations: {}
 
 # An Ingress for the S3 port, which also serves the web application if GABION_WEB_URL is set. The admin port stays private.
 # Set GABION_TRUSTED_PROXIES too, and lift the controller's limit on the size of a request with its annotations.
@@ -49,7 +53,18 @@ ingress:
 imagePullSecrets: []
 nodeSelector: {}
 tolerations: []
+podAnnotations: {}
+envFrom: []  # for secret settings, e.g. [{secretRef: {name: gabion-settings}}]
 
-# Added to the chart's own, e.g. for certificates, a master key file or a backup directory.
+# Set the IDs to null where the platform assigns them, as OpenShift does.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+# Added to the chart's own, e.g. for a master key file or a backup directory.
 extraVolumes: []
 extraVolumeMounts: []

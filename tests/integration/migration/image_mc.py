@@ -45,6 +45,18 @@ def body(directory):
         check(s3.request("PUT", "/app", [("policy", "")], body=json.dumps({"Statement": deny}).encode()).ok, "the policy")
         mc("policy", "set", "none", f"{ALIAS}/app", says="denies")
         mc("anonymous", "set", "public", f"{ALIAS}/second/folder", says="whole buckets")
+        (directory / "seed/deep").mkdir(parents=True)
+        (directory / "seed/deep/é [1]+%.PNG").write_bytes(b"picture")
+        (directory / "seed/.notes").write_bytes(b"text")
+        for source, target in (("seed/", "a"), ("seed", "b/")):
+            mc("cp", "--recursive", f"{directory}/{source}", f"{ALIAS}/second/{target}")
+        for target in ("second", "second/c/", "second/renamed"):
+            mc("cp", directory / "seed/.notes", f"{ALIAS}/{target}")
+        mc("cp", directory / "seed", f"{ALIAS}/second", says="--recursive")
+        keys = [".notes", "a/.notes", "a/deep/é [1]+%.PNG", "b/seed/.notes", "b/seed/deep/é [1]+%.PNG", "c/.notes", "key", "renamed"]
+        check_equal(sorted(s3.list("second")), keys, "what was copied")
+        picture = s3.get("second", keys[2])
+        check_equal((picture.body, picture.headers["content-type"]), (b"picture", "image/png"), "a copied file")
         mc("rb", f"{ALIAS}/app", says="MinIO's client")
 
 

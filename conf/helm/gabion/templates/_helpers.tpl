@@ -19,6 +19,10 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- if eq $name "POD_NAME" }}{{ fail "settings.POD_NAME cannot be set: it is the name of each pod" }}{{ end }}
 {{- if not (kindIs "invalid" $value) }}{{ $_ := set $settings $name (include "gabion.text" $value) }}{{ end }}
 {{- end }}
+{{- if .Values.tlsSecret }}
+{{- $settings = merge $settings (dict "GABION_TLS_CERTIFICATE" "/tls/tls.crt" "GABION_TLS_KEY" "/tls/tls.key") }}
+{{- end }}
+{{- $hasTls := or $settings.GABION_TLS_CERTIFICATE $settings.GABION_ACME_NAMES }}
 {{- $drives := "" }}
 {{- range until (int .Values.drives.count) }}{{ $drives = printf "%s/drives/%d/drive%d " $drives . . }}{{ end }}
 {{- $clusterListen := $settings.GABION_CLUSTER_LISTEN | default "0.0.0.0:9002" }}
@@ -28,7 +32,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
   "MARKER_URL"
     (printf "https://kubernetes.default.svc/api/v1/namespaces/%s/configmaps/%s-marker" .Release.Namespace .Release.Name)
   "DRIVES" $drives
-  "PEERS_ADMIN" (printf "http://%s-admin:9001" .Release.Name)
+  "PEERS_ADMIN" (printf "%s://%s-admin:9001" (ternary "https" "http" (not (empty $hasTls))) .Release.Name)
   "PEERS_CLUSTER" (printf "%s-admin:9002" .Release.Name)
   "GABION_LISTEN" "0.0.0.0:9000"
   "GABION_ADMIN_LISTEN" "0.0.0.0:9001"
@@ -41,6 +45,12 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 {{- range $name, $value := $settings }}{{ $_ := set $variables $name $value }}{{ end }}
 {{- toJson $variables }}
+{{- end }}
+
+{{- define "gabion.annotations" -}}
+{{- range $name, $value := . }}
+{{ $name | quote }}: {{ include "gabion.text" $value | quote }}
+{{- end }}
 {{- end }}
 
 {{- /* The port of an address to listen on. */}}

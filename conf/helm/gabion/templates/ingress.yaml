@@ -6,10 +6,7 @@ metadata:
   name: {{ $.Release.Name }}
   labels: {{- include "gabion.labels" $ | nindent 4 }}
   {{- with .annotations }}
-  annotations:
-    {{- range $name, $value := . }}
-    {{ $name | quote }}: {{ include "gabion.text" $value | quote }}
-    {{- end }}
+  annotations: {{- include "gabion.annotations" . | trim | nindent 4 }}
   {{- end }}
 spec:
   {{- with .className }}

@@ -3,6 +3,9 @@ kind: Service
 metadata:
   name: {{ .Release.Name }}
   labels: {{- include "gabion.labels" . | nindent 4 }}
+  {{- with .Values.service.annotations }}
+  annotations: {{- include "gabion.annotations" . | trim | nindent 4 }}
+  {{- end }}
 spec:
   type: {{ .Values.service.type }}
   selector: {{- include "gabion.labels" . | nindent 4 }}

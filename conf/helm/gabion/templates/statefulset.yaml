@@ -1,5 +1,6 @@
 {{- $drives := until (int .Values.drives.count) -}}
 {{- $variables := include "gabion.variables" . | fromJson -}}
+{{- $scheme := ternary "HTTPS" "HTTP" (hasPrefix "https:" $variables.PEERS_ADMIN) -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -16,9 +17,9 @@ spec:
   template:
     metadata:
       labels: {{- include "gabion.labels" . | nindent 8 }}
-      annotations:
-        prometheus.io/scrape: "true"
-        prometheus.io/port: {{ include "gabion.port" $variables.GABION_ADMIN_LISTEN | quote }}
+      {{- $metrics := dict "prometheus.io/scrape" "true" "prometheus.io/scheme" (lower $scheme)
+        "prometheus.io/port" (include "gabion.port" $variables.GABION_ADMIN_LISTEN) }}
+      annotations: {{- include "gabion.annotations" (mergeOverwrite $metrics (.Values.podAnnotations | default dict)) | trim | nindent 8 }}
     spec:
       {{- if .Values.createCluster }}
       serviceAccountName: {{ .Release.Name }}-marker
@@ -33,13 +34,7 @@ spec:
       {{- end }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: 120
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+      securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
       {{- if .Values.onePodPerMachine }}
       affinity:
         podAntiAffinity:
@@ -59,6 +54,9 @@ spec:
             {{- range $name, $value := $variables }}
             - {name: {{ $name | quote }}, value: {{ $value | quote }}}
             {{- end }}
+          {{- with .Values.envFrom }}
+          envFrom: {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: s3, containerPort: {{ include "gabion.port" $variables.GABION_LISTEN }}}
             - {name: admin, containerPort: {{ include "gabion.port" $variables.GABION_ADMIN_LISTEN }}}
@@ -68,12 +66,13 @@ spec:
             tcpSocket: {port: admin}
             periodSeconds: 2
             failureThreshold: 43200
+          # A new pod is not ready before any other may stop, so that updates and evictions wait for it.
           readinessProbe:
-            httpGet: {path: /health/ready, port: admin}
+            httpGet: {path: "/health/ready?settled=true", port: admin, scheme: {{ $scheme }}}
             periodSeconds: 2
             timeoutSeconds: 5
           livenessProbe:
-            httpGet: {path: /health/live, port: admin}
+            httpGet: {path: /health/live, port: admin, scheme: {{ $scheme }}}
             timeoutSeconds: 10
             failureThreshold: 6
           resources: {{- toYaml .Values.resources | nindent 12 }}
@@ -86,6 +85,9 @@ spec:
             {{- range $drives }}
             - {name: drive{{ . }}, mountPath: /drives/{{ . }}}
             {{- end }}
+            {{- if .Values.tlsSecret }}
+            - {name: tls, mountPath: /tls, readOnly: true}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -94,6 +96,10 @@ spec:
           secret:
             {{- $secret := required "set rootSecret to the name of a Secret with access-key and secret-key" .Values.rootSecret }}
             secretName: {{ include "gabion.text" $secret | quote }}
+        {{- with .Values.tlsSecret }}
+        - name: tls
+          secret: {secretName: {{ include "gabion.text" . | quote }}}
+        {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
