@@ -14,7 +14,9 @@ export function movedTo(origin: string, url: string): string {
 let probed: Promise<boolean> | undefined;
 
 async function probe(): Promise<boolean> {
-  const { urls } = await sendJson<{ urls: string[] }>("POST", "presign", { body: { requests: [{ action: "probe" }], at_guess: true } });
+  const { urls } = await sendJson<{ urls: string[] }>("POST", "presign", {
+    body: { requests: [{ action: "probe" }], at_guess: true },
+  });
   return fetch(urls[0]!, { signal: AbortSignal.timeout(PROBE_MS) })
     .then(async (response) => (await response.text()) === "gabion")
     .catch(() => false);

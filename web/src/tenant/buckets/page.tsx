@@ -65,13 +65,17 @@ export function BucketPage({ name }: { name: string }) {
               )}
               <Protection bucket={name} disk={disk} />
               <Card title={t("connect")}>
-<WithEndpoint>{(url) => <Facts
-                  facts={[
-                    [t("endpoint"), <Copyable text={url} />],
-                    [t("region"), <Copyable text={server.value!.region} />],
-                    ["ARN", <Copyable text={`arn:aws:s3:::${name}`} />],
-                  ]}
-                />}</WithEndpoint>
+                <WithEndpoint>
+                  {(url) => (
+                    <Facts
+                      facts={[
+                        [t("endpoint"), <Copyable text={url} />],
+                        [t("region"), <Copyable text={server.value!.region} />],
+                        ["ARN", <Copyable text={`arn:aws:s3:::${name}`} />],
+                      ]}
+                    />
+                  )}
+                </WithEndpoint>
               </Card>
             </>
           );
