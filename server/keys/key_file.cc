@@ -75,6 +75,7 @@ Result<void> MasterKeyFile::keep(const std::vector<SecretKey>& keys) {
   const auto known = read_keys(path_);
   if (known && text_of(*known) == text_of(keys)) return {};
   if (is_read_only_) {
+    if (known && share_a_key(*known, keys)) TRY_OK(check_unshared());  // the operator is about to replace it
     was_denied_ = true;
     return Error(Errc::denied,
                  path_ + " is read-only: supply the new key with --key-file, and put it into the source of that file");
@@ -87,7 +88,7 @@ Result<void> MasterKeyFile::keep(const std::vector<SecretKey>& keys) {
   return Error(Errc::denied, path_ + " no longer has this cluster's master key: restore it, or rotate the key with --key-file");
 }
 
-Result<void> MasterKeyFile::replace(const std::vector<SecretKey>& keys) const {
+Result<void> MasterKeyFile::check_unshared() const {
   const auto refuse = [this](const std::string& why) { return Error(Errc::invalid, path_ + " cannot be replaced: " + why); };
   if (own_byte_ == 0) return Error(Errc::unavailable, "the node is starting");
   if (is_locked_by_another_cluster()) return refuse("another cluster uses it too. Give each its own copy, and restart them");
@@ -99,6 +100,13 @@ Result<void> MasterKeyFile::replace(const std::vector<SecretKey>& keys) const {
     if (note == own || note.size() != own.size()) continue;
     return refuse("another cluster has used it. Once that one has its own copy, or is gone, delete " + note);
   }
+  return {};
+}
+
+Result<void> MasterKeyFile::replace(const std::vector<SecretKey>& keys) const {
+  TRY_OK(check_unshared());
+  std::error_code ignored;
+  const std::string path = std::filesystem::weakly_canonical(path_, ignored), own = note_beside(path, own_byte_);
   for (const SecretKey& key : keys) TRY_OK(write_keys(own + "." + fingerprint(key), {key}));
   return write_keys(path, keys);
 }

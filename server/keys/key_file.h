@@ -32,6 +32,7 @@ class MasterKeyFile {
 
   OpenFile open() const { return {std::fopen(path_.c_str(), "re"), std::fclose}; }
   Result<void> replace(const std::vector<SecretKey>& keys) const;
+  Result<void> check_unshared() const;
   bool is_locked_by_another_cluster() const;
 
   const std::string path_;
