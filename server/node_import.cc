@@ -36,7 +36,12 @@ task<Result<WallMicros>> ask_key_expiry(remotes::Remotes& remotes, gateway::iam:
   s3client::Request request("GET", s3client::ObjectName("minio", "admin/v3/info-service-account"));
   request.query["accessKey"] = std::move(key);
   request.signs_empty_body = true;
-  CO_TRY(const s3client::Answer answer, co_await client->call(std::move(request)));
+  const auto told = co_await client->call(std::move(request));
+  if (!told && told.error().code == Errc::not_found) {
+    CO_TRY(const s3client::Answer any, co_await client->call(s3client::Request("GET", {})));
+    if (any.header("server").starts_with("MinIO")) co_return WallMicros{1'000'000};  // it has expired, or was revoked
+  }
+  CO_TRY(const s3client::Answer answer, told);
   mc::EnvelopeKey sealed_with;
   CO_TRY(sealed_with.salt, mc::salt_of(answer.body));
   const auto derive = [&] { return mc::derive_key(remote.settings.secret_key, sealed_with.salt); };

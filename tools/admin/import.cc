@@ -1,5 +1,6 @@
 // `gabion admin import`: moving in from MinIO or another S3 server.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <memory>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "common/encoding.h"
+#include "common/shell_word.h"
 #include "common/typed.h"
 #include "maintenance/import/minio/iam_export.h"
 #include "server/admin/backup/import_documents.h"
@@ -159,14 +161,14 @@ Answer name_leftover_keys(Session& session, const ImportWish& wish, const minio:
       if (std::ranges::none_of(report.notes, is_rejected)) continue;
       session.terminal.err(
           fmt::format("note: key {0}: it still works here with its earlier rights. To end that, run: gabion admin "
-                      "key disable {0} --tenant {1}\n",
-                      id, wish.tenant));
+                      "key disable {2} --tenant {1}\n",
+                      id, wish.tenant, shell_word(id)));
       continue;
     }
     session.terminal.err(
         fmt::format("note: key {0}: it works here, but the export lacks it for {2}. If it was revoked, run: gabion admin "
-                    "key disable {0} --tenant {1}\n",
-                    id, wish.tenant, text_of(key, "user")));
+                    "key disable {3} --tenant {1}\n",
+                    id, wish.tenant, text_of(key, "user"), shell_word(id)));
     any = true;
   }
   if (!any || wish.accept_notes) return {};
@@ -179,7 +181,7 @@ Answer import_accounts(Session& session, const ImportWish& wish, const minio::Ia
   if (last.exit != Exit::ok) return last;
   const auto expiry_of = [&](const std::string& key) -> Result<WallMicros> {
     const Answer told = session.client.get(import_path(wish.remote) + "/keys/" + percent_encode(key, Slash::encode));
-    if (told.exit != Exit::ok) return Error(Errc::unavailable, told.message);
+    if (told.exit != Exit::ok) return Error(told.exit == Exit::not_found ? Errc::not_found : Errc::unavailable, told.message);
     return parse_iso_date(text_of(told.body, "expires")).value_or(0);
   };
   const minio::Source source{text_of(last.body, "accessKey"), expiry_of};

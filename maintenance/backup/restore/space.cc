@@ -4,8 +4,8 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cctype>
 
+#include "common/shell_word.h"
 #include "common/text.h"
 #include "gateway/iam/accounts.pb.h"
 #include "gateway/iam/record_names.h"
@@ -97,13 +97,6 @@ void note_remote_classes(Tracker& tracker, const metadata::ClusterState& state, 
             : "are restored as STANDARD, as this cluster lacks the class; to define it";
     tracker.note(fmt::format("{} {}: {}", what, fate, class_command(snapshot, name)));
   }
-}
-
-// A prefix may have any characters.
-std::string shell_word(const std::string& text) {
-  const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '-' || c == '_'; };
-  if (std::ranges::all_of(text, is_plain)) return text;
-  return fmt::format("'{}'", fmt::join(split(text, '\''), R"('\'')"));
 }
 
 }  // namespace

@@ -85,7 +85,7 @@ class Carrier {
   Result<void> put_group(const std::string& name, const boost::json::value& group);
   Result<void> put_user(const std::string& name, const boost::json::value& user);
   Result<bool> put_root(const std::string& name);
-  WallMicros expiry_of(const std::string& id, const boost::json::value& account);
+  Result<WallMicros> expiry_of(const std::string& id, const boost::json::value& account);
   Result<std::string> policy_of_key(const std::string& id, const boost::json::value& account);
   Result<void> put_service_account(const std::string& id, const boost::json::value& account);
 
@@ -124,7 +124,11 @@ std::string Carrier::name_here(std::string_view type, const std::string& name) {
   const bool is_allowed = plain == name && name.size() <= (type == "user" ? 64 : 128);
   if (is_allowed && taken_.insert(to_lower(fmt::format("{}/{}", type, name))).second) return name;
   std::string mapped = fmt::format("{:.55}-{:.8}", plain, hex_encode(as_bytes(sha256(as_bytes(name)))));
-  note(type, name, fmt::format("IAM does not allow its name, so it is '{}' here", mapped), false);
+  note(
+      type, name,
+      fmt::format("its name {}, so it is '{}' here{}", is_allowed ? "differs from another only in case" : "is not allowed in IAM",
+                  mapped, type == "user" ? ", also as ${aws:username}" : ""),
+      false);
   return mapped;
 }
 
@@ -198,6 +202,8 @@ Result<void> Carrier::put_group(const std::string& name, const boost::json::valu
     if (!user.is_string()) continue;
     Rights& of_user = memberships_[std::string(user.get_string())];
     if (is_there) of_user.groups.insert(here);
+    if (is_there && is_off(group))
+      note("user", user.get_string(), fmt::format("the disabled group '{}' locks it out", name), false);
     if (!rights.lost_denial.empty()) of_user.lost_denial = rights.lost_denial;
   }
   return {};
@@ -238,21 +244,23 @@ Result<bool> Carrier::put_root(const std::string& name) {
   return true;
 }
 
-WallMicros Carrier::expiry_of(const std::string& id, const boost::json::value& account) {
+Result<WallMicros> Carrier::expiry_of(const std::string& id, const boost::json::value& account) {
   if (!member(account, "claims").is_null() || !member(account, "expiration").is_null()) {
     return parse_iso_date(text_member(account, "expiration")).value_or(0);
   }
   const auto asked = source_.expiry_of(id);
   if (asked) return *asked;
-  note("expiry of key", id,
-       fmt::format("the export lacks it, and the source does not tell ({}). The key does not expire here", asked.error().message),
+  if (asked.error().code != Errc::not_found) {
+    return Error(Errc::invalid, "the export lacks its expiry, and the source cannot be asked: " + asked.error().message);
+  }
+  note("expiry of key", id, "the export lacks it, and the source is not the MinIO that has it. The key does not expire here",
        true);
   return 0;
 }
 
 // Empty: it may do what its parent may. An access key has no expiry here, so the policy denies everything from then on.
 Result<std::string> Carrier::policy_of_key(const std::string& id, const boost::json::value& account) {
-  const WallMicros expires = expiry_of(id, account);
+  TRY(const WallMicros expires, expiry_of(id, account));
   if (expires != 0 && expires <= now_) return Error(Errc::not_found, "it has expired");
   const boost::json::value& given = member(account, "sessionPolicy");
   const boost::json::value& statements = member(given, "Statement");

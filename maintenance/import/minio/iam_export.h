@@ -46,7 +46,7 @@ using PutAccount = std::function<Result<void>(boost::json::object account)>;
 // What exports from before mid-2024 leave out about service accounts.
 struct Source {
   std::string access_key;                                               // with which the import reads
-  std::function<Result<WallMicros>(const std::string& key)> expiry_of;  // 0: it has none
+  std::function<Result<WallMicros>(const std::string& key)> expiry_of;  // 0: none. not_found: the source is no MinIO
 };
 
 Result<AccountsReport> carry_over(const IamExport& files, const Source& source, WallMicros now, const PutAccount& put);

@@ -73,7 +73,7 @@ def first_import(target):
             files.writestr(f"iam-assets/{name}", json.dumps(content))
     told = target.run("start", "self", "--tenant", "acme", "--iam", archive, "--wait", code=10).stderr
     missing = {line.split(": ")[1] for line in told.splitlines() if line.startswith("not carried over: ")}
-    expected = {"policy unreadable", "user App", "user fenced", "user taken", "user a b", "user uid=x,dc=example", "key ldap"}
+    expected = {"policy unreadable", "user fenced", "user taken", "key a b", "user uid=x,dc=example", "key ldap"}
     check_equal(missing, expected | {"key stray", f"key {ROOT.access_key}"}, "what is named")
     check("admin:*" in told and "key expired: it has expired" in told, f"the notes: {told}")
     check("(accounts)" in admin(server, "import", "verify", "--wait", code=10).stdout, "a later step forgets the accounts")
@@ -86,8 +86,9 @@ def first_import(target):
         "member": ["get"],
         "narrow": ["get"],
     }
-    for name in (*allowed, "App", "fenced", "taken", "expired", "ldap", "stray"):
+    for name in (*allowed, "fenced", "taken", "expired", "ldap", "stray"):
         check_equal(rights(server, name), allowed.get(name, []), f"the rights of {name}")
+    check_equal(rights(server, "App"), allowed["app"], "the rights of a user whose name differs only in case")
     wait_until(lambda: not rights(server, "brief"), 60, "the key expires", step=0.5)
     check(secret("app") not in server.log_path.read_text(), "no secret is logged")
 

@@ -19,6 +19,7 @@ SECRET, LIFETIME = "secret-of-all", 16 * 60  # MinIO's least is 15 minutes
 READS = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": ["s3:GetObject"], "Resource": ["arn:aws:s3:::*"]}]}
 USERS = ["app", "App", "jörg", "build#1"]
 KEYS = {"APPKEY": "app", "SHORT": "app", "ROOT!KEY": MINIO_ROOT.access_key, "OFJOERG": "jörg"}
+REVOKED = "REVOKED"  # after the export
 
 
 def fill(minio):
@@ -32,7 +33,9 @@ def fill(minio):
     for key, user in KEYS.items():
         minio.mc("admin", "user", "svcacct", "add", "minio", user, "--access-key", key, "--secret-key", SECRET,
                  *(["--expiry", expiry] if key == "SHORT" else []))
+    minio.mc("admin", "user", "svcacct", "add", "minio", "app", "--access-key", REVOKED, "--secret-key", SECRET)
     minio.mc("admin", "cluster", "iam", "export", "minio")
+    minio.mc("admin", "user", "svcacct", "rm", "minio", REVOKED)
     s3 = boto(minio.endpoint, MINIO_ROOT)
     s3.create_bucket(Bucket="docs", ObjectLockEnabledForBucket=True)
     version = s3.put_object(Bucket="docs", Key="paper", Body=b"old", ServerSideEncryption="aws:kms")["VersionId"]
@@ -56,6 +59,7 @@ def check_release(directory, release):
             check_equal(s3.get_object(Bucket="docs", Key="paper", VersionId=version)["Body"].read(), b"old", f"a read by {key}")
             refusal = None if key == "ROOT!KEY" else "AccessDenied"
             check_equal(error_of(s3.put_object, Bucket="docs", Key="other"), refusal, f"a write by {key}")
+        check_equal(error_of(boto(server.endpoint, Credentials(REVOKED, SECRET)).list_buckets), "InvalidAccessKeyId", "a revoked key")
         keys = admin(server, "--json", "key", "ls", "--tenant", "acme").stdout
         check_equal(keys.count(expiry.removesuffix("Z")), 1, f"the keys with an expiry in {keys}")
     minio.stop()
