@@ -74,9 +74,10 @@ task<bool> ClusterProbes::may_stop() {
   co_return is_safe;
 }
 
-// Once since the start, the cluster could have lost any node. The leader does not wait for that, so that some node always serves,
-// and nor do nodes that are too few.
+// Once since the start, the cluster could have lost any node, or waiting could not have helped. The leader does not wait, so that
+// some node always serves.
 task<bool> ClusterProbes::has_settled() {
+  if (storage_.leads()) has_settled_ = true;
   {
     const std::lock_guard lock(mutex_);
     if (has_settled_ || clock_.now() < next_settled_check_) co_return has_settled_;
@@ -88,14 +89,18 @@ task<bool> ClusterProbes::has_settled() {
   const Context ctx{.deadline = clock_.now() + kQuorumCheckTimeout};
   const auto status = answered_body(co_await storage_.admin_api().answer(ctx, std::move(request)));
   if (!status) co_return false;
-  const boost::json::value* const redundancy = status->if_contains("redundancy");
-  const boost::json::value* const nodes = status->if_contains("nodes");
-  if (redundancy == nullptr || nodes == nullptr) co_return false;
-  const std::string leader = text_or_none(*status, "leader");
-  if (*nodes == 1 || *nodes == 2 || leader == to_string(storage_.self())) has_settled_ = true;
-  if (has_settled_ || redundancy->at("known") != true || redundancy->at("survivesNodes") == 0) co_return has_settled_;
-  // The status still counts on a node that has just stopped, and this check does not.
-  if (co_await ask_leader(leader)) has_settled_ = true;
+  const auto in_status = [&](std::string_view name) { return status->contains(name) ? status->at(name) : boost::json::value(); };
+  const boost::json::value redundancy = in_status("redundancy"), nodes = in_status("nodes");
+  if (nodes == 1 || nodes == 2) has_settled_ = true;
+  if (has_settled_ || !redundancy.is_object() || redundancy.at("known") != true) co_return has_settled_;
+  if (redundancy.at("survivesNodes") == 0) {
+    // A storage class may not survive the loss of a node at all. A predecessor still counts as up for some seconds.
+    const bool is_whole =
+        in_status("nodesUp") == nodes && in_status("drivesUp") == in_status("drives") && in_status("repairWaitingBlocks") == 0;
+    if (is_whole && !storage_.succeeds_node()) has_settled_ = true;
+  } else if (co_await ask_leader(text_or_none(*status, "leader"))) {  // unlike the status, this waits for heartbeats
+    has_settled_ = true;
+  }
   co_return has_settled_;
 }
 

@@ -260,6 +260,15 @@ Result<void> Storage::listen() {
   return Error(error.code, error.message + ". If this machine's address has changed, set cluster.listen to HOSTNAME:PORT");
 }
 
+bool Storage::was_removed() {
+  std::vector<task<Result<metadata::Metadata::VersionedClusterState>>> questions;
+  const TimePoint deadline = clock_.now() + std::chrono::seconds(1);
+  for (const NodeId node : other_nodes()) questions.push_back(ask_known_state(*port_, node, deadline));
+  return std::ranges::any_of(block_on(background_.executor(), gather(std::move(questions))), [this](const auto& answer) {
+    return !answer && answer.error().message.ends_with(to_string(self()).append(kWasRemoved));
+  });
+}
+
 // The state, as soon as somebody leads the metadata.
 Result<metadata::Metadata::VersionedClusterState> Storage::wait_for_cluster() {
   for (TimePoint next_log = clock_.now();;) {
@@ -271,13 +280,11 @@ Result<metadata::Metadata::VersionedClusterState> Storage::wait_for_cluster() {
       return current;
     }
     if (current.error().code != Errc::unavailable && current.error().code != Errc::deadline) return current.error();
-    if (current.error().message.ends_with(to_string(self()).append(kWasRemoved))) {
-      return Error(Errc::denied, std::string(kNodeRemoved));
-    }
     renew();  // the clock may have been set since
     const std::string why = why_no_quorum();
     waiting_(secrets_, kept_alarm_settings(), why);
     if (clock_.now() >= next_log) {
+      if (was_removed()) return Error(Errc::denied, std::string(kNodeRemoved));
       LOG(warn, "serve", "waiting for the cluster metadata", field("reason", current.error().message), field("state", why));
       next_log = clock_.now() + kWaitInterval;
     }

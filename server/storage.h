@@ -105,9 +105,10 @@ class Storage {
   erasure::Profile profile() const { return layout_->profile(); }
   std::size_t drives_up() const { return layout_->placement().view()->up_count(); }
   std::size_t drives_total() const { return layout_->placement().view()->ring->drives().size(); }
-  // Somebody leads the metadata, and enough drives work for reading everything.
   // Whether the cluster had another node with this one's address at the start, as after a pod has lost its volume.
   bool succeeds_node() const { return succeeds_node_; }
+  bool leads() const { return metadata_->leader() == self_; }
+  // Somebody leads the metadata, and enough drives work for reading everything.
   bool ready() const { return metadata_->leader() != NodeId{} && drives_up() >= profile().data; }
 
  private:
@@ -119,6 +120,7 @@ class Storage {
   void watch_for_fence();
   Result<void> listen();
   Result<metadata::Metadata::VersionedClusterState> wait_for_cluster();
+  bool was_removed();  // as another node says
   Result<void> check_class(const metadata::ClusterState& state) const;
   Result<void> open_drives(const metadata::ClusterState& state, bool fresh);
   Result<void> format_replacements(std::vector<OpenDrive> replacements, const GetEnv& getenv);

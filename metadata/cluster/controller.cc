@@ -276,7 +276,7 @@ Result<bool> Controller::give_up_lost(ClusterState& state) {
     if (node.up || find_window(state, node.node) != nullptr) continue;
     if (node.down_for < options_.out_after && !has_successor(node.node)) continue;
     if (!give_up("node " + to_string(node.node), mark_node_out(state, node.node, layout_facts(state)))) continue;
-    await_node(state, node.node);
+    if (!has_successor(node.node)) await_node(state, node.node);
     return true;
   }
   for (const auto& [drive, failed_for] : registry_.failed_drives()) {

@@ -48,10 +48,11 @@ class Kubernetes:
         (directory / "tokens").write_text(f"{self.token},admin,1,system:masters\n")
         for address in (API, SERVICE):
             output_of("ip", "address", "add", address, "dev", "lo")
+        output_of("openssl", "genrsa", "-out", directory / "signing")
         self.start("etcd", "--unsafe-no-fsync")
         self.start("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", f"--bind-address={API}", f"--advertise-address={API}",
                    "--secure-port=443", f"--tls-cert-file={self.chain}", f"--tls-private-key-file={key}", "--token-auth-file=tokens",
-                   "--authorization-mode=RBAC", f"--service-account-key-file={key}", f"--service-account-signing-key-file={key}",
+                   "--authorization-mode=RBAC", "--service-account-key-file=signing", "--service-account-signing-key-file=signing",
                    "--service-account-issuer=https://kubernetes.default.svc", "--service-cluster-ip-range=10.78.0.0/24", "--cert-dir=.")
         self.kubectl("config", "set-cluster", "own", f"--server=https://{API}", f"--certificate-authority={self.chain}")
         self.kubectl("config", "set-credentials", "own", f"--token={self.token}")

@@ -56,14 +56,9 @@ tolerations: []
 podAnnotations: {}
 envFrom: []  # for secret settings, e.g. [{secretRef: {name: gabion-settings}}]
 
-# Set the IDs to null where the platform assigns them, as OpenShift does.
-podSecurityContext:
-  runAsNonRoot: true
-  runAsUser: 10001
-  runAsGroup: 10001
-  fsGroup: 10001
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
+# Replaces the chart's own, which runs as user and group 10001. Where the platform assigns the IDs, as OpenShift does, use
+# {runAsNonRoot: true}.
+podSecurityContext: {}
 
 # Added to the chart's own, e.g. for a master key file or a backup directory.
 extraVolumes: []

@@ -161,7 +161,7 @@ def body(directory, engine):
     check_equal(engine.podman("exec", "store-1", "printenv", "GABION_DOMAINS"), "s3.example.com\n", "a variable from a Secret")
     check("unknown variable" not in engine.log("store-0"), "the chart sets a variable that is ignored")
     doctor = engine.attempt("exec", "store-0", "gabion", "admin", "--insecure", "doctor").stdout
-    check("pass\tmounts" in doctor.lower(), f"doctor: {doctor}")
+    check("ok\tmounts" in doctor, f"doctor: {doctor}")
     for step in (check_update_after_lost_volume, check_scaling, check_no_second_cluster):
         say(step.__name__)
         step(release)

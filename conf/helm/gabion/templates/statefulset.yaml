@@ -34,7 +34,17 @@ spec:
       {{- end }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: 120
-      securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
+      securityContext:
+        {{- if .Values.podSecurityContext }}
+        {{- toYaml .Values.podSecurityContext | nindent 8 }}
+        {{- else }}
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+        {{- end }}
       {{- if .Values.onePodPerMachine }}
       affinity:
         podAntiAffinity:
