@@ -204,7 +204,9 @@ task<Result<std::unique_ptr<Download>>> HttpClient::send(Request request) {
       Request get = request;
       get.method = "GET";
       if (object.key.empty()) get.query["max-keys"] = "0";
-      if (auto got = co_await send(std::move(get))) co_return std::unique_ptr<Download>(new HeadOnly(std::move((*got)->answer)));
+      auto got = co_await send(std::move(get));
+      if (got) co_return std::unique_ptr<Download>(new HeadOnly(std::move((*got)->answer)));
+      if (got.error().code == Errc::not_found) co_return got.error();
     }
     if (request.method == "HEAD" && (is_doubtful || may_want_host)) {
       const Error cause = co_await explain_head(request, refusal.error);

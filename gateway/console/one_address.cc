@@ -93,6 +93,7 @@ task<void> OneAddress::serve_with_directions(http::Exchange& exchange) {
   std::string text = "This address serves the S3 API.\n\n";
   if (options_.url.empty()) {
     text += "To serve the web application here too, the operator sets web.url (--web-url) to this address.\n";
+    text += "Behind a proxy with TLS, trusted_proxies (--trusted-proxies) must also have the proxy's address.\n";
   } else {
     text += fmt::format(
         "The web application is at {} (the setting web.url).\n"

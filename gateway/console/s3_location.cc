@@ -21,8 +21,10 @@ Outcome<http::Address> as_browser_writes(const std::string& url) {
 // Why the request does not look as if it was made for web.url.
 Failure address_mismatch(const http::RequestHead& head, const http::Address& own, const std::string& url) {
   if (head.forwarding_ignored_by != nullptr && !own.secure && url.starts_with("https:")) {
-    return {kMisconfigured, fmt::format("The request came through a proxy at {}. Add that address to trusted_proxies.",
-                                        head.peer.substr(0, head.peer.rfind(':')))};
+    std::string proxy(head.peer.substr(0, head.peer.rfind(':')));
+    std::erase_if(proxy, [](char c) { return c == '[' || c == ']'; });
+    if (proxy.starts_with("::ffff:")) proxy.erase(0, proxy.rfind(':') + 1);
+    return {kMisconfigured, fmt::format("The request came through a proxy at {}. Add that address to trusted_proxies.", proxy)};
   }
   return {kMisconfigured, fmt::format("The request is for {}://{}, but web.url is {}. Open that address, or correct web.url. A "
                                       "proxy must pass the Host header with its port, and set X-Forwarded-Proto.",

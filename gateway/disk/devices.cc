@@ -15,7 +15,8 @@ namespace {
 
 constexpr std::size_t kLoginBodyMax = 16 * KiB;
 
-constexpr s3::ErrorCode kTlsRequired{"TlsRequired", 403, "A password can be sent only over HTTPS, or from the server itself."};
+constexpr s3::ErrorCode kTlsRequired{
+    "TlsRequired", 403, "Signing in needs HTTPS. If a proxy provides that, the operator must add it to trusted_proxies."};
 constexpr s3::ErrorCode kPasswordChangeRequired{"PasswordChangeRequired", 403,
                                                 "The password is temporary or has expired. Change it in the console first."};
 constexpr s3::ErrorCode kTooManyDevices{"TooManyDevices", 409, "The user has too many devices or access keys."};

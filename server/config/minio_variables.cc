@@ -66,6 +66,13 @@ constexpr Untranslated kUntranslated[] = {
     {"WORM", Protects::when_on, "use Object Lock"},
 };
 
+// MinIO's console connects to MINIO_SERVER_URL from inside the container, so it often names the service or loopback.
+bool is_internal(std::string_view url) {
+  const std::string_view rest = url.substr(std::min(url.size(), url.find("//") + 2));
+  const std::string_view host = rest.substr(0, rest.find_first_of(":/"));
+  return host.find_first_of(".[") == std::string_view::npos || host == "127.0.0.1";
+}
+
 // A relative name is also looked for among Docker's secrets.
 std::filesystem::path locate_secret(const std::filesystem::path& file) {
   std::error_code ignored;
@@ -171,6 +178,8 @@ Result<std::optional<std::pair<std::string, std::string>>> take_minio_root(Minio
 
 Result<MinioSettings> translate_minio_variables(MinioVariables variables) {
   MinioSettings out;
+  if (const auto url = variables.find("MINIO_SERVER_URL"); url != variables.end() && is_internal(url->second))
+    variables.erase(url);
   for (const auto& [name, key] : kSameMeaning) {
     std::string value = take_variable(variables, name);
     std::ranges::replace(value, ';', ',');

@@ -23,6 +23,7 @@ def body(directory):
             done = subprocess.run([MC, *arguments], env=clean_environment(directory) | variables, capture_output=True, text=True,
                                   check=False, timeout=90)
             check(done.returncode == bool(says) and says in done.stderr, f"mc {arguments}: {done}")
+            return done.stdout.split()
 
         def visitor_may():
             head = {"host": "localhost", "content-length": "0"}
@@ -57,6 +58,8 @@ def body(directory):
         check_equal(sorted(s3.list("second")), keys, "what was copied")
         picture = s3.get("second", keys[2])
         check_equal((picture.body, picture.headers["content-type"]), (b"picture", "image/png"), "a copied file")
+        check_equal((mc("ls", ALIAS), mc("ls", f"{ALIAS}/second")[:3]), (["app/", "second/"], [".notes", "key", "renamed"]), "ls")
+        mc("ls", f"{ALIAS}/absent", says="NoSuchBucket")
         mc("rb", f"{ALIAS}/app", says="MinIO's client")
 
 

@@ -9,6 +9,7 @@ import threading
 
 from as_minio import AsMinio
 from nginx import make_certificate
+from console_api import Console
 from outcome import check, check_equal, run_test, wait_until
 from s3 import S3, Credentials, unverified_tls, xml_text
 from server import ROOT, Server, binary, clean_environment, free_port, port_answers, run_admin
@@ -82,6 +83,7 @@ def check_variables(directory):
     server.credentials_environment = {"MINIO_CONFIG_ENV_FILE": directory / "env", "MINIO_ROOT_PASSWORD_FILE": directory / "password"}
     server.environment = {
         "MINIO_DOMAIN": "s3.test",
+        "MINIO_SERVER_URL": "http://minio:9000",
         "MINIO_REGION": "eu-west-3",
         "MINIO_API_CORS_ALLOW_ORIGIN": "http://one.test,https://*.two.test",
         "MINIO_DEFAULT_BUCKETS": "closed, down:download;drop:upload,open:public",
@@ -96,6 +98,7 @@ def check_variables(directory):
         s3 = server.s3()
         access = {name: [anonymous(s3, "GET", f"/{name}").ok, anonymous(s3, "PUT", f"/{name}/a").ok] for name in buckets(s3)}
         check_equal(access, {"closed": [0, 0], "down": [1, 0], "drop": [0, 1], "open": [1, 1]}, "the default buckets")
+        check("s3_guess" in Console(server.admin_port).must("GET", "session")["server"], "browsers are sent to a service's name")
         check(anonymous(s3, "GET", "/a", host="open.s3.test").ok, "the domain")
         check(anonymous(s3, "GET", "/minio/v2/metrics/cluster").ok, "public metrics")
         check_equal(xml_text(s3.request("GET", "/open", [("location", "")]).body, "LocationConstraint"), "eu-west-3", "the region")

@@ -7,7 +7,9 @@ import os
 from disk_tenant import Tenant
 from import_rig import Target
 from nginx import TEMPORARY_PATHS, make_certificate, start_nginx
+from operator_cli import admin
 from outcome import check, check_equal, need, run_test
+from replication import add_remote, drain, put_rules, rule, versioned_bucket
 from s3 import S3, unverified_tls
 from server import ROOT, Server, free_port
 from sync_client import Computer, check_same_tree
@@ -57,9 +59,21 @@ def check_import(directory, port, chain):
         check(all(copies[key]["Body"].read() == content for key, content in OBJECTS.items()), "the copies")
 
 
+def check_replication(directory, server, port, chain):
+    versioned_bucket(server.s3(), "copy")
+    with Server(directory / "sender", drives=1, environment={"SSL_CERT_FILE": str(chain)}) as sender:
+        add_remote(sender, "far", f"https://127.0.0.1:{port}", "--tenant", "default")
+        versioned_bucket(sender.s3(), "own")
+        sender.s3().put("own", "earlier.txt", PACKED, {"content-encoding": "gzip"})
+        put_rules(sender.s3(), "own", rule("far:copy"))
+        sender.s3().put("own", "later.txt", b"text")
+        admin(sender, "replication", "resync", "own", "--wait")
+        drain(sender, "own")
+    check_equal([server.s3().get("copy", key).body for key in ("earlier.txt", "later.txt")], [PACKED, b"text"], "the replicas")
+
+
 def check_sync(directory, server, port, chain):
     tenant = Tenant(server, "acme")
-    tenant.user("ann")
     key = tenant.root
     tenant.api.create("team")
     owner = S3("127.0.0.1", server.port, key)
@@ -89,6 +103,7 @@ def body(directory):
         direct.multipart("site", "parts", [bytes(5 << 20), b"end"])
         check_privacy(server, S3("127.0.0.1", port, ROOT, tls=unverified_tls()))
         check_import(directory, port, chain)
+        check_replication(directory, server, port, chain)
         check_sync(directory, server, port, chain)
 
 
