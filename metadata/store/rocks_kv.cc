@@ -9,6 +9,7 @@
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_buffer_manager.h>
+#include <rocksdb/version.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -520,6 +521,13 @@ Result<void> RocksKv::checkpoint(const std::string& path) {
   rocksdb::Checkpoint* raw = nullptr;
   auto status = rocksdb::Checkpoint::Create(db_.get(), &raw);
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(raw);
+#if ROCKSDB_MAJOR < 9
+  // An iterator that ends just after a flush looks for obsolete files. A checkpoint that begins meanwhile waits for that search,
+  // and these releases do not wake it. No search begins while deletions are off.
+  (void)db_->DisableFileDeletions();
+  const auto enable = [](rocksdb::DB* db) { (void)db->EnableFileDeletions(false); };
+  const std::unique_ptr<rocksdb::DB, decltype(enable)> without_deletions(db_.get(), enable);
+#endif
   // The checkpoint's own flush can leave out a column family that is being written to, so it is told not to flush.
   TRY_OK(flush_tables());
   const std::uint64_t deferrals = files_->deferrals();

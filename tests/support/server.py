@@ -7,6 +7,7 @@ stand-in, with which the harness tests itself.
 import json
 import os
 import random
+import shutil
 import signal
 import socket
 import subprocess
@@ -150,6 +151,8 @@ class Server:
         try:
             code = self.process.wait(seconds)
         except subprocess.TimeoutExpired:
+            if shutil.which("gdb"):
+                subprocess.run(["gdb", "-batch", "-p", str(self.pid()), "-ex", "thread apply all bt 12"], check=False)
             self.kill()
             raise Failed(f"the server did not end within {seconds} s:\n{self.log_tail()}") from None
         self.process = None
