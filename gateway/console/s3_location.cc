@@ -40,7 +40,9 @@ Outcome<S3Location::Found> S3Location::find(const http::RequestHead& head) const
   TRY(http::Address out, as_browser_writes(url.empty() ? fmt::format("{}://{}:{}", own.scheme, bracketed, port()) : url));
   const auto shared = as_browser_writes(one_address);
   const bool is_shared = shared && shared->secure == own.secure && shared->authority == own.authority;
-  if (!is_shared && (on_s3_port || (!url.empty() && out.authority == own.authority))) {
+  // Without a proxy, the console's port has merely been published under the S3 port's number.
+  const bool is_proxied = head.find("x-forwarded-for") || head.find("x-real-ip") || head.find("forwarded");
+  if (!is_shared && (on_s3_port || (out.authority == own.authority && (is_proxied || !url.empty())))) {
     if (shared) return address_mismatch(head, own, one_address);
     return Failure(kMisconfigured, std::string(kSharedAddress));
   }

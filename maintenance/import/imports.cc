@@ -40,8 +40,10 @@ Progress progress_for(const Order& order, Progress progress) {
   progress.clear_done();
   progress.clear_error();
   rewind(progress);
-  if (order.step() != STEP_COPY) progress.clear_verification();
-  if (order.step() == STEP_VERIFY) return progress;
+  if (order.step() == STEP_VERIFY) {
+    progress.clear_verification();
+    return progress;
+  }
   auto& notes = *progress.mutable_notes()->mutable_named();
   const auto ended = std::remove_if(notes.begin(), notes.end(), std::mem_fn(&Finding::is_rechecked));
   progress.mutable_notes()->set_count(progress.notes().count() - static_cast<std::uint64_t>(notes.end() - ended));

@@ -75,7 +75,9 @@ std::string import_text(const Session& session, const boost::json::object& impor
                      number_of(import, "removedVersions"));
   if (flag_of(import, "busy")) out += pass_text(session, import, "pass", "This pass", "findings");
   out += pass_text(session, import, "lastCopy", "Last pass", "not carried over");
-  out += pass_text(session, import, "verification", "Verified", "differ");
+  const auto ended = [&](std::string_view pass) { return text_of(object_of(import, pass), "ended"); };
+  const bool is_outdated = text_of(import, "state") == "finished" && ended("verification") < ended("lastCopy");
+  if (!is_outdated) out += pass_text(session, import, "verification", "Verified", "differ");
   if (const std::uint64_t notes = number_of(import, "noteCount"); notes != 0) {
     out += fmt::format("Notes      {}\n{}", notes, findings_text(list_of(import, "notes"), notes));
   }

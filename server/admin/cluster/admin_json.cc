@@ -367,7 +367,7 @@ object plan_json(const Plan& plan) {
 Result<NodeId> node_of(std::string_view name) {
   const auto number = name.starts_with('n') ? parse_u64(name.substr(1)) : std::nullopt;
   if (!number || *number == 0 || *number > UINT32_MAX) {
-    return Error(Errc::invalid, fmt::format("'{}' is not a node name such as n3; see: gabion admin node ls", name));
+    return Error(Errc::invalid, fmt::format("'{}' is not a node name such as n3", name));
   }
   return NodeId{static_cast<std::uint32_t>(*number)};
 }

@@ -24,8 +24,9 @@ TRUST = json.dumps({"Version": "2012-10-17", "Statement": [
     {"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"AWS": "arn:aws:iam::acme:root"}}]})  # fmt: skip
 PRICES = 'currency = "EUR"\nissuer = "Example"\n[storage]\nSTANDARD = 0.01\n'
 PASSWORD = "Correct horse, battery 9"
-# These need Vault, a sealed node or a key that operators hold. hashicorp_vault.py and master_key.py make them succeed.
-NEED_MORE = {("RotateVaultKey", ""), ("TrimVaultKey", ""), ("Unseal", ""), ("Unseal", "masterKey"),
+# These need Vault, a sealed node, a key that operators hold, or MinIO. hashicorp_vault.py, master_key.py and
+# import_older_minio.py make them succeed.
+NEED_MORE = {("GetSourceKey", ""), ("RotateVaultKey", ""), ("TrimVaultKey", ""), ("Unseal", ""), ("Unseal", "masterKey"),
              ("RotateMasterKey", "masterKey"), ("StartMove", ""), ("StartMove", "group"), ("StartMove", "from"),
              ("StartMove", "to")}  # fmt: skip
 

@@ -192,6 +192,10 @@ def check_advice(directory, source):
     source.s3().request("PUT", "/box", [("acl", "")], {"x-amz-acl": "private"})
     (directory / "secret").write_text(ROOT.secret_key)
     words = {"MINIO_URL": source.endpoint, "MINIO_USER": ROOT.access_key, "secret.txt": directory / "secret"}
+    words["ALIAS-iam-info.zip"] = export = directory / "export"
+    export.mkdir()
+    for name in ("users", "policies", "groups", "svcaccts", "user_mappings", "group_mappings"):
+        (export / f"{name}.json").write_text("{}")
     words |= {f"{node}_NODE:9002": f"127.0.0.1:{free_port()}" for node in ("FIRST", "NEW")}
     with AsMinio(directory / "first") as first:
         follow(first, to_import, words)

@@ -40,7 +40,9 @@ def without_the_setting(server):
         check(send(server, target).error_code(), "a client must get S3's error")
     console = Console(server.admin_port)
     console.host = f"127.0.0.1:{server.port}"  # as if a proxy had joined the two ports
-    check(b"Set web.url" in console.send("GET", "session").body, "the console must refuse the origin of unsandboxed pages")
+    succeeds(console.send("GET", "session"))  # or the admin port is published under that number
+    proxied = console.send("GET", "session", headers={"x-forwarded-for": "192.0.2.1"})
+    check(b"Set web.url" in proxied.body, "the console must refuse the origin of unsandboxed pages")
     restart_with(server, "--web-url", server.endpoint)
     console.connection.close()
     succeeds(console.send("GET", "session"))
@@ -74,7 +76,7 @@ def clients_get_stored_headers(server):
     for response in (server.s3().get("console", "code.js"), Account.of(server).must("GET", "private/code.js")):
         check_equal(response.headers["content-type"], "text/javascript", "the stored type")
         check_equal(response.headers["cache-control"], "public, max-age=600", "the stored Cache-Control")
-        check("Authorization" in response.headers["vary"], "a cache could give this response to a page")
+        check(response.headers["vary"] == "*", "a cache could give this response to a page")
 
 
 def bucket_named_console(server):

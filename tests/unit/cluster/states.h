@@ -25,7 +25,6 @@ inline DriveInfo drive_info(std::uint64_t number, double weight = 100) {
 
 inline NodeInfo node_info(bool metadata = true) {
   NodeInfo node;
-  node.set_address("127.0.0.1:9002");
   node.set_metadata(metadata);
   node.set_gateway(true);
   node.set_chunkserver(true);
