@@ -27,14 +27,16 @@ void check_headers(const std::string& text) {
   location.one_address = "http://a";
   location.names_bucket = [](std::string_view /*host*/) { return false; };
   if (const auto address = location.find(head)) {
-    GABION_CHECK(policy_source(*address).find_first_of(" ;,'\r\n") == std::string::npos, "a host is one source of a policy");
+    const std::size_t after_own = std::string_view("'self' ").size();
+    GABION_CHECK(policy_sources(*address).find_first_of(" ;,'\r\n", after_own) == std::string::npos, "a host is one source");
   }
 }
 
 void check_presigning(const json::object& body) {
   const Visitor visitor;
   const Signer signer(visitor, "us-east-1", iam::Service::s3, 0);
-  const auto urls = presign_all(body, signer, *http::Address::parse("https://s3.example.com"), "https://example.com");
+  const S3Location::Found location{*http::Address::parse("https://s3.example.com"), {}};
+  const auto urls = presign_all(body, signer, location, "https://example.com");
   if (!urls) return;
   for (const json::value& value : urls->at("urls").as_array()) {
     const std::string_view url = value.as_string();
