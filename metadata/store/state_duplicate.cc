@@ -105,6 +105,11 @@ task<void> StateHost::restore() {
 task<Result<void>> StateHost::mend_last_copy(std::string why) {
   set_damaged(primary_, why);
   if (!can_restore()) co_return Result<void>();
+  // The damaged state may not open again, so it is closed only for a duplicate that is still there.
+  const std::size_t drive = duplicate_->drive;
+  const auto mark = co_await run_for(drive, options_.readers, [this, drive] { return storage_.duplicate()->mark(drive); });
+  if (mark ? !*mark : mark.error().code == Errc::corrupt) set_duplicate(std::nullopt, false);  // or it would keep the log
+  if (!mark || !*mark) co_return Result<void>();
   close_state();
   co_return co_await move(reached_);
 }
