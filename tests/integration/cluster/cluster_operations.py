@@ -50,6 +50,12 @@ def drives(cluster, ledger):
     cluster.admin("drive", "remove", "n4/extra", "--yes")
     check(drive(cluster, "n4/extra") is None, "the removed drive is still listed")
     check_cluster(cluster, ledger, "with the drive removed")
+    bigger = home / "bigger"
+    bigger.mkdir()
+    old = f"n4/{Path(cluster.nodes['n4']['drives'][0]).name}"
+    cluster.admin("drive", "replace", old, "--with", bigger, "--yes", "--wait=120", timeout=180)
+    check(drive(cluster, old) is None and drive(cluster, "n4/bigger")["shards"] > 0, "the bigger drive has not taken its place")
+    check_cluster(cluster, ledger, "with a drive replaced")
 
 
 def nodes(cluster, ledger):
