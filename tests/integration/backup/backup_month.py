@@ -106,7 +106,7 @@ class Office:
             shutil.copytree(old / "gabion", new / "gabion")
         self.write("between", 1000)
         wait_until(lambda: status(self.server)["state"] == "ejected", 5, "the backup waits for a drive")
-        check_equal(alarms(self.server.cluster_status()), {}, "alarms without a drive")
+        self.check_calm("without a drive")  # the other backup may not have noticed the night yet
         pause(2.5)  # nobody swaps drives within a second
         mount("--bind", new, self.usb)
         wait_until(lambda: status(self.server)["state"] == "current", 60, "the backup goes on by itself", step=0.2)
