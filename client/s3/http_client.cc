@@ -75,8 +75,10 @@ bool wants_bucket_in_host(const Error& refusal) {
   return error_code(refusal) == "SecondLevelDomainForbidden" || error_code(refusal) == "PathStyleDomainForbidden";
 }
 
-// As opposed to a proxy in front of it.
-bool is_from_provider(const Answer& answer, const Error& refusal) {
+// As opposed to a proxy in front of it. Garage sends no document for a bucket without lifecycle or CORS rules.
+bool is_from_provider(const Request& request, const Answer& answer, const Error& refusal) {
+  const bool asks_for_rules = request.method == "GET" && (request.query.contains("lifecycle") || request.query.contains("cors"));
+  if (asks_for_rules && answer.body.empty()) return true;
   return !error_code(refusal).empty() || answer.headers.contains("x-amz-request-id");
 }
 
@@ -197,7 +199,7 @@ task<Result<std::unique_ptr<Download>>> HttpClient::send(Request request) {
         fmt::format("{} {}{}/{}{}{}", request.method, scheme_, authority_, percent_encode(object.bucket, Slash::encode),
                     object.key.empty() ? "" : "/", percent_encode(object.key, Slash::keep));
     Refusal refusal = parse_refusal(answer, what);
-    const bool is_doubtful = answer.status == 404 && !is_from_provider(answer, refusal.error);
+    const bool is_doubtful = answer.status == 404 && !is_from_provider(request, answer, refusal.error);
     const bool may_want_host = answer.status == 403 && !in_host && !has_succeeded_ && error_code(refusal.error).empty();
     // A caching proxy turns HEAD into GET, which breaks the signature.
     if (request.method == "HEAD" && answer.status == 403 && (!object.key.empty() || has_succeeded_)) {
