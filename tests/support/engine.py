@@ -25,7 +25,7 @@ PLACE = "GABION_TEST_ENGINE"  # names the engine's folder in the second run
 ROOT_VARIABLES = {"GABION_ROOT_ACCESS_KEY": ROOT.access_key, "GABION_ROOT_SECRET_KEY": ROOT.secret_key}
 # Without CAP_SYS_RESOURCE, no container can have more.
 LIMITS = {"nofile": resource.getrlimit(resource.RLIMIT_NOFILE)[1], "nproc": 4096}
-# The engine may not change the cgroups, and crun accepts only version 2 alone.
+# The engine may not change the cgroups, and crun accepts only version 2 alone. It also gives /dev/null to a container's user.
 ISOLATE = """
     ip link set lo up
     mkdir cgroup lib etc networks tmp
@@ -33,6 +33,8 @@ ISOLATE = """
     mount -t sysfs -o ro sysfs /sys
     mount --move cgroup /sys/fs/cgroup
     for folder in /run /dev/shm; do mount -t tmpfs tmpfs $folder; done
+    mknod -m 666 /run/null c 1 3
+    mount --bind /run/null /dev/null
     mount --bind lib /var/lib
     mount --bind etc /etc/containers
     echo nameserver 127.0.0.1 >resolv.conf
