@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { client, eventually, given, go, HOSTILE_NAMES, inspect, open, run } from "./harness.mjs";
+import { client, eventually, given, go, HOSTILE_NAMES, inspect, LAN_HOST, open, run } from "./harness.mjs";
 import { currentStep, oneTimeCode } from "./totp.mjs";
 
 const button = (page, name) => page.getByRole("button", { name, exact: true });
@@ -176,7 +176,7 @@ async function endedSession() {
 }
 
 async function plainHttp() {
-  const page = await open(null);
+  const page = await open(null, "/", { base: given.console.replace("127.0.0.1", LAN_HOST) });
   await page.setExtraHTTPHeaders({ "X-Forwarded-For": "192.0.2.7", "X-Forwarded-Proto": "http" }); // a browser elsewhere
   await page.reload();
   await heading(page, "This address is not encrypted");

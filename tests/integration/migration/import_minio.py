@@ -187,7 +187,8 @@ def body(directory):
         check("policy consoleAdmin: of admin:*" in done.stderr, "admin actions are named")
         check("MinIO does not list a key such as p/q" in done.stdout, "the warning about hidden keys is missing")
         check("s3.leading_slash" in done.stdout and "s3.object_acls" in done.stdout, "the advice about settings is missing")
-        check_equal(target.document("verify", "--read", "--wait")["notes"], [], "the notes")
+        notes = target.document("verify", "--read", "--wait")["notes"]
+        check_equal([(note["bucket"], "SSE-KMS" in note["reason"]) for note in notes], [("encrypted", True)], "the notes")
 
         say("cut over")
         s3.put_object(Bucket="history", Key="file", Body=b"last")
@@ -197,7 +198,7 @@ def body(directory):
             Bucket="locked", Key="compliance", Retention={"Mode": "COMPLIANCE", "RetainUntilDate": in_days(9)}
         )
         status = target.document("finish", "--yes", "--wait")
-        check_equal((findings(status["lastCopy"]), status["notes"]), ({}, []), "what was not carried over")
+        check_equal((findings(status["lastCopy"]), status["notes"]), ({}, notes), "what was not carried over")
         target.s3.head_object(Bucket="encrypted", Key="folder/")
         for side in (s3, target.s3):
             side.delete_object(Bucket="encrypted", Key="folder/")
