@@ -223,6 +223,7 @@ TEST_CASE("out of descriptors the listener waits, and accepts when there are som
   // Sanitizers need descriptors of their own to look at an object on whose type they are called first, so all is done once.
   const int before_client = connect();
   REQUIRE(l.run(l.listener->accept()).has_value());
+  l.run(l.clock.sleep(1ms));
   const int client = connect();
 
   log::set_level(log::Level::error);  // and they need some to look at what is logged
