@@ -3,6 +3,9 @@
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/listener.h>
+#if __has_include(<rocksdb/advanced_cache.h>)  // where RocksDB 8 and later define the class Cache
+#include <rocksdb/advanced_cache.h>
+#endif
 
 #include <algorithm>
 #include <atomic>
