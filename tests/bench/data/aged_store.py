@@ -41,6 +41,7 @@ CONNECTIONS = 128
 KEYS_PER_DELETE = 1000
 READS_PER_SECOND = 20
 TIMEOUT_SECONDS = 3600
+REPORT_SECONDS = 10  # `drive ls` shows what each drive last reported, which can be older than the end of a job
 PHASES = ("put", "get", "restart", "scrub", "backup", "rebuild")  # a rebuild that is cut short must be the last
 
 
@@ -245,8 +246,12 @@ class Store:
             work.is_cut_short = self.finish_job("rebalance", self.time_limit)["state"] != "done"
             work.units = self.server.metric_sum("gabion_rebalance_rebuilt_blocks_total")
         if not work.is_cut_short:
-            shards = [each["shards"] for each in admin_json(self.server, "drive", "ls")["items"] if each["state"] == "up"]
+            self.wait(lambda: len(set(self.shard_counts())) == 1, "the drives have reported their counts", REPORT_SECONDS)
+            shards = self.shard_counts()
             check_equal(shards, [max(shards)] * len(self.server.drives), "the shards on each drive")
+
+    def shard_counts(self) -> list[int]:
+        return [each["shards"] for each in admin_json(self.server, "drive", "ls")["items"] if each["state"] == "up"]
 
     def measure(self, small: int, phases: list[str]) -> None:
         self.peak_memory = 0
