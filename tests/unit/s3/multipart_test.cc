@@ -99,6 +99,16 @@ TEST_CASE("the full-object checksum is combined from the parts'") {
   }
 }
 
+TEST_CASE("an upload without an algorithm is verified only by the CRC of its parts") {
+  MultipartWorld world;
+  const std::string id = world.create("key");
+  world.part(id, 1, "abcdefg", {{"x-amz-checksum-crc32", "MSpqpg=="}});
+  CHECK(world.complete(id, {{1, tag("abcdefg")}}, {{"x-amz-checksum-crc32", "AAAAAA=="}}).code() == "BadDigest");
+  const Answer done = world.complete(id, {{1, tag("abcdefg")}}, {{"x-amz-checksum-crc32c", "AAAAAA=="}});
+  CHECK(done.status == 200);
+  CHECK(done.element("ChecksumCRC32") == "MSpqpg==");
+}
+
 TEST_CASE("a composite checksum is that of the parts' checksums") {
   MultipartWorld world;
   const Answer created = world.send("POST", "/bucket/key?uploads", {{"x-amz-checksum-algorithm", "SHA256"}});
