@@ -79,6 +79,7 @@ struct DriveView {
   std::size_t pending_metadata_copies = 0;  // it is draining, and the drives that stay lack this many copies
   bool rebuilding_index = false;            // it is not up for that reason alone, and returns by itself
   unsigned percent_done = 0;                // of that rebuild, or else of the check of an incomplete drive
+  bool awaited = false;                     // it is out only because its node is, and that node is awaited
 };
 
 struct WorkerView {

@@ -185,6 +185,7 @@ DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info,
   const metadata::NodeInfo* node = cluster::find_node(state, out.node);
   out.draining = info.draining() || (node != nullptr && node->draining());
   out.out = info.out() || (node != nullptr && node->out());
+  out.awaited = !info.out() && cluster::is_awaited(state, out.node);
   out.weight = info.weight();
   out.fixed_weight = info.fixed_weight();
   out.metadata_only = info.metadata_only();
