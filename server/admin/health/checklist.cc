@@ -20,9 +20,16 @@
 namespace gabion::serve {
 namespace {
 
+// Findings with one code and one remedy become one.
 void add_finding(doc::Check& check, doc::CheckFinding finding) {
   check.state = std::max(check.state, finding.state);
-  check.findings.push_back(std::move(finding));
+  const auto same = std::ranges::find_if(check.findings, [&](const doc::CheckFinding& other) {
+    return other.state == finding.state && other.code == finding.code && other.action == finding.action;
+  });
+  if (same == check.findings.end())
+    check.findings.push_back(std::move(finding));
+  else
+    same->message += "; " + finding.message;
 }
 
 void add_warning(doc::Check& check, std::string code, std::string message, std::string action) {
@@ -42,18 +49,36 @@ std::string nodes_with_setup(const ClusterSurvey& survey, Predicate matches) {
   return fmt::format("{}", fmt::join(names, ", "));
 }
 
-void add_nodes_without_setup(const ClusterSurvey& survey, doc::Check& check) {
+// The names of the nodes, by what `finding_of` returns for their setup. It returns an optional.
+template <class Function>
+auto nodes_by_finding(const ClusterSurvey& survey, Function finding_of) {
+  std::map<typename std::invoke_result_t<Function, const doc::NodeSetup&>::value_type, std::string> out;
   for (const SurveyedNode& node : survey.nodes) {
-    if (node.setup) continue;
-    const std::string name = to_string(node.id);
-    if (node.lacks_route) {
-      add_unchecked(check, "NODE_TOO_OLD", name + " runs an older program, or is still starting",
-                    "upgrade it; see: gabion admin upgrade status");
-    } else {
-      add_unchecked(
-          check, "NODE_SILENT", name + " does not answer",
-          fmt::format("start it; if it is permanently lost: gabion admin node give-up {0}, then node remove {0}", name));
-    }
+    const auto finding = node.setup ? finding_of(*node.setup) : std::nullopt;
+    if (finding) out[*finding] += (out[*finding].empty() ? "" : ", ") + to_string(node.id);
+  }
+  return out;
+}
+
+void add_nodes_without_setup(const ClusterSurvey& survey, doc::Check& check) {
+  std::vector<std::string> old, silent;
+  for (const SurveyedNode& node : survey.nodes) {
+    if (!node.setup) (node.lacks_route ? old : silent).push_back(to_string(node.id));
+  }
+  if (old.size() == 1) {
+    add_unchecked(check, "NODE_TOO_OLD", old[0] + " runs an older program, or is still starting",
+                  "upgrade it; see: gabion admin upgrade status");
+  } else if (!old.empty()) {
+    add_unchecked(check, "NODE_TOO_OLD", fmt::format("{} run an older program, or are still starting", fmt::join(old, ", ")),
+                  "upgrade them; see: gabion admin upgrade status");
+  }
+  if (silent.size() == 1) {
+    add_unchecked(
+        check, "NODE_SILENT", silent[0] + " does not answer",
+        fmt::format("start it; if it is permanently lost: gabion admin node give-up {0}, then node remove {0}", silent[0]));
+  } else if (!silent.empty()) {
+    add_unchecked(check, "NODE_SILENT", fmt::format("{} do not answer", fmt::join(silent, ", ")),
+                  "start them; for one that is permanently lost: gabion admin node give-up NODE, then node remove NODE");
   }
 }
 
@@ -241,13 +266,15 @@ std::string check_clocks(const ClusterSurvey& survey, doc::Check& check) {
 }
 
 std::string check_open_files(const ClusterSurvey& survey, doc::Check& check) {
-  for (const SurveyedNode& node : survey.nodes) {
-    if (!node.setup || node.setup->open_file_limit >= node.setup->open_files_needed) continue;
-    add_warning(check, "OPEN_FILE_LIMIT",
-                fmt::format("{} may open only {} files, too few for its metadata and limits.connections", to_string(node.id),
-                            node.setup->open_file_limit),
-                fmt::format("raise the hard limit to at least {} (LimitNOFILE=, --ulimit nofile=), and restart the node",
-                            node.setup->open_files_needed));
+  const auto too_low = [](const doc::NodeSetup& setup) {
+    const std::pair limits(setup.open_file_limit, setup.open_files_needed);
+    return limits.first < limits.second ? std::optional(limits) : std::nullopt;
+  };
+  for (const auto& [limits, nodes] : nodes_by_finding(survey, too_low)) {
+    add_warning(
+        check, "OPEN_FILE_LIMIT",
+        fmt::format("{} may open only {} files, too few for the metadata and limits.connections", nodes, limits.first),
+        fmt::format("raise the hard limit to at least {} (LimitNOFILE=, --ulimit nofile=), and restart the node", limits.second));
   }
   add_nodes_without_setup(survey, check);
   return "the open file limit of every node is sufficient";
@@ -294,10 +321,8 @@ std::string check_mounts(const ClusterSurvey& survey, doc::Check& check) {
 }
 
 std::string check_previews(const ClusterSurvey& survey, doc::Check& check) {
-  for (const SurveyedNode& node : survey.nodes) {
-    if (!node.setup || !node.setup->previews_problem) continue;
-    add_warning(check, "NO_PREVIEWS",
-                fmt::format("{} cannot make previews: {}", to_string(node.id), *node.setup->previews_problem),
+  for (const auto& [why, nodes] : nodes_by_finding(survey, [](const doc::NodeSetup& setup) { return setup.previews_problem; })) {
+    add_warning(check, "NO_PREVIEWS", fmt::format("{} cannot make previews: {}", nodes, why),
                 "correct that, or set disk.previews to off; then restart the node");
   }
   add_nodes_without_setup(survey, check);
@@ -313,9 +338,14 @@ std::string check_alarms(const ClusterSurvey& survey, doc::Check& check) {
 }
 
 std::string check_health(const ClusterSurvey& survey, doc::Check& check) {
+  std::vector<std::string> silent;
   for (const NodeView& node : survey.view.nodes) {
-    if (!node.silent) continue;
-    add_unchecked(check, "NODE_SILENT", to_string(node.id) + " has stopped reporting", "start it");
+    if (node.silent) silent.push_back(to_string(node.id));
+  }
+  if (!silent.empty()) {
+    add_unchecked(check, "NODE_SILENT",
+                  fmt::format("{} {} stopped reporting", fmt::join(silent, ", "), silent.size() == 1 ? "has" : "have"),
+                  silent.size() == 1 ? "start it" : "start them");
   }
   return "the cluster reports no other problem";
 }
@@ -354,7 +384,13 @@ std::vector<doc::Check> evaluate_checklist(const ClusterSurvey& survey) {
     std::string summary = entry.run(survey, check);
     for (const Problem& problem : known) {
       if (check_of_problem(problem.code) != entry.name) continue;
-      add_warning(check, problem.code, problem.message, problem.action.empty() ? "wait: it ends by itself" : problem.action);
+      // The remedy for a node names it, which would keep the findings of several apart.
+      const bool is_one_of_many =
+          problem.code.starts_with("NODE_") && std::ranges::count(known, problem.code, &Problem::code) > 1;
+      add_warning(check, problem.code, problem.message,
+                  is_one_of_many           ? "for the remedy of each, see: gabion admin status"
+                  : problem.action.empty() ? "wait: it ends by itself"
+                                           : problem.action);
     }
     if (check.findings.empty()) check.summary = std::move(summary);
   }
