@@ -90,13 +90,18 @@ task<bool> ClusterProbes::has_settled() {
   const auto status = answered_body(co_await storage_.admin_api().answer(ctx, std::move(request)));
   if (!status) co_return false;
   const auto in_status = [&](std::string_view name) { return status->contains(name) ? status->at(name) : boost::json::value(); };
-  const boost::json::value redundancy = in_status("redundancy"), nodes = in_status("nodes");
+  const auto count = [&](std::string_view name) {
+    const auto number = unsigned_in(*status, name, 0);
+    return number ? *number : 0;
+  };
+  const boost::json::value redundancy = in_status("redundancy");
+  // The cluster does without what it has marked out.
+  const std::uint64_t nodes = count("nodes") - count("awaitedNodes"), drives = count("drives") - count("awaitedDrives");
   if (nodes == 1 || nodes == 2) has_settled_ = true;
   if (has_settled_ || !redundancy.is_object() || redundancy.at("known") != true) co_return has_settled_;
   if (redundancy.at("survivesNodes") == 0) {
     // A storage class may not survive the loss of a node at all. A predecessor still counts as up for some seconds.
-    const bool is_whole =
-        in_status("nodesUp") == nodes && in_status("drivesUp") == in_status("drives") && in_status("repairWaitingBlocks") == 0;
+    const bool is_whole = count("nodesUp") == nodes && count("drivesUp") == drives && count("repairWaitingBlocks") == 0;
     if (is_whole && !storage_.succeeds_node()) has_settled_ = true;
   } else if (co_await ask_leader(text_or_none(*status, "leader"))) {  // unlike the status, this waits for heartbeats
     has_settled_ = true;

@@ -528,9 +528,9 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
   notify_status("opening the drives and waiting for a metadata quorum");
   std::optional<QuorumWait> wait(std::in_place, early);
   OutageAlarm outage(config, clock, rng);
-  const auto waiting = [&](const Secrets& secrets, const std::string& alarm_settings, const std::string& reason) {
-    wait->explain({secrets.access_key, secrets.secret_key}, reason);
-    outage.report_waiting(threads.executors().front(), secrets, alarm_settings, reason);
+  const auto waiting = [&](Storage& starting, const std::string& reason) {
+    wait->explain({starting.secrets().access_key, starting.secrets().secret_key}, reason);
+    outage.report_waiting(threads.executors().front(), starting, reason);
   };
   auto storage = Storage::open(config, getenv, *std::move(key_place), threads.executors(), clock, rng, registry, waiting);
   wait.reset();

@@ -4,6 +4,7 @@
 
 #include "common/background.h"
 #include "maintenance/remotes/places.h"
+#include "server/admin/json_texts.h"
 #include "server/notices/alarms.h"
 #include "server/notices/alarms_api.h"
 #include "server/notices/outbox.h"
@@ -17,9 +18,13 @@ constexpr int kAlarmChecksInDelay = 12;
 
 }  // namespace
 
-void OutageAlarm::report_waiting(const Executor& executor, const Secrets& secrets, const std::string& kept, std::string reason) {
-  const AlarmSettings settings = open_kept_settings(kept, secrets.master_key, config_);
-  announcer.observe(settings, observe_outage("a starting node waits for a quorum, so reads and writes fail: " + reason));
+void OutageAlarm::report_waiting(const Executor& executor, Storage& storage, const std::string& reason) {
+  const AlarmSettings settings = open_kept_settings(storage.kept_alarm_settings(), storage.secrets().master_key, config_);
+  if (destinations_of(settings).empty()) return;
+  const bool reports = block_on(
+      executor, reports_outage(announcer, storage.cluster_control(), storage.ask_other_node(), clock_, storage.other_nodes()));
+  announcer.observe(settings, reports ? observe_outage("a starting node waits for a quorum, so reads and writes fail: " + reason)
+                                      : Observation{});
   block_on(executor, announcer.deliver(settings));
 }
 
@@ -113,13 +118,12 @@ task<boost::json::object> NodeNotices::health(Context ctx) {
   boost::json::object out{{"health", "unknown"}, {"codes", boost::json::array()}};
   if (!status) co_return out;
   out["health"] = status->at("health");
-  for (const boost::json::value& problem : status->at("problems").get_array()) {
-    // Not the warnings that end by themselves, nor the one that describes how the cluster was built.
-    const std::string action(text_or_none(problem.get_object(), "action"));
-    const bool needs_somebody = !action.empty() && !action.starts_with("wait") && problem.at("code") != "METADATA_TWO_MEMBERS";
-    if (problem.at("severity") == "error" || needs_somebody) {
-      out["codes"].get_array().push_back(problem.at("code"));
-    }
+  for (const boost::json::value& item : status->at("problems").get_array()) {
+    Problem problem;
+    problem.severity = item.at("severity") == "error" ? Health::error : Health::warn;
+    if (const auto ends = flag_in(item.get_object(), "endsByItself"); ends && *ends) problem.ends = Ends::by_itself;
+    // That one describes how the cluster was built, which a banner on every page cannot change.
+    if (needs_person(problem) && item.at("code") != "METADATA_TWO_MEMBERS") out["codes"].get_array().push_back(item.at("code"));
   }
   co_return out;
 }

@@ -17,22 +17,22 @@ class Places;
 namespace gabion::serve {
 
 class Storage;
-struct Secrets;
 
 // Reports that the node has no quorum. It exists before the storage, because the node may have none at its start.
 class OutageAlarm {
  public:
   OutageAlarm(const Config& config, Clock& clock, Rng& rng)
-      : courier(clock, rng, config.web_url), announcer(courier, clock), config_(config) {}
+      : courier(clock, rng, config.web_url), announcer(courier, clock), config_(config), clock_(clock) {}
 
   // For QuorumWaiting. Blocks.
-  void report_waiting(const Executor& executor, const Secrets& secrets, const std::string& kept, std::string reason);
+  void report_waiting(const Executor& executor, Storage& storage, const std::string& reason);
 
   Courier courier;
   Announcer announcer;
 
  private:
   const Config& config_;
+  Clock& clock_;
 };
 
 class NodeNotices {

@@ -282,7 +282,7 @@ Result<metadata::Metadata::VersionedClusterState> Storage::wait_for_cluster() {
     if (current.error().code != Errc::unavailable && current.error().code != Errc::deadline) return current.error();
     renew();  // the clock may have been set since
     const std::string why = why_no_quorum();
-    waiting_(secrets_, kept_alarm_settings(), why);
+    waiting_(*this, why);
     if (clock_.now() >= next_log) {
       if (was_removed()) return Error(Errc::denied, std::string(kNodeRemoved));
       LOG(warn, "serve", "waiting for the cluster metadata", field("reason", current.error().message), field("state", why));

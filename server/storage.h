@@ -49,9 +49,11 @@
 
 namespace gabion::serve {
 
+class Storage;
+
 using GetEnv = std::function<const char*(const char*)>;
-// Called again and again while a starting node has no quorum, with what it knows.
-using QuorumWaiting = std::function<void(const Secrets&, const std::string& alarm_settings, const std::string& reason)>;
+// Called again and again while a starting node has no quorum, with what it knows. Only the administration is open yet.
+using QuorumWaiting = std::function<void(Storage&, const std::string& reason)>;
 
 class Storage {
  public:
@@ -98,6 +100,7 @@ class Storage {
   ClusterControl& cluster_control() { return administration_->control(); }
   void add_admin_part(AdminPart& part) { admin_parts_.add(part); }
   const AskNode& ask_other_node() const { return administration_->ask_node(); }
+  std::vector<NodeId> other_nodes() const;  // as the drives know them; only during open()
   void administer_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links,
                         const gateway::iam::api::Backend& people) {
     administration_->serve_disks(layer, links, people);
@@ -140,7 +143,6 @@ class Storage {
 
   Result<void> check_against_peers();
   Result<void> check_against_standby(NodeId other);
-  std::vector<NodeId> other_nodes() const;  // as the drives know them
   std::string why_no_quorum();
   // Repeats the step while the metadata has no quorum. Blocks.
   Result<void> with_quorum(const std::function<task<Result<void>>(Context)>& step, std::string what);

@@ -66,6 +66,8 @@ class ClusterControl {
 
   // What this node can tell while nobody leads.
   virtual task<std::string> why_no_leader(Context ctx) = 0;
+  virtual task<bool> has_quorum(Context ctx) = 0;  // this node can read the current metadata
+  virtual WallMicros started() const = 0;          // this node's process
 
   // Of this node itself, for the leader: hands a group over that this node leads.
   virtual task<Result<void>> hand_over(Context ctx, std::uint32_t group, NodeId to) = 0;

@@ -25,8 +25,8 @@ task<void> AdminParts::report(Context ctx, ClusterView& view) const {
   for (AdminPart* part : all()) {
     const auto reported = co_await part->report(ctx, view);
     if (reported) continue;
-    view.reported.push_back(
-        {Health::warn, "STATUS_INCOMPLETE", "a part of the status cannot be read: " + reported.error().message, ""});
+    view.reported.push_back({Health::warn, "STATUS_INCOMPLETE",
+                             "a part of the status cannot be read: " + reported.error().message, "", "", Ends::by_itself});
   }
 }
 

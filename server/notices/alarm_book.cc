@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <tuple>
 
 #include "server/admin/health/cluster_health.h"
+#include "server/admin/health/domains.h"
 #include "server/admin/health/redundancy.h"
 
 namespace gabion::serve {
@@ -14,33 +16,51 @@ namespace {
 
 constexpr WallMicros kAlarmDay = 86'400'000'000;
 constexpr int kSelfHealingFactor = 20, kAlarmItemsMax = 30;
+constexpr int kNodeSettlingFactor = 2;  // delays that a message waits at most for further nodes
 constexpr std::uint32_t kRelapsesMax = 3;
 constexpr std::size_t kAlarmTextMax = 600;
-
-bool ends_by_itself(const Problem& problem) {
-  return problem.severity == Health::warn && (problem.action.empty() || problem.action.starts_with("wait"));
-}
 
 // Also true if the clock was set back by that much.
 bool is_day_apart(WallMicros a, WallMicros b) { return std::max(a, b) - std::min(a, b) >= kAlarmDay; }
 
-// The second code is a later stage of the first.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kAlarmStages = {
-    {{"DRIVE_DOWN", "DRIVE_OUT"}, {"NODE_DOWN", "NODE_OUT"}, {"BACKUP_LAGGING", "BACKUP_FAILING"}}};
+struct AlarmStage {
+  std::string_view first, later;
+  bool is_worse;
+};
+// A node has one alarm for as long as it does not serve.
+constexpr std::array kAlarmStages = {AlarmStage{"DRIVE_DOWN", "DRIVE_OUT", true}, AlarmStage{"NODE_DOWN", "NODE_OUT", false},
+                                     AlarmStage{"NODE_DOWN", "NODE_UNREACHABLE", false},
+                                     AlarmStage{"BACKUP_LAGGING", "BACKUP_FAILING", true}};
 
-// The drive, node or backup that a problem is about. Their messages begin with it.
-std::string_view part_named_by(const Problem& problem) {
-  const std::string_view text = problem.message;
-  if (problem.code.starts_with("BACKUP_")) return text.substr(0, text.find(' ', text.find(' ') + 1));
-  return problem.code.starts_with("DRIVE_") || problem.code.starts_with("NODE_") ? text.substr(0, text.find(' ')) : "";
+const AlarmStage* later_stage_of(const Problem& problem) {
+  const auto* const stage = std::ranges::find(kAlarmStages, problem.code, &AlarmStage::later);
+  return stage == kAlarmStages.end() ? nullptr : stage;
 }
 
-std::string_view first_stage_of(const Problem& problem) {
-  const auto* const stages = std::ranges::find(kAlarmStages, problem.code, [](const auto& pair) { return pair.second; });
-  return stages != kAlarmStages.end() ? stages->first : problem.code;
+std::string alarm_key(const Problem& problem) {
+  const AlarmStage* const stage = later_stage_of(problem);
+  return fmt::format("{} {}", stage == nullptr ? problem.code : stage->first, problem.subject);
 }
 
-std::string alarm_key(const Problem& problem) { return fmt::format("{} {}", first_stage_of(problem), part_named_by(problem)); }
+std::string node_alarm_key(const NodeView& node) { return "NODE_DOWN " + to_string(node.id); }
+bool is_node_alarm(std::string_view key) { return key.starts_with("NODE_"); }
+
+bool is_observable(const Observation& seen, const std::string& key) {
+  return !seen.unknown_subjects.contains(key.substr(key.find(' ') + 1)) &&
+         std::ranges::none_of(seen.unknown, [&key](const auto& prefix) { return key.starts_with(prefix); });
+}
+
+// Release 0.5.0 cut a subject at its first space. Only the text that it stored tells which one it meant.
+void complete_cut_keys(AlarmBook::Alarms& reported, const std::vector<Problem>& problems) {
+  for (const Problem& problem : problems) {
+    if (problem.subject.find(' ') == std::string::npos) continue;
+    const std::string key = alarm_key(problem);
+    for (Alarm& alarm : reported) {
+      if (key.starts_with(alarm.key() + " ") && alarm.message().find(problem.subject + " ") != std::string::npos)
+        alarm.set_key(key);
+    }
+  }
+}
 
 // The present problems with one key.
 struct Extent {
@@ -52,15 +72,17 @@ struct Extent {
 std::map<std::string, Extent> extents_of(const std::vector<Problem>& problems) {
   std::map<std::string, Extent> out;
   for (const Problem& problem : problems) {
+    if (problem.code == "DOMAIN_DOWN") continue;
     Extent& extent = out[alarm_key(problem)];
     extent.is_error |= problem.severity == Health::error;
-    extent.heals &= ends_by_itself(problem);
-    const std::uint32_t stage = first_stage_of(problem) == problem.code ? 1 : 2;
+    extent.heals &= !needs_person(problem);
+    const AlarmStage* const later = later_stage_of(problem);
+    const std::uint32_t stage = later != nullptr && later->is_worse ? 2 : 1;
     if (extent.count < stage) {
       extent.code = problem.code;
       extent.message = problem.message.substr(0, kAlarmTextMax);
     }
-    extent.count = part_named_by(problem).empty() ? extent.count + 1 : std::max(extent.count, stage);
+    extent.count = problem.subject.empty() ? extent.count + 1 : std::max(extent.count, stage);
   }
   return out;
 }
@@ -92,28 +114,77 @@ void add_item(AlarmMessage& out, AlarmMessage::State state, const Problem& probl
   item.set_action(problem.action.substr(0, kAlarmTextMax));
 }
 
-void note_better(Alarm& alarm, const Extent& extent, WallMicros wall, AlarmMessage& out) {
-  if (extent.count == 0)
-    add_item(out, AlarmMessage::ENDED,
-             {alarm.is_error() ? Health::error : Health::warn, alarm.code(), "it was: " + alarm.message(), ""});
+void note_better(Alarm& alarm, const Extent& extent, WallMicros wall) {
   alarm.set_improved_us(wall);
   note_extent(alarm, extent);
 }
 
-void add_present_problems(AlarmMessage& out, const Observation& seen, const std::map<std::string, AlarmMessage::State>& news) {
+using AlarmNews = std::map<std::string, AlarmMessage::State>;  // by key
+
+// A domain that is down has the news of its nodes. It has returned if the alarms of all of them end now.
+void add_domain_news(AlarmMessage& out, const Observation& seen, AlarmNews& news) {
+  for (const WholeDomain& domain : whole_domains(seen.nodes, is_off)) {
+    AlarmMessage::State state = AlarmMessage::OPEN;
+    for (const NodeView* node : domain.nodes) {
+      if (const auto found = news.find(node_alarm_key(*node)); found != news.end()) state = std::min(state, found->second);
+    }
+    news["DOMAIN_DOWN " + domain.name] = state;
+  }
+  const auto has_returned = [&news](const NodeView& node) {
+    const auto found = news.find(node_alarm_key(node));
+    return found != news.end() && found->second == AlarmMessage::ENDED;
+  };
+  for (const WholeDomain& domain : whole_domains(seen.nodes, has_returned)) {
+    add_item(out, AlarmMessage::ENDED,
+             {Health::warn, "DOMAIN_DOWN", fmt::format("{} is up again: {}", domain.name, domain.addresses()), ""});
+  }
+}
+
+void add_present_problems(AlarmMessage& out, const Observation& seen, const AlarmNews& news) {
   for (const Problem& problem : seen.problems) {
     const auto found = news.find(alarm_key(problem));
     add_item(out, found == news.end() ? AlarmMessage::OPEN : found->second, problem);
   }
   const auto order = [](const AlarmMessage::Item* item) {
     const bool is_about_delivery = item->code().ends_with("_FAILING") && !item->code().starts_with("BACKUP_");
-    return std::tuple(std::max(item->state(), AlarmMessage::REMINDER), !item->is_error(), is_about_delivery);
+    return std::tuple(std::max(item->state(), AlarmMessage::REMINDER), item->code() != "DOMAIN_DOWN", !item->is_error(),
+                      is_about_delivery);
   };
   auto& items = *out.mutable_items();
   std::ranges::stable_sort(items.pointer_begin(), items.pointer_end(), {}, order);
   if (items.size() > kAlarmItemsMax) items.DeleteSubrange(kAlarmItemsMax, items.size() - kAlarmItemsMax);
   out.set_data_at_risk(seen.data_at_risk);
   out.set_safety(seen.safety);
+}
+
+// What is left out neither begins nor ends.
+template <class Predicate>
+void leave_out_problems(Observation& seen, Predicate is_explained) {
+  std::erase_if(seen.problems, [&](const Problem& problem) {
+    if (!is_explained(problem)) return false;
+    seen.unknown.push_back(problem.code);
+    return true;
+  });
+}
+
+void leave_out_effects_of_outages(const ClusterView& view, Observation& seen) {
+  const auto is_planned = [](const NodeView& node) { return node.maintenance_until != 0; };
+  const auto is_unplanned = [&](const NodeView& node) { return !node.up && !node.out && !is_planned(node); };
+  if (std::ranges::any_of(view.nodes, is_planned) && std::ranges::none_of(view.nodes, is_unplanned)) {
+    leave_out_problems(seen, [](const Problem& problem) { return problem.code == "NODE_DOWN" || !needs_person(problem); });
+  }
+  const auto is_absent = [](const NodeView& node) { return !node.up || node.out; };
+  if (std::ranges::any_of(view.nodes, is_absent) && std::ranges::none_of(view.nodes, &NodeView::metadata_failed)) {
+    leave_out_problems(seen, [](const Problem& problem) { return problem.code == "METADATA_DEGRADED"; });
+  }
+  if (std::ranges::none_of(view.nodes, is_off)) return;
+  leave_out_problems(seen, [](const Problem& problem) {
+    return !needs_person(problem) && (problem.code == "REPAIR_WAITING" || problem.code == "DATA_POORLY_SPREAD");
+  });
+  for (const DriveView& drive : view.drives) {
+    const auto node = std::ranges::find(view.nodes, drive.node, &NodeView::id);
+    if (node != view.nodes.end() && is_off(*node)) seen.unknown_subjects.insert(drive.name);
+  }
 }
 
 }  // namespace
@@ -136,25 +207,36 @@ Observation observe_health(const ClusterView& view) {
                                 : "The risk to data is ";
   out.safety += redundancy_text(view, redundancy) + (has("BACKUP_") ? ". The backup may not protect it." : ".");
 
-  const auto is_down = [](const NodeView& node) { return !node.up && !node.out; };
-  const auto is_planned = [](const NodeView& node) { return node.maintenance_until != 0; };
-  const auto is_unplanned = [&](const NodeView& node) { return is_down(node) && !is_planned(node); };
-  if (has("NODE_DOWN") || has("NODE_OUT")) {  // they are its cause
-    std::erase_if(out.problems, [](const Problem& problem) { return problem.code == "METADATA_DEGRADED"; });
-  }
+  out.nodes = view.nodes;
   if (has("STATUS_INCOMPLETE")) out.unknown.emplace_back("");
-  if (std::ranges::any_of(view.nodes, is_down)) out.unknown.emplace_back("DRIVE_");
-  if (std::ranges::any_of(view.nodes, is_planned) && std::ranges::none_of(view.nodes, is_unplanned)) {
-    std::erase_if(out.problems, [&out](const Problem& problem) {
-      if (problem.code != "NODE_DOWN" && !ends_by_itself(problem)) return false;
-      out.unknown.push_back(problem.code);
-      return true;
-    });
+  leave_out_effects_of_outages(view, out);
+  return out;
+}
+
+std::vector<std::string> AlarmBook::due_keys(Duration delay, TimePoint now) const {
+  std::optional<Duration> overdue;
+  bool are_nodes_changing = false, has_node_returned = false;
+  for (const auto& [key, trend] : trends_) {
+    if (trend.delays == 0) continue;
+    const Duration late = now - trend.since - delay * trend.delays;
+    if (late >= Duration::zero()) overdue = std::max(overdue.value_or(late), late);
+    if (!is_node_alarm(key)) continue;
+    are_nodes_changing |= now - trend.since < delay;
+    has_node_returned |= !trend.is_worse && late >= Duration::zero();
+  }
+  if (!overdue || (are_nodes_changing && *overdue < delay * kNodeSettlingFactor)) return {};
+  // Problems with one cause begin and end within moments of each other, and belong in one message.
+  std::vector<std::string> out;
+  for (const auto& [key, trend] : trends_) {
+    if (trend.delays == 0) continue;
+    const bool may_join = trend.delays == 1 || (has_node_returned && is_node_alarm(key) && !trend.is_worse);
+    if (now - trend.since >= (may_join ? delay / 2 : delay * trend.delays)) out.push_back(key);
   }
   return out;
 }
 
 AlarmMessage AlarmBook::update(Alarms& reported, const Observation& seen, Duration delay, TimePoint now, WallMicros wall) {
+  complete_cut_keys(reported, seen.problems);
   std::map<std::string, Extent> extents = extents_of(seen.problems);
   std::map<std::string, Alarm> alarms;
   for (const Alarm& alarm : reported) {
@@ -163,15 +245,7 @@ AlarmMessage AlarmBook::update(Alarms& reported, const Observation& seen, Durati
   }
   for (const auto& [key, trend] : trends_) extents.try_emplace(key);
   const Duration step = now - std::exchange(updated_, now);
-  AlarmMessage out;
-  std::map<std::string, AlarmMessage::State> news;
-  const auto note_change = [&](const std::string& key, bool is_worse) {
-    if (is_worse)
-      news[key] = note_worse(alarms[key], extents[key], wall);
-    else
-      note_better(alarms[key], extents[key], wall, out);
-  };
-  std::vector<std::string> nearly_due;
+  AlarmNews news;
   const auto before = std::exchange(trends_, {});
   for (const auto& [key, extent] : extents) {
     Alarm& alarm = alarms[key];
@@ -181,26 +255,39 @@ AlarmMessage AlarmBook::update(Alarms& reported, const Observation& seen, Durati
       news[key] = AlarmMessage::REMINDER;
     }
     const bool is_worse = extent.count > alarm.count() || (extent.is_error && !alarm.is_error());
-    const bool is_known = std::ranges::none_of(seen.unknown, [&key](const auto& prefix) { return key.starts_with(prefix); });
     const auto trend = before.find(key);
-    if (!is_worse && (!is_known || (extent.count == alarm.count() && extent.is_error == alarm.is_error()))) {
+    if (!is_worse && (!is_observable(seen, key) || (extent.count == alarm.count() && extent.is_error == alarm.is_error()))) {
       // The time runs backwards, so that a problem that is there more often than not is reported.
       if (trend != before.end() && trend->second.is_worse && trend->second.since + 2 * step < now)
         trends_[key] = {true, trend->second.since + 2 * step};
       continue;
     }
     const TimePoint since = trend != before.end() && trend->second.is_worse == is_worse ? trend->second.since : now;
-    const int factor = !is_worse ? 1 << (2 * alarm.relapses()) : extent.heals ? kSelfHealingFactor : 1;
-    if (now - since >= delay * factor) {
-      note_change(key, is_worse);
+    trends_[key] = {is_worse, since, !is_worse ? 1 << (2 * alarm.relapses()) : extent.heals ? kSelfHealingFactor : 1};
+  }
+  // An improvement that is not an end makes no message, so nothing joins it.
+  std::erase_if(trends_, [&](const auto& entry) {
+    const auto& [key, trend] = entry;
+    if (trend.is_worse || extents[key].count == 0 || now - trend.since < delay * trend.delays) return false;
+    note_better(alarms[key], extents[key], wall);
+    return true;
+  });
+  AlarmMessage out;
+  for (const std::string& key : due_keys(delay, now)) {
+    Alarm& alarm = alarms[key];
+    if (trends_.extract(key).mapped().is_worse) {
+      news[key] = note_worse(alarm, extents[key], wall);
       continue;
     }
-    trends_[key] = {is_worse, since};
-    if (factor == 1 && now - since >= delay / 2) nearly_due.push_back(key);
+    if (extents[key].count == 0) {
+      news[key] = AlarmMessage::ENDED;
+      add_item(out, AlarmMessage::ENDED,
+               {alarm.is_error() ? Health::error : Health::warn, alarm.code(), "it was: " + alarm.message(), ""});
+    }
+    note_better(alarm, extents[key], wall);
   }
-  if (!news.empty() || !out.items().empty()) {
-    // Problems with one cause begin and end within moments of each other, and belong in one message.
-    for (const std::string& key : nearly_due) note_change(key, trends_.extract(key).mapped().is_worse);
+  if (!news.empty()) {
+    add_domain_news(out, seen, news);
     add_present_problems(out, seen, news);
     out.set_time_us(wall);
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/async.h"
+#include "server/admin/json_texts.h"
 
 namespace gabion::serve {
 namespace {
@@ -24,6 +25,30 @@ Observation observe_outage(std::string reason) {
           .safety = "Data cannot be read or written through this node. It returns with the nodes, if their drives are intact."};
 }
 
+task<bool> reports_outage(const Announcer& outage, const ClusterControl& control, AskNode ask, Clock& clock,
+                          std::vector<NodeId> nodes) {
+  const auto is_open = [](const Alarm& alarm) { return alarm.count() != 0; };
+  if (std::ranges::any_of(outage.state().alarms(), is_open)) co_return true;
+  std::erase(nodes, control.self());
+  AdminRequest request;
+  request.method = "GET";
+  request.path = "/admin/v1/self/quorum";
+  std::vector<task<Result<AdminAnswer>>> asked;
+  asked.reserve(nodes.size());
+  for (const NodeId node : nodes) asked.push_back(ask({.deadline = clock.now() + kAlarmPeerTime}, node, request));
+  const auto answers = co_await gather(std::move(asked));
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    if (!answers[i]) continue;
+    const auto body = answered_body(*answers[i]);
+    if (!body) continue;  // an earlier release, which may be relying on this node
+    const auto started = unsigned_in(*body, "startedMicros", 0);
+    const auto has_quorum = flag_in(*body, "hasQuorum");
+    if (!started || !has_quorum) continue;
+    if (*has_quorum || std::pair(*started, nodes[i]) < std::pair(control.started(), control.self())) co_return false;
+  }
+  co_return true;
+}
+
 Context Alarms::soon() const { return {.deadline = needs_.clock.now() + kAlarmStepTime}; }
 
 std::vector<Problem> Alarms::failures() const {
@@ -35,7 +60,8 @@ task<void> Alarms::check() {
   const auto checked = co_await check_with_quorum();
   const AlarmSettings settings = needs_.setup.in_force();
   Observation seen{.problems = {}, .safety = "Data can be read and written again."};
-  if (!checked && !destinations_of(settings).empty() && co_await reports_outage()) {
+  if (!checked && !destinations_of(settings).empty() &&
+      co_await reports_outage(needs_.outage, needs_.control, needs_.ask, needs_.clock, nodes_)) {
     std::string reason = "the cluster's metadata cannot be read: " + checked.error().message;
     if (needs_.control.leader() == NodeId{}) reason = co_await needs_.control.why_no_leader(soon());
     seen = observe_outage(std::move(reason));
@@ -95,21 +121,6 @@ task<void> Alarms::beat(AlarmSettings settings) {
   next_beat_ = needs_.clock.now() + std::min<Duration>(delay_of(settings) / 4, std::chrono::seconds(45));
   const auto sent = co_await needs_.courier.send_heartbeat(settings.heartbeat_url());
   beat_error_ = sent ? "" : sent.error().message;
-}
-
-task<bool> Alarms::reports_outage() {
-  const auto is_open = [](const Alarm& alarm) { return alarm.count() != 0; };
-  if (std::ranges::any_of(needs_.outage.state().alarms(), is_open)) co_return true;
-  AdminRequest request;
-  request.method = "GET";
-  request.path = "/admin/v1/self";
-  std::vector<task<Result<AdminAnswer>>> asked;
-  for (const NodeId node : nodes_) {
-    if (node < needs_.control.self())
-      asked.push_back(needs_.ask({.deadline = needs_.clock.now() + kAlarmPeerTime}, node, request));
-  }
-  const auto answers = co_await gather(std::move(asked));
-  co_return std::ranges::none_of(answers, [](const auto& answer) { return answer.has_value(); });
 }
 
 }  // namespace gabion::serve

@@ -1,6 +1,6 @@
 // Alarms watches the cluster's health. The leader of group 0 reports its problems, and records what it has reported for its
-// successor. That needs no lease, so it also works while nothing can be written. If the metadata cannot be read, the node with
-// the lowest id among those that reach each other reports that. What it is given outlives it.
+// successor. That needs no lease, so it also works while nothing can be written. If the metadata cannot be read, one node of
+// those that reach each other reports that. What it is given outlives it.
 #pragma once
 
 #include <mutex>
@@ -14,6 +14,10 @@ namespace gabion::serve {
 
 // For the announcer of a node that has no quorum, also while it starts.
 Observation observe_outage(std::string reason);
+// Whether such a node is the one to report it. Not if another node has a quorum: the leader then reports this one. Otherwise
+// it is the one that has run the longest, which stays the same while the others start.
+task<bool> reports_outage(const Announcer& outage, const ClusterControl& control, AskNode ask, Clock& clock,
+                          std::vector<NodeId> nodes);
 
 class Alarms {
  public:
@@ -39,7 +43,6 @@ class Alarms {
   task<Result<void>> report_health(AlarmSettings settings);
   task<void> save();
   task<void> beat(AlarmSettings settings);
-  task<bool> reports_outage();
 
   const Needs needs_;
   gateway::data::HealthRecords records_{needs_.metadata, kRecord};

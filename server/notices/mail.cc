@@ -79,6 +79,18 @@ std::string item_label(const AlarmMessage::Item& item) {
   }
 }
 
+// While data is at risk, it names what is still open rather than what has ended.
+std::string alarm_title(const AlarmMessage& message) {
+  const AlarmMessage::Item& first = message.items(0);
+  if (!message.data_at_risk() || first.state() != AlarmMessage::ENDED) {
+    return fmt::format("{}{}: {}", message.data_at_risk() ? "DATA AT RISK. " : "", item_label(first),
+                       one_line(first.message(), kProblemInSubjectMax));
+  }
+  const auto open = std::ranges::find(message.items(), AlarmMessage::OPEN, &AlarmMessage::Item::state);
+  return "DATA AT RISK. Still open: " +
+         one_line(open != message.items().end() ? open->message() : message.safety(), kProblemInSubjectMax);
+}
+
 }  // namespace
 
 std::string one_line(std::string_view text, std::size_t bytes) { return clean_text(text, bytes, false); }
@@ -113,12 +125,9 @@ std::string_view severity_of(const AlarmMessage& message) {
 
 Mail alarm_mail(const AlarmMessage& message) {
   Mail out;
+  if (!message.items().empty()) out.subject = fmt::format("[Gabion {}] {}", message.origin(), alarm_title(message));
   if (!message.safety().empty()) out.text = one_line(message.safety()) + "\n\n";
   for (const AlarmMessage::Item& item : message.items()) {
-    if (out.subject.empty()) {
-      out.subject = fmt::format("[Gabion {}] {}{}: {}", message.origin(), message.data_at_risk() ? "DATA AT RISK. " : "",
-                                item_label(item), one_line(item.message(), kProblemInSubjectMax));
-    }
     out.text +=
         fmt::format("{}{}{}: {}\n", item_label(item), item.code().empty() ? "" : " ", item.code(), one_line(item.message()));
     if (item.state() != AlarmMessage::ENDED && item.state() != AlarmMessage::TEST) {

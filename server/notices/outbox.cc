@@ -158,10 +158,11 @@ task<Result<void>> Outbox::deliver(AlarmSettings settings) {
     failures_.push_back(
         {Health::warn, "MAIL_FAILING", retry.error, "remove the cause, or correct the settings: gabion admin alarm mail"});
   } else {
+    const bool invites = waiting.at(subject).front().value.kind() == Letter::INVITATION;
     failures_.push_back({Health::warn, "MAIL_REFUSED", retry.error,
-                         waiting.at(subject).front().value.kind() == Letter::INVITATION
-                             ? "invite the user again: gabion admin user invite USER --email ADDRESS"
-                             : "wait until it is dropped, or correct the address: gabion admin user set USER --email ADDRESS"});
+                         invites ? "invite the user again: gabion admin user invite USER --email ADDRESS"
+                                 : "wait until it is dropped, or correct the address: gabion admin user set USER --email ADDRESS",
+                         "", invites ? Ends::by_action : Ends::by_itself});
   }
   co_return Result<void>();
 }

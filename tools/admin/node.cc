@@ -78,6 +78,18 @@ std::string node_meant_by(Session& session, const std::string& typed) {
   return names.size() == 1 ? names.front() : typed;
 }
 
+// " --domain-path DOMAIN1,DOMAIN2", with as many levels as the nodes have; empty if they have none.
+std::string domain_placeholders(Session& session) {
+  const Answer answer = session.client.get("nodes");
+  const boost::json::array& nodes = list_of(answer.body, "items");
+  const std::size_t levels = nodes.empty() || !nodes[0].is_object() ? 0 : list_of(nodes[0].get_object(), "domain").size();
+  if (levels == 1) return " --domain-path DOMAIN";
+  std::string out;
+  for (std::size_t level = 1; level <= levels; ++level)
+    out += fmt::format("{}DOMAIN{}", level == 1 ? " --domain-path " : ",", level);
+  return out;
+}
+
 }  // namespace
 
 int node_list(Session& session) {
@@ -88,13 +100,15 @@ int node_add(Session& session, std::uint64_t valid_seconds) {
   boost::json::object body;
   body["validSeconds"] = valid_seconds;
   const Answer answer = session.client.post("cluster/tokens", body);
+  std::string domain_option;
   if (answer.exit == Exit::ok) {
-    session.note(fmt::format("Run this on the new machine within {}, with its address and drives; the token works once:\n",
-                             span_text(valid_seconds)));
+    domain_option = domain_placeholders(session);
+    session.note(fmt::format("Run this on the new machine within {}, with its address{} and drives; the token works once:\n",
+                             span_text(valid_seconds), domain_option.empty() ? "" : ", failure domain (widest level first)"));
   }
-  return session.show(answer, [](const boost::json::object& grant) {
-    return fmt::format("gabion serve --join {} --token {} --cluster-listen ADDRESS:9002 DRIVE...\n", text_of(grant, "join"),
-                       text_of(grant, "token"));
+  return session.show(answer, [&](const boost::json::object& grant) {
+    return fmt::format("gabion serve --join {} --token {} --cluster-listen ADDRESS:9002{} DRIVE...\n", text_of(grant, "join"),
+                       text_of(grant, "token"), domain_option);
   });
 }
 

@@ -39,8 +39,9 @@ struct Space {
 Space space_of(const ClusterView& view, NodeId node) {
   Space space;
   for (const DriveView& drive : view.drives) {
-    if (drive.out || (node != NodeId{} && drive.node != node)) continue;
+    if ((drive.out && !drive.awaited) || (node != NodeId{} && drive.node != node)) continue;
     ++space.drives;
+    if (drive.out) continue;
     space.drives_up += drive.up ? 1 : 0;
     if (drive.metadata_only) continue;
     space.capacity += drive.capacity;
@@ -143,9 +144,12 @@ object cluster_json(const ClusterView& view) {
   out.leader = view.leader == NodeId{} ? "" : gabion::to_string(view.leader);
   std::uint64_t nodes = 0, nodes_up = 0;
   for (const NodeView& node : view.nodes) {
-    if (node.out) continue;
-    ++nodes;
-    nodes_up += node.up ? 1 : 0;
+    nodes += !node.out || node.awaited ? 1 : 0;
+    nodes_up += !node.out && node.up ? 1 : 0;
+  }
+  if (const auto awaited = std::ranges::count_if(view.nodes, &NodeView::awaited); awaited != 0) {
+    out.awaited_nodes = static_cast<std::uint64_t>(awaited);
+    out.awaited_drives = static_cast<std::uint64_t>(std::ranges::count_if(view.drives, &DriveView::awaited));
   }
   const Space space = space_of(view, NodeId{});
   out.nodes = nodes;
@@ -173,7 +177,10 @@ object cluster_json(const ClusterView& view) {
   }
   const auto found = problems(view);
   out.health = health(found);
-  for (const Problem& problem : found) out.problems.push_back({problem.severity, problem.code, problem.message, problem.action});
+  for (const Problem& problem : found) {
+    out.problems.push_back({problem.severity, problem.code, problem.message, problem.action, doc::text_if_set(problem.subject),
+                            problem.ends == Ends::by_itself});
+  }
   out.notices = notices_json(view);
   for (const JobView& job : view.jobs) {
     if (job.state == JobState::running || job.state == JobState::paused) out.jobs.push_back(job_json(job));
@@ -204,6 +211,7 @@ doc::Node node_json(const ClusterView& view, const NodeView& node) {
   out.admin_endpoint = node.admin_endpoint;
   out.down_seconds = node.up ? 0 : node.down_seconds;
   if (node.maintenance_until != 0) out.maintenance_until = doc::Time{node.maintenance_until};
+  if (node.awaited) out.awaited = true;
   const Space space = space_of(view, node.id);
   out.drives = space.drives;
   out.drives_up = space.drives_up;

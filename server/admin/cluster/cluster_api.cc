@@ -379,6 +379,14 @@ task<Result<object>> self(ClusterControl& control, Context, Call) {
   co_return out;
 }
 
+task<Result<object>> own_quorum(ClusterControl& control, Context ctx, Call) {
+  const bool has_quorum = co_await control.has_quorum(ctx);
+  object out = document("Quorum");
+  out["hasQuorum"] = has_quorum;
+  out["startedMicros"] = control.started();
+  co_return out;
+}
+
 task<Result<object>> local_drive(ClusterControl& control, Context ctx, Call call) {
   const auto* path = call.body.if_contains("path");
   if (path == nullptr || !path->is_string()) co_return Error(Errc::invalid, "\"path\" must be a directory");
@@ -492,6 +500,7 @@ constexpr std::array kRoutes = {
     Route{http_post<doc::AuditRecords, doc::AuditQuery>("audit/records", "ReadAuditLog",
           "One page of a node's audit log, oldest first."), audit_records},
     Route{{"GET", "self"}, self},
+    Route{{"GET", "self/quorum"}, own_quorum},
     Route{{"POST", "self/transfer"}, hand_over},
     Route{{"POST", "self/drives"}, local_drive},
     Route{{"POST", "self/audit"}, own_audit},

@@ -241,6 +241,12 @@ task<std::string> NodeClusterControl::why_no_leader(Context ctx) {
                                                          : "Start the others; if they are permanently lost");
 }
 
+task<bool> NodeClusterControl::has_quorum(Context ctx) {
+  ctx.deadline = std::min(ctx.deadline, options_.clock->now() + kMemberPatience);
+  const auto state = co_await options_.metadata->cluster_state(ctx);
+  co_return state.has_value();
+}
+
 // --- Changing the state ---
 
 task<Result<bool>> NodeClusterControl::commit(Context ctx, ClusterState state, std::uint64_t version) {

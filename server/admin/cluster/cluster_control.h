@@ -76,6 +76,8 @@ class NodeClusterControl final : public ClusterControl {
   task<Result<void>> act_on_job(Context ctx, std::uint64_t job, JobAction action) override;
   task<Result<void>> set_repair(Context ctx, RepairWish wish) override;
   task<std::string> why_no_leader(Context ctx) override;
+  task<bool> has_quorum(Context ctx) override;
+  WallMicros started() const override { return started_; }
   task<Result<void>> transfer(Context ctx, std::uint32_t group, NodeId to) override;
   task<Result<RangesView>> ranges(Context ctx) override;
   task<Result<SplitView>> split(Context ctx, std::uint32_t child) override;
@@ -114,6 +116,7 @@ class NodeClusterControl final : public ClusterControl {
   task<Result<metadata::DriveInfo>> drive_of(Context ctx, NodeId node, std::string path, Drive what);
 
   const ClusterControlOptions options_;
+  const WallMicros started_ = options_.clock->wall();
   gateway::data::HealthRecords records_;
 };
 

@@ -186,8 +186,10 @@ BOOST_DESCRIBE_STRUCT(Authority, (), (expires, changing, waits_for))
 struct Problem {
   Health severity{};
   std::string code, message, action;
+  std::optional<std::string> subject;  // the domain, node, drive or backup
+  std::optional<bool> ends_by_itself;
 };
-BOOST_DESCRIBE_STRUCT(Problem, (), (severity, code, message, action))
+BOOST_DESCRIBE_STRUCT(Problem, (), (severity, code, message, action, subject, ends_by_itself))
 
 struct Notice {
   std::string code, message;
@@ -221,12 +223,14 @@ struct ClusterStatus {
   std::vector<Notice> notices;
   std::vector<Job> jobs;
   std::optional<std::vector<BackupSummary>> backups;  // absent: there are none
+  // Marked out by the cluster, which takes them back when they return. They count in `nodes` and `drives`, but not as up.
+  std::optional<std::uint64_t> awaited_nodes, awaited_drives;
 };
 BOOST_DESCRIBE_STRUCT(ClusterStatus, (),
                       (cluster, version, clustered, leader, nodes, nodes_up, drives, drives_up, metadata_members,
                        metadata_members_up, groups, groups_led, storage_class, ring_epoch, buckets, objects,
                        repair_waiting_blocks, deleted_objects, capacity, redundancy, authority, health, problems, notices, jobs,
-                       backups))
+                       backups, awaited_nodes, awaited_drives))
 
 // --- Nodes and drives ---
 
@@ -244,10 +248,11 @@ struct Node {
   std::uint64_t down_seconds = 0, drives = 0, drives_up = 0;
   Nullable<std::uint64_t> capacity_bytes, used_bytes;
   std::optional<Time> maintenance_until;
+  std::optional<bool> awaited;  // it is out, and is taken back when it returns
 };
 BOOST_DESCRIBE_STRUCT(Node, (),
                       (name, state, leader, roles, domain, address, s3_endpoint, admin_endpoint, down_seconds, drives, drives_up,
-                       capacity_bytes, used_bytes, maintenance_until))
+                       capacity_bytes, used_bytes, maintenance_until, awaited))
 
 struct NodeList {
   std::vector<Node> items;

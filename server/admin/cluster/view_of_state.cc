@@ -87,9 +87,9 @@ void add_failed_copies(const NodeReport* report, std::vector<Problem>& problems)
 void add_slow_drives(const NodeReport* report, std::vector<Problem>& problems) {
   if (report == nullptr || !report->up) return;
   for (const std::string& name : report->slow_drives) {
-    problems.push_back({Health::warn, "DRIVE_SLOW",
-                        fmt::format("{} is much slower than its peers: writes avoid it where that is safe", name),
-                        "check its SMART data, its cable and other programs that use it; it returns by itself once it is fast"});
+    problems.push_back(
+        {Health::warn, "DRIVE_SLOW", fmt::format("{} is much slower than its peers: writes avoid it where that is safe", name),
+         "check its SMART data, its cable and other programs that use it; it returns by itself once it is fast", name});
   }
 }
 

@@ -42,8 +42,8 @@ void report_backup(const backup::Backup& backup, Duration interval, WallMicros n
   const auto warn = [&](const char* code, const std::string& message, std::string_view verb, WallMicros failing_since = 0) {
     const Health level =
         failing_since != 0 && backup::seconds_since(failing_since, now) > kFailingMax ? Health::error : Health::warn;
-    view.reported.push_back(
-        {level, code, fmt::format("backup {} {}", name, message), fmt::format("gabion admin backup {} {}", verb, name)});
+    view.reported.push_back({level, code, fmt::format("backup {} {}", name, message),
+                             fmt::format("gabion admin backup {} {}", verb, name), "backup " + name});
   };
   const auto age = [now](WallMicros time) { return span_text(backup::seconds_since(time, now)); };
   const std::uint64_t tolerated = kBackupLagMax + static_cast<std::uint64_t>(interval / std::chrono::seconds(1));

@@ -7,7 +7,9 @@
 
 #include "common/span_text.h"
 #include "common/text.h"
+#include "common/typed.h"
 #include "server/admin/health/data_health.h"
+#include "server/admin/health/domains.h"
 #include "server/admin/health/node_health.h"
 #include "server/cluster/drive_quorum.h"
 
@@ -135,24 +137,44 @@ std::string way_back_to_writes(const ClusterView& view, const DriveView& drive) 
   return fmt::format("; to write again without it: gabion admin drive drain {}", drive.name);
 }
 
+// " (10.0.0.5:9002 in zone-a/rack-7)"
+std::string place_of_node(const NodeView& node) {
+  if (node.address.empty()) return {};
+  return fmt::format(" ({}{}{})", printable(node.address), node.domain.empty() ? "" : " in ", domain_name(node.domain));
+}
+
 void node_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const NodeView& node : view.nodes) {
-    if (node.awaited) {
-      out.push_back({Health::warn, "NODE_OUT", fmt::format("{} was marked out", to_string(node.id)),
-                     fmt::format("start it, and it is taken back; if it is permanently lost: gabion admin node remove {}",
-                                 to_string(node.id))});
-    } else if (node.out) {
-      out.push_back({Health::warn, "NODE_OUT", fmt::format("{} was marked out", to_string(node.id)),
-                     fmt::format("if it is permanently lost: gabion admin node remove {0}; "
-                                 "if it is back: gabion admin node undrain {0}",
-                                 to_string(node.id))});
+    const std::string name = to_string(node.id);
+    if (node.out) {
+      out.push_back({Health::warn, "NODE_OUT", fmt::format("{} was marked out{}", name, place_of_node(node)),
+                     node.awaited ? "start it, and it is taken back; if it is permanently lost: gabion admin node remove " + name
+                                  : fmt::format("if it is permanently lost: gabion admin node remove {0}; "
+                                                "if it is back: gabion admin node undrain {0}",
+                                                name),
+                     name});
     }
     if (node.out || node.up) continue;
     const std::string window = node.maintenance_until == 0 ? "" : ", in maintenance until " + iso_date(node.maintenance_until);
     out.push_back({severity_of_outage(view), "NODE_DOWN",
-                   fmt::format("{} is down for {}{}{}", to_string(node.id), span_text(node.down_seconds), window,
+                   fmt::format("{} is down for {}{}{}{}", name, span_text(node.down_seconds), place_of_node(node), window,
                                effect_on_writes(view)),
-                   fmt::format("start it; if it is permanently lost: gabion admin node give-up {}", to_string(node.id))});
+                   "start it; if it is permanently lost: gabion admin node give-up " + name, name});
+  }
+}
+
+// They come before the problems that they cause, and are as severe as those.
+void prepend_domain_problems(const ClusterView& view, std::vector<Problem>& out) {
+  const bool stops_service = std::ranges::any_of(out, [](const Problem& problem) {
+    const bool is_effect =
+        problem.code == "NODE_DOWN" || problem.code == "DATA_UNAVAILABLE" || problem.code == "GROUP_WITHOUT_LEADER";
+    return is_effect && problem.severity == Health::error;
+  });
+  auto next = out.begin();
+  for (const WholeDomain& domain : whole_domains(view.nodes, is_off)) {
+    next = std::next(out.insert(next, {stops_service ? Health::error : Health::warn, "DOMAIN_DOWN",
+                                       fmt::format("{} is down: {}", domain.name, domain.addresses()),
+                                       "check its power and network, and start its nodes", domain.name}));
   }
 }
 
@@ -214,33 +236,35 @@ void drive_problems(const ClusterView& view, std::vector<Problem>& out) {
       out.push_back({Health::warn, "DRIVE_OUT", fmt::format("{} ({}) was marked out", drive.name, drive.path),
                      fmt::format("replace it: gabion admin drive replace {0} --with PATH; or: gabion admin drive remove {0}; "
                                  "if it is back: gabion admin drive undrain {0}",
-                                 drive.name)});
+                                 drive.name),
+                     drive.name});
     }
     if (drive.out) continue;
     if (drive.up && drive.incomplete) {
-      out.push_back({Health::warn, "DRIVE_INCOMPLETE",
-                     fmt::format("{} may lack shards; its node checks it ({}% done) and rebuilds them", drive.name,
-                                 drive.percent_done),
-                     ""});
+      out.push_back(
+          {Health::warn, "DRIVE_INCOMPLETE",
+           fmt::format("{} may lack shards; its node checks it ({}% done) and rebuilds them", drive.name, drive.percent_done), "",
+           drive.name, Ends::by_itself});
     }
     if (drive.rebuilding_index) {
       out.push_back({severity_of_outage(view), "DRIVE_INCOMPLETE",
                      fmt::format("{} ({}) is not used until its index is rebuilt ({}% done){}", drive.name, drive.path,
                                  drive.percent_done, effect_on_writes(view)),
-                     ""});
+                     "", drive.name, Ends::by_itself});
     } else if (!drive.up && node_up(view, drive.node)) {  // a node that is down explains its drives
       const std::string reason = drive.reason.empty() ? "" : " (" + drive.reason + ")";
       out.push_back({severity_of_outage(view), "DRIVE_DOWN",
                      fmt::format("{} ({}) is down{}{}", drive.name, drive.path, effect_on_writes(view), reason),
                      fmt::format("if it is read-only or not mounted, mend that, and restart the node if it stays down; "
                                  "otherwise replace it: gabion admin drive replace {} --with PATH{}",
-                                 drive.name, way_back_to_writes(view, drive))});
+                                 drive.name, way_back_to_writes(view, drive)),
+                     drive.name});
     }
     const std::uint64_t used = drive.metadata_only ? drive.metadata : drive.used;
     if (drive.up && drive.capacity != 0 && used >= drive.capacity / 100 * kNearlyFullPercent) {
       out.push_back({Health::warn, "DRIVE_NEARLY_FULL",
                      fmt::format("{} is {}% full", drive.name, used / std::max<std::uint64_t>(1, drive.capacity / 100)),
-                     "add drives or nodes, or delete data"});
+                     "add drives or nodes, or delete data", drive.name});
     }
   }
 }
@@ -279,7 +303,8 @@ void job_problems(const ClusterView& view, std::vector<Problem>& out) {
                    fmt::format("resume it: gabion admin job resume J-{}", moving->id)});
   }
   if (view.repair.waiting_blocks != 0) {
-    out.push_back({Health::warn, "REPAIR_WAITING", fmt::format("{} blocks wait for repair", view.repair.waiting_blocks), ""});
+    out.push_back({Health::warn, "REPAIR_WAITING", fmt::format("{} blocks wait for repair", view.repair.waiting_blocks), "", "",
+                   Ends::by_itself});
   }
 }
 
@@ -314,6 +339,7 @@ std::vector<Problem> problems(const ClusterView& view) {
   authority_problems(view, out);
   add_voter_and_space_problems(view, out);
   out.insert(out.end(), view.reported.begin(), view.reported.end());
+  prepend_domain_problems(view, out);
   return errors_first(out);
 }
 

@@ -62,31 +62,35 @@ void lost_object_problems(const StoredView& stored, std::vector<Problem>& out) {
   out.push_back({Health::error, "OBJECTS_LOST", fmt::format("{}", fmt::join(parts, "; ")), std::move(action)});
 }
 
-std::string reencoding_action(const ClusterView& view) {
-  if (!view.stored.may_reencode) return "it is re-encoded after: gabion admin upgrade finish";
+Problem underprotection(const ClusterView& view, std::string message) {
+  Problem out{Health::warn, "DATA_UNDERPROTECTED", std::move(message), ""};
   const auto job =
       std::find_if(view.jobs.rbegin(), view.jobs.rend(), [](const JobView& j) { return j.kind == JobKind::reencode; });
-  if (job != view.jobs.rend() && (job->state == JobState::running || job->state == JobState::paused)) {
-    return fmt::format("wait for the re-encoding: gabion admin job watch J-{}", job->id);
+  if (!view.stored.may_reencode) {
+    out.action = "it is re-encoded after: gabion admin upgrade finish";
+  } else if (job != view.jobs.rend() && (job->state == JobState::running || job->state == JobState::paused)) {
+    out.action = fmt::format("wait for the re-encoding: gabion admin job watch J-{}", job->id);
+    out.ends = Ends::by_itself;
+  } else if (job != view.jobs.rend() && (job->state == JobState::cancelled || job->failed_blocks != 0)) {
+    out.action = fmt::format("J-{} did not re-encode it; try again with: gabion admin ring rebalance", job->id);
+  } else {
+    out.ends = Ends::by_itself;
   }
-  if (job != view.jobs.rend() && (job->state == JobState::cancelled || job->failed_blocks != 0)) {
-    return fmt::format("J-{} did not re-encode it; try again with: gabion admin ring rebalance", job->id);
-  }
-  return "";
+  return out;
 }
 
 void underprotection_problems(const ClusterView& view, const Redundancy& redundancy, std::vector<Problem>& out) {
   if (!view.stored.counted) {
     out.push_back({Health::warn, "REDUNDANCY_UNKNOWN",
-                   "the stored data is being counted: some may be less protected than its storage class", ""});
+                   "the stored data is being counted: some may be less protected than its storage class", "", "",
+                   Ends::by_itself});
   }
   for (std::size_t i = 0; i < redundancy.codings.size(); ++i) {
     const CodingView& coding = view.stored.codings[i];
     if (!coding.underprotected) continue;
-    out.push_back({Health::warn, "DATA_UNDERPROTECTED",
-                   fmt::format("{} of {} ({}) is still stored as {} and {}", format_size(coding.bytes), coding.storage_class,
-                               erasure::to_string(coding.wanted), coding_text(coding), tolerance_text(redundancy.codings[i])),
-                   reencoding_action(view)});
+    out.push_back(underprotection(
+        view, fmt::format("{} of {} ({}) is still stored as {} and {}", format_size(coding.bytes), coding.storage_class,
+                          erasure::to_string(coding.wanted), coding_text(coding), tolerance_text(redundancy.codings[i]))));
   }
 }
 
@@ -106,7 +110,8 @@ void waiting_job_problems(const ClusterView& view, std::vector<Problem>& out) {
                    fmt::format("J-{} waits for room on {}, and leaves the rest to uploads", job.id, fmt::join(names, ", ")),
                    job.kind == JobKind::reencode
                        ? "it continues as its old blocks are freed; if this stays for hours, add drives or delete data"
-                       : "bring back or replace what is down, add drives, or delete data"});
+                       : "bring back or replace what is down, add drives, or delete data",
+                   "", job.kind == JobKind::reencode ? Ends::by_itself : Ends::by_action});
   }
 }
 
@@ -136,10 +141,9 @@ void older_ring_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const DriveView& drive : view.drives) {
     const auto had_places = [&](const ring::Drive& each) { return each.id == drive.id && each.weight > 0; };
     if (!drive.replaced || std::ranges::none_of(oldest.drives(), had_places)) continue;
-    out.push_back(
-        {Health::warn, "DRIVE_INCOMPLETE",
-         fmt::format("the shards of the replaced drive of {} at {} are being rebuilt", to_string(drive.node), drive.path),
-         action});
+    const std::string subject = fmt::format("the replaced drive of {} at {}", to_string(drive.node), drive.path);
+    out.push_back({Health::warn, "DRIVE_INCOMPLETE", fmt::format("the shards of {} are being rebuilt", subject), action, subject,
+                   Ends::by_itself});
   }
   for (const CodingView& coding : view.stored.codings) {
     const ring::Spread spread = gateway::data::Coding{coding.profile}.spread();
@@ -149,7 +153,7 @@ void older_ring_problems(const ClusterView& view, std::vector<Problem>& out) {
     out.push_back({Health::warn, "DATA_POORLY_SPREAD",
                    fmt::format("{} as {} is being spread over more nodes; until then it {}", coding.storage_class,
                                coding_text(coding), tolerance_text(was)),
-                   action});
+                   action, "", Ends::by_itself});
   }
 }
 
@@ -158,7 +162,8 @@ void metadata_copy_problems(const ClusterView& view, const Redundancy& redundanc
   if (view.nodes.size() != 1 || view.nodes.front().metadata_copies != 1 || redundancy.data.drives < 1) return;
   out.push_back({Health::warn, "METADATA_ONE_COPY", "the metadata is on one drive only: losing that drive loses every object",
                  "if METADATA_COPY_FAILED is reported too, follow its advice; otherwise "
-                 "the node copies it by itself to another drive that is up and has room"});
+                 "the node copies it by itself to another drive that is up and has room",
+                 "", Ends::by_itself});
 }
 
 template <class Document>

@@ -27,7 +27,8 @@ void add_too_few_voters(const ClusterView& view, std::vector<Problem>& problems)
                                           voters.all, voters.all == 1 ? "" : "s", kVotersWanted);
   const char* const action = eligible >= kVotersWanted ? "nodes become voters once they are up; see: gabion admin raft status"
                                                        : "add nodes with the metadata role: gabion admin node add";
-  problems.push_back({Health::warn, "METADATA_TOO_FEW_VOTERS", message, action});
+  problems.push_back({Health::warn, "METADATA_TOO_FEW_VOTERS", message, action, "",
+                      eligible >= kVotersWanted ? Ends::by_itself : Ends::by_action});
 }
 
 void add_full_metadata_drives(const ClusterView& view, const NodeView& node, std::vector<Problem>& problems) {
@@ -37,6 +38,7 @@ void add_full_metadata_drives(const ClusterView& view, const NodeView& node, std
     problem.action = "free at least 128 MiB on it";
     if (drive.copying) {
       problem = {Health::warn, "METADATA_COPYING", fmt::format("{} is getting its copy of the metadata", drive.name), ""};
+      problem.ends = Ends::by_itself;
     } else if (drive.suspended) {
       problem.code = "METADATA_COPY_SUSPENDED";
       problem.message =
@@ -61,7 +63,7 @@ void add_full_drives(const ClusterView& view, std::vector<Problem>& problems) {
     const char* const effect = rejects ? "too few drives have room, so new data is rejected" : "new data goes to other drives";
     problems.push_back({rejects ? Health::error : Health::warn, "DRIVE_FULL",
                         fmt::format("{} ({}) is full: {}", drive.name, drive.path, effect),
-                        "free space on it, add drives or nodes, or delete data"});
+                        "free space on it, add drives or nodes, or delete data", drive.name});
   }
 }
 

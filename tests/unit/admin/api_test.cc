@@ -63,7 +63,7 @@ TEST_CASE("the cluster's status tells health, problems and open jobs") {
   CHECK(asked.body.at("storageClass") == "4+2");
   CHECK(asked.body.at("health") == "warn");
   CHECK(asked.body.at("problems").at(0).at("code") == "NODE_DOWN");
-  CHECK(asked.body.at("problems").at(0).at("message") == "n5 is down for 12m");
+  CHECK(asked.body.at("problems").at(0).at("message") == "n5 is down for 12m (10.0.0.5:9002 in west)");
   CHECK(asked.body.at("jobs").as_array().size() == 1);
   CHECK(asked.body.at("capacity").at("rawBytes") == 600 * GiB);
   CHECK(asked.body.at("capacity").at("usableBytes") == 400 * GiB);

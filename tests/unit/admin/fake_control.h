@@ -219,6 +219,8 @@ class FakeControl final : public serve::ClusterControl {
     co_return Result<void>();
   }
   task<std::string> why_no_leader(Context) override { co_return "the cluster has no leader: n1 and n3 are down"; }
+  task<bool> has_quorum(Context) override { co_return true; }
+  WallMicros started() const override { return kTestTime; }
   task<Result<void>> transfer(Context, std::uint32_t group, NodeId to) override {
     if (group != 0) co_return Error(Errc::not_found, "there is no such group");
     leader_node = to;

@@ -76,6 +76,7 @@ constexpr std::pair<char, const char*> kRequests[] = {
     {'-', "POST scrub"}, {'-', "POST plans"}, {'-', "POST changes"}, {'-', "GET orphans"}, {'-', "POST orphans"},
     {'-', "GET raft"}, {'-', "POST raft/transfer"}, {'-', "GET ranges"}, {'-', "POST ranges/plans"}, {'-', "POST ranges/splits"},
     {'-', "GET ranges/splits/1"}, {'-', "GET audit"}, {'-', "POST audit/records"}, {'-', "GET lifecycle"}, {'-', "GET self"},
+    {'-', "GET self/quorum"},
     {'-', "POST self/transfer"}, {'-', "POST self/drives"}, {'-', "POST self/audit"}, {'-', "POST self/master-key"},
     {'-', "POST unseal"}, {'-', "GET kms/keys"}, {'-', "POST kms/keys/k/destroy"}, {'-', "POST kms/destructions"},
     {'-', "POST usage"}, {'v', "POST tenants/acme/usage"}, {'-', "POST tenants/other/usage"}, {'v', "GET tenants/acme/limits"},

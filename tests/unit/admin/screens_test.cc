@@ -100,7 +100,8 @@ TEST_CASE("the status of a cluster for people") {
         "metadata  3/3 members   3 buckets   about 1204 objects\n"
         "data      60.0 GiB used of 600.0 GiB raw (10.0%)   4+2   ring epoch 9\n"
         "safety    every object survives 1 node or 1 drive\n"
-        "warn      NODE_DOWN  n5 is down for 12m  → start it; if it is permanently lost: gabion admin node give-up n5\n"
+        "warn      NODE_DOWN  n5 is down for 12m (10.0.0.5:9002 in west)"
+        "  → start it; if it is permanently lost: gabion admin node give-up n5\n"
         "warn      REPAIR_WAITING  12 blocks wait for repair\n"
         "job       J-7 rebalance  ███████████░░░░░░░░░ 57.3%  3.0 GiB moved  128.0 MiB/s  ETA 2m   node n4 added\n");
 }
@@ -117,7 +118,8 @@ TEST_CASE("the status of a cluster for scripts") {
         "rawBytes\t644245094400\nusedBytes\t64424509440\navailableBytes\t579820584960\n"
         "redundancy\tevery object survives 1 node or 1 drive\nsurvivesNodes\t1\nsurvivesDrives\t1\n"
         "underprotectedBytes\t0\nlostObjects\t0\n"
-        "problem\twarn\tNODE_DOWN\tn5 is down for 12m\tstart it; if it is permanently lost: gabion admin node give-up n5\n"
+        "problem\twarn\tNODE_DOWN\tn5 is down for 12m (10.0.0.5:9002 in west)"
+        "\tstart it; if it is permanently lost: gabion admin node give-up n5\n"
         "problem\twarn\tREPAIR_WAITING\t12 blocks wait for repair\t\n");
 }
 
@@ -412,7 +414,8 @@ TEST_CASE("lifecycle rules have a line for each bucket") {
 TEST_CASE("a node is added by a command to copy") {
   ScreensRig rig;
   CHECK(rig.admin(admin::node_add, std::uint64_t{3600}) == Exit::ok);
-  CHECK(rig.out == "gabion serve --join 10.0.0.2:9002 --token c2VjcmV0 --cluster-listen ADDRESS:9002 DRIVE...\n");
+  CHECK(rig.out ==
+        "gabion serve --join 10.0.0.2:9002 --token c2VjcmV0 --cluster-listen ADDRESS:9002 --domain-path DOMAIN DRIVE...\n");
   CHECK(rig.admin(admin::cluster_token, std::uint64_t{60}) == Exit::ok);
   CHECK(rig.out == "c2VjcmV0\n");
   CHECK(rig.admin(admin::cluster_init, "") == Exit::conflict);
