@@ -24,6 +24,10 @@ async function healthy() {
   await inspect(page, "cluster-nodes");
   await choose(page, victim, "Check before stopping");
   await page.getByText(`${victim} can be stopped now`).waitFor();
+  await page.keyboard.press("Escape");
+  await button(page, "Add node").click();
+  await button(page, "Create token").click();
+  await page.getByText("--domain-path DOMAIN DRIVE...").waitFor();
 }
 
 async function drainAndJobs() {
@@ -120,6 +124,8 @@ async function nodeDown() {
   await page.getByRole("link", { name: "Show the problems" }).click();
   await problem.getByRole("link", { name: "Show nodes" }).click();
   await eventually(() => tile(page, "Down").count(), 2);
+  assert.match(await page.locator("main h2").first().textContent(), /1 of 2 nodes is down$/);
+  assert.equal(await page.locator(".cluster-node h3").first().textContent(), victim, "the failed node comes first");
   await choose(page, victim, "Give up node");
   assert.equal(await commandIn(page), `gabion admin node give-up ${victim}`);
   await page.getByRole("row", { name: "Drives that take data 8 6" }).waitFor();

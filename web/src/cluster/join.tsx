@@ -5,8 +5,13 @@ import { commandLine } from "./action";
 import { post } from "./api";
 import { t } from "./texts";
 
-/** Creates a join token. A standalone node opens its cluster port first. */
-export function JoinDialog({ clustered, onClose }: { clustered: boolean; onClose: () => void }) {
+function joinCommand({ join, token }: Admin.JoinGrant, levels: number): string {
+  const path = Array.from({ length: levels }, (_, level) => (levels === 1 ? "DOMAIN" : `DOMAIN${level + 1}`)).join(",");
+  return `gabion serve --join ${join} --token ${token} --cluster-listen ADDRESS:9002${path && ` --domain-path ${path}`} DRIVE...`;
+}
+
+/** Creates a join token. A standalone node opens its cluster port first. Every node has `levels` levels of failure domain. */
+export function JoinDialog({ clustered, levels, onClose }: { clustered: boolean; levels: number; onClose: () => void }) {
   const [open, setOpen] = useState(clustered);
   const [address, setAddress] = useState("");
   const [grant, setGrant] = useState<Admin.JoinGrant | undefined>(undefined);
@@ -14,7 +19,8 @@ export function JoinDialog({ clustered, onClose }: { clustered: boolean; onClose
     return (
       <Dialog title={t("addNode")} size="wide" onClose={onClose}>
         <p>{t("joinHint", { time: formatDateTime(grant.expires) })}</p>
-        <Copyable text={`gabion serve --join ${grant.join} --token ${grant.token} --cluster-listen ADDRESS:9002 DRIVE...`} />
+        {levels > 0 && <p>{t("joinDomainHint")}</p>}
+        <Copyable text={joinCommand(grant, levels)} />
         <p class="muted">{t("joinAfter")}</p>
       </Dialog>
     );

@@ -5,6 +5,7 @@ import { common, formatBytes, formatDuration, href, navigate, openDialog, useLoa
 import { commandLine, ServerText } from "./action";
 import { get, post, REFRESH_MS } from "./api";
 import { type Change, openChange } from "./change";
+import { collator, type Domain, domainsOf, grouped, isOff } from "./domains";
 import { DriveDialog, DriveTile, Presence } from "./drive";
 import { JoinDialog } from "./join";
 import { t } from "./texts";
@@ -34,7 +35,8 @@ export function StopDialog({ node, onClose }: { node: string; onClose: () => voi
   );
 }
 
-function footnote({ state, downSeconds, usedBytes, capacityBytes }: Admin.Node, drives: Admin.Drive[]): string {
+function footnote({ state, awaited, downSeconds, usedBytes, capacityBytes }: Admin.Node, drives: Admin.Drive[]): string {
+  if (awaited) return t("awaited");
   if (state === "down") return t("downFor", { time: formatDuration(downSeconds) });
   if (usedBytes === null || !capacityBytes) return "";
   const free = drives.reduce((sum, drive) => sum + (drive.state === "out" ? 0 : (drive.availableBytes ?? 0)), 0);
@@ -61,13 +63,14 @@ function NodeCard({ node, drives, onChange }: { node: Admin.Node; drives: Admin.
       <div>
         <div class="row">
           <h3>{name}</h3>
+          {isOff(node) && state === "out" && <Presence state="down" />}
           <Presence state={state} />
           {node.leader && <Badge>{t("leader")}</Badge>}
           <span class="grow" />
           <Menu label={common("actionsFor", { name })} items={items} />
         </div>
         <p class="muted small">{node.roles.map((role) => t(role)).join(" · ")}</p>
-        <p class="muted small name">{node.address}</p>
+        <p class="muted small name">{[node.address, ...node.domain.slice(1)].join(" · ")}</p>
       </div>
       <div class="cluster-drives">
         {drives.map((drive) => (
@@ -79,13 +82,19 @@ function NodeCard({ node, drives, onChange }: { node: Admin.Node; drives: Admin.
   );
 }
 
-function grouped<Item>(items: Item[], keyOf: (item: Item) => string): Map<string, Item[]> {
-  const groups = new Map<string, Item[]>();
-  for (const item of items) groups.set(keyOf(item), [...(groups.get(keyOf(item)) ?? []), item]);
-  return groups;
+function DomainHeading({ name, nodes, off, isDown }: Domain) {
+  if (!name) return <h2 class="unseen">{t("nodes")}</h2>;
+  return (
+    <h2 class="row">
+      <Name>{name}</Name>
+      {off > 0 && (
+        <Badge tone={isDown ? "bad" : "warning"}>
+          {isDown ? t("domainDown", { count: off }) : t("domainPartlyDown", { count: off, all: nodes.length })}
+        </Badge>
+      )}
+    </h2>
+  );
 }
-
-const collator = new Intl.Collator("en", { numeric: true });
 
 function NodeMap({
   nodes,
@@ -100,16 +109,13 @@ function NodeMap({
     [...drives].sort((a, b) => collator.compare(a.name, b.name)),
     (drive) => drive.node,
   );
-  const domains = [...grouped(nodes, (node) => node.domain.join(" / "))].sort(([a], [b]) => collator.compare(a, b));
   return (
     <>
-      {domains.map(([domain, members]) => (
-        <div key={domain} class="stack tight">
-          <h2 class={domain ? "" : "unseen"}>
-            <Name>{domain || t("nodes")}</Name>
-          </h2>
+      {domainsOf(nodes).map((domain) => (
+        <div key={domain.name} class="stack tight">
+          <DomainHeading {...domain} />
           <div class="cluster-nodes">
-            {members.map((node) => (
+            {domain.nodes.map((node) => (
               <NodeCard key={node.name} node={node} drives={drivesOf.get(node.name) ?? []} onChange={onChange} />
             ))}
           </div>
@@ -123,8 +129,9 @@ export function NodesPage() {
   const layout = useLoad(() => Promise.all([get("nodes"), get("drives")]), [], REFRESH_MS);
   const change = (wanted: Change) => void openChange(wanted).then(layout.reload);
   const addNode = async () => {
-    const { clustered } = await get("cluster");
-    void openDialog((close) => <JoinDialog clustered={clustered} onClose={close} />).then(layout.reload);
+    const [{ clustered }, { items }] = await Promise.all([get("cluster"), get("nodes")]);
+    const levels = items[0]?.domain.length ?? 0;
+    void openDialog((close) => <JoinDialog clustered={clustered} levels={levels} onClose={close} />).then(layout.reload);
   };
   const actions = (
     <>

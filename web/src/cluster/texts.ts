@@ -88,6 +88,9 @@ export const t = defineTexts({
   metadata: ["metadata", "元数据"],
   chunkserver: ["storage", "存储"],
   downFor: ["Down for {time}", "已离线 {time}"],
+  awaited: ["Marked out. It is taken back when it returns.", "已被标记为移出，恢复后会自动重新加入。"],
+  domainDown: ["Its only node is down|All {count} nodes are down", "全部 {count} 个节点离线"],
+  domainPartlyDown: ["{count} of {all} nodes is down|{count} of {all} nodes are down", "{all} 个节点中有 {count} 个离线"],
   nodeUse: ["Gabion uses {used} · {free} free", "Gabion 占用 {used} · 可用 {free}"],
   directory: ["Directory", "目录"],
   directoryHint: ["An empty directory on that node, where the drive is mounted.", "该节点上的一个空目录，即硬盘的挂载位置。"],
@@ -117,6 +120,10 @@ export const t = defineTexts({
   joinHint: [
     "Run this on the new machine before {time}. Put in its own address and its empty drives.",
     "请在 {time} 之前在新机器上运行以下命令，并填入它的地址和空硬盘目录。",
+  ],
+  joinDomainHint: [
+    "Also put in its failure domain, such as its zone and rack, with the widest level first.",
+    "还需填入它的故障域（例如可用区和机架），范围最大的层级在前。",
   ],
   joinAfter: [
     "The node then appears on this page, and data moves to it automatically.",
