@@ -24,7 +24,7 @@ NETWORK, CLUSTER_PORT = "127.113.0", 11902
 MANIFEST = "manifest.json"
 REPOSITORY, PASSPHRASE = "repository", "passphrase"  # beside the drives, from level 1 on
 SECONDS = 120
-ARCHIVE_BYTES_MAX = 2 << 20
+ARCHIVE_BYTES_MAX = 1 << 20
 
 
 @functools.cache
@@ -41,9 +41,9 @@ def front():
 
 
 class DriveSet:
-    """One node with three drives, or three nodes with one each. Changes the working directory to `directory`."""
+    """By default one node with three drives, or three nodes with one each. Changes the working directory to `directory`."""
 
-    def __init__(self, directory, nodes, shift=0):
+    def __init__(self, directory, nodes, shift=0, drives_per_node=None):
         self.front = front()
         directory.mkdir(exist_ok=True)
         os.chdir(directory)
@@ -54,7 +54,7 @@ class DriveSet:
             arguments = ["--cluster-listen", f"{NETWORK}.{number}:{CLUSTER_PORT}"] if nodes > 1 else []
             arguments += ["--join", f"{NETWORK}.1:{CLUSTER_PORT}"] if number > 1 else []
             arguments += ["--machine-id", f"machine-{number}"]
-            self.servers.append(Server(f"n{number}", 3 // nodes, arguments, environment=self.environment))
+            self.servers.append(Server(f"n{number}", drives_per_node or 3 // nodes, arguments, environment=self.environment))
         self.front.target_port = self.servers[0].port
         self.front.reset()
 
@@ -67,10 +67,13 @@ class DriveSet:
     def create(self):
         self.servers[0].start()
         for server in self.servers[1:]:
-            server.environment["GABION_CLUSTER_TOKEN"] = self.run("cluster", "token").stdout.strip()
-            server.start()
-            del server.environment["GABION_CLUSTER_TOKEN"]
+            self.join(server)
         self.wait_complete()
+
+    def join(self, server):
+        server.environment["GABION_CLUSTER_TOKEN"] = self.run("cluster", "token").stdout.strip()
+        server.start()
+        del server.environment["GABION_CLUSTER_TOKEN"]
 
     def start(self):
         for server in self.servers:
@@ -91,18 +94,19 @@ class DriveSet:
             server.kill()
 
     def wait_complete(self):
-        """All drives are up, and every node votes in every metadata group."""
+        """All drives are up, and every metadata group has all its voters."""
+        drive_count, voters = sum(len(server.drives) for server in self.servers), min(len(self.servers), 3)
 
         def complete():
             drives, groups = (self.run("--json", *command) for command in (("drive", "ls"), ("raft", "status")))
             if drives.returncode != 0 or groups.returncode != 0:
                 return False
-            return [drive["state"] for drive in json.loads(drives.stdout)["items"]] == ["up"] * 3 and all(
-                group["leader"] and [member["role"] for member in group["members"]] == ["voter"] * len(self.servers)
+            return [drive["state"] for drive in json.loads(drives.stdout)["items"]] == ["up"] * drive_count and all(
+                group["leader"] and [member["role"] for member in group["members"]].count("voter") == voters
                 for group in json.loads(groups.stdout)["items"]
             )
 
-        wait_until(complete, SECONDS, "all drives are up and all nodes vote", step=0.2)
+        wait_until(complete, SECONDS, "all drives are up and all groups have their voters", step=0.2)
 
     def run(self, *arguments, credentials=ROOT):
         environment = clean_environment(".") | self.environment
@@ -135,17 +139,27 @@ class DriveSet:
         """`others` are further paths below the working directory."""
         Path(MANIFEST).write_text(json.dumps(manifest, indent=1))
         drives = [str(drive) for server in self.servers for drive in server.drives]
-        # RocksDB's LOG files are diagnostics with absolute paths.
-        options = ["--sparse", "--sort=name", "--owner=0", "--group=0", "--exclude=LOG*"]
-        exact_times = ["--format=posix", "--pax-option=delete=atime,delete=ctime"]  # a sync client compares nanoseconds
-        tar("--create", archive, *options, *exact_times, MANIFEST, *drives, *others)
-        check(archive.stat().st_size < ARCHIVE_BYTES_MAX, f"{archive.name} has {archive.stat().st_size} bytes")
+        create_archive(archive, MANIFEST, *drives, *others)
+
+
+def create_archive(archive, *paths):
+    # RocksDB's LOG files are diagnostics with absolute paths.
+    options = ["--sparse", "--sort=name", "--owner=0", "--group=0", "--exclude=LOG*"]
+    exact_times = ["--format=posix", "--pax-option=delete=atime,delete=ctime"]  # a sync client compares nanoseconds
+    tar("--create", archive, *options, *exact_times, *paths)
+    check(archive.stat().st_size < ARCHIVE_BYTES_MAX, f"{archive.name} has {archive.stat().st_size} bytes")
+
+
+def part_of(archive, name):
+    """A further archive of the same recording, which keeps each file below ARCHIVE_BYTES_MAX. `recordings` does not match it."""
+    return archive.with_name(archive.name.replace(".tar.xz", f".{name}.txz"))
 
 
 def unpack(archive, directory):
     """Returns the manifest."""
     directory.mkdir()
-    tar("--extract", archive, "--no-same-owner", "--directory", directory)
+    for path in (archive, *archive.parent.glob(part_of(archive, "*").name)):
+        tar("--extract", path, "--no-same-owner", "--directory", directory)
     return json.loads((directory / MANIFEST).read_text())
 
 

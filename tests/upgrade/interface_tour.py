@@ -12,6 +12,7 @@ from admin_schema import DescribedAdmin
 from disk_api import DiskApi, parsed
 from disk_dav import Dav
 from disk_tenant import succeeds
+from mail import MailServer, Webhook
 from outcome import check, check_equal, wait_until
 from payload import stream
 from record_level_2 import TRANSITION
@@ -91,7 +92,11 @@ def accounts(tour):
         user reset: {ACME} bob
         user invite: {ACME} guest
         user rename: {ACME} guest visitor
-        user set: {ACME} visitor --display-name Visitor
+        user set: {ACME} visitor --display-name Visitor --email visitor@example.com --language en
+        user show: {ACME} visitor
+        user create: otto
+        user set: otto --operator yes
+        user show: otto
         user handover: {ACME} visitor --to bob --yes
         group create: {ACME} staff
         group set: {ACME} staff --display-name Staff
@@ -188,8 +193,10 @@ def disks(tour, credentials):
     Account.of(tour.server, credentials).must("GET", "team/docs/a.txt")
     shared = tour.admin("disk link create", f"{ACME} team docs --max-downloads 5")
     inbox = tour.admin("disk link create", f"{ACME} team inbox --access upload")
+    named = disk.must("POST", "links", {"path": "inbox", "access": "upload", "ask_name": True})
     visits = [("POST", "unlock", b"{}"), ("GET", "info", None), ("GET", "list?limit=1", None), ("GET", "content?path=c", None)]
-    for link, requests in ((shared, visits), (inbox, [("GET", "info", None), ("PUT", "upload?name=new", b"new")])):
+    uploads = [("GET", "info", None), ("PUT", "upload?name=new", b"new"), ("POST", "uploads?name=parts&size=1", b"")]
+    for link, requests in ((shared, visits), (inbox, uploads), (named, [("GET", "info", None)])):
         for method, route, body in requests:
             response = send(tour.server, method, f"/_s/{link['url'].rpartition('/')[2]}/{route}", body=body)
             tour.seen.update(interface.fields(f"{method} /_s/*/{route.partition('?')[0]}", json.loads(response.body)))
@@ -249,12 +256,30 @@ def copies(tour, credentials):
         place ls
         place check
         place take-over: backup/main --yes
+        backup eject: main {wait}
+        backup now: main {wait}
         """)
     for command in ("ls", "ls --bucket original --versions", "verify"):
         done = tour.gabion(f"backup {command} --from repository --passphrase-file secret --json")
         check_equal(done.returncode, 0, f"gabion backup {command}: {done.stderr}")
         for line in done.stdout.splitlines():
             tour.seen.update(interface.fields(f"gabion backup {command.split()[0]}", json.loads(line)))
+
+
+def alarms(tour):
+    mail, hook = MailServer(tour.directory / "mail"), Webhook()
+    tour.each(f"""
+        alarm delay: 10m
+        alarm mail: {" ".join(mail.arguments()[2:])}
+        alarm webhook: {hook.url}/alarms --format json --secret-file secret
+        alarm heartbeat: {hook.url}/heartbeat
+        alarm test
+        alarm show
+        alarm rm: heartbeat
+        alarm rm: webhook
+        alarm rm: mail
+        """)
+    mail.stop()
 
 
 def directory_users(tour):
@@ -322,6 +347,7 @@ def growth(tour):
         scrub start: --wait={SECONDS}
         orphans start: --wait={SECONDS}
         repair pause
+        repair set-rate: max
         repair set-rate: 50MiB
         repair resume
         """)
@@ -410,6 +436,7 @@ def observe(directory, candidate_routes):
     inspection(tour)
     disks(tour, credentials)
     copies(tour, credentials)
+    alarms(tour)
     directory_users(tour)
     remote_class(tour, credentials)
     second = growth(tour)

@@ -1,6 +1,6 @@
 """Records the drive sets of a release: `record_drives.py FOLDER [SET...]`, with the release's binary in GABION. See README.md.
 
-Each archive holds the drives, their backup repository, and a manifest of requests with the release's own answers. Keys under
+Each set holds the drives, their backup repository, and a manifest of requests with the release's own answers. Keys under
 kept/ never change, so those answers must stay the same. Keys under live/ are for recorded_drives.py to continue with.
 """
 
@@ -15,11 +15,13 @@ from pathlib import Path
 import record_level_1
 import record_level_2
 import record_level_3
+import record_level_4
 from answers import answer_to, leaves
-from drive_set import PASSPHRASE, REPOSITORY, SECONDS, DriveSet
+from drive_set import PASSPHRASE, REPOSITORY, SECONDS, DriveSet, create_archive, part_of
 from outcome import check, check_equal, run_test, say, wait_until
 from outside import METADATA_DRIVES, Outside
 from payload import stream
+from receivers import CERTIFICATE, Receivers
 from s3 import xml_text
 from server import ROOT
 from shifted import content_md5
@@ -57,8 +59,8 @@ def policy_file(**statement):
 
 
 class Recorder:
-    def __init__(self, drives, outside):
-        self.drives, self.outside = drives, outside
+    def __init__(self, drives, outside=None, receivers=None):
+        self.drives, self.outside, self.receivers = drives, outside, receivers
         self.keys = {"root": [ROOT.access_key, ROOT.secret_key]}
         self.requests = []  # each with what its answer must contain, and whether a backup keeps that answer
         self.commands = []
@@ -278,17 +280,18 @@ def record(directory, archive, nodes, killed):
     for path in METADATA_DRIVES:
         path.mkdir(parents=True)
     outside = Outside(drives, accepts_events=False)
+    receivers = Receivers(drives)
     if nodes == 3:  # a merge needs three replicas
         drives.set_shift(-record_level_2.MERGE_AGE)
     drives.create()
     wait_until(lambda: is_idle(drives), SECONDS, "the ring is balanced", step=0.2)
-    recorder = Recorder(drives, outside)
+    recorder = Recorder(drives, outside, receivers)
     if nodes == 3:
         record_level_2.merged_ranges(recorder)
         record_level_3.large_shard(recorder)  # in one set only, as it does not compress
     elif not killed:  # in one set only, so that the others need no slapd
         record_level_2.directory_users(recorder)
-    early = (*record_level_1.EARLY, *record_level_2.EARLY, *record_level_3.EARLY)
+    early = (*record_level_1.EARLY, *record_level_2.EARLY, *record_level_3.EARLY, *record_level_4.EARLY)
     for step in (record_level_3.layout, accounts, *early, plain_objects, encrypted_objects, deduplicated_objects):
         step(recorder)
     drives.admin("range", "split", "--bucket", "acme:plain", "--key", "kept/d", "--yes", f"--wait={SECONDS}")
@@ -297,8 +300,11 @@ def record(directory, archive, nodes, killed):
     for step in (versions_and_locks, uploads_and_appends, *record_level_3.LATE, *record_level_2.LATE, *record_level_1.LATE):
         step(recorder)
     record_level_2.newer_backups(recorder)
+    for step in record_level_4.LATE:
+        step(recorder)
     record_level_3.restore_points(recorder)
     manifest = recorder.manifest()
+    record_level_4.leave_work(recorder)
     record_level_2.leave_work(recorder)
     record_level_3.leave_work(recorder)
     record_level_1.leave_work(recorder)
@@ -308,7 +314,10 @@ def record(directory, archive, nodes, killed):
     # Table files share key prefixes between rows, so only the end of the name is certain to appear.
     in_tables = any(b"ast-write" in path.read_bytes() for path in drives.files() if path.suffix == ".sst")
     check_equal(in_tables, not killed, "whether the last write is in a table file rather than only in the log")
-    drives.pack(archive, manifest, REPOSITORY, PASSPHRASE, *outside.remote.drives, *METADATA_DRIVES)
+    record_level_4.check_duplicates(drives)
+    create_archive(part_of(archive, "backups"), REPOSITORY, record_level_4.ROTATED, PASSPHRASE)
+    create_archive(part_of(archive, "outside"), *outside.remote.drives, *METADATA_DRIVES, CERTIFICATE)
+    drives.pack(archive, manifest)
     say(f"{archive.name}: {archive.stat().st_size} bytes, {len(manifest['requests'])} requests")
 
 

@@ -15,7 +15,7 @@ TOURS = 3  # only what every tour shows is recorded, so that nothing depends on 
 # Fields that appear with a delay, or only on some machines. Their `api` lines hold them.
 UNSTEADY = re.compile(
     r"json .* \S*\.((olderVersions|stored|notices|backups|services)\[\]|(drill|device|sharedDevice|verification\.finished)\b)"
-    r"|json backup (set|passphrase) \.(worker|protectedUntil)"
+    r"|json backup (set|passphrase) \.(worker|protectedUntil)|json backup eject \.worker"
     r"|json .*\.roomLimit|json drive weight \.warnings\[\]"
 )
 

@@ -44,15 +44,6 @@ def departures(laptop, disk):
     return {path: path for path in paths}
 
 
-def reused_name(laptop, disk):
-    disk.fill({"inbox/": None, "inbox/scan": b"old"})
-    sync(laptop)
-    disk.move("inbox/scan", "filed/scan")
-    sync(laptop)
-    write_work(laptop, "work/inbox/scan")
-    return {"work/inbox/scan": "work/inbox/scan"}
-
-
 def removed_rule(laptop, disk):
     disk.fill({"code/": None, "code/.gabionignore": b"secret\n"})
     sync(laptop)
@@ -60,15 +51,6 @@ def removed_rule(laptop, disk):
     sync(laptop)
     disk.delete("code/.gabionignore")
     return {"work/code/secret": "work/code/secret"}
-
-
-def contested_move(laptop, disk):
-    disk.fill({"project/": None, "project/plan": b"old"})
-    sync(laptop)
-    (laptop.home / "work/project").rename(laptop.home / "work/mine")
-    write_work(laptop, "work/mine/plan")
-    disk.move("project/", "theirs/")
-    return {"work/mine": "work/mine/plan"}
 
 
 def former_reader(laptop, disk):
@@ -88,7 +70,7 @@ def left_out(laptop, disk):
 
 
 # By folder. Each returns the paths that `include` takes, with the file that waits for it.
-CAUSES = {"work": (departures, reused_name, removed_rule, contested_move), "library": (former_reader,), "camera": (left_out,)}
+CAUSES = {"work": (departures, removed_rule), "library": (former_reader,), "camera": (left_out,)}
 
 
 def body(directory):

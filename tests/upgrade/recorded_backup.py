@@ -38,6 +38,8 @@ def recover(archive, directory):
     drives.admin("backup", "restore", "--resume")
     for part in ("requests", "commands"):
         manifest[part] = [entry for entry in manifest[part] if entry["backed_up"]]
+    for entry in manifest["requests"]:  # a disk's journal names who deleted a file, and a recovery starts a new journal
+        entry["answer"] = {path: value for path, value in entry["answer"].items() if not path.endswith(".deleted_by")}
     check_answers(drives, manifest, f"{name}, recovered")
     drives.stop()
     say(f"{name}: {versions} versions are sound, and {len(manifest['requests']) + len(manifest['commands'])} answers unchanged")

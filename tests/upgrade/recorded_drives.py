@@ -8,12 +8,14 @@ import urllib.parse
 import continue_level_1
 import continue_level_2
 import continue_level_3
+import continue_level_4
 from answers import check_answers
 from drive_set import SECONDS, DriveSet, recordings, shift_for, unpack
 from load import PART
 from outcome import check, check_equal, run_test, say, wait_until
 from outside import Outside
 from payload import stream
+from receivers import Receivers
 from s3 import S3, Credentials
 from server import ROOT
 from swift_api import Account, send
@@ -152,11 +154,18 @@ def open_and_upgrade(archive, directory):
     name, level = f"{archive.parent.name}/{archive.name}", manifest.get("level", 0)
     drives = DriveSet(directory, manifest["nodes"], shift_for(manifest))
     outside = Outside(drives) if level >= 2 else None
+    receivers = Receivers(drives) if level >= 4 else None
+    if receivers:
+        receivers.mail.start()
     drives.start()
     if level >= 2:
         continue_level_2.fetch_device_key(drives, manifest)
+    if level >= 4:
+        continue_level_4.before_take_over(drives)
     if level >= 3:
         continue_level_3.after_start(drives, manifest)
+    if level >= 4:
+        continue_level_4.after_take_over(receivers)
     check_recorded(drives, manifest, f"{name}, opened")
     check_equal(drives.admin("upgrade", "status")["level"], level, "the feature level of drives that were only opened")
     if level < 3:
@@ -176,9 +185,14 @@ def open_and_upgrade(archive, directory):
         continue_level_2.after_restart(drives, manifest, outside)
     if level >= 3:
         continue_level_3.after_restart(drives, manifest, outside)
+    if level >= 4:
+        continue_level_4.after_restart(drives, manifest, receivers)
     drives.admin("scrub", "start", "--deep", f"--wait={SECONDS}")
     check_equal(drives.admin("repair", "lost")["items"], [], f"{name}: lost objects")
     drives.stop()
+    if level >= 4:
+        continue_level_4.check_sessions(drives, manifest)
+        receivers.mail.stop()
     if outside:
         outside.stop()
     say(f"{name}: {len(manifest['requests']) + len(manifest['commands'])} answers are unchanged")

@@ -42,7 +42,7 @@ def check_include(laptop, api, withheld):
     for path, file in withheld.items():
         laptop.run("include", laptop.home / path)
         sync(laptop)
-        remote[file.replace("/mine/", "/theirs/")] = file.encode()  # that folder follows the colleague's move
+        remote[file.replace("/mine/", "/theirs/")] = file.encode()  # in 0.4.0's recording, a colleague has moved that folder
         check_same_tree(there(api), remote, f"the disks after including {path}")
     laptop.sync()
     check_equal(listed_paths(laptop), [], "what is listed after all decisions")

@@ -25,6 +25,7 @@ RELEASES = {
     "0.2.0": Release("3252638c", 1),
     "0.3.0": Release("79ecc0b5", 2),
     "0.4.0": Release("6b61d8ad", 3),
+    "0.5.0": Release("9dd7a617", 4),
 }
 LAST = list(RELEASES)[-1]
 

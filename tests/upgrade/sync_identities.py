@@ -1,4 +1,4 @@
-"""Writes the inodes and birth times of unpacked files into a recorded sync database, which has format 1 of docs/design/sync.md.
+"""Writes the inodes and birth times of unpacked files into a recorded sync database, of format 1 or 2.
 
 Otherwise the client takes the folder for a copy and each file for a new one, which would hide a misread database.
 """

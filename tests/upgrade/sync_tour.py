@@ -13,6 +13,16 @@ from tenancy import Admin, client
 NAME = "gabion-sync"
 
 
+def withhold(laptop, disk):
+    """A file waits for its user, because somebody else has removed the rule that ignored it."""
+    disk.put(".gabionignore", b"secret\n")
+    laptop.sync()
+    laptop.write({"secret": b"secret"})
+    laptop.sync()
+    disk.delete(".gabionignore")
+    laptop.sync(code=(0, 1))
+
+
 def observe(home, server, root):
     """`root` has the credentials of the tenant "acme"."""
     laptop = Computer(home)
@@ -36,6 +46,8 @@ def observe(home, server, root):
     laptop.sync()
     for command in (("status",), ("conflicts",), ("history", laptop.folder), ("history", laptop.folder / "conflict")):
         document(*command)
+    withhold(laptop, disk)
+    document("status")
     shutil.rmtree(laptop.folder)
     laptop.start().wait_state("stopped")
     document("status")

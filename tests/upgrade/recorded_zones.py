@@ -1,0 +1,70 @@
+"""A release's cluster with three zones opens, and answers as that release did: before `upgrade finish`, after it, and after a
+restart. record_zones.py describes the cluster. Arguments: archives; by default all.
+
+Each step of STEPS takes the running cluster and the manifest. The recorded answers are compared after each. They hold no health,
+class or placement, so a step may change those.
+"""
+
+import sys
+
+from answers import check_answers
+from drive_set import SECONDS, recordings, shift_for, unpack
+from outcome import check, check_equal, run_test, say
+from payload import stream
+from record_drives import CODED
+from record_zones import ZONES, block_codes, standard_code, zoned_set
+
+
+def check_layout(drives, manifest):
+    domains = [node["domain"] for node in drives.admin("node", "ls")["items"]]
+    check_equal(domains, [[zone] for zone in ZONES], "the zones of the nodes")
+    check_equal(block_codes(drives, manifest["codes"]), manifest["codes"], "the codes of the recorded objects")
+
+
+def before_finish(drives, manifest):
+    check_equal(drives.admin("upgrade", "status")["level"], manifest["level"], "the level of drives that were only opened")
+    check_equal(standard_code(drives), manifest["standard"], "the code of STANDARD")
+    check_layout(drives, manifest)
+
+
+def after_finish(drives, manifest):
+    drives.finish_upgrade()
+    check_layout(drives, manifest)
+
+
+def write_and_restart(drives, manifest):
+    root, data = manifest["keys"]["root"], stream(1, CODED)
+    check(drives.client(root).create_bucket("new").ok, "a new bucket")
+    response = drives.client(root).put("new", "file", data)
+    check(response.ok, f"a write after the upgrade: {response}")
+    drives.stop()
+    drives.start()
+    check_equal(drives.client(root, node=-1).get("new", "file").body, data, "the new object, read in another zone")
+
+
+def scrub(drives, _manifest):
+    drives.admin("scrub", "start", "--deep", f"--wait={SECONDS}")
+    check_equal(drives.admin("repair", "lost")["items"], [], "the lost objects")
+
+
+STEPS = (before_finish, after_finish, write_and_restart, scrub)
+
+
+def open_and_upgrade(archive, directory):
+    manifest, name = unpack(archive, directory), f"{archive.parent.name}/{archive.name}"
+    drives = zoned_set(directory, shift_for(manifest))
+    drives.start()
+    for step in STEPS:
+        step(drives, manifest)
+        check_answers(drives, manifest, f"{name}, {step.__name__}")
+    drives.stop()
+    say(f"{name}: {len(manifest['requests'])} answers are unchanged")
+
+
+def body(directory):
+    for number, archive in enumerate(recordings("zones-stopped.tar.xz", sys.argv[1:])):
+        open_and_upgrade(archive, directory / str(number))
+
+
+if __name__ == "__main__":
+    run_test(body)
