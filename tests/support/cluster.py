@@ -102,6 +102,9 @@ class Cluster:
     def partition(self, *names, clients=False, one_way=False):
         self.tool("partition", *names, *(["--clients"] if clients else []), *(["--one-way"] if one_way else []))
 
+    def block(self, sources, targets, larger_than=0):
+        self.tool("block", *sources, "--to", *targets, "--larger-than", larger_than)
+
     def heal(self):
         self.tool("heal")
 
@@ -176,9 +179,9 @@ class Cluster:
         wait_until(known, 30, "the figures of all drives are known", step=0.2)
         return found
 
-    def cluster_status(self):
+    def cluster_status(self, via=None):
         """None if no node can report it now."""
-        done = self.admin("--json", "cluster", "status", code=None)
+        done = self.admin("--json", "cluster", "status", code=None, via=via)
         return json.loads(done.stdout) if done.returncode == 0 else None
 
     def wait_jobs(self, seconds=120):

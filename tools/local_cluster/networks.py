@@ -54,6 +54,9 @@ class Loopback:
     def partition(self, numbers, others, clients, one_way):
         raise Failed("this cluster cannot be parted; start it with: tools/cluster up N --partitions, or --proxies", UNAVAILABLE)
 
+    def block(self, sources, targets, larger_than):
+        raise Failed("this cluster cannot be parted", UNAVAILABLE)
+
     def heal(self):
         raise Failed("this cluster cannot be parted", UNAVAILABLE)
 
@@ -63,7 +66,7 @@ class Proxies(Loopback):
 
     @staticmethod
     def create(_):
-        return Loopback.create(_) | {"kind": "proxies", "cuts": [], "pid": None}
+        return Loopback.create(_) | {"kind": "proxies", "cuts": [], "blocks": [], "pid": None}
 
     def listen(self, node):
         return {"cluster.listen": f"{self.addresses(node['number'])[0]}:{PROXIED_PORT}",
@@ -84,7 +87,7 @@ class Proxies(Loopback):
     def destroy(self):
         if self.has(0):
             os.kill(self.network["pid"], signal.SIGTERM)
-        self.network.update(cuts=[], pid=None)
+        self.network.update(cuts=[], blocks=[], pid=None)
 
     def partition(self, numbers, others, clients, one_way):
         if clients:
@@ -93,8 +96,11 @@ class Proxies(Loopback):
             for outside in others:
                 self.network["cuts"] += [[outside, inside]] + ([] if one_way else [[inside, outside]])
 
+    def block(self, sources, targets, larger_than):
+        self.network["blocks"] += [[source, target, larger_than] for source in sources for target in targets]
+
     def heal(self):
-        self.network["cuts"] = []
+        self.network.update(cuts=[], blocks=[])
 
 
 class Namespaces:
@@ -112,7 +118,7 @@ class Namespaces:
             if f"10.{a}.{b}." not in taken and f"10.{a}.{b + 1}." not in taken:
                 break
         return {"kind": "namespaces", "id": secrets.token_hex(3), "cluster": f"10.{a}.{b}", "clients": f"10.{a}.{b + 1}",
-                "islands": 0, "nodes": []}
+                "islands": 0, "filtered": [], "nodes": []}
 
     def __init__(self, network, _):
         self.network, self.id = network, network["id"]
@@ -164,7 +170,8 @@ class Namespaces:
 
     def partition(self, numbers, others, clients, one_way):
         if one_way:
-            raise Failed("only proxies can part nodes one way: tools/cluster up N --proxies", UNAVAILABLE)
+            self.drop(others, numbers, "")
+            return
         self.network["islands"] += 1
         island = f"gbi{self.id}i{self.network['islands']}"
         self.bridge(island)
@@ -173,7 +180,22 @@ class Namespaces:
             if clients:
                 run("ip", "link", "set", self.interface("s", number), "nomaster")
 
+    def block(self, sources, targets, larger_than):
+        self.drop(sources, targets, f"meta length > {larger_than}" if larger_than else f"tcp dport {CLUSTER_PORT}")
+
+    def drop(self, sources, targets, condition):
+        if shutil.which("nft") is None:
+            raise Failed("this needs the program nft (package nftables)", UNAVAILABLE)
+        senders = ", ".join(self.addresses(source)[0] for source in sources)
+        for target in targets:
+            run(*self.wrap(target), "nft", "add table ip gabion; add chain ip gabion in { type filter hook input priority 0; }; "
+                f"add rule ip gabion in ip saddr {{ {senders} }} {condition} drop")
+        self.network["filtered"] = sorted({*self.network["filtered"], *targets})
+
     def heal(self):
+        for number in self.network["filtered"]:
+            run(*self.wrap(number), "nft", "delete table ip gabion")
+        self.network["filtered"] = []
         for number in self.network["nodes"]:
             run("ip", "link", "set", self.interface("c", number), "master", self.cluster_bridge)
             run("ip", "link", "set", self.interface("s", number), "master", self.client_bridge)
@@ -190,4 +212,4 @@ class Namespaces:
             run("ip", "link", "del", f"gbi{self.id}i{island}", check=False)
         for bridge in (self.cluster_bridge, self.client_bridge):
             run("ip", "link", "del", bridge, check=False)
-        self.network.update(nodes=[], islands=0)
+        self.network.update(nodes=[], islands=0, filtered=[])

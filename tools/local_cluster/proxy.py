@@ -43,24 +43,32 @@ class Proxy:
 
     async def connect(self, target, reader, writer):
         source = await self.speaker(writer.get_extra_info("peername"))
-        await self.whole(source, target)
+        await self.whole(source, target, caller=source)
         onward_reader, onward_writer = await asyncio.open_connection(self.address(target), INSIDE)
-        await asyncio.gather(self.pass_on(reader, onward_writer, source, target),
-                             self.pass_on(onward_reader, writer, target, source))
+        await asyncio.gather(self.pass_on(reader, onward_writer, source, target, source),
+                             self.pass_on(onward_reader, writer, target, source, source))
+        onward_writer.close()
 
-    async def pass_on(self, reader, writer, source, target):
-        with contextlib.suppress(OSError):
+    async def pass_on(self, reader, writer, source, target, caller):
+        try:
             while data := await reader.read(PIECE):
-                await self.whole(source, target)
+                await self.whole(source, target, caller, len(data))
                 writer.write(data)
                 await writer.drain()
-        await self.whole(source, target)
-        writer.close()
+            await self.whole(source, target, caller)
+            writer.write_eof()  # the other direction stays open until its sender closes it
+        except OSError:
+            await self.whole(source, target, caller)
+            writer.close()
 
-    async def whole(self, source, target):
+    async def whole(self, source, target, caller, size=0):
         """Returns when what the source says gets to the target."""
-        while [source, target] in self.state["network"]["cuts"]:
+        while [source, target] in self.state["network"]["cuts"] or self.is_blocked(source, target, caller, size):
             await asyncio.sleep(POLL_SECONDS)
+
+    def is_blocked(self, source, target, caller, size):
+        return any(link == [source, target] and (size > larger_than if larger_than else caller == source)
+                   for *link, larger_than in self.state["network"]["blocks"])
 
     async def speaker(self, peer):
         """The number of the node whose connection this is."""
