@@ -111,8 +111,8 @@ class Storage {
   // Whether the cluster had another node with this one's address at the start, as after a pod has lost its volume.
   bool succeeds_node() const { return succeeds_node_; }
   bool leads() const { return metadata_->leader() == self_; }
-  // Somebody leads the metadata, and enough drives work for reading everything.
-  bool ready() const { return metadata_->leader() != NodeId{} && drives_up() >= profile().data; }
+  // This node reaches a leader of the metadata, and enough drives work for reading everything.
+  bool ready() const { return metadata_->leader() != NodeId{} && !duties_->is_cut_off() && drives_up() >= profile().data; }
 
  private:
   Storage(const Config& config, std::vector<Executor> io, SteeredClock& clock, Rng& rng, MetricsRegistry& registry);

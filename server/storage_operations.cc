@@ -37,7 +37,8 @@ Result<void> Storage::open_administration() {
   options.leader = [this] { return metadata_->leader(); };
   options.members = [this] { return metadata_->members(); };
   options.reports = [this] {
-    return duties_->controller() == nullptr ? std::vector<NodeReport>() : reports_of(duties_->controller()->nodes());
+    if (duties_->controller() == nullptr) return std::vector<NodeReport>();
+    return reports_of(duties_->controller()->nodes_with_blamed());
   };
   options.placement = [this] {
     if (duties_->controller() == nullptr) return metadata::cluster::PlacementFacts();

@@ -5,6 +5,7 @@
 
 #include "common/check.h"
 #include "common/rpc/link.h"
+#include "common/rpc/probe.h"
 
 namespace gabion::rpc {
 namespace {
@@ -94,6 +95,7 @@ class PeerTable::PeerChannel final : public Channel {
   }
 
   Link& link(std::size_t thread) { return *links_[thread]; }
+  CurrentAddress::Pointer address() const { return address_.get(); }
 
  private:
   // A connection carries at most one TCP window, a few megabytes, in a round trip. So if the peer is distant or large reads
@@ -166,10 +168,23 @@ void PeerTable::set_peers(std::vector<PeerAddress> peers) {
   }
 }
 
-Channel* PeerTable::find(NodeId node) {
+PeerTable::PeerChannel* PeerTable::channel_of(NodeId node) const {
   const std::lock_guard lock(mutex_);
   const auto it = channels_.find(node);
   return it == channels_.end() ? nullptr : it->second.get();
+}
+
+Channel* PeerTable::find(NodeId node) { return channel_of(node); }
+
+task<ProbeResult> PeerTable::probe(NodeId node) {
+  const PeerChannel* const channel = channel_of(node);
+  const auto address = channel == nullptr ? nullptr : channel->address();
+  if (!address || !gate_.enter()) co_return ProbeResult::no_connection;
+  Thread& thread = *threads_[0];
+  auto probing = probe_peer(thread.host.connections, thread.host.dialer, *address, options_.connect_time);
+  const ProbeResult result = co_await run_on(thread.executor(), std::move(probing));
+  gate_.leave();
+  co_return result;
 }
 
 task<void> PeerTable::abort(Thread& thread) {

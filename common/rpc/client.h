@@ -47,12 +47,15 @@ class PeerTable final : public Peers {
   void set_peers(std::vector<PeerAddress> peers);
   // nullptr for this node itself too.
   Channel* find(NodeId node) override;
+  // See probe.h.
+  task<ProbeResult> probe(NodeId node);
 
  private:
   struct Thread;
   class PeerChannel;
   task<void> abort(Thread& thread);
   std::vector<PeerChannel*> channels() const;
+  PeerChannel* channel_of(NodeId node) const;
   bool is_apart(std::size_t thread) const;  // one of those for what is not urgent
 
   // Fixed after construction.

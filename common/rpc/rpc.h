@@ -31,8 +31,12 @@ enum class Method : std::uint16_t {
   // consensus: one way, may be lost, doubled or reordered
   raft_message = 64, raft_ping = 65, snapshot_open = 66, snapshot_read = 67,
   // the cluster's control
-  heartbeat = 96, join = 97, admin = 98, run_mark = 99, pinned = 100, known_state = 101,
+  heartbeat = 96, join = 97, admin = 98, run_mark = 99, pinned = 100, known_state = 101, relayed_heartbeat = 102,
+  // It has no handler: the rejection shows that the call has arrived, also in earlier releases.
+  probe = 103,
 };
+
+enum class ProbeResult { works, no_connection, loses_large_packets };
 
 struct Reply {
   std::string header;

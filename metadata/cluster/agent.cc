@@ -15,6 +15,7 @@ namespace {
 
 constexpr Duration kPatience = std::chrono::seconds(1);
 constexpr Duration kFetchPatience = std::chrono::seconds(3);
+constexpr Duration kRelayedFetchTimeout = std::chrono::seconds(2);  // the next heartbeat must still be in time
 constexpr Duration kBeatGap = std::chrono::milliseconds(20);  // at least, however often it is woken
 
 template <class List>
@@ -79,6 +80,8 @@ Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& 
   }
   for (const std::uint32_t up : reply.up()) orders.up.push_back(NodeId{up});
   for (const std::uint32_t unsound : reply.unsound()) orders.unsound.push_back(NodeId{unsound});
+  for (const std::uint32_t suspect : reply.suspects()) orders.suspects.push_back(NodeId{suspect});
+  orders.has_link_fault = reply.has_link_fault();
   for (const auto& leading : reply.leading()) orders.leading[NodeId{leading.node()}] = leading.groups();
   std::vector<std::uint32_t> repairers;
   for (const NodeInfo& info : state.nodes()) {
@@ -110,7 +113,7 @@ task<void> Agent::run() {
 }
 
 task<void> Agent::beat() {
-  if (state_.version == 0) co_await fetch();
+  if (state_.version == 0) co_await fetch(kFetchPatience);
   if (state_.state.nodes_size() == 1) knows_time_.store(true);
   Heartbeat heartbeat = co_await options_.report();
   heartbeat.set_beat(beat_);
@@ -121,14 +124,31 @@ task<void> Agent::beat() {
   if (options_.hints != nullptr) heartbeat.set_hints_seen(options_.hints->seen());
   const TimePoint told = options_.clock->now();
   heartbeat.set_wall_us(options_.clock->wall());
-  auto reply = co_await tell(std::move(heartbeat));
-  if (!reply || !reply->leads()) co_return co_await fetch();  // which finds the leader
+  auto reply = co_await tell(heartbeat);
+  const bool is_relayed = !reply;
+  if (is_relayed) reply = co_await tell_through_relays(std::move(heartbeat));
+  if (!reply) co_return set_reaches_leader(co_await fetch(kFetchPatience));  // which finds the leader
   if (options_.clock->now() - told < kPatience) heed_time(*reply);  // else the time was old when it was compared
   if (options_.hints != nullptr) options_.hints->hear(*reply, told);
   beat_ = reply->beat();
   leadership_ = reply->leadership();
-  if (reply->state_version() > state_.version) co_await fetch();
+  if (!reply->relays().empty()) {  // a new leader knows nothing at first
+    relays_.assign(reply->relays().begin(), reply->relays().end());
+    is_isolated_ = reply->is_isolated();
+  }
+  if (is_relayed) {
+    const bool reaches_leader = co_await fetch(kRelayedFetchTimeout);
+    if (!reaches_leader) reply->add_suspects(reply->leader());
+    set_reaches_leader(reaches_leader);
+  } else {
+    set_reaches_leader(true);
+    if (reply->state_version() > state_.version) co_await fetch(kFetchPatience);
+  }
   if (state_.version != 0 && options_.orders) options_.orders(orders_for(options_.self, state_.state, *reply));
+}
+
+void Agent::set_reaches_leader(bool reaches) const {
+  if (options_.cut_off) options_.cut_off(!reaches || is_isolated_);
 }
 
 // A leader that stood still finds heartbeats which waited for it, and everybody late, but only for a moment: so it has to say the
@@ -152,30 +172,50 @@ void Agent::heed_time(const HeartbeatReply& reply) {
 task<std::optional<HeartbeatReply>> Agent::tell(Heartbeat heartbeat) {
   const NodeId leader = options_.leader();
   if (leader == options_.self && options_.controller != nullptr) {
-    co_return options_.controller->receive(options_.self, std::move(heartbeat));
+    HeartbeatReply reply = options_.controller->receive(options_.self, std::move(heartbeat));
+    co_return reply.leads() ? std::optional(std::move(reply)) : std::nullopt;
   }
-  rpc::Channel* const channel = options_.peers == nullptr ? nullptr : options_.peers->find(leader);
-  if (leader == NodeId{} || channel == nullptr) co_return std::nullopt;
+  co_return co_await send(leader, rpc::Method::heartbeat, heartbeat.SerializeAsString());
+}
+
+task<std::optional<HeartbeatReply>> Agent::tell_through_relays(Heartbeat heartbeat) {
+  heartbeat.set_sender(static_cast<std::uint32_t>(options_.self));
+  std::vector<task<std::optional<HeartbeatReply>>> calls;
+  for (const std::uint32_t relay : relays_) {
+    if (NodeId{relay} == options_.self || NodeId{relay} == options_.leader()) continue;
+    calls.push_back(send(NodeId{relay}, rpc::Method::relayed_heartbeat, heartbeat.SerializeAsString()));
+  }
+  if (calls.empty()) co_return std::nullopt;
+  auto replies = co_await gather(std::move(calls));
+  const auto reply = std::ranges::find_if(replies, [](const auto& each) { return each.has_value(); });
+  co_return reply == replies.end() ? std::nullopt : std::move(*reply);
+}
+
+// nullopt unless the reply is from a leader.
+task<std::optional<HeartbeatReply>> Agent::send(NodeId node, rpc::Method method, std::string heartbeat) {
+  rpc::Channel* const channel = options_.peers == nullptr ? nullptr : options_.peers->find(node);
+  if (node == NodeId{} || channel == nullptr) co_return std::nullopt;
   Context ctx;
   ctx.deadline = options_.clock->now() + kPatience;
-  const auto answer = co_await channel->call(ctx, rpc::Method::heartbeat, heartbeat.SerializeAsString(), {});
+  const auto answer = co_await channel->call(ctx, method, std::move(heartbeat), {});
   HeartbeatReply reply;
-  if (!answer || !reply.ParseFromString(answer->header)) co_return std::nullopt;
+  if (!answer || !reply.ParseFromString(answer->header) || !reply.leads()) co_return std::nullopt;
   co_return reply;
 }
 
-task<void> Agent::fetch() {
+task<bool> Agent::fetch(Duration timeout) {
   Context ctx;
-  ctx.deadline = options_.clock->now() + kFetchPatience;
+  ctx.deadline = options_.clock->now() + timeout;
   auto current = co_await options_.metadata->cluster_state(ctx);
   if (!current) {
     LOG(debug, "cluster", "the cluster's state cannot be read now", field("error", current.error().message));
-    co_return;
+    co_return false;
   }
-  if (current->version <= state_.version) co_return;
+  if (current->version <= state_.version) co_return true;
   state_ = *current;
   if (first_version_ == 0) first_version_ = state_.version;
   co_await options_.state_changed(*std::move(current));
+  co_return true;
 }
 
 }  // namespace gabion::metadata::cluster

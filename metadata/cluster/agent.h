@@ -1,6 +1,6 @@
 // Agent is every node's tie to the cluster: it reports to the leader twice a second, fetches the cluster's state when there is
 // a newer one, and hands both the state and the orders that follow from it to the node. The first state is handed over as
-// soon as it can be read.
+// soon as it can be read. If the leader does not respond, the agent reports through other nodes (heartbeat_relay.h).
 // Observers run on the agent's executor, one at a time. Thread-safe. Everything in the options outlives it; stop() before
 // destruction.
 #pragma once
@@ -50,6 +50,8 @@ struct Orders {
   std::map<NodeId, unsigned> leading;  // how many groups each of those leads that is fit to lead
   std::vector<NodeId> unsound;         // those of them whose metadata is damaged, or still to be checked for a drain
   std::uint64_t reply_version = 0;     // of the state by which the leader judged that
+  std::vector<NodeId> suspects;        // to be probed
+  bool has_link_fault = false;         // so other nodes should lead its groups
 };
 Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& reply);
 
@@ -70,6 +72,8 @@ struct AgentOptions {
   // So many microseconds is this node's own clock ahead of the one that the cluster goes by. `clock` tells the cluster's time
   // from then on.
   std::function<void(std::int64_t)> clock_ahead;
+  // After every heartbeat: whether this node's own requests fail at the leader, or at most of its peers.
+  std::function<void(bool)> cut_off;
 };
 
 class Agent {
@@ -87,7 +91,10 @@ class Agent {
   task<void> run();
   task<void> beat();
   task<std::optional<HeartbeatReply>> tell(Heartbeat heartbeat);
-  task<void> fetch();
+  task<std::optional<HeartbeatReply>> tell_through_relays(Heartbeat heartbeat);
+  task<std::optional<HeartbeatReply>> send(NodeId node, rpc::Method method, std::string heartbeat);
+  task<bool> fetch(Duration timeout);  // whether the leader responded
+  void set_reaches_leader(bool reaches) const;
   void heed_time(const HeartbeatReply& reply);
 
   const AgentOptions options_;
@@ -99,6 +106,8 @@ class Agent {
   std::uint64_t first_version_ = 0;
   std::uint64_t beat_ = 0;
   std::uint64_t leadership_ = 0;
+  std::vector<std::uint32_t> relays_;  // of the last reply, like the next
+  bool is_isolated_ = false;
   std::int64_t ahead_ = 0;                // of this node's clock, as it was told
   std::optional<std::int64_t> new_ahead_;  // as it was told once
 };

@@ -55,6 +55,7 @@ class Controller final : public rpc::Handler {
 
   // Of the nodes and what they reported, while this node leads.
   std::vector<NodeStatus> nodes() const { return registry_.nodes(); }
+  std::vector<NodeStatus> nodes_with_blamed() const { return registry_.nodes_with_blamed(); }
   std::uint64_t stored_bytes() const { return registry_.stored_bytes(); }
   Facts facts() const;  // for changes of the layout that are planned here
 

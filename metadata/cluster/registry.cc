@@ -4,9 +4,21 @@
 
 #include "metadata/cluster/clocks.h"
 #include "metadata/cluster/copy_checks.h"
+#include "metadata/metadata.h"
 
 namespace gabion::metadata::cluster {
 namespace {
+
+// Heartbeats arrive one by one, so a part of the reports may suggest another fault than all of them.
+constexpr Duration kFaultConfirmation = std::chrono::seconds(2);
+constexpr int kRelaysMin = 3;
+
+const GroupReport* root_group_in(const Heartbeat& heartbeat) {
+  const auto found = std::ranges::find(heartbeat.groups(), kRootGroup, &GroupReport::group);
+  return found == heartbeat.groups().end() ? nullptr : &*found;
+}
+
+Duration reported_span(std::uint64_t millis) { return std::chrono::milliseconds(std::min<std::uint64_t>(millis, UINT32_MAX)); }
 
 // Earlier releases run no checks.
 bool owes_check(const Heartbeat& heartbeat, std::uint64_t id) {
@@ -31,6 +43,8 @@ void Registry::clear() {
   leadership_ = rng_.next();
   heard_.clear();
   drive_failed_.clear();
+  faults_.clear();
+  doubted_.clear();
   known_.clear();
   drives_.clear();
   version_ = 0;
@@ -95,6 +109,75 @@ bool Registry::up(NodeId node) const {
   return heard != heard_.end() && clock_.now() - heard->second.at < down_after_;
 }
 
+const Registry::Fault* Registry::confirmed_fault(NodeId node) const {
+  const auto found = faults_.find(node);
+  return found != faults_.end() && clock_.now() - found->second.since >= kFaultConfirmation ? &found->second : nullptr;
+}
+
+bool Registry::is_blamed(NodeId node) const {
+  const Fault* const confirmed = confirmed_fault(node);
+  return confirmed != nullptr && confirmed->fault.is_blamed;
+}
+
+// Unlimited for a node that is silent: only its peers know of it.
+Duration Registry::running_time(NodeId node) const {
+  if (!up(node)) return Duration::max();
+  const Heard& heard = heard_.at(node);
+  return heard.last.has_links() ? reported_span(heard.last.links().running_ms()) : clock_.now() - heard.up_since;
+}
+
+// A probe says nothing about the link while one of its ends does not run.
+std::vector<FailedProbe> Registry::failed_probes() const {
+  std::vector<FailedProbe> out;
+  for (const auto& [from, heard] : heard_) {
+    if (!up(from)) continue;
+    for (const LinkReport::Failure& failure : heard.last.links().failures()) {
+      const NodeId to{failure.node()};
+      if (to == from || !known_.contains(to) || (!up(to) && !failure.loses_large_packets())) continue;
+      const Duration duration = std::min({reported_span(failure.duration_ms()), running_time(from), running_time(to)});
+      out.push_back({from, to, duration, failure.loses_large_packets()});
+    }
+  }
+  return out;
+}
+
+void Registry::note_link_faults(NodeId node, HeartbeatReply& reply) {
+  const std::vector<FailedProbe> probes = failed_probes();
+  const auto running = static_cast<std::size_t>(std::ranges::count_if(heard_, [this](auto& each) { return up(each.first); }));
+  std::map<NodeId, Fault> faults;
+  for (auto& [faulty, fault] : find_link_faults(probes, running)) {
+    const auto before = faults_.find(faulty);
+    const bool lasts = before != faults_.end() && before->second.fault.is_blamed == fault.is_blamed;
+    faults[faulty] = {std::move(fault), lasts ? before->second.since : clock_.now()};
+  }
+  faults_ = std::move(faults);
+  doubted_.clear();
+  for (const auto& [faulty, fault] : find_link_faults(probes, running, Duration::zero())) {
+    if (fault.is_blamed) doubted_.insert(faulty);
+  }
+  std::set<NodeId> suspects;
+  for (const FailedProbe& probe : probes) suspects.insert(probe.to);
+  for (const NodeId suspect : suspects) reply.add_suspects(static_cast<std::uint32_t>(suspect));
+  if (const Fault* const own = confirmed_fault(node)) {
+    reply.set_has_link_fault(true);
+    reply.set_is_isolated(own->fault.is_isolated);
+  }
+}
+
+// The leader has a working link to most voters of group 0, or it would not lead.
+void Registry::add_relays(HeartbeatReply& reply) const {
+  std::set<std::uint32_t> relays;
+  for (const auto& [node, heard] : heard_) {
+    const GroupReport* const root = up(node) ? root_group_in(heard.last) : nullptr;
+    if (root == nullptr) continue;
+    for (const GroupReport::Member& member : root->members()) relays.insert(member.node());
+  }
+  for (const std::uint32_t node : reply.up()) {
+    if (std::ssize(relays) < kRelaysMin) relays.insert(node);
+  }
+  reply.mutable_relays()->Add(relays.begin(), relays.end());
+}
+
 template <class Oldest>
 std::uint64_t Registry::settled_ring(Oldest oldest) const {
   std::uint64_t ring = known_ring_;
@@ -120,18 +203,20 @@ HeartbeatReply Registry::receive(NodeId node, Heartbeat heartbeat) {
   const TimePoint up_since = up(node) ? heard_.at(node).up_since : now;
   heard_[node] = {now, std::move(heartbeat), clock, up_since};
   note_drives(node);
+  note_link_faults(node, reply);
   if (const auto ahead = clock_ahead(node)) reply.set_clock_ahead_us(*ahead);
   for (const auto& [other, known] : known_) {
-    if (known.out || !up(other)) continue;
+    if (known.out || !up(other) || is_blamed(other)) continue;
     reply.add_up(static_cast<std::uint32_t>(other));
     const Heartbeat& last = heard_.at(other).last;
     const bool is_unsound = lacks_sound_copy(last) || owes_check(last, known.awaited_check);
     if (is_unsound) reply.add_unsound(static_cast<std::uint32_t>(other));
-    if (is_unsound || is_unfit_to_lead(last)) continue;
+    if (is_unsound || is_unfit_to_lead(last) || faults_.contains(other)) continue;
     auto& leading = *reply.add_leading();
     leading.set_node(static_cast<std::uint32_t>(other));
     leading.set_groups(static_cast<std::uint32_t>(last.groups_size()));
   }
+  add_relays(reply);
   reply.set_movers_ring(settled_ring([](const Heartbeat& last) {
     return last.oldest_move_ring() == 0 ? last.ring_epoch() : std::min(last.ring_epoch(), last.oldest_move_ring());
   }));
@@ -195,14 +280,14 @@ std::vector<NodeId> Registry::returned() const {
   const std::lock_guard lock(mutex_);
   std::vector<NodeId> out;
   for (const auto& [node, known] : known_) {
-    if (known.out && up(node)) out.push_back(node);
+    if (known.out && up(node) && !doubted_.contains(node)) out.push_back(node);
   }
   return out;
 }
 
 bool Registry::is_fit(NodeId node) const {
   const std::lock_guard lock(mutex_);
-  if (!up(node)) return false;
+  if (!up(node) || doubted_.contains(node)) return false;
   const Heard& heard = heard_.at(node);
   const bool has_drive = known_.at(node).drives.empty() || !std::ranges::all_of(heard.last.drives(), &DriveReport::failed);
   return heard.at - heard.up_since >= down_after_ && has_drive && !heard.last.metadata_failed();
@@ -225,8 +310,37 @@ std::vector<DriveId> Registry::returned_drives() const {
   for (const auto& [node, heard] : heard_) {
     for (const DriveReport& drive : heard.last.drives()) {
       const auto id = DriveId::from_raw(drive.id());
-      if (id && !drive.failed() && !drives_.contains(*id) && up(node)) out.push_back(*id);
+      if (id && !drive.failed() && !drives_.contains(*id) && up(node) && !doubted_.contains(node)) out.push_back(*id);
     }
+  }
+  return out;
+}
+
+NodeStatus Registry::status_of(NodeId node) const {
+  NodeStatus status;
+  status.node = node;
+  status.up = up(node) && !is_blamed(node);
+  status.silent_for = silence(node);
+  if (!up(node)) status.down_for = status.silent_for;
+  if (const auto heard = heard_.find(node); heard != heard_.end()) status.last = heard->second.last;
+  status.drives.insert(known_.at(node).drives.begin(), known_.at(node).drives.end());
+  status.is_doubted = doubted_.contains(node);
+  const Fault* const confirmed = confirmed_fault(node);
+  status.is_fault_pending = confirmed == nullptr && faults_.contains(node);
+  if (confirmed == nullptr) return status;
+  status.link_fault = confirmed->fault;
+  // A leader that cannot hand over must not mark itself out.
+  if (confirmed->fault.is_blamed && root_group_in(status.last) == nullptr) {
+    status.down_for = std::max(status.down_for, clock_.now() - confirmed->since + kBlameAfter);
+  }
+  return status;
+}
+
+std::vector<NodeStatus> Registry::nodes_with_blamed() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<NodeStatus> out;
+  for (const auto& [node, known] : known_) {
+    if (!known.out || is_blamed(node)) out.push_back(status_of(node));
   }
   return out;
 }
@@ -235,15 +349,7 @@ std::vector<NodeStatus> Registry::nodes() const {
   const std::lock_guard lock(mutex_);
   std::vector<NodeStatus> out;
   for (const auto& [node, known] : known_) {
-    if (known.out) continue;
-    NodeStatus status;
-    status.node = node;
-    status.up = up(node);
-    if (!status.up) status.down_for = silence(node);
-    if (const auto heard = heard_.find(node); heard != heard_.end()) status.last = heard->second.last;
-    status.silent_for = silence(node);
-    status.drives.insert(known.drives.begin(), known.drives.end());
-    out.push_back(std::move(status));
+    if (!known.out) out.push_back(status_of(node));
   }
   return out;
 }

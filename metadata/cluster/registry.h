@@ -1,5 +1,6 @@
 // Registry is what the leader has heard of the nodes since it leads: who is up, what each reported last. It forgets all when
-// the leadership changes: a new leader waits for everybody before it takes anybody for down. Thread-safe.
+// the leadership changes: a new leader waits for everybody before it takes anybody for down. A node that sends heartbeats also
+// counts as down while it is blamed for broken links (link_faults.h), but its reads and writes are still waited for. Thread-safe.
 #pragma once
 
 #include <map>
@@ -13,6 +14,7 @@
 #include "common/rng.h"
 #include "metadata/cluster/heartbeat.pb.h"
 #include "metadata/cluster/hints.h"
+#include "metadata/cluster/link_faults.h"
 #include "metadata/records.pb.h"
 
 namespace gabion::metadata::cluster {
@@ -24,6 +26,9 @@ struct NodeStatus {
   Heartbeat last;  // empty when nothing was heard yet
   Duration silent_for{0};   // since `last`
   std::set<DriveId> drives;  // that the state lists for the node, except those that are out
+  LinkFault link_fault = {};
+  bool is_fault_pending = false;  // `link_fault` is about to be set, as after a change of the leader
+  bool is_doubted = false;        // it will be blamed if the probes that fail now keep failing
 };
 
 // Every copy of the node's metadata is damaged or lost, though it may still vote and serve some rows.
@@ -51,6 +56,7 @@ class Registry {
   std::uint64_t writers_ring() const;
 
   std::vector<NodeStatus> nodes() const;  // those of the state that are not out
+  std::vector<NodeStatus> nodes_with_blamed() const;  // and those that are out and blamed for broken links
   std::vector<NodeId> returned() const;   // those that are out, and up again
   // It has been up for as long as it takes to count as down, and its metadata and at least one of its drives work.
   bool is_fit(NodeId node) const;
@@ -80,7 +86,18 @@ class Registry {
     std::vector<DriveId> drives = {};  // that are not out
     std::uint64_t awaited_check = 0;   // its metadata counts as sound only after this check; 0: none
   };
-  bool up(NodeId node) const;            // with the lock held, as the following
+  struct Fault {
+    LinkFault fault;
+    TimePoint since;
+  };
+  bool up(NodeId node) const;            // it sends heartbeats. With the lock held, as the following
+  const Fault* confirmed_fault(NodeId node) const;
+  bool is_blamed(NodeId node) const;
+  Duration running_time(NodeId node) const;
+  std::vector<FailedProbe> failed_probes() const;
+  void note_link_faults(NodeId node, HeartbeatReply& reply);
+  void add_relays(HeartbeatReply& reply) const;
+  NodeStatus status_of(NodeId node) const;
   Duration silence(NodeId node) const;
   // The oldest ring of all that count; 0 while somebody has not been heard and may not be down, or a group does not know.
   template <class Oldest>
@@ -102,6 +119,8 @@ class Registry {
   std::map<DriveId, NodeId> drives_;            // of the state, but those that are out
   std::map<NodeId, Heard> heard_;
   std::map<DriveId, TimePoint> drive_failed_;
+  std::map<NodeId, Fault> faults_;
+  std::set<NodeId> doubted_;
   std::size_t groups_ = 0;  // of the state
   HintBoard hints_;
 };

@@ -40,13 +40,15 @@ struct NodeView {
   std::int64_t clock_ahead = 0;  // microseconds; the node goes by the time of the cluster
   std::uint64_t foreign_rows = 0;  // rows of another key that its metadata store returned since it started
   std::vector<FullDriveView> full_metadata_drives;
-  bool silent = false;  // it still counts as up, but sent no heartbeat while ClusterControl::confirmed_view() waited
+  bool silent = false;  // it still counts as up, but failed heartbeats or probes while confirmed_view() waited
   bool metadata_failed = false;  // it runs, but its replicas do not
   bool awaited = false;          // it is out, and is taken back when it returns
   bool reserved = false;         // for maintenance: it may stop at any moment
   WallMicros maintenance_until = 0;
   bool lacks_sound_copy = false;  // of its metadata
   std::vector<std::string> unused_metadata_drives = {};  // paths
+  bool unreachable = false;           // it runs, but is not `up` because of its broken links
+  std::vector<NodeId> cut_from = {};  // peers with which its link is broken, if either end may be at fault
 };
 
 struct DriveView {

@@ -21,8 +21,16 @@ using metadata::cluster::Orders;
 }  // namespace
 
 ClusterDuties::ClusterDuties(Options options)
-    : options_(options), serves_chunks_(describe_node(options.config).chunkserver()) {
-  if (options_.metadata.member() == nullptr) return;
+    : options_(options),
+      serves_chunks_(describe_node(options.config).chunkserver()),
+      links_({options.self, std::bind_front(&ClusterPort::probe, &options.port), options.clock}) {
+  if (options_.metadata.member() != nullptr) open_member_duties();
+  relay_ = std::make_unique<metadata::cluster::HeartbeatRelay>(metadata::cluster::HeartbeatRelay::Options{
+      options_.port, [this] { return options_.metadata.leader(); }, controller_.get()});
+  options_.port.router().add({rpc::Method::relayed_heartbeat}, *relay_);
+}
+
+void ClusterDuties::open_member_duties() {
   metadata::cluster::ControllerOptions controller;
   controller.self = options_.self;
   controller.metadata = &options_.metadata.metadata();
@@ -75,10 +83,12 @@ void ClusterDuties::start(const Executor& executor, Workers workers, Keep keep) 
   agent.state_changed = [this](metadata::Metadata::VersionedClusterState current) { return follow(std::move(current)); };
   agent.orders = [this](const Orders& orders) { order(orders); };
   agent.clock_ahead = [clock = &options_.clock](std::int64_t micros) { clock->set_ahead(micros); };
+  agent.cut_off = [this](bool is_cut_off) { is_cut_off_ = is_cut_off; };
   agent_ = std::make_unique<metadata::cluster::Agent>(std::move(agent));
   options_.layout.epochs().on_newer([agent = agent_.get()] { agent->wake(); });
   hand_drives_over();
   agent_->start(executor);
+  links_.start(executor);
   if (!controller_) return;
   controller_->start(executor);
   splitter_->start(executor);
@@ -97,6 +107,7 @@ task<void> ClusterDuties::stop() {
   options_.layout.epochs().on_newer(nullptr);
   const Executor executor = co_await asio::this_coro::executor;
   Gate stopping;
+  spawn(executor, stopping, "stop", links_.stop());
   if (members_) spawn(executor, stopping, "stop", members_->stop());
   if (spread_) spawn(executor, stopping, "stop", spread_->stop());
   if (balancer_) spawn(executor, stopping, "stop", balancer_->stop());
@@ -134,6 +145,7 @@ task<Heartbeat> ClusterDuties::report() {
   report_jobs(heartbeat);
   report_groups(heartbeat);
   report_activity(heartbeat);
+  *heartbeat.mutable_links() = links_.report();
   if (const auto* const member = options_.metadata.member()) {
     // First, so that the rest is at least as new as a check that has ended.
     *heartbeat.mutable_copy_check() = copy_check_report(options_.self, *member, expected_, options_.drives);
@@ -167,7 +179,7 @@ task<Heartbeat> ClusterDuties::report() {
       const auto is_here = [&](const auto& copy) { return copy.healthy && copy.drive.raw() == drive.id(); };
       drive.set_holds_log(std::ranges::any_of(copies, is_here));
     }
-    spread_->set_unfit(metadata::cluster::is_unfit_to_lead(heartbeat));
+    spread_->set_unfit(has_link_fault_ || metadata::cluster::is_unfit_to_lead(heartbeat));
   }
   heartbeat.set_audit_failing(options_.audit != nullptr && !options_.audit->works());
   heartbeat.set_audit_lost(options_.audit == nullptr ? 0 : options_.audit->lost().value());
@@ -321,6 +333,7 @@ task<void> ClusterDuties::follow(metadata::Metadata::VersionedClusterState curre
     co_return;
   }
   options_.metadata.follow(current);
+  links_.follow(current.state);
   expected_ = expected_drives(current.state, options_.self);
   const std::uint64_t rate = current.state.background().bytes_per_second();
   workers_->core.pace.set_rate(rate != 0 ? rate : options_.config.repair_bytes_per_second);
@@ -402,6 +415,8 @@ void ClusterDuties::order(const Orders& orders) {
       workers_->rewrapper.resume();
     }
   }
+  links_.set_suspects(orders.suspects);
+  has_link_fault_ = orders.has_link_fault;
   if (spread_) spread_->hear(orders.leading);
   if (members_) members_->hear(orders);
 }

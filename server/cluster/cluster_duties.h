@@ -20,6 +20,8 @@
 #include "metadata/cluster/agent.h"
 #include "metadata/cluster/balancer.h"
 #include "metadata/cluster/controller.h"
+#include "metadata/cluster/heartbeat_relay.h"
+#include "metadata/cluster/link_watch.h"
 #include "metadata/cluster/pin_service.h"
 #include "metadata/cluster/splitter.h"
 #include "metadata/local/range_gauge.h"
@@ -68,6 +70,8 @@ class ClusterDuties {
   task<void> wait_for_time();
   // After a drive has returned to service.
   void hand_drives_over();
+  // This node cannot reach the leader, or most of its peers. Thread-safe.
+  bool is_cut_off() const { return is_cut_off_; }
 
   // nullptr: this node is no member of the metadata.
   metadata::cluster::Controller* controller() { return controller_.get(); }
@@ -79,6 +83,7 @@ class ClusterDuties {
   task<Result<std::vector<metadata::ManifestId>>> pinned_elsewhere(Context ctx);
 
  private:
+  void open_member_duties();
   task<metadata::cluster::Heartbeat> report();
   void report_drives(metadata::cluster::Heartbeat& heartbeat) const;
   void report_full_drives(metadata::cluster::Heartbeat& heartbeat) const;
@@ -95,9 +100,13 @@ class ClusterDuties {
   std::optional<bool> paused_;  // all repair, on the agent's executor
   ExpectedDrives expected_;     // likewise
   std::map<std::uint64_t, gateway::data::TimeLeft> time_left_;  // likewise: of the jobs that run here
+  metadata::cluster::LinkWatch links_;  // likewise
+  bool has_link_fault_ = false;         // likewise
+  std::atomic<bool> is_cut_off_ = false;
   std::unique_ptr<Workers> workers_;
   Keep keep_;
   std::unique_ptr<metadata::cluster::Controller> controller_;
+  std::unique_ptr<metadata::cluster::HeartbeatRelay> relay_;
   std::unique_ptr<metadata::cluster::PinService> pins_;
   std::unique_ptr<metadata::cluster::Splitter> splitter_;
   std::unique_ptr<metadata::cluster::Balancer> balancer_;

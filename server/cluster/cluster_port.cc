@@ -147,6 +147,12 @@ rpc::Channel* ClusterPort::find(NodeId node) {
   return peers == nullptr ? nullptr : peers->find(node);
 }
 
+task<rpc::ProbeResult> ClusterPort::probe(NodeId node) {
+  rpc::PeerTable* const peers = table();
+  if (peers == nullptr) co_return rpc::ProbeResult::no_connection;
+  co_return co_await peers->probe(node);
+}
+
 task<void> ClusterPort::stop(Duration grace) {
   if (server_) co_await server_->stop(grace);
   if (rpc::PeerTable* const peers = table()) co_await peers->stop();

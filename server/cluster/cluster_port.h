@@ -68,6 +68,7 @@ class ClusterPort final : public rpc::Peers {
   // Who the others are and where, as the cluster's state says. Before connect() it does nothing.
   void set_peers(const metadata::ClusterState& state);
   rpc::Channel* find(NodeId node) override;
+  task<rpc::ProbeResult> probe(NodeId node);
   // Whether that node of this cluster answers there within a second. After connect().
   task<bool> answers_at(NodeId node, std::string address);
   // From the next set_peers() on, the node is reached at `found` for as long as the state says `stale`.

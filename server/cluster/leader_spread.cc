@@ -78,7 +78,7 @@ task<void> LeaderSpread::look() {
   const auto done = co_await options_.hand_over(ctx, *next);
   if (done) {
     LOG(info, "cluster", "transferred group leadership", field("group", next->group), field("node", to_string(next->to)),
-        field("reason", unfit ? "the metadata of this node is damaged or has no room" : "that node leads fewer groups"));
+        field("reason", unfit ? "this node has a bad link, or damaged or full metadata" : "that node leads fewer groups"));
   } else {
     LOG(debug, "cluster", "cannot transfer group leadership", field("group", next->group), field("error", done.error().message));
   }

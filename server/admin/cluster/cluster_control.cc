@@ -125,7 +125,7 @@ task<std::vector<NodeId>> wait_for_heartbeats(Clock& clock, std::function<std::v
     const Duration waited = clock.now() - asked;
     silent.clear();
     for (const NodeReport& report : reports()) {
-      if (report.up && (!report.heard || report.silent_for > waited)) silent.push_back(report.node);
+      if (report.up && (!report.heard || report.is_doubted || report.silent_for > waited)) silent.push_back(report.node);
     }
     if (silent.empty() || waited >= kHeartbeatWait) break;
     co_await clock.sleep(kHeartbeatPoll);
@@ -142,10 +142,13 @@ SurveySources NodeClusterControl::survey_sources() {
 }
 
 task<Result<ClusterView>> NodeClusterControl::view(Context ctx) {
-  // A new leader counts nodes and their drives as up until their first heartbeat.
+  // A new leader knows no nodes at first, and then counts them and their drives as up until their first heartbeat.
+  const bool led = leader() == self();
   const auto is_awaited = [](const NodeReport& node) { return node.up && !node.heard && node.silent_for < kHeartbeatWait; };
   const TimePoint latest = options_.clock->now() + kHeartbeatWait;
-  while (std::ranges::any_of(options_.reports(), is_awaited) && options_.clock->now() < latest) {
+  while (options_.clock->now() < latest) {
+    const std::vector<NodeReport> reports = options_.reports();
+    if (reports.empty() ? leader() != self() : std::ranges::none_of(reports, is_awaited)) break;
     co_await options_.clock->sleep(kHeartbeatPoll);
   }
   CO_TRY(const auto state, co_await options_.metadata->cluster_state(ctx));
@@ -166,6 +169,7 @@ task<Result<ClusterView>> NodeClusterControl::view(Context ctx) {
   if ((is_splitting || state.state.has_merge()) && state.state.level() >= metadata::kLevelSwift) {
     if (const auto exact = co_await count_by_bucket(*options_.metadata, briefly)) all.objects = *exact;
   }
+  if (led && leader() != self()) co_return Error(Errc::unavailable, "the leader has just changed; try again");
   CO_TRY(ClusterView view, view_of_state(state, options_.reports(), all, leader(), options_.clock->wall()));
   view.groups = std::move(groups);
   CO_CHECK(co_await survey_stored(survey_sources(), ctx, state.state, view));

@@ -37,12 +37,15 @@ RaftGroupView view_of_status(const GroupStatus& status) {
   return view;
 }
 
+// A node that is blamed for broken links counts as down, but may still lead a group until it has handed it over.
+bool may_lead(const NodeReport& report) { return report.up || report.link_fault.is_blamed; }
+
 // What the leader of the newest term says, of those who say that they lead.
 const RaftGroupView* reported(const std::vector<NodeReport>& reports, std::uint32_t group) {
   const RaftGroupView* newest = nullptr;
   for (const NodeReport& report : reports) {
     for (const RaftGroupView& view : report.groups) {
-      if (report.up && view.group == group && (newest == nullptr || view.term > newest->term)) newest = &view;
+      if (may_lead(report) && view.group == group && (newest == nullptr || view.term > newest->term)) newest = &view;
     }
   }
   return newest;
@@ -67,7 +70,7 @@ std::vector<RaftGroupView> group_views(const metadata::ClusterState& state, cons
     if (status != own.end() && (status->leads || heard == nullptr)) view = view_of_status(*status);
     else if (heard != nullptr) view = *heard;
     const auto leader = std::find_if(reports.begin(), reports.end(), [&](const NodeReport& r) { return r.node == view.leader; });
-    const bool led = view.leader == self || (leader != reports.end() && leader->up);
+    const bool led = view.leader == self || (leader != reports.end() && may_lead(*leader));
     if (!led) view.leader = NodeId{};
     view.lost = !led && all_heard && founded.contains(group);
     for (RaftMemberView& member : view.members) {

@@ -94,9 +94,11 @@ std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStat
     NodeReport report;
     report.node = status.node;
     // A new leader has not heard anybody at first and takes nobody for down before the time for that.
-    const bool unheard = status.last.ByteSizeLong() == 0 && status.down_for < down_after;
+    const bool unheard = status.last.ByteSizeLong() == 0 && status.down_for < down_after && !status.link_fault.is_blamed;
     report.up = status.up || unheard;
-    report.heard = !unheard;
+    report.heard = !unheard && !status.is_fault_pending;
+    report.link_fault = status.link_fault;
+    report.is_doubted = status.is_doubted;
     const Duration down = report.up ? Duration::zero() : std::max(Duration::zero(), status.down_for);
     report.down_seconds = static_cast<std::uint64_t>(down / std::chrono::seconds(1));
     report.audit_failing = status.last.audit_failing();

@@ -42,7 +42,7 @@ struct FailedCopyReport {
 struct NodeReport {
   NodeId node{};
   bool up = false;
-  bool heard = false;  // since this node leads
+  bool heard = false;  // since this node leads, and no verdict on its links is pending
   std::uint64_t down_seconds = 0;
   Duration silent_for{0};  // since its last heartbeat
   std::vector<FullDriveView> full_metadata_drives;
@@ -61,6 +61,8 @@ struct NodeReport {
   std::vector<std::string> slow_drives = {};
   bool lacks_sound_copy = false;
   std::vector<std::string> unused_metadata_drives = {};
+  metadata::cluster::LinkFault link_fault = {};
+  bool is_doubted = false;  // as in NodeStatus
 };
 
 std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStatus>& nodes);

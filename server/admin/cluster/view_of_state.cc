@@ -12,6 +12,7 @@
 #include "metadata/cluster/layout.h"
 #include "metadata/level.h"
 #include "ring/ring.h"
+#include "server/admin/health/link_health.h"
 
 namespace gabion::serve {
 namespace {
@@ -52,6 +53,8 @@ NodeView node_view(const ClusterState& state, const metadata::NodeInfo& info, co
   }
   out.up = report != nullptr && report->up;
   out.down_seconds = report == nullptr || report->up ? 0 : report->down_seconds;
+  out.unreachable = report != nullptr && report->link_fault.is_blamed;
+  if (out.up) out.cut_from = report->link_fault.peers;
   out.vault_failing = out.up && report->vault_failing;
   out.key_missing = out.up && report->key_missing;
   out.audit_failing = out.up && report->audit_failing;
@@ -352,6 +355,7 @@ Result<ClusterView> view_of_state(const metadata::Metadata::VersionedClusterStat
   for (const auto& bytes : statistics.deduplicated) out.deduplicated.push_back({bytes.domain(), bytes.stored(), bytes.saved()});
   for (const auto& bytes : statistics.compressed) out.compressed.push_back({bytes.domain(), bytes.stored(), bytes.saved()});
   for (const auto& node : state.nodes()) out.nodes.push_back(node_view(state, node, report_of(reports, node.id())));
+  out.reported = link_problems(out.nodes, reports);
   for (const auto& node : state.nodes()) add_failed_copies(report_of(reports, node.id()), out.reported);
   for (const auto& node : state.nodes()) add_slow_drives(report_of(reports, node.id()), out.reported);
   for (const auto& drive : state.drives()) add_stuck_drain(state, drive, report_of(reports, drive.node()), out.reported);

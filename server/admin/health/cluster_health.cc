@@ -145,6 +145,7 @@ std::string place_of_node(const NodeView& node) {
 
 void node_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const NodeView& node : view.nodes) {
+    if (node.unreachable && (!node.out || node.awaited)) continue;  // NODE_UNREACHABLE
     const std::string name = to_string(node.id);
     if (node.out) {
       out.push_back({Health::warn, "NODE_OUT", fmt::format("{} was marked out{}", name, place_of_node(node)),

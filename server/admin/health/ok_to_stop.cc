@@ -18,9 +18,10 @@ std::string why_unavailable(const ClusterView& view, const RaftGroupView& group,
                             const std::vector<NodeId>& stopping) {
   if (std::find(stopping.begin(), stopping.end(), voter.node) != stopping.end()) return "would stop";
   const auto node = std::find_if(view.nodes.begin(), view.nodes.end(), [&](const NodeView& n) { return n.id == voter.node; });
+  if (node != view.nodes.end() && node->unreachable) return "is unreachable";
   if (node == view.nodes.end() || !node->up) return "is down";
   if (node->reserved) return "is reserved for maintenance";
-  if (node->silent) return "sends no heartbeats";
+  if (node->silent) return "does not respond";
   if (node->lacks_sound_copy) return "has no sound copy of the metadata";
   for (const FullDriveView& drive : node->full_metadata_drives) {
     if (!drive.suspended) return "has a full metadata drive";
@@ -77,12 +78,36 @@ void check_data(const ClusterView& view, std::vector<NodeId> down, std::vector<S
   }
 }
 
-}  // namespace
-
-std::vector<StopObstacle> stop_obstacles(const ClusterView& view, const std::vector<NodeId>& stopping) {
+std::vector<StopObstacle> obstacles_in(const ClusterView& view, const std::vector<NodeId>& stopping) {
   std::vector<StopObstacle> out;
   for (const RaftGroupView& group : view.groups) check_quorum(view, group, stopping, out);
   check_data(view, stopping, out);
+  return out;
+}
+
+// The cluster as a node sees it that has broken links.
+ClusterView view_from(ClusterView view, const NodeView& node) {
+  const auto is_cut = [&](NodeId peer) { return std::ranges::count(node.cut_from, peer) != 0; };
+  for (NodeView& peer : view.nodes) {
+    peer.up &= !is_cut(peer.id);
+    peer.unreachable |= is_cut(peer.id);
+  }
+  for (DriveView& drive : view.drives) drive.up &= !is_cut(drive.node);
+  return view;
+}
+
+}  // namespace
+
+std::vector<StopObstacle> stop_obstacles(const ClusterView& view, const std::vector<NodeId>& stopping) {
+  std::vector<StopObstacle> out = obstacles_in(view, stopping);
+  for (const NodeView& node : view.nodes) {
+    if (!out.empty()) break;
+    if (node.cut_from.empty() || std::ranges::count(stopping, node.id) != 0) continue;
+    out = obstacles_in(view_from(view, node), stopping);
+    for (StopObstacle& obstacle : out) {
+      obstacle.message = fmt::format("for {}, which has a broken link, {}", to_string(node.id), obstacle.message);
+    }
+  }
   return out;
 }
 

@@ -1,5 +1,5 @@
 // Whether nodes can be stopped together: every metadata group keeps a quorum of voters that are caught up, and all stored data
-// stays readable. What is not known counts against stopping. Pure.
+// stays readable, also for both ends of a broken link. What is not known counts against stopping. Pure.
 #pragma once
 
 #include <string>

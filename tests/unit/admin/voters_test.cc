@@ -134,6 +134,11 @@ TEST_CASE("voters: nodes may stop only if a quorum of those that are caught up r
   view.nodes[2].silent = true;
   CHECK(quorum_lost({NodeId{2}}));
   view = rig.view();
+  view.nodes[0].cut_from = {NodeId{3}};
+  view.nodes[2].cut_from = {NodeId{1}};
+  CHECK(quorum_lost({NodeId{2}}));
+  CHECK_FALSE(quorum_lost({NodeId{3}}));
+  view = rig.view();
   view.nodes[2].full_metadata_drives = {{"n3/disk1", false}};
   CHECK(quorum_lost({NodeId{2}}));
   view.groups[0].leader = NodeId{};
