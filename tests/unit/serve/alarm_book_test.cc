@@ -1,12 +1,15 @@
 #include "server/notices/alarm_book.h"
 
+#include <boost/asio/thread_pool.hpp>
 #include <catch2/catch_test_macros.hpp>
 #include <catch2/generators/catch_generators.hpp>
 
+#include "common/async.h"
 #include "common/encoding.h"
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/health/checklist.h"
 #include "server/admin/health/cluster_health.h"
+#include "server/notices/alarms.h"
 #include "server/notices/announcer.h"
 #include "server/notices/mail.h"
 #include "server/notices/webhook.h"
@@ -268,6 +271,25 @@ TEST_CASE("what release 0.5.0 has reported is neither resolved nor repeated") {
   CHECK(cluster.sees(seen, minutes(4)).size() == 1);
   seen.problems.back() = drive_down(Health::warn, "n1/Data 6");
   CHECK(cluster.sees(seen, minutes(4)).at(0).starts_with("BEGAN DRIVE_DOWN, ENDED DRIVE_DOWN"));
+}
+
+TEST_CASE("a lost quorum is reported by the node that has run the longest, unless another has a quorum") {
+  RealClock clock;
+  SystemRng rng;
+  Courier courier(clock, rng, "");
+  test::FakeControl control;
+  control.self_node = NodeId{2};
+  asio::thread_pool thread(1);
+  const auto reports = [&](std::uint32_t peer, int started_later, bool has_quorum) {
+    AdminAnswer answer;
+    answer.body = fmt::format(R"({{"hasQuorum":{},"startedMicros":{}}})", has_quorum, control.started() + started_later);
+    const AskNode ask = [&answer](Context, NodeId, AdminRequest) -> task<Result<AdminAnswer>> { co_return answer; };
+    return block_on(thread.get_executor(), reports_outage(Announcer(courier, clock), control, ask, clock, {NodeId{peer}}));
+  };
+  CHECK(reports(1, 1, false));
+  CHECK(!reports(3, -1, false));
+  CHECK(reports(1, 0, false) != reports(3, 0, false));
+  CHECK(!reports(3, 1, true));
 }
 
 TEST_CASE("names stay text in chat messages, which fit the service") {
