@@ -109,7 +109,9 @@ class Simulation {
     auto current = *co_await metadata_.cluster_state({});
     Result<cluster::Change> change = plan(current.state);
     if (!change) co_return false;
-    if (crowds_ && change->state.previous_rings_size() > current.state.previous_rings_size()) crowd_ring(change->state);
+    const bool keeps_ring = change->state.previous_rings_size() > current.state.previous_rings_size();
+    // Not the ring of a fence: no job would move the shards.
+    if (crowds_ && keeps_ring && change->state.jobs().rbegin()->kind() == metadata::JOB_REBALANCE) crowd_ring(change->state);
     Command command;
     *command.mutable_set_cluster_state()->mutable_state() = std::move(change->state);
     command.mutable_set_cluster_state()->set_expected_version(current.version);
