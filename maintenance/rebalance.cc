@@ -1,7 +1,7 @@
 #include "maintenance/rebalance.h"
 
 #include <algorithm>
-#include <set>
+#include <climits>
 
 #include "common/log.h"
 #include "common/planted_bugs.h"
@@ -9,6 +9,8 @@
 #include "maintenance/block_indexer.h"
 #include "maintenance/block_walk.h"
 #include "maintenance/coding.h"
+#include "maintenance/record_repairs.h"
+#include "maintenance/shard_risk.h"
 #include "metadata/level.h"
 
 namespace gabion::gateway::data {
@@ -16,19 +18,17 @@ namespace {
 
 constexpr std::size_t kBlocksInBatch = 4096;
 constexpr std::uint64_t kRebuiltPerLook = 256 * MiB;  // at a drive's free space
-constexpr unsigned kShardsUrgent = 2;  // of a block that are lost
+constexpr Duration kMoveRetryMax = std::chrono::minutes(1);
+constexpr Duration kMoveRetryMaxForDrives = std::chrono::minutes(30);  // their return ends the pause
 
 chunkserver::ShardKey key_of(const BlockRef& block, unsigned shard) { return {block.id, static_cast<std::uint8_t>(shard)}; }
 
 Error ring_changed_in_move() { return {Errc::conflict, "the ring changed while a block was moved"}; }
 
 // The rings before the job's are kept until it ends, so every view has all partitions that the job moves.
-BlockRanges ranges_to_settle(const Placement::View& view, const RebalanceWork& work, unsigned shards_lost) {
+BlockRanges ranges_to_settle(const Placement::View& view, const RebalanceWork& work) {
   BlockRanges ranges = work.by_partition ? moved_partitions(view) : BlockRanges();
   if (ranges.empty()) ranges = all_partitions(*view.ring);
-  if (shards_lost != 0) {
-    std::erase_if(ranges, [&](const BlockRange& range) { return view.shards_lost(range.first_block()) < shards_lost; });
-  }
   return work.by_partition ? share_of_ranges(ranges, work.share) : ranges;
 }
 
@@ -43,6 +43,11 @@ bool reads_in_order(const BlockRanges& ranges) {
 
 // Of a block in those ranges. Workers of older releases divide a job by hash.
 bool is_own_block(const RebalanceWork& work, const BlockId& block) { return work.by_partition || work.share.owns(block); }
+
+// Of several reasons why a block is not settled, a drive that does not answer says least.
+void note_obstacle(std::optional<Error>& obstacle, const Error& error) {
+  if (!obstacle || obstacle->code == Errc::unavailable) obstacle = error;
+}
 
 }  // namespace
 
@@ -97,38 +102,65 @@ task<void> Rebalancer::cycle() {
   if (core_.deps.placement.view()->epoch() < begun->epoch) co_return;  // the ring has not come yet
   Context ctx;
   ctx.priority = Priority::background;
-  const auto done = co_await carry_out(ctx, *begun);
+  if (!retry_.view || !retry_.of.continues(*begun)) retry_ = {*begun, core_.deps.placement.view()};
+  Left left;
+  const auto done = co_await carry_out(ctx, *begun, left);
   if (done || !goes_on(*begun)) co_return;
   LOG(warn, "rebalance", "rebalance interrupted, will retry", field("job", begun->job), field("error", done.error().message));
+  const bool on = co_await wait_to_retry(*begun, left.only_unreachable && done.error().code == Errc::unavailable);
+  if (on) background_.wake();
 }
 
-task<Result<void>> Rebalancer::carry_out(Context ctx, Assignment begun) {
+void Rebalancer::set_waits_for_drives(const Assignment& begun, bool waits) {
+  const auto progress = work_.edit();
+  if (progress->job == begun.job && progress->share == begun.share) progress->waits_for_drives = waits;
+}
+
+task<bool> Rebalancer::wait_to_retry(const Assignment& begun, bool only_unreachable) {
+  const bool needs_drives = only_unreachable && lacks_drives(*core_.deps.placement.view());
+  set_waits_for_drives(begun, needs_drives && retry_.pause != Duration(0));  // one failure may be chance
+  retry_.pause = std::max(options_.retry, std::min(2 * retry_.pause, needs_drives ? kMoveRetryMaxForDrives : kMoveRetryMax));
+  const TimePoint began = core_.deps.clock.now();
+  const auto waiting_by = core_.deps.placement.view();
+  while (goes_on(begun) && core_.deps.clock.now() < began + retry_.pause) {
+    const auto view = core_.deps.placement.view();
+    if (has_wait_ended(*retry_.view, *view) || has_wait_ended(*waiting_by, *view)) {
+      retry_.pause = options_.retry;
+      set_waits_for_drives(begun, false);
+    }
+    co_await core_.deps.clock.sleep(options_.poll);
+  }
+  const bool on = co_await may_go_on(begun);
+  retry_.view = core_.deps.placement.view();
+  co_return on;
+}
+
+task<Result<void>> Rebalancer::carry_out(Context ctx, Assignment begun, Left& left) {
   const Error interrupted(Errc::cancelled, "the job was interrupted");
   const bool movers = co_await wait_for(begun, &Assignment::movers_settled);
   if (!movers) co_return interrupted;
   {
     const auto progress = work_.edit();
-    *progress = {};
-    progress->job = begun.job;
-    progress->share = begun.share;
+    *progress = {.job = begun.job, .share = begun.share, .waits_for_drives = progress->waits_for_drives};
   }
+  co_await core_.deps.placement.refresh(ctx);  // a drive that no client has used may be down unnoticed
   (void)co_await count(ctx, begun);  // if it fails, the total is known at the end
   co_await settle_urgent(ctx, begun);
   CO_CHECK(co_await rewrite_index_for_drain(ctx, begun));
   Walked walked;
-  CO_TRY(auto left, co_await walk(ctx, begun, walked, 0));
+  CO_CHECK(co_await walk(ctx, begun, walked, std::nullopt, left));
   const bool writers = co_await wait_for(begun, &Assignment::writers_settled);
   if (!writers) co_return interrupted;
-  CO_TRY(auto late, co_await walk(ctx, begun, walked, 0));
-  left.add(std::move(late));
+  CO_CHECK(co_await walk(ctx, begun, walked, std::nullopt, left));
   for (bool more = true; more;) {
     const bool all = co_await settle_left(ctx, begun, walked, std::exchange(left, {}));
     if (!all) co_return interrupted;
     // A group that was divided meanwhile had not all of those any more: the new one has them.
     CO_TRY(more, co_await has_new_group(ctx, walked));
     if (!more) break;
-    CO_TRY(left, co_await walk(ctx, begun, walked, 0));
+    CO_CHECK(co_await walk(ctx, begun, walked, std::nullopt, left));
   }
+  set_waits_for_drives(begun, false);
   const bool repaired = co_await repairs_settled(begun);
   if (!repaired || !goes_on(begun)) co_return interrupted;
   const auto progress = work_.edit();
@@ -157,9 +189,17 @@ task<Result<bool>> Rebalancer::has_new_group(Context ctx, const Walked& walked) 
   co_return std::any_of(groups.begin(), groups.end(), [&](metadata::GroupId group) { return !walked.contains(group); });
 }
 
-void Rebalancer::Left::add(Left other) {
+void Rebalancer::Left::add(Left other, std::size_t limit) {
   failed.insert(failed.end(), other.failed.begin(), other.failed.end());
   lost.insert(lost.end(), other.lost.begin(), other.lost.end());
+  only_unreachable = only_unreachable && other.only_unreachable;
+  for (; failed.size() > limit; failed.pop_back()) ++forgotten;
+  while (lost.size() > limit) lost.pop_back();  // they get no second chance
+}
+
+std::optional<unsigned> Rebalancer::Urgent::level_of(const BlockRef& block) const {
+  const auto spare = levels.empty() ? std::nullopt : spare_shards(*view, block);
+  return spare && levels.contains(*spare) ? spare : std::nullopt;
 }
 
 task<bool> Rebalancer::settle_left(Context ctx, Assignment begun, const Walked& walked, Left left) {
@@ -173,59 +213,62 @@ task<bool> Rebalancer::settle_left(Context ctx, Assignment begun, const Walked& 
       progress->blocks_done -= left.failed.size();
     }
     if (left.failed.empty()) co_return true;
-    co_await core_.deps.clock.sleep(options_.retry);
-    const bool on = co_await may_go_on(begun);
+    const bool on = co_await wait_to_retry(begun, std::exchange(left.only_unreachable, true));
     if (!on) co_return false;
     const auto groups = co_await has_new_group(ctx, walked);
     if (!groups && groups.error().code == Errc::moved) co_return false;
-    Left again = co_await settle_all(ctx, begun, std::exchange(left.failed, {}));
-    left.add(std::move(again));
+    std::map<unsigned, std::deque<Item>> by_spare;
+    for (const Item& item : std::exchange(left.failed, {})) {
+      by_spare[spare_shards(*retry_.view, item.block).value_or(UINT_MAX)].push_back(item);
+    }
+    for (auto& [spare, items] : by_spare) {
+      Left again = co_await settle_all(ctx, begun, std::move(items));
+      left.add(std::move(again), options_.failed_max);
+    }
   }
 }
 
-// When several drives are lost, some blocks are nearer to being lost than others.
 task<void> Rebalancer::settle_urgent(Context ctx, Assignment begun) {
-  if (core_.deps.placement.view()->drives_lost() < kShardsUrgent) co_return;
-  Walked walked;
-  // The walk over all blocks looks at these again, and at those that could not be reached.
-  (void)co_await walk(ctx, begun, walked, kShardsUrgent);
-  const auto progress = work_.edit();
-  progress->failed_blocks = 0;
+  for (const auto& [level, ranges] : urgent_.levels) {
+    Walked walked;
+    Left left;  // the walk over all blocks looks at these again, and at those that could not be reached
+    (void)co_await walk(ctx, begun, walked, level, left);
+  }
+  work_.edit()->failed_blocks = 0;
 }
 
-task<Result<Rebalancer::Left>> Rebalancer::walk(Context ctx, Assignment begun, Walked& walked, unsigned shards_lost) {
-  Left left;
+task<Result<void>> Rebalancer::walk(Context ctx, Assignment begun, Walked& walked, std::optional<unsigned> level, Left& left) {
   std::optional<Error> unanswered;
   GroupWalk groups(core_.deps.metadata);
   for (;;) {
     CO_TRY(const auto group, co_await groups.next(ctx));
     if (!group) break;
-    auto one = co_await walk_group(ctx, begun, *group, walked[*group], shards_lost);
-    if (!one) {
-      if (!goes_on(begun)) co_return one.error();
-      unanswered = one.error();  // the blocks of other groups do not wait for this one
-      continue;
-    }
-    left.add(std::move(*one));
-    // Of very many lost ones the rest has no second chance.
-    while (left.lost.size() > options_.failed_max) left.lost.pop_back();
-    if (left.failed.size() > options_.failed_max) {
-      co_return Error(Errc::unavailable, "too many blocks cannot be moved now");
-    }
+    const auto one = co_await walk_group(ctx, begun, *group, walked[*group], level, left);
+    if (one) continue;
+    if (!goes_on(begun)) co_return one.error();
+    unanswered = one.error();  // the blocks of other groups do not wait for this one
   }
   if (unanswered) co_return *unanswered;
-  if (shards_lost != 0) co_return left;
+  if (level) co_return Result<void>();
   const auto progress = work_.edit();
-  progress->blocks_total = progress->blocks_done + left.failed.size();
-  co_return left;
+  progress->blocks_total = progress->blocks_done + left.failed.size() + left.forgotten;
+  if (left.forgotten != 0) co_return Error(Errc::unavailable, "many blocks cannot be moved now");
+  co_return Result<void>();
 }
 
 task<Result<void>> Rebalancer::count(Context ctx, Assignment begun) {
+  struct Level {
+    std::uint64_t blocks = 0;
+    std::set<std::uint32_t> partitions;
+  };
+  std::map<unsigned, Level> levels;
   std::uint64_t blocks_total = 0, bytes_total = 0;
   const auto view = core_.deps.placement.view();
-  const BlockRanges ranges = ranges_to_settle(*view, begun, 0);
-  const BlockRanges urgent = ranges_to_settle(*view, begun, kShardsUrgent);
+  urgent_ = {view, {}};
+  const bool rebuilds = view->drives_lost() != 0;
+  const BlockRanges ranges = ranges_to_settle(*view, begun);
   const BlockQuery query{.kind = BlockQuery::Kind::estimate, .in_order = reads_in_order(ranges)};
+  std::optional<Error> unanswered;
   GroupWalk groups(core_.deps.metadata);
   for (;;) {
     CO_TRY(const auto group, co_await groups.next(ctx));
@@ -234,27 +277,43 @@ task<Result<void>> Rebalancer::count(Context ctx, Assignment begun) {
       co_await core_.pace.take(0, Pace::Work::urgent);
       const bool on = co_await may_go_on(begun);
       if (!on) co_return Error(Errc::cancelled, "the job was interrupted");
-      CO_TRY(const auto page, co_await blocks.next(ctx));
-      for (const BlockWalk::Found& each : page.found) {
+      auto page = co_await blocks.next(ctx);
+      if (!page) {
+        unanswered = page.error();
+        break;
+      }
+      for (BlockWalk::Found& each : page->found) {
         if (!is_own_block(begun, each.block.id)) continue;
-        blocks_total += is_in_ranges(urgent, each.block.id) ? 2 : 1;
+        ++blocks_total;
         if (query.in_order) bytes_total += each.block.length;
+        if (!each.has_code && each.block.manifest == 0) each.block.profile = core_.profile();
+        const auto spare = rebuilds ? spare_shards(*view, each.block) : std::nullopt;
+        if (!spare) continue;
+        ++levels[*spare].blocks;
+        levels[*spare].partitions.insert(view->ring->partition_of(each.block.id));
       }
     }
   }
+  // Where the safest level is most of the job, a walk of its own would gain little.
+  if (!levels.empty() && 2 * levels.rbegin()->second.blocks >= blocks_total) levels.erase(levels.rbegin()->first);
+  for (const auto& [spare, level] : levels) {
+    blocks_total += level.blocks;
+    for (const BlockRange& range : ranges) {
+      if (level.partitions.contains(view->ring->partition_of(range.first_block()))) urgent_.levels[spare].push_back(range);
+    }
+  }
+  if (unanswered) co_return *unanswered;
   const auto progress = work_.edit();
   progress->blocks_total = blocks_total;
   progress->bytes_total = bytes_total;
   co_return Result<void>();
 }
 
-task<Result<Rebalancer::Left>> Rebalancer::walk_group(Context ctx, Assignment begun, metadata::GroupId group,
-                                                      metadata::ManifestId& last_own, unsigned shards_lost) {
-  Left left;
-  const auto view = core_.deps.placement.view();
-  const BlockRanges ranges = ranges_to_settle(*view, begun, shards_lost);
-  const BlockRanges counted_before = shards_lost == 0 ? ranges_to_settle(*view, begun, kShardsUrgent) : BlockRanges();
-  const bool counts_bytes = reads_in_order(ranges_to_settle(*view, begun, 0));
+task<Result<void>> Rebalancer::walk_group(Context ctx, Assignment begun, metadata::GroupId group, metadata::ManifestId& last_own,
+                                          std::optional<unsigned> level, Left& left) {
+  const BlockRanges all = ranges_to_settle(*core_.deps.placement.view(), begun);
+  const BlockRanges& ranges = level ? urgent_.levels.at(*level) : all;
+  const bool counts_bytes = reads_in_order(all);
   BlockWalk blocks(core_.deps.metadata, group, ranges, {.after = last_own, .in_order = reads_in_order(ranges)});
   while (!blocks.done()) {
     co_await core_.pace.take(0, Pace::Work::urgent);
@@ -265,18 +324,18 @@ task<Result<Rebalancer::Left>> Rebalancer::walk_group(Context ctx, Assignment be
       CO_TRY(const auto page, co_await blocks.next(ctx));
       for (const BlockWalk::Found& each : page.found) {
         if (!is_own_block(begun, each.block.id)) continue;
-        const bool counts = counts_bytes && !is_in_ranges(counted_before, each.block.id);
-        items.push_back({group, each.block.manifest, each.block, counts ? each.block.length : 0});
+        const bool is_first_look = urgent_.level_of(each.block) == level;
+        if (level && !is_first_look) continue;
+        items.push_back({group, each.block.manifest, each.block, counts_bytes && is_first_look ? each.block.length : 0});
       }
     }
     // This mixes the partitions, so that many drives work at once.
     std::stable_sort(items.begin(), items.end(), [](const Item& a, const Item& b) { return a.manifest < b.manifest; });
     auto again = co_await settle_all(ctx, begun, std::move(items));
-    left.add(std::move(again));
-    if (left.failed.size() > options_.failed_max) co_return left;
+    left.add(std::move(again), options_.failed_max);
   }
   last_own = blocks.covered();
-  co_return left;
+  co_return Result<void>();
 }
 
 task<Rebalancer::Left> Rebalancer::settle_all(Context ctx, Assignment begun, std::deque<Item> items) {
@@ -299,7 +358,8 @@ task<bool> Rebalancer::settle_some(Context ctx, Assignment begun, std::deque<Ite
     items.pop_front();
     const Outcome outcome = co_await settle(ctx, item);
     const auto progress = work_.edit();
-    if (outcome == Outcome::failed) {
+    if (outcome == Outcome::failed) left.only_unreachable = false;
+    if (outcome == Outcome::failed || outcome == Outcome::unreachable) {
       left.failed.push_back(item);
       continue;
     }
@@ -323,7 +383,7 @@ task<Rebalancer::Outcome> Rebalancer::settle(Context ctx, Item item) {
   LOG(debug, "rebalance", "block cannot be moved now", field("block", item.block.id.to_hex()),
       field("error", settled.error().message));
   if (settled.error().code == Errc::exhausted) co_await core_.deps.clock.sleep(options_.poll);  // it may last for days
-  co_return Outcome::failed;
+  co_return settled.error().code == Errc::unavailable ? Outcome::unreachable : Outcome::failed;
 }
 
 // False when nothing refers to the block any more.
@@ -335,42 +395,83 @@ task<Result<bool>> Rebalancer::settle_block(Context ctx, Item item) {
   std::vector<task<Result<bool>>> looks;
   for (unsigned shard = 0; shard < layout.shards(); ++shard) looks.push_back(at_home(ctx, view, item.block, shard));
   const auto present = co_await gather(std::move(looks));
-  std::vector<unsigned> missing, moved;
+  std::vector<unsigned> missing, homeless, moved;
+  std::optional<Error> obstacle;
   for (unsigned shard = 0; shard < layout.shards(); ++shard) {
-    if (!present[shard]) co_return present[shard].error();
-    if (!*present[shard]) missing.push_back(shard);
-    if (!view->former_homes(item.block, shard).empty()) moved.push_back(shard);
+    if (present[shard]) {
+      if (!*present[shard]) missing.push_back(shard);
+      if (!view->former_homes(item.block, shard).empty()) moved.push_back(shard);
+      continue;
+    }
+    const ShardOrigin origin = origin_of(*view, item.block, shard);
+    // A job without previous rings is there to check every shard.
+    if (origin.moved || view->previous.empty()) note_obstacle(obstacle, present[shard].error());
+    const auto home = view->home(item.block, shard);
+    if (origin.given_up && home && !view->up(*home)) homeless.push_back(shard);
   }
-  if (missing.empty() && moved.empty()) co_return true;
+  if (obstacle && missing.empty() && homeless.empty()) co_return *obstacle;
+  if (!obstacle && missing.empty() && moved.empty()) co_return true;
   const MovingBlocks::Slot slot = co_await repairer_.moving().enter(item.block.length);
   const RingsInUse::Mark mark = core_.move_rings.mark(view->epoch());
   if (!core_.deps.placement.current(*view)) co_return ring_changed_in_move();
   CO_TRY(const bool deleted, co_await gone(ctx, item));
   if (deleted) co_return false;
-  std::vector<unsigned> nowhere;
   std::set<unsigned> verified;
-  for (const unsigned shard : missing) {
-    CO_TRY(const bool copied, co_await copy_home(ctx, view, item.block, shard));
-    if (copied) verified.insert(shard);
-    else nowhere.push_back(shard);
+  const auto brought = co_await bring_home(ctx, view, item, std::move(missing), verified);
+  if (brought && !*brought) co_return false;
+  if (!brought) note_obstacle(obstacle, brought.error());
+  if (!homeless.empty()) {
+    const auto rebuilt = co_await rebuild_elsewhere(ctx, item, std::move(homeless));
+    if (!rebuilt) note_obstacle(obstacle, rebuilt.error());
   }
-  if (!nowhere.empty()) {
-    for (const unsigned shard : nowhere) {
-      CO_CHECK(co_await take_room(ctx, view, *view->home(item.block, shard), layout.shard_bytes()));
-    }
-    rebuilt_blocks_.add();
-    const std::size_t shards = nowhere.size();
-    CO_TRY(const bool whole, co_await repairer_.make_whole(ctx, item.group, item.manifest, item.block.id, std::move(nowhere)));
-    if (!whole) co_return false;
-    moved_shards_.add(shards);
-    moved_bytes_.add(shards * layout.shard_bytes());
-    const auto progress = work_.edit();
-    progress->bytes_moved += shards * layout.shard_bytes();
-  }
+  // The shards of two rings together may crowd a failure domain, so no old copy goes before all have moved.
+  if (obstacle) co_return *obstacle;
   for (const unsigned shard : moved) {
     CO_CHECK(co_await remove_strays(ctx, view, item.block, shard, verified.contains(shard)));
   }
   co_return true;
+}
+
+task<Result<bool>> Rebalancer::bring_home(Context ctx, std::shared_ptr<const Placement::View> view, Item item,
+                                          std::vector<unsigned> shards, std::set<unsigned>& verified) {
+  const std::size_t shard_bytes = BlockLayout(item.block).shard_bytes();
+  std::optional<Error> obstacle;
+  std::vector<unsigned> nowhere;
+  for (const unsigned shard : shards) {
+    const auto copied = co_await copy_home(ctx, view, item.block, shard);
+    if (!copied) {
+      note_obstacle(obstacle, copied.error());
+    } else if (*copied) {
+      verified.insert(shard);
+    } else if (const auto room = co_await take_room(ctx, view, *view->home(item.block, shard), shard_bytes); !room) {
+      note_obstacle(obstacle, room.error());
+    } else {
+      nowhere.push_back(shard);
+    }
+  }
+  if (const std::size_t count = nowhere.size(); count != 0) {
+    CO_TRY(const bool whole, co_await repairer_.make_whole(ctx, item.group, item.manifest, item.block.id, std::move(nowhere)));
+    if (!whole) co_return false;
+    rebuilt_blocks_.add();
+    moved_shards_.add(count);
+    moved_bytes_.add(count * shard_bytes);
+    work_.edit()->bytes_moved += count * shard_bytes;
+  }
+  if (obstacle) co_return *obstacle;
+  co_return true;
+}
+
+// The intent lets health count the copies that stand in, and makes repair remove them once their homes have the shards.
+task<Result<void>> Rebalancer::rebuild_elsewhere(Context ctx, Item item, std::vector<unsigned> shards) {
+  metadata::AddRepairs repairs;
+  metadata::RepairIntent& intent = *repairs.add_intents();
+  intent.set_block(std::string(item.block.id.raw()));
+  intent.set_manifest(item.manifest);
+  intent.mutable_shards()->Add(shards.begin(), shards.end());
+  const auto whole = co_await repairer_.make_whole(ctx, item.group, item.manifest, item.block.id, std::move(shards));
+  if (whole) co_return Result<void>();
+  CO_CHECK(co_await record_repairs(core_.deps.metadata, [ctx] { return ctx; }, std::move(repairs)));
+  co_return whole.error();
 }
 
 // A new drive may become as full as the one that it replaces was.
@@ -480,10 +581,19 @@ task<Result<void>> Rebalancer::remove_strays(Context ctx, std::shared_ptr<const 
 // Blocks that are on the list of repairs may have shards nowhere but on a drive that is to be given up.
 task<bool> Rebalancer::repairs_settled(const Assignment& begun) {
   const std::uint64_t since = repairer_.progress().rounds_begun;
-  while (goes_on(begun)) {
+  const TimePoint began = core_.deps.clock.now();
+  for (TimePoint wake_at = began; goes_on(begun);) {
     const Repairer::Progress progress = repairer_.progress();
-    if (progress.rounds_ended > since && progress.all_settled) co_return true;
-    repairer_.wake();
+    const TimePoint now = core_.deps.clock.now();
+    const bool has_looked = progress.rounds_ended > since, is_settled = has_looked && progress.all_settled;
+    const bool lasts = has_looked && !is_settled && now - began > options_.retry;
+    set_waits_for_drives(begun, lasts && lacks_drives(*core_.deps.placement.view()));
+    if (is_settled) co_return true;
+    // Less and less often: the repairer also looks by itself, and when a drive returns.
+    if (now >= wake_at) {
+      repairer_.wake();
+      wake_at = now + (now - began) / 2;
+    }
     co_await core_.deps.clock.sleep(options_.poll);
   }
   co_return false;

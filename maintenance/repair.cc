@@ -1,11 +1,13 @@
 #include "maintenance/repair.h"
 
 #include <algorithm>
+#include <map>
 
 #include "common/log.h"
 #include "gateway/data/encode.h"
 #include "gateway/data/group_walk.h"
 #include "maintenance/record_repairs.h"
+#include "maintenance/shard_risk.h"
 
 namespace gabion::gateway::data {
 namespace {
@@ -14,6 +16,7 @@ constexpr std::size_t kIntentsPerPage = 1024;
 constexpr std::size_t kIntentsAtOnce = 32 * kIntentsPerPage;  // that are sorted and carried out
 constexpr std::size_t kLookedMax = 200'000;
 constexpr std::size_t kRepairLanes = 32;
+constexpr Duration kRepairPauseMax = std::chrono::minutes(30);
 
 std::optional<BlockRef> find_block(const metadata::Manifest& manifest, metadata::ManifestId id, const std::string& raw) {
   for (int i = 0; i < manifest.blocks_size(); ++i) {
@@ -22,6 +25,19 @@ std::optional<BlockRef> find_block(const metadata::Manifest& manifest, metadata:
     if (block) return *block;
   }
   return std::nullopt;
+}
+
+// The shards that wait for repair or whose homes are down. An intent does not name its block's code, so `profile` stands for it.
+std::size_t shards_out_of_reach(const Placement::View& view, const metadata::RepairIntent& intent, erasure::Profile profile) {
+  BlockRef block;
+  block.id = BlockId::from_raw(intent.block()).value_or(BlockId{});
+  block.profile = profile;
+  auto count = static_cast<std::size_t>(intent.shards_size());
+  for (unsigned shard = 0; shard < profile.total(); ++shard) {
+    const auto home = view.home(block, shard);
+    if (home && !view.up(*home) && std::ranges::count(intent.shards(), shard) == 0) ++count;
+  }
+  return count;
 }
 
 Error ring_changed_in_repair() { return {Errc::conflict, "the ring changed while a block was repaired"}; }
@@ -165,18 +181,21 @@ task<Result<Repairer::Left>> Repairer::run_round_in(Context ctx, metadata::Group
 // The next intents that are this member's, those first whose blocks have the most shards gone: they have the least to spare.
 // Gives whether there may be more.
 task<Result<bool>> Repairer::fill(Context ctx, Batch& batch, std::string& after, Share mine) {
+  std::multimap<std::size_t, metadata::RepairIntent, std::greater<>> sorted;
+  const auto view = core_.deps.placement.view();
+  const erasure::Profile profile = core_.profile();
   bool more = true;
-  while (more && batch.intents.size() < kIntentsAtOnce) {
+  while (more && sorted.size() < kIntentsAtOnce) {
     CO_TRY(auto page, co_await core_.deps.metadata.repairs(ctx, batch.group, after, kIntentsPerPage));
     more = !page.empty();
     if (more) after = page.back().block();
     for (metadata::RepairIntent& intent : page) {
-      const auto block = BlockId::from_raw(intent.block());
-      if (!block || mine.owns(*block)) batch.intents.push_back(std::move(intent));
+      if (const auto block = BlockId::from_raw(intent.block()); block && !mine.owns(*block)) continue;
+      const std::size_t gone = shards_out_of_reach(*view, intent, profile);
+      sorted.emplace(gone, std::move(intent));
     }
   }
-  std::stable_sort(batch.intents.begin(), batch.intents.end(),
-                   [](const auto& a, const auto& b) { return a.shards_size() > b.shards_size(); });
+  for (auto& [gone, intent] : sorted) batch.intents.push_back(std::move(intent));
   co_return more;
 }
 
@@ -203,6 +222,7 @@ task<Result<Repairer::Outcome>> Repairer::carry_out(Context ctx, metadata::Group
     co_return outcome.error().code == Errc::corrupt ? Outcome::lost : Outcome::kept;
   }
   if (*outcome == Outcome::kept) co_return Outcome::kept;
+  looked_.erase(intent.block());
   if (const auto id = BlockId::from_raw(intent.block())) core_.repairs.forget(*id);
   metadata::Command finish;
   finish.set_group(group);
@@ -230,11 +250,21 @@ bool Repairer::hopeless(const metadata::RepairIntent& intent) {
     looked_view_ = std::move(view);
   }
   const auto looked = looked_.find(intent.block());
-  if (looked == looked_.end()) return false;
-  return std::none_of(intent.shards().begin(), intent.shards().end(), [&](unsigned shard) {
-    const auto home = looked_view_->home(looked->second, shard);
+  if (looked == looked_.end() || looked->second.shards != intent.shards_size()) return false;
+  if (core_.deps.clock.now() < looked->second.retry_at) return true;
+  return looked->second.is_kept && std::none_of(intent.shards().begin(), intent.shards().end(), [&](unsigned shard) {
+    const auto home = looked_view_->home(looked->second.block, shard);
     return home && looked_view_->up(*home);
   });
+}
+
+// While drives are away, which may last for days, the block is left alone for as long as it has been failing.
+void Repairer::postpone(const metadata::RepairIntent& intent, const BlockRef& block, bool is_kept) {
+  if (!lacks_drives(*looked_view_) || (looked_.size() >= kLookedMax && !looked_.contains(intent.block()))) return;
+  const TimePoint now = core_.deps.clock.now();
+  Looked& looked = looked_[intent.block()];
+  const TimePoint since = looked.shards == intent.shards_size() ? looked.since : now;
+  looked = {block, intent.shards_size(), is_kept, since, now + std::min(now - since, kRepairPauseMax)};
 }
 
 task<Result<Repairer::Outcome>> Repairer::repair(Context ctx, metadata::GroupId group, metadata::RepairIntent intent,
@@ -261,8 +291,8 @@ task<Result<Repairer::Outcome>> Repairer::repair(Context ctx, metadata::GroupId 
   auto placed = threads_.empty() ? std::move(work) : run_on(threads_[next_thread_++ % threads_.size()], std::move(work));
   auto outcome = co_await std::move(placed);
   if (!outcome && outcome.error().code == Errc::corrupt) note_unrepairable(intent.manifest());
-  const bool is_kept = view != nullptr && view == looked_view_ && outcome && *outcome == Outcome::kept;
-  if (is_kept && looked_.size() < kLookedMax) looked_.emplace(intent.block(), *block);
+  const bool waits = outcome ? *outcome == Outcome::kept : outcome.error().code == Errc::unavailable;
+  if (waits && view != nullptr && view == looked_view_) postpone(intent, *block, outcome.has_value());
   co_return outcome;
 }
 

@@ -66,8 +66,9 @@ class Repairer {
   enum class Outcome { done, gone, kept, lost };
 
   task<void> cycle();
-  // Nothing has changed since the intent had to be left: its homes are dead as they were.
+  // Nothing has changed since the intent had to be left: its homes are dead as they were, or its pause is not over.
   bool hopeless(const metadata::RepairIntent& intent);
+  void postpone(const metadata::RepairIntent& intent, const BlockRef& block, bool is_kept);
   // Nothing but what is beyond repair was left, in this member's share.
   task<Result<bool>> run_round(Context ctx);
   struct Left {
@@ -112,7 +113,13 @@ class Repairer {
   // Blocks that were looked at while the drives were as in `looked_view_`, and for which nothing could be done then.
   // Used by one run_once() at a time.
   std::shared_ptr<const Placement::View> looked_view_;
-  std::unordered_map<std::string, BlockRef> looked_;
+  struct Looked {
+    BlockRef block;
+    int shards = 0;        // of its intent
+    bool is_kept = false;  // each of them is on a drive that is up
+    TimePoint since, retry_at;
+  };
+  std::unordered_map<std::string, Looked> looked_;
   std::atomic<std::uint64_t> waiting_{0};
   std::atomic<std::uint64_t> rounds_begun_{0}, rounds_ended_{0};
   std::atomic<bool> settled_{false};

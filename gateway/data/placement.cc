@@ -131,6 +131,7 @@ void Placement::publish() {
   view->classes = classes_;
   view->tiers = tiers_;
   view->leaving = leaving_;
+  view->awaits_nodes = awaits_nodes_;
   for (const ring::Drive& drive : ring_->drives()) {
     const auto it = std::find_if(members_.begin(), members_.end(), [&](const Member& m) { return m.id == drive.id; });
     view->drives.push_back(it != members_.end() ? *it : Member{drive.id, nullptr, DriveState::missing, "not attached"});
@@ -193,6 +194,7 @@ void Placement::update(Layout layout) {
   classes_ = std::move(layout.classes);
   tiers_ = std::move(layout.tiers);
   leaving_ = std::move(layout.leaving);
+  awaits_nodes_ = layout.awaits_nodes;
   publish();
 }
 

@@ -50,6 +50,8 @@ class Placement {
     StorageClasses classes;
     std::vector<metadata::Tier> tiers;
     std::set<DriveId> leaving;  // they are drained once all data is re-encoded
+    // A node that the cluster marked out by itself may return with shards that have not been rebuilt.
+    bool awaits_nodes = false;
     std::vector<Member> drives;
 
     std::uint64_t epoch() const { return ring->epoch(); }
@@ -88,6 +90,7 @@ class Placement {
     StorageClasses classes;
     std::vector<metadata::Tier> tiers;
     std::set<DriveId> leaving;
+    bool awaits_nodes = false;
     struct Drive {
       DriveId id;
       chunkserver::ShardStore* store = nullptr;
@@ -135,6 +138,7 @@ class Placement {
   StorageClasses classes_;
   std::vector<metadata::Tier> tiers_;
   std::set<DriveId> leaving_;
+  bool awaits_nodes_ = false;
   std::vector<Member> members_;  // attached ones, in order of attachment
   std::shared_ptr<const View> view_;
 };

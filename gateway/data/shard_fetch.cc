@@ -381,9 +381,10 @@ Error ShardFetch::failure() const {
   }
   // By a ring that was replaced meanwhile, shards were looked for where they may have just left.
   const bool moved = !core_.deps.placement.current(*view_);
-  return {unanswered_ || moved ? Errc::unavailable : Errc::corrupt,
+  const bool may_return = unanswered_ || moved || view_->awaits_nodes;
+  return {may_return ? Errc::unavailable : Errc::corrupt,
           fmt::format("block {} cannot be read: {} of the {} shards it needs are {}", request_.block.id.to_hex(),
-                      good.size(), layout_.needed(), unanswered_ || moved ? "reachable" : "left")};
+                      good.size(), layout_.needed(), may_return ? "reachable" : "left")};
 }
 
 task<Result<std::vector<Bytes>>> ShardFetch::run() {

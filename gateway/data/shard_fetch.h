@@ -35,7 +35,7 @@ class ShardFetch : public std::enable_shared_from_this<ShardFetch> {
   };
 
   // Sealed bytes [begin, end) in order, in pieces. corrupt: every drive answered and too few shards are good;
-  // unavailable: too few, and some drives did not answer; deadline: not in time; exhausted: no memory.
+  // unavailable: too few, and some drives did not answer or are awaited; deadline: not in time; exhausted: no memory.
   // `lease` covers the bytes asked for; what reconstruction needs on top is acquired here, unless the request is funded.
   static task<Result<std::vector<Bytes>>> fetch(Core& core, Context ctx, Request request, MemoryBudget::Lease lease);
 

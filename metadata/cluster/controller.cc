@@ -299,7 +299,11 @@ bool Controller::take_back_needed(ClusterState& state) {
   const auto is_down = [this](const NodeStatus& node) { return node.down_for >= options_.down_after; };
   const bool is_stuck =
       job->state() == JOB_RUNNING && (!registry_.failed_drives().empty() || std::ranges::any_of(registry_.nodes(), is_down));
-  if (job->failed_blocks() == 0 && !is_stuck) return false;
+  const bool lacks_shards = job->failed_blocks() != 0 || std::ranges::any_of(registry_.nodes(), [&](const NodeStatus& node) {
+    const auto waits = [&](const JobReport& report) { return report.job() == job->id() && report.waits_for_drives(); };
+    return node.up && std::ranges::any_of(node.last.jobs(), waits);
+  });
+  if (!lacks_shards && !is_stuck) return false;
   const auto take_back = [&state](const std::string& what, Result<Change> change) {
     if (!change) return false;
     LOG(warn, "cluster", "taking back what was marked out, as the rebuild needs its shards", field("what", what));
@@ -311,7 +315,7 @@ bool Controller::take_back_needed(ClusterState& state) {
   }
   std::vector<DriveId> readable = registry_.returned_drives();
   for (const DriveId& drive : registry_.read_only_drives()) {
-    if (is_awaited(state, drive) && (job->failed_blocks() != 0 || has_unreadable_drives())) readable.push_back(drive);
+    if (is_awaited(state, drive) && (lacks_shards || has_unreadable_drives())) readable.push_back(drive);
   }
   for (const DriveId& drive : readable) {
     const DriveInfo* const known = find_drive(state, drive);

@@ -276,6 +276,7 @@ void ClusterDuties::report_jobs(Heartbeat& heartbeat) {
   const auto moved = workers_->rebalancer.progress();
   add(moved, moved.blocks_done, moved.blocks_total, moved.bytes_moved, moved.failed_blocks);
   add_time_left(moved, {moved.blocks_done, moved.bytes_done}, {moved.blocks_total, moved.bytes_total});
+  if (moved.waits_for_drives) heartbeat.mutable_jobs()->rbegin()->set_waits_for_drives(true);
   const auto recoded = workers_->reencoder.progress();
   add(recoded, recoded.blocks_done, recoded.blocks_total, recoded.bytes_moved, recoded.failed_blocks);
   add_time_left(recoded, {recoded.blocks_done, recoded.bytes_moved}, {recoded.blocks_total, recoded.bytes_total});

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "metadata/cluster/absences.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/narrowing.h"
 #include "ring/ring.h"
@@ -56,6 +57,10 @@ Result<void> ClusterLayout::apply(const metadata::ClusterState& state) {
   for (const metadata::DriveInfo& drive : state.drives()) {
     const auto id = DriveId::from_raw(drive.id());
     if (!id) return Error(Errc::corrupt, "the cluster's state has a drive without an id");
+    if (!drive.out() && metadata::cluster::is_awaited(state, NodeId{drive.node()})) {
+      const auto has_drive = [&](const ring::Ring& old) { return std::ranges::count(old.drives(), *id, &ring::Drive::id) != 0; };
+      layout.awaits_nodes |= std::ranges::any_of(layout.previous, has_drive);
+    }
     // What was given up is not waited for.
     const auto* const node = metadata::cluster::find_node(state, NodeId{drive.node()});
     if (drive.out() || drive.metadata_only() || node == nullptr || node->out()) continue;
