@@ -110,6 +110,7 @@ struct JobView {
   bool deep = false;                  // of a scrub
   std::optional<ScrubView> findings;  // of the latest scrub, once it is done
   std::vector<std::string> metadata_problems = {};  // see Job
+  std::string waiting_for = {};                     // see job_waits.h
 };
 
 // A storage class, and what is stored in it, uploads in progress included.

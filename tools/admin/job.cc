@@ -29,8 +29,10 @@ Table job_table(const Session& session, const boost::json::object& body) {
     const auto& job = item.get_object();
     std::string started = text_of(job, "started");
     if (session.terminal.out_is_terminal) started = ago(started, session.clock.wall());
+    std::string reason = text_of(job, "reason");
+    if (job.contains("waitingFor")) reason += "; waits for " + text_of(job, "waitingFor");
     table.add({text_of(job, "name"), text_of(job, "type"), text_of(job, "state"), percent(real_of(job, "fraction")),
-               std::to_string(number_of(job, "failedBlocks")), started, text_of(job, "reason")});
+               std::to_string(number_of(job, "failedBlocks")), started, reason});
   }
   for (const auto& item : list_of(body, "services")) {
     if (!item.is_object()) continue;

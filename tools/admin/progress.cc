@@ -54,6 +54,7 @@ std::string job_line(const Session& session, const boost::json::object& job) {
   if (job.contains("secondsLeft")) out += "  ETA " + span_text(number_of(job, "secondsLeft"));
   if (text_of(job, "state") != "running") out += "  " + text_of(job, "state");
   if (number_of(job, "failedBlocks") != 0) out += "  " + what_failed(job);
+  if (job.contains("waitingFor")) out += "  waits for " + text_of(job, "waitingFor");
   return out;
 }
 

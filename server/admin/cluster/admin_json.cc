@@ -331,6 +331,7 @@ doc::Job job_json(const JobView& job) {
   const bool done = job.state == JobState::done;
   out.fraction = done ? 1.0 : job.fraction;
   if (job.seconds_left && !done) out.seconds_left = *job.seconds_left;
+  if (!job.waiting_for.empty()) out.waiting_for = job.waiting_for;
   for (const WorkerView& worker : job.workers) out.workers.push_back({gabion::to_string(worker.node), worker.finished});
   return out;
 }

@@ -21,6 +21,7 @@
 #include "server/admin/cluster/class_users.h"
 #include "server/admin/cluster/class_views.h"
 #include "server/admin/cluster/group_views.h"
+#include "server/admin/cluster/job_waits.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/accounts/lifecycle_json.h"
 #include "server/admin/cluster/lost_json.h"
@@ -172,6 +173,7 @@ task<Result<ClusterView>> NodeClusterControl::view(Context ctx) {
   if (led && leader() != self()) co_return Error(Errc::unavailable, "the leader has just changed; try again");
   CO_TRY(ClusterView view, view_of_state(state, options_.reports(), all, leader(), options_.clock->wall()));
   view.groups = std::move(groups);
+  explain_waiting_jobs(state.state, options_.reports(), view);
   CO_CHECK(co_await survey_stored(survey_sources(), ctx, state.state, view));
   if (options_.parts != nullptr) co_await options_.parts->report(ctx, view);
   co_return view;

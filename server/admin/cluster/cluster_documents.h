@@ -68,10 +68,11 @@ struct Job {
   double fraction = 0;
   std::optional<std::uint64_t> seconds_left;
   std::vector<Worker> workers;
+  std::optional<std::string> waiting_for;  // what keeps a running job from its end
 };
 BOOST_DESCRIBE_STRUCT(Job, (),
                       (name, type, state, reason, next, started, finished, blocks_done, blocks_total, bytes_moved, failed_blocks,
-                       deep, findings, bytes_per_second, fraction, seconds_left, workers))
+                       deep, findings, bytes_per_second, fraction, seconds_left, workers, waiting_for))
 
 struct ServiceJob {
   std::string type, name, state, detail, command;

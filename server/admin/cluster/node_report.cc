@@ -58,6 +58,7 @@ JobReport job_report(const metadata::cluster::JobReport& heard) {
   out.blocks_total = heard.finished() ? heard.blocks_done() : heard.blocks_total();
   out.bytes_moved = heard.bytes_moved();
   out.failed_blocks = heard.failed_blocks();
+  out.waits_for_drives = heard.waits_for_drives();
   if (heard.has_seconds_left()) out.seconds_left = heard.seconds_left();
   return out;
 }
@@ -99,6 +100,7 @@ std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStat
     report.heard = !unheard && !status.is_fault_pending;
     report.link_fault = status.link_fault;
     report.is_doubted = status.is_doubted;
+    report.oldest_write_ring = status.last.oldest_write_ring();
     const Duration down = report.up ? Duration::zero() : std::max(Duration::zero(), status.down_for);
     report.down_seconds = static_cast<std::uint64_t>(down / std::chrono::seconds(1));
     report.audit_failing = status.last.audit_failing();

@@ -31,6 +31,7 @@ struct JobReport {
   std::uint64_t job = 0;
   std::uint64_t blocks_done = 0, blocks_total = 0, bytes_moved = 0, failed_blocks = 0;
   std::optional<std::uint64_t> seconds_left = {};
+  bool waits_for_drives = false;
 };
 
 // A copy of the metadata state that has failed on a working drive.
@@ -54,6 +55,7 @@ struct NodeReport {
   unsigned metadata_copies = 0;
   bool metadata_failed = false;
   std::uint64_t foreign_rows = 0;
+  std::uint64_t oldest_write_ring = 0;  // as in Heartbeat
   std::vector<RaftGroupView> groups;  // that it leads
   std::vector<DriveReport> drives;
   std::vector<JobReport> jobs;

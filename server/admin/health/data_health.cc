@@ -7,6 +7,7 @@
 
 #include "common/text.h"
 #include "maintenance/coding.h"
+#include "server/admin/cluster/job_waits.h"
 #include "server/admin/health/redundancy.h"
 
 namespace gabion::serve {
@@ -50,7 +51,18 @@ void unavailable_data_problems(const ClusterView& view, const Redundancy& redund
                  action + "; find the objects with: gabion admin scrub start"});
 }
 
-void lost_object_problems(const StoredView& stored, std::vector<Problem>& out) {
+// Without a drive that has failed in a running node, unavailable objects only wait for something that is off.
+bool are_objects_only_offline(const ClusterView& view) {
+  const auto has_failed = [&](const DriveView& drive) {
+    const auto node = std::ranges::find(view.nodes, drive.node, &NodeView::id);
+    return node != view.nodes.end() && node->up && !node->out && !drive.replaced && (drive.out || !drive.up);
+  };
+  return view.stored.unavailable_objects != 0 && view.stored.damaged_objects == 0 &&
+         std::ranges::none_of(view.drives, has_failed);
+}
+
+void lost_object_problems(const ClusterView& view, std::vector<Problem>& out) {
+  const StoredView& stored = view.stored;
   std::vector<std::string> parts;
   if (stored.damaged_objects != 0) parts.push_back(objects_text(stored.damaged_objects) + " damaged");
   if (stored.unavailable_objects != 0) parts.push_back(objects_text(stored.unavailable_objects) + " unavailable");
@@ -59,7 +71,8 @@ void lost_object_problems(const StoredView& stored, std::vector<Problem>& out) {
   std::string action = "list them: gabion admin repair lost";
   if (stored.unavailable_objects != 0) action += "; do not delete unavailable objects, which return with their nodes and drives";
   if (stored.more_lost) action += "; scrub again when they are restored or deleted";
-  out.push_back({Health::error, "OBJECTS_LOST", fmt::format("{}", fmt::join(parts, "; ")), std::move(action)});
+  const char* const code = are_objects_only_offline(view) ? "DATA_UNAVAILABLE" : "OBJECTS_LOST";
+  out.push_back({Health::error, code, fmt::format("{}", fmt::join(parts, "; ")), std::move(action)});
 }
 
 Problem underprotection(const ClusterView& view, std::string message) {
@@ -94,18 +107,10 @@ void underprotection_problems(const ClusterView& view, const Redundancy& redunda
   }
 }
 
-// A rebalance that rebuilds nothing does not wait.
 void waiting_job_problems(const ClusterView& view, std::vector<Problem>& out) {
-  constexpr std::uint64_t kLargestShard = 4 * MiB;
-  std::vector<std::string> names;
-  for (const DriveView& drive : view.drives) {
-    if (!drive.up || drive.out || drive.draining || drive.metadata_only || !drive.known()) continue;
-    if (drive.available < gateway::data::room_for_uploads(drive.capacity) + kLargestShard) names.push_back(drive.name);
-  }
-  const bool rebuilds = std::ranges::any_of(view.drives, [](const DriveView& drive) { return drive.out && !drive.replaced; });
   for (const JobView& job : view.jobs) {
-    const bool adds_data = job.kind == JobKind::reencode || (job.kind == JobKind::rebalance && rebuilds);
-    if (names.empty() || !adds_data || job.state != JobState::running) continue;
+    const std::vector<std::string> names = drives_without_room(view, job);
+    if (names.empty()) continue;
     out.push_back({Health::warn, "REBUILD_WAITING",
                    fmt::format("J-{} waits for room on {}, and leaves the rest to uploads", job.id, fmt::join(names, ", ")),
                    job.kind == JobKind::reencode
@@ -177,7 +182,7 @@ void set_tolerance(Document& out, ring::Tolerance tolerance) {
 void data_problems(const ClusterView& view, std::vector<Problem>& out) {
   const Redundancy redundancy = redundancy_of(view);
   unavailable_data_problems(view, redundancy, out);
-  lost_object_problems(view.stored, out);
+  lost_object_problems(view, out);
   underprotection_problems(view, redundancy, out);
   waiting_job_problems(view, out);
   spread_problems(view, out);
@@ -192,7 +197,7 @@ doc::Redundancy redundancy_json(const ClusterView& view) {
   out.known = redundancy.unknown.empty();
   out.readable = nothing_unreadable(redundancy);
   set_tolerance(out, redundancy.unknown.empty() ? redundancy.overall() : ring::Tolerance());
-  out.lost_objects = view.stored.damaged_objects + view.stored.unavailable_objects;
+  out.lost_objects = are_objects_only_offline(view) ? 0 : view.stored.damaged_objects + view.stored.unavailable_objects;
   std::uint64_t underprotected = 0;
   for (std::size_t i = 0; i < redundancy.codings.size(); ++i) {
     const CodingView& coding = view.stored.codings[i];

@@ -9,6 +9,7 @@
 #include "metadata/cluster/layout.h"
 #include "server/admin/admin_rpc.h"
 #include "server/admin/health/cluster_health.h"
+#include "server/admin/cluster/job_waits.h"
 #include "server/admin/cluster/view_of_state.h"
 #include "tests/support/helpers/loopback.h"
 #include "tests/unit/admin/control_rig.h"
@@ -67,6 +68,32 @@ TEST_CASE("a job takes as long as its slowest worker, and its rate counts the ti
   CHECK(rig.view().jobs.back().state == serve::JobState::paused);
   CHECK_FALSE(rig.view().jobs.back().seconds_left.has_value());
   CHECK(rig.view().repair.paused);
+}
+
+TEST_CASE("a job that cannot progress says what it waits for") {
+  ControlRig rig;
+  metadata::ClusterState state = metadata::cluster::mark_node_out(rig.state().state, NodeId{6}, {}).value().state;
+  state.add_awaited_nodes(6);
+  const std::uint64_t rebuild = state.last_job();
+  metadata::cluster::start_job(state, metadata::JOB_ORPHANS, "by schedule", {});
+  rig.store(state, rig.state().version);
+  const auto waits = [&] { return rig.view().jobs.end()[-2].waiting_for; };
+  CHECK(rig.view().jobs.back().waiting_for == fmt::format("the rebalance J-{}", rebuild));
+  rig.reports[4].up = false;
+  rig.reports[3].drives[1].up = false;
+  CHECK(waits().empty());  // it has other blocks to work on
+  rig.reports[0].jobs.push_back({.job = rebuild, .waits_for_drives = true});
+  CHECK(waits() == "n5, n4/disk2 (down)");
+  rig.reports[4].up = rig.reports[3].drives[1].up = true;
+  CHECK(waits() == "n6 (marked out)");
+  rig.reports[0].jobs.clear();
+  rig.reports[1].oldest_write_ring = state.ring_epoch() - 1;
+  rig.reports[2].drives[0].available = GiB;
+  CHECK(waits() == "earlier uploads through n2; room on n3/disk1");
+  serve::ClusterView view = rig.view();
+  view.groups.push_back({.group = 7, .members = {}, .lost = true});
+  serve::explain_waiting_jobs(state, {}, view);
+  CHECK(view.jobs.end()[-2].waiting_for == "room on n3/disk1; a leader of metadata group 7");
 }
 
 TEST_CASE("a split is planned, decided once and seen") {

@@ -192,6 +192,20 @@ TEST_CASE("lost objects come in sorted pages, and make the health an error") {
   CHECK(serve::health(serve::problems(rig.status())) == serve::Health::error);
 }
 
+TEST_CASE("objects on nodes that are only off are not reported as lost") {
+  RedundancyRig rig;
+  gateway::data::LostObject listed;
+  listed.set_key("key");
+  listed.set_damage(gateway::data::DAMAGE_UNAVAILABLE);
+  gateway::data::HealthRecords records(rig.metadata);
+  REQUIRE(run(records.write({}, std::string(gateway::data::kLostRecords) + "1", listed.SerializeAsString())));
+  rig.reports[5].up = false;
+  CHECK(rig.problem("DATA_UNAVAILABLE"));
+  CHECK_FALSE(rig.problem("OBJECTS_LOST"));
+  rig.reports[0].drives[0].up = false;
+  CHECK(rig.problem("OBJECTS_LOST"));
+}
+
 TEST_CASE("a deep scrub is refused until the upgrade is finished") {
   RedundancyRig rig;
   const auto refused = run(rig.control.start_deep_scrub({}));
