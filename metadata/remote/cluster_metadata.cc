@@ -64,9 +64,10 @@ void ClusterMetadata::set_members(std::vector<NodeId> members) {
 
 NodeId ClusterMetadata::leader() const {
   const NodeId local = options_.local == nullptr ? NodeId{} : options_.local_leader();
-  if (local != NodeId{}) return local;
+  if (local != NodeId{} && local == options_.self) return local;
   const std::lock_guard lock(mutex_);
-  return leader_;
+  // A replica that was removed from the group hears of no later leader.
+  return local == NodeId{} || (local == failed_leader_ && leader_ != NodeId{}) ? leader_ : local;
 }
 
 bool ClusterMetadata::is_led_here() const {
@@ -91,7 +92,7 @@ std::optional<ClusterMetadata::Target> ClusterMetadata::target(NodeId node) cons
   return std::nullopt;
 }
 
-std::optional<ClusterMetadata::Target> ClusterMetadata::choose(unsigned attempt, NodeId avoided) const {
+std::optional<ClusterMetadata::Target> ClusterMetadata::choose(unsigned& turn, NodeId avoided) const {
   if (alone()) return target(options_.self);
   const NodeId known = leader();
   if (known != avoided) {
@@ -103,7 +104,7 @@ std::optional<ClusterMetadata::Target> ClusterMetadata::choose(unsigned attempt,
     members = members_;
   }
   for (std::size_t i = 0; i < members.size(); ++i) {
-    const NodeId node = members[(attempt + i) % members.size()];
+    const NodeId node = members[turn++ % members.size()];
     if (node == avoided && members.size() > 1) continue;
     if (auto chosen = target(node)) return chosen;
   }
@@ -111,7 +112,10 @@ std::optional<ClusterMetadata::Target> ClusterMetadata::choose(unsigned attempt,
 }
 
 void ClusterMetadata::learn(const Target& asked, const Error* error) {
+  const bool is_named_here = error != nullptr && options_.local != nullptr && options_.local_leader() == asked.node;
   const std::lock_guard lock(mutex_);
+  if (is_named_here) failed_leader_ = asked.node;
+  else if (error == nullptr && failed_leader_ == asked.node) failed_leader_ = NodeId{};
   if (error == nullptr) leader_ = asked.node;
   else if (error->code == Errc::not_leader && asked.remote) leader_ = asked.remote->leader_hint();
   else if (leader_ == asked.node) leader_ = NodeId{};
@@ -126,12 +130,12 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
   NodeId avoided{};
   bool sent = false;  // it may have been carried out
   std::optional<Error> failed;
-  for (unsigned attempt = 0;; ++attempt) {
+  for (unsigned attempt = 0, turn = 0;; ++attempt) {
     if (retired_.load()) {
       if (sent) break;
       co_return Error(Errc::moved, "the metadata group was merged into another one");
     }
-    if (const auto chosen = choose(attempt, avoided)) {
+    if (const auto chosen = choose(turn, avoided)) {
       Context limited = ctx;
       limited.deadline = alone() ? give_up : std::min(give_up, options_.clock->now() + options_.attempt);
       if (kind == Kind::read && chosen->remote && options_.local_term) limited.witness_term = options_.local_term();

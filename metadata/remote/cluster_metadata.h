@@ -100,8 +100,8 @@ class ClusterMetadata final : public Metadata {
   enum class Kind { read, command, command_once };  // once: it has no id, and is not sent again where it may have happened
 
   std::optional<Target> target(NodeId node) const;
-  // Whom to ask next. `avoided` has just failed.
-  std::optional<Target> choose(unsigned attempt, NodeId avoided) const;
+  // Whom to ask next. `avoided` has just failed; `turn` goes round the members.
+  std::optional<Target> choose(unsigned& turn, NodeId avoided) const;
   void learn(const Target& asked, const Error* error);
   bool alone() const { return alone_.load(); }
   template <class Value, class Ask>
@@ -114,6 +114,7 @@ class ClusterMetadata final : public Metadata {
   std::vector<std::shared_ptr<RemoteMetadata>> remotes_;
   std::vector<NodeId> members_;
   NodeId leader_{};  // who answered last, or was named by who did not
+  NodeId failed_leader_{};  // the local replica names it, but a call to it has failed
 };
 
 }  // namespace gabion::metadata

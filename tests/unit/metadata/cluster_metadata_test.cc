@@ -52,13 +52,17 @@ class MemberOfGroup final : public rpc::Handler {
 };
 
 struct Group {
-  explicit Group(Duration patience = seconds(10)) {
+  explicit Group(Duration patience = seconds(10), NodeId last_heard_leader = {}) {
     for (const std::uint32_t n : {2u, 3u, 4u}) {
       members.push_back(std::make_unique<MemberOfGroup>(NodeId{n}, leader, state, world.clock()));
       peers.add(NodeId{n}, *members.back());
     }
     ClusterMetadataOptions options;
     options.self = NodeId{1};
+    if (last_heard_leader != NodeId{}) {
+      options.local = &state;
+      options.local_leader = [last_heard_leader] { return last_heard_leader; };
+    }
     options.peers = &peers;
     options.clock = &world.clock();
     options.rng = &world.rng();
@@ -124,6 +128,13 @@ TEST_CASE("over a change of the leader callers see no error") {
   CHECK(made->outcome() == APPLIED);
   CHECK(group.metadata->leader() == NodeId{3});
   CHECK(group.world.now_ns() < 4'000'000'000);
+}
+
+TEST_CASE("a replica that was removed finds the successor of the last leader that it heard of") {
+  Group group(seconds(10), NodeId{2});
+  group.peers.at(NodeId{2}).down = true;
+  REQUIRE(group.commit(create_bucket("b")).has_value());
+  CHECK(group.metadata->leader() == NodeId{4});
 }
 
 TEST_CASE("a leader that stands still is given up for another") {
