@@ -1,6 +1,8 @@
 #include "metadata/cluster/members.h"
 
 #include <algorithm>
+#include <optional>
+#include <tuple>
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -17,8 +19,9 @@ class MemberPlan {
   MemberStep next() const {
     // The planner is about to name another node.
     if (std::ranges::any_of(wanted_, [this](NodeId node) { return is_leaving(node); })) return {};
-    const MemberStep step = grow();
-    return step.kind != MemberStep::Kind::none ? step : shrink();
+    MemberStep step = grow();
+    if (step.kind == MemberStep::Kind::none) step = shrink();
+    return step.kind == MemberStep::Kind::none && wanted_.empty() ? move_apart() : step;
   }
 
  private:
@@ -37,27 +40,70 @@ class MemberPlan {
     return member.role == MemberRole::voter && stays(member.node) && is_sound(member.node);
   }
 
+  std::vector<NodeId> staying_voters() const {
+    std::vector<NodeId> out;
+    for (const Member& member : members_) {
+      if (member.role == MemberRole::voter && stays(member.node)) out.push_back(member.node);
+    }
+    return out;
+  }
+
+  // Of the staying voters, with one more and one less. NodeId{} stands for none.
+  int crowding(NodeId with, NodeId without = {}) const {
+    std::vector<const std::vector<std::string>*> domains;
+    for (const NodeId node : staying_voters()) {
+      if (node != without) domains.push_back(&find(node)->domain);
+    }
+    if (with != NodeId{}) domains.push_back(&find(with)->domain);
+    return crowding_of(domains);
+  }
+
+  // The node that parts the voters most once it has replaced `leaving`. Among equals, one that has the data already.
+  std::optional<std::pair<int, NodeId>> best_newcomer(NodeId leaving = {}) const {
+    std::optional<std::tuple<int, bool, NodeId>> best;
+    for (const MemberCandidate& node : candidates_) {
+      if (!is_sound(node.node) || !stays(node.node) || votes(node.node)) continue;
+      const std::tuple rank(crowding(node.node, leaving), !is_member(node.node), node.node);
+      if (!best || rank < *best) best = rank;
+    }
+    return best ? std::optional(std::pair(std::get<int>(*best), std::get<NodeId>(*best))) : std::nullopt;
+  }
+
+  // A spare is left by an addition that was interrupted, and gets no entries.
+  MemberStep towards_vote(NodeId node) const {
+    const bool is_standby = std::ranges::count(members_, Member{node, MemberRole::standby}) != 0;
+    return {is_standby ? MemberStep::Kind::promote : MemberStep::Kind::add, node};
+  }
+
   MemberStep grow() const {
-    std::size_t staying = 0, possible = 0;
-    for (const Member& member : members_) staying += member.role == MemberRole::voter && stays(member.node) ? 1 : 0;
+    const std::size_t staying = staying_voters().size();
+    std::size_t possible = 0;
     for (const MemberCandidate& node : candidates_)
       possible += stays(node.node) && (is_sound(node.node) || votes(node.node)) ? 1 : 0;
     // Two voters are worse than one: either alone stops them. So there are three as soon as there can be, and until then one.
     const bool needs_voter = staying < (possible >= kVotersWanted ? kVotersWanted : 1);
     // The second node keeps a copy without a vote, from which an operator can recover.
     if (!needs_voter && staying != 1) return {};
-    for (const Member& member : members_) {
-      if (member.role == MemberRole::voter || !stays(member.node)) continue;
-      // A spare is left by an addition that was interrupted, and gets no entries.
-      const bool is_spare = member.role == MemberRole::spare;
-      if (is_sound(member.node) && (is_spare || needs_voter)) {
-        return {is_spare ? MemberStep::Kind::add : MemberStep::Kind::promote, member.node};
-      }
+    const auto newcomer = best_newcomer();
+    if (!newcomer) return {};
+    const MemberStep step = towards_vote(newcomer->second);
+    return needs_voter || step.kind == MemberStep::Kind::add ? step : MemberStep();
+  }
+
+  // A fourth node gets a vote first, so that the group never depends on two.
+  MemberStep move_apart() const {
+    const std::vector<NodeId> voters = staying_voters();
+    const auto sound = std::ranges::count_if(voters, [this](NodeId node) { return is_sound(node); });
+    if (static_cast<std::size_t>(sound) < kVotersWanted) return {};
+    if (voters.size() > kVotersWanted) {
+      const auto rank = [this](NodeId node) { return std::tuple(is_sound(node), crowding({}, node), node == self_); };
+      const NodeId going = std::ranges::min(voters, {}, rank);
+      if (going != self_) return {MemberStep::Kind::demote, going};
+      return {MemberStep::Kind::transfer, voters.front() != self_ ? voters.front() : voters.back()};
     }
-    for (const MemberCandidate& node : candidates_) {
-      if (is_sound(node.node) && stays(node.node) && !is_member(node.node)) return {MemberStep::Kind::add, node.node};
-    }
-    return {};
+    std::pair<int, NodeId> best{crowding({}), NodeId{}};
+    for (const NodeId voter : voters) best = std::min(best, best_newcomer(voter).value_or(best));
+    return best.second == NodeId{} ? MemberStep() : towards_vote(best.second);
   }
 
   // An operator has decided that the group loses this vote, whether or not another node takes it.
@@ -84,8 +130,9 @@ class MemberPlan {
 
   MemberStep shrink() const {
     for (const Member& member : members_) {
-      if (stays(member.node) || !may_go(member)) continue;
-      if (member.node != self_) return {MemberStep::Kind::remove, member.node};
+      const bool keeps_replica = wanted_.empty() && is_awaited(member.node);
+      if (stays(member.node) || !may_go(member) || (keeps_replica && member.role != MemberRole::voter)) continue;
+      if (member.node != self_) return {keeps_replica ? MemberStep::Kind::demote : MemberStep::Kind::remove, member.node};
       for (const Member& heir : members_) {
         if (is_sound_voter(heir)) return {MemberStep::Kind::transfer, heir.node};
       }
@@ -108,6 +155,19 @@ GroupReport::Role role_in_report(MemberRole role) {
 }
 
 }  // namespace
+
+int crowding_of(const std::vector<const std::vector<std::string>*>& domains) {
+  constexpr int kLevels = 7, kPairsMax = 8;
+  int sum = 0;
+  for (std::size_t i = 0; i < domains.size(); ++i) {
+    for (std::size_t k = 0; k < i; ++k) {
+      const auto shared = std::ranges::mismatch(*domains[i], *domains[k]).in1 - domains[i]->begin();
+      int weight = 1;
+      for (int level = kLevels - 1; level >= 0; --level, weight *= kPairsMax) sum += level < shared ? weight : 0;
+    }
+  }
+  return sum;
+}
 
 MemberStep next_member_step(NodeId self, const std::vector<Member>& members, const std::vector<MemberCandidate>& candidates,
                             const std::vector<NodeId>& wanted) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <vector>
 
 #include "metadata/cluster/heartbeat.pb.h"
@@ -13,7 +14,7 @@ namespace gabion::metadata::cluster {
 inline constexpr std::size_t kVotersWanted = 3;
 
 struct MemberStep {
-  enum class Kind { none, add, promote, remove, transfer };
+  enum class Kind { none, add, promote, demote, remove, transfer };
   Kind kind = Kind::none;
   NodeId node{};
   friend bool operator==(const MemberStep&, const MemberStep&) = default;
@@ -26,10 +27,16 @@ struct MemberCandidate {
   bool leaving = false;  // draining or out
   bool unsound = false;  // see Orders; it gets no new role, and no sound member goes because it is there
   bool awaited = false;  // it is leaving only because the cluster marked it out: its vote moves only to another node
+  std::vector<std::string> domain = {};
 };
 
+// How many pairs of nodes with these domains share a zone, a rack, ..., as one number in which a level outweighs all below it.
+int crowding_of(const std::vector<const std::vector<std::string>*>& domains);
+
 // `members` as the group has them; `self` leads it. Nodes that are not among the candidates have left the cluster. `wanted` is
-// RangeInfo.members: a voter that it does not name is removed only when those that it names all vote and are up.
+// RangeInfo.members: a voter that it does not name is removed only when those that it names all vote and are up. If it is
+// empty, the votes move apart into different failure domains. A node that loses its vote for that, or while it is awaited, stays
+// a standby: group 0 cannot drop a replica, and one that gets no entries would keep the keys of deleted objects.
 MemberStep next_member_step(NodeId self, const std::vector<raft::Member>& members, const std::vector<MemberCandidate>& candidates,
                             const std::vector<NodeId>& wanted = {});
 

@@ -55,16 +55,9 @@ Nodes replaced(Nodes members, NodeId from, NodeId to) {
 class RangePlanner {
  public:
   RangePlanner(ClusterState& state, const PlacementFacts& facts) : state_(state), facts_(facts), policy_(policy_in_force(state)) {
-    std::map<std::string, int> domains;
     for (const NodeInfo& node : state.nodes()) {
       if (!node.metadata() || node.draining() || node.out()) continue;
-      Host& host = hosts_[NodeId{node.id()}];
-      std::string path;
-      for (const std::string& level : node.domain()) {
-        path += level + '\0';
-        host.domains.push_back(domains.try_emplace(path, static_cast<int>(domains.size())).first->second);
-      }
-      levels_ = std::max(levels_, host.domains.size());
+      hosts_[NodeId{node.id()}].domain.assign(node.domain().begin(), node.domain().end());
     }
     if (state.ranges().empty()) count(kRootGroup, nodes_of(RangeInfo()), 1);
     for (const RangeInfo& range : state.ranges()) count(range.group(), nodes_of(range), 1);
@@ -85,7 +78,7 @@ class RangePlanner {
  private:
   // A metadata node that is not leaving.
   struct Host {
-    std::vector<int> domains;  // a number for its zone, its rack, ...
+    std::vector<std::string> domain;
     int replicas = 0;
     double weight = 0;
     double writes = 0;
@@ -123,20 +116,11 @@ class RangePlanner {
     }
   }
 
-  // How many pairs of the nodes share a zone, a rack, ..., as one number in which a higher level outweighs all below it.
   int crowding(const Nodes& nodes) const {
-    int sum = 0;
-    for (std::size_t level = 0; level < levels_; ++level) {
-      const auto domain = [&](NodeId node) {
-        const std::vector<int>& domains = hosts_.at(node).domains;
-        return level < domains.size() ? domains[level] : -1;
-      };
-      sum *= 4;
-      for (std::size_t i = 0; i < nodes.size(); ++i) {
-        for (std::size_t k = 0; k < i; ++k) sum += domain(nodes[i]) == domain(nodes[k]) ? 1 : 0;
-      }
-    }
-    return sum;
+    std::vector<const std::vector<std::string>*> domains;
+    domains.reserve(nodes.size());
+    for (const NodeId node : nodes) domains.push_back(&hosts_.at(node).domain);
+    return crowding_of(domains);
   }
 
   bool can_take(NodeId node) const { return facts_.up.contains(node) && !facts_.full.contains(node); }
@@ -269,7 +253,6 @@ class RangePlanner {
   const PlacementFacts& facts_;
   const RangePolicy policy_;
   std::map<NodeId, Host> hosts_;
-  std::size_t levels_ = 0;
   std::vector<std::string> changes_;
 };
 
@@ -313,7 +296,7 @@ Result<void> begin_move(ClusterState& state, const PlacementFacts& facts, const 
     return Error(Errc::denied, "moving a replica needs every node to be upgraded; then run: gabion admin upgrade finish");
   }
   if (move.group == kRootGroup) {
-    return Error(Errc::denied, "group 0 does not move; it leaves a node only when that node is drained");
+    return Error(Errc::denied, "group 0 chooses its own voters; to take it off a node, drain that node");
   }
   const auto range = std::ranges::find(*state.mutable_ranges(), move.group, &RangeInfo::group);
   if (range == state.mutable_ranges()->end()) {

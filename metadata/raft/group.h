@@ -54,6 +54,7 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   GroupStatus status() const override;
   task<Result<void>> add(Context ctx, NodeId node) override;
   task<Result<void>> promote(Context ctx, NodeId node) override;
+  task<Result<void>> demote(Context ctx, NodeId node) override;
   task<Result<void>> remove(Context ctx, NodeId node) override;
   task<Result<void>> transfer(Context ctx, NodeId to) override;
 
@@ -176,6 +177,7 @@ class NodeGroup final : public RaftGroup, private Library::Host {
   task<Result<void>> one_at_a_time(task<Result<void>> change);
   task<Result<void>> add_now(Context ctx, NodeId node);
   task<Result<void>> promote_now(Context ctx, NodeId node);
+  task<Result<void>> demote_now(Context ctx, NodeId node);
   task<Result<void>> remove_now(Context ctx, NodeId node);
   task<Result<void>> transfer_now(Context ctx, NodeId to);
   using Start = std::function<Result<void>(Library::Done)>;

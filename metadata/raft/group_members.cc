@@ -32,6 +32,9 @@ task<Result<void>> NodeGroup::add(Context ctx, NodeId node) { return run_on(exec
 task<Result<void>> NodeGroup::promote(Context ctx, NodeId node) {
   return run_on(executor_, one_at_a_time(promote_now(ctx, node)));
 }
+task<Result<void>> NodeGroup::demote(Context ctx, NodeId node) {
+  return run_on(executor_, one_at_a_time(demote_now(ctx, node)));
+}
 task<Result<void>> NodeGroup::remove(Context ctx, NodeId node) {
   return run_on(executor_, one_at_a_time(remove_now(ctx, node)));
 }
@@ -99,6 +102,14 @@ task<Result<void>> NodeGroup::promote_now(Context ctx, NodeId node) {
     if (promoted || promoted.error().code != Errc::unavailable) co_return promoted;
     co_await clock_.sleep(kCatchUpPoll);
   }
+}
+
+task<Result<void>> NodeGroup::demote_now(Context ctx, NodeId node) {
+  if (node == self_) co_return Error(Errc::invalid, "the leader keeps its vote until it has handed over");
+  CO_CHECK(co_await commit_barrier(ctx));
+  if (role_of(node) != MemberRole::voter) co_return Result<void>();
+  co_return co_await await_library(
+      ctx, [this, node](Library::Done done) { return library_.assign(node, MemberRole::standby, std::move(done)); });
 }
 
 task<Result<void>> NodeGroup::remove_now(Context ctx, NodeId node) {

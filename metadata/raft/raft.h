@@ -110,6 +110,7 @@ class RaftGroup : public Group {
   // Each is durable when it returns. One at a time: conflict when another is under way. Leader only.
   virtual task<Result<void>> add(Context ctx, NodeId node) = 0;      // as a standby, which is brought up to date
   virtual task<Result<void>> promote(Context ctx, NodeId node) = 0;  // waits until it is up to date, then it votes
+  virtual task<Result<void>> demote(Context ctx, NodeId node) = 0;   // a voter other than the leader becomes a standby
   virtual task<Result<void>> remove(Context ctx, NodeId node) = 0;
   virtual task<Result<void>> transfer(Context ctx, NodeId to) = 0;
   // This member takes no further part until its node is restarted. Only on the node's executor.

@@ -24,6 +24,7 @@ void MetadataMembers::follow(const metadata::ClusterState& state, std::uint64_t 
     if (!node.metadata()) continue;
     const NodeId id{node.id()};
     nodes.push_back({.node = id, .leaving = node.draining() || node.out(), .awaited = metadata::cluster::is_awaited(state, id)});
+    nodes.back().domain.assign(node.domain().begin(), node.domain().end());
   }
   const std::lock_guard lock(mutex_);
   nodes_ = std::move(nodes);
@@ -79,6 +80,7 @@ task<bool> MetadataMembers::take_step(metadata::raft::RaftGroup& group) {
     case MemberStep::Kind::none: co_return false;
     case MemberStep::Kind::add: what = "added"; done = co_await group.add(ctx, step.node); break;
     case MemberStep::Kind::promote: what = "has a vote"; done = co_await group.promote(ctx, step.node); break;
+    case MemberStep::Kind::demote: what = "has no vote"; done = co_await group.demote(ctx, step.node); break;
     case MemberStep::Kind::remove: what = "removed"; done = co_await group.remove(ctx, step.node); break;
     case MemberStep::Kind::transfer: what = "to lead"; done = co_await group.transfer(ctx, step.node); break;
   }

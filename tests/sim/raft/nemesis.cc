@@ -21,6 +21,7 @@ task<void> change(std::shared_ptr<Life> life, int what, NodeId node, Duration al
   if (what == 1) ignored = co_await life->group->promote(ctx, node);
   if (what == 2) ignored = co_await life->group->remove(ctx, node);
   if (what == 3) ignored = co_await life->group->transfer(ctx, node);
+  if (what == 4) ignored = co_await life->group->demote(ctx, node);
 }
 
 }  // namespace
@@ -179,6 +180,7 @@ void Nemesis::change_members() {
   int what = 0;
   if (member != status.members.end()) {
     if (member->role != MemberRole::voter && choose(3) != 0) what = 1;
+    else if (member->role == MemberRole::voter && voters > 3 && choose(2) == 0) what = 4;
     else if (member->role != MemberRole::voter || voters > 3) what = 2;
     else return;
   } else if (cluster_.off(node) && choose(2) == 0) {

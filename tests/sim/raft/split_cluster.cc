@@ -155,6 +155,7 @@ task<void> SplitCluster::change(std::shared_ptr<SplitMachine::Life> leader, Grou
   Result<void> ignored;
   if (what == Change::add) ignored = co_await here->raft().add(ctx, node);
   if (what == Change::promote) ignored = co_await here->raft().promote(ctx, node);
+  if (what == Change::demote) ignored = co_await here->raft().demote(ctx, node);
   if (what == Change::remove) ignored = co_await here->raft().remove(ctx, node);
   if (what == Change::transfer) ignored = co_await here->raft().transfer(ctx, node);
   leader->work.leave();

@@ -74,7 +74,7 @@ class SplitCluster {
   void strike();
   void strike_drives(SplitMachine& victim);
   void strike_members(NodeId victim);
-  enum class Change { add, promote, remove, transfer };
+  enum class Change { add, promote, demote, remove, transfer };
   task<void> change(std::shared_ptr<SplitMachine::Life> leader, GroupId group, Change what, NodeId node);
   // What supervisors do.
   void tend();

@@ -153,6 +153,7 @@ task<void> SplitCluster::change_members(SplitMachine& machine) {
       Change what = Change::transfer;
       if (step.kind == Kind::add) what = Change::add;
       if (step.kind == Kind::promote) what = Change::promote;
+      if (step.kind == Kind::demote) what = Change::demote;
       if (step.kind == Kind::remove) what = Change::remove;
       co_await change(life, id, what, step.node);
     }

@@ -12,11 +12,11 @@ using Kind = MemberStep::Kind;
 using metadata::raft::Member;
 using metadata::raft::MemberRole;
 
-constexpr MemberCandidate up(std::uint32_t node) { return {NodeId{node}, true, false}; }
-constexpr MemberCandidate down(std::uint32_t node) { return {NodeId{node}, false, false}; }
-constexpr MemberCandidate leaving(std::uint32_t node) { return {NodeId{node}, true, true}; }
-constexpr MemberCandidate lost(std::uint32_t node) { return {NodeId{node}, false, true}; }
-constexpr MemberCandidate damaged(MemberCandidate node) { return {node.node, node.up, node.leaving, true}; }
+MemberCandidate up(std::uint32_t node) { return {NodeId{node}, true, false}; }
+MemberCandidate down(std::uint32_t node) { return {NodeId{node}, false, false}; }
+MemberCandidate leaving(std::uint32_t node) { return {NodeId{node}, true, true}; }
+MemberCandidate lost(std::uint32_t node) { return {NodeId{node}, false, true}; }
+MemberCandidate damaged(MemberCandidate node) { return {node.node, node.up, node.leaving, true}; }
 constexpr Member voter(std::uint32_t node) { return {NodeId{node}, MemberRole::voter}; }
 constexpr Member standby(std::uint32_t node) { return {NodeId{node}, MemberRole::standby}; }
 
@@ -58,8 +58,20 @@ TEST_CASE("the vote of a node that the cluster marked out moves only to another 
   const MemberCandidate absent{.node = NodeId{3}, .leaving = true, .awaited = true};
   CHECK(step(three, {up(1), up(2), absent}) == MemberStep{});
   CHECK(step(three, {up(1), up(2), absent, up(4)}) == MemberStep{Kind::add, NodeId{4}});
-  CHECK(step({voter(1), voter(2), voter(3), voter(4)}, {up(1), up(2), absent, up(4)}) == MemberStep{Kind::remove, NodeId{3}});
-  CHECK(step(three, {up(1), leaving(2), absent}) == MemberStep{Kind::remove, NodeId{3}});  // or the drain would never end
+  CHECK(step({voter(1), voter(2), voter(3), voter(4)}, {up(1), up(2), absent, up(4)}) == MemberStep{Kind::demote, NodeId{3}});
+  CHECK(step({voter(1), voter(2), standby(3), voter(4)}, {up(1), up(2), absent, up(4)}) == MemberStep{});
+  CHECK(step(three, {up(1), leaving(2), absent}) == MemberStep{Kind::demote, NodeId{3}});  // or the drain would never end
+}
+
+TEST_CASE("voters that share a zone move apart through a fourth voter, while all are sound") {
+  std::vector<MemberCandidate> nodes{up(1), up(2), up(3), up(4), up(5)};
+  for (std::size_t i = 0; i < nodes.size(); ++i) nodes[i].domain = {std::to_string(i / 2)};
+  CHECK(step({voter(1), voter(2), voter(3)}, nodes) == MemberStep{Kind::add, NodeId{5}});
+  CHECK(step({voter(1), voter(2), voter(3), standby(5)}, nodes) == MemberStep{Kind::promote, NodeId{5}});
+  CHECK(step({voter(1), voter(2), voter(3), voter(5)}, nodes) == MemberStep{Kind::demote, NodeId{2}});
+  CHECK(step({voter(1), standby(2), voter(3), voter(5)}, nodes) == MemberStep{});
+  nodes[2].up = false;
+  CHECK(step({voter(1), voter(2), voter(3)}, nodes) == MemberStep{});
 }
 
 TEST_CASE("nobody is removed whom the rest could not do without") {
