@@ -3,6 +3,7 @@
 // never copies them.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -22,6 +23,9 @@ struct Profile {
   unsigned total() const { return data + parity; }
   friend bool operator==(const Profile&, const Profile&) = default;
 };
+
+// Those that a cluster chooses from, widest first.
+inline constexpr std::array<Profile, 5> kUsualProfiles = {{{8, 3}, {4, 2}, {2, 2}, {2, 1}, {1, 1}}};
 
 // The profile that a number of drives gets unless configured: 1: 1+0, 2: 1+1, 3: 2+1, 4-5: 2+2, 6-10: 4+2, 11..: 8+3.
 Profile default_profile(std::size_t drives);

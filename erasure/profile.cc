@@ -11,7 +11,6 @@ namespace {
 
 constexpr unsigned kDataMax = 32;
 constexpr unsigned kParityMax = 8;
-constexpr Profile kWidestFirst[] = {{8, 3}, {4, 2}, {2, 2}, {2, 1}, {1, 1}};
 constexpr std::size_t kEnoughDomains = 3;  // for one of them to be given up
 
 }  // namespace
@@ -40,7 +39,7 @@ Profile default_profile(std::span<const std::size_t> domains) {
   if (used < 2) return default_profile(drives);
   const std::size_t left = drives - *std::max_element(domains.begin(), domains.end());
   const std::size_t room = static_cast<std::size_t>(used) < kEnoughDomains ? drives : left;
-  for (const Profile& profile : kWidestFirst) {
+  for (const Profile& profile : kUsualProfiles) {
     const auto most = most_in_one(domains, profile.total());
     if (most && *most <= profile.parity && profile.total() <= room) return profile;
   }

@@ -11,6 +11,7 @@
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/edit_state.h"
 #include "metadata/cluster/jobs.h"
+#include "metadata/cluster/survival.h"
 #include "metadata/level.h"
 
 namespace gabion::gateway::data {
@@ -108,8 +109,9 @@ Result<std::uint64_t> underprotected_bytes(const CensusRecord& census, const met
   std::uint64_t sum = 0;
   if (census.entries().empty()) return sum;
   TRY(const ring::Ring ring, ring::Ring::decode(state.ring()));
+  const ring::Height rule = metadata::cluster::rule_for_codes(state);
   for (const CensusEntry& entry : census.entries()) {
-    if (is_underprotected(ring, coding_of(entry), class_profile(state, entry.storage_class()))) sum += entry.bytes();
+    if (is_underprotected(ring, coding_of(entry), class_profile(state, entry.storage_class()), rule)) sum += entry.bytes();
   }
   return sum;
 }

@@ -14,11 +14,11 @@ Coding coding_of(const metadata::Manifest& manifest) {
   return {{manifest.data_shards(), manifest.parity_shards()}, copies, oversized};
 }
 
-bool is_underprotected(const ring::Ring& ring, Coding stored, erasure::Profile wanted) {
+bool is_underprotected(const ring::Ring& ring, Coding stored, erasure::Profile wanted, ring::Height rule) {
   if (stored.profile == wanted || stored.spread().shards > ring.width()) return false;
   const ring::FailureModel model(ring);
   const Coding reencoded{wanted, stored.copies && !stored.oversized};
-  return model.of_all_partitions(stored.spread()) < model.of_all_partitions(reencoded.spread());
+  return model.of_all_partitions(reencoded.spread()).improves_on(model.of_all_partitions(stored.spread()), rule);
 }
 
 bool is_wasteful(Coding stored, erasure::Profile wanted) {

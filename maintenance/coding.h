@@ -26,8 +26,8 @@ struct Coding {
 // Of the manifest's least protected block: `copies` is set only when all its blocks are copies.
 Coding coding_of(const metadata::Manifest& manifest);
 
-// Re-encoded with `wanted`, the blocks would survive more nodes on this ring, or as many nodes and more drives.
-bool is_underprotected(const ring::Ring& ring, Coding stored, erasure::Profile wanted);
+// Re-encoded with `wanted`, the blocks would be safer on this ring: see Tolerance::improves_on().
+bool is_underprotected(const ring::Ring& ring, Coding stored, erasure::Profile wanted, ring::Height rule);
 // Oversized copies that would take less space with `wanted`, and survive the loss of as many drives.
 bool is_wasteful(Coding stored, erasure::Profile wanted);
 

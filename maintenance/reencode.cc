@@ -122,7 +122,7 @@ bool Reencoder::is_due(const Assignment& job, const metadata::Manifest& manifest
   const std::array<unsigned, 6> key{stored.profile.data, stored.profile.parity, stored.copies,
                                     stored.oversized,    wanted.data,           wanted.parity};
   const auto [verdict, is_new] = underprotected_.try_emplace(key, false);
-  if (is_new) verdict->second = is_underprotected(*view->ring, stored, wanted);
+  if (is_new) verdict->second = is_underprotected(*view->ring, stored, wanted, view->rule);
   return verdict->second;
 }
 

@@ -387,19 +387,32 @@ task<Result<Repairer::Outcome>> Repairer::keep_away_from_home(Context ctx, Block
   CO_TRY(const bool away, co_await is_away(ctx, block, shard));
   if (away) co_return Outcome::kept;
   const auto view = core_.deps.placement.view();
-  const auto home = view->home(block, shard);
-  std::optional<std::size_t> best;
-  std::size_t fewest = 0;
-  for (std::size_t drive = 0; drive < view->ring->drives().size(); ++drive) {
-    if (drive == home || !view->takes_shards(drive)) continue;
-    const auto page = co_await view->drives[drive].store->list(ctx, {block.id, 0}, BlockLayout(block).shards());
-    if (!page) continue;
-    const auto here = static_cast<std::size_t>(std::count_if(
-        page->shards.begin(), page->shards.end(), [&](const auto& info) { return info.key.block == block.id; }));
-    if (best && here >= fewest) continue;
-    best = drive;
-    fewest = here;
+  const unsigned shards = BlockLayout(block).shards();
+  Targets targets(view, block);
+  if (const auto home = view->home(block, shard)) targets.avoid(*home);
+  std::set<unsigned> found;
+  for (std::size_t drive = 0; drive < view->drives.size(); ++drive) {
+    if (!view->up(drive)) continue;
+    const auto page = co_await view->drives[drive].store->list(ctx, {block.id, 0}, shards);
+    if (!page) {
+      targets.avoid(drive);
+      continue;
+    }
+    for (const chunkserver::ShardInfo& info : page->shards) {
+      if (info.key.block != block.id || (info.key.index == shard && drive == view->home(block, shard))) continue;
+      targets.hold(drive);
+      found.insert(info.key.index);
+    }
   }
+  // Other shards of the block are being placed at the same time, each by this same calculation.
+  for (unsigned other = 0; other < shards; ++other) {
+    const auto home = view->home(block, other);
+    if (other != shard && home && view->up(*home) && found.insert(other).second) targets.hold(*home);
+  }
+  for (unsigned other = 0; other < shard; ++other) {
+    if (!found.contains(other)) (void)targets.assign(other);
+  }
+  const std::optional<std::size_t> best = targets.assign(shard);
   if (!best) co_return Error(Errc::unavailable, "a shard's assigned drive is down and no other drive can take it");
   if (!core_.deps.placement.current(*view)) co_return ring_changed_in_repair();
   const chunkserver::ShardKey key{block.id, static_cast<std::uint8_t>(shard)};

@@ -84,7 +84,9 @@ inline constexpr Level kLevelSharedSettings = 4;
 inline constexpr Level kLevelDuplicates = 4;
 // Also level 4: backups that are ejected, restores by today's path, and ETags that changed at a remote.
 inline constexpr Level kLevelRotation = 4;
+// Level 5: the rule that says what the cluster must survive, and codes that follow it by themselves.
+inline constexpr Level kLevelSurvival = 5;
 
-inline constexpr Level kNewestLevel = 4;
+inline constexpr Level kNewestLevel = 5;
 
 }  // namespace gabion::metadata

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "common/check.h"
+#include "ring/bounds.h"
 #include "ring/carry_over.h"
 #include "ring/exchanges.h"
 #include "ring/limits.h"
@@ -159,6 +160,10 @@ std::vector<DriveIndex> put_in_order(const Tree& tree, unsigned width,
 }  // namespace
 
 Result<Ring> build(const Ring& previous, std::vector<Drive> drives, unsigned width, unsigned partition_bits) {
+  return build(previous, std::move(drives), width, partition_bits, {});
+}
+
+Result<Ring> build(const Ring& previous, std::vector<Drive> drives, unsigned width, unsigned partition_bits, const Goals& goals) {
   TRY_OK(check_shape(width, partition_bits));
   if (previous.width() != 0 && partition_bits < previous.partition_bits()) {
     return Error(Errc::invalid, fmt::format("a ring of 2^{} partitions cannot shrink to 2^{}",
@@ -167,7 +172,7 @@ Result<Ring> build(const Ring& previous, std::vector<Drive> drives, unsigned wid
   std::sort(drives.begin(), drives.end(), [](const Drive& a, const Drive& b) { return a.id < b.id; });
   TRY_OK(check_drives(drives, width));
 
-  const Tree tree(drives, width);
+  const Tree tree = tree_for(drives, width, goals);
   const std::uint32_t partitions = 1u << partition_bits;
   const std::vector<DriveIndex> old_table = carry_over(previous, drives, width, partition_bits);
   Places places(tree, partitions, width, old_table);
@@ -179,13 +184,14 @@ Result<Ring> build(const Ring& previous, std::vector<Drive> drives, unsigned wid
   return Ring(previous.epoch() + 1, partition_bits, width, std::move(drives), std::move(table));
 }
 
-Result<Ring> build_tables(const Ring& previous, const std::vector<Drive>& drives, const Widths& widths, unsigned partition_bits) {
-  TRY(const Ring widest, build(previous, drives, *widths.rbegin(), partition_bits));
+Result<Ring> build_tables(const Ring& previous, const std::vector<Drive>& drives, const Widths& widths, unsigned partition_bits,
+                          const Goals& goals) {
+  TRY(const Ring widest, build(previous, drives, *widths.rbegin(), partition_bits, goals));
   std::map<unsigned, std::vector<DriveIndex>> narrower;
   for (const unsigned width : widths) {
     if (width == widest.width()) continue;
     // A table that can hold no data yet starts from the widest one, so that a drive is in the same partitions of both.
-    TRY(const Ring one, build(previous.width() < width ? widest : previous, drives, width, partition_bits));
+    TRY(const Ring one, build(previous.width() < width ? widest : previous, drives, width, partition_bits, goals));
     narrower[width] = one.table();
   }
   return Ring(widest.epoch(), partition_bits, widest.width(), widest.drives(), widest.table(), std::move(narrower));

@@ -112,7 +112,7 @@ bool Exchanges::stays_spread(NodeIndex node, NodeIndex gives, NodeIndex takes) c
   const unsigned level = tree_.level(node, places);
   for (const NodeIndex child : tree_.node(node).children) {
     const unsigned count = counts_[child] + (child == takes ? 1u : 0u) - (child == gives ? 1u : 0u);
-    if (count > level) return false;
+    if (count > tree_.allowed(child, level) || count < tree_.node(child).least) return false;
   }
   return true;
 }

@@ -2,6 +2,7 @@
 #include <cmath>
 #include <numeric>
 
+#include "ring/bounds.h"
 #include "ring/carry_over.h"
 #include "ring/exchanges.h"
 #include "ring/ring.h"
@@ -12,23 +13,12 @@ namespace {
 
 constexpr double kQualityTolerance = 1e-6;
 
-// Places of every node in one row; drives without weight are in no node.
-std::vector<unsigned> count_row(const Tree& tree, std::span<const DriveIndex> row) {
-  std::vector<unsigned> counts(tree.size());
-  for (const DriveIndex drive : row) {
-    if (drive != kNoDrive && tree.has(drive)) ++counts[tree.leaf(drive)];
-  }
-  for (std::size_t i = counts.size(); i-- > 1;)
-    counts[tree.node(static_cast<NodeIndex>(i)).parent] += counts[i];
-  return counts;
-}
-
 bool is_crowded(const Tree& tree, const std::vector<unsigned>& counts) {
   for (NodeIndex i = 0; i < tree.size(); ++i) {
     if (counts[i] < 2) continue;
     const unsigned level = tree.level(i, counts[i]);
     for (const NodeIndex child : tree.node(i).children) {
-      if (counts[child] > level) return true;
+      if (counts[child] > tree.allowed(child, level)) return true;
     }
   }
   return false;
@@ -81,7 +71,7 @@ std::uint64_t lacking_or_refilled(const Tree& tree, const std::vector<Wish>& wis
   std::vector<std::uint64_t> held(tree.size());
   std::uint64_t keepable_places = 0;
   for (std::uint32_t partition = 0; partition < after.partitions(); ++partition) {
-    const std::vector<unsigned> counts = count_row(tree, row_of(old_table, after, partition));
+    const std::vector<unsigned> counts = tree.count_row(row_of(old_table, after, partition));
     for (std::size_t i = 0; i < counts.size(); ++i) held[i] += counts[i];
     keepable_places += keepable(tree, counts, kRoot);
   }
@@ -113,9 +103,10 @@ std::vector<int> cheapest_places(const Tree& tree, NodeIndex index, const std::v
     const unsigned level = tree.level(index, places);
     std::vector<int> sums(node.most + 1, kImpossible);
     sums[0] = 0;
-    for (const std::vector<int>& child : below) {
+    for (std::size_t c = 0; c < below.size(); ++c) {
+      const std::vector<int>& child = below[c];
       for (unsigned have = node.most; have > 0; --have) {
-        const unsigned most = std::min({level, have, static_cast<unsigned>(child.size()) - 1});
+        const unsigned most = std::min({tree.allowed(node.children[c], level), have, static_cast<unsigned>(child.size()) - 1});
         for (unsigned take = 1; take <= most; ++take)
           sums[have] = std::min(sums[have], sums[have - take] + child[take]);
       }
@@ -158,11 +149,11 @@ std::uint64_t priced(const Tree& tree, const std::vector<Wish>& wishes,
 Quality quality(const Ring& ring) {
   Quality quality;
   if (ring.width() == 0) return quality;
-  const Tree tree(ring.drives(), ring.width());
+  const Tree tree = tree_of(ring);
   const std::vector<double> shares = tree.shares();
   std::vector<std::uint64_t> places(ring.drives().size());
   for (std::uint32_t partition = 0; partition < ring.partitions(); ++partition) {
-    quality.crowded_rows += is_crowded(tree, count_row(tree, ring.row(partition)));
+    quality.crowded_rows += is_crowded(tree, tree.count_row(ring.row(partition)));
     for (const DriveIndex drive : ring.row(partition)) ++places[drive];
   }
   for (std::size_t i = 0; i < places.size(); ++i) {
@@ -189,7 +180,7 @@ Quality quality(const Ring& ring) {
 Movement movement(const Ring& before, const Ring& after) {
   Movement movement;
   if (after.width() == 0) return movement;
-  const Tree tree(after.drives(), after.width());
+  const Tree tree = tree_of(after);
   const std::vector<DriveIndex> old_table =
       carry_over(before, after.drives(), after.width(), after.partition_bits());
   movement.moved = count_moved(old_table, after);

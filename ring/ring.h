@@ -86,10 +86,8 @@ bool same_drives(const Ring& older, const Ring& newer);  // in all partitions
 // lists. invalid, naming the number needed, when fewer than `width` drives have weight. The same input gives the same
 // ring, whatever their order: Ring::drives() is sorted by id. Drives of `previous` that are not in `drives` are gone and
 // their places are given away. A drive that stays in a row keeps its position there. partition_bits may grow (partitions
-// are split, nothing moves for it) but never shrink. Spread goes before weight.
+// are split, nothing moves for it) but never shrink. Spread goes before weight. See also goals.h.
 Result<Ring> build(const Ring& previous, std::vector<Drive> drives, unsigned width, unsigned partition_bits);
-// The same with a table for each of `widths`, which is not empty.
-Result<Ring> build_tables(const Ring& previous, const std::vector<Drive>& drives, const Widths& widths, unsigned partition_bits);
 
 // How good a ring's widest table is, for reports and tests.
 struct Quality {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <map>
 #include <optional>
 
 #include "ring/mix.h"
@@ -14,14 +13,13 @@ class Filling {
  public:
   Filling(const Ring& ring, Spread spread, std::span<const std::uint64_t> free)
       : spread_(spread),
-        nodes_survived_(FailureModel(ring).of_all_partitions(spread).nodes),
+        domains_(ring.drives()),
+        survived_(FailureModel(ring).of_all_partitions(spread)),
         table_(ring.for_width(spread.width).table()),
         free_(free.begin(), free.end()),
         places_(free.size()) {
-    std::map<std::vector<std::string>, std::size_t> nodes;
-    for (const Drive& drive : ring.drives()) {
-      if (drive.weight > 0) open_.push_back(static_cast<DriveIndex>(node_of_.size()));
-      node_of_.push_back(nodes.try_emplace(drive.domain, nodes.size()).first->second);
+    for (std::size_t drive = 0; drive < ring.drives().size(); ++drive) {
+      if (ring.drives()[drive].weight > 0) open_.push_back(static_cast<DriveIndex>(drive));
     }
     for (std::size_t place = 0; place < table_.size(); ++place) places_[table_[place]].push_back(place);
   }
@@ -52,44 +50,34 @@ class Filling {
     return free_[drive] / static_cast<double>(places_[drive].size());
   }
 
-  // Gives the place to a drive on the node that has the fewest shards of its row. False: the row loses protection.
+  // Gives the place to the drive that a writer would choose. False: the row loses protection.
   bool hand_off(std::size_t place) {
     const std::span<const DriveIndex> row(&table_[place - place % spread_.width], spread_.width);
-    const auto held_beside = [&](DriveIndex drive) {
-      return std::ranges::count_if(row, [&](DriveIndex other) { return other != table_[place] && same_node(drive, other); });
-    };
-    std::optional<std::pair<std::ptrdiff_t, DriveIndex>> best;
+    std::vector<DriveIndex> others(row.begin(), row.end());
+    std::erase(others, table_[place]);
+    const Domains::Crowding before = domains_.crowding(others, table_[place], spread_.parity(), survived_);
+    std::optional<std::pair<Domains::Crowding, DriveIndex>> best;
+    const auto is_as_good = [&] { return best && best->first <= before && best->first[1 + kNodeHeight] == 0; };
     const std::uint64_t start = mix(place << 16 | open_.size()) >> 1;
-    for (std::size_t i = 0; i < open_.size() && (!best || best->first != 0); ++i) {
+    for (std::size_t i = 0; i < open_.size() && !is_as_good(); ++i) {
       const DriveIndex drive = open_[(start + i) % open_.size()];
       if (std::ranges::find(row, drive) != row.end()) continue;
-      if (const auto held = held_beside(drive); !best || held < best->first) best = {held, drive};
+      const Domains::Crowding crowding = domains_.crowding(others, drive, spread_.parity(), survived_);
+      if (!best || crowding < best->first) best = {crowding, drive};
     }
     if (!best) return false;
-    const bool is_as_spread = best->first <= held_beside(table_[place]);
     table_[place] = best->second;
     places_[best->second].push_back(place);
-    return is_as_spread || nodes_survived(row) >= nodes_survived_;
+    return domains_.survived(row, spread_.needed).covers(survived_);
   }
-
-  int nodes_survived(std::span<const DriveIndex> row) const {
-    std::vector<unsigned> held(row.size());  // at the first place of each node
-    for (const DriveIndex drive : row) {
-      const auto first = std::ranges::find_if(row, [&](DriveIndex other) { return same_node(drive, other); });
-      ++held[static_cast<std::size_t>(first - row.begin())];
-    }
-    return failures_survived(std::move(held), spread_.needed);
-  }
-
-  bool same_node(DriveIndex a, DriveIndex b) const { return node_of_[a] == node_of_[b]; }
 
   const Spread spread_;
-  const int nodes_survived_;
+  const Domains domains_;
+  const Tolerance survived_;
   std::vector<DriveIndex> table_;
-  std::vector<double> free_;                      // by drive, as the next two
+  std::vector<double> free_;                      // by drive, as the next
   std::vector<std::vector<std::size_t>> places_;  // in table_
-  std::vector<std::size_t> node_of_;
-  std::vector<DriveIndex> open_;  // the drives that still take shards
+  std::vector<DriveIndex> open_;                  // the drives that still take shards
 };
 
 }  // namespace

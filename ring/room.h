@@ -2,7 +2,7 @@
 //
 // The sum of the free space says little, as every block needs k+m drives on enough nodes. So this fills all partitions evenly.
 // When a drive is full, its shards go to other drives, as a writer's do. The room ends when a block would have two shards on one
-// drive, or would survive fewer nodes than the ring's table does.
+// drive, or would survive less than the ring's table does.
 #pragma once
 
 #include <cstdint>

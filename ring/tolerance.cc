@@ -2,62 +2,92 @@
 
 #include <algorithm>
 #include <functional>
+#include <limits>
 #include <map>
-#include <numeric>
+
+#include "ring/limits.h"
 
 namespace gabion::ring {
 
-Tolerance weakest(Tolerance a, Tolerance b) { return {std::min(a.nodes, b.nodes), std::min(a.drives, b.drives)}; }
+static_assert(kHeightsMax == kLevelsMax + 1);
 
-int failures_survived(std::vector<unsigned> held, unsigned needed) {
-  std::ranges::sort(held, std::greater<>());  // in the worst case, those with the most shards fail
-  unsigned left = std::accumulate(held.begin(), held.end(), 0U);
-  int survived = -1;
-  for (const unsigned shards : held) {
-    if (left < needed) break;
-    ++survived;
-    left -= shards;
-  }
-  return survived;
+Tolerance Tolerance::unlimited() {
+  Tolerance out;
+  for (Height height = 0; height < kHeightsMax; ++height) out.at(height) = std::numeric_limits<int>::max();
+  return out;
 }
 
-Tolerance achievable(const Ring& ring, Spread spread) {
-  const Tolerance now = FailureModel(ring).of_all_partitions(spread);
-  // No table does better than dealing the shards out to the nodes in turn. That bound usually spares the build.
-  std::map<std::vector<std::string>, unsigned> drives;
-  for (const Drive& drive : ring.drives()) drives[drive.domain] += drive.weight > 0 ? 1 : 0;
-  std::vector<unsigned> held(drives.size());
-  for (unsigned round = 0, dealt = 0; round < spread.shards; ++round) {
-    auto on_node = held.begin();
-    for (auto node = drives.begin(); node != drives.end() && dealt < spread.shards; ++node, ++on_node) {
-      if (node->second <= round) continue;
-      ++*on_node;
-      ++dealt;
+bool Tolerance::covers(const Tolerance& other) const { return weakest(*this, other) == other; }
+
+bool Tolerance::improves_on(const Tolerance& other, Height rule) const {
+  if (meets(rule) && !other.meets(rule)) return true;
+  return covers(other) && (nodes > other.nodes || drives > other.drives);
+}
+
+Tolerance weakest(Tolerance a, const Tolerance& b) {
+  for (Height height = 0; height < kHeightsMax; ++height) a.at(height) = std::min(a.at(height), b.at(height));
+  return a;
+}
+
+Domains::Domains(std::span<const Drive> drives) : numbers_(drives.size()) {
+  std::map<std::pair<DriveIndex, std::string_view>, DriveIndex> known;  // by the number of the parent, and the name
+  for (std::size_t drive = 0; drive < drives.size(); ++drive) {
+    const std::vector<std::string>& path = drives[drive].domain;
+    const std::size_t levels = std::min(path.size(), kLevelsMax);
+    heights_ = std::max(heights_, static_cast<Height>(levels + 1));
+    DriveIndex parent = 0;
+    for (std::size_t level = 0; level < levels; ++level) {
+      parent = known.try_emplace({parent, path[level]}, static_cast<DriveIndex>(known.size() + 1)).first->second;
+      numbers_[drive][levels - level] = parent;
     }
   }
-  if (failures_survived(std::move(held), spread.needed) <= now.nodes) return now;
-  const auto rebuilt = build(ring, ring.drives(), spread.width, ring.partition_bits());
-  return rebuilt ? std::max(now, FailureModel(*rebuilt).of_all_partitions(spread)) : now;
 }
 
-FailureModel::FailureModel(const Ring& ring, std::vector<bool> down) : ring_(ring), down_(std::move(down)) {
+std::size_t Domains::of(std::size_t drive, Height height) const {
+  if (height == kDriveHeight) return drive;
+  return drive < numbers_.size() ? numbers_[drive][height] : std::numeric_limits<std::size_t>::max();
+}
+
+Tolerance Domains::survived(Holders holders, unsigned needed) const {
+  holders = holders.first(std::min<std::size_t>(holders.size(), kWidthMax));
+  Tolerance out;
+  for (Height height = 0; height < heights_; ++height) {
+    std::array<unsigned, kWidthMax> counts{};  // at the first holder of each domain
+    for (const DriveIndex holder : holders) {
+      std::size_t first = 0;
+      while (of(holders[first], height) != of(holder, height)) ++first;
+      ++counts[first];
+    }
+    const auto held = std::span(counts).first(holders.size());
+    std::ranges::sort(held, std::greater<>());  // in the worst case, those with the most shards fail
+    int& failures = out.at(height) = -1;
+    for (std::size_t left = holders.size(); left >= std::max(needed, 1U);) left -= held[static_cast<std::size_t>(++failures)];
+  }
+  return out;
+}
+
+Domains::Crowding Domains::crowding(Holders holders, std::size_t drive, unsigned parity, const Tolerance& at_home) const {
+  Crowding out{};
+  for (Height height = 0; height < heights_; ++height) {
+    for (const DriveIndex other : holders) out[height + 1] += of(other, height) == of(drive, height) ? 1 : 0;
+    if (at_home.meets(height) && out[height + 1] >= parity) ++out[0];
+  }
+  return out;
+}
+
+FailureModel::FailureModel(const Ring& ring, std::vector<bool> down)
+    : ring_(ring), down_(std::move(down)), domains_(ring.drives()) {
   down_.resize(ring.drives().size(), false);
-  std::map<std::vector<std::string>, std::size_t> nodes;
-  for (const Drive& drive : ring.drives()) node_of_.push_back(nodes.try_emplace(drive.domain, nodes.size()).first->second);
 }
 
 Tolerance FailureModel::of_partition(std::uint32_t partition, Spread spread, std::uint64_t missing) const {
   const auto row = ring_.row(partition, spread.width);
-  std::vector<unsigned> held(row.size());  // at the first place of each node
-  int spare = -static_cast<int>(spread.needed);
-  for (std::size_t shard = 0; shard < std::min<std::size_t>({spread.shards, row.size(), 64}); ++shard) {
-    if (down_[row[shard]] || (missing >> shard & 1) != 0) continue;
-    ++spare;
-    std::size_t first = 0;
-    while (node_of_[row[first]] != node_of_[row[shard]]) ++first;
-    ++held[first];
+  std::array<DriveIndex, kWidthMax> holders{};
+  std::size_t count = 0;
+  for (std::size_t shard = 0; shard < std::min<std::size_t>(spread.shards, row.size()); ++shard) {
+    if (!down_[row[shard]] && (missing >> shard & 1) == 0) holders[count++] = row[shard];
   }
-  return {failures_survived(std::move(held), spread.needed), std::max(spare, -1)};
+  return domains_.survived(std::span(holders).first(count), spread.needed);
 }
 
 Tolerance FailureModel::of_all_partitions(Spread spread) const {

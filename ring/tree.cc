@@ -5,6 +5,8 @@
 #include <numeric>
 #include <tuple>
 
+#include "ring/carry_over.h"
+
 namespace gabion::ring {
 namespace {
 
@@ -32,7 +34,7 @@ Tree::Tree(std::span<const Drive> drives, unsigned width) : width_(width), leave
   for (const DriveIndex drive : order) {
     nodes_[leaves_[drive]].weight = std::max(drives[drive].weight / heaviest, kLightest);
   }
-  bound();
+  set_bounds({});
 }
 
 // By path, then id: the tree does not depend on the order in which drives are given.
@@ -67,21 +69,43 @@ void Tree::add(std::span<const Drive> drives, DriveIndex drive, const DriveIndex
     nodes_.push_back(std::move(node));
   }
   nodes_.back().drive = drive;
-  nodes_.back().capacity = 1;
   leaves_[drive] = path[depth_];
 }
 
-void Tree::bound() {
-  for (std::size_t i = nodes_.size(); i-- > 1;) nodes_[nodes_[i].parent].capacity += nodes_[i].capacity;
+bool Tree::set_bounds(const Bounds& bounds) {
+  bounds_ = bounds;
+  for (auto i = static_cast<NodeIndex>(nodes_.size()); i-- > 0;) {
+    Node& node = nodes_[i];
+    node.capacity = node.children.empty() && i != kRoot ? 1 : 0;
+    node.least = 0;
+    for (const NodeIndex child : node.children) {
+      node.capacity += nodes_[child].capacity;
+      node.least += nodes_[child].least;
+    }
+    if (i == kRoot) break;
+    const Bound bound = bounds[height(i)];
+    node.capacity = std::min(node.capacity, bound.most);
+    node.least = std::max(node.least, std::min(node.capacity, bound.least));
+    if (node.least > node.capacity) return false;
+  }
   nodes_[kRoot].most = std::min(width_, nodes_[kRoot].capacity);
   for (NodeIndex i = 0; i < nodes_.size(); ++i) {
     if (nodes_[i].children.empty()) continue;
+    nodes_[i].levels.clear();
     for (unsigned places = 0; places <= nodes_[i].most; ++places)
       nodes_[i].levels.push_back(find_level(i, places));
-    const unsigned most = nodes_[i].levels.back();
-    for (const NodeIndex child : nodes_[i].children)
-      nodes_[child].most = std::min(nodes_[child].capacity, most);
+    for (const NodeIndex child : nodes_[i].children) nodes_[child].most = allowed(child, nodes_[i].levels.back());
   }
+  return nodes_[kRoot].least <= width_ && width_ <= nodes_[kRoot].capacity;
+}
+
+std::vector<unsigned> Tree::count_row(std::span<const DriveIndex> row) const {
+  std::vector<unsigned> counts(size());
+  for (const DriveIndex drive : row) {
+    if (drive != kNoDrive && has(drive)) ++counts[leaf(drive)];
+  }
+  for (std::size_t i = counts.size(); i-- > 1;) counts[nodes_[i].parent] += counts[i];
+  return counts;
 }
 
 unsigned Tree::find_level(NodeIndex index, unsigned places) const {
@@ -97,7 +121,7 @@ void Tree::fill(NodeIndex first, NodeIndex last, double rate, std::vector<double
   for (NodeIndex i = last; i-- > first;) {
     const Node& node = nodes_[i];
     if (node.children.empty()) held[i] = node.weight * rate;
-    held[i] = std::min<double>(held[i], node.most);
+    held[i] = std::clamp<double>(held[i], node.least, node.most);
     if (node.parent >= first) held[node.parent] += held[i];
   }
 }
@@ -111,10 +135,11 @@ std::vector<double> Tree::split_share(NodeIndex index, double share) const {
   // Where one place more raises the level, all children are full to the lower level in every row: the rows
   // that do not have that place would otherwise be crowded.
   std::vector<double> low(children.size()), high(children.size()), split(children.size());
+  const auto is_below = [&](NodeIndex child) { return nodes_[child].least <= low_level; };
+  const bool are_full = low_level != high_level && std::ranges::all_of(children, is_below);
   for (std::size_t i = 0; i < children.size(); ++i) {
-    const unsigned capacity = nodes_[children[i]].capacity;
-    low[i] = low_level == high_level ? 0 : std::min(capacity, low_level);
-    high[i] = std::min(capacity, high_level);
+    low[i] = allowed(children[i], are_full ? low_level : 0);
+    high[i] = allowed(children[i], high_level);
   }
   // The subtree of a node is a contiguous range of indexes, because drives were added path by path.
   const NodeIndex first = children.front();

@@ -297,8 +297,9 @@ Result<void> Storage::check_class(const metadata::ClusterState& state) const {
   if (config_.standard_class.empty()) return {};
   TRY(const erasure::Profile wanted, erasure::parse_profile(config_.standard_class));
   if (wanted == stored) return {};
-  return Error(Errc::invalid, fmt::format("this cluster's storage class is {} and cannot be changed to {}",
-                                          erasure::to_string(stored), erasure::to_string(wanted)));
+  LOG(warn, "serve", "storage_class.standard applies only to a new cluster; see: gabion admin class set STANDARD K+M",
+      field("setting", erasure::to_string(wanted)), field("in_use", erasure::to_string(stored)));
+  return {};
 }
 
 Result<void> Storage::open_drives(const metadata::ClusterState& state, bool fresh) {

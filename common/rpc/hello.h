@@ -20,7 +20,7 @@ namespace gabion::rpc {
 
 // Versions of the protocol that this program speaks: 3 plus the feature level (metadata/level.h). Once a cluster has a level, its
 // nodes reject programs that would apply the same command of the metadata differently: see Identity::oldest_version.
-inline constexpr std::uint16_t kProtocolVersion = 7;
+inline constexpr std::uint16_t kProtocolVersion = 8;
 inline constexpr std::uint16_t kOldestProtocolVersion = 3;
 
 // Who a node is. Without a cluster: a stranger, who wants to join one.

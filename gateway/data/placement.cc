@@ -23,8 +23,9 @@ bool Placement::View::spread(const std::vector<std::optional<std::size_t>>& plac
   std::optional<std::size_t> first;
   for (const auto& drive : placed) {
     if (!drive) continue;
-    if (first && domains[*drive] != *first) return true;
-    first = domains[*drive];
+    const std::size_t node = domains.of(*drive, ring::kNodeHeight);
+    if (first && node != *first) return true;
+    first = node;
   }
   return false;
 }
@@ -110,14 +111,12 @@ std::shared_ptr<const Placement::View> Placement::view() const {
 namespace {
 
 void number_domains(Placement::View& view) {
-  std::map<std::vector<std::string>, std::size_t> numbers;
+  const std::vector<ring::Drive>& drives = view.ring->drives();
+  view.domains = ring::Domains(drives);
   std::set<std::size_t> taking;
-  for (const ring::Drive& drive : view.ring->drives()) {
-    const std::size_t number = numbers.try_emplace(drive.domain, numbers.size()).first->second;
-    view.domains.push_back(number);
-    if (drive.weight > 0) taking.insert(number);
+  for (std::size_t drive = 0; drive < drives.size(); ++drive) {
+    if (drives[drive].weight > 0) taking.insert(view.domains.of(drive, ring::kNodeHeight));
   }
-  view.domains.resize(view.drives.size(), numbers.size());
   view.domain_count = taking.size();
 }
 
@@ -132,6 +131,7 @@ void Placement::publish() {
   view->tiers = tiers_;
   view->leaving = leaving_;
   view->awaits_nodes = awaits_nodes_;
+  view->rule = rule_;
   for (const ring::Drive& drive : ring_->drives()) {
     const auto it = std::find_if(members_.begin(), members_.end(), [&](const Member& m) { return m.id == drive.id; });
     view->drives.push_back(it != members_.end() ? *it : Member{drive.id, nullptr, DriveState::missing, "not attached"});
@@ -195,6 +195,7 @@ void Placement::update(Layout layout) {
   tiers_ = std::move(layout.tiers);
   leaving_ = std::move(layout.leaving);
   awaits_nodes_ = layout.awaits_nodes;
+  rule_ = layout.rule;
   publish();
 }
 
@@ -255,17 +256,18 @@ Targets::Targets(std::shared_ptr<const Placement::View> view, const BlockRef& bl
     : view_(std::move(view)),
       layout_(block),
       block_(block),
-      held_(view_->drives.size(), 0),
-      held_in_(view_->drives.size() + 1, 0),
       home_(view_->drives.size(), false),
       refused_(view_->drives.size(), false) {
+  holders_.reserve(layout_.shards());
   for (unsigned i = 0; i < layout_.shards(); ++i) {
     if (const auto home = view_->home(block_, i)) home_[*home] = true;
   }
 }
 
 std::optional<std::size_t> Targets::assign(unsigned shard) {
-  const auto usable = [&](std::size_t d) { return view_->up(d) && !refused_[d] && !(layout_.copies() && held_[d] > 0); };
+  const auto usable = [&](std::size_t d) {
+    return view_->up(d) && !refused_[d] && !(layout_.copies() && std::ranges::count(holders_, d) != 0);
+  };
   const auto home = view_->home(block_, shard);
   std::optional<std::size_t> best;
   if (home && usable(*home)) {
@@ -274,27 +276,28 @@ std::optional<std::size_t> Targets::assign(unsigned shard) {
     // Begins at a drive that the block's id chooses, so that handoffs of many blocks spread over all drives.
     const std::size_t count = view_->drives.size();
     const std::size_t first = count == 0 ? 0 : (std::hash<BlockId>{}(block_.id) + shard) % count;
-    const auto rank = [&](std::size_t d) {
-      return std::tuple(held_[d], held_in_[view_->domains[d]], view_->slow(d), static_cast<bool>(home_[d]));
-    };
+    const auto row = view_->ring->row(view_->ring->partition_of(block_.id), block_.profile.total());
+    const auto homes = row.first(std::min<std::size_t>(row.size(), layout_.shards()));
+    const ring::Tolerance at_home = view_->domains.survived(homes, layout_.needed());
+    std::tuple<ring::Domains::Crowding, bool, bool> lowest;
     for (std::size_t i = 0; i < count; ++i) {
       const std::size_t d = (first + i) % count;
       if (!view_->takes_shards(d) || !usable(d)) continue;
-      if (!best || rank(d) < rank(*best)) best = d;
+      const auto crowding = view_->domains.crowding(holders_, d, block_.profile.parity, at_home);
+      const std::tuple rank(crowding, view_->slow(d), bool{home_[d]});
+      if (best && rank >= lowest) continue;
+      best = d;
+      lowest = rank;
     }
   }
   if (best) hold(*best);
   return best;
 }
 
-void Targets::hold(std::size_t drive) {
-  ++held_[drive];
-  ++held_in_[view_->domains[drive]];
-}
+void Targets::hold(std::size_t drive) { holders_.push_back(static_cast<ring::DriveIndex>(drive)); }
 
 void Targets::refuse(unsigned, std::size_t drive) {
-  --held_[drive];
-  --held_in_[view_->domains[drive]];
+  if (const auto held = std::ranges::find(holders_, drive); held != holders_.end()) holders_.erase(held);
   refused_[drive] = true;
 }
 

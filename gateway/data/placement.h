@@ -20,7 +20,7 @@
 #include "common/context.h"
 #include "common/rng.h"
 #include "gateway/data/layout.h"
-#include "ring/ring.h"
+#include "ring/tolerance.h"
 
 namespace gabion::gateway::data {
 
@@ -63,9 +63,9 @@ class Placement {
     }
     std::size_t up_count() const;
     const metadata::Tier* tier(std::uint64_t id) const;  // nullptr: there is none
-    // The failure domain that the drive is in, as a number; the last one is for all drives that the ring does not know.
-    std::vector<std::size_t> domains;
-    std::size_t domain_count = 0;  // of the drives that take data
+    ring::Domains domains;
+    std::size_t domain_count = 0;           // nodes with drives that take data
+    ring::Height rule = ring::kNodeHeight;  // that re-encoding aims for
     // These drives are of more than one node, or the cluster has too few nodes to ask for that: a node that is cut off
     // from all others must not take its own drives for the cluster.
     bool spread(const std::vector<std::optional<std::size_t>>& placed) const;
@@ -91,6 +91,7 @@ class Placement {
     std::vector<metadata::Tier> tiers;
     std::set<DriveId> leaving;
     bool awaits_nodes = false;
+    ring::Height rule = ring::kNodeHeight;
     struct Drive {
       DriveId id;
       chunkserver::ShardStore* store = nullptr;
@@ -139,6 +140,7 @@ class Placement {
   std::vector<metadata::Tier> tiers_;
   std::set<DriveId> leaving_;
   bool awaits_nodes_ = false;
+  ring::Height rule_ = ring::kNodeHeight;
   std::vector<Member> members_;  // attached ones, in order of attachment
   std::shared_ptr<const View> view_;
 };
@@ -148,9 +150,8 @@ class Targets {
  public:
   Targets(std::shared_ptr<const Placement::View> view, const BlockRef& block);
 
-  // A drive for the shard: its home if it works and was not excluded; else the drive that holds the fewest shards of the
-  // block, on the node that holds the fewest, rather one outside the block's homes than one among them. nullopt: none is
-  // left. Copies never share a drive.
+  // A drive for the shard: its home if it works and was not excluded; else the least crowded one (ring::Domains), rather one
+  // outside the block's homes than one among them. nullopt: none is left. Copies never share a drive.
   std::optional<std::size_t> assign(unsigned shard);
   // The drive has a shard of the block already.
   void hold(std::size_t drive);
@@ -169,8 +170,7 @@ class Targets {
   std::shared_ptr<const Placement::View> view_;
   BlockLayout layout_;
   BlockRef block_;
-  std::vector<unsigned> held_;  // shards of the block per drive
-  std::vector<unsigned> held_in_;  // and per failure domain
+  std::vector<ring::DriveIndex> holders_;  // a drive for each shard that was given to one
   std::vector<bool> home_;
   std::vector<bool> refused_;
 };

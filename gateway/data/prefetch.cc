@@ -116,7 +116,8 @@ std::vector<PrefetchedBlock::Shard> Prefetcher::choose(const BlockRef& block, No
     const Placement::Member& drive = view->drives[*home];
     if (avoided_->contains(drive.id)) continue;
     const Duration round_trip = drive.store->round_trip();
-    candidates.push_back({{i, drive.id, drive.store, round_trip >= kDistantRoundTrip}, view->domains[*home], round_trip});
+    const std::size_t node = view->domains.of(*home, ring::kNodeHeight);
+    candidates.push_back({{i, drive.id, drive.store, round_trip >= kDistantRoundTrip}, node, round_trip});
   }
   if (candidates.size() < layout.needed()) return {};
   const auto cost = [&](const Candidate& candidate) -> Duration {

@@ -4,37 +4,46 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <numeric>
 #include <span>
 
 #include "common/storage_classes.h"
-#include "metadata/cluster/narrowing.h"
+#include "metadata/cluster/automatic_code.h"
 #include "metadata/cluster/ring_change.h"
+#include "metadata/cluster/survival.h"
 #include "metadata/level.h"
 #include "metadata/tiers.h"
 
 namespace gabion::metadata::cluster {
 namespace {
 
-bool survives_a_node(const std::vector<std::size_t>& nodes, erasure::Profile profile) {
-  const auto most = erasure::most_in_one(nodes, profile.total());
-  return most && *most <= profile.parity;
-}
-
 // One shard less may be lost of a block than in STANDARD, unless it is just that one which lets blocks survive the loss of a
-// node.
+// node, or meet the rule.
 erasure::Profile reduced_class(const ClusterState& state) {
   const erasure::Profile standard = profile_of(state);
   if (standard.parity < 2) return standard;
   const erasure::Profile reduced{standard.data, standard.parity - 1};
-  const std::vector<std::size_t> nodes = drives_by_node(state);
-  const bool needed = nodes.size() > 1 && survives_a_node(nodes, standard) && !survives_a_node(nodes, reduced);
-  return needed ? standard : reduced;
+  for (const ring::Height height : {ring::kNodeHeight, rule_for_codes(state)}) {
+    const std::vector<std::size_t> domains = drives_by_domain(state, height);
+    if (can_survive(domains, standard) && !can_survive(domains, reduced)) return standard;
+  }
+  return reduced;
+}
+
+void set_standard_code(ClusterState& state, erasure::Profile code) {
+  state.set_data_shards(code.data);
+  state.set_parity_shards(code.parity);
+}
+
+Result<void> check_drives_for(const ClusterState& state, erasure::Profile code) {
+  const std::size_t drives = drives_by_domain(state, ring::kDriveHeight).size();
+  if (code.total() <= drives) return {};
+  return Error(Errc::denied, fmt::format("{} needs {} drives for each block, and only {} accept data", erasure::to_string(code),
+                                         code.total(), drives));
 }
 
 Result<void> check_name(std::string_view name) {
   if (name == kStandardClass) {
-    return Error(Errc::invalid, "STANDARD is set by the number of drives, or by storage_class.standard on the first node");
+    return Error(Errc::invalid, "STANDARD always exists; to let it follow the cluster: gabion admin class set STANDARD auto");
   }
   if (class_rank(name) != kStorageClasses.size() && !name.empty()) return {};
   return Error(Errc::invalid, fmt::format("'{}' is not a valid storage class name; valid names: {}", name,
@@ -63,8 +72,9 @@ Result<void> check_order(std::string_view local, std::string_view remote) {
 // A new profile always comes with a new ring epoch. Once the old ring is dropped, no upload can commit blocks of the old profile,
 // and a census that starts then finds them all.
 Result<Change> with_classes(const ClusterState& before, ClusterState state, std::string summary, const Facts& facts) {
-  TRY(Change change, with_ring(before, std::move(state), std::move(summary), facts));
-  const bool needs_epoch = change.state.ring_epoch() == before.ring_epoch() && classes_of(change.state) != classes_of(before);
+  TRY(Change change, with_ring(before, std::move(state), std::move(summary), facts, FollowClass::wider_only, Rebuild::tables));
+  const bool is_new = profile_of(change.state) != profile_of(before) || classes_of(change.state) != classes_of(before);
+  const bool needs_epoch = change.state.ring_epoch() == before.ring_epoch() && is_new;
   if (needs_epoch && before.level() >= kLevelBoundRows) TRY_OK(renew_ring(change.state));
   return change;
 }
@@ -102,14 +112,9 @@ Result<Change> set_class(ClusterState state, const std::string& name, erasure::P
   for (const Tier& tier : state.tiers()) {
     if (!tier.removed()) TRY_OK(check_order(name, tier.storage_class()));
   }
-  const std::vector<std::size_t> nodes = drives_by_node(state);
-  const std::size_t drives = std::accumulate(nodes.begin(), nodes.end(), std::size_t{0});
-  if (profile.total() > drives) {
-    return Error(Errc::denied, fmt::format("{} needs {} drives for each block, and only {} accept data",
-                                           erasure::to_string(profile),
-                                           profile.total(), drives));
-  }
+  TRY_OK(check_drives_for(state, profile));
   const ClusterState before = state;
+  state.clear_codes_held();
   auto& classes = *state.mutable_classes();
   const auto known = find_class(state, name);
   StorageClass& defined = known == classes.end() ? *classes.Add() : *known;
@@ -121,10 +126,43 @@ Result<Change> set_class(ClusterState state, const std::string& name, erasure::P
   return with_classes(before, std::move(state), fmt::format("storage class {} is {}", name, erasure::to_string(profile)), facts);
 }
 
-Result<bool> widen_standard(ClusterState& state, const Facts& facts) {
-  const erasure::Profile fits = fitting_class(state, facts);
-  if (fits.total() <= profile_of(state).total()) return false;
-  TRY(Change change, with_classes(state, state, fmt::format("storage class becomes {}", erasure::to_string(fits)), facts));
+Result<Change> set_standard(ClusterState state, std::optional<erasure::Profile> profile, const Facts& facts) {
+  TRY_OK(check_not_narrowing(state));
+  if (profile) TRY_OK(check_drives_for(state, *profile));
+  const ClusterState before = state;
+  state.clear_codes_held();
+  set_standard_code(state, profile ? *profile : chosen_code(state, facts));
+  state.set_automatic_class(!profile);
+  std::string summary = fmt::format("storage class STANDARD is {}{}", erasure::to_string(profile_of(state)),
+                                    profile ? "" : ", and follows the cluster");
+  return with_classes(before, std::move(state), std::move(summary), facts);
+}
+
+Result<Change> set_rule(ClusterState state, std::optional<ring::Height> rule, const Facts& facts) {
+  if (state.level() < kLevelSurvival) {
+    return Error(Errc::denied, "setting the rule needs every node to be upgraded; then run: gabion admin upgrade finish");
+  }
+  TRY_OK(check_not_narrowing(state));
+  const ClusterState before = state;
+  state.clear_codes_held();
+  state.clear_survives();
+  if (rule) state.set_survives(*rule);
+  const bool is_new = rule_for_codes(state) != rule_for_codes(before);
+  if (state.automatic_class() && is_new) set_standard_code(state, chosen_code(state, facts));
+  const Levels levels = levels_of(state);
+  std::string summary = fmt::format("the cluster must survive the loss of a {}{}", levels.noun(levels.rule),
+                                    rule ? "" : ", as follows from its layout");
+  if (profile_of(state) != profile_of(before)) summary += "; STANDARD becomes " + erasure::to_string(profile_of(state));
+  return with_classes(before, std::move(state), std::move(summary), facts);
+}
+
+Result<bool> adapt_standard(ClusterState& state, const Facts& facts) {
+  erasure::Profile code = widened_code(state, facts);
+  if (code == profile_of(state)) code = code_for_rule(state, facts);
+  if (code == profile_of(state)) return false;
+  ClusterState next = state;
+  set_standard_code(next, code);
+  TRY(Change change, with_classes(state, std::move(next), "storage class becomes " + erasure::to_string(code), facts));
   state = std::move(change.state);
   return true;
 }

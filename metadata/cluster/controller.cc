@@ -272,12 +272,17 @@ Result<bool> Controller::give_up_lost(ClusterState& state) {
     const auto runs = [other](const NodeStatus& each) { return each.up && each.node == NodeId{other->id()}; };
     return other != nullptr && NodeId{other->id()} > node && std::ranges::any_of(registry_.nodes(), runs);
   };
+  std::set<NodeId> down;
+  std::map<NodeId, Duration> down_for;
   for (const NodeStatus& node : registry_.nodes()) {
-    if (node.up || find_window(state, node.node) != nullptr) continue;
-    if (node.down_for < options_.out_after && !has_successor(node.node)) continue;
-    if (!give_up("node " + to_string(node.node), mark_node_out(state, node.node, layout_facts(state)))) continue;
-    if (!has_successor(node.node)) await_node(state, node.node);
-    return true;
+    if (node.up) continue;
+    down.insert(node.node);
+    down_for[node.node] = node.down_for;
+    if (find_window(state, node.node) != nullptr || !has_successor(node.node)) continue;
+    if (give_up("node " + to_string(node.node), mark_node_out(state, node.node, layout_facts(state)))) return true;
+  }
+  for (const NodeId node : absences_.due(state, down_for, options_.out_after, options_.clock->now())) {
+    if (give_up("node " + to_string(node), mark_absent_out(state, node, down, layout_facts(state)))) return true;
   }
   for (const auto& [drive, failed_for] : registry_.failed_drives()) {
     if (failed_for < options_.out_after) continue;
@@ -337,10 +342,9 @@ bool Controller::take_back_awaited(ClusterState& state) {
     state = std::move(change->state);
     return true;
   };
-  for (const NodeId node : registry_.returned()) {
-    if (!is_awaited(state, node) || !registry_.is_fit(node)) continue;
-    if (take_back("node " + to_string(node), undrain_node(state, node, layout_facts(state)))) return true;
-  }
+  NodeList nodes = registry_.returned();
+  std::erase_if(nodes, [&](NodeId node) { return !is_awaited(state, node) || !registry_.is_fit(node); });
+  if (!nodes.empty() && take_back("node " + names_of(nodes), undrain_node(state, nodes, layout_facts(state)))) return true;
   for (const DriveId& drive : registry_.returned_drives()) {
     if (!is_awaited(state, drive) || !registry_.is_fit(NodeId{find_drive(state, drive)->node()})) continue;
     if (take_back("drive " + drive.to_hex(), undrain_drive(state, drive, layout_facts(state)))) return true;
@@ -424,10 +428,10 @@ bool Controller::follow_drives(ClusterState& state) {
   const auto grown = follow_growth(state, known);
   if (!grown) log_once("rebalancing for drives that have grown", grown.error());
   if (grown && *grown) return true;
-  const auto widened = widen_standard(state, known);
-  if (!widened) log_once("widening the storage class", widened.error());
-  if (!widened || !*widened) return false;
-  LOG(info, "cluster", "widening the storage class, as enough drives work",
+  const auto adapted = adapt_standard(state, known);
+  if (!adapted) log_once("changing the storage class", adapted.error());
+  if (!adapted || !*adapted) return false;
+  LOG(info, "cluster", "changing the storage class to suit the drives that work",
       field("class", erasure::to_string({state.data_shards(), state.parity_shards()})));
   return true;
 }

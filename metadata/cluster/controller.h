@@ -21,6 +21,7 @@
 #include "common/rpc/rpc.h"
 #include "common/stop_flag.h"
 #include "metadata/cluster/layout.h"
+#include "metadata/cluster/outages.h"
 #include "metadata/cluster/registry.h"
 #include "metadata/metadata.h"
 
@@ -98,6 +99,7 @@ class Controller final : public rpc::Handler {
   // Of the executor of start().
   std::set<std::string> logged_;
   bool acting_ = false;
+  AbsenceTimer absences_;
   std::map<std::uint64_t, TimePoint> windows_seen_;  // since when, by MaintenanceWindow.version
   Metadata::VersionedClusterState state_;  // as it was read last
 

@@ -33,13 +33,16 @@ Result<DriveInfo*> need_drive(ClusterState& state, const DriveId& drive) {
   return found;
 }
 
+// A cluster gets more levels as its nodes restart with them, one at a time. They count once the last node has them.
 Result<void> check_domain(const ClusterState& state, const NodeInfo& node) {
-  for (const NodeInfo& other : state.nodes()) {
-    if (other.id() == node.id() || other.domain_size() == node.domain_size()) continue;
-    return Error(Errc::invalid, fmt::format("all nodes need the same levels of failure domain: {} has {}, this node {}",
-                                            to_string(id_of(other)), other.domain_size(), node.domain_size()));
-  }
-  return {};
+  const NodeInfo* const known = find_node(state, id_of(node));
+  const bool deepens = known != nullptr && node.domain_size() > known->domain_size() && state.level() >= kLevelSurvival;
+  const auto is_other = [&](const NodeInfo& other) { return other.id() != node.id(); };
+  const auto is_alike = [&](const NodeInfo& other) { return other.domain_size() == node.domain_size(); };
+  const auto other = std::ranges::find_if(state.nodes(), is_other);
+  if (deepens || other == state.nodes().end() || std::ranges::any_of(state.nodes(), is_alike)) return {};
+  return Error(Errc::invalid, fmt::format("all nodes need the same levels of failure domain: {} has {}, this node {}",
+                                          to_string(id_of(*other)), other->domain_size(), node.domain_size()));
 }
 
 Result<void> append_drives(ClusterState& state, NodeId node, std::vector<DriveInfo> drives) {
@@ -118,9 +121,39 @@ void erase_if(google::protobuf::RepeatedPtrField<Message>& list, Gone gone) {
   }
 }
 
+std::string nodes_named(const NodeList& nodes) { return (nodes.size() == 1 ? "node " : "nodes ") + names_of(nodes); }
+
+Result<void> erase_node(ClusterState& state, NodeId id) {
+  TRY(const NodeInfo* const node, need_node(state, id));
+  if (!node->draining() && !node->out()) {
+    return Error(Errc::denied, fmt::format("node {} is in use: drain it first", to_string(id)));
+  }
+  for (const DriveInfo& drive : state.drives()) {
+    const auto drive_id = DriveId::from_raw(drive.id());
+    if (NodeId{drive.node()} != id || !drive_id) continue;
+    TRY(const bool empty, drained(state, *drive_id));
+    if (empty) continue;
+    return Error(Errc::denied, fmt::format("not all data has been moved off {} yet: wait for the rebalance, or start one "
+                                           "with: gabion admin ring rebalance",
+                                           drive_name(drive)));
+  }
+  if (node->metadata()) {
+    return Error(Errc::denied, fmt::format("node {} is still a member of the metadata", to_string(id)));
+  }
+  erase_if(*state.mutable_drives(), [&](const DriveInfo& drive) { return NodeId{drive.node()} == id; });
+  erase_if(*state.mutable_nodes(), [&](const NodeInfo& info) { return id_of(info) == id; });
+  return {};
+}
+
 }  // namespace
 
 // --- Views ---
+
+std::string names_of(const NodeList& nodes) {
+  std::string out;
+  for (const NodeId node : nodes) out += (out.empty() ? "" : ", ") + to_string(node);
+  return out;
+}
 
 const NodeInfo* namesake_of(const ClusterState& state, NodeId node) {
   const NodeInfo *const own = find_node(state, node), *newest = nullptr;
@@ -220,7 +253,7 @@ Result<Change> add_node(ClusterState state, NodeInfo node, std::vector<DriveInfo
   node.set_out(false);
   *state.add_nodes() = std::move(node);
   TRY_OK(append_drives(state, id, std::move(drives)));
-  return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways);
+  return with_ring(before, std::move(state), std::move(summary), facts);
 }
 
 Result<Change> add_drives(ClusterState state, NodeId node, std::vector<DriveInfo> drives, const Facts& facts) {
@@ -228,61 +261,53 @@ Result<Change> add_drives(ClusterState state, NodeId node, std::vector<DriveInfo
   TRY_OK(need_node(state, node));
   std::string summary = fmt::format("{} added to node {}", plural(drives.size(), "drive"), to_string(node));
   TRY_OK(append_drives(state, node, std::move(drives)));
-  return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways);
+  return with_ring(before, std::move(state), std::move(summary), facts);
 }
 
-Result<Change> drain_node(ClusterState state, NodeId id, const Facts& facts) {
+Result<Change> drain_node(ClusterState state, const NodeList& nodes, const Facts& facts) {
   const ClusterState before = state;
-  TRY(NodeInfo* const node, need_node(state, id));
-  if (node->out()) return Error(Errc::denied, fmt::format("node {} is out and cannot be drained", to_string(id)));
-  TRY_OK(keep_a_metadata_member(state, *node));
-  node->set_draining(true);
-  std::string summary = fmt::format("node {} drained: {}", to_string(id), plural(drives_of(state, id), "drive"));
+  std::size_t drives = 0;
+  for (const NodeId id : nodes) {
+    TRY(NodeInfo* const node, need_node(state, id));
+    if (node->out()) return Error(Errc::denied, fmt::format("node {} is out and cannot be drained", to_string(id)));
+    TRY_OK(keep_a_metadata_member(state, *node));
+    node->set_draining(true);
+    drives += drives_of(state, id);
+  }
+  std::string summary = fmt::format("{} drained: {}", nodes_named(nodes), plural(drives, "drive"));
   return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways, rebuild_for_drain(before));
 }
 
-Result<Change> undrain_node(ClusterState state, NodeId id, const Facts& facts) {
+Result<Change> undrain_node(ClusterState state, const NodeList& nodes, const Facts& facts) {
   const ClusterState before = state;
-  TRY(NodeInfo* const node, need_node(state, id));
-  if (node->fenced()) return Error(Errc::denied, fmt::format("node {} is fenced off and cannot rejoin", to_string(id)));
-  node->set_draining(false);
-  node->set_out(false);
-  forget_drain(state, id, facts);
-  std::string summary = fmt::format("node {} accepts new data again", to_string(id));
-  return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways);
+  for (const NodeId id : nodes) {
+    TRY(NodeInfo* const node, need_node(state, id));
+    if (node->fenced()) return Error(Errc::denied, fmt::format("node {} is fenced off and cannot rejoin", to_string(id)));
+    node->set_draining(false);
+    node->set_out(false);
+    forget_drain(state, id, facts);
+  }
+  std::string summary = fmt::format("{} accept{} new data again", nodes_named(nodes), nodes.size() == 1 ? "s" : "");
+  return with_ring(before, std::move(state), std::move(summary), facts);
 }
 
-Result<Change> mark_node_out(ClusterState state, NodeId id, const Facts& facts) {
+Result<Change> mark_node_out(ClusterState state, const NodeList& nodes, const Facts& facts) {
   const ClusterState before = state;
-  TRY(NodeInfo* const node, need_node(state, id));
   // A node that drains has no places to give away, but what it still holds must be rebuilt.
-  const bool is_half_drained = node->draining() && !node->out() && !state.previous_rings().empty();
-  node->set_out(true);
-  return with_ring(before, std::move(state), fmt::format("node {} lost", to_string(id)), facts, FollowClass::wider_only,
+  bool is_half_drained = false;
+  for (const NodeId id : nodes) {
+    TRY(NodeInfo* const node, need_node(state, id));
+    is_half_drained |= node->draining() && !node->out() && !state.previous_rings().empty();
+    node->set_out(true);
+  }
+  return with_ring(before, std::move(state), nodes_named(nodes) + " lost", facts, FollowClass::wider_only,
                    is_half_drained ? Rebuild::always : Rebuild::on_change);
 }
 
-Result<Change> remove_node(ClusterState state, NodeId id, const Facts& facts) {
+Result<Change> remove_node(ClusterState state, const NodeList& nodes, const Facts& facts) {
   const ClusterState before = state;
-  TRY(const NodeInfo* const node, need_node(state, id));
-  if (!node->draining() && !node->out()) {
-    return Error(Errc::denied, fmt::format("node {} is in use: drain it first", to_string(id)));
-  }
-  for (const DriveInfo& drive : state.drives()) {
-    const auto drive_id = DriveId::from_raw(drive.id());
-    if (NodeId{drive.node()} != id || !drive_id) continue;
-    TRY(const bool empty, drained(state, *drive_id));
-    if (empty) continue;
-    return Error(Errc::denied, fmt::format("not all data has been moved off {} yet: wait for the rebalance, or start one "
-                                           "with: gabion admin ring rebalance",
-                                           drive_name(drive)));
-  }
-  if (node->metadata()) {
-    return Error(Errc::denied, fmt::format("node {} is still a member of the metadata", to_string(id)));
-  }
-  erase_if(*state.mutable_drives(), [&](const DriveInfo& drive) { return NodeId{drive.node()} == id; });
-  erase_if(*state.mutable_nodes(), [&](const NodeInfo& info) { return id_of(info) == id; });
-  return with_ring(before, std::move(state), fmt::format("node {} removed", to_string(id)), facts);
+  for (const NodeId id : nodes) TRY_OK(erase_node(state, id));
+  return with_ring(before, std::move(state), nodes_named(nodes) + " removed", facts);
 }
 
 Result<Change> describe_anew(ClusterState state, NodeInfo now, const Facts& facts) {
@@ -320,7 +345,7 @@ Result<Change> undrain_drive(ClusterState state, const DriveId& id, const Facts&
   drive->set_replaced(false);
   forget_drain(state, id, facts);
   std::string summary = fmt::format("drive {} accepts new data again", drive_name(*drive));
-  return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways);
+  return with_ring(before, std::move(state), std::move(summary), facts);
 }
 
 Result<Change> mark_drive_out(ClusterState state, const DriveId& id, const Facts& facts) {

@@ -37,8 +37,16 @@ struct Facts {
   std::uint32_t partitions = 0;    // that the operator wants the ring to have; 0: as many as the drives need
   std::set<DriveId> unconfirmed;   // drives that are not known to work now: STANDARD does not widen for them
   std::map<DriveId, std::uint64_t> sizes;     // of the file systems of the drives that work
-  std::optional<ring::Widths> stored_widths;  // the k+m of all stored blocks; nullopt: not known
+  std::optional<std::vector<erasure::Profile>> stored_codes;  // of all stored blocks; nullopt: not known
 };
+
+// One node, or several that change together, so that data moves once.
+struct NodeList : std::vector<NodeId> {
+  using vector::vector;
+  NodeList(NodeId node) : vector{node} {}
+  NodeList(std::vector<NodeId> nodes) : vector(std::move(nodes)) {}
+};
+std::string names_of(const NodeList& nodes);  // "n3, n4"
 
 struct Plan {
   std::string summary;         // also the reason of the job
@@ -64,10 +72,10 @@ Result<Change> found(ClusterState state, NodeInfo node, std::vector<DriveInfo> d
 // `node` gets the next number unless it has one, `drives` become its drives.
 Result<Change> add_node(ClusterState state, NodeInfo node, std::vector<DriveInfo> drives, const Facts& facts);
 Result<Change> add_drives(ClusterState state, NodeId node, std::vector<DriveInfo> drives, const Facts& facts);
-Result<Change> drain_node(ClusterState state, NodeId node, const Facts& facts);
-Result<Change> undrain_node(ClusterState state, NodeId node, const Facts& facts);  // also of one that is out
-Result<Change> mark_node_out(ClusterState state, NodeId node, const Facts& facts);
-Result<Change> remove_node(ClusterState state, NodeId node, const Facts& facts);
+Result<Change> drain_node(ClusterState state, const NodeList& nodes, const Facts& facts);
+Result<Change> undrain_node(ClusterState state, const NodeList& nodes, const Facts& facts);  // also of those that are out
+Result<Change> mark_node_out(ClusterState state, const NodeList& nodes, const Facts& facts);
+Result<Change> remove_node(ClusterState state, const NodeList& nodes, const Facts& facts);
 // The node as it describes itself after a restart: addresses, failure domain, roles. denied: a role cannot change like that.
 Result<Change> describe_anew(ClusterState state, NodeInfo now, const Facts& facts);
 

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 
 #include "common/log.h"
 #include "metadata/cluster/jobs.h"
@@ -11,32 +10,6 @@
 
 namespace gabion::metadata::cluster {
 namespace {
-
-constexpr std::size_t kEnoughNodes = 3;  // to go on without one of them
-
-// Blocks of this class cannot stay as they are.
-bool too_wide(const std::vector<std::size_t>& nodes, erasure::Profile profile) {
-  const auto most = erasure::most_in_one(nodes, profile.total());
-  return !most || (nodes.size() >= kEnoughNodes && *most > profile.parity);
-}
-
-template <class Predicate>
-std::vector<std::size_t> count_by_node(const ClusterState& state, Predicate is_counted) {
-  std::map<std::uint32_t, std::size_t> counts;
-  for (const DriveInfo& drive : state.drives()) {
-    if (in_use(state, drive) && is_counted(drive)) ++counts[drive.node()];
-  }
-  std::vector<std::size_t> out;
-  for (const auto& [node, count] : counts) out.push_back(count);
-  return out;
-}
-
-std::vector<std::size_t> working_by_node(const ClusterState& state, const Facts& facts) {
-  return count_by_node(state, [&](const DriveInfo& drive) {
-    const auto id = DriveId::from_raw(drive.id());
-    return id && !facts.unconfirmed.contains(*id) && !find_node(state, NodeId{drive.node()})->fenced();
-  });
-}
 
 // Without an amount: Facts::stored_bytes lags behind writes, and includes classes that are not re-encoded.
 std::string summary_of(const Plan& plan, const ClusterState& state) {
@@ -102,24 +75,6 @@ Result<void> finish_narrowing(ClusterState& state, const Facts& facts) {
 }
 
 }  // namespace
-
-std::vector<std::size_t> drives_by_node(const ClusterState& state) {
-  return count_by_node(state, [](const DriveInfo&) { return true; });
-}
-
-erasure::Profile fitting_class(const ClusterState& state, const Facts& facts) {
-  const erasure::Profile is = profile_of(state);
-  if (!state.automatic_class() || state.has_narrowing()) return is;
-  const std::vector<std::size_t> nodes = drives_by_node(state);
-  const erasure::Profile fits = erasure::default_profile(nodes);
-  if (fits.total() > is.total()) {
-    const erasure::Profile working = erasure::default_profile(working_by_node(state, facts));
-    if (working.total() <= is.total()) return is;
-    // Fewer nodes can have a wider default, as a single one need not survive the loss of a node.
-    return working.total() < fits.total() ? working : fits;
-  }
-  return fits.total() < is.total() && !nodes.empty() && too_wide(nodes, is) ? fits : is;
-}
 
 Result<Change> begin_narrowing(const ClusterState& before, const ClusterState& wanted, Plan plan, const Facts& facts) {
   if (before.has_narrowing()) {

@@ -1,7 +1,7 @@
-// The storage class that follows the cluster, and how it becomes narrower when drives or nodes go. Pure.
+// How the storage class that follows the cluster becomes narrower when drives or nodes are drained. Pure.
 //
 // A block of class k+m has k+m shards on as many drives, so fewer drives than that cannot take what is stored, however much
-// room they have; and where one node has more than m of a block's shards, its loss is the block's. In both cases STANDARD
+// room they have; and where one domain has more than m of a block's shards, its loss is the block's. In both cases STANDARD
 // becomes narrower, in three steps:
 //   1. New blocks are written in the narrower class, and the ring gets a new epoch. That is the fence (fence.h) of JOB_REENCODE:
 //      once no older ring is kept, nobody may commit a block any more that was coded before.
@@ -13,12 +13,6 @@
 #include "metadata/cluster/layout.h"
 
 namespace gabion::metadata::cluster {
-
-// For each node how many of its drives take data; those without any are left out.
-std::vector<std::size_t> drives_by_node(const ClusterState& state);
-// STANDARD as it is to be for the drives that take data: it becomes wider where they allow that, and narrower where it must.
-// Unconfirmed drives and fenced nodes do not count for widening, and are no reason to narrow.
-erasure::Profile fitting_class(const ClusterState& state, const Facts& facts);
 
 // The first step where `wanted` has fewer drives than a row of the ring, so that the change itself has to wait for the third.
 // conflict while the class is becoming narrower already.

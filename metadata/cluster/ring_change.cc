@@ -6,10 +6,13 @@
 #include <bit>
 #include <numeric>
 
+#include "metadata/cluster/automatic_code.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/jobs.h"
 #include "metadata/cluster/narrowing.h"
+#include "metadata/cluster/survival.h"
 #include "metadata/level.h"
+#include "ring/goals.h"
 
 namespace gabion::metadata::cluster {
 namespace {
@@ -31,9 +34,10 @@ void set_profile(ClusterState& state, erasure::Profile profile) {
 Error too_few_drives(const ClusterState& state, std::size_t left) {
   const erasure::Profile profile = profile_of(state);
   const std::string_view how = state.automatic_class() ? "" : ", as configured,";
+  const std::string_view other = state.automatic_class() ? "" : ", or run: gabion admin class set STANDARD auto";
   return {Errc::denied, fmt::format("storage class {}{} has blocks on {} different drives each, so that many must accept data: "
-                                    "{} would be left. Add drives first",
-                                    erasure::to_string(profile), how, profile.total(), left)};
+                                    "{} would be left. Add drives first{}",
+                                    erasure::to_string(profile), how, profile.total(), left, other)};
 }
 
 Error ring_too_wide(unsigned width, std::size_t left) {
@@ -59,6 +63,26 @@ bool tables_fit(const ring::Widths& widths, unsigned bits) {
   return widths.size() == 1 || std::accumulate(widths.begin(), widths.end(), std::size_t{0}) << bits <= kRingPlacesMax;
 }
 
+ring::Widths stored_widths(const Facts& facts) {
+  ring::Widths widths;
+  if (!facts.stored_codes) return widths;
+  for (const erasure::Profile code : *facts.stored_codes) widths.insert(code.total());
+  return widths;
+}
+
+// Each code keeps what it survives on the old ring, and a new code of STANDARD what the former one did.
+ring::Goals goals_for(const ClusterState& before, const ClusterState& state, const ring::Ring& old, const Facts& facts) {
+  const ring::FailureModel model(old);
+  ring::Goals goals{rule_of(state)};
+  const auto add = [&](erasure::Profile code, erasure::Profile former) {
+    const bool was_placed = former.total() != 0 && former.total() <= old.width();
+    goals.codes.push_back({spread_of(code), was_placed ? model.of_all_partitions(spread_of(former)) : ring::Tolerance()});
+  };
+  if (state.automatic_class() && profile_of(state) != profile_of(before)) add(profile_of(state), profile_of(before));
+  for (const erasure::Profile code : codes_in_use(state, old, facts)) add(code, code);
+  return goals;
+}
+
 // The widths that get a table in a ring whose rows have up to `widest` drives. Data may exist for each table of the old ring,
 // unless the census says otherwise. A wrong census loses nothing, as a rebalance moves the blocks of a table that is dropped.
 ring::Widths widths_for(const ClusterState& state, const ring::Ring& old, unsigned widest, const Facts& facts, Rebuild rebuild) {
@@ -70,8 +94,8 @@ ring::Widths widths_for(const ClusterState& state, const ring::Ring& old, unsign
     if (!tables_fit(widths, std::max(kPartitionBits, old.partition_bits()))) widths.erase(width);
   };
   add(profile_of(state).total());
-  for (const unsigned width : facts.stored_widths.value_or(ring::Widths())) add(width);
-  if (rebuild == Rebuild::on_change || !facts.stored_widths) std::ranges::for_each(old.widths(), add);
+  std::ranges::for_each(stored_widths(facts), add);
+  if (rebuild != Rebuild::always || !facts.stored_codes) std::ranges::for_each(old.widths(), add);
   for (const auto& [name, profile] : classes_of(state)) add(profile.total());
   return widths;
 }
@@ -95,7 +119,7 @@ void add_movement(Plan& plan, const ring::Ring& old, const ring::Ring& fresh, co
   plan.movement = ring::movement(old, standard);
   plan.places = standard.table().size();
   plan.bytes_to_move = share_of(facts.stored_bytes, plan.movement.moved, plan.places);
-  for (const unsigned width : facts.stored_widths.value_or(ring::Widths())) {
+  for (const unsigned width : stored_widths(facts)) {
     if (width == standard.width() || plan.movement.moved != 0) continue;
     const ring::Ring other = fresh.for_width(width);
     const std::uint64_t bytes = share_of(facts.stored_bytes, ring::movement(old, other).moved, other.table().size());
@@ -111,10 +135,11 @@ Result<Change> with_width(const ClusterState& before, ClusterState state, Plan p
   const ring::Widths widths = widths_for(state, old, width, facts, rebuild);
   TRY(const unsigned bits, partition_bits_for(state, old, widths, facts));
   const bool grows = old.width() != 0 && bits != old.partition_bits();
-  if (rebuild == Rebuild::on_change && old.widths() == widths && old.drives() == drives && !grows) {
+  if (rebuild == Rebuild::on_change && old.widths() == widths && old.drives() == drives && !grows &&
+      rule_of(state) == rule_of(before)) {
     return Change{std::move(state), std::move(plan)};
   }
-  TRY(const ring::Ring fresh, ring::build_tables(old, drives, widths, bits));
+  TRY(const ring::Ring fresh, ring::build_tables(old, drives, widths, bits, goals_for(before, state, old, facts)));
   plan.ring_changes = fresh != old.at_epoch(fresh.epoch());
   if (grows) plan.summary += fmt::format(", with {} partitions", fresh.partitions());
   add_movement(plan, old, fresh, facts);
@@ -133,6 +158,19 @@ Result<Change> with_width(const ClusterState& before, ClusterState state, Plan p
 }  // namespace
 
 erasure::Profile profile_of(const ClusterState& state) { return {state.data_shards(), state.parity_shards()}; }
+
+std::vector<erasure::Profile> codes_in_use(const ClusterState& state, const ring::Ring& ring, const Facts& facts) {
+  std::vector<erasure::Profile> codes{profile_of(state)};
+  const auto add = [&](erasure::Profile code) {
+    if (std::ranges::count(codes, code) == 0) codes.push_back(code);
+  };
+  if (facts.stored_codes) std::ranges::for_each(*facts.stored_codes, add);
+  for (const auto& [name, code] : classes_of(state)) add(code);
+  for (const erasure::Profile code : erasure::kUsualProfiles) {
+    if (!facts.stored_codes && ring.widths().contains(code.total())) add(code);
+  }
+  return codes;
+}
 
 Result<ring::Ring> current_ring(const ClusterState& state) {
   if (state.ring().empty()) return ring::Ring();
@@ -161,8 +199,7 @@ Result<std::vector<ring::Drive>> ring_drives(const ClusterState& state) {
     ring::Drive entry;
     entry.id = *id;
     entry.weight = drive.draining() || node->draining() ? 0 : drive.weight();
-    entry.domain.assign(node->domain().begin(), node->domain().end());
-    entry.domain.push_back(to_string(NodeId{node->id()}));
+    entry.domain = path_of(state, *node);
     out.push_back(std::move(entry));
   }
   std::sort(out.begin(), out.end(), [](const ring::Drive& a, const ring::Drive& b) { return a.id < b.id; });
@@ -197,8 +234,8 @@ Result<Change> with_ring(const ClusterState& before, ClusterState state, std::st
                          FollowClass follow, Rebuild rebuild) {
   TRY(const ring::Ring old, current_ring(before));
   const erasure::Profile was = profile_of(state);
-  erasure::Profile is = fitting_class(state, facts);
-  if (is.total() < was.total() && follow == FollowClass::wider_only) is = was;
+  erasure::Profile is = follow == FollowClass::both_ways ? code_for_drain(state) : was;
+  if (is == was && was == profile_of(before)) is = widened_code(state, facts);
   set_profile(state, is);
   const std::size_t left = count_in_use(state);
   if (left < is.total()) return too_few_drives(state, left);
@@ -219,9 +256,7 @@ Result<Change> with_ring(const ClusterState& before, ClusterState state, std::st
 
 Result<Change> with_narrow_ring(const ClusterState& before, ClusterState state, std::string summary, const Facts& facts) {
   TRY(const ring::Ring old, current_ring(before));
-  // Never narrower: that is stored.
-  const erasure::Profile fits = fitting_class(state, facts);
-  if (fits.total() > profile_of(state).total()) set_profile(state, fits);
+  set_profile(state, widened_code(state, facts));
   const std::size_t left = count_in_use(state);
   if (left < profile_of(state).total()) return too_few_drives(state, left);
   TRY_OK(check_classes(state, left));

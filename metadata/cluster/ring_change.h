@@ -3,14 +3,16 @@
 #pragma once
 
 #include "metadata/cluster/layout.h"
+#include "ring/tolerance.h"
 
 namespace gabion::metadata::cluster {
 
-// STANDARD follows the cluster: wider where the drives allow it, and narrower where it must, see narrowing.h. What has been
-// lost makes it no narrower: there may be no room for that, and nobody has been asked.
+// STANDARD follows the cluster: wider where the drives allow it, and narrower where a drain requires it, see narrowing.h. What
+// has been lost makes it no narrower: there may be no room for that, and nobody has been asked.
 enum class FollowClass { both_ways, wider_only };
-// `always` also starts a job if nothing moves, and drops the tables that Facts::stored_widths shows to be unused.
-enum class Rebuild { on_change, always };
+// `tables` builds them even for the same drives, as their goals have changed. `always` also starts a job if nothing moves, and
+// drops the tables that Facts::stored_codes shows to be unused.
+enum class Rebuild { on_change, tables, always };
 // Where places move, the old ring is kept and a job carries them over. `before` is the state without the change that `state` has.
 Result<Change> with_ring(const ClusterState& before, ClusterState state, std::string summary, const Facts& facts,
                          FollowClass follow = FollowClass::wider_only, Rebuild rebuild = Rebuild::on_change);
@@ -18,6 +20,9 @@ Result<Change> with_ring(const ClusterState& before, ClusterState state, std::st
 Result<Change> with_narrow_ring(const ClusterState& before, ClusterState state, std::string summary, const Facts& facts);
 
 erasure::Profile profile_of(const ClusterState& state);
+inline ring::Spread spread_of(erasure::Profile code) { return {code.data, code.total()}; }
+// STANDARD first. Without a census, each table of the ring stands for the usual code of its width.
+std::vector<erasure::Profile> codes_in_use(const ClusterState& state, const ring::Ring& ring, const Facts& facts);
 Result<ring::Ring> current_ring(const ClusterState& state);
 // Whether the ring can be split into so many partitions.
 Result<void> check_partitions(const ClusterState& state, std::uint32_t partitions);

@@ -35,7 +35,7 @@ class ClusterControl {
   // those that send none as silent.
   virtual task<Result<ClusterView>> confirmed_view(Context ctx) = 0;
   // Begins a maintenance window and returns its end; denied if the node may not stop. 0 seconds end the window, and return 0.
-  virtual task<Result<WallMicros>> set_maintenance(Context ctx, NodeId node, std::uint64_t seconds) = 0;
+  virtual task<Result<WallMicros>> set_maintenance(Context ctx, std::vector<NodeId> nodes, std::uint64_t seconds) = 0;
   virtual task<Result<std::vector<RaftGroupView>>> raft(Context ctx) = 0;
 
   // Makes a cluster of a node that is alone. `listen` is the address of its cluster port; empty: as configured.

@@ -122,6 +122,7 @@ struct ClassView {
   std::string remote = {};      // where a remote class is
   std::uint64_t remote_bytes = 0;
   std::string room_limit = {};  // see room_view.h
+  std::string below_rule = {};  // the level whose loss it cannot survive, such as "zone"
 };
 
 struct RingView {
@@ -226,20 +227,21 @@ struct JoinGrant {
 enum class ChangeKind {
   drain_node, undrain_node, give_up_node, remove_node,
   drain_drive, undrain_drive, remove_drive, add_drive, replace_drive,
-  rebalance, set_class, remove_class, weigh_drive
+  rebalance, set_class, remove_class, weigh_drive, set_rule
 };
 struct Change {
   ChangeKind kind = ChangeKind::rebalance;
-  NodeId node{};      // of *_node and add_drive
+  std::vector<NodeId> nodes;  // of *_node; one of add_drive
   std::string drive;  // of *_drive but add_drive: a name as DriveView has it, or the id in hex
   std::string path;   // of add_drive and replace_drive: the empty directory
   std::string storage_class;  // of *_class
-  std::string profile;        // of set_class: "4+2"
+  std::string profile;        // of set_class: "4+2"; for STANDARD also "auto"
   bool allow_fewer_voters = false;  // of drain_node
   std::uint32_t partitions = 0;     // of rebalance; 0: as many as the drives need
   bool accept_data_loss = false;    // of give_up_node and replace_drive
   std::uint64_t weight_bytes = 0;   // of weigh_drive; 0: the size of the drive
-  bool allow_no_redundancy = false;  // of drain_node and drain_drive
+  bool allow_no_redundancy = false;  // of drain_node, drain_drive and set_class
+  std::string rule = {};             // of set_rule: a level, or "auto"
 };
 
 struct LayoutView {
@@ -247,6 +249,9 @@ struct LayoutView {
   std::uint64_t capacity = 0;
   double imbalance = 0;
   std::uint32_t crowded_rows = 0;
+  std::uint64_t usable = 0;   // bytes of STANDARD objects that fit
+  std::string code = {};      // of STANDARD
+  std::string survives = {};  // "1 zone, 1 node or 2 drives"
 };
 
 struct Plan {
@@ -258,6 +263,7 @@ struct Plan {
   std::uint64_t bytes_to_move = 0;
   std::uint64_t seconds = 0;  // an estimate at the configured rate
   std::vector<std::string> warnings;
+  bool lowers_protection = false;
 };
 
 // A directory as a drive of this node: one that is, or one that could be made of it.

@@ -7,6 +7,7 @@
 
 #include "common/ids.h"
 #include "erasure/codec.h"
+#include "metadata/cluster/survival.h"
 #include "ring/ring.h"
 
 namespace gabion::serve {
@@ -37,8 +38,12 @@ struct StoredView {
   std::vector<ring::Ring> rings;  // the current one, then older ones by which blocks may still be placed
   bool repairs_known = false;     // false: more repairs may be pending than those in `repairs`
   std::vector<PendingRepair> repairs;
-  bool may_reencode = false;    // the feature level allows re-encoding into a safer class
-  bool may_add_tables = false;  // and a table of the ring for each code
+  bool may_reencode = false;     // the feature level allows re-encoding into a safer class
+  bool may_add_tables = false;   // and a table of the ring for each code
+  bool may_follow_rule = false;  // and codes that follow the rule
+  metadata::cluster::Levels levels;
+  erasure::Profile best_code;   // for this layout
+  bool automatic_code = false;  // STANDARD follows the cluster
   // The list of lost objects.
   std::uint64_t unavailable_objects = 0, damaged_objects = 0;
   bool more_lost = false;  // than the list holds

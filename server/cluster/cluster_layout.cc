@@ -5,6 +5,7 @@
 #include "metadata/cluster/absences.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/narrowing.h"
+#include "metadata/cluster/survival.h"
 #include "ring/ring.h"
 
 namespace gabion::serve {
@@ -49,6 +50,7 @@ Result<void> ClusterLayout::apply(const metadata::ClusterState& state) {
   }
   layout.profile = erasure::Profile{state.data_shards(), state.parity_shards()};
   layout.classes = metadata::cluster::classes_of(state);
+  layout.rule = metadata::cluster::rule_for_codes(state);
   layout.tiers.assign(state.tiers().begin(), state.tiers().end());
   const metadata::ClusterState narrow = state.has_narrowing() ? metadata::cluster::when_narrow(state) : metadata::ClusterState();
   for (const metadata::DriveInfo& drive : narrow.drives()) {

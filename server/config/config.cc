@@ -189,7 +189,7 @@ const std::array kOptions = {
     Option{"acme.state", "--acme-state", "GABION_ACME_STATE",
            "directory that stores the ACME account key, the certificate and its key", &Config::acme_state},
     Option{"storage_class.standard", "--standard", "GABION_STANDARD",
-           "data+parity shards of STANDARD, e.g. 4+2; empty: chosen by the number of drives. Fixed once data exists",
+           "data+parity shards of STANDARD in a new cluster, e.g. 4+2; empty: automatic. Later: gabion admin class set",
            &Config::standard_class},
     Option{"memory.total", "--memory-total", "GABION_MEMORY_TOTAL",
            "memory that the node sizes itself for; 0: RAM or the cgroup's limit. Below 2 GiB, the default caches are smaller",

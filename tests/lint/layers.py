@@ -11,7 +11,7 @@ RPC = NET + ["common/rpc"]
 METADATA = ["metadata/compressed.h", "metadata/level.h", "metadata/lineage.h", "metadata/metadata.h", "metadata/same_bytes.h",
             "metadata/records.pb.h", "metadata/tree.pb.h", "metadata/version_log.pb.h", "metadata/tiering.pb.h",
             "metadata/block_index.pb.h", "metadata/every_group.h", "metadata/sharing.pb.h", "metadata/tiers.h"]
-DATA_PATH = BASE + METADATA + ["ring/ring.h", "erasure", "chunkserver/shard_store.h", "chunkserver/ring_epochs.h",
+DATA_PATH = BASE + METADATA + ["ring/ring.h", "ring/tolerance.h", "erasure", "chunkserver/shard_store.h", "chunkserver/ring_epochs.h",
                                "metadata/loans.h", "metadata/wrapped_keys.h", "gateway/data", "gateway/data/keys"]
 S3_FOLDERS = ["gateway/s3", "gateway/s3/bucket", "gateway/s3/multipart", "gateway/s3/object", "gateway/s3/web"]
 OBJECTS_FOLDERS = ["gateway/objects", "gateway/objects/disks", "gateway/objects/rules", "gateway/objects/serving"]
@@ -72,7 +72,8 @@ LAYERS = {
     "metadata/store": RPC + ["common/rocks", "metadata", "metadata/log", "metadata/raft", "metadata/state",
                              "metadata/remote/rpc.pb.h"],
     "metadata/local": BASE + ["metadata", "metadata/raft", "metadata/state", "metadata/store"],
-    "metadata/cluster": RPC + ["ring/ring.h", "erasure/codec.h", "metadata", "metadata/raft/raft.h"],
+    "metadata/cluster": RPC + ["ring/ring.h", "ring/goals.h", "ring/tolerance.h", "erasure/codec.h",
+                               "metadata", "metadata/raft/raft.h"],
     "metadata/remote": RPC + ["metadata", "metadata/cluster", "metadata/raft/raft.h"],
     "gateway/http": NET,
     "gateway/audit": CURL,
@@ -97,7 +98,7 @@ LAYERS = {
     **{folder: S3 for folder in S3_FOLDERS},
     "gateway/reports": BASE + METADATA + S3_FOLDERS + ["gateway/aws", "gateway/objects", "gateway/upkeep/claims.h",
                                                        "gateway/upkeep/notifications.pb.h", "gateway/usage/books.h"],
-    "maintenance": DATA_PATH + ["ring/tolerance.h", "metadata/cluster", "gateway/aws/checksum.h", "chunkserver/drive_check.h",
+    "maintenance": DATA_PATH + ["metadata/cluster", "gateway/aws/checksum.h", "chunkserver/drive_check.h",
                                 "gateway/objects/encryption.pb.h", "gateway/upkeep/version_feed.h"],
     **{folder: BASE + SWIFT_FRONT + ["gateway/http", "gateway/iam", "gateway/audit/trail.h", "common/net/dns.h",
                                     "common/curl/transport.h"]

@@ -14,6 +14,11 @@ std::string plan_text(const Session& session, const boost::json::object& plan) {
   const auto row = [&](const char* name, const auto& value) { table.add({name, value(before), value(after)}); };
   row("drives", [](const auto& layout) { return std::to_string(number_of(layout, "drives")); });
   row("capacity", [&](const auto& layout) { return session.size(number_of(layout, "capacityBytes")); });
+  if (after.contains("survives")) {
+    row("usable", [&](const auto& layout) { return session.size(number_of(layout, "usableBytes")); });
+    row("code", [](const auto& layout) { return text_of(layout, "code"); });
+    row("survives", [](const auto& layout) { return text_of(layout, "survives"); });
+  }
   row("imbalance", [](const auto& layout) { return percent(real_of(layout, "imbalance")); });
   row("crowded rows", [](const auto& layout) { return std::to_string(number_of(layout, "crowdedRows")); });
   const double total = static_cast<double>(std::max<std::uint64_t>(1, number_of(plan, "placesTotal")));
@@ -22,6 +27,7 @@ std::string plan_text(const Session& session, const boost::json::object& plan) {
   out += fmt::format("to move       {} ({} of all places; at least {})   about {}\n",
                      session.size(number_of(plan, "bytesToMove")), share("placesMoved"), share("placesMinimum"),
                      span_text(number_of(plan, "seconds")));
+  if (flag_of(plan, "lowersProtection")) out += "warning       this change lowers protection\n";
   for (const auto& warning : list_of(plan, "warnings")) {
     if (warning.is_string()) out += fmt::format("warning       {}\n", std::string_view(warning.get_string()));
   }

@@ -41,6 +41,17 @@ std::string problem_lines(const boost::json::object& body) {
   return out;
 }
 
+std::string rule_line(const boost::json::object& body) {
+  const std::string summary = text_of(object_of(object_of(body, "redundancy"), "rule"), "summary");
+  return summary.empty() ? "" : fmt::format("rule      {}\n", summary);
+}
+
+std::string safety_lines(const boost::json::object& body) {
+  if (!body.contains("redundancy")) return {};
+  return fmt::format("safety    {}\n{}", text_of(object_of(body, "redundancy"), "summary"),
+                     number_of(body, "nodes") > 1 ? rule_line(body) : "");
+}
+
 std::string status_text(const Session& session, const boost::json::object& body) {
   const auto count = [&](std::string_view name) { return number_of(body, name); };
   const auto& space = object_of(body, "capacity");
@@ -57,7 +68,7 @@ std::string status_text(const Session& session, const boost::json::object& body)
     out += fmt::format("deleted   {} objects wait for garbage collection   {} wait for compaction\n", count("deletedObjects"),
                        session.size_of(space, "reclaimableBytes"));
   }
-  if (body.contains("redundancy")) out += fmt::format("safety    {}\n", text_of(object_of(body, "redundancy"), "summary"));
+  out += safety_lines(body);
   for (const auto& item : list_of(body, "backups")) {
     if (item.is_object()) out += fmt::format("backup    {}\n", backup_line(session, item.get_object()));
   }
@@ -120,7 +131,7 @@ int cluster_health(Session& session) {
   const Answer answer = session.client.get("cluster");
   const std::string health = text_of(answer.body, "health");
   const int shown = session.show(answer, [&](const boost::json::object& body) {
-    if (session.terminal.out_is_terminal) return health_word(health) + "\n" + problems_text(body);
+    if (session.terminal.out_is_terminal) return health_word(health) + "\n" + problems_text(body) + safety_lines(body);
     return fmt::format("health\t{}\n{}", health, problem_lines(body));
   });
   if (answer.exit != Exit::ok || health == "ok") return shown;
@@ -159,6 +170,27 @@ int cluster_rotate_authority(Session& session) {
     return static_cast<int>(Exit::ok);
   };
   return follow(session, followed);
+}
+
+int cluster_survive(Session& session, const std::string& level) {
+  if (!level.empty()) {
+    return make_change(session, {{"kind", "set-rule"}, {"rule", level}}, "gabion admin cluster survive " + level);
+  }
+  const Answer answer = session.client.get("cluster");
+  if (answer.exit == Exit::ok && !object_of(answer.body, "redundancy").contains("rule")) {
+    return session.fail(Exit::refused, "the cluster's leader runs an earlier release, which has no such rule: upgrade it first");
+  }
+  return session.show(answer, [&](const boost::json::object& body) {
+    const auto& redundancy = object_of(body, "redundancy");
+    const auto& rule = object_of(redundancy, "rule");
+    if (!session.terminal.out_is_terminal) {
+      return fmt::format("level\t{}\nautomatic\t{}\nmet\t{}\ndata\t{}\nmetadata\t{}\n", text_of(rule, "level"),
+                         flag_of(rule, "automatic"), flag_of(rule, "met"), text_of(redundancy, "data"),
+                         text_of(redundancy, "metadata"));
+    }
+    return fmt::format("{}data      {}\nmetadata  {}\n", rule_line(body), text_of(redundancy, "data"),
+                       text_of(redundancy, "metadata"));
+  });
 }
 
 int cluster_token(Session& session, std::uint64_t valid_seconds) {

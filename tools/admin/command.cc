@@ -16,6 +16,7 @@ namespace gabion::admin {
 namespace {
 
 constexpr std::uint64_t kTokenSeconds = 3600;
+constexpr const char* kNodeOrDomainHelp = "node name, e.g. n3, or a whole failure domain, e.g. zone-a or zone-a/rack-7";
 
 // What is given on the command line: one for the whole of `gabion admin`.
 struct Given {
@@ -154,6 +155,11 @@ void Builder::cluster() {
   auto* init = verb(parent, "init", "Turn a standalone node into a cluster that other nodes can join",
                     [given = given_](Session& session) { return cluster_init(session, given->path); });
   init->add_option("--listen", given_->path, "ADDRESS:PORT of the cluster port, unless cluster.listen is set");
+  auto* survive = verb(parent, "survive", "Show or set the largest failure that the cluster must survive",
+                       [given = given_](Session& session) { return cluster_survive(session, given->name); });
+  survive->add_option("LEVEL", given_->name,
+                      "drive, node, a level of cluster.domain such as zone, rack or 1 for the widest, or auto; omit to show it");
+  plan_flags(survive);
   wait_flag(verb(parent, "rotate-authority", "Rotate the cluster CA and reissue all node certificates",
                  cluster_rotate_authority));
   verb(parent, "master-key", "Show the current master key and the progress of its rotation", cluster_master_key);
@@ -183,7 +189,7 @@ void Builder::node() {
   const auto change = [&](const char* name, Verb what, const char* help) {
     auto* command = verb(parent, name, help,
                          [given = given_, what](Session& session) { return node_change(session, what, given->name); });
-    command->add_option("NODE", given_->name, "node name, e.g. n3")->required();
+    command->add_option("NODE", given_->name, kNodeOrDomainHelp)->required();
     plan_flags(command);
     return command;
   };
@@ -197,13 +203,13 @@ void Builder::node() {
   auto* window =
       verb(parent, "maintenance", "Reserve the stop of a node and postpone its rebuild; exits with 5 if it may not stop",
            [given = given_](Session& session) { return node_maintenance(session, given->name, given->window_seconds); });
-  window->add_option("NODE", given_->name, "node name, e.g. n3")->required();
+  window->add_option("NODE", given_->name, kNodeOrDomainHelp)->required();
   window->add_option("--for", given_->window_seconds, "how long, in seconds or as in 2h, at most 7d; 0 ends the maintenance")
       ->transform(typed_seconds())
       ->required();
   verb(parent, "ok-to-stop", "Check that nodes can stop without losing a quorum or access to data; exits with 5 if not",
        [given = given_](Session& session) { return node_ok_to_stop(session, given->nodes); })
-      ->add_option("NODE", given_->nodes, "names of the nodes to stop together, e.g. n3")
+      ->add_option("NODE", given_->nodes, "nodes or failure domains to stop together, e.g. n3 or zone-a")
       ->required();
 }
 
@@ -255,7 +261,9 @@ void Builder::storage_class() {
   const AddVerb add_verb = [this](CLI::App* to, const char* name, const char* help, Command command) {
     return verb(to, name, help, std::move(command));
   };
-  plan_flags(add_class_set_command(*parent, add_verb));
+  CLI::App* const set = add_class_set_command(*parent, add_verb);
+  set->add_flag("--allow-no-redundancy", given_->options.allow_no_redundancy, "accept a code without parity for STANDARD");
+  plan_flags(set);
   add_tier_commands(*parent, add_verb);
   auto* remove = verb(parent, "rm", "Remove an empty storage class",
                       [given = given_](Session& session) { return class_remove(session, given->name); });

@@ -22,6 +22,7 @@ int cluster_rotate_master_key(Session& session, const std::string& key_file);
 std::string master_key_line(const boost::json::object& body);  // which one it is, or how far its change is
 int cluster_master_key(Session& session);
 int unseal(Session& session, const std::string& key_file);
+int cluster_survive(Session& session, const std::string& level);  // empty: only shows the rule
 int cluster_token(Session& session, std::uint64_t valid_seconds);
 
 int node_list(Session& session);

@@ -31,6 +31,10 @@ int class_list(Session& session) {
   });
   std::set<std::string> told;
   for (const auto& item : list_of(answer.body, "items")) {
+    if (item.is_object() && item.get_object().contains("belowRule") && !session.options.json) {
+      const auto text = [&](std::string_view name) { return text_of(item.get_object(), name); };
+      session.note(fmt::format("{} ({}) does not survive the loss of a {}.\n", text("name"), text("code"), text("belowRule")));
+    }
     const std::string limit = item.is_object() ? text_of(item.get_object(), "roomLimit") : "";
     if (session.options.json || limit.empty() || !told.insert(limit).second) continue;
     session.note(fmt::format("The room for {} is {}.\n", text_of(item.get_object(), "code"), limit));

@@ -138,9 +138,11 @@ CLI::App* add_class_set_command(CLI::App& noun, const AddVerb& verb) {
                              [given](Session& session) { return define_class(session, *given); });
   set->add_option(
          "CLASS", given->name,
-         "STANDARD_IA, ONEZONE_IA, INTELLIGENT_TIERING, GLACIER_IR, REDUCED_REDUNDANCY; with --remote also GLACIER, DEEP_ARCHIVE")
+         "STANDARD, STANDARD_IA, ONEZONE_IA, INTELLIGENT_TIERING, GLACIER_IR, REDUCED_REDUNDANCY; with --remote also GLACIER, "
+         "DEEP_ARCHIVE")
       ->required();
-  set->add_option("K+M", given->code, "number of data and parity shards, each on a different drive, e.g. 8+3");
+  set->add_option("K+M", given->code,
+                  "number of data and parity shards, each on a different drive, e.g. 8+3; for STANDARD also auto");
   CLI::Option* const remote = set->add_option("--remote", given->remote, "REMOTE/BUCKET[/PREFIX] that stores the blocks");
   set->add_option("--remote-class", given->remote_class, "storage class of the blocks at the remote")->needs(remote);
   set->add_option("--keep-deleted", given->keep_deleted, "how long deleted blocks stay at the remote; default: 7d")

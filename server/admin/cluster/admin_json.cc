@@ -114,6 +114,9 @@ doc::Layout layout_json(const LayoutView& layout) {
   out.capacity_bytes = layout.capacity;
   out.imbalance = layout.imbalance;
   out.crowded_rows = layout.crowded_rows;
+  out.usable_bytes = layout.usable;
+  out.code = layout.code;
+  out.survives = layout.survives;
   return out;
 }
 
@@ -292,6 +295,7 @@ object classes_json(const std::vector<ClassView>& classes) {
     item.bytes = known.bytes;
     item.available_bytes = known.available;
     item.room_limit = doc::text_if_set(known.room_limit);
+    item.below_rule = doc::text_if_set(known.below_rule);
     if (known.remote.empty()) continue;
     item.code = "remote";
     item.remote = known.remote;
@@ -370,6 +374,7 @@ object plan_json(const Plan& plan) {
   out.bytes_to_move = plan.bytes_to_move;
   out.seconds = plan.seconds;
   out.warnings = plan.warnings;
+  out.lowers_protection = plan.lowers_protection;
   return doc::write(out);
 }
 
@@ -379,6 +384,21 @@ Result<NodeId> node_of(std::string_view name) {
     return Error(Errc::invalid, fmt::format("'{}' is not a node name such as n3", name));
   }
   return NodeId{static_cast<std::uint32_t>(*number)};
+}
+
+Result<std::vector<NodeId>> nodes_named_in(const object& request) {
+  const auto* const names = request.if_contains("nodes");
+  const bool is_one = names == nullptr && request.contains("node");
+  const Error malformed(Errc::invalid, is_one ? "\"node\" must be a node name such as n3"
+                                              : "\"node\" must be a node name such as n3, or \"nodes\" a non-empty list of them");
+  if (!is_one && (names == nullptr || !names->is_array() || names->get_array().empty())) return malformed;
+  std::vector<NodeId> out;
+  for (const boost::json::value& name : is_one ? boost::json::array{request.at("node")} : names->get_array()) {
+    if (!name.is_string()) return malformed;
+    TRY(const NodeId id, node_of(name.get_string()));
+    if (std::ranges::count(out, id) == 0) out.push_back(id);
+  }
+  return out;
 }
 
 Result<std::uint64_t> job_of(std::string_view name) {
@@ -394,8 +414,11 @@ Result<Change> change_of(const object& request) {
   Change change;
   change.kind = *known;
   if (names_node(change.kind)) {
-    TRY(const std::string node, text_member(request, "node"));
-    TRY(change.node, node_of(node));
+    TRY(change.nodes, nodes_named_in(request));
+    if (change.kind == ChangeKind::add_drive && change.nodes.size() != 1) return Error(Errc::invalid, "a drive is in one node");
+  }
+  if (change.kind == ChangeKind::set_rule) {
+    TRY(change.rule, text_member(request, "rule"));
   }
   TRY(change.allow_fewer_voters, flag_in(request, "allowFewerVoters"));
   TRY(change.allow_no_redundancy, flag_in(request, "allowNoRedundancy"));

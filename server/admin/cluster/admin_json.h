@@ -24,6 +24,8 @@ boost::json::object plan_json(const Plan& plan);
 
 // invalid, naming what is wrong.
 Result<Change> change_of(const boost::json::object& request);
+// The list "nodes" of a request, or else its one "node". Never empty.
+Result<std::vector<NodeId>> nodes_named_in(const boost::json::object& request);
 Result<NodeId> node_of(std::string_view name);         // "n3"
 Result<std::uint64_t> job_of(std::string_view name);   // "J-12" or "12"
 

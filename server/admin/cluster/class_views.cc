@@ -12,6 +12,8 @@ namespace gabion::serve {
 std::vector<ClassView> class_views(const metadata::ClusterState& state, const gateway::usage::StockPage& stock,
                                    const ClusterView& cluster) {
   std::vector<ClassView> out;
+  const metadata::cluster::Levels& levels = cluster.stored.levels;
+  const std::vector<std::size_t> domains = metadata::cluster::drives_by_domain(state, levels.rule);
   const auto add = [&](std::string_view name, erasure::Profile profile) -> ClassView& {
     ClassView& view = out.emplace_back();
     view.name = name;
@@ -19,6 +21,8 @@ std::vector<ClassView> class_views(const metadata::ClusterState& state, const ga
     view.parity_shards = profile.parity;
     view.available = room_for(cluster, profile, &DriveView::available);
     view.room_limit = room_limit(cluster, profile);
+    const bool is_below = profile.total() != 0 && domains.size() > 1 && !metadata::cluster::can_survive(domains, profile);
+    if (is_below) view.below_rule = levels.noun(levels.rule);
     return view;
   };
   const erasure::Profile standard{state.data_shards(), state.parity_shards()};

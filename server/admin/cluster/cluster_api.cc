@@ -98,19 +98,13 @@ task<Result<object>> nodes(ClusterControl& control, Context ctx, Call) {
 }
 
 Result<std::vector<NodeId>> nodes_in(const object& body, const ClusterView& view) {
-  const Error malformed(Errc::invalid, "\"nodes\" must be a non-empty list of node names such as n3");
-  const auto* names = body.if_contains("nodes");
-  if (names == nullptr || !names->is_array() || names->get_array().empty()) return malformed;
-  std::vector<NodeId> out;
-  for (const auto& name : names->get_array()) {
-    if (!name.is_string()) return malformed;
-    TRY(const NodeId id, node_of(name.get_string()));
+  TRY(std::vector<NodeId> nodes, nodes_named_in(body));
+  for (const NodeId id : nodes) {
     if (std::none_of(view.nodes.begin(), view.nodes.end(), [id](const NodeView& node) { return node.id == id; })) {
       return Error(Errc::not_found, fmt::format("there is no node {}", to_string(id)));
     }
-    if (std::find(out.begin(), out.end(), id) == out.end()) out.push_back(id);
   }
-  return out;
+  return nodes;
 }
 
 task<Result<object>> ok_to_stop(ClusterControl& control, Context ctx, Call call) {
@@ -125,14 +119,13 @@ task<Result<object>> ok_to_stop(ClusterControl& control, Context ctx, Call call)
 }
 
 task<Result<object>> set_maintenance(ClusterControl& control, Context ctx, Call call) {
-  const auto* name = call.body.if_contains("node");
-  if (name == nullptr || !name->is_string()) co_return Error(Errc::invalid, "\"node\" must be a node name such as n3");
-  CO_TRY(const NodeId node, node_of(name->get_string()));
+  CO_TRY(const std::vector<NodeId> named, nodes_named_in(call.body));
   if (!call.body.contains("seconds")) co_return Error(Errc::invalid, "\"seconds\" must be the length of the window, or 0");
   CO_TRY(const std::uint64_t seconds, number_in(call.body, "seconds", 0, kMaintenanceSecondsMax));
-  CO_TRY(const WallMicros until, co_await control.set_maintenance(ctx, node, seconds));
+  CO_TRY(const WallMicros until, co_await control.set_maintenance(ctx, named, seconds));
   doc::Maintenance out;
-  out.node = to_string(node);
+  out.node = to_string(named.front());
+  for (const NodeId node : named) out.nodes.push_back(to_string(node));
   if (until != 0) out.until = doc::Time{until};
   co_return doc::write(out);
 }
@@ -459,7 +452,7 @@ constexpr std::array kRoutes = {
           "Whether these nodes can be down together. If not: QUORUM_LOST, GROUP_UNKNOWN, DATA_UNREADABLE or DATA_UNKNOWN."),
           ok_to_stop},
     Route{http_post<doc::Maintenance, doc::MaintenanceRequest>("nodes/maintenance", "SetMaintenance",
-          "Reserve the stop of a node and postpone its rebuild; 0 seconds end that."), set_maintenance},
+          "Reserve the stop of nodes and postpone their rebuild; 0 seconds end that."), set_maintenance},
     Route{http_get<doc::DriveList>("drives", "ListDrives", "All drives."), drives},
     Route{http_get<doc::Ring>("ring", "GetRing", "The placement ring."), tell_ring},
     Route{http_get<doc::Capacity>("capacity", "GetCapacity", "Raw and usable space by node."), capacity},

@@ -335,10 +335,10 @@ task<void> NodeClusterControl::add_stored_codes(Context ctx, const ClusterState&
   const bool all_led = std::ranges::none_of(known.groups, [](const RaftGroupView& group) { return group.leader == NodeId{}; });
   const auto census = co_await survey_census(survey_sources(), ctx, state, all_led);
   if (!census) co_return;
-  ring::Widths& widths = known.facts.stored_widths.emplace();
+  std::vector<erasure::Profile>& codes = known.facts.stored_codes.emplace();
   for (const gateway::data::CensusEntry& entry : census->entries()) {
-    known.stored_codes.push_back(gateway::data::coding_of(entry).profile);
-    widths.insert(known.stored_codes.back().total());
+    known.stored.push_back({entry.storage_class(), gateway::data::coding_of(entry), entry.bytes()});
+    codes.push_back(known.stored.back().coding.profile);
   }
 }
 
@@ -399,7 +399,7 @@ task<Result<boost::json::object>> NodeClusterControl::ask_node(Context ctx, Node
 task<Result<PlannedChange>> NodeClusterControl::planned(Context ctx, metadata::Metadata::VersionedClusterState current,
                                                         Change change, Drive what) {
   std::optional<metadata::DriveInfo> fresh;
-  NodeId node = change.node;
+  NodeId node = change.nodes.empty() ? NodeId{} : change.nodes.front();
   if (change.kind == ChangeKind::replace_drive) {
     CO_TRY(const DriveId id, find_drive_named(current.state, change.drive));
     node = NodeId{cluster::find_drive(current.state, id)->node()};

@@ -63,7 +63,7 @@ class NodeClusterControl final : public ClusterControl {
   NodeId leader() const override { return options_.leader(); }
   task<Result<ClusterView>> view(Context ctx) override;
   task<Result<ClusterView>> confirmed_view(Context ctx) override;
-  task<Result<WallMicros>> set_maintenance(Context ctx, NodeId node, std::uint64_t seconds) override;
+  task<Result<WallMicros>> set_maintenance(Context ctx, std::vector<NodeId> nodes, std::uint64_t seconds) override;
   task<Result<std::vector<RaftGroupView>>> raft(Context ctx) override;
   task<Result<void>> init(Context ctx, std::string listen) override;
   task<Result<JoinGrant>> grant_join(Context ctx, Duration valid) override;

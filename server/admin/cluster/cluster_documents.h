@@ -17,7 +17,7 @@ BOOST_DESCRIBE_ENUM(Health, ok, warn, error)
 BOOST_DESCRIBE_ENUM(JobKind, rebalance, scrub, reencode, orphans)
 BOOST_DESCRIBE_ENUM(JobState, running, paused, done, cancelled)
 BOOST_DESCRIBE_ENUM(ChangeKind, drain_node, undrain_node, give_up_node, remove_node, drain_drive, undrain_drive, remove_drive,
-                    add_drive, replace_drive, rebalance, set_class, remove_class, weigh_drive)
+                    add_drive, replace_drive, rebalance, set_class, remove_class, weigh_drive, set_rule)
 
 }  // namespace gabion::serve
 
@@ -166,6 +166,14 @@ struct StoredCoding {
 };
 BOOST_DESCRIBE_STRUCT(StoredCoding, (), (class_, code, bytes, underprotected, readable, survives_nodes, survives_drives))
 
+struct Rule {
+  std::string level;  // whose loss the cluster must survive: "drive", "node", "zone", "level-1", ...
+  bool automatic = false;
+  bool met = false;  // now, by the data and the metadata
+  std::string summary;
+};
+BOOST_DESCRIBE_STRUCT(Rule, (), (level, automatic, met, summary))
+
 struct Redundancy {
   std::string summary;
   bool known = false;
@@ -173,9 +181,12 @@ struct Redundancy {
   int survives_nodes = 0, survives_drives = 0;
   std::uint64_t lost_objects = 0, underprotected_bytes = 0;
   std::vector<StoredCoding> stored;
+  std::optional<Rule> rule;
+  std::optional<std::string> data, metadata;  // what each survives now
 };
 BOOST_DESCRIBE_STRUCT(Redundancy, (),
-                      (summary, known, readable, survives_nodes, survives_drives, lost_objects, underprotected_bytes, stored))
+                      (summary, known, readable, survives_nodes, survives_drives, lost_objects, underprotected_bytes, stored,
+                       rule, data, metadata))
 
 struct Authority {
   Time expires;
@@ -331,8 +342,10 @@ struct StorageClass {
   std::optional<std::string> remote;  // of a class with the code "remote", as the next
   std::optional<std::uint64_t> remote_bytes;
   std::optional<std::string> room_limit;  // what keeps free space from being used, and what would help
+  std::optional<std::string> below_rule;  // what the cluster must survive and this code cannot, such as "zone"
 };
-BOOST_DESCRIBE_STRUCT(StorageClass, (), (name, code, objects, bytes, available_bytes, remote, remote_bytes, room_limit))
+BOOST_DESCRIBE_STRUCT(StorageClass, (),
+                      (name, code, objects, bytes, available_bytes, remote, remote_bytes, room_limit, below_rule))
 
 struct StorageClassList {
   std::vector<StorageClass> items;
@@ -357,16 +370,18 @@ struct StopCheck {
 BOOST_DESCRIBE_STRUCT(StopCheck, (), (ok, nodes, reasons))
 
 struct MaintenanceRequest {
-  std::string node;
+  std::optional<std::string> node;
   std::uint64_t seconds = 0;
+  std::optional<std::vector<std::string>> nodes;  // in place of `node`
 };
-BOOST_DESCRIBE_STRUCT(MaintenanceRequest, (), (node, seconds))
+BOOST_DESCRIBE_STRUCT(MaintenanceRequest, (), (node, seconds, nodes))
 
 struct Maintenance {
   std::string node;
   std::optional<Time> until;
+  std::vector<std::string> nodes;  // `node` is the first
 };
-BOOST_DESCRIBE_STRUCT(Maintenance, (), (node, until))
+BOOST_DESCRIBE_STRUCT(Maintenance, (), (node, until, nodes))
 
 // --- Changes of the layout ---
 
@@ -391,10 +406,12 @@ struct Change {
   std::optional<std::string> node, drive, path, class_, code;
   std::optional<bool> allow_fewer_voters, allow_no_redundancy, accept_data_loss;
   std::optional<std::uint64_t> partitions, weight_bytes;
+  std::optional<std::vector<std::string>> nodes;  // in place of `node`: they change together
+  std::optional<std::string> rule;
 };
 BOOST_DESCRIBE_STRUCT(Change, (),
                       (kind, node, drive, path, class_, code, allow_fewer_voters, allow_no_redundancy, accept_data_loss,
-                       partitions, weight_bytes))
+                       partitions, weight_bytes, nodes, rule))
 
 struct PlanRequest {
   Change change;
@@ -410,8 +427,10 @@ struct Layout {
   std::uint64_t drives = 0, capacity_bytes = 0;
   double imbalance = 0;
   std::uint64_t crowded_rows = 0;
+  std::uint64_t usable_bytes = 0;  // of STANDARD objects
+  std::string code, survives;
 };
-BOOST_DESCRIBE_STRUCT(Layout, (), (drives, capacity_bytes, imbalance, crowded_rows))
+BOOST_DESCRIBE_STRUCT(Layout, (), (drives, capacity_bytes, imbalance, crowded_rows, usable_bytes, code, survives))
 
 struct Plan {
   std::string id, summary;
@@ -419,10 +438,11 @@ struct Plan {
   Layout before, after;
   std::uint64_t places_total = 0, places_moved = 0, places_minimum = 0, bytes_to_move = 0, seconds = 0;
   std::vector<std::string> warnings;
+  bool lowers_protection = false;
 };
 BOOST_DESCRIBE_STRUCT(Plan, (),
                       (id, summary, changes_nothing, before, after, places_total, places_moved, places_minimum, bytes_to_move,
-                       seconds, warnings))
+                       seconds, warnings, lowers_protection))
 
 struct Applied {
   std::uint64_t version = 0;

@@ -4,13 +4,13 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <numeric>
 
 #include "common/check.h"
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
 #include "common/storage_classes.h"
 #include "common/text.h"
+#include "maintenance/census.h"
 #include "metadata/cluster/absences.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/narrowing.h"
@@ -18,10 +18,9 @@
 #include "metadata/cluster/ring_change.h"
 #include "metadata/cluster/weights.h"
 #include "metadata/tiers.h"
-#include "ring/room.h"
+#include "server/admin/cluster/outlook.h"
 #include "server/admin/cluster/view_of_state.h"
 #include "server/admin/cluster/voters.h"
-#include "server/admin/health/redundancy.h"
 
 namespace gabion::serve {
 namespace {
@@ -34,36 +33,52 @@ constexpr std::uint64_t kFillPercentMax = 90;
 constexpr std::uint64_t kFillPercentTold = 75;
 
 // A node that drains keeps the role, so that it takes it up again when it is taken back; what counts are the groups.
-Result<cluster::Change> without_node(ClusterState state, NodeId node, const PlanFacts& known) {
+Result<cluster::Change> without_nodes(ClusterState state, const std::vector<NodeId>& nodes, const PlanFacts& known) {
   if (!known.unknown_groups.empty()) {
     return Error(Errc::denied, fmt::format("cannot determine the members of group {}, and {} may be one of them; see: gabion "
-                                           "admin raft status", known.unknown_groups.front(), to_string(node)));
+                                           "admin raft status", known.unknown_groups.front(), to_string(nodes.front())));
   }
-  // A node that was marked out may have kept its vote, and loses it once it is removed.
-  if (std::ranges::count(known.members, node) != 0 && !cluster::is_awaited(state, node)) {
-    const metadata::NodeInfo* info = cluster::find_node(state, node);
-    if (info != nullptr && (info->draining() || info->out())) {
+  for (metadata::NodeInfo& info : *state.mutable_nodes()) {
+    const NodeId node{info.id()};
+    if (std::ranges::count(nodes, node) == 0) continue;
+    // A node that was marked out may have kept its vote, and loses it once it is removed.
+    if (std::ranges::count(known.members, node) == 0 || cluster::is_awaited(state, node)) {
+      info.set_metadata(false);
+    } else if (info.draining() || info.out()) {
       return Error(Errc::denied, fmt::format("{} is still leaving the metadata groups; see: gabion admin raft status",
                                              to_string(node)));
     }
-  } else {
-    for (metadata::NodeInfo& info : *state.mutable_nodes()) {
-      if (NodeId{info.id()} == node) info.set_metadata(false);
-    }
   }
-  return cluster::remove_node(std::move(state), node, known.facts);
+  return cluster::remove_node(std::move(state), nodes, known.facts);
 }
 
-// Its data is made anew by the others at once, and what it has is not looked at any more.
-Result<cluster::Change> give_up_node(const ClusterState& state, NodeId node, const PlanFacts& known) {
-  const metadata::NodeInfo* const info = cluster::find_node(state, node);
-  if ((info != nullptr && info->fenced()) || std::find(known.up.begin(), known.up.end(), node) == known.up.end()) {
-    TRY(cluster::Change change, cluster::mark_node_out(state, node, known.facts));
-    cluster::stop_awaiting(change.state, node);
-    return change;
+// Their data is rebuilt by the others at once, and what they have is not looked at any more.
+Result<cluster::Change> give_up_nodes(const ClusterState& state, const std::vector<NodeId>& nodes, const PlanFacts& known) {
+  for (const NodeId node : nodes) {
+    const metadata::NodeInfo* const info = cluster::find_node(state, node);
+    if ((info != nullptr && info->fenced()) || std::ranges::count(known.up, node) == 0) continue;
+    return Error(Errc::denied, fmt::format("{0} is up, or was a moment ago; drain it instead: gabion admin node drain {0}",
+                                           to_string(node)));
   }
-  return Error(Errc::denied, fmt::format("{0} is up, or was a moment ago; drain it instead: gabion admin node drain {0}",
-                                         to_string(node)));
+  TRY(cluster::Change change, cluster::mark_node_out(state, nodes, known.facts));
+  for (const NodeId node : nodes) cluster::stop_awaiting(change.state, node);
+  return change;
+}
+
+bool is_auto(std::string_view typed) { return to_lower(trim(typed)) == "auto"; }
+
+Result<cluster::Change> with_class(const ClusterState& state, const Change& change, const cluster::Facts& facts) {
+  const bool is_standard = change.storage_class == kStandardClass;
+  if (is_standard && is_auto(change.profile)) return cluster::set_standard(state, std::nullopt, facts);
+  TRY(const erasure::Profile profile, erasure::parse_profile(change.profile));
+  if (is_standard) return cluster::set_standard(state, profile, facts);
+  return cluster::set_class(state, change.storage_class, profile, facts);
+}
+
+Result<cluster::Change> with_rule(const ClusterState& state, const std::string& typed, const cluster::Facts& facts) {
+  if (is_auto(typed)) return cluster::set_rule(state, std::nullopt, facts);
+  TRY(const ring::Height rule, cluster::parse_rule(state, typed));
+  return cluster::set_rule(state, rule, facts);
 }
 
 // A drive that works is drained: if it were given up at once, blocks that lack other shards could be lost.
@@ -100,25 +115,23 @@ Result<cluster::Change> changed(const ClusterState& state, const Change& change,
                                 const PlanFacts& known) {
   const cluster::Facts& facts = known.facts;
   switch (change.kind) {
-    case ChangeKind::drain_node: return cluster::drain_node(state, change.node, facts);
-    case ChangeKind::undrain_node: return cluster::undrain_node(state, change.node, facts);
-    case ChangeKind::give_up_node: return give_up_node(state, change.node, known);
-    case ChangeKind::remove_node: return without_node(state, change.node, known);
+    case ChangeKind::drain_node: return cluster::drain_node(state, change.nodes, facts);
+    case ChangeKind::undrain_node: return cluster::undrain_node(state, change.nodes, facts);
+    case ChangeKind::give_up_node: return give_up_nodes(state, change.nodes, known);
+    case ChangeKind::remove_node: return without_nodes(state, change.nodes, known);
     case ChangeKind::rebalance: {
       cluster::Facts wanted = facts;
       wanted.partitions = change.partitions;
       return cluster::rebalance(state, wanted);
     }
     case ChangeKind::remove_class: return without_class(state, change.storage_class, known);
-    case ChangeKind::set_class: {
-      TRY(const erasure::Profile profile, erasure::parse_profile(change.profile));
-      return cluster::set_class(state, change.storage_class, profile, facts);
-    }
+    case ChangeKind::set_class: return with_class(state, change, facts);
+    case ChangeKind::set_rule: return with_rule(state, change.rule, facts);
     case ChangeKind::add_drive: {
       GABION_CHECK(fresh.has_value(), "adding a drive requires its description");
       std::vector<metadata::DriveInfo> drives;
       drives.push_back(std::move(*fresh));
-      return cluster::add_drives(state, change.node, std::move(drives), facts);
+      return cluster::add_drives(state, change.nodes.front(), std::move(drives), facts);
     }
     default: break;
   }
@@ -137,28 +150,17 @@ Result<cluster::Change> changed(const ClusterState& state, const Change& change,
 
 std::string plan_id(const Change& change, std::uint64_t version) {
   std::string text =
-      fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}", version, static_cast<int>(change.kind), to_string(change.node), change.drive,
-                  change.path, change.storage_class, change.profile);
+      fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}{}", version, static_cast<int>(change.kind), cluster::names_of(change.nodes),
+                  change.drive, change.path, change.storage_class, change.profile, change.rule);
   if (change.partitions != 0) text += fmt::format("\n{}", change.partitions);
   if (change.weight_bytes != 0) text += fmt::format("\n{}", change.weight_bytes);
   return hex_encode(as_bytes(sha256(as_bytes(text)))).substr(0, 12);
 }
 
-// Where the loss of one node would be that of data, with the nodes and drives that take data in the end.
-void warn_of_few_nodes(const ClusterState& state, erasure::Profile profile, std::vector<std::string>& warnings) {
-  const std::vector<std::size_t> nodes = cluster::drives_by_node(state);
-  const auto on_one = erasure::most_in_one(nodes, profile.total());
-  if (nodes.size() < 2 || !on_one || *on_one <= profile.parity) return;
-  warnings.push_back(fmt::format("{} nodes store data: one node holds {} of the {} shards of a block, and only {} may be lost",
-                                 nodes.size(), *on_one, profile.total(), profile.parity));
-}
-
 void warn_of_new_class(const ClusterState& state, const std::string& name, std::vector<std::string>& warnings) {
-  const erasure::Profile profile = cluster::classes_of(state).at(name);
-  warn_of_few_nodes(state, profile, warnings);
+  const erasure::Profile profile = gateway::data::class_profile(state, name);
   if (profile.parity == 0) return warnings.push_back(fmt::format("{} has no parity: what a lost drive held is lost", name));
-  const std::vector<std::size_t> nodes = cluster::drives_by_node(state);
-  if (std::accumulate(nodes.begin(), nodes.end(), std::size_t{0}) != profile.total()) return;
+  if (cluster::drives_by_domain(state, ring::kDriveHeight).size() != profile.total()) return;
   warnings.push_back(fmt::format("every block of {} needs all {} drives: a lost drive cannot be rebuilt until it is replaced",
                                  name, profile.total()));
 }
@@ -170,54 +172,8 @@ std::uint64_t stored_after(const cluster::Plan& plan, std::uint64_t stored) {
   return static_cast<std::uint64_t>(static_cast<double>(stored) * overhead(plan.profile_after) / overhead(plan.profile_before));
 }
 
-// The raw bytes that blocks of this code can fill on the drives that take data. The state's ring may still be too wide.
-Result<std::uint64_t> fillable(const ClusterState& state, erasure::Profile code, const PlanFacts& facts) {
-  TRY(auto drives, cluster::ring_drives(state));
-  const std::map<DriveId, std::uint64_t> known(facts.capacities.begin(), facts.capacities.end());
-  std::vector<std::uint64_t> capacities;
-  for (const ring::Drive& drive : drives) {
-    capacities.push_back(known.contains(drive.id) ? known.at(drive.id) : 0);
-    if (capacities.back() == 0 && drive.weight > 0) return facts.capacity_of(state);
-  }
-  TRY(const ring::Ring table, ring::build({}, std::move(drives), code.total(), cluster::kPartitionBits));
-  return ring::room(table, {code.data, code.total()}, capacities).bytes / code.data * code.total();
-}
-
-Result<void> warn_of_unequal_drives(const ClusterState& after, erasure::Profile code, const PlanFacts& facts,
-                                    std::vector<std::string>& warnings) {
-  TRY(const std::uint64_t usable, fillable(after, code, facts));
-  if (usable >= facts.capacity_of(after) / 100 * kFillPercentTold) return {};
-  warnings.push_back(fmt::format("the drives or nodes are unequal: {} can fill only {} of their {}; see: gabion admin class ls",
-                                 erasure::to_string(code), format_size(usable), format_size(facts.capacity_of(after))));
-  return {};
-}
-
-// Of the codes of the classes and of stored data. warn_of_few_nodes() speaks for a STANDARD that cannot survive a node.
-Result<void> warn_of_spread(const ClusterState& before, const ClusterState& after, const PlanFacts& facts,
-                            std::vector<std::string>& warnings) {
-  TRY(const ring::Ring old, cluster::current_ring(before));
-  TRY(const ring::Ring fresh, cluster::current_ring(after));
-  std::vector<erasure::Profile> codes{cluster::profile_of(after)};
-  for (const auto& known : after.classes()) codes.push_back({known.data_shards(), known.parity_shards()});
-  if (!after.has_narrowing()) codes.insert(codes.end(), facts.stored_codes.begin(), facts.stored_codes.end());
-  for (auto code = codes.begin(); code != codes.end(); ++code) {
-    if (std::find(codes.begin(), code, *code) != code || code->total() > fresh.width()) continue;
-    const ring::Spread spread{code->data, code->total()};
-    const ring::Tolerance was = ring::FailureModel(old).of_all_partitions(spread);
-    const ring::Tolerance is = ring::FailureModel(fresh).of_all_partitions(spread), best = ring::achievable(fresh, spread);
-    const std::string effect = fmt::format("afterwards, data with the code {} {}", erasure::to_string(*code), tolerance_text(is));
-    if (is < best && !after.has_narrowing()) {
-      warnings.push_back(fmt::format("{}; spread well, it {}", effect, tolerance_text(best)));
-    } else if (is.nodes < was.nodes && (is.nodes > 0 || code != codes.begin())) {
-      warnings.push_back(fmt::format("{}; now it {}", effect, tolerance_text(was)));
-    }
-  }
-  return {};
-}
-
-Result<void> check_room(const cluster::Plan& plan, const ClusterState& after, const PlanFacts& facts,
+Result<void> check_room(const cluster::Plan& plan, std::uint64_t capacity, const PlanFacts& facts,
                         std::vector<std::string>& warnings) {
-  TRY(const std::uint64_t capacity, fillable(after, plan.profile_after, facts));
   const std::uint64_t stored = stored_after(plan, facts.facts.stored_bytes);
   if (capacity == 0) return {};
   if (stored > capacity / 100 * kFillPercentMax) {
@@ -298,7 +254,9 @@ Result<void> check_sound_voters(const ClusterState& after, NodeId drained, const
 // A node that is given up is lost already: the plan says what that means, and does not stand in the way of the recovery.
 Result<void> check_voters(const ClusterState& before, const ClusterState& after, const Change& change, const PlanFacts& facts,
                           std::vector<std::string>& warnings) {
-  if (change.kind == ChangeKind::drain_node) TRY_OK(check_sound_voters(after, change.node, facts));
+  if (change.kind == ChangeKind::drain_node) {
+    for (const NodeId node : change.nodes) TRY_OK(check_sound_voters(after, node, facts));
+  }
   const std::vector<NodeId> sound = sound_nodes(facts);
   const std::size_t now = settled_voters(before, facts.groups, sound), left = settled_voters(after, facts.groups, sound);
   if (left >= now) return {};
@@ -343,15 +301,16 @@ Result<std::string> drive_with_last_copy(const ClusterState& state, const Change
   return cluster::drive_name(*drive);
 }
 
-// Of a change to a node: its name, if all other metadata nodes are damaged.
-std::string node_with_last_copy(const ClusterState& state, NodeId id, const PlanFacts& facts) {
-  const auto is_unsound = [&](NodeId node) { return std::ranges::count(facts.unsound, node) != 0; };
-  const metadata::NodeInfo* const node = cluster::find_node(state, id);
-  if (node == nullptr || !node->metadata() || facts.unsound.empty() || is_unsound(id)) return {};
-  const bool has_other = std::ranges::any_of(state.nodes(), [&](const metadata::NodeInfo& other) {
-    return other.metadata() && !other.out() && other.id() != node->id() && !is_unsound(NodeId{other.id()});
-  });
-  return has_other ? std::string() : to_string(id);
+// Of a change to nodes: the names of the sound ones, if all other metadata nodes are damaged.
+std::string nodes_with_last_copy(const ClusterState& state, const std::vector<NodeId>& nodes, const PlanFacts& facts) {
+  cluster::NodeList holders;
+  for (const metadata::NodeInfo& node : state.nodes()) {
+    const NodeId id{node.id()};
+    if (facts.unsound.empty() || !node.metadata() || std::ranges::count(facts.unsound, id) != 0) continue;
+    if (std::ranges::count(nodes, id) != 0) holders.push_back(id);
+    else if (!node.out()) return {};
+  }
+  return cluster::names_of(holders);
 }
 
 // An operator wipes what the cluster has given up.
@@ -359,7 +318,7 @@ Result<void> check_last_copy(const ClusterState& state, const Change& change, co
                              std::vector<std::string>& warnings) {
   const ChangeKind kind = change.kind;
   const bool is_node = kind == ChangeKind::give_up_node || kind == ChangeKind::remove_node;
-  std::string holder = is_node ? node_with_last_copy(state, change.node, facts) : std::string();
+  std::string holder = is_node ? nodes_with_last_copy(state, change.nodes, facts) : std::string();
   if (kind == ChangeKind::drain_drive || kind == ChangeKind::remove_drive || kind == ChangeKind::replace_drive) {
     TRY(holder, drive_with_last_copy(state, change, facts));
   }
@@ -445,9 +404,12 @@ bool drains(const ClusterState& before, const ClusterState& after, const Change&
 
 Result<void> check_redundancy_stays(const cluster::Plan& plan, const Change& change, std::vector<std::string>& warnings) {
   if (plan.profile_before.parity == 0 || plan.profile_after.parity != 0) return {};
-  warnings.emplace_back("all objects and the metadata will be on one drive, and are lost if it fails");
+  const bool is_set = change.kind == ChangeKind::set_class;
+  warnings.emplace_back(is_set ? "new objects will be lost if a drive fails, and a node keeps only one copy of its metadata"
+                               : "all objects and the metadata will be on one drive, and are lost if it fails");
   if (change.allow_no_redundancy) return {};
-  return Error(Errc::denied, warnings.back() + ": first add a drive, or pass --allow-no-redundancy");
+  return Error(Errc::denied, fmt::format("{}: {}, or pass --allow-no-redundancy", warnings.back(),
+                                         is_set ? "choose a code with parity" : "first add a drive"));
 }
 
 // The node is lost, so the operator may still want it out of the cluster.
@@ -488,21 +450,23 @@ Result<PlannedChange> plan_change(const ClusterState& state, const Change& chang
   TRY_OK(check_last_copy(state, change, facts, plan.warnings));
   TRY_OK(check_voters(cluster::when_narrow(state), after, change, facts, plan.warnings));
   TRY_OK(check_redundancy_stays(next.plan, change, plan.warnings));
-  if (drains(state, after, change)) TRY_OK(check_room(next.plan, after, facts, plan.warnings));
+  TRY(const Outlook was, outlook_of(state, facts));
+  TRY(const Outlook is, outlook_of(next.state, facts));
+  if (drains(state, after, change)) {
+    TRY_OK(check_room(next.plan, fillable(is, next.plan.profile_after, facts), facts, plan.warnings));
+  }
   if (change.kind == ChangeKind::give_up_node) warn_of_rebuild(state, after, facts, plan.warnings);
   if (change.kind == ChangeKind::replace_drive) TRY_OK(warn_of_new_path(state, change, plan.warnings));
   if (change.kind == ChangeKind::remove_drive) TRY_OK(check_metadata_stays(state, change, facts, plan.warnings));
   if (change.kind == ChangeKind::add_drive) TRY_OK(warn_of_full_drives(state, after, facts, plan.warnings));
   if (change.kind == ChangeKind::set_class) warn_of_new_class(after, change.storage_class, plan.warnings);
-  else if (next.plan.ring_changes) warn_of_few_nodes(after, {after.data_shards(), after.parity_shards()}, plan.warnings);
   if (change.kind == ChangeKind::weigh_drive) TRY_OK(check_shares(state, after, facts));
-  if (next.plan.ring_changes) {
-    const bool is_class = change.kind == ChangeKind::set_class;
-    const erasure::Profile code = is_class ? cluster::classes_of(after).at(change.storage_class) : next.plan.profile_after;
-    TRY_OK(warn_of_spread(state, next.state, facts, plan.warnings));
-    TRY_OK(warn_of_unequal_drives(after, code, facts, plan.warnings));
+  const bool is_class = change.kind == ChangeKind::set_class;
+  if (next.plan.ring_changes || is_class || change.kind == ChangeKind::set_rule) {
+    warn_of_outlook(was, is, is_class ? change.storage_class : std::string(kStandardClass), facts, plan.warnings);
   }
   warn_of_class(next.plan, facts, facts.capacity_of(state), plan.warnings);
+  describe_outlooks(was, is, facts, plan);
   plan.id = plan_id(change, facts.version);
   plan.summary = next.plan.summary;
   plan.changes_nothing = next.state.SerializeAsString() == state.SerializeAsString();
@@ -517,7 +481,7 @@ Result<PlannedChange> plan_change(const ClusterState& state, const Change& chang
   plan.places_total = next.plan.places;
   plan.places_moved = next.plan.movement.moved;
   plan.places_minimum = next.plan.movement.minimum;
-  plan.bytes_to_move = next.plan.bytes_to_move;
+  plan.bytes_to_move = next.plan.bytes_to_move + is.reencoded - std::min(is.reencoded, was.reencoded);
   const std::uint64_t rate = facts.bytes_per_second * std::max<std::size_t>(1, facts.facts.workers.size());
   const bool rebuilds =
       change.kind == ChangeKind::give_up_node || (change.kind == ChangeKind::replace_drive && !drains(state, after, change));

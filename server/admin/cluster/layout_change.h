@@ -5,10 +5,17 @@
 #include <map>
 #include <optional>
 
+#include "maintenance/coding.h"
 #include "metadata/cluster/layout.h"
 #include "server/admin/cluster_view.h"
 
 namespace gabion::serve {
+
+struct StoredData {
+  std::string storage_class;
+  gateway::data::Coding coding;
+  std::uint64_t bytes = 0;
+};
 
 struct PlanFacts {
   metadata::cluster::Facts facts;
@@ -26,7 +33,7 @@ struct PlanFacts {
   std::vector<RaftGroupView> groups;
   std::vector<std::uint32_t> unknown_groups;  // whose members nobody tells
   std::vector<std::string> classes_in_use;    // for remove_class
-  std::vector<erasure::Profile> stored_codes;  // as far as the census knows
+  std::vector<StoredData> stored;             // as far as the census knows
 };
 
 struct PlannedChange {

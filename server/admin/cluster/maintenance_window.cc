@@ -12,29 +12,37 @@ namespace {
 
 constexpr int kWindowAttempts = 5;
 
-Result<void> check_may_stop(const ClusterView& view, NodeId node) {
+Result<void> check_may_stop(const ClusterView& view, const std::vector<NodeId>& nodes) {
   std::vector<std::string> reasons;
-  for (StopObstacle& obstacle : stop_obstacles(view, {node})) reasons.push_back(std::move(obstacle.message));
+  for (StopObstacle& obstacle : stop_obstacles(view, nodes)) reasons.push_back(std::move(obstacle.message));
   if (reasons.empty()) return {};
-  return Error(Errc::denied, fmt::format("{} cannot stop now: {}", to_string(node), fmt::join(reasons, "; ")));
+  return Error(Errc::denied, fmt::format("{} cannot stop now: {}", metadata::cluster::names_of(nodes), fmt::join(reasons, "; ")));
+}
+
+// Gives the end of the windows; 0: they have been ended.
+Result<WallMicros> set_windows(metadata::Metadata::VersionedClusterState& current, const std::vector<NodeId>& nodes,
+                               std::uint64_t seconds, WallMicros now) {
+  for (const NodeId node : nodes) {
+    if (metadata::cluster::find_node(current.state, node) == nullptr) {
+      return Error(Errc::not_found, fmt::format("there is no node {}", gabion::to_string(node)));
+    }
+    if (seconds == 0)
+      metadata::cluster::end_window(current.state, node);
+    else
+      TRY_OK(metadata::cluster::begin_window(current.state, current.version, node, seconds, now));
+  }
+  return seconds == 0 ? WallMicros{0} : metadata::cluster::find_window(current.state, nodes.front())->until_us();
 }
 
 }  // namespace
 
-task<Result<WallMicros>> NodeClusterControl::set_maintenance(Context ctx, NodeId node, std::uint64_t seconds) {
+task<Result<WallMicros>> NodeClusterControl::set_maintenance(Context ctx, std::vector<NodeId> nodes, std::uint64_t seconds) {
   for (int attempt = 0; attempt < kWindowAttempts; ++attempt) {
     CO_TRY(auto current, co_await options_.metadata->cluster_state(ctx));
-    WallMicros until = 0;
-    if (metadata::cluster::find_node(current.state, node) == nullptr) {
-      co_return Error(Errc::not_found, fmt::format("there is no node {}", gabion::to_string(node)));
-    }
-    if (seconds == 0) {
-      metadata::cluster::end_window(current.state, node);
-    } else {
-      CO_CHECK(metadata::cluster::begin_window(current.state, current.version, node, seconds, time_to_store(*options_.clock)));
-      until = metadata::cluster::find_window(current.state, node)->until_us();
+    CO_TRY(const WallMicros until, set_windows(current, nodes, seconds, time_to_store(*options_.clock)));
+    if (seconds != 0) {
       CO_TRY(const ClusterView seen, co_await confirmed_view(ctx));
-      CO_CHECK(check_may_stop(seen, node));
+      CO_CHECK(check_may_stop(seen, nodes));
     }
     CO_TRY(const bool committed, co_await commit(ctx, std::move(current.state), current.version));
     if (committed) co_return until;

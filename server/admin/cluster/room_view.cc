@@ -9,6 +9,7 @@
 
 #include "common/bytes.h"
 #include "common/text.h"
+#include "ring/goals.h"
 #include "ring/room.h"
 
 namespace gabion::serve {
@@ -57,11 +58,13 @@ std::string limiting_drives(const ClusterView& view, const std::vector<std::uint
 }
 
 // Among the codes with as much parity and fewer data shards.
-std::string better_code(const ring::Ring& current, erasure::Profile code, const std::vector<std::uint64_t>& free,
+std::string better_code(const StoredView& stored, erasure::Profile code, const std::vector<std::uint64_t>& free,
                         std::uint64_t bytes) {
+  const ring::Ring& current = stored.rings.front();
   std::string out;
   for (erasure::Profile other{code.data - 1, code.parity}; other.data > 0; --other.data) {
-    const auto table = ring::build({}, current.drives(), other.total(), current.partition_bits());
+    const ring::Goals goals{stored.levels.rule, {{{other.data, other.total()}}}};
+    const auto table = ring::build({}, current.drives(), other.total(), current.partition_bits(), goals);
     const std::uint64_t fits = table ? ring::room(*table, {other.data, other.total()}, free).bytes : 0;
     if (fits <= bytes + bytes / 10) continue;
     bytes = fits;
@@ -87,7 +90,7 @@ std::string room_limit(const ClusterView& view, erasure::Profile code) {
   return fmt::format(
       "limited by {}: each block needs {} drives, so {} on the others cannot be used with full protection. Larger "
       "drives in their place would help, or more drives in their nodes{}",
-      limiting_drives(view, free, room), code.total(), format_size(unused), better_code(current, code, free, room.bytes));
+      limiting_drives(view, free, room), code.total(), format_size(unused), better_code(view.stored, code, free, room.bytes));
 }
 
 }  // namespace gabion::serve

@@ -64,7 +64,7 @@ std::vector<CodingView> coding_views(const metadata::ClusterState& state, const 
     // The ring becomes narrower only after everything that was wider has been re-encoded.
     if (coding.profile == wanted || coding.profile.total() > current.width()) continue;
     rest -= std::min(rest, entry.bytes());
-    const bool weak = gateway::data::is_underprotected(current, coding, wanted);
+    const bool weak = gateway::data::is_underprotected(current, coding, wanted, metadata::cluster::rule_for_codes(state));
     out.push_back({name, coding.profile, coding.copies, entry.bytes(), wanted, weak});
   }
   for (const auto& [name, bytes] : in_use) {
@@ -210,6 +210,7 @@ task<Result<void>> survey_stored(SurveySources sources, Context ctx, const metad
   StoredView& stored = view.stored;
   stored.may_reencode = state.level() >= metadata::kLevelBoundRows;
   stored.may_add_tables = state.level() >= metadata::kLevelRingWidths;
+  stored.may_follow_rule = state.level() >= metadata::kLevelSurvival;
   CO_CHECK(co_await survey_lost(sources.records, ctx, stored));
   CO_CHECK(co_await survey_scrub(sources.records, ctx, view));
   CO_CHECK(co_await survey_index(sources.records, ctx, view));

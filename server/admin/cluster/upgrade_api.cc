@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "gateway/data/group_walk.h"
 #include "metadata/cluster/edit_state.h"
+#include "metadata/cluster/survival.h"
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/json_texts.h"
 
@@ -32,6 +33,7 @@ task<Result<void>> raise_level(metadata::Metadata& metadata, Context ctx, metada
     CO_CHECK(co_await metadata.commit(ctx, std::move(command)));
   }
   const auto announce = [level](metadata::ClusterState& state) -> Result<void> {
+    metadata::cluster::hold_codes(state);
     state.set_level(std::max(state.level(), level));
     return {};
   };

@@ -9,6 +9,7 @@
 #include "common/text.h"
 #include "common/typed.h"
 #include "metadata/cluster/absences.h"
+#include "metadata/cluster/automatic_code.h"
 #include "metadata/cluster/layout.h"
 #include "metadata/level.h"
 #include "ring/ring.h"
@@ -296,6 +297,9 @@ Result<void> add_ring(const ClusterState& state, ClusterView& view) {
   if (state.ring().empty()) return {};
   TRY(const ring::Ring ring, ring::Ring::decode(state.ring()));
   view.stored.rings.push_back(ring);
+  view.stored.levels = cluster::levels_of(state);
+  view.stored.best_code = cluster::best_code(state);
+  view.stored.automatic_code = state.automatic_class();
   view.ring.epoch = ring.epoch();
   view.ring.partitions = ring.partitions();
   view.ring.width = ring.width();

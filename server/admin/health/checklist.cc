@@ -355,6 +355,7 @@ std::string_view check_of_problem(std::string_view code) {
   if (code.starts_with("MAIL_") || code == "WEBHOOK_FAILING" || code == "HEARTBEAT_FAILING") return "alarms";
   if (code.starts_with("CLOCK_")) return "clocks";
   if (code == "METADATA_TOO_FEW_VOTERS" || code == "METADATA_TWO_MEMBERS" || code == "METADATA_DEGRADED") return "voters";
+  if (code == "PROTECTION_BELOW_RULE") return "redundancy";
   if (code == "METADATA_ONE_COPY" || code == "DATA_UNDERPROTECTED" || code == "DATA_POORLY_SPREAD") return "redundancy";
   return "health";
 }

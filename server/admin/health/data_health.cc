@@ -7,8 +7,10 @@
 
 #include "common/text.h"
 #include "maintenance/coding.h"
+#include "ring/goals.h"
 #include "server/admin/cluster/job_waits.h"
 #include "server/admin/health/redundancy.h"
+#include "server/admin/health/rule_health.h"
 
 namespace gabion::serve {
 namespace {
@@ -101,9 +103,9 @@ void underprotection_problems(const ClusterView& view, const Redundancy& redunda
   for (std::size_t i = 0; i < redundancy.codings.size(); ++i) {
     const CodingView& coding = view.stored.codings[i];
     if (!coding.underprotected) continue;
-    out.push_back(underprotection(
-        view, fmt::format("{} of {} ({}) is still stored as {} and {}", format_size(coding.bytes), coding.storage_class,
-                          erasure::to_string(coding.wanted), coding_text(coding), tolerance_text(redundancy.codings[i]))));
+    out.push_back(underprotection(view, fmt::format("{} of {} ({}) is still stored as {} and {}", format_size(coding.bytes),
+                                                    coding.storage_class, erasure::to_string(coding.wanted), coding_text(coding),
+                                                    tolerance_text(redundancy.codings[i], view.stored.levels))));
   }
 }
 
@@ -127,11 +129,12 @@ void spread_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const CodingView& coding : view.stored.codings) {
     const ring::Spread spread = gateway::data::Coding{coding.profile}.spread();
     if (coding.copies || coding.underprotected) continue;
-    const ring::Tolerance now = ring::FailureModel(current).of_all_partitions(spread), best = ring::achievable(current, spread);
-    if (now >= best) continue;
+    const ring::Tolerance now = ring::FailureModel(current).of_all_partitions(spread);
+    const ring::Tolerance best = ring::achievable(current, spread, view.stored.levels.rule);
+    if (now == best) continue;
     out.push_back({Health::warn, "DATA_POORLY_SPREAD",
                    fmt::format("{} as {} {}; spread well over these nodes, it {}", coding.storage_class, coding_text(coding),
-                               tolerance_text(now), tolerance_text(best)),
+                               tolerance_text(now, view.stored.levels), tolerance_text(best, view.stored.levels)),
                    view.stored.may_add_tables ? "move it: gabion admin ring rebalance"
                                               : "first: gabion admin upgrade finish; then: gabion admin ring rebalance"});
   }
@@ -154,10 +157,11 @@ void older_ring_problems(const ClusterView& view, std::vector<Problem>& out) {
     const ring::Spread spread = gateway::data::Coding{coding.profile}.spread();
     if (coding.copies || coding.underprotected || coding.bytes == 0 || spread.width > oldest.width()) continue;
     const ring::Tolerance was = ring::FailureModel(oldest).of_all_partitions(spread);
-    if (was >= ring::FailureModel(view.stored.rings.front()).of_all_partitions(spread)) continue;
+    const ring::Tolerance is = ring::FailureModel(view.stored.rings.front()).of_all_partitions(spread);
+    if (!is.improves_on(was, view.stored.levels.rule)) continue;
     out.push_back({Health::warn, "DATA_POORLY_SPREAD",
                    fmt::format("{} as {} is being spread over more nodes; until then it {}", coding.storage_class,
-                               coding_text(coding), tolerance_text(was)),
+                               coding_text(coding), tolerance_text(was, view.stored.levels)),
                    action, "", Ends::by_itself});
   }
 }
@@ -186,6 +190,7 @@ void data_problems(const ClusterView& view, std::vector<Problem>& out) {
   underprotection_problems(view, redundancy, out);
   waiting_job_problems(view, out);
   spread_problems(view, out);
+  rule_problems(view, out);
   older_ring_problems(view, out);
   metadata_copy_problems(view, redundancy, out);
 }
@@ -211,6 +216,12 @@ doc::Redundancy redundancy_json(const ClusterView& view) {
     if (coding.underprotected) underprotected += coding.bytes;
   }
   out.underprotected_bytes = underprotected;
+  const Levels& levels = view.stored.levels;
+  out.rule = {levels.word(levels.rule), levels.is_automatic, out.known && redundancy.overall().meets(levels.rule),
+              fmt::format("the cluster must survive the loss of a {} ({})", levels.noun(levels.rule),
+                          levels.is_automatic ? "automatic" : "set by an operator")};
+  out.data = out.known ? tolerance_text(redundancy.data, levels) : "not known: " + redundancy.unknown;
+  out.metadata = tolerance_text(redundancy.metadata, levels);
   return out;
 }
 

@@ -72,7 +72,7 @@ void check_data(const ClusterView& view, std::vector<NodeId> down, std::vector<S
   } else if (already.empty()) {
     out.push_back({"DATA_UNREADABLE", fmt::format("some data would be unreadable until the node is back; the data currently {}. "
                                                   "If an upgrade cannot proceed otherwise, restart the node anyway",
-                                                  tolerance_text(now.data))});
+                                                  tolerance_text(now.data, view.stored.levels))});
   } else {
     out.push_back({"DATA_UNREADABLE", fmt::format("some data would be unreadable; already down: {}", fmt::join(already, ", "))});
   }

@@ -1,9 +1,9 @@
 #include "server/admin/health/redundancy.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <limits>
 #include <map>
 #include <numeric>
 
@@ -13,7 +13,7 @@
 namespace gabion::serve {
 namespace {
 
-constexpr ring::Tolerance kUnlimitedTolerance{std::numeric_limits<int>::max(), std::numeric_limits<int>::max()};
+const ring::Tolerance kUnlimitedTolerance = ring::Tolerance::unlimited();
 
 std::string counted_noun(int count, std::string_view noun) { return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s"); }
 
@@ -26,18 +26,35 @@ std::string why_redundancy_unknown(const ClusterView& view) {
   return view.stored.repairs_known ? "" : "not all pending repairs could be examined";
 }
 
-ring::Tolerance tolerance_of_holders(const PendingRepair& repair, const std::map<DriveId, NodeId>& up) {
-  const auto survived = [&](auto domain_of) {
-    std::map<decltype(domain_of(DriveId{})), unsigned> counts;
-    for (const DriveId& drive : repair.holders) {
-      if (up.contains(drive)) ++counts[domain_of(drive)];
-    }
-    std::vector<unsigned> held;
-    held.reserve(counts.size());
-    for (const auto& [domain, count] : counts) held.push_back(count);
-    return ring::failures_survived(std::move(held), repair.needed);
-  };
-  return {survived([&](DriveId drive) { return up.at(drive); }), survived([](DriveId drive) { return drive; })};
+// One entry for each of these nodes.
+ring::Domains domains_of(const ClusterView& view, const std::vector<NodeId>& nodes) {
+  std::vector<ring::Drive> entries(nodes.size());
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    const auto node = std::ranges::find(view.nodes, nodes[i], &NodeView::id);
+    if (node != view.nodes.end()) entries[i].domain = node->domain;
+    entries[i].domain.resize(view.stored.levels.words.size());
+    entries[i].domain.push_back(to_string(nodes[i]));
+  }
+  return ring::Domains(entries);
+}
+
+ring::Tolerance tolerance_of_holders(const ClusterView& view, const PendingRepair& repair, const std::map<DriveId, NodeId>& up) {
+  std::vector<DriveId> drives;
+  std::vector<NodeId> nodes;
+  std::vector<ring::DriveIndex> holders;
+  for (const DriveId& drive : repair.holders) {
+    if (!up.contains(drive)) continue;
+    drives.push_back(drive);
+    nodes.push_back(up.at(drive));
+    holders.push_back(static_cast<ring::DriveIndex>(std::ranges::find(drives, drive) - drives.begin()));
+  }
+  return domains_of(view, nodes).survived(holders, repair.needed);
+}
+
+ring::Tolerance tolerance_of_votes(const ClusterView& view, const std::vector<NodeId>& counted, std::size_t voters) {
+  std::vector<ring::DriveIndex> holders(counted.size());
+  std::iota(holders.begin(), holders.end(), 0);
+  return domains_of(view, counted).survived(holders, static_cast<unsigned>(voters / 2 + 1));
 }
 
 // A rebalance copies all shards of a block before it removes any, so each block is complete by at least one of the rings.
@@ -72,7 +89,7 @@ Redundancy data_redundancy(const ClusterView& view, std::span<const NodeId> also
     }
   }
   for (std::size_t r = 0; r < repairs.size(); ++r) {
-    if (repairs[r].needed != 0) out.repairs[r] = tolerance_of_holders(repairs[r], up);
+    if (repairs[r].needed != 0) out.repairs[r] = tolerance_of_holders(view, repairs[r], up);
     out.data = ring::weakest(out.data, out.repairs[r]);
   }
   if (out.data == kUnlimitedTolerance) out.unknown = "the cluster has no ring yet";
@@ -82,12 +99,14 @@ Redundancy data_redundancy(const ClusterView& view, std::span<const NodeId> also
 // A voter fails with the last drive that holds a copy of its log.
 ring::Tolerance quorum_tolerance(const ClusterView& view, const RaftGroupView& group) {
   int voters = 0;
-  std::vector<int> copies;  // of the voters that are up
+  std::vector<NodeId> working;
+  std::vector<int> copies;  // of those
   for (const RaftMemberView& member : group.members) {
     if (member.role != RaftRole::voter) continue;
     ++voters;
     const auto node = std::find_if(view.nodes.begin(), view.nodes.end(), [&](const NodeView& n) { return n.id == member.node; });
     if (node != view.nodes.end() && node->up && !node->lacks_sound_copy && member.matched != 0) {
+      working.push_back(member.node);
       copies.push_back(std::max(1, static_cast<int>(node->metadata_copies)));
     }
   }
@@ -95,7 +114,9 @@ ring::Tolerance quorum_tolerance(const ClusterView& view, const RaftGroupView& g
   const int spare = static_cast<int>(copies.size()) - (voters / 2 + 1);
   if (spare < 0) return {0, 0};  // its members are not known
   std::sort(copies.begin(), copies.end());
-  return {spare, std::accumulate(copies.begin(), copies.begin() + spare + 1, 0) - 1};
+  ring::Tolerance out = tolerance_of_votes(view, working, static_cast<std::size_t>(voters));
+  out.drives = std::accumulate(copies.begin(), copies.begin() + spare + 1, 0) - 1;
+  return out;
 }
 
 bool all_codings_readable(const Redundancy& redundancy) {
@@ -133,12 +154,30 @@ bool nothing_unreadable(const Redundancy& redundancy) {
   return all_codings_readable(redundancy) && redundancy.metadata.readable() && repairs_allow;
 }
 
-std::string tolerance_text(ring::Tolerance tolerance) {
+ring::Tolerance voters_tolerance(const ClusterView& view, const RaftGroupView& group) {
+  std::vector<NodeId> voters;
+  for (const RaftMemberView& member : group.members) {
+    if (member.role == RaftRole::voter) voters.push_back(member.node);
+  }
+  return tolerance_of_votes(view, voters, voters.size());
+}
+
+std::string failures_text(const ring::Tolerance& tolerance, const Levels& levels) {
+  std::vector<std::string> parts;
+  for (auto height = static_cast<ring::Height>(ring::kDomainHeight + levels.words.size()); height-- > 0;) {
+    const int count = tolerance.at(height);
+    if (count > 0 && count != kUnlimitedTolerance.drives) parts.push_back(counted_noun(count, levels.noun(height)));
+  }
+  if (parts.size() < 2) return parts.empty() ? "no failure" : parts.front();
+  return fmt::format("{} or {}", fmt::join(parts.begin(), parts.end() - 1, ", "), parts.back());
+}
+
+std::string tolerance_text(const ring::Tolerance& tolerance, const Levels& levels) {
   if (!tolerance.readable()) return "may be unreadable now";
   if (tolerance.drives == 0) return "may not survive the loss of 1 drive";
-  if (tolerance.nodes == 0)
-    return fmt::format("survives {}, but not the loss of a node", counted_noun(tolerance.drives, "drive"));
-  return fmt::format("survives {} or {}", counted_noun(tolerance.nodes, "node"), counted_noun(tolerance.drives, "drive"));
+  const ring::Height wanted = tolerance.nodes == 0 ? ring::kNodeHeight : levels.rule;
+  return fmt::format("survives {}{}", failures_text(tolerance, levels),
+                     tolerance.meets(wanted) ? "" : ", but not the loss of a " + levels.noun(wanted));
 }
 
 std::string coding_text(const CodingView& coding) {
@@ -157,7 +196,8 @@ std::string redundancy_text(const ClusterView& view, const Redundancy& redundanc
                                                        : "every object";
   const std::string_view limit = overall == redundancy.data ? "" : " (limited by the metadata)";
   const bool shared = overall.drives != 0 && !shared_devices(view).empty();
-  return fmt::format("{} {}{}{}", subject, tolerance_text(overall), limit, shared ? "; drives on one device fail together" : "");
+  return fmt::format("{} {}{}{}", subject, tolerance_text(overall, view.stored.levels), limit,
+                     shared ? "; drives on one device fail together" : "");
 }
 
 }  // namespace gabion::serve

@@ -32,8 +32,13 @@ Redundancy redundancy_of(const ClusterView& view);
 // False if drives that are down, pending repairs or a metadata group may make an object unreadable now.
 bool nothing_unreadable(const Redundancy& redundancy);
 
-std::string tolerance_text(ring::Tolerance tolerance);  // "survives 1 node or 2 drives"
-std::string coding_text(const CodingView& coding);      // "2+1", "2 copies"
+// What the group's quorum survives while all its voters are up.
+ring::Tolerance voters_tolerance(const ClusterView& view, const RaftGroupView& group);
+
+using metadata::cluster::Levels;
+std::string failures_text(const ring::Tolerance& tolerance, const Levels& levels);   // "1 zone, 2 nodes or 2 drives"
+std::string tolerance_text(const ring::Tolerance& tolerance, const Levels& levels);  // "survives 1 node or 2 drives"
+std::string coding_text(const CodingView& coding);                                   // "2+1", "2 copies"
 // One sentence: "every object survives 1 node or 2 drives".
 std::string redundancy_text(const ClusterView& view, const Redundancy& redundancy);
 

@@ -52,6 +52,7 @@ def zone_outage(nodes, hook):
                 [f"n{number}" for number in off], "the nodes that are down")
 
     say("its nodes are marked out")
+    admin(witness, "cluster", "survive", "node", "--yes")  # two zones cannot meet the default rule, so the cluster would wait
     status = wait_status(witness, lambda status: status.get("awaitedNodes"), "a node is marked out")
     check_equal([status[name] for name in ("nodes", "nodesUp", "drives", "drivesUp")], [6, 4, 6, 4], "the counts")
     check_equal(status["problems"][0]["subject"], zone_of(leader), "the first problem")

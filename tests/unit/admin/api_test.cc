@@ -135,7 +135,8 @@ TEST_CASE("wrong requests are told what is wrong") {
   CHECK(invalid("plans", std::string(2000, '[')) == "the body is not a JSON object");
   CHECK(invalid("plans", "") == "\"change\" must be an object");
   CHECK(invalid("plans", R"({"change":{"kind":"explode"}})") == "unknown change type 'explode'");
-  CHECK(invalid("plans", R"({"change":{"kind":"drain-node"}})") == "\"node\" must be a non-empty string");
+  CHECK(invalid("plans", R"({"change":{"kind":"drain-node"}})") ==
+        R"("node" must be a node name such as n3, or "nodes" a non-empty list of them)");
   CHECK(invalid("plans", R"({"change":{"kind":"drain-node","node":"four"}})") == "'four' is not a node name such as n3");
   CHECK(invalid("plans", R"({"change":{"kind":"drain-node","node":"n0"}})") == "'n0' is not a node name such as n3");
   CHECK(invalid("changes", R"({"change":{"kind":"rebalance"}})") == "\"planId\" must be the id of a plan of this change");

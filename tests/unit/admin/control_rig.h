@@ -133,7 +133,7 @@ class ControlRig {
 inline Change of_node(ChangeKind kind, std::uint32_t node) {
   Change change;
   change.kind = kind;
-  change.node = NodeId{node};
+  change.nodes = {NodeId{node}};
   return change;
 }
 inline Change of_drive(ChangeKind kind, std::string drive, std::string path = "") {

@@ -94,7 +94,9 @@ class FakeControl final : public serve::ClusterControl {
     co_return cluster;
   }
   task<Result<serve::ClusterView>> confirmed_view(Context ctx) override { return view(ctx); }
-  task<Result<WallMicros>> set_maintenance(Context, NodeId, std::uint64_t seconds) override { co_return seconds * 1'000'000; }
+  task<Result<WallMicros>> set_maintenance(Context, std::vector<NodeId>, std::uint64_t seconds) override {
+    co_return seconds * 1'000'000;
+  }
   task<Result<std::vector<serve::RaftGroupView>>> raft(Context) override {
     const bool left = leaving != NodeId{} && looks_until_left-- <= 0;
     serve::RaftGroupView group;
@@ -131,7 +133,7 @@ class FakeControl final : public serve::ClusterControl {
   }
   task<Result<serve::Plan>> plan(Context, serve::Change change) override {
     const std::lock_guard lock(mutex);
-    if (change.node == NodeId{9}) co_return Error(Errc::not_found, "there is no node n9");
+    if (change.nodes == std::vector{NodeId{9}}) co_return Error(Errc::not_found, "there is no node n9");
     if (change.kind == serve::ChangeKind::remove_node) {
       co_return Error(Errc::denied, "n4 still holds 10 GiB; drain it first: gabion admin node drain n4");
     }
@@ -142,7 +144,13 @@ class FakeControl final : public serve::ClusterControl {
     plan.before.drives = 6;
     plan.before.capacity = 600 * GiB;
     plan.before.imbalance = 0.012;
+    plan.before.usable = 400 * GiB;
+    plan.before.code = "4+2";
+    plan.before.survives = "2 drives";
     plan.after = plan.before;
+    plan.after.usable = 300 * GiB;
+    plan.after.survives = "1 drive";
+    plan.lowers_protection = true;
     plan.after.drives = 5;
     plan.after.capacity = 500 * GiB;
     plan.places_total = 6144;

@@ -46,7 +46,7 @@ struct Cluster {
   Result<serve::PlannedChange> drain(std::uint32_t node) const {
     Change change;
     change.kind = ChangeKind::drain_node;
-    change.node = NodeId{node};
+    change.nodes = {NodeId{node}};
     return serve::plan_change(state, change, std::nullopt, facts);
   }
   metadata::ClusterState state;
@@ -94,7 +94,7 @@ TEST_CASE("giving up a node whose data does not fit on the others is warned of")
     const Cluster cluster(3, 2, percent);
     Change change;
     change.kind = ChangeKind::give_up_node;
-    change.node = NodeId{3};
+    change.nodes = {NodeId{3}};
     const auto planned = serve::plan_change(cluster.state, change, std::nullopt, cluster.facts);
     CHECK(warns(planned.value().plan, "wait for room") == (percent == 70));
   }
@@ -104,7 +104,7 @@ TEST_CASE("under a cap, a rebuild takes as long as reading all data shards") {
   Cluster cluster(7, 1, 50);
   Change change;
   change.kind = ChangeKind::give_up_node;
-  change.node = NodeId{7};
+  change.nodes = {NodeId{7}};
   cluster.facts.is_capped = true;
   const serve::Plan plan = serve::plan_change(cluster.state, change, std::nullopt, cluster.facts).value().plan;
   CHECK(plan.seconds == 4 * plan.bytes_to_move / GiB);

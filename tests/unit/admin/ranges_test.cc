@@ -192,7 +192,7 @@ TEST_CASE("a node is not removed while it may be a member of any group") {
   node.set_out(true);
   serve::Change change;
   change.kind = serve::ChangeKind::remove_node;
-  change.node = NodeId{3};
+  change.nodes = {NodeId{3}};
   serve::PlanFacts known;
   known.unknown_groups = {4};
   const auto refused = serve::plan_change(state, change, std::nullopt, known);

@@ -100,6 +100,7 @@ TEST_CASE("the status of a cluster for people") {
         "metadata  3/3 members   3 buckets   about 1204 objects\n"
         "data      60.0 GiB used of 600.0 GiB raw (10.0%)   4+2   ring epoch 9\n"
         "safety    every object survives 1 node or 1 drive\n"
+        "rule      the cluster must survive the loss of a node (automatic)\n"
         "warn      NODE_DOWN  n5 is down for 12m (10.0.0.5:9002 in west)"
         "  → start it; if it is permanently lost: gabion admin node give-up n5\n"
         "warn      REPAIR_WAITING  12 blocks wait for repair\n"
@@ -203,9 +204,13 @@ TEST_CASE("a plan is shown and nothing done without a yes") {
         "PLAN 29-0     now        after\n"
         "drives        6          5\n"
         "capacity      600.0 GiB  500.0 GiB\n"
+        "usable        400.0 GiB  300.0 GiB\n"
+        "code          4+2        4+2\n"
+        "survives      2 drives   1 drive\n"
         "imbalance     1.2%       1.2%\n"
         "crowded rows  0          0\n"
         "to move       10.0 GiB (17.3% of all places; at least 16.7%)   about 2m\n"
+        "warning       this change lowers protection\n"
         "warning       5 drives hold 4+2 only when two shards share a drive's node\n");
   CHECK(rig.err == "Apply:  gabion admin node drain n4 --plan-id 29-0\n");
   rig.options.dry_run = true;

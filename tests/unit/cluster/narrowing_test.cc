@@ -180,7 +180,7 @@ TEST_CASE("a drain to one drive that is taken back stops taking the redundancy o
   state = undrain_drive(state, drive_id(2), {}).value().state;
   CHECK(last_job(state).state() == JOB_CANCELLED);
   CHECK(carry_on_narrowing(state, {}).value());
-  CHECK(widen_standard(state, {}).value());
+  CHECK(adapt_standard(state, {}).value());
   CHECK(width_of(state) == erasure::Profile{1, 1});
 }
 
@@ -190,8 +190,8 @@ TEST_CASE("a drive counts for widening only while it works") {
   ClusterState state = add_drives(cluster_of(1, 3), NodeId{1}, drive_infos(4, 1), facts)->state;
   CHECK(width_of(state) == erasure::Profile{2, 1});
   CHECK(mark_drive_out(state, drive_id(2), facts).has_value());
-  CHECK_FALSE(widen_standard(state, facts).value());
-  CHECK(widen_standard(state, {}).value());
+  CHECK_FALSE(adapt_standard(state, facts).value());
+  CHECK(adapt_standard(state, {}).value());
   CHECK(width_of(state) == erasure::Profile{2, 2});
   check_fits(state);
 }
@@ -221,22 +221,6 @@ TEST_CASE("a drive or node that is lost narrows nothing by itself") {
   carry_out(state);
   CHECK(find_drive(state, drive_id(6))->draining());
   CHECK(width_of(state) == erasure::Profile{2, 2});
-}
-
-TEST_CASE("a class of which one node would hold more shards than may be lost becomes narrower when there are nodes enough") {
-  ClusterState state = cluster_of(1, 12);
-  REQUIRE(width_of(state) == erasure::Profile{8, 3});
-  state = add_node(state, node_info(), drive_infos(20, 12), {})->state;
-  CHECK(width_of(state) == erasure::Profile{8, 3});  // two nodes are not enough
-  const auto third = add_node(state, node_info(), drive_infos(40, 12), {});
-  REQUIRE(third.has_value());
-  state = third->state;
-  CHECK(width_of(state) == erasure::Profile{4, 2});
-  CHECK(state.has_narrowing());
-  CHECK(carry_out(state) == std::vector{JOB_REBALANCE, JOB_REENCODE, JOB_REBALANCE});
-  CHECK(ring_of(state).width() == 6);
-  const auto most = erasure::most_in_one(drives_by_node(state), 6);
-  CHECK(most == 2u);
 }
 
 }  // namespace gabion::metadata::cluster::test

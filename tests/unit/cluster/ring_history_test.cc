@@ -10,8 +10,10 @@
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/fence.h"
 #include "metadata/cluster/narrowing.h"
+#include "metadata/cluster/survival.h"
 #include "metadata/cluster/weights.h"
 #include "metadata/level.h"
+#include "ring/goals.h"
 #include "ring/room.h"
 #include "tests/support/fakes/fake_shard_store.h"
 #include "tests/unit/cluster/states.h"
@@ -40,8 +42,8 @@ class History {
 
   Facts census() const {
     Facts facts;
-    facts.stored_widths.emplace();
-    for (const auto& [data, width] : codes) facts.stored_widths->insert(width);
+    facts.stored_codes.emplace();
+    for (const auto& [data, width] : codes) facts.stored_codes->push_back({data, width - data});
     return facts;
   }
 
@@ -105,8 +107,10 @@ Codes weaker_than_fresh(const History& history) {
   const ring::Ring ring = ring_of(history.state);
   Codes out = history.codes;
   std::erase_if(out, [&](const auto& code) {
-    const ring::Ring fresh = ring::build({}, ring.drives(), code.second, ring.partition_bits()).value();
-    return tolerance_on(ring, {code.first, code.second}) >= tolerance_on(fresh, {code.first, code.second});
+    const ring::Spread spread{code.first, code.second};
+    const ring::Height rule = rule_of(history.state);
+    const ring::Ring fresh = ring::build({}, ring.drives(), spread.width, ring.partition_bits(), {rule, {{spread}}}).value();
+    return !tolerance_on(fresh, spread).improves_on(tolerance_on(ring, spread), rule);
   });
   return out;
 }
@@ -118,7 +122,7 @@ std::uint64_t bytes_that_fit(const ring::Ring& ring, ring::Spread spread, std::v
   const auto view = std::make_shared<gateway::data::Placement::View>(*gateway::data::Placement(ring).view());
   gabion::test::FakeShardStore store;
   for (auto& drive : view->drives) drive.store = &store;
-  const int nodes = tolerance_on(ring, spread).nodes;
+  const ring::Tolerance promised = tolerance_on(ring, spread);
   gateway::data::BlockRef block;
   block.profile = {spread.needed, spread.shards - spread.needed};
   block.length = MiB;
@@ -129,17 +133,17 @@ std::uint64_t bytes_that_fit(const ring::Ring& ring, ring::Spread spread, std::v
     store_le(block.id.bytes.data(), __builtin_bswap64(blocks * 0x9E3779B97F4A7C15ULL));  // as even as millions of blocks are
     gateway::data::Targets targets(view, block);
     std::set<std::size_t> drives;
-    std::vector<unsigned> held(free.size() + 1);
+    std::vector<ring::DriveIndex> holders;
     for (const bool at_home : {true, false}) {
       for (unsigned shard = 0; shard < spread.shards; ++shard) {
         if (view->up(view->home(block, shard).value()) != at_home) continue;
         const auto drive = targets.assign(shard);
         if (!drive || !drives.insert(*drive).second) return blocks * spread.needed;
         --free[*drive];
-        ++held[view->domains[*drive]];
+        holders.push_back(static_cast<ring::DriveIndex>(*drive));
       }
     }
-    if (ring::failures_survived(held, spread.needed) < nodes) return blocks * spread.needed;
+    if (!view->domains.survived(holders, spread.needed).covers(promised)) return blocks * spread.needed;
   }
 }
 
@@ -182,7 +186,9 @@ TEST_CASE("the single table of level 2 fails that, and a rebalance after the upg
   REQUIRE_FALSE(weak.empty());
   const ring::Ring old = ring_of(history.state);
   CHECK(old.widths().size() == 1);
-  for (const auto& [data, width] : weak) CHECK(tolerance_on(old, {data, width}) < ring::achievable(old, {data, width}));
+  for (const auto& [data, width] : weak) {
+    CHECK(ring::achievable(old, {data, width}, ring::kNodeHeight) != tolerance_on(old, {data, width}));
+  }
 
   history.state.set_level(kLevelRingWidths);
   history.state = rebalance(history.state, history.census())->state;
@@ -194,7 +200,7 @@ TEST_CASE("the single table of level 2 fails that, and a rebalance after the upg
 TEST_CASE("a table stays until a rebalance knows that no data needs it, and dropping it counts as a move") {
   History history(4, kNewestLevel);
   Facts none;
-  none.stored_widths.emplace();
+  none.stored_codes.emplace();
   const ring::Widths grown = ring_of(history.state).widths();
   REQUIRE(grown.size() > 1);
   CHECK(ring_of(rebalance(history.state, {})->state).widths() == grown);

@@ -73,7 +73,7 @@ struct CensusWorld : HealthWorld {
 TEST_CASE("a profile is safer when it survives more nodes, or as many nodes and more drives") {
   const ring::Ring ring = cluster::test::ring_of(cluster::test::cluster_of(4, 3, erasure::Profile{8, 3}));
   const auto weak = [&](Coding stored, erasure::Profile wanted) {
-    return gateway::data::is_underprotected(ring, stored, wanted);
+    return gateway::data::is_underprotected(ring, stored, wanted, ring::kNodeHeight);
   };
   CHECK(weak({{1, 0}}, {8, 3}));
   CHECK(weak({{8, 2}}, {8, 3}));
