@@ -17,6 +17,7 @@ async function healthy() {
   const page = await open(given.root, "/cluster");
   await page.getByText("The cluster is healthy").waitFor();
   await page.getByText("Every object survives the loss of 1 node or 2 drives.").waitFor();
+  await page.getByText("The cluster survives the loss of a node, as its rule requires.").waitFor();
   await inspect(page, "cluster-health");
   await go(page, "/cluster/nodes");
   await eventually(() => tile(page, "%").count(), 8);
@@ -47,6 +48,7 @@ async function drainAndJobs() {
   await tile(page, `${victim}/`).first().click();
   await button(page, "Drain drive").click();
   await page.getByRole("row", { name: "Drives that take data 8 7" }).waitFor();
+  await page.getByRole("row", { name: /^Survives the loss of 1 node/ }).waitFor();
   await inspect(page, "cluster-plan");
   await shell("gabion admin repair set-rate 65KiB"); // another operator is faster
   await button(page, "Apply plan").click();

@@ -1,4 +1,5 @@
 // Every change of the layout: the operator sees its plan first, and only that plan is applied.
+import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { ApiError } from "../api/http";
 import type * as Admin from "../generated/admin";
@@ -8,7 +9,7 @@ import { commandLine, ServerText } from "./action";
 import { post } from "./api";
 import { t } from "./texts";
 
-export type Change = Omit<Admin.Change, "kind"> & { kind: Exclude<Admin.Change["kind"], "weigh-drive"> };
+export type Change = Omit<Admin.Change, "kind"> & { kind: Exclude<Admin.Change["kind"], "weigh-drive" | "set-rule"> };
 
 const needsPath = ({ kind }: Change) => kind === "add-drive" || kind === "replace-drive";
 const titleOf = ({ kind, node, drive, class: name }: Change) =>
@@ -32,14 +33,26 @@ function commandOf(change: Change): string {
 
 function PlanView({ plan }: { plan: Admin.Plan }) {
   if (plan.changesNothing) return <Notice>{t("changesNothing")}</Notice>;
-  const rows: [string, (layout: Admin.Layout) => string][] = [
+  const rows: [string, (layout: Admin.Layout) => ComponentChildren][] = [
     [t("drivesInUse"), (layout) => formatNumber(layout.drives)],
     [t("rawCapacity"), (layout) => formatBytes(layout.capacityBytes)],
     [t("imbalance"), (layout) => formatPercent(layout.imbalance, 1)],
   ];
+  // A leader of an earlier release does not tell these.
+  if (plan.after.survives) {
+    rows.unshift(
+      [t("survivesLossOf"), (layout) => <span class="cluster-wraps">{layout.survives}</span>],
+      [t("usableCapacity"), (layout) => formatBytes(layout.usableBytes)],
+    );
+  }
   const moved = { size: formatBytes(plan.bytesToMove), time: formatDuration(Math.max(1, plan.seconds)) };
   return (
     <>
+      {plan.lowersProtection && (
+        <Notice tone="bad" title={t("lowersProtection")}>
+          {t("lowersProtectionHint")}
+        </Notice>
+      )}
       <Table
         label={t("plan")}
         rows={rows}
@@ -85,7 +98,7 @@ export function PlanDialog({ wanted, onClose }: { wanted: Change; onClose: () =>
     <FormDialog
       title={titleOf(change)}
       submit={t("applyPlan")}
-      danger={/^(give-up|remove|replace)/.test(change.kind)}
+      danger={plan.data?.lowersProtection || /^(give-up|remove|replace)/.test(change.kind)}
       disabled={!plan.data || plan.data.changesNothing}
       onSubmit={apply}
       onClose={onClose}

@@ -23,6 +23,16 @@ function safety({ known, readable, survivesNodes, survivesDrives, lostObjects }:
   return t("survivesNodes", { subject, drives, nodes: t("nodeCount", { count: survivesNodes }) });
 }
 
+const LEVELS = ["drive", "node", "rack", "zone"] as const;
+
+function safetyAndRule(redundancy: Admin.Redundancy): string {
+  const { known, rule } = redundancy;
+  if (!rule) return safety(redundancy);
+  const named = LEVELS.find((level) => level === rule.level);
+  const part = named ? t(`one ${named}`) : t("oneDomain", { level: rule.level });
+  return `${safety(redundancy)} ${t(!known ? "rule" : rule.met ? "ruleMet" : "ruleNotMet", { part })}`;
+}
+
 export function Verdict({ health, title, children }: { health: Admin.Health; title: string; children: string }) {
   const [tone, icon] = LOOKS[health];
   return (
@@ -85,7 +95,7 @@ function Status({ status }: { status: Admin.ClusterStatus }) {
   return (
     <>
       <Verdict health={health} title={t(health)}>
-        {safety(redundancy)}
+        {safetyAndRule(redundancy)}
       </Verdict>
       {devices.length > 0 && (
         <Notice tone="warning" title={t("sharedDevices")}>

@@ -7,6 +7,7 @@ const TITLES = {
   METADATA_MISMATCH: ["A node returned wrong metadata", "节点返回了错误的元数据"],
   GROUP_WITHOUT_LEADER: ["A metadata group has no leader", "元数据组没有主节点"],
   DATA_UNDERPROTECTED: ["Older data is less protected", "旧数据的保护级别较低"],
+  PROTECTION_BELOW_RULE: ["Protection is less than the rule requires", "保护级别低于规则要求"],
   DATA_POORLY_SPREAD: ["Data is not spread well over the nodes", "数据在节点间分布不佳"],
   REDUNDANCY_UNKNOWN: ["The stored data is being counted", "正在统计已存储的数据"],
   METADATA_ONE_COPY: ["The metadata has only one copy", "元数据只有一份副本"],
@@ -92,6 +93,10 @@ const REMEDIES = {
   DATA_UNDERPROTECTED: [
     "A job re-encodes it. If a command is shown, run it.",
     "后台任务会重新编码这些数据。如下方有命令，请执行。",
+  ],
+  PROTECTION_BELOW_RULE: [
+    "Add nodes in other failure domains, or re-encode the data. “cluster survive” only lowers the rule.",
+    "请在其他故障域中添加节点，或重新编码数据。“cluster survive” 只会降低规则要求。",
   ],
   DATA_POORLY_SPREAD: ["A rebalance moves it.", "再平衡会重新分布这些数据。"],
   REDUNDANCY_UNKNOWN: ["Wait until the count has finished.", "请等待统计完成。"],
