@@ -9,7 +9,7 @@ import sys
 
 from answers import check_answers
 from drive_set import SECONDS, recordings, shift_for, unpack
-from outcome import check, check_equal, run_test, say
+from outcome import check, check_equal, run_test, say, wait_until
 from payload import stream
 from record_drives import CODED
 from record_zones import ZONES, block_codes, standard_code, zoned_set
@@ -47,7 +47,29 @@ def scrub(drives, _manifest):
     check_equal(drives.admin("repair", "lost")["items"], [], "the lost objects")
 
 
-STEPS = (before_finish, after_finish, write_and_restart, scrub)
+def advice_below_rule(drives):
+    problems = drives.admin("cluster", "status")["problems"]
+    return [problem["action"] for problem in problems if problem["code"] == "PROTECTION_BELOW_RULE"]
+
+
+def follow_the_rule(drives, manifest):
+    """The upgrade has moved only the voters. The commands that health names make the data survive a zone."""
+    wait_until(lambda: all("class set" in advice for advice in advice_below_rule(drives)), SECONDS, "the voters move", step=0.5)
+    advice = advice_below_rule(drives)
+    check("re-encode it: gabion admin class set STANDARD auto" in advice, f"health advises: {advice}")
+    check_equal(standard_code(drives), manifest["standard"], "the code of STANDARD without a command")
+    check_layout(drives, manifest)
+    drives.admin("class", "set", "STANDARD", "auto", "--yes")
+
+    def is_met():
+        status = drives.admin("cluster", "status")
+        return status["redundancy"]["rule"]["met"] and not status["jobs"] and not advice_below_rule(drives)
+
+    wait_until(is_met, SECONDS, "the data survives a zone", step=0.5)
+    check_equal(standard_code(drives), "6+3", "the code of STANDARD")
+
+
+STEPS = (before_finish, after_finish, write_and_restart, follow_the_rule, scrub)
 
 
 def open_and_upgrade(archive, directory):
