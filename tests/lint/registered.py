@@ -1,6 +1,6 @@
 """Every test is run by some command: a script is in tests/scripts.txt, a module is imported, a browser script is started, and a
-C++ source is in its folder's CMakeLists.txt. Fails with every file that is not, with every wrong line of scripts.txt, and with
-every integration script outside a feature's folder."""
+C++ source is in its folder's CMakeLists.txt. Fails with every file that is not, with every wrong line of scripts.txt, with
+every integration script outside a feature's folder, and with every difference between tests/support and its README."""
 
 import pathlib
 import re
@@ -99,11 +99,21 @@ def unbuilt_sources(tests):
             yield f"{path.relative_to(tests.parent)}: no test is built from it; add it to the CMakeLists.txt beside it"
 
 
+def support_index_errors(support):
+    listed = set(re.findall(r"^\| `([^`]+?)/?` \|", (support / "README.md").read_text(), re.M))
+    present = {path.name for path in support.glob("[!.]*")} - {"README.md", "CMakeLists.txt", "__pycache__"}
+    for name in sorted(present - listed):
+        yield f"tests/support/{name}: add it to tests/support/README.md"
+    for name in sorted(listed - present):
+        yield f"tests/support/README.md: {name} does not exist"
+
+
 def main(root):
     tests, problems = root / "tests", []
     registered = read_table(tests, problems)
     problems += [*unregistered_scripts(tests, registered), *stray_programs(tests, registered), *unused_browser_scripts(tests)]
     problems += [*misplaced_integration_scripts(tests), *unopened_drive_sets(tests), *unbuilt_sources(tests)]
+    problems += support_index_errors(tests / "support")
     print("\n".join(problems) if problems else "every test is registered")
     return 1 if problems else 0
 

@@ -1,4 +1,5 @@
-"""The lint finds tests that no command runs, and the seed of the fault tests follows the product's sources alone."""
+"""The lint finds tests that no command runs and a stale index of tests/support, and the seed of the fault tests follows the
+product's sources alone."""
 
 import sys
 
@@ -14,6 +15,7 @@ LINT = (sys.executable, "tests/lint/registered.py", ".")
 def unregistered_tests(checkout):
     checkout.copy(LINT[1])
     checkout.write("tests/scripts.txt", TABLE)
+    checkout.write("tests/support/README.md", "| `outcome.py` | Checks |\n")
     checkout.write("tests/fault/known.py", SCRIPT)
     checkout.write("tests/fault/shared.py", "")
     checkout.write("tests/unit/ring/CMakeLists.txt", "gabion_test(ring_test unit SOURCES old_ring_test.cc)  # ring_test.cc\n")
@@ -43,6 +45,14 @@ def integration_folders(checkout):
         path.unlink()
 
 
+def support_index(checkout):
+    checkout.write("tests/support/fakes/drive.h", "")
+    checkout.write("tests/support/README.md", "| `gone.py` | Unlike `outcome.py` |\n")
+    checkout.run(*LINT, fails=True, says=["support/fakes: add it", "support/outcome.py: add it", "gone.py does not exist"])
+    checkout.write("tests/support/README.md", "| `outcome.py` | Checks |\n| `fakes/` | Fakes |\n")
+    checkout.run(*LINT)
+
+
 def seeds(checkout):
     def seed_with(name, text):
         checkout.write(name, text)
@@ -58,6 +68,7 @@ def body(directory):
     checkout = Checkout(directory)
     unregistered_tests(checkout)
     integration_folders(checkout)
+    support_index(checkout)
     seeds(checkout)
 
 
