@@ -1,4 +1,4 @@
-"""tools/setup with a stand-in for apt, tools/release with a stand-in for tools/package, and actionlint on the workflow."""
+"""tools/setup with a stand-in for apt, tools/release with a stand-in for tools/package, and actionlint on every workflow."""
 
 import os
 import shutil
@@ -83,7 +83,8 @@ def body(directory):
     need("ssh-keygen")
     setup(directory / "bin")
     release(directory / "clone")
-    output_of(conda_prefix(sys.argv[1], "actionlint") / "bin/actionlint", REPOSITORY / ".github/workflows/release.yml")
+    workflows = sorted(REPOSITORY.glob(".github/workflows/*.y*ml"))
+    output_of(conda_prefix(sys.argv[1], "actionlint") / "bin/actionlint", *workflows)
 
 
 run_test(body)
