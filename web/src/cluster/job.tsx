@@ -14,13 +14,18 @@ export function JobState({ job }: { job: Admin.Job }) {
   return <Badge tone={tones[job.state]}>{t(job.state)}</Badge>;
 }
 
+function outlook({ waitingFor, secondsLeft }: Admin.Job) {
+  if (waitingFor) return t("waitingFor", { what: waitingFor });
+  return secondsLeft === undefined ? t("estimating") : t("timeLeft", { time: formatDuration(secondsLeft) });
+}
+
 export function JobProgress({ job, children }: { job: Admin.Job; children?: ComponentChildren }) {
   const running = job.state === "running";
   const figures = [
     formatPercent(Math.floor(job.fraction * 100) / 100),
     formatBytes(job.bytesMoved),
     running && t("perSecond", { amount: formatBytes(job.bytesPerSecond) }),
-    running && (job.secondsLeft === undefined ? t("estimating") : t("timeLeft", { time: formatDuration(job.secondsLeft) })),
+    running && outlook(job),
     job.failedBlocks > 0 && t("failures", { count: job.failedBlocks }),
   ];
   return (

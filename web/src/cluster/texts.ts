@@ -248,6 +248,7 @@ export const t = defineTexts({
     "节点或硬盘发生变化，或手动开始数据校验时，任务会显示在这里。",
   ],
   estimating: ["estimating the time left", "正在估算剩余时间"],
+  waitingFor: ["waiting for {what}", "正在等待 {what}"],
   timeLeft: ["about {time} left", "约剩 {time}"],
   failures: ["{count} failure|{count} failures", "{count} 次失败"],
   reason: ["Reason", "原因"],
