@@ -79,6 +79,7 @@ Orders orders_for(NodeId node, const ClusterState& state, const HeartbeatReply& 
     if (auto* const kind = of_kind(orders, job.kind())) *kind = work;
   }
   for (const std::uint32_t up : reply.up()) orders.up.push_back(NodeId{up});
+  for (const std::uint32_t holder : reply.root_replicas()) orders.root_replicas.push_back(NodeId{holder});
   for (const std::uint32_t unsound : reply.unsound()) orders.unsound.push_back(NodeId{unsound});
   for (const std::uint32_t suspect : reply.suspects()) orders.suspects.push_back(NodeId{suspect});
   orders.has_link_fault = reply.has_link_fault();

@@ -50,6 +50,7 @@ struct Orders {
   std::map<NodeId, unsigned> leading;  // how many groups each of those leads that is fit to lead
   std::vector<NodeId> unsound;         // those of them whose metadata is damaged, or still to be checked for a drain
   std::uint64_t reply_version = 0;     // of the state by which the leader judged that
+  std::vector<NodeId> root_replicas;   // nodes that are up and have a replica of group 0
   std::vector<NodeId> suspects;        // to be probed
   bool has_link_fault = false;         // so other nodes should lead its groups
 };

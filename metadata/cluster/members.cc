@@ -21,7 +21,8 @@ class MemberPlan {
     if (std::ranges::any_of(wanted_, [this](NodeId node) { return is_leaving(node); })) return {};
     MemberStep step = grow();
     if (step.kind == MemberStep::Kind::none) step = shrink();
-    return step.kind == MemberStep::Kind::none && wanted_.empty() ? move_apart() : step;
+    if (step.kind == MemberStep::Kind::none && wanted_.empty()) step = move_apart();
+    return step.kind == MemberStep::Kind::none ? take_back() : step;
   }
 
  private:
@@ -104,6 +105,15 @@ class MemberPlan {
     std::pair<int, NodeId> best{crowding({}), NodeId{}};
     for (const NodeId voter : voters) best = std::min(best, best_newcomer(voter).value_or(best));
     return best.second == NodeId{} ? MemberStep() : towards_vote(best.second);
+  }
+
+  MemberStep take_back() const {
+    for (const MemberCandidate& node : candidates_) {
+      if (node.has_replica && stays(node.node) && is_sound(node.node) && !is_member(node.node)) {
+        return {MemberStep::Kind::add, node.node};
+      }
+    }
+    return {};
   }
 
   // An operator has decided that the group loses this vote, whether or not another node takes it.

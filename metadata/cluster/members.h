@@ -28,6 +28,7 @@ struct MemberCandidate {
   bool unsound = false;  // see Orders; it gets no new role, and no sound member goes because it is there
   bool awaited = false;  // it is leaving only because the cluster marked it out: its vote moves only to another node
   std::vector<std::string> domain = {};
+  bool has_replica = false;  // of group 0
 };
 
 // How many pairs of nodes with these domains share a zone, a rack, ..., as one number in which a level outweighs all below it.
@@ -36,7 +37,8 @@ int crowding_of(const std::vector<const std::vector<std::string>*>& domains);
 // `members` as the group has them; `self` leads it. Nodes that are not among the candidates have left the cluster. `wanted` is
 // RangeInfo.members: a voter that it does not name is removed only when those that it names all vote and are up. If it is
 // empty, the votes move apart into different failure domains. A node that loses its vote for that, or while it is awaited, stays
-// a standby: group 0 cannot drop a replica, and one that gets no entries would keep the keys of deleted objects.
+// a standby, and a former member that returns to service becomes one. Group 0 cannot drop a replica, and one that gets no entries
+// would keep the keys of deleted objects, and keep its node's log from being cut.
 MemberStep next_member_step(NodeId self, const std::vector<raft::Member>& members, const std::vector<MemberCandidate>& candidates,
                             const std::vector<NodeId>& wanted = {});
 

@@ -209,6 +209,7 @@ HeartbeatReply Registry::receive(NodeId node, Heartbeat heartbeat) {
     if (known.out || !up(other) || is_blamed(other)) continue;
     reply.add_up(static_cast<std::uint32_t>(other));
     const Heartbeat& last = heard_.at(other).last;
+    if (last.has_root_replica()) reply.add_root_replicas(static_cast<std::uint32_t>(other));
     const bool is_unsound = lacks_sound_copy(last) || owes_check(last, known.awaited_check);
     if (is_unsound) reply.add_unsound(static_cast<std::uint32_t>(other));
     if (is_unsound || is_unfit_to_lead(last) || faults_.contains(other)) continue;

@@ -305,6 +305,7 @@ task<Result<void>> ClusterDuties::hand_over(Context ctx, Handover step) {
 
 void ClusterDuties::report_groups(Heartbeat& heartbeat) const {
   for (const auto& status : groups()) {
+    if (status.group == 0) heartbeat.set_has_root_replica(status.last_index != 0);
     if (!status.leads) continue;
     GroupReport& report = *heartbeat.add_groups();
     report = metadata::cluster::report_of(status);

@@ -52,6 +52,7 @@ MemberStep MetadataMembers::next_step(const metadata::raft::GroupStatus& status)
   for (MemberCandidate& node : nodes) {
     node.up = node.node == self_ || std::ranges::count(orders_.up, node.node) != 0;
     node.unsound = std::ranges::count(orders_.unsound, node.node) != 0;
+    node.has_replica = status.group == 0 && std::ranges::count(orders_.root_replicas, node.node) != 0;
     // Re-encoding reads all metadata, and would never end under a damaged leader.
     if (node.unsound && wanted.empty() && std::ranges::count(drains_next_, node.node) != 0) node.leaving = true;
   }

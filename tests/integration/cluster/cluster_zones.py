@@ -89,6 +89,19 @@ def hand_off(site):
     wait_settled(site.asked)
 
 
+def undo_drain(site):
+    def members():
+        return {member["node"]: member["role"] for member in admin_json(site.asked, "raft", "status")["items"][0]["members"]}
+
+    voter = next(node for node, role in members().items() if role == "voter" and site.zone_of[node] == ZONES[2])
+    admin(site.asked, "node", "drain", voter, "--yes", "--wait=60")
+    wait_until(lambda: voter not in members(), 30, "the drained node leaves group 0", step=0.3)
+    admin(site.asked, "node", "undrain", voter, "--yes", "--wait=60")
+    wait_until(lambda: members().get(voter) == "standby", 30, "its replica gets entries again", step=0.3)
+    admin(site.asked, "scrub", "start", "--wait=60")
+    wait_settled(site.asked)
+
+
 def serve_without(site, zone, aws, laptop, desktop):
     say(f"{zone} is off")
     site.asked = site.nodes_in(next(other for other in ZONES if other != zone))[0]
@@ -162,7 +175,7 @@ def whole_zones(site):
     check(plan["lowersProtection"] and plan["placesMoved"] <= 1.1 * plan["placesMinimum"], f"the plan of the drain: {plan}")
     admin(site.asked, "node", "drain", ZONES[2], "--yes", "--wait=120")
     moves = [job for job in admin_json(site.asked, "job", "ls")["items"] if job["type"] == "rebalance" and "drained" in job["reason"]]
-    check_equal(len(moves), 1, "the jobs that moved the zone's data")
+    check_equal(len(moves), 2, "the jobs that moved data off drained nodes: that of undo_drain, and one for the zone")
     admin(site.asked, "node", "remove", ZONES[2], "--yes")
     for node in site.nodes_in(ZONES[2]):
         node.kill()
@@ -175,7 +188,7 @@ def whole_zones(site):
 
 def body(directory):
     site = Site(directory)
-    for step in (install, hand_off, outages, choose_codes, whole_zones):
+    for step in (install, hand_off, undo_drain, outages, choose_codes, whole_zones):
         say(step.__name__)
         step(site)
 

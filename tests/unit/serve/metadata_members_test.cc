@@ -24,6 +24,17 @@ MemberStep step(const std::vector<Member>& members, const std::vector<MemberCand
   return metadata::cluster::next_member_step(NodeId{1}, members, candidates);
 }
 
+TEST_CASE("a former member that is back in service becomes a standby") {
+  const auto former = [](MemberCandidate node) {
+    node.has_replica = true;
+    return node;
+  };
+  const std::vector<Member> three{voter(1), voter(2), voter(3)};
+  CHECK(step(three, {up(1), up(2), up(3), up(4), former(up(5))}) == MemberStep{Kind::add, NodeId{5}});
+  CHECK(step(three, {up(1), up(2), up(3), former(leaving(4)), former(down(5))}) == MemberStep{});
+  CHECK(step({voter(1), voter(2), voter(3), standby(4)}, {up(1), up(2), up(3), former(up(4))}) == MemberStep{});
+}
+
 TEST_CASE("one voter stays alone until there can be three, as either of two would stop the other") {
   CHECK(step({voter(1)}, {up(1)}) == MemberStep{});
   CHECK(step({voter(1)}, {up(1), up(2)}) == MemberStep{Kind::add, NodeId{2}});
