@@ -119,8 +119,8 @@ bool Reencoder::is_due(const Assignment& job, const metadata::Manifest& manifest
   const Coding stored = coding_of(manifest);
   const erasure::Profile wanted = core_.profile(manifest.storage_class(), *view);
   if (is_wasteful(stored, wanted)) return true;
-  const std::array<unsigned, 6> key{stored.profile.data, stored.profile.parity, stored.copies,
-                                    stored.oversized,    wanted.data,           wanted.parity};
+  const std::array<unsigned, 7> key{stored.profile.data, stored.profile.parity, stored.copies, stored.oversized,
+                                    wanted.data,         wanted.parity,         view->rule};
   const auto [verdict, is_new] = underprotected_.try_emplace(key, false);
   if (is_new) verdict->second = is_underprotected(*view->ring, stored, wanted, view->rule);
   return verdict->second;

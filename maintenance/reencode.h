@@ -104,7 +104,7 @@ class Reencoder {
   std::uint64_t retriable_failures_ = 0;
   std::uint64_t room_ = 0;  // bytes that may be written before the drives are asked again
   std::uint64_t judged_by_ = 0;                 // the epoch of the ring that `underprotected_` is about
-  std::map<std::array<unsigned, 6>, bool> underprotected_;  // by stored coding and wanted profile
+  std::map<std::array<unsigned, 7>, bool> underprotected_;  // by stored coding, wanted profile and rule
   Counter blocks_, bytes_, failures_, in_doubt_;
 };
 

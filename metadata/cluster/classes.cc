@@ -29,11 +29,6 @@ erasure::Profile reduced_class(const ClusterState& state) {
   return reduced;
 }
 
-void set_standard_code(ClusterState& state, erasure::Profile code) {
-  state.set_data_shards(code.data);
-  state.set_parity_shards(code.parity);
-}
-
 Result<void> check_drives_for(const ClusterState& state, erasure::Profile code) {
   const std::size_t drives = drives_by_domain(state, ring::kDriveHeight).size();
   if (code.total() <= drives) return {};
@@ -131,7 +126,7 @@ Result<Change> set_standard(ClusterState state, std::optional<erasure::Profile> 
   if (profile) TRY_OK(check_drives_for(state, *profile));
   const ClusterState before = state;
   state.clear_codes_held();
-  set_standard_code(state, profile ? *profile : chosen_code(state, facts));
+  set_profile(state, profile ? *profile : chosen_code(state, facts));
   state.set_automatic_class(!profile);
   std::string summary = fmt::format("storage class STANDARD is {}{}", erasure::to_string(profile_of(state)),
                                     profile ? "" : ", and follows the cluster");
@@ -145,10 +140,9 @@ Result<Change> set_rule(ClusterState state, std::optional<ring::Height> rule, co
   TRY_OK(check_not_narrowing(state));
   const ClusterState before = state;
   state.clear_codes_held();
-  state.clear_survives();
-  if (rule) state.set_survives(*rule);
+  store_rule(state, rule);
   const bool is_new = rule_for_codes(state) != rule_for_codes(before);
-  if (state.automatic_class() && is_new) set_standard_code(state, chosen_code(state, facts));
+  if (state.automatic_class() && is_new) set_profile(state, chosen_code(state, facts));
   const Levels levels = levels_of(state);
   std::string summary = fmt::format("the cluster must survive the loss of a {}{}", levels.noun(levels.rule),
                                     rule ? "" : ", as follows from its layout");
@@ -161,7 +155,7 @@ Result<bool> adapt_standard(ClusterState& state, const Facts& facts) {
   if (code == profile_of(state)) code = code_for_rule(state, facts);
   if (code == profile_of(state)) return false;
   ClusterState next = state;
-  set_standard_code(next, code);
+  set_profile(next, code);
   TRY(Change change, with_classes(state, std::move(next), "storage class becomes " + erasure::to_string(code), facts));
   state = std::move(change.state);
   return true;

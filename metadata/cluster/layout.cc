@@ -126,7 +126,7 @@ std::string nodes_named(const NodeList& nodes) { return (nodes.size() == 1 ? "no
 Result<void> erase_node(ClusterState& state, NodeId id) {
   TRY(const NodeInfo* const node, need_node(state, id));
   if (!node->draining() && !node->out()) {
-    return Error(Errc::denied, fmt::format("node {} is in use: drain it first", to_string(id)));
+    return Error(Errc::denied, fmt::format("node {} is in use: drain it first, or give it up if it is lost", to_string(id)));
   }
   for (const DriveInfo& drive : state.drives()) {
     const auto drive_id = DriveId::from_raw(drive.id());

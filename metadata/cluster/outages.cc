@@ -13,7 +13,8 @@
 namespace gabion::metadata::cluster {
 namespace {
 
-// Without the nodes that are out. Empty: no domain around the node is down as a whole.
+// Without the nodes that are out. Empty: no domain around the node is down as a whole. Below the rule's level, a
+// domain with one node is just that node.
 NodeList failed_domain(const ClusterState& state, NodeId node, const std::set<NodeId>& down) {
   const NodeInfo* const own = find_node(state, node);
   if (own == nullptr) return {};
@@ -23,7 +24,9 @@ NodeList failed_domain(const ClusterState& state, NodeId node, const std::set<No
     for (const NodeInfo& other : state.nodes()) {
       if (!other.out() && std::equal(path.begin(), end, other.domain().begin())) nodes.push_back(NodeId{other.id()});
     }
-    if (std::ranges::all_of(nodes, [&](NodeId each) { return down.contains(each); })) return nodes;
+    if (!std::ranges::all_of(nodes, [&](NodeId each) { return down.contains(each); })) continue;
+    const ring::Height height = ring::kNodeHeight + static_cast<ring::Height>(path.end() - end);
+    return nodes.size() == 1 && height < rule_of(state) ? NodeList() : nodes;
   }
   return {};
 }

@@ -26,11 +26,6 @@ std::size_t count_in_use(const ClusterState& state) {
       std::count_if(state.drives().begin(), state.drives().end(), [&](const DriveInfo& d) { return in_use(state, d); }));
 }
 
-void set_profile(ClusterState& state, erasure::Profile profile) {
-  state.set_data_shards(profile.data);
-  state.set_parity_shards(profile.parity);
-}
-
 Error too_few_drives(const ClusterState& state, std::size_t left) {
   const erasure::Profile profile = profile_of(state);
   const std::string_view how = state.automatic_class() ? "" : ", as configured,";
@@ -159,6 +154,11 @@ Result<Change> with_width(const ClusterState& before, ClusterState state, Plan p
 
 erasure::Profile profile_of(const ClusterState& state) { return {state.data_shards(), state.parity_shards()}; }
 
+void set_profile(ClusterState& state, erasure::Profile profile) {
+  state.set_data_shards(profile.data);
+  state.set_parity_shards(profile.parity);
+}
+
 std::vector<erasure::Profile> codes_in_use(const ClusterState& state, const ring::Ring& ring, const Facts& facts) {
   std::vector<erasure::Profile> codes{profile_of(state)};
   const auto add = [&](erasure::Profile code) {
@@ -166,8 +166,13 @@ std::vector<erasure::Profile> codes_in_use(const ClusterState& state, const ring
   };
   if (facts.stored_codes) std::ranges::for_each(*facts.stored_codes, add);
   for (const auto& [name, code] : classes_of(state)) add(code);
+  if (facts.stored_codes) return codes;
   for (const erasure::Profile code : erasure::kUsualProfiles) {
-    if (!facts.stored_codes && ring.widths().contains(code.total())) add(code);
+    if (ring.widths().contains(code.total())) add(code);
+  }
+  for (const unsigned width : ring.widths()) {
+    const auto parity = static_cast<unsigned>(width / kDomainsForQuorum);
+    if (parity != 0 && std::ranges::count(codes, width, &erasure::Profile::total) == 0) add({width - parity, parity});
   }
   return codes;
 }

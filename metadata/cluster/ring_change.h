@@ -20,8 +20,10 @@ Result<Change> with_ring(const ClusterState& before, ClusterState state, std::st
 Result<Change> with_narrow_ring(const ClusterState& before, ClusterState state, std::string summary, const Facts& facts);
 
 erasure::Profile profile_of(const ClusterState& state);
+void set_profile(ClusterState& state, erasure::Profile profile);
 inline ring::Spread spread_of(erasure::Profile code) { return {code.data, code.total()}; }
-// STANDARD first. Without a census, each table of the ring stands for the usual code of its width.
+// STANDARD first. Without a census, each table of the ring stands for the usual code of its width, or else for the one that
+// has a third as parity.
 std::vector<erasure::Profile> codes_in_use(const ClusterState& state, const ring::Ring& ring, const Facts& facts);
 Result<ring::Ring> current_ring(const ClusterState& state);
 // Whether the ring can be split into so many partitions.

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <numeric>
 #include <set>
 
 #include "common/text.h"
@@ -28,6 +29,13 @@ int common_levels(const ClusterState& state) {
 
 ring::Height widest_height(const ClusterState& state) {
   return ring::kNodeHeight + static_cast<ring::Height>(common_levels(state));
+}
+
+// The state counts the levels of domains from the widest, so that a level that is added later cannot lower the rule.
+ring::Height counted_from_other_end(const ClusterState& state, ring::Height height) {
+  if (height < ring::kDomainHeight) return height;
+  const ring::Height widest = widest_height(state);
+  return std::min(widest, widest + ring::kDomainHeight - std::min(height, widest));
 }
 
 DomainPath domain_at(const ClusterState& state, const NodeInfo& node, ring::Height height) {
@@ -68,7 +76,12 @@ std::string level_word(const ClusterState& state, int level) {
 }  // namespace
 
 ring::Height rule_of(const ClusterState& state) {
-  return state.has_survives() ? std::min(state.survives(), widest_height(state)) : default_rule(state);
+  return state.has_survives() ? counted_from_other_end(state, state.survives()) : default_rule(state);
+}
+
+void store_rule(ClusterState& state, std::optional<ring::Height> rule) {
+  state.clear_survives();
+  if (rule) state.set_survives(counted_from_other_end(state, *rule));
 }
 
 bool are_codes_held(const ClusterState& state) { return state.level() < kLevelSurvival || state.codes_held(); }
@@ -120,9 +133,13 @@ bool can_survive(const std::vector<std::size_t>& domains, erasure::Profile code)
 
 ring::Tolerance quorum_forecast(const ClusterState& state) {
   std::vector<ring::Drive> nodes;
+  std::vector<NodeId> ids;
   for (const NodeInfo& node : state.nodes()) {
-    if (node.metadata() && !node.draining() && !node.out()) nodes.push_back({.id = {}, .domain = path_of(state, node)});
+    if (!node.metadata() || node.draining() || node.out()) continue;
+    nodes.push_back({.id = {}, .domain = path_of(state, node)});
+    ids.push_back(NodeId{node.id()});
   }
+  std::vector<int> copies;  // on each voter
   std::vector<ring::DriveIndex> voters;
   std::vector<const DomainPath*> paths;
   while (voters.size() < std::min(nodes.size(), nodes.size() < kVotersWanted ? 1 : kVotersWanted)) {
@@ -135,10 +152,13 @@ ring::Tolerance quorum_forecast(const ClusterState& state) {
       paths.pop_back();
     }
     voters.push_back(best->second);
+    copies.push_back(static_cast<int>(metadata_copies_for(state, ids[best->second])));
     paths.push_back(&nodes[best->second].domain);
   }
   ring::Tolerance out = ring::Domains(nodes).survived(voters, static_cast<unsigned>(voters.size() / 2 + 1));
-  out.drives = ring::Tolerance::unlimited().drives;
+  std::ranges::sort(copies);
+  copies.resize((copies.size() + 1) / 2);  // without these voters, there is no quorum
+  out.drives = std::accumulate(copies.begin(), copies.end(), 0) - 1;
   return out;
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,7 @@ namespace gabion::metadata::cluster {
 inline constexpr std::size_t kDomainsForQuorum = 3;
 
 ring::Height rule_of(const ClusterState& state);
+void store_rule(ClusterState& state, std::optional<ring::Height> rule);  // none: it follows the layout
 // An upgrade re-encodes nothing by itself. So the codes of an earlier release stay until an operator sets a class or the rule.
 bool are_codes_held(const ClusterState& state);
 // For the end of the upgrade to kLevelSurvival.
@@ -33,7 +35,7 @@ using DriveFilter = std::function<bool(const DriveInfo&)>;
 std::vector<std::size_t> drives_by_domain(const ClusterState& state, ring::Height height, const DriveFilter& is_counted = {});
 // Some placement on these domains puts no more shards into one than the code's parity.
 bool can_survive(const std::vector<std::size_t>& domains, erasure::Profile code);
-// What the quorum survives once the voters have moved apart. Drives are not considered.
+// What the quorum survives once the voters have moved apart.
 ring::Tolerance quorum_forecast(const ClusterState& state);
 
 // The rule and the names of the levels, for people.

@@ -9,6 +9,7 @@
 #include "maintenance/coding.h"
 #include "metadata/cluster/fence.h"
 #include "metadata/cluster/jobs.h"
+#include "server/admin/abridged_list.h"
 
 namespace gabion::serve {
 namespace {
@@ -50,10 +51,7 @@ class JobWaits {
  private:
   void add(fmt::format_string<std::string> text, std::span<const std::string> names) {
     constexpr std::size_t kNamedMax = 8;
-    if (names.empty()) return;
-    std::string list = fmt::format("{}", fmt::join(names.first(std::min(names.size(), kNamedMax)), ", "));
-    if (names.size() > kNamedMax) list += fmt::format(" and {} more", names.size() - kNamedMax);
-    causes_.push_back(fmt::format(text, std::move(list)));
+    if (!names.empty()) causes_.push_back(fmt::format(text, abridged_list(names, kNamedMax)));
   }
 
   template <class Predicate>

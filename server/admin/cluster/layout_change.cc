@@ -451,7 +451,9 @@ Result<PlannedChange> plan_change(const ClusterState& state, const Change& chang
   TRY_OK(check_voters(cluster::when_narrow(state), after, change, facts, plan.warnings));
   TRY_OK(check_redundancy_stays(next.plan, change, plan.warnings));
   TRY(const Outlook was, outlook_of(state, facts));
-  TRY(const Outlook is, outlook_of(next.state, facts));
+  ClusterState adapted = next.state;  // as the controller leaves it
+  const auto adapts = cluster::adapt_standard(adapted, facts.facts);
+  TRY(const Outlook is, outlook_of(adapts && *adapts ? adapted : next.state, facts));
   if (drains(state, after, change)) {
     TRY_OK(check_room(next.plan, fillable(is, next.plan.profile_after, facts), facts, plan.warnings));
   }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "common/text.h"
 #include "maintenance/census.h"
@@ -87,6 +88,7 @@ Result<Outlook> outlook_of(const metadata::ClusterState& state, const PlanFacts&
     const bool stays = !is_narrowed && !is_protected && stored.coding.profile.total() <= out.ring.width();
     out.data = ring::weakest(out.data, tolerance_of(out, stays ? stored.coding.profile : wanted));
   }
+  out.metadata.drives = std::min(out.metadata.drives, out.data.drives);  // to lose copies beyond that lowers nothing
   return out;
 }
 
@@ -116,10 +118,21 @@ void warn_of_outlook(const Outlook& before, const Outlook& after, const std::str
 void describe_outlooks(const Outlook& before, const Outlook& after, const PlanFacts& facts, Plan& plan) {
   describe_outlook(before, facts, plan.before);
   describe_outlook(after, facts, plan.after);
+  const Levels had = cluster::levels_of(before.state), levels = cluster::levels_of(after.state);
+  // The rows of the plan show only the weaker of the data and the metadata.
+  const auto compare = [&](std::string_view part, const ring::Tolerance& was, const ring::Tolerance& is) {
+    if (is.covers(was) || std::exchange(plan.lowers_protection, true) || plan.before.survives != plan.after.survives) return;
+    plan.warnings.push_back(
+        fmt::format("afterwards, {} {}; now it {}", part, tolerance_text(is, levels), tolerance_text(was, had)));
+  };
   const auto standard = [](const Outlook& outlook) { return tolerance_of(outlook, cluster::profile_of(outlook.state)); };
-  plan.lowers_protection = !after.data.covers(before.data) || !standard(after).covers(standard(before)) ||
-                           !after.metadata.covers(before.metadata) ||
-                           cluster::rule_of(after.state) < cluster::rule_of(before.state);
+  compare("the data", before.data, after.data);
+  compare("STANDARD", standard(before), standard(after));
+  compare("the metadata", before.metadata, after.metadata);
+  if (levels.rule >= had.rule) return;
+  plan.lowers_protection = true;
+  plan.warnings.push_back(fmt::format("afterwards, the rule is to survive the loss of a {} instead of a {}",
+                                      levels.noun(levels.rule), had.noun(had.rule)));
 }
 
 }  // namespace gabion::serve

@@ -11,6 +11,7 @@
 #include "common/text.h"
 #include "ring/goals.h"
 #include "ring/room.h"
+#include "server/admin/abridged_list.h"
 
 namespace gabion::serve {
 namespace {
@@ -52,9 +53,7 @@ std::string limiting_drives(const ClusterView& view, const std::vector<std::uint
     if (placed.weight > 0 && room.left[i] <= most_left / 10 && drive != view.drives.end()) names.push_back(drive->name);
   }
   std::ranges::sort(names);
-  const std::size_t named = std::min(names.size(), kLimitingDrivesNamed);
-  return fmt::format("{}{}", fmt::join(std::span(names).first(named), ", "),
-                     named == names.size() ? "" : fmt::format(" and {} more", names.size() - named));
+  return abridged_list(names, kLimitingDrivesNamed);
 }
 
 // Among the codes with as much parity and fewer data shards.

@@ -137,12 +137,6 @@ std::string way_back_to_writes(const ClusterView& view, const DriveView& drive) 
   return fmt::format("; to write again without it: gabion admin drive drain {}", drive.name);
 }
 
-// " (10.0.0.5:9002 in zone-a/rack-7)"
-std::string place_of_node(const NodeView& node) {
-  if (node.address.empty()) return {};
-  return fmt::format(" ({}{}{})", printable(node.address), node.domain.empty() ? "" : " in ", domain_name(node.domain));
-}
-
 void node_problems(const ClusterView& view, std::vector<Problem>& out) {
   for (const NodeView& node : view.nodes) {
     if (node.unreachable && (!node.out || node.awaited)) continue;  // NODE_UNREACHABLE
@@ -173,9 +167,20 @@ void prepend_domain_problems(const ClusterView& view, std::vector<Problem>& out)
   });
   auto next = out.begin();
   for (const WholeDomain& domain : whole_domains(view.nodes, is_off)) {
+    const bool is_planned = std::ranges::all_of(domain.nodes, [](const NodeView* node) { return node->maintenance_until != 0; });
+    std::string action = is_planned ? "start its nodes when you are done" : "check its power and network, and start its nodes";
+    if (!is_planned && domain.nodes.size() > 1) {
+      action += "; if it is permanently lost, add its replacement, and then: gabion admin node give-up " + domain.name;
+    }
+    // Giving up one of its nodes would wait for the others.
+    for (Problem& problem : out) {
+      const auto is_subject = [&](const NodeView* node) { return to_string(node->id) == problem.subject; };
+      const bool is_part = problem.code == "NODE_DOWN" && std::ranges::any_of(domain.nodes, is_subject);
+      if (is_part && domain.nodes.size() > 1) problem.action = "start it, like the rest of " + domain.name;
+    }
     next = std::next(out.insert(next, {stops_service ? Health::error : Health::warn, "DOMAIN_DOWN",
-                                       fmt::format("{} is down: {}", domain.name, domain.addresses()),
-                                       "check its power and network, and start its nodes", domain.name}));
+                                       fmt::format("{} is down: {}", domain.name, domain.addresses()), std::move(action),
+                                       domain.name}));
   }
 }
 

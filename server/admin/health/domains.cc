@@ -5,10 +5,10 @@
 
 #include <algorithm>
 #include <map>
-#include <ranges>
 #include <set>
 
 #include "common/typed.h"
+#include "server/admin/abridged_list.h"
 
 namespace gabion::serve {
 namespace {
@@ -19,13 +19,16 @@ constexpr std::size_t kDomainAddressesMax = 12;
 
 std::string domain_name(std::span<const std::string> path) { return printable(fmt::format("{}", fmt::join(path, "/"))); }
 
+std::string place_of_node(const NodeView& node) {
+  if (node.address.empty()) return {};
+  return fmt::format(" ({}{}{})", printable(node.address), node.domain.empty() ? "" : " in ", domain_name(node.domain));
+}
+
 std::string WholeDomain::addresses() const {
   std::vector<std::string> named;
-  for (const NodeView* node : nodes | std::views::take(kDomainAddressesMax)) {
-    named.push_back(fmt::format("{} ({})", to_string(node->id), printable(node->address)));
-  }
-  const std::size_t more = nodes.size() - named.size();
-  return fmt::format("{}{}", fmt::join(named, ", "), more == 0 ? "" : fmt::format(" and {} more", more));
+  named.reserve(nodes.size());
+  for (const NodeView* node : nodes) named.push_back(fmt::format("{} ({})", to_string(node->id), printable(node->address)));
+  return abridged_list(named, kDomainAddressesMax);
 }
 
 std::vector<WholeDomain> whole_domains(std::span<const NodeView> nodes, const std::function<bool(const NodeView&)>& matches) {

@@ -14,6 +14,7 @@ namespace gabion::serve {
 inline bool is_off(const NodeView& node) { return !node.up && (!node.out || node.awaited); }
 
 std::string domain_name(std::span<const std::string> path);  // "zone-a/rack-7"; safe on a terminal
+std::string place_of_node(const NodeView& node);             // " (10.0.0.2:9002 in zone-a)", to follow its name
 
 struct WholeDomain {
   std::string name;

@@ -1,11 +1,10 @@
 #include "server/admin/health/link_health.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 
-#include "common/typed.h"
+#include "server/admin/abridged_list.h"
 #include "server/admin/health/domains.h"
 
 namespace gabion::serve {
@@ -15,17 +14,9 @@ using metadata::cluster::LinkFault;
 
 constexpr std::size_t kPeersNamedMax = 8, kLinksNamedMax = 3;
 
-std::string abridged_list(std::vector<std::string> items, std::size_t most, std::string_view separator) {
-  const std::size_t more = items.size() - std::min(items.size(), most);
-  items.resize(items.size() - more);
-  return fmt::format("{}{}", fmt::join(items, separator), more == 0 ? "" : fmt::format(" and {} more", more));
-}
-
 std::string node_with_address(const std::vector<NodeView>& nodes, NodeId id) {
   const auto node = std::ranges::find(nodes, id, &NodeView::id);
-  if (node == nodes.end()) return to_string(id);
-  if (node->domain.empty()) return fmt::format("{} ({})", to_string(id), printable(node->address));
-  return fmt::format("{} ({} in {})", to_string(id), printable(node->address), domain_name(node->domain));
+  return to_string(id) + (node == nodes.end() ? "" : place_of_node(*node));
 }
 
 std::string_view link_remedy(const LinkFault& fault) {
@@ -45,7 +36,7 @@ Problem unreachable_problem(const std::vector<NodeView>& nodes, NodeId node, con
   for (const NodeId peer : fault.peers) peers.push_back(to_string(peer));
   return {Health::warn, "NODE_UNREACHABLE",
           fmt::format("{} runs, but {} {}, so it counts as down", node_with_address(nodes, node), link_symptom(fault),
-                      abridged_list(std::move(peers), kPeersNamedMax, ", ")),
+                      abridged_list(peers, kPeersNamedMax)),
           fmt::format("{}; the node then returns by itself", link_remedy(fault)), to_string(node)};
 }
 
@@ -70,7 +61,7 @@ std::vector<Problem> link_problems(const std::vector<NodeView>& nodes, const std
   }
   if (links.empty()) return out;
   out.push_back({Health::warn, "LINK_BROKEN",
-                 abridged_list(std::move(links), kLinksNamedMax, "; ") + ". The cluster cannot tell which end is at fault",
+                 abridged_list(links, kLinksNamedMax, "; ") + ". The cluster cannot tell which end is at fault",
                  fmt::format("at both ends, {}", remedy)});
   return out;
 }

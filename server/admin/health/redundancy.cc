@@ -194,7 +194,8 @@ std::string redundancy_text(const ClusterView& view, const Redundancy& redundanc
   const std::string_view subject = overall.drives == 0 ? "some objects"
                                    : any_lost          ? "every object that is not lost"
                                                        : "every object";
-  const std::string_view limit = overall == redundancy.data ? "" : " (limited by the metadata)";
+  const bool is_of_data = overall == redundancy.data || !redundancy.data.meets(view.stored.levels.rule);
+  const std::string_view limit = is_of_data ? "" : " (limited by the metadata)";
   const bool shared = overall.drives != 0 && !shared_devices(view).empty();
   return fmt::format("{} {}{}{}", subject, tolerance_text(overall, view.stored.levels), limit,
                      shared ? "; drives on one device fail together" : "");

@@ -20,6 +20,18 @@ bool can_meet_rule(const StoredView& stored, erasure::Profile code) {
   return ring::forecast(stored.rings.front().drives(), rule, {{code.data, code.total()}}).tolerance.meets(rule);
 }
 
+// The metadata cannot meet the rule then, so a code that does would only cost space.
+bool lacks_third_domain(const StoredView& stored) {
+  if (stored.levels.rule < ring::kDomainHeight) return false;
+  std::set<std::vector<std::string>> domains;
+  for (const ring::Drive& drive : stored.rings.front().drives()) {
+    std::vector<std::string> path = drive.domain;
+    path.resize(stored.levels.words.size() + ring::kDomainHeight - stored.levels.rule);
+    if (drive.weight > 0) domains.insert(std::move(path));
+  }
+  return domains.size() < metadata::cluster::kDomainsForQuorum;
+}
+
 std::string lowering_advice(const Levels& levels) {
   return fmt::format("or accept less: gabion admin cluster survive {}", levels.word(levels.rule - 1));
 }
@@ -27,7 +39,7 @@ std::string lowering_advice(const Levels& levels) {
 std::string code_advice(const StoredView& stored, const CodingView& coding) {
   const Levels& levels = stored.levels;
   const bool is_class_good = can_meet_rule(stored, coding.wanted);
-  if (!is_class_good && !can_meet_rule(stored, stored.best_code)) {
+  if (!is_class_good && (lacks_third_domain(stored) || !can_meet_rule(stored, stored.best_code))) {
     return fmt::format("add nodes in another {}; {}", levels.noun(levels.rule), lowering_advice(levels));
   }
   const bool follows_standard = coding.storage_class == kReducedClass && stored.automatic_code && levels.codes_held;

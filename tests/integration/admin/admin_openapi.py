@@ -436,7 +436,7 @@ def grow(api, directory):
     wait_until(lambda: api("CheckStop", nodes=["n2"])["ok"], 60, "the gateway may stop", 0.3)
     check(api("SetMaintenance", node="n2", seconds=600)["until"], "the window has no end")
     api("ListNodes")
-    api("SetMaintenance", node="n2", seconds=0)
+    api("SetMaintenance", nodes=["n2"], seconds=0)
     api("GetRaft")
     api("TransferLeader", to="n1", group=0)
     api("RotateAuthority")

@@ -169,6 +169,42 @@ TEST_CASE("a whole zone is marked out in one step, and only if the others can ho
   CHECK(mark_absent_out(wide, NodeId{5}, zone, {}).error().code == Errc::denied);
 }
 
+TEST_CASE("a node that is alone in its rack is marked out although its code has never met the rule") {
+  Zoned cluster;
+  for (int i = 0; i < 9; ++i) cluster.join({"zone-" + std::to_string(i % 3), "rack-" + std::to_string(i)}, 1, 2);
+  cluster.apply(set_standard(cluster.state, erasure::Profile{8, 3}, {}));
+  CHECK(mark_absent_out(cluster.state, NodeId{1}, {NodeId{1}}, {}).has_value());
+}
+
+TEST_CASE("data with a former code of STANDARD keeps its protection when a rack is added") {
+  Zoned cluster;
+  cluster.join({"rack-1"}, 6, 2);
+  for (const erasure::Profile code : {erasure::Profile{6, 3}, erasure::Profile{4, 2}}) {
+    cluster.apply(set_standard(cluster.state, code, {}));
+  }
+  const ring::Ring ring = ring_of(cluster.join({"rack-2"}, 1, 6).state);
+  CHECK(ring::FailureModel(ring).of_all_partitions({6, 9}).nodes == 1);
+}
+
+TEST_CASE("a rule that an operator has set stays when the nodes get a narrower level") {
+  Zoned cluster = equal_zones(3, 1, 2);
+  cluster.apply(set_rule(cluster.state, ring::kDomainHeight, {}));
+  for (int i = 0; i < 3; ++i) {
+    NodeInfo node = cluster.state.nodes(i);
+    node.add_domain("rack-1");
+    cluster.apply(describe_anew(cluster.state, node, {}));
+  }
+  CHECK(cluster.rule() == "zone");
+  cluster.apply(set_rule(cluster.state, ring::kDomainHeight, {}));
+  CHECK(cluster.rule() == "rack");
+}
+
+TEST_CASE("the quorum survives as many drives as its two weakest voters have copies, less one") {
+  CHECK(quorum_forecast(equal_zones(3, 2, 1).state).drives == 1);
+  CHECK(quorum_forecast(equal_zones(3, 2, 2).state).drives == 3);
+  CHECK(quorum_forecast(equal_zones(1, 1, 6).state).drives == 2);
+}
+
 TEST_CASE("a zone is due once all its nodes are, and the rest of a zone that returns gets the whole time again") {
   using namespace std::chrono_literals;
   const ClusterState state = equal_zones(3, 2, 1).state;
