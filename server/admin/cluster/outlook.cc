@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <utility>
 
 #include "common/text.h"
 #include "maintenance/census.h"
@@ -119,18 +118,18 @@ void describe_outlooks(const Outlook& before, const Outlook& after, const PlanFa
   describe_outlook(before, facts, plan.before);
   describe_outlook(after, facts, plan.after);
   const Levels had = cluster::levels_of(before.state), levels = cluster::levels_of(after.state);
-  // The rows of the plan show only the weaker of the data and the metadata.
-  const auto compare = [&](std::string_view part, const ring::Tolerance& was, const ring::Tolerance& is) {
-    if (is.covers(was) || std::exchange(plan.lowers_protection, true) || plan.before.survives != plan.after.survives) return;
+  const auto standard = [](const Outlook& outlook) { return tolerance_of(outlook, cluster::profile_of(outlook.state)); };
+  plan.lowers_protection = !after.data.covers(before.data) || !standard(after).covers(standard(before)) ||
+                           !after.metadata.covers(before.metadata) || levels.rule < had.rule;
+  // The row `survives` shows only the weaker of the data and the metadata, and warn_of_spread() compares each code with itself.
+  const auto explain = [&](std::string_view part, const ring::Tolerance& was, const ring::Tolerance& is) {
+    if (is.covers(was) || plan.before.survives != plan.after.survives) return;
     plan.warnings.push_back(
         fmt::format("afterwards, {} {}; now it {}", part, tolerance_text(is, levels), tolerance_text(was, had)));
   };
-  const auto standard = [](const Outlook& outlook) { return tolerance_of(outlook, cluster::profile_of(outlook.state)); };
-  compare("the data", before.data, after.data);
-  compare("STANDARD", standard(before), standard(after));
-  compare("the metadata", before.metadata, after.metadata);
+  if (plan.before.code != plan.after.code) explain("STANDARD", standard(before), standard(after));
+  explain("the metadata", before.metadata, after.metadata);
   if (levels.rule >= had.rule) return;
-  plan.lowers_protection = true;
   plan.warnings.push_back(fmt::format("afterwards, the rule is to survive the loss of a {} instead of a {}",
                                       levels.noun(levels.rule), had.noun(had.rule)));
 }

@@ -111,7 +111,10 @@ const REMEDIES = {
   METADATA_COPY_SUSPENDED: FREE_METADATA,
   METADATA_DRIVE_FULL: FREE_METADATA,
   DRIVE_FULL: ADD_SPACE,
-  DOMAIN_DOWN: ["Check its power and network, and start its nodes.", "请检查其供电和网络，并启动其中的节点。"],
+  DOMAIN_DOWN: [
+    "Check its power and network, and start its nodes. Only if it is permanently lost, add its replacement and give it up.",
+    "请检查其供电和网络，并启动其中的节点。仅当它已永久丢失时，才在添加替代节点后放弃它。",
+  ],
   NODE_DOWN: [
     "Start it. Only if it is permanently lost, give it up, so that its data is rebuilt.",
     "请启动该节点。仅当它已永久丢失时才放弃它，以便重建其数据。",
