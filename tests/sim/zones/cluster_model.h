@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "metadata/cluster/layout.h"
+#include "metadata/metadata.h"
 #include "metadata/raft/raft.h"
 #include "server/admin/cluster_view.h"
 

@@ -31,8 +31,8 @@ struct Probes {
   std::vector<FailedProbe> all;
 };
 
-std::pair<Numbers, Numbers> only_blamed(Numbers nodes) { return {std::move(nodes), {}}; }
-std::pair<Numbers, Numbers> only_undecided(Numbers nodes) { return {{}, std::move(nodes)}; }
+std::pair<Numbers, Numbers> only_blamed(const Numbers& nodes) { return {nodes, {}}; }
+std::pair<Numbers, Numbers> only_undecided(const Numbers& nodes) { return {{}, nodes}; }
 
 TEST_CASE("links: a node is blamed for its own broken links, in either direction") {
   CHECK(Probes().fail({1, 2}, {3}).blamed_and_undecided() == only_blamed({3}));

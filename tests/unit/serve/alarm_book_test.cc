@@ -238,8 +238,8 @@ TEST_CASE("the wording of a problem changes no alarm's key or delay") {
   const auto alarms_with = [&view](const std::string& before, const std::string& after) {
     Observation seen{problems(view)};
     for (Problem& problem : seen.problems) {
-      problem.message = before + problem.message + after;
-      problem.action = before + problem.action + after;
+      problem.message.insert(0, before).append(after);
+      problem.action.insert(0, before).append(after);
     }
     WatchedCluster cluster;
     cluster.sees(seen, hours(2));
