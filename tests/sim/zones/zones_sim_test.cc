@@ -93,7 +93,7 @@ class Walk {
   void change() {
     const OutageCount count(model_);
     const auto domains = count.domains(1 + rng_.below(count.node_depth()));
-    const std::set<NodeId> domain = domains[rng_.below(domains.size())];
+    const std::set<NodeId>& domain = domains[rng_.below(domains.size())];
     const metadata::NodeInfo node = any_node();
     const std::uint64_t what = rng_.below(4);
     CAPTURE(what, node.id());
