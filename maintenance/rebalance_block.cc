@@ -222,7 +222,7 @@ task<Result<void>> Rebalancer::remove_strays(Context ctx, std::shared_ptr<const 
       CO_TRY(verified, co_await copy_home(ctx, view, block, shard));
     }
     if (!verified) co_return Error(Errc::unavailable, "a shard has no valid copy on its target drive or its previous drive");
-    // Whoever works by a newer ring may have taken the shard from home since it was read: its node would say so now.
+    // A worker with a newer ring may have moved the shard from its home drive since it was read. That node would report it now.
     CO_TRY(const bool still, co_await at_home(ctx, view, block, shard));
     if (!still || !core_.deps.placement.current(*view)) co_return ring_changed_in_move();
     CO_CHECK(co_await store.remove(ctx, std::vector<chunkserver::ShardKey>(1, key)));
