@@ -27,8 +27,11 @@ async function classes() {
   await choose(page, "acme", "Default class");
   await dialogOf(page).getByLabel("Storage class").selectOption("STANDARD_IA");
   await submit(page, "Save");
-  await s3("PUT", "data/cold", new Uint8Array(20_000));
-  assert.equal((await s3("HEAD", "data/cold")).headers.get("x-amz-storage-class"), "STANDARD_IA");
+  // A gateway learns of a new class a moment after it is defined.
+  await eventually(async () => {
+    await s3("PUT", "data/cold", new Uint8Array(20_000));
+    return (await s3("HEAD", "data/cold")).headers.get("x-amz-storage-class");
+  }, "STANDARD_IA");
 
   await go(page, "/cluster/classes");
   await choose(page, "STANDARD_IA", "Remove the class");
