@@ -364,6 +364,35 @@ async function deletingBesideAColleague() {
   await home.call("DELETE", "trash?all=true");
 }
 
+async function erasingFromOneDisk() {
+  await client(boss).disk("POST", "disks", { name: "finance" });
+  await diskOf(boss, "finance").call("PUT", "members", { user: alice.user, role: "manager" });
+  const team = diskOf(alice, "finance");
+  const trashed = async (disk) => (await disk.call("GET", "trash")).entries.map(({ path }) => path);
+  await home.call("DELETE", "trash?all=true");
+  for (const [disk, path] of [
+    [home, "draft.txt"],
+    [team, "ledger.txt"],
+  ]) {
+    await disk.put({ [path]: "x" });
+    await client(alice).s3("DELETE", `${disk.name}/${path}`);
+  }
+  const page = await open(alice, "/trash");
+  await eventually(async () => (await shownNames(page)).sort(), ["draft.txt", "ledger.txt"]);
+  await page.getByRole("grid").focus();
+  await page.keyboard.press("Control+a");
+  await see(page, "2 selected");
+  await button(page, "Restore").waitFor();
+  assert.equal(await button(page, "Delete forever").count(), 0);
+  await page.keyboard.press("Escape");
+
+  await act(page, "ledger.txt", "Delete forever");
+  await see(dialog(page), "forever from finance?");
+  await submit(page, "Delete forever");
+  await eventually(() => trashed(team), []);
+  assert.deepEqual(await trashed(home), ["draft.txt"]);
+}
+
 async function hostileNames() {
   const reversed = "photo\u202egnp.exe";
   await home.put(Object.fromEntries([...HOSTILE_NAMES, reversed].map((one) => [`odd/${one}/${one}`, one])));
@@ -484,7 +513,7 @@ async function phoneInChinese() {
 }
 
 const groups = {
-  basics: [organizing, previews, previewAddresses, s3Unreachable, hostileNames, phoneInChinese],
+  basics: [organizing, previews, previewAddresses, s3Unreachable, hostileNames, phoneInChinese, erasingFromOneDisk],
   navigation: [keyboard, buckets, largeFolder],
   recovery: [recovering, deletingBesideAColleague],
 };
