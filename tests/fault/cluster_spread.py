@@ -26,7 +26,7 @@ def check_refusals(cluster):
     for words, code, reason in (
             ("auto maybe", 2, "neither on nor off"), ("auto on --split-size much", 2, "not a size"),
             ("auto on --split-size 1", 2, "splitBytes"), ("auto on --split-rate fast", 2, "not a number"),
-            ("move 0 --from n1 --to n2", 5, "group 0 does not move"), ("move 77 --from n1 --to n2", 4, "no group 77")):
+            ("move 0 --from n1 --to n2", 5, "group 0 chooses its own voters"), ("move 77 --from n1 --to n2", 4, "no group 77")):
         check(reason in cluster.admin("range", *words.split(), code=code).stderr, f"range {words} does not say: {reason}")
 
 

@@ -184,7 +184,7 @@ def leader_hands_over(directory):
     *nodes, ledger = cluster_with_damage(directory, "manifest")  # compaction could meet a table, and end the membership
     Admin(nodes[0]).run("raft", "transfer", "--to", "n3")
     scrub(nodes[0], "is damaged and was not repaired")
-    nodes[2].wait_log("the metadata of this node is damaged")
+    nodes[2].wait_log("damaged or full metadata")
     check_sweep(ledger, nodes[0].s3(), "under another leader")
     for node in nodes:
         node.kill()

@@ -118,7 +118,7 @@ async function nodeDown() {
   const page = await open(given.root, "/cluster");
   const problem = page.getByRole("listitem").filter({ hasText: "NODE_DOWN" });
   assert.equal(await problem.locator("code").textContent(), `gabion admin node give-up ${victim}`);
-  await page.getByText("Some objects may not survive the loss of one drive.").waitFor();
+  await page.getByText("survives the loss of 1 drive, but not of a node").waitFor();
   await inspect(page, "cluster-health-degraded");
   await go(page, "/files");
   await page.getByText("A node or drive of the cluster is down").waitFor();
