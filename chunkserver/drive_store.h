@@ -82,7 +82,6 @@ class DriveStore final : public ShardStore, public CheckableDrive {
   void compact_all();
   bool is_compacting_all() const { return compactions_done_ != compactions_wanted_; }
 
-  const Identity& identity() const { return identity_; }
   const Recovered& recovered() const { return recovered_; }
 
  private:

@@ -108,10 +108,4 @@ Result<Identity> read_identity(Disk& disk) {
   return parse_identity(*text);
 }
 
-Result<void> check_cluster(const Identity& identity, const ClusterId& cluster) {
-  if (identity.cluster == cluster) return {};
-  return Error(Errc::conflict, fmt::format("drive {} belongs to cluster {}, not to {}", identity.drive.to_hex(),
-                                           identity.cluster.to_hex(), cluster.to_hex()));
-}
-
 }  // namespace gabion::chunkserver

@@ -31,9 +31,6 @@ Result<void> rewrite_identity(Disk& disk, const Identity& identity);
 // not_found: the drive was never formatted (or wiped). invalid: a newer format. corrupt: damaged.
 Result<Identity> read_identity(Disk& disk);
 
-// conflict when the drive belongs to another cluster.
-Result<void> check_cluster(const Identity& identity, const ClusterId& cluster);
-
 // The text forms, for tests of the format.
 std::string encode_identity(const Identity& identity);
 Result<Identity> parse_identity(std::string_view text);

@@ -31,7 +31,6 @@ class IndexUpdate {
   void count_tombstone(SegmentNumber segment);
   void set_segment_bytes(SegmentNumber segment, std::uint64_t bytes);
 
-  bool empty() const { return batch_.shards.empty() && batch_.segments.empty(); }
   std::size_t changes() const { return batch_.shards.size(); }
   // The batch, with this position. Valid until clear().
   const IndexBatch& finish(const LogPosition& position);

@@ -27,8 +27,6 @@ class RemoteShardStore final : public ShardStore {
   RemoteShardStore(rpc::Channel& channel, NodeId node, DriveId drive, RingEpochs& epochs, Clock& clock);
   RemoteShardStore(rpc::Channel& channel, NodeId node, DriveId drive, RingEpochs& epochs, Clock& clock, Patience patience);
 
-  NodeId node() const { return node_; }
-
   task<Result<void>> put(Context ctx, ShardKey key, std::vector<Bytes> pieces) override;
   task<Result<Bytes>> read(Context ctx, ShardKey key, std::uint32_t offset, std::uint32_t length) override;
   task<Result<ShardSum>> sum(Context ctx, ShardKey key) override;

@@ -67,7 +67,6 @@ class Gate {
     const std::shared_ptr<State> state = state_;
     if (state->count.fetch_sub(1) == 1 && state->closing.load()) state->empty.set();
   }
-  bool closing() const { return state_->closing.load(); }
   // No task enters any more; returns when the last one has left.
   task<void> close();
 

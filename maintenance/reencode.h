@@ -59,8 +59,6 @@ class Reencoder {
   // nullopt: nothing to do. Another job, share or epoch begins anew.
   void assign(std::optional<Assignment> assignment);
   Progress progress() const { return work_.progress(); }
-  // Blocks of which it is not known whether they became a manifest's: nobody will ever refer to them if they did not.
-  std::uint64_t blocks_in_doubt() const { return in_doubt_.value(); }
   void add_to(MetricsRegistry& registry) const;
 
  private:

@@ -92,7 +92,6 @@ class Storage {
   NodeId self() const { return self_; }
   const ClusterId& cluster() const { return cluster_; }
   std::map<std::string, std::string> drive_paths() const;  // of those that are up, by id. Before start()
-  std::uint16_t cluster_port() const { return port_->port(); }
   Tenancy& tenancy() { return *tenancy_; }
   gateway::audit::Trail* audit() { return audit_ ? &audit_->log() : nullptr; }  // nullptr: there is none
   gateway::http::Handler& administration() { return administration_->http(); }

@@ -26,7 +26,6 @@ class Sizes {
   // "64MiB" or "4KiB-8MiB".
   static Result<Sizes> parse(std::string_view text);
   std::uint64_t choose(Rng& rng) const;
-  std::uint64_t largest() const { return most_; }
 
  private:
   std::uint64_t least_ = 0;

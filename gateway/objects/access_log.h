@@ -43,7 +43,6 @@ class AccessLog {
 
   void add(const metadata::Bucket& bucket, WallMicros at, std::string_view line);
   std::vector<LoggedRequests> take();
-  WallMicros period() const { return period_; }
   const Counter& lost() const { return lost_; }
 
  private:

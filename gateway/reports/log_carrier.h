@@ -31,7 +31,7 @@ class LogCarrier {
   struct CarrierOptions {
     std::uint32_t node = 0;
     std::string region;
-    WallMicros period = 0;  // AccessLog::period()
+    WallMicros period = 0;  // that of the AccessLog
   };
   LogCarrier(usage::Books& books, metadata::Metadata& metadata, Clock& clock, Deliver deliver, CarrierOptions options);
 

@@ -98,7 +98,6 @@ class MirroredLog {
   // Records durably that all was acknowledged, so that the next opening notices the slightest loss.
   task<void> close();
 
-  const LogId& id() const { return id_; }
   std::uint64_t first_index() const { return segments_.begin()->first; }
   std::uint64_t last_index() const { return next_index_ - 1; }
   std::uint64_t bytes() const { return bytes_; }

@@ -60,10 +60,6 @@ std::string segment_header(const LogId& log, std::uint64_t first_index) {
   return out.append(fields);
 }
 
-bool segment_header_valid(std::string_view content, const LogId& log, std::uint64_t first_index) {
-  return content.substr(0, kSegmentHeaderSize) == segment_header(log, first_index);
-}
-
 // Record header: CRC32C of the rest of the header, magic, index, epoch, committed, payload length, payload CRC32C.
 void append_record(std::string& out, const LogId& log, const RecordHeader& header, std::string_view payload) {
   const std::size_t start = out.size();

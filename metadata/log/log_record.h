@@ -32,7 +32,6 @@ inline constexpr std::size_t kRecordAlignment = 8;
 inline constexpr std::size_t kRecordPayloadMax = 8 * MiB;
 
 std::string segment_header(const LogId& log, std::uint64_t first_index);
-bool segment_header_valid(std::string_view content, const LogId& log, std::uint64_t first_index);
 void append_record(std::string& out, const LogId& log, const RecordHeader& header, std::string_view payload);
 
 struct ScannedRecord {

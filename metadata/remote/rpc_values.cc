@@ -59,7 +59,6 @@ CommandResult encode(const CommandResult& value) { return value; }
 Bucket decode(Bucket message) { return message; }
 Document decode(Document message) { return message; }
 Manifest decode(Manifest message) { return message; }
-CommandResult decode(CommandResult message) { return message; }
 
 BucketList encode(const std::vector<Bucket>& value) {
   BucketList message;

@@ -67,6 +67,5 @@ SharingPage decode(SharingPage message);
 TierPage decode(TierPage message);
 BlockPage decode(BlockPage message);
 VersionLogPage decode(VersionLogPage message);
-CommandResult decode(CommandResult message);
 
 }  // namespace gabion::metadata::wire

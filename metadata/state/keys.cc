@@ -283,7 +283,6 @@ std::string split_links() { return {kLinks}; }
 std::string copy_links(ManifestId contents) { return numbered(kLinks, contents); }
 std::string all_links() { return {kLinks}; }
 std::string all_doomed() { return {kDoomed}; }
-std::string all_references() { return {kReferences}; }
 std::string all_records() { return {kRecord}; }
 std::string all_record_revisions() { return {kRecordRevision}; }
 std::string all_repairs() { return {kRepair}; }

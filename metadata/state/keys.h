@@ -127,7 +127,6 @@ std::string slices_aside(std::uint64_t command, ManifestId manifest, std::uint32
 std::string all_buckets();
 std::string all_owned_buckets();
 std::string all_doomed();
-std::string all_references();
 std::string all_records();
 std::string all_record_revisions();
 std::string all_repairs();

@@ -116,26 +116,13 @@ std::vector<FinishedJob> JobPool::take_finished() {
   return std::exchange(finished_, {});
 }
 
-void JobPool::set_paused(bool paused) {
-  const std::lock_guard lock(mutex_);
-  if (paused == is_paused_) return;
-  is_paused_ = paused;
-  uploads_wanted_at_ = context_.upstream.clock.now();
-  if (paused) interrupt_all();
-  for (Lane& each : lanes_) each.has_work.notify_all();
-}
-
 void JobPool::stop() {
   const std::lock_guard lock(mutex_);
   is_stopped_ = true;
-  interrupt_all();
   janitor_.caller.connection().interrupt();
-  for (Lane& each : lanes_) each.has_work.notify_all();
-}
-
-void JobPool::interrupt_all() {
   for (Lane& each : lanes_) {
     for (Worker& worker : each.workers) worker.caller.connection().interrupt();
+    each.has_work.notify_all();
   }
 }
 
@@ -153,7 +140,7 @@ std::vector<Transfer> JobPool::transfers() const {
 
 void JobPool::serve(LaneKind kind, Worker& worker) {
   Lane& own = lane(kind);
-  const auto is_called = [&] { return is_stopped_ || (!is_paused_ && !own.queue.empty()); };
+  const auto is_called = [&] { return is_stopped_ || !own.queue.empty(); };
   while (true) {
     std::unique_lock lock(mutex_);
     if (!own.has_work.wait_for(lock, kIdleConnection, is_called)) {
@@ -246,7 +233,7 @@ void JobPool::abort_abandoned_uploads() {
     const Lane& uploads = lane(LaneKind::large_upload);
     const bool is_busy = std::ranges::any_of(uploads.workers, [](const Worker& worker) { return !worker.jobs.empty(); });
     const TimePoint wanted_at = std::max(uploads_wanted_at_, upstream.reachability.last_failure());
-    return !is_paused_ && !is_busy && uploads.queue.empty() && upstream.clock.now() - wanted_at >= abandon_after_;
+    return !is_busy && uploads.queue.empty() && upstream.clock.now() - wanted_at >= abandon_after_;
   };
   while (janitor_.caller.connection().sleep(abandon_after_ / 4)) {
     for (const PendingUpload& upload : context_.state.uploads()) {

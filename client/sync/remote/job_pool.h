@@ -26,7 +26,6 @@ class JobPool final : public Jobs {
   void cancel(Key key) override;
   std::vector<FinishedJob> take_finished() override;
 
-  void set_paused(bool paused);
   void stop();
   std::vector<Transfer> transfers() const;
 
@@ -67,7 +66,6 @@ class JobPool final : public Jobs {
   std::vector<FinishedJob> download_together(Worker& worker);
   // Unlocks.
   void report(std::unique_lock<std::mutex>& lock, std::vector<FinishedJob> finished);
-  void interrupt_all();
   void abort_abandoned_uploads();
 
   JobContext& context_;
@@ -76,7 +74,6 @@ class JobPool final : public Jobs {
   mutable std::mutex mutex_;
   std::array<Lane, static_cast<std::size_t>(LaneKind::count)> lanes_;
   std::vector<FinishedJob> finished_;
-  bool is_paused_ = false;
   bool is_stopped_ = false;
   TimePoint uploads_wanted_at_;  // when a large upload last ran, or could not be asked for
   Worker janitor_;

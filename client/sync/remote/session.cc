@@ -27,8 +27,6 @@ Feed& Session::feed() { return parts_->feed; }
 
 Jobs& Session::jobs() { return parts_->jobs; }
 
-void Session::set_paused(bool paused) { parts_->jobs.set_paused(paused); }
-
 std::vector<Transfer> Session::transfers() const { return parts_->jobs.transfers(); }
 
 ServerFacts::Known Session::server_facts() const { return parts_->upstream.facts.get(); }

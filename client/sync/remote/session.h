@@ -47,11 +47,10 @@ class Session {
   Feed& feed();
   Jobs& jobs();
 
-  // While paused no job starts. Running jobs are interrupted and finish with Errc::conflict; their transfers can be resumed.
-  void set_paused(bool paused);
   std::vector<Transfer> transfers() const;
   ServerFacts::Known server_facts() const;
-  // Pauses for good, and makes the current and all later calls of the feed fail at once.
+  // No job starts any more. Running jobs are interrupted and finish with Errc::conflict; their transfers can be resumed.
+  // The current and all later calls of the feed fail at once.
   void stop();
 
  private:

@@ -1,4 +1,4 @@
-"""The feed and the jobs of the sync client against a real server: batches, instant, delta and resumed transfers, limits, pause
+"""The feed and the jobs of the sync client against a real server: batches, instant, delta and resumed transfers, limits
 and cancellation."""
 
 import hashlib
@@ -181,7 +181,7 @@ def changed_and_abandoned(directory, disk):
         wait_until(lambda: not list((driver.state / "uploads").iterdir()), PATIENCE, "the abandoned upload is forgotten")
 
 
-def limits_and_pause(directory, disk):
+def limits_and_cancellation(directory, disk):
     with Driver(directory, disk) as driver:
         large = driver.uploads({f"large {number}": noise(number, 2 * MIB) for number in range(6)})
         began = time.monotonic()
@@ -194,22 +194,17 @@ def limits_and_pause(directory, disk):
             check_equal(driver.result(key).get("error"), "conflict", "a cancelled job")
         check(driver.count("up") <= (time.monotonic() - began + 1) * 20 * KIB, "more was sent than the limit allows")
         wait_until(lambda: len(driver.count("transfers")) == 4, PATIENCE, "the other files are on their way")
-        driver.ask("pause", paused=True)
-        check_equal([driver.result(key).get("error") for key in keys], ["conflict"] * 6, "the jobs after a pause")
-        keys = driver.start(*large)
         driver.ask("limit")
-        check_equal((list(driver.nodes()), driver.count("transfers")), (["small"], []), "the disk and the transfers in a pause")
-        driver.ask("pause", paused=False)
-        check_equal([driver.result(key).get("error") for key in keys], [None] * 6, "the jobs after the pause")
+        check_equal([driver.result(key).get("error") for key in keys[1:-1]], [None] * 4, "the other jobs once the limit is lifted")
 
         began, before = time.monotonic(), driver.count("down")
         driver.ask("limit", down=100 * KIB)
-        driver.start(download(driver.nodes()["large 0"]))
+        driver.start(download(driver.nodes()["large 1"]))
         wait_for_progress(driver, 50 * KIB)
         check(driver.count("down") - before <= (time.monotonic() - began + 1) * 100 * KIB, "more was received than allowed")
 
 
-CASES = [names_and_sizes, batches, tree_changes, feed, instant_and_delta, large_file, changed_and_abandoned, limits_and_pause]
+CASES = [names_and_sizes, batches, tree_changes, feed, instant_and_delta, large_file, changed_and_abandoned, limits_and_cancellation]
 
 
 def body(directory):

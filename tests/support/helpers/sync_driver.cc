@@ -71,7 +71,6 @@ class Driver {
     if (verb == "take_finished") return take_finished();
     if (verb == "start") start(command.at("jobs").as_array());
     if (verb == "cancel") session_.jobs().cancel(command.at("key").as_int64());
-    if (verb == "pause") session_.set_paused(command.at("paused").as_bool());
     if (verb == "limit") traffic_.set_limit(Direction::up, number(command, "up"));
     if (verb == "limit") traffic_.set_limit(Direction::down, number(command, "down"));
     json::array transfers;

@@ -46,12 +46,10 @@ TEST_CASE("a power cut while formatting leaves a drive that is formatted or can 
   }
 }
 
-TEST_CASE("a drive without an identity, of another cluster or of a newer format is refused with a reason") {
+TEST_CASE("a drive without an identity or of a newer format is refused with a reason") {
   SeededRng rng(3);
   sim::SimDisk disk(rng);
   CHECK(test::code_of(read_identity(disk)) == Errc::not_found);
-  CHECK(test::code_of(check_cluster(sample(), ClusterId::random(rng))) == Errc::conflict);
-  CHECK(check_cluster(sample(), sample().cluster).has_value());
   std::string body = "gabion-drive=2\nanything=else\n";
   body += fmt::format("crc32c={:08x}\n", crc32c(0, as_bytes(body)));
   const auto newer = parse_identity(body);
