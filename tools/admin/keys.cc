@@ -137,6 +137,9 @@ int destroy(Session& session, const DestructionWish& wish) {
 int tenant_delete_with_data(Session& session, const std::string& name, const std::string& confirm, BackupsWish backups) {
   if (const int checked = check_backups(session, backups); checked != static_cast<int>(Exit::ok)) return checked;
   if (!is_meant(name, confirm)) return not_meant(session, name);
+  // Asked first, so that a refusal does not leave the tenant suspended.
+  const Answer allowed = session.client.post("kms/destructions", {{"tenant", name}, {"dryRun", true}});
+  if (allowed.exit != Exit::ok) return session.fail(allowed);
   const std::string path = "tenants/" + percent_encode(name, Slash::encode);
   const Answer suspended = session.client.post(path + "/suspend", {});
   if (suspended.exit != Exit::ok) return session.fail(suspended);
