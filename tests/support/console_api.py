@@ -5,6 +5,7 @@ import urllib.parse
 
 from outcome import check
 from s3 import S3
+from server import ROOT
 
 
 class Console:
@@ -13,6 +14,12 @@ class Console:
         self.connection = connection or S3("127.0.0.1", port, None)
         self.host = f"{host}:{port}"
         self.cookie, self.key = "", "none"
+
+    @classmethod
+    def of_root(cls, server):
+        console = cls(server.admin_port)
+        console.must("POST", "session", {"access_key": ROOT.access_key, "secret_key": ROOT.secret_key})
+        return console
 
     def send(self, method, route, body=b"", headers=None):
         """`route` follows /console/api/. A dictionary is sent as JSON. A header whose value is None is left out."""

@@ -22,7 +22,7 @@ def openssl(*arguments, data=None):
 
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
-        self.answer(200, self.server.keys if self.path == "/keys" else self.server.discovery)
+        self.answer(200, {"/keys": self.server.keys, "/userinfo": self.server.user_info}.get(self.path, self.server.discovery))
 
     def do_POST(self):
         self.answer(*self.server.redeem(dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))))
@@ -51,7 +51,7 @@ class MockProvider(http.server.ThreadingHTTPServer):
         self.discovery = {"issuer": url + path, "authorization_endpoint": f"{url}/auth", "token_endpoint": f"{url}/token",
                           "jwks_uri": f"{url}/keys", **discovery}
         self.arguments = ["--openid-issuer", url + path, "--openid-client-id", "gabion"]
-        self.is_offline, self.rotates, self.query, self.claims = is_offline, rotates, {}, {}
+        self.is_offline, self.rotates, self.query, self.claims, self.user_info = is_offline, rotates, {}, {}, {}
         self.subjects, self.disabled, self.refreshes, self.failure = {}, set(), 0, None
         threading.Thread(target=self.serve_forever, daemon=True).start()
 

@@ -354,6 +354,10 @@ def mapping_of_group_with_deny(office, ldap):
     office.command("group", "add", "nohr", "ann")
     office.command("policy", "put-inline", "limit", policy(deny("s3:*", "hr/*")), "--group", "nohr")
     office.refuses("Deny of the group nohr", "ldap", "set", *ldap.settings("nohr"))
+    office.command("policy", "create", "limit", policy(deny("s3:*", "hr/*")))
+    office.command("policy", "attach", "limit", "--group", "nohr")
+    office.command("policy", "delete-inline", "limit", "--group", "nohr")
+    office.refuses("Deny of the group nohr", "ldap", "set", *ldap.settings("nohr"))
     ldap.replace(group_dn("nohr"), "member", user_dn("ann"))
     office.command("ldap", "set", *ldap.settings("nohr"))
 

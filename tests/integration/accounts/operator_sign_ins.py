@@ -5,7 +5,7 @@ from console_api import Console
 from mock_openid import MockProvider
 from operator_cli import admin
 from outcome import check, check_equal, run_test
-from server import ROOT, Server, free_port
+from server import Server, free_port
 
 PASSWORD, OTHER = "Correct-horse-1", "Battery-staple-2"
 
@@ -35,8 +35,7 @@ def openid_names(server, provider):
 def renewed_session(server, web_port):
     admin(server, "user", "create", "olga")
     admin(server, "policy", "attach", "AdministratorAccess", "--user", "olga")
-    root = Console(server.admin_port)
-    root.sign_in(access_key=ROOT.access_key, secret_key=ROOT.secret_key)
+    root = Console.of_root(server)
     check(root.iam("CreateLoginProfile", UserName="olga", Password=PASSWORD).ok, "the password cannot be set")
     admin(server, "user", "set", "olga", "--operator", "yes")
 

@@ -1,10 +1,8 @@
 """Invitations, password resets, recovery codes, sessions and the approval of devices."""
 
-import base64
 import json
 import secrets
 import subprocess
-import time
 from concurrent.futures import ThreadPoolExecutor
 
 from console_api import Console
@@ -17,7 +15,7 @@ from s3 import xml_text
 from server import Server
 from shifted import DAY, SharedShift
 from sync_client import Computer
-from totp import one_time_code
+from totp import add_second_factor
 
 PASSWORD, OTHER = "Correct-horse-1", "Battery-staple-2"
 DENIED, INVALID = (403, "AccessDenied"), (400, "InvalidArgument")
@@ -107,19 +105,10 @@ def administrators(office):
     check_equal(redeem(office, token), DENIED, "the link of a disabled administrator")
 
 
-def enrol(browser, name):
-    made = browser.iam("CreateVirtualMFADevice", Path="/ann/", VirtualMFADeviceName=name).body
-    seed, step = base64.b32decode(base64.b64decode(xml_text(made, "Base32StringSeed"))), int(time.time()) // 30
-    device = {"UserName": "ann", "SerialNumber": xml_text(made, "SerialNumber")}
-    codes = {f"AuthenticationCode{n}": one_time_code(seed, step + n - 1) for n in (1, 2)}
-    check(browser.iam("EnableMFADevice", **device, **codes).ok, "an invited user cannot add a second factor")
-    return device
-
-
 def recovery_codes(office):
     browser = join(office, "ann")
     check_equal(failure(browser.send("POST", "recovery-codes", {})), INVALID, "codes without a second factor")
-    device = enrol(browser, "first")
+    device, _ = add_second_factor(browser, "ann", "first")
     replaced, codes = (browser.must("POST", "recovery-codes", {})["codes"] for _ in range(2))
     redeem(office, link(office, "reset", "ann"), OTHER)
     for password, code in ((OTHER, ""), (OTHER, replaced[0]), (PASSWORD, codes[0])):
@@ -127,7 +116,7 @@ def recovery_codes(office):
     browser = office.browser("ann", OTHER, codes[0].upper().replace("-", " "))
     check_equal((office.attempt("ann", OTHER, codes[0]), browser.must("GET", "recovery-codes")), (REJECTED, {"unused": 9}), "a used code")
     browser.iam("DeactivateMFADevice", **device)
-    enrol(browser, "second")
+    add_second_factor(browser, "ann", "second")
     check_equal(office.attempt("ann", OTHER, codes[1]), REJECTED, "a code of a removed second factor")
     set_policy(office, "ann", "Deny", "iam:EnableMFADevice")
     check_equal(failure(browser.send("POST", "recovery-codes", {})), DENIED, "codes against a Deny")

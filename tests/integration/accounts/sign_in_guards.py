@@ -76,10 +76,14 @@ def audiences(tenant, provider):
 
     check_equal([is_accepted(aud="gabion"), is_accepted(aud=["other", "gabion"], azp="gabion"), is_accepted(aud="other", azp="gabion"),
                  is_accepted(aud="gabion", azp="other")], [True, True, False, False], "ID tokens")
+    for subject, accepted in (("1", True), ("9", False)):
+        provider.user_info = {"sub": subject, "email": "ann@example.com", "email_verified": True}
+        check_equal(provider.sign_in(tenant.server, sub="1")[1].ok, accepted, f"an address from the user information of subject {subject}")
 
 
 def body(directory):
     provider = MockProvider(directory)
+    provider.discovery["userinfo_endpoint"] = provider.discovery["issuer"] + "/userinfo"
     arguments = [*provider.arguments, "--log-level", "debug", "--openid-create-users", "@example.com"]
     with Server(directory / "server", drives=1, arguments=arguments) as server:
         tenant = Tenant(server, "acme")

@@ -4,13 +4,15 @@ import json
 import subprocess
 
 from disaster import Repository, flush, moment, restore
-from disk_tenant import Tenant, succeeds
+from disk_tenant import Tenant, allow, succeeds
 from operator_cli import admin, admin_json
 from outcome import check, check_equal, run_test, say, wait_until
+from people import ACCEPTED, REJECTED, Office
 from server import Server, binary, pause
 from tenancy import client
 
 INVALID, REFUSED, FAILED = 2, 5, 10
+PASSWORD = "Correct-horse-1"
 
 
 def tenant_with_data(server, name):
@@ -91,6 +93,27 @@ def deleted_tenant(server, repository, directory):
         check_tenant(new, tenant)
 
 
+def revoked_credentials(server, *_):
+    office, names = Office(server, "revoking"), ("kept", "disabled", "deleted", "rekeyed", "reset")
+    keys = {name: office.user(name, allow("s3:*", "*")).s3 for name in names}
+    for name in ("kept", "reset"):
+        office.set_password(name, PASSWORD)
+    flush(server)
+    before = moment()
+    office.command("user", "disable", "disabled")
+    office.command("user", "delete", "deleted", "--yes")
+    office.iam("DeleteAccessKey", UserName="rekeyed", AccessKeyId=keys["rekeyed"].credentials.access_key)
+    office.iam("UpdateLoginProfile", UserName="reset", Password=PASSWORD + "2")
+    flush(server)
+    admin(server, "tenant", "delete", "revoking", "--with-data", "--confirm", "revoking")
+    flush(server)
+    notes = " ".join(restore(server, "--tenant", "revoking", "--at", before, "--undelete", "--yes")["notes"])
+    check_equal([name for name in names if keys[name].request("GET", "/").ok], ["kept", "reset"], "whose keys work")
+    check_equal([office.attempt(name, PASSWORD) for name in ("kept", "reset")], [ACCEPTED, REJECTED], "the old passwords")
+    for words in ("user disabled is disabled", "user deleted is disabled", "of rekeyed is inactive", "user reset needs a new password"):
+        check(words in notes, f"the notes lack {words!r}: {notes}")
+
+
 def destroyed_bucket(server, *_):
     tenant = tenant_with_data(server, "careless")
     flush(server)
@@ -159,7 +182,7 @@ def main(directory):
     with Server(directory / "server", drives=1, arguments=["--backup-interval", "1"]) as server:
         several_repositories(server, directory / "several")
         repository.add(server)
-        for case in (deleted_tenant, destroyed_bucket, purged_tenant, modes_and_links, new_retention, new_passphrase):
+        for case in (deleted_tenant, revoked_credentials, destroyed_bucket, purged_tenant, modes_and_links, new_retention, new_passphrase):
             say(case.__name__)
             case(server, repository, directory / case.__name__)
 

@@ -5,14 +5,18 @@ import json
 import os
 import secrets
 import subprocess
+import time
 
+from console_api import Console
 from outcome import check, check_equal, need, run_test, say, wait_until
 from payload import stream
 from s3 import S3, Credentials
 from server import ROOT, Server, binary, free_port
+from totp import add_second_factor, one_time_code
 from vault import KEY, ROLE_ID, SECRET_ID, TOKEN, Vault
 
 DATA = stream(1, 300_000)
+PASSWORD = "Correct-horse-1"
 
 
 def admin(server, *arguments, code=0, given=""):
@@ -90,6 +94,10 @@ def rotate(server):
     put = server.s3().put("data", "invoice", DATA, {"x-amz-server-side-encryption": "aws:kms",
                                                     "x-amz-server-side-encryption-aws-kms-key-id": "alias/invoices"})
     check(put.ok, f"an object under a named key: {put}")
+    admin(server, "user", "create", "ann")
+    root = Console.of_root(server)
+    check(root.iam("CreateLoginProfile", UserName="ann", Password=PASSWORD).ok, "a password")
+    _, seed = add_second_factor(root, "ann")
     admin(server, "cluster", "rotate-master-key")
     admin(server, "cluster", "rotate-master-key", code=6)
     wait_until(lambda: admin(server, "cluster", "master-key")["step"] == "rewrap", 20, "keys are being wrapped anew", step=0.1)
@@ -99,6 +107,8 @@ def rotate(server):
     wait_until(lambda: not admin(server, "cluster", "master-key")["changing"], 40, "the change is over", step=0.3)
     check(admin(server, "cluster", "master-key")["name"] != before, "the master key is the old one")
     check_data(server, "by another master key")
+    code = one_time_code(seed, int(time.time()) // 30 + 1)
+    check(Console(server.admin_port).sign_in(user="ann", password=PASSWORD, code=code).ok, "a second factor from before the change")
     return Credentials(made["accessKey"], made["secretKey"])
 
 

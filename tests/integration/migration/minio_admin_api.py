@@ -7,6 +7,7 @@ import json
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+from console_api import Console
 from disk_tenant import Tenant, allow
 from minio_admin import ATTACH, CHUNK, HEAD, PREFIX, TAG, MinioAdmin, policy_of, seal
 from minio_rights import USER, check_rights
@@ -15,6 +16,7 @@ from outcome import check, check_equal, run_test, say, wait_until
 from s3 import UNSIGNED, Credentials, xml_text
 from server import ROOT, Server
 from tenancy import client
+from totp import add_second_factor
 
 APP, JOB = Credentials("app", "hush-of-app"), Credentials("job", "hush-of-job")
 READS = policy_of({"Sid": "Read the box", **allow(["s3:GetObject"], "box/*")})
@@ -145,6 +147,30 @@ def other_callers(server, mc):
     refused(MinioAdmin(server, Credentials(key, secret), token).call("GET", "groups"), 403, "session")
 
 
+def denials(server, mc):
+    """A command needs the right to each thing that it does."""
+    keeper = Credentials("keeper", "hush-of-keeper")
+    mc.add_user(keeper, "consoleAdmin")
+    as_keeper = MinioAdmin(server, keeper)
+
+    def set_own(effect, action):
+        admin(server, "policy", "put-inline", "limit", json.dumps(policy_of({"Effect": effect, "Action": action, "Resource": "*"})),
+              "--user", "keeper")
+
+    admin(server, "user", "create", "leaver")
+    admin(server, "policy", "put-inline", "own", json.dumps(READS), "--user", "leaver")
+    add_second_factor(Console.of_root(server), "leaver")
+    for action in ("iam:DeleteUserPolicy", "iam:DeactivateMFADevice"):
+        set_own("Deny", action)
+        refused(as_keeper.call("DELETE", "remove-user", accessKey="leaver"), 403, action)
+    set_own("Deny", "iam:CreateGroup")
+    as_keeper.must("DELETE", "remove-user", accessKey="leaver")
+    refused(as_keeper.call("GET", "datausageinfo"), 403, "gabion:ViewUsage")
+    set_own("Allow", "gabion:ViewUsage")
+    check_equal(list(as_keeper.must("GET", "datausageinfo")["bucketsUsageInfo"]), ["box"], "the buckets of the usage")
+    mc.must("DELETE", "remove-user", accessKey="keeper")
+
+
 def quota_and_info(server, mc):
     for size, is_stored in ((1000, False), (0, True)):
         mc.must("PUT", "set-bucket-quota", {"quota": size, "quotatype": "hard"}, bucket="box")
@@ -219,8 +245,8 @@ def body(directory):
     with Server(directory, drives=1) as server:
         server.s3().create_bucket("box")
         server.s3().put("box", "key", b"x")
-        for case in (memory_is_bounded, set_up_twice, policies, service_accounts, bad_input, other_callers, quota_and_info,
-                     metrics, policy_rules, advice, audit, another_root):
+        for case in (memory_is_bounded, set_up_twice, policies, service_accounts, bad_input, other_callers, denials,
+                     quota_and_info, metrics, policy_rules, advice, audit, another_root):
             say(case.__name__)
             case(server, MinioAdmin(server, ROOT))
 
