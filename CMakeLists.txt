@@ -31,6 +31,8 @@ set(GABION_SANITIZE "" CACHE STRING "Sanitizers to build with, as -fsanitize= ta
 add_compile_options(-Wall -Wextra -Wshadow -Wno-unused-parameter -g1 -fno-omit-frame-pointer)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_compile_options(-Wno-gnu-zero-variadic-macro-arguments)
+  # CMake would mark the precompiled headers as the system's, which hides ours among them from warnings and coverage.
+  set(CMAKE_PCH_PROLOGUE "")
   add_compile_options("SHELL:-Xclang -fno-pch-timestamp")  # a header that is installed again has not changed
 endif()
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")

@@ -3,7 +3,7 @@
 find_package(Catch2 3 REQUIRED)
 
 # What must be built before tests of a kind or suite can run, as tools/test asks for it: not every build needs everything.
-foreach(kind unit sim fuzz script quick_script quick ci)
+foreach(kind unit lower sim fuzz script quick_script quick ci)
   add_custom_target(${kind}_tests)
 endforeach()
 add_custom_target(benchmarks)
@@ -13,6 +13,13 @@ add_dependencies(script_tests quick_script_tests)
 add_dependencies(quick_script_tests gabion gabion-sync)
 if(TARGET gabion-sync-tray)  # its test fails if it was left out
   add_dependencies(script_tests gabion-sync-tray)
+endif()
+
+# Tests are not counted, so the compiler cache has them from the release build.
+if(GABION_PROFILE STREQUAL "coverage")
+  get_directory_property(options COMPILE_OPTIONS)
+  list(REMOVE_ITEM options ${profile_options})
+  set_directory_properties(PROPERTIES COMPILE_OPTIONS "${options}")
 endif()
 
 # The sanitizers are for what is tested. In the tests themselves they would double the time of a build.
@@ -37,7 +44,7 @@ endfunction()
 add_subdirectory(support)
 
 # One executable of Catch2 cases, which is one ctest test with the label. Simulations, and unit tests that take LONG to
-# build or to run, are left to tools/test --more.
+# build or to run, are left to tools/test --more. Unit tests that link only a lower layer also run in tools/test --sanitizers.
 function(gabion_test name label)
   cmake_parse_arguments(ARG "LONG" "" "SOURCES;LINK" ${ARGN})
   set(suite quick)
@@ -54,8 +61,13 @@ function(gabion_test name label)
   else()
     gabion_test_code(${name} test_support)
   endif()
+  set(labels ${label} ${suite})
+  if(label STREQUAL "unit" AND ARG_LINK MATCHES "^(common|net|ring|erasure|chunkserver|metadata)$")
+    list(APPEND labels lower)
+    add_dependencies(lower_tests ${name})
+  endif()
   add_test(NAME ${name} COMMAND ${name} --order decl WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  set_tests_properties(${name} PROPERTIES LABELS "${label};${suite}" COST 30)  # they start before the short scripts
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}" COST 30)  # they start before the short scripts
 endfunction()
 
 # A libFuzzer target in one source file, with its corpus in corpus/<name>. With GABION_FUZZ it is a program of its own, and ctest

@@ -13,12 +13,14 @@ parts=(
   "script_part others 1 2   | SDKs, outside services, packages and other slow scripts, second half"
   "script_part releases 0 1 | the scripts that build and run earlier releases"
   "tidy_with_windows        | clang-tidy"
-  "sanitizer_tests          | AddressSanitizer and UndefinedBehaviorSanitizer"
+  "all_sanitizer_tests      | AddressSanitizer and UndefinedBehaviorSanitizer"
   "timed_fuzzing            | timed fuzzing"
   "thread_sanitizer         | ThreadSanitizer"
   "emulated_arm64           | the arm64 packages, under qemu-user"
 )
 release_scripts='upgrade|released'
+# The scripts that also run under the sanitizers: between them they cross HTTP, TLS, keys, repair and concurrent writers.
+sanitized_scripts='^(compat\.boto3|integration\.(tls|consistency|keys|degraded))$'
 part_log=build/full-parts.log
 
 programs() {
@@ -27,7 +29,7 @@ programs() {
 }
 
 script_part() {  # GROUP INDEX COUNT: every COUNT-th script of a group
-  local selection pattern
+  local selection
   case "$1" in
     gate) selection=(-LE '^(unit|sim|full)$') ;;
     releases) selection=(-L '^full$' -R "$release_scripts") ;;
@@ -35,14 +37,19 @@ script_part() {  # GROUP INDEX COUNT: every COUNT-th script of a group
     others) selection=(-L '^full$' -E "$release_scripts|\\.cluster") ;;
   esac
   stage "build the programs" build dist script_tests
-  pattern=$(names_of_tests dist "${selection[@]}" | sort | awk -v i="$2" -v n="$3" 'NR % n == i' | paste -sd '|')
-  checked "scripts" run_scripts -R "^(${pattern//./\\.})\$"
+  checked "scripts" run_named < <(names_of_tests dist "${selection[@]}" | sort | awk -v i="$2" -v n="$3" 'NR % n == i')
 }
 
 tidy_with_windows() {
   tidy
   stage "build the client for Windows" tools/package windows
   checked "clang-tidy for Windows" tools/lint --tidy-windows
+}
+
+all_sanitizer_tests() {
+  sanitizer_tests unit
+  stage "build the programs with the sanitizers" build asan quick_script_tests
+  checked "scripts under the sanitizers" run_tests asan -R "$sanitized_scripts"
 }
 
 timed_fuzzing() {

@@ -11,7 +11,13 @@ permissions:
 jobs:
   release:
     runs-on: ubuntu-24.04
-    container: debian:13
+    container:
+      image: debian:13
+      # For the tests of the archive, as in run-tests.yml.
+      options: --privileged --init
+      volumes:
+        - /dev:/dev
+        - gabion-tmp:/tmp
     timeout-minutes: 300
     steps:
       - name: Install the tools

@@ -1,4 +1,10 @@
 # fault: the programs with which scripts inject faults.
+
+# With the runtime of the coverage build, they would leave an empty profile wherever they run.
+get_directory_property(options LINK_OPTIONS)
+list(REMOVE_ITEM options -fprofile-instr-generate)
+set_directory_properties(PROPERTIES LINK_OPTIONS "${options}")
+
 foreach(library clockshift sickdrive)
   add_library(${library} SHARED ${library}.cc)
   set_target_properties(${library} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

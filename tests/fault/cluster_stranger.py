@@ -10,6 +10,7 @@ import time
 
 from cluster import Cluster, check_cluster, filled
 from outcome import check, need, run_test, say
+from server import binary
 
 BUCKET = "data"
 
@@ -52,7 +53,7 @@ def join_with(cluster, directory, token):
     drive = directory / f"drive-{abs(hash(token))}"
     drive.mkdir()
     address = cluster.nodes["n1"]["cluster_address"].rpartition(":")[0]
-    command = [os.environ["GABION"], "serve", "--listen", f"{address}:29000", "--admin-listen", f"{address}:29001",
+    command = [binary(), "serve", "--listen", f"{address}:29000", "--admin-listen", f"{address}:29001",
                "--cluster-listen", f"{address}:29002", "--join", cluster.nodes["n1"]["cluster_address"], "--token", token,
                str(drive)]
     process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)

@@ -62,7 +62,9 @@ def free_port():
 
 
 def binary():
-    path = os.environ.get("GABION", "")
+    """GABION_PROGRAMS is a folder with gabion and gabion-sync, which are tested in place of the build's."""
+    programs = os.environ.get("GABION_PROGRAMS")
+    path = f"{programs}/gabion" if programs else os.environ.get("GABION", "")
     check(path and os.access(path, os.X_OK), f"the gabion binary is not there (GABION={path!r})")
     return path
 

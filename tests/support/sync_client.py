@@ -17,7 +17,7 @@ AS_ORDINARY_USER = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"] 
 
 
 def sync_binary():
-    path = Path(os.environ.get("GABION_TOOLS", "")).resolve() / "gabion-sync"
+    path = Path(os.environ.get("GABION_PROGRAMS") or os.environ.get("GABION_TOOLS", "")).resolve() / "gabion-sync"
     check(path.exists(), f"{path} is missing: build the target script_tests and set GABION_TOOLS to the build folder")
     return path
 

@@ -27,7 +27,8 @@ def unregistered_tests(checkout):
         checkout.run(*LINT, fails=True, says=[f"tests/{name}: no "])
         path.unlink()
     for line, problem in (("fault.known ci 1", "twice"), ("fault.gone ci 1", "does not exist"), ("fault.shared ci 1", "runs nothing"),
-                          ("fault.other nightly 1 fault/known.py", "expected a name, a suite")):
+                          ("fault.other nightly 1 fault/known.py", "expected a name, a suite"),
+                          ("fault.other slow - fault/known.py", "needs its seconds")):
         checkout.write("tests/scripts.txt", f"{TABLE}{line}\n")
         checkout.run(*LINT, fails=True, says=[problem])
 

@@ -58,6 +58,7 @@ def release(clone):
     (clone / "tools").mkdir()
     tool, key, made = shutil.copy(REPOSITORY / "tools/release", clone / "tools"), clone.parent / "key", clone / "build/release-artifacts"
     script(clone / "tools/package", PACKAGE)
+    script(clone / "tools/test", 'tar -tf "$2" >build/tested; [ "$1" = --archive ] && [ -z "$ARCHIVE_FAILS" ]')
     (clone / "CMakeLists.txt").write_text("project(gabion VERSION 1.2.3 LANGUAGES CXX)\n")
     (clone / ".gitignore").write_text("build\n")
     for arguments in (["init"], ["add", "."], ["commit", "-m", "A release"], ["tag", "v1.2.3"]):
@@ -70,6 +71,9 @@ def release(clone):
     signers.write_text("gabion " + key.with_suffix(".pub").read_text())
     expect(0, "Good", "ssh-keygen", "-Y", "verify", "-f", signers, "-I", "gabion", "-n", "file", "-s", made / "SHA256SUMS.sig",
            input=(made / "SHA256SUMS").read_text())
+    check("gabion-1.2.3-linux-amd64/" in (clone / "build/tested").read_text(), "the archive was not tested")
+    expect(1, "", tool, "amd64", env=os.environ | {"ARCHIVE_FAILS": "1"})
+    check(not made.exists(), "an archive that fails its tests is released")
     expect(64, "cannot sign", tool, "--key", signers)
     expect(1, "", tool, "amd64", "arm64")
     check(not made.exists(), "a failed release leaves artifacts")

@@ -1,0 +1,43 @@
+"""Prints the scripts of the suite `slow` that this run takes, one name on each line, and explains the choice on standard error.
+
+The scripts are divided into shares that take about equally long. A hash of the product's sources chooses one, so the same code
+always meets the same scripts. GABION_SHARE chooses another by its number, or `all`, or `none`.
+"""
+
+import os
+import sys
+from pathlib import Path
+
+from sources import source_seed
+
+SHARES = 12
+SLOTS = {"alone": 6, "lock=cluster": 2}  # how many of ctest's places a script with this option takes, on two processors
+TABLE = Path(__file__).resolve().parent.parent / "scripts.txt"
+
+
+def slow_scripts():
+    """The cost of each: its seconds times its places."""
+    rows = (line.split() for line in TABLE.read_text().splitlines() if not line.startswith("#"))
+    return {row[0]: int(row[2]) * max(SLOTS.get(word, 1) for word in row) for row in rows if row[1:2] == ["slow"]}
+
+
+def divided(scripts):
+    shares = [[] for _ in range(SHARES)]
+    for name in sorted(scripts, key=lambda name: (-scripts[name], name)):
+        min(shares, key=lambda share: sum(scripts[each] for each in share)).append(name)
+    return shares
+
+
+def main():
+    scripts = slow_scripts()
+    choices = {str(number): share for number, share in enumerate(divided(scripts), 1)} | {"all": list(scripts), "none": []}
+    chosen = os.environ.get("GABION_SHARE") or str(source_seed() % SHARES + 1)
+    if chosen not in choices:
+        sys.exit(f"GABION_SHARE must be a number from 1 to {SHARES}, all or none, not {chosen!r}")
+    names = sorted(choices[chosen])
+    print(f"GABION_SHARE={chosen} takes {len(names)} of the {len(scripts)} slow scripts:", *names, sep="\n  ", file=sys.stderr)
+    sys.stdout.writelines(f"{name}\n" for name in names)
+
+
+if __name__ == "__main__":
+    main()
