@@ -1,5 +1,5 @@
-# Tests run through ctest. Each has two labels: its kind (unit, sim, fuzz, or the first word of a script's name) and its suite (see
-# scripts.txt). How long one may take is in the presets and not here, so that tools/test --long can ask for more.
+# Tests run through ctest. Their labels include their kind (unit, sim, fuzz, or the first word of a script's name) and their suite
+# (see scripts.txt). How long one may take is in the presets and not here, so that tools/test --long can ask for more.
 find_package(Catch2 3 REQUIRED)
 
 # What must be built before tests of a kind or suite can run, as tools/test asks for it: not every build needs everything.
@@ -10,7 +10,8 @@ add_custom_target(benchmarks)
 add_dependencies(quick_tests quick_script_tests)
 add_dependencies(ci_tests script_tests)
 add_dependencies(script_tests quick_script_tests)
-add_dependencies(quick_script_tests gabion gabion-sync)
+add_custom_target(quick_script_tools)  # what those scripts need beside the programs that they test
+add_dependencies(quick_script_tests quick_script_tools gabion gabion-sync)
 if(TARGET gabion-sync-tray)  # its test fails if it was left out
   add_dependencies(script_tests gabion-sync-tray)
 endif()
@@ -44,7 +45,7 @@ endfunction()
 add_subdirectory(support)
 
 # One executable of Catch2 cases, which is one ctest test with the label. Simulations, and unit tests that take LONG to
-# build or to run, are left to tools/test --more. Unit tests that link only a lower layer also run in tools/test --sanitizers.
+# build or to run, are left to tools/test --more. Those whose first library is a lower layer also run in tools/test --sanitizers.
 function(gabion_test name label)
   cmake_parse_arguments(ARG "LONG" "" "SOURCES;LINK" ${ARGN})
   set(suite quick)
@@ -62,9 +63,12 @@ function(gabion_test name label)
     gabion_test_code(${name} test_support)
   endif()
   set(labels ${label} ${suite})
-  if(label STREQUAL "unit" AND ARG_LINK MATCHES "^(common|net|ring|erasure|chunkserver|metadata)$")
+  if(label STREQUAL "unit" AND ARG_LINK MATCHES "^(common|net|ring|erasure|chunkserver|metadata)(;|$)")
     list(APPEND labels lower)
     add_dependencies(lower_tests ${name})
+    if(GABION_SANITIZE)  # or the test's copies of inline functions would replace the instrumented ones
+      gabion_link_first(${name} ${ARG_LINK})
+    endif()
   endif()
   add_test(NAME ${name} COMMAND ${name} --order decl WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" COST 30)  # they start before the short scripts

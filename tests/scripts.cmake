@@ -35,6 +35,7 @@ function(gabion_script_test name suite seconds)
   set(labels ${kind} ${suite})
   if(suite STREQUAL "slow")
     list(APPEND labels full)
+    list(PREPEND properties TIMEOUT 1800)
   endif()
   if(command MATCHES "^integration/([^/;]+)/")  # the feature's folder, for tools/test FOLDER
     list(APPEND labels ${CMAKE_MATCH_1})

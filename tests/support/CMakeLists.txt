@@ -9,7 +9,7 @@ gabion_test_code(test_support test_support)
 add_executable(linear_check linearizability/linear_check.cc)
 target_link_libraries(linear_check PRIVATE test_support)
 gabion_test_code(linear_check test_support)
-add_dependencies(quick_script_tests linear_check)
+add_dependencies(quick_script_tools linear_check)
 
 # The server's side of the sync client as a program, for the scripts that play its engine.
 add_executable(sync_driver helpers/sync_driver.cc)

@@ -115,7 +115,7 @@ def check_points(server, histories, count):
 
 def check_restored(server, everything, before):
     s3 = client(server, everything.tenant.root)
-    wait_until(lambda: not s3.get("plain", "frozen").ok, 10, "this node has learnt of the disabled key")
+    wait_until(lambda: s3.get("plain", "frozen").error_code() == "KMS.DisabledException", 10, "this node has the disabled key")
     wrong = differences(everything.describe(server), before)
     check(not wrong, f"{len(wrong)} differences after the restore:\n" + "\n".join(wrong[:8]))
     removal = s3.request("DELETE", "/locked/contract", [("versionId", everything.locked_version)])

@@ -1,6 +1,6 @@
 """Prints the scripts of the suite `slow` that this run takes, one name on each line, and explains the choice on standard error.
 
-The scripts are divided into shares that take about equally long. A hash of the product's sources chooses one, so the same code
+The scripts are divided into shares, balanced by their seconds. A hash of the product's sources chooses one, so the same code
 always meets the same scripts. GABION_SHARE chooses another by its number, or `all`, or `none`.
 """
 

@@ -1,4 +1,4 @@
-"""What CI adds to the test command: warnings as errors, a share of the slow scripts, and the report of coverage."""
+"""What CI adds to the test command: warnings as errors, a share of the slow scripts, coverage, and an archive."""
 
 import re
 
@@ -8,6 +8,9 @@ from outcome import check, check_equal, run_test, say
 PROJECT = """
 include(cmake/profile.cmake)
 add_executable(gabion ring/main.cc)
+add_custom_target(quick_script_tools)
+add_library(unit ring/unit.cc)
+target_precompile_headers(unit PRIVATE <stdio.h>)
 foreach(target quick_tests ci_tests)
   add_custom_target(${target} DEPENDS gabion)
 endforeach()
@@ -70,15 +73,33 @@ def coverage(checkout):
     checkout.run("tools/coverage", "tests", fails=True, says=["no code from tests"])
 
 
+def shared_cache(checkout):
+    checkout.run("tools/build", "release", "unit")
+    checkout.run("ccache", "--zero-stats")
+    checkout.run("tools/build", "dist", "unit")
+    checkout.run("ccache", "--print-stats", says=[" cache_miss 0 ", " direct_cache_hit 1 "])
+
+
+def archive(checkout):
+    checkout.copy("tests/support/server.py", "tests/support/s3.py")
+    checkout.write("tests/scripts.txt", "fault.always quick 1\n")
+    checkout.write("tests/fault/always.py", "import server, subprocess\nsubprocess.run(server.binary(), check=True)\n")
+    for code in (0, 1):
+        checkout.write("gabion-1/bin/gabion", f"#!/bin/sh\nexit {code}\n")
+        checkout.run("tar", "-czf", "gabion-1.tar.gz", "gabion-1")
+        checkout.run("tools/test", "--archive", "gabion-1.tar.gz", fails=code == 1, says=[f"{1 - code} passed, {code} failed"])
+
+
 def body(directory):
     checkout = Checkout(directory, PROJECT)
     checkout.copy("cmake/profile.cmake", "tests/support/sources.py", "tests/support/slow_share.py", "tools/coverage")
     checkout.write("tools/setup", "#!/bin/sh\n")
     checkout.write("tests/CMakeLists.txt", "include(scripts.cmake)\n")
     checkout.write("tests/fault/always.py", "")
+    checkout.write("ring/unit.cc", "int unit;\n")
     rows = [f"{name} slow {10 + number} fault/always.py\n" for number, name in enumerate(SLOW)]
     checkout.write("tests/scripts.txt", "".join(["fault.always ci 1\nfault.outside full - fault/always.py\n", *rows]))
-    for case in (warnings, shares, coverage):
+    for case in (warnings, shared_cache, shares, coverage, archive):
         say(case.__name__)
         case(checkout)
 

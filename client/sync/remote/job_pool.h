@@ -75,7 +75,7 @@ class JobPool final : public Jobs {
   std::array<Lane, static_cast<std::size_t>(LaneKind::count)> lanes_;
   std::vector<FinishedJob> finished_;
   bool is_stopped_ = false;
-  TimePoint uploads_wanted_at_;  // when a large upload last ran, or could not be asked for
+  TimePoint uploads_wanted_at_;  // when a large upload last ran
   Worker janitor_;
 };
 
