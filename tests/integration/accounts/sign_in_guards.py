@@ -76,8 +76,8 @@ def audiences(tenant, provider):
 
     check_equal([is_accepted(aud="gabion"), is_accepted(aud=["other", "gabion"], azp="gabion"), is_accepted(aud="other", azp="gabion"),
                  is_accepted(aud="gabion", azp="other")], [True, True, False, False], "ID tokens")
-    for subject, accepted in (("1", True), ("9", False)):
-        provider.user_info = {"sub": subject, "email": "ann@example.com", "email_verified": True}
+    for subject, name, accepted in (("1", "ann", True), ("9", "other", False)):
+        provider.user_info = {"sub": subject, "email": f"{name}@example.com", "email_verified": True}
         check_equal(provider.sign_in(tenant.server, sub="1")[1].ok, accepted, f"an address from the user information of subject {subject}")
 
 
