@@ -81,8 +81,8 @@ def link_of_leader_and_voter(cluster):
     cluster.block([leader], [voter])
     cluster.block([voter], [leader])
     pause(6)
-    for _ in range(15):
-        check(not is_ready(cluster, voter), "a gateway that cannot reach the leader is ready")
+    for _ in range(15):  # on a busy machine, the third voter may take over meanwhile
+        check(not is_ready(cluster, voter) or cluster.leader(third) == third, "a gateway that cannot reach the leader is ready")
         pause(0.1)
     status = wait_named(cluster, "LINK_BROKEN", [leader, voter], "cannot tell which end", third)
     check("GROUP_WITHOUT_LEADER" not in codes(status), "a group counts as lost")

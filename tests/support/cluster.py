@@ -137,10 +137,10 @@ class Cluster:
     def admin_json(self, *arguments, via=None):
         return json.loads(self.admin("--json", *arguments, via=via).stdout)
 
-    def leader(self):
+    def leader(self, via=None):
         """The name of the node that leads, as tools/cluster names it."""
         def find():
-            done = self.admin("--json", "node", "ls", code=None)
+            done = self.admin("--json", "node", "ls", code=None, via=via)
             if done.returncode != 0:
                 return None
             for item in json.loads(done.stdout)["items"]:
