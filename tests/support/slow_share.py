@@ -1,4 +1,4 @@
-"""Prints the scripts of the suite `slow` that this run takes, one name on each line, and explains the choice on standard error.
+"""Prints the scripts of the suite `slow` that this run takes, one name on each line. The share's number goes to standard error.
 
 The scripts are divided into shares, balanced by their seconds. A hash of the product's sources chooses one, so the same code
 always meets the same scripts. GABION_SHARE chooses another by its number, or `all`, or `none`.
@@ -35,7 +35,7 @@ def main():
     if chosen not in choices:
         sys.exit(f"GABION_SHARE must be a number from 1 to {SHARES}, all or none, not {chosen!r}")
     names = sorted(choices[chosen])
-    print(f"GABION_SHARE={chosen} takes {len(names)} of the {len(scripts)} slow scripts:", *names, sep="\n  ", file=sys.stderr)
+    print(f"GABION_SHARE={chosen} takes {len(names)} of the {len(scripts)} slow scripts:", file=sys.stderr)
     sys.stdout.writelines(f"{name}\n" for name in names)
 
 
