@@ -53,8 +53,9 @@ def apply_unit(text):
 
 if __name__ == "__main__":
     mode, subject, *command = sys.argv[1:]
-    program = os.open(command[0], os.O_RDONLY)  # another user may not reach its folder
+    program = command[0]  # the archive's launcher needs to be started by its path
     if mode == "unit":
+        program = os.open(program, os.O_RDONLY)  # another user may not reach its folder
         apply_unit(Path(subject).read_text())
     else:
         install(ALLOW, DENY, [subject])

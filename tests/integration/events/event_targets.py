@@ -1,5 +1,7 @@
 """Broker targets without a broker: bad settings stop the start with their cause, and a broker that is down shows in health."""
 
+import os
+
 from import_rig import boto, error_of
 from operator_cli import problems, wait_code_gone, wait_status
 from outcome import check, check_equal, run_test
@@ -34,10 +36,11 @@ def body(directory):
         f"nats://{host}/a?token_file={directory}/absent": f"{directory}/absent",
     }.items():
         refused_start(directory, url, cause)
-    for kind, files in LIBRARIES.items():
-        for file in files:
-            (directory / file).touch()
-        refused_start(directory, urls[kind], f"cannot be loaded (install {files[0].split('.')[0]}", LD_LIBRARY_PATH=str(directory))
+    if "GABION_PROGRAMS" not in os.environ:  # the archive has these libraries, and takes no others
+        for kind, files in LIBRARIES.items():
+            for file in files:
+                (directory / file).touch()
+            refused_start(directory, urls[kind], f"cannot be loaded (install {files[0].split('.')[0]}", LD_LIBRARY_PATH=str(directory))
 
     listed = ",".join(f"{kind}={url}" for kind, url in urls.items())
     with Server(directory, drives=1, environment={"GABION_EVENTS_TARGETS": listed}) as server:
