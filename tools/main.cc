@@ -17,7 +17,7 @@
 #include "server/config/image_variables.h"
 #include "server/config/local_server.h"
 #include "server/config/variables.h"
-#include "server/minio_command.h"
+#include "server/startup/minio_command.h"
 #include "server/config/minio_variables.h"
 #include "server/node.h"
 #include "tools/admin/admin.h"

@@ -12,7 +12,7 @@
 #include "common/rng.h"
 #include "maintenance/backup/backup.pb.h"
 #include "maintenance/backup/repository/repository.h"
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 #include "maintenance/remotes/ownership.h"
 
 namespace gabion::remotes {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "gateway/iam/accounts.h"
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 
 namespace gabion::importer {
 

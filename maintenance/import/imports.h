@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 #include "maintenance/import/job.h"
 #include "maintenance/jobs/runner.h"
 #include "maintenance/remotes/place.h"

@@ -8,7 +8,7 @@
 
 #include "gateway/aws/checksum.h"
 #include "maintenance/loader/loader.h"
-#include "maintenance/object_digests.h"
+#include "maintenance/scrub/object_digests.h"
 
 namespace gabion::loader {
 

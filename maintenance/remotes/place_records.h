@@ -1,7 +1,7 @@
 // PlaceRecords reads and changes the records of place.proto. Thread-safe; `metadata` outlives it.
 #pragma once
 
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 #include "maintenance/remotes/place.h"
 #include "maintenance/remotes/place.pb.h"
 

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "client/s3/retry.h"
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 #include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remote.pb.h"
 #include "metadata/level.h"

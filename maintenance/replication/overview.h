@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 #include "maintenance/remotes/place.h"
 #include "maintenance/replication/rules.h"
 

@@ -2,7 +2,7 @@
 
 #include "common/check.h"
 #include "common/encoding.h"
-#include "maintenance/block_rewrite.h"
+#include "maintenance/blocks/block_rewrite.h"
 #include "metadata/tiers.h"
 
 namespace gabion::tiering {

@@ -3,9 +3,9 @@
 // outlives it; call stop() before destruction.
 #pragma once
 
-#include "maintenance/collector.h"
-#include "maintenance/object_scrub.h"
-#include "maintenance/tier_check.h"
+#include "maintenance/garbage/collector.h"
+#include "maintenance/scrub/object_scrub.h"
+#include "maintenance/scrub/tier_check.h"
 #include "maintenance/tiering/mover.h"
 
 namespace gabion::tiering {

@@ -1,7 +1,7 @@
 // The storage classes of a cluster: a name each, and the k+m that its new blocks have. STANDARD follows the cluster, or is as an
 // operator set it; REDUCED_REDUNDANCY follows STANDARD unless an operator says otherwise; the others exist once an operator has
 // defined them. Each manifest has its own k+m, and is re-encoded only when its class becomes safer
-// (maintenance/census.h). Pure.
+// (maintenance/rebalance/census.h). Pure.
 //
 // The ring has a table for the k+m of each class. None changes while the ring is becoming
 // narrower (narrowing.h): conflict.

@@ -48,7 +48,7 @@ constexpr std::string_view kDescriptionHead = R"({
 })";
 
 std::vector<AdminOperation> all_admin_operations() {
-  // A sealed node has this operation alone: see server/sealed.cc.
+  // A sealed node has this operation alone: see server/startup/sealed.cc.
   std::vector<AdminOperation> all = {
       http_post<doc::Unsealed, doc::UnsealRequest>("unseal", "Unseal", "Give a sealed node its master key.")};
   for (const auto& part :

@@ -49,7 +49,7 @@ struct StoredView {
   bool more_lost = false;  // than the list holds
 };
 
-// What the workers of the latest scrub have reported when they finished: see ScrubReport in maintenance/health.proto.
+// What the workers of the latest scrub have reported when they finished: see ScrubReport in maintenance/health/health.proto.
 struct ScrubView {
   std::uint64_t bad_shards = 0, unread_shards = 0;
   std::vector<std::string> unread_drives;

@@ -10,7 +10,7 @@
 
 #include "common/async.h"
 #include "common/stop_flag.h"
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 #include "server/cluster/cluster_port.h"
 
 namespace gabion::serve {

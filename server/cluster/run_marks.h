@@ -16,7 +16,7 @@
 
 #include "common/rng.h"
 #include "common/rpc/rpc.h"
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 #include "server/cluster/local_drives.h"
 
 namespace gabion::serve {

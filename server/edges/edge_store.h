@@ -16,7 +16,7 @@
 #include "gateway/data/keys/keys.h"
 #include "gateway/edge/edge.h"
 #include "gateway/edge/opened_contents.h"
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 #include "server/edges/edge.pb.h"
 
 namespace gabion::serve {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "common/crypto/master_keys.h"
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 #include "maintenance/remotes/holds.h"
 #include "server/notices/notices.pb.h"
 

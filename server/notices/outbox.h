@@ -7,7 +7,7 @@
 #include <set>
 
 #include "gateway/iam_api/call.h"
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 #include "server/notices/announcer.h"
 #include "server/notices/letters.h"
 #include "server/notices/mailbox.h"

@@ -28,10 +28,12 @@ S3 = DIALECT + S3_FOLDERS + ["gateway/upkeep/due.h", "gateway/upkeep/events.h", 
                              "gateway/upkeep/notifications.pb.h", "gateway/upkeep/replication.pb.h"]
 SWIFT_FRONT = ["gateway/swift/auth", "gateway/swift/bulk", "gateway/swift/web"]
 SWIFT_CORE = ["gateway/swift", "gateway/swift/account", "gateway/swift/container", "gateway/swift/object"]
+UPKEEP_FOLDERS = [f"maintenance/{part}" for part in ("blocks", "garbage", "health", "keys", "rebalance", "repair", "scrub")]
 ADMIN_FOLDERS = [f"server/admin/{part}"
                  for part in ("accounts", "backup", "cluster", "disks", "health", "keys", "tiers", "traffic")]
 SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme",
-                  "server/edges", "server/minio", "server/notices", *ADMIN_FOLDERS]
+                  "server/edges", "server/minio", "server/notices", "server/front", "server/jobs", "server/process",
+                  "server/startup", "server/storage", *ADMIN_FOLDERS]
 
 # Each stage of the sync engine may include those before it.
 SYNC_STAGES = [f"client/sync/engine/{stage}" for stage in ("tree", "git", "rules", "guard", "observe", "plan")]
@@ -98,35 +100,36 @@ LAYERS = {
     **{folder: S3 for folder in S3_FOLDERS},
     "gateway/reports": BASE + METADATA + S3_FOLDERS + ["gateway/aws", "gateway/objects", "gateway/upkeep/claims.h",
                                                        "gateway/upkeep/notifications.pb.h", "gateway/usage/books.h"],
-    "maintenance": DATA_PATH + ["metadata/cluster", "gateway/aws/checksum.h", "chunkserver/drive_check.h",
-                                "gateway/objects/encryption.pb.h", "gateway/upkeep/version_feed.h"],
+    **{folder: DATA_PATH + UPKEEP_FOLDERS + ["metadata/cluster", "gateway/aws/checksum.h", "chunkserver/drive_check.h",
+                                             "gateway/objects/encryption.pb.h", "gateway/upkeep/version_feed.h"]
+       for folder in UPKEEP_FOLDERS},
     **{folder: BASE + SWIFT_FRONT + ["gateway/http", "gateway/iam", "gateway/audit/trail.h", "common/net/dns.h",
                                     "common/curl/transport.h"]
        for folder in SWIFT_FRONT},
     **{folder: DIALECT + SWIFT_CORE + SWIFT_FRONT for folder in SWIFT_CORE},
     "maintenance/jobs": BASE + METADATA + ["gateway/upkeep/claims.h"],
     "maintenance/backup": DATA_PATH + ["gateway/objects/encryption.pb.h", "gateway/upkeep", "maintenance/backup/repository",
-                                       "maintenance/health_records.h", "maintenance/jobs", "maintenance/remotes"],
+                                       "maintenance/health/health_records.h", "maintenance/jobs", "maintenance/remotes"],
     "maintenance/backup/restore": DATA_PATH + ["maintenance/import/import.pb.h",
                                                "gateway/iam", "gateway/links", "gateway/objects", "gateway/upkeep/claims.h",
                                                "gateway/favorites", "gateway/upkeep/notifications.pb.h",
                                                "gateway/policy/policy.h",
                                                "gateway/usage/books.h", "maintenance/backup", "maintenance/backup/repository",
-                                               "maintenance/health_records.h", "maintenance/loader", "maintenance/remotes",
+                                               "maintenance/health/health_records.h", "maintenance/loader", "maintenance/remotes",
                                                "maintenance/jobs", "metadata/cluster"],
     "maintenance/backup/repository": BASE + ["client/s3", "common/zstd", "metadata/records.pb.h"],
     "tools/backup": BASE + ["maintenance/backup/repository", "tools/admin/terminal.h", "tools/admin/when.h"],
-    "maintenance/tiering": DATA_PATH + ["client/s3", "gateway/usage/stock.h", "maintenance", "maintenance/remotes",
-                                        "metadata/cluster"],
-    "maintenance/remotes": BASE + METADATA + ["client/s3", "maintenance/health_records.h"],
-    "maintenance/replication": BASE + METADATA + ["client/s3/client.h", "maintenance/remotes", "maintenance/health_records.h",
+    "maintenance/tiering": DATA_PATH + ["client/s3", "gateway/usage/stock.h", "maintenance/remotes", "metadata/cluster",
+                                        *UPKEEP_FOLDERS],
+    "maintenance/remotes": BASE + METADATA + ["client/s3", "maintenance/health/health_records.h"],
+    "maintenance/replication": BASE + METADATA + ["client/s3/client.h", "maintenance/remotes", "maintenance/health/health_records.h",
                                                   "gateway/upkeep", "gateway/objects", "gateway/data/data_store.h",
                                                   "gateway/aws/checksum.h", "gateway/iam/identity.h", "maintenance/jobs"],
     "maintenance/loader": BASE + METADATA + ["gateway/data/data_store.h", "gateway/iam/credentials.h", "gateway/aws/checksum.h",
-                                             "gateway/objects/rules", "maintenance/object_digests.h"],
+                                             "gateway/objects/rules", "maintenance/scrub/object_digests.h"],
     "maintenance/import": S3 + METADATA + ["gateway/upkeep/restore_state.h",
                                            "client/s3/client.h", "gateway/objects/rules/key_choice.h", "maintenance/jobs",
-                                           "maintenance/health_records.h", "maintenance/loader/loader.h", "maintenance/remotes"],
+                                           "maintenance/health/health_records.h", "maintenance/loader/loader.h", "maintenance/remotes"],
     "maintenance/import/minio": BASE + ["gateway/policy/minio_meaning.h"],
     "gateway/edge": DIALECT,
     "gateway/files": DIALECT + ["metadata/erased_deletion.h"],
@@ -137,7 +140,7 @@ LAYERS = {
     "gateway/previews": DIALECT,
     "gateway/links": DIALECT + ["gateway/previews", "gateway/files", "gateway/usage/books.h", "metadata/metadata.h"],
     "gateway/webdav": DIALECT + ["gateway/files", "gateway/moves"],
-    "tools": BASE + ["gateway/console/bundle.h", "server/node.h", "server/minio_command.h",
+    "tools": BASE + ["gateway/console/bundle.h", "server/node.h", "server/startup/minio_command.h",
                      "server/cluster/metadata_recovery.h", "server/cluster/node_marker.h", "server/config", "tools/admin",
                      "tools/backup", "tools/bench"],
     "tools/admin": CURL + ["maintenance/backup/repository/target.h", "maintenance/import/minio", "client/s3", "gateway/audit", "gateway/aws/xml.h", "gateway/billing",

@@ -196,7 +196,7 @@ Failure explain_refusal(const Call& call, const std::string& cursor, const Failu
   return {kListAgain, restored + ". List it again; gabion-sync does that from version 0.3.0 on."};
 }
 
-// maintenance/destroyer.cc empties a disk as this author before it deletes it. A client must not copy those changes.
+// maintenance/keys/destroyer.cc empties a disk as this author before it deletes it. A client must not copy those changes.
 bool shows_destruction(const metadata::TreePage& page) {
   return std::ranges::any_of(page.changes(), [](const auto& entry) { return entry.origin().author() == "(destruction)"; });
 }

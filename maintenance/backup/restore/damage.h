@@ -5,7 +5,7 @@
 #include <map>
 
 #include "maintenance/backup/restore/services.h"
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 
 namespace gabion::backup::restore {
 

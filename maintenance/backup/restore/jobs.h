@@ -15,7 +15,7 @@
 #include "gateway/usage/books.h"
 #include "maintenance/backup/restore/job.pb.h"
 #include "maintenance/backup/restore/services.h"
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 
 namespace gabion::backup::restore {
 

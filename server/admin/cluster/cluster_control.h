@@ -8,8 +8,8 @@
 #include <set>
 
 #include "common/rng.h"
-#include "maintenance/census.h"
-#include "maintenance/missing_shards.h"
+#include "maintenance/rebalance/census.h"
+#include "maintenance/repair/missing_shards.h"
 #include "metadata/metadata.h"
 #include "metadata/raft/raft.h"
 #include "server/admin/admin_api.h"

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <span>
 
-#include "maintenance/coding.h"
+#include "maintenance/blocks/coding.h"
 #include "metadata/cluster/fence.h"
 #include "metadata/cluster/jobs.h"
 #include "server/admin/abridged_list.h"

@@ -10,7 +10,7 @@
 #include "common/encoding.h"
 #include "common/storage_classes.h"
 #include "common/text.h"
-#include "maintenance/census.h"
+#include "maintenance/rebalance/census.h"
 #include "metadata/cluster/absences.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/narrowing.h"

@@ -5,7 +5,7 @@
 #include <map>
 #include <optional>
 
-#include "maintenance/coding.h"
+#include "maintenance/blocks/coding.h"
 #include "metadata/cluster/layout.h"
 #include "server/admin/cluster_view.h"
 

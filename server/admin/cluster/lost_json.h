@@ -3,7 +3,7 @@
 
 #include <boost/json/object.hpp>
 
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 
 namespace gabion::serve {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "common/text.h"
-#include "maintenance/census.h"
+#include "maintenance/rebalance/census.h"
 #include "metadata/cluster/narrowing.h"
 #include "metadata/cluster/ring_change.h"
 #include "ring/goals.h"

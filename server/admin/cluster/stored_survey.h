@@ -3,8 +3,8 @@
 // is marked as unknown in the view.
 #pragma once
 
-#include "maintenance/census.h"
-#include "maintenance/missing_shards.h"
+#include "maintenance/rebalance/census.h"
+#include "maintenance/repair/missing_shards.h"
 #include "server/admin/cluster_view.h"
 
 namespace gabion::serve {

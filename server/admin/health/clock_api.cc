@@ -7,7 +7,7 @@
 
 #include "common/span_text.h"
 #include "common/text.h"
-#include "maintenance/time_keeper.h"
+#include "maintenance/health/time_keeper.h"
 #include "server/admin/cluster_view.h"
 #include "server/admin/operation.h"
 

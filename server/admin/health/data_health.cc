@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "common/text.h"
-#include "maintenance/coding.h"
+#include "maintenance/blocks/coding.h"
 #include "ring/goals.h"
 #include "server/admin/cluster/job_waits.h"
 #include "server/admin/health/redundancy.h"

@@ -2,7 +2,7 @@
 // recorded it. It has no routes. Thread-safe; `metadata` outlives it.
 #pragma once
 
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 #include "server/admin/admin_part.h"
 
 namespace gabion::serve {

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "common/background.h"
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 #include "server/admin/admin_part.h"
 
 namespace gabion::serve {

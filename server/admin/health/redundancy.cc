@@ -7,7 +7,7 @@
 #include <map>
 #include <numeric>
 
-#include "maintenance/coding.h"
+#include "maintenance/blocks/coding.h"
 #include "server/admin/health/node_health.h"
 
 namespace gabion::serve {

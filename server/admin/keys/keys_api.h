@@ -9,7 +9,7 @@
 
 #include "gateway/audit/chain.h"
 #include "gateway/iam/accounts.h"
-#include "maintenance/destroyer.h"
+#include "maintenance/keys/destroyer.h"
 #include "server/admin/admin_part.h"
 #include "server/admin/operation.h"
 

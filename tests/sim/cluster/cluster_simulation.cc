@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "maintenance/missing_shards.h"
+#include "maintenance/repair/missing_shards.h"
 #include "metadata/cluster/jobs.h"
 #include "tests/sim/cluster/cluster_clients.h"
 #include "tests/sim/cluster/cluster_node.h"

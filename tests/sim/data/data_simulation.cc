@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "maintenance/rebalance.h"
+#include "maintenance/rebalance/rebalance.h"
 #include "tests/support/sim/data_world.h"
 
 namespace gabion::test {

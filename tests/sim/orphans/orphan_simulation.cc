@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "maintenance/orphans.h"
+#include "maintenance/garbage/orphans.h"
 #include "metadata/cluster/fence.h"
 #include "metadata/level.h"
 #include "tests/sim/orphans/model_metadata.h"

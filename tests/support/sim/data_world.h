@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "gateway/data/block_store.h"
-#include "maintenance/collector.h"
-#include "maintenance/repair.h"
+#include "maintenance/garbage/collector.h"
+#include "maintenance/repair/repair.h"
 #include "ring/ring.h"
 #include "tests/support/sim/data_tasks.h"
 #include "tests/support/fakes/fake_metadata.h"

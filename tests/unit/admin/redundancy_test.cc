@@ -5,7 +5,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "control_rig.h"
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 #include "metadata/level.h"
 #include "server/admin/cluster/lost_json.h"
 #include "server/admin/health/cluster_health.h"

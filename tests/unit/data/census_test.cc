@@ -1,8 +1,8 @@
 // The census finds data that is less protected than its class, and a job re-encodes it.
-#include "maintenance/census.h"
+#include "maintenance/rebalance/census.h"
 
 #include "health_world.h"
-#include "maintenance/reencode.h"
+#include "maintenance/rebalance/reencode.h"
 #include "metadata/cluster/agent.h"
 #include "metadata/cluster/ring_change.h"
 

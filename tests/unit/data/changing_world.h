@@ -4,8 +4,8 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/log.h"
-#include "maintenance/rebalance.h"
-#include "maintenance/scrub.h"
+#include "maintenance/rebalance/rebalance.h"
+#include "maintenance/scrub/scrub.h"
 #include "tests/support/sim/data_world.h"
 
 namespace gabion::test {

@@ -1,5 +1,5 @@
 // What is ordered to be destroyed goes, with the keys that it was under, and nothing else does.
-#include "maintenance/destroyer.h"
+#include "maintenance/keys/destroyer.h"
 
 #include <catch2/catch_test_macros.hpp>
 

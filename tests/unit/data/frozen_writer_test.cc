@@ -3,7 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/log.h"
-#include "maintenance/rewrap.h"
+#include "maintenance/keys/rewrap.h"
 #include "tests/support/fakes/memory_metadata.h"
 #include "tests/support/sim/sim.h"
 #include "tests/unit/metadata/group_machine.h"

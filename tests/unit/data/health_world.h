@@ -7,7 +7,7 @@
 #include "common/log.h"
 #include "gateway/aws/checksum.h"
 #include "gateway/data/block_store.h"
-#include "maintenance/health_records.h"
+#include "maintenance/health/health_records.h"
 #include "metadata/cluster/classes.h"
 #include "metadata/cluster/edit_state.h"
 #include "metadata/level.h"

@@ -1,9 +1,9 @@
 // A deep scrub finds each kind of damage, and the list of lost objects follows what happens to them afterwards.
-#include "maintenance/object_scrub.h"
+#include "maintenance/scrub/object_scrub.h"
 
 #include "health_world.h"
-#include "maintenance/loss_watch.h"
-#include "maintenance/object_digests.h"
+#include "maintenance/scrub/loss_watch.h"
+#include "maintenance/scrub/object_digests.h"
 
 namespace gabion::test {
 namespace {

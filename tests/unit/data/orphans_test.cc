@@ -3,7 +3,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/log.h"
-#include "maintenance/orphans.h"
+#include "maintenance/garbage/orphans.h"
 #include "tests/support/sim/data_world.h"
 
 namespace gabion::test {

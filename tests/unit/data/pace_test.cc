@@ -5,8 +5,8 @@
 #include <catch2/generators/catch_generators.hpp>
 
 #include "gateway/data/layout.h"
-#include "maintenance/moving_blocks.h"
-#include "maintenance/time_left.h"
+#include "maintenance/repair/moving_blocks.h"
+#include "maintenance/blocks/time_left.h"
 #include "tests/support/sim/sim.h"
 
 namespace gabion::test {

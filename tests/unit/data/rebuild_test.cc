@@ -2,7 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/log.h"
-#include "maintenance/rebalance.h"
+#include "maintenance/rebalance/rebalance.h"
 #include "tests/support/sim/data_world.h"
 
 namespace gabion::test {

@@ -2,7 +2,7 @@
 #include <catch2/catch_test_macros.hpp>
 
 #include "common/log.h"
-#include "maintenance/reencode.h"
+#include "maintenance/rebalance/reencode.h"
 #include "tests/support/sim/data_world.h"
 
 namespace gabion::test {

@@ -1,6 +1,6 @@
 #include <catch2/catch_test_macros.hpp>
 
-#include "maintenance/rebalance.h"
+#include "maintenance/rebalance/rebalance.h"
 #include "tests/support/sim/data_world.h"
 
 namespace gabion::test {

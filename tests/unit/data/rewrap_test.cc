@@ -3,7 +3,7 @@
 
 #include "common/log.h"
 #include "gateway/data/keys/key_edits.h"
-#include "maintenance/rewrap.h"
+#include "maintenance/keys/rewrap.h"
 #include "tests/support/sim/data_world.h"
 
 namespace gabion::test {

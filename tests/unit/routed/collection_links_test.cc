@@ -2,7 +2,7 @@
 #include <catch2/generators/catch_generators.hpp>
 
 #include "common/planted_bugs.h"
-#include "maintenance/destroyer.h"
+#include "maintenance/keys/destroyer.h"
 #include "tests/unit/routed/link_world.h"
 
 namespace gabion::metadata::test {

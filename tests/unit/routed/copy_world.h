@@ -1,7 +1,7 @@
 // A data path whose metadata is in several groups.
 #pragma once
 
-#include "maintenance/collector.h"
+#include "maintenance/garbage/collector.h"
 #include "ring/ring.h"
 #include "tests/support/sim/data_tasks.h"
 #include "tests/support/fakes/fake_shard_store.h"

@@ -2,9 +2,9 @@
 #include <catch2/generators/catch_generators.hpp>
 
 #include "common/log.h"
-#include "maintenance/block_indexer.h"
-#include "maintenance/rebalance.h"
-#include "maintenance/scrub.h"
+#include "maintenance/blocks/block_indexer.h"
+#include "maintenance/rebalance/rebalance.h"
+#include "maintenance/scrub/scrub.h"
 #include "metadata/cluster/edit_state.h"
 #include "tests/support/fakes/fake_checkable_drive.h"
 #include "tests/unit/routed/copy_world.h"

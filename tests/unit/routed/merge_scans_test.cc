@@ -1,6 +1,6 @@
 // Key rotation and metering read all groups, and must not trust a reading that a merge has overtaken.
 #include "gateway/usage/stock.h"
-#include "maintenance/rewrap.h"
+#include "maintenance/keys/rewrap.h"
 #include "tests/unit/routed/link_world.h"
 
 namespace gabion::metadata::test {

@@ -1,8 +1,8 @@
 // An object that moves to another group, by a copy and a delete, still gets its missing shards.
 #include <catch2/generators/catch_generators.hpp>
 
-#include "maintenance/missing_shards.h"
-#include "maintenance/repair.h"
+#include "maintenance/repair/missing_shards.h"
+#include "maintenance/repair/repair.h"
 #include "tests/unit/routed/link_world.h"
 
 namespace gabion::metadata::test {

@@ -1,6 +1,6 @@
 // What goes through everything goes through all groups, also those that are split off meanwhile.
 #include "common/log.h"
-#include "maintenance/rebalance.h"
+#include "maintenance/rebalance/rebalance.h"
 #include "tests/unit/routed/copy_world.h"
 
 namespace gabion::metadata::test {

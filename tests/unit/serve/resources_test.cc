@@ -4,7 +4,7 @@
 #include <map>
 
 #include "metadata/cluster/splits.h"
-#include "server/body_memory.h"
+#include "server/front/body_memory.h"
 #include "server/config/cgroup.h"
 #include "server/config/descriptors.h"
 #include "tests/support/sim/sim.h"

@@ -1,0 +1,60 @@
+#include "server/startup/early_ports.h"
+
+#include "common/async.h"
+#include "common/log.h"
+#include "server/cluster/joining.h"
+#include "server/config/addresses.h"
+
+namespace gabion::serve {
+
+std::optional<gateway::iam::Credential> EarlyPorts::RootAlone::find(std::string_view access_key,
+                                                                    std::string_view session_token) const {
+  if (access_key != root_.access_key || !session_token.empty()) return std::nullopt;
+  return gateway::iam::Credential{root_.access_key, root_.secret_key,
+                                  gateway::iam::root_of(std::string(gateway::iam::kDefaultTenant))};
+}
+
+EarlyPorts::EarlyPorts(const Options& options, RootCredentials root, AdminAnswers& api, gateway::http::Handler* s3)
+    : options_(options),
+      credentials_(std::move(root)),
+      front_(api, credentials_, options.config.region, options.clock),
+      admin_(options.metrics, options.config.admin_metrics == "local", {[] { return false; }}, front_),
+      opened_(open(s3)) {}
+
+EarlyPorts::~EarlyPorts() {
+  for (const auto& server : servers_) block_on(options_.executors.front(), server->stop(std::chrono::seconds(1)));
+}
+
+Result<void> EarlyPorts::open(gateway::http::Handler* s3) {
+  const Config& config = options_.config;
+  if (s3 != nullptr && describe_node(config).gateway()) TRY_OK(listen(HttpPort::s3, config.listen, *s3));
+  TRY(const std::uint16_t port, listen(HttpPort::admin, config.admin_listen, admin_));
+  note_.emplace(config, port);
+  return {};
+}
+
+Result<std::uint16_t> EarlyPorts::listen(HttpPort port, const std::string& at, gateway::http::Handler& handler) {
+  TRY(const net::ListenAddress address, listen_address(at));
+  auto server = std::make_unique<gateway::http::HttpServer>(options_.executors, options_.clock, options_.rng, handler,
+                                                            http_options(options_.config, port, address, options_.tls), metrics_);
+  TRY(const std::uint16_t number, server->start());
+  servers_.push_back(std::move(server));
+  return number;
+}
+
+void QuorumWait::explain(RootCredentials root, std::string reason) {
+  {
+    const std::lock_guard lock(mutex_);
+    reason_ = std::move(reason);
+  }
+  if (ports_) return;
+  const Result<void>& opened = ports_.emplace(options_, std::move(root), static_cast<AdminAnswers&>(*this), nullptr).opened();
+  if (!opened) LOG(warn, "serve", "cannot open the admin port", field("error", opened.error().message));
+}
+
+task<AdminAnswer> QuorumWait::answer(Context, AdminRequest) {
+  const std::lock_guard lock(mutex_);
+  co_return admin_error(Error(Errc::unavailable, reason_));
+}
+
+}  // namespace gabion::serve
