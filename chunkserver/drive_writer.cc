@@ -465,7 +465,7 @@ Result<void> DriveWriter::punch_now(SegmentNumber segment) {
   IndexBatch changes;
   for (auto& [number, stats] : segments) {
     if (punched.contains(number)) {
-      if (const auto synced = punched[number]->sync(); !synced) return Error(Errc::unavailable, synced.error().message);
+      if (const auto synced = punched[number]->sync(); !synced) return synced.error().as(Errc::unavailable);
       metrics_.punched_bytes.add(stats.dead.bytes());
       stats.holes.add(stats.dead);
       if (stats.unerased.empty()) stats.garbage_since = 0;

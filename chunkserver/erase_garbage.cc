@@ -50,7 +50,7 @@ Result<Erased> erase_garbage(Disk& disk, const SegmentName& segment, ShardIndex&
   }
   // Zeros that were found may be those of a process that did not live to sync them.
   if (const auto synced = has_garbage ? file.sync() : Result<void>(); !synced) {
-    return Error(Errc::unavailable, synced.error().message);
+    return synced.error().as(Errc::unavailable);
   }
   return erased;
 }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "chunkserver/shard_wire.h"
+#include "common/older_peers.h"
 
 namespace gabion::chunkserver {
 namespace {
@@ -53,7 +54,7 @@ Error RemoteShardStore::explain(const Context& ctx, const Error& error) const {
     case Errc::unavailable:
     case Errc::unknown_outcome:
     case Errc::end_of_stream:
-    case Errc::cancelled: return {Errc::unavailable, fmt::format("node {} cannot be reached: {}", node, error.message)};
+    case Errc::cancelled: return error.within(fmt::format("node {} cannot be reached", node)).as(Errc::unavailable);
     default: return error;
   }
 }
@@ -72,7 +73,9 @@ task<Result<RemoteShardStore::Answer>> RemoteShardStore::ask(Context ctx, rpc::M
     co_return Error(Errc::unavailable, fmt::format("node {} sent a response that cannot be decoded", to_string(node_)));
   }
   epochs_.hear(answer.reply.ring_epoch());
-  if (answer.reply.error() != 0) co_return Error(wire::error_code(answer.reply.error()), answer.reply.message());
+  if (answer.reply.error() != 0) {
+    co_return error_of_peer(wire::error_code(answer.reply.error()), answer.reply.message(), answer.reply.reason());
+  }
   slow_ = answer.reply.slow();
   add_round_trip(channel_.round_trip(), clock_.now() - began, answer.reply, sent + got->header.size() + got->payload.size());
   answer.payload = std::move(got->payload);

@@ -13,6 +13,7 @@
 #include "common/rocks/info_log.h"
 #include "common/rocks/pooled_env.h"
 #include "common/rocks/retrying_env.h"
+#include "common/rocks/status.h"
 
 namespace gabion::chunkserver {
 namespace {
@@ -150,7 +151,7 @@ Result<LogPosition> parse_position(const DriveId& drive, std::string_view raw) {
 Error error_of(const rocksdb::Status& status) {
   if (status.IsIncomplete() || status.IsTimedOut()) return {Errc::would_block, "the index is not in memory"};
   if (status.IsCorruption()) return damaged_index(status.ToString());
-  return {Errc::unavailable, "index: " + status.ToString()};
+  return {Errc::unavailable, "index: " + status.ToString(), {.error_number = errno_in(status)}};
 }
 
 // Whether an index that does not open is broken beyond what trying again could mend.

@@ -65,6 +65,7 @@ task<Result<rpc::Reply>> ShardService::handle(Context ctx, rpc::Peer peer, rpc::
   ShardReply refusal;
   refusal.set_error(static_cast<std::uint32_t>(answered.error().code));
   refusal.set_message(answered.error().message);
+  refusal.set_reason(answered.error().cause().reason);
   co_return reply(nullptr, std::move(refusal));
 }
 

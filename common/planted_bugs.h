@@ -8,6 +8,7 @@ namespace gabion {
 
 enum class Bug {
   none,
+  longer_messages,  // no mistake: every error says more, which must change no decision
   // Drive engine
   skip_sync,                // a shard is acknowledged before it is synced
   skip_checksum,            // payloads are not verified

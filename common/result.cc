@@ -6,16 +6,45 @@
 #include <stdexcept>
 
 #include "common/check.h"
+#include "common/planted_bugs.h"
 
 namespace gabion {
 
 Error::Error() noexcept = default;
-Error::Error(Errc c, std::string text) noexcept : code(c), message(std::move(text)) {}
+Error::Error(Errc c, std::string text) noexcept : code(c), message(std::move(text)) {
+  if (planted(Bug::longer_messages)) message += " [and more]";
+}
+Error::Error(Errc c, std::string text, Cause cause) : Error(c, std::move(text)) {
+  cause_ = std::make_shared<const Cause>(std::move(cause));
+}
 Error::Error(const Error& other) = default;
 Error::Error(Error&& other) noexcept = default;
 Error& Error::operator=(const Error& other) = default;
 Error& Error::operator=(Error&& other) noexcept = default;
 Error::~Error() = default;
+
+const Cause& Error::cause() const {
+  static const Cause none;
+  return cause_ ? *cause_ : none;
+}
+
+bool Error::is(std::string_view reason) const { return cause_ && cause_->reason == reason; }
+
+Error Error::as(Errc other) const {
+  Error out = *this;
+  out.code = other;
+  return out;
+}
+
+Error Error::within(std::string_view context) const { return with_message(std::string(context) + ": " + message); }
+
+Error Error::followed_by(std::string_view text) const { return with_message(message + std::string(text)); }
+
+Error Error::with_message(std::string text) const {
+  Error out(code, std::move(text));
+  out.cause_ = cause_;
+  return out;
+}
 
 std::string_view to_string(Errc code) {
   switch (code) {
@@ -56,17 +85,18 @@ Error errno_error(int error_number, std::string_view what, std::string_view subj
   std::string text(what);
   if (!subject.empty()) text.append(" ").append(subject);
   text.append(": ").append(std::strerror(error_number));
+  const Error error(Errc::unavailable, std::move(text), {.error_number = error_number});
   switch (error_number) {
-    case ENOENT: return {Errc::not_found, std::move(text)};
-    case EEXIST: return {Errc::already_exists, std::move(text)};
+    case ENOENT: return error.as(Errc::not_found);
+    case EEXIST: return error.as(Errc::already_exists);
 #ifdef EDQUOT
     case EDQUOT:
 #endif
-    case ENOSPC: return {Errc::exhausted, std::move(text)};
+    case ENOSPC: return error.as(Errc::exhausted);
     case EACCES:
-    case EPERM: return {Errc::denied, std::move(text)};
-    case EAGAIN: return {Errc::would_block, std::move(text)};
-    default: return {Errc::unavailable, std::move(text)};
+    case EPERM: return error.as(Errc::denied);
+    case EAGAIN: return error.as(Errc::would_block);
+    default: return error;
   }
 }
 

@@ -1,9 +1,11 @@
 // Result<T> is how every fallible function reports: a value, or an Error with a code somebody acts on and a text
-// for people. The list of codes is closed; a code exists only because some caller behaves differently on it.
+// for people. The list of codes is closed; a code exists only because some caller behaves differently on it. A caller that needs
+// more than the code reads the cause, never the text.
 // Plain values, no threads, no ownership. Exceptions are for start-up and bugs only.
 #pragma once
 
 #include <iosfwd>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -34,18 +36,38 @@ enum class Errc : unsigned char {
 
 std::string_view to_string(Errc code);
 
+struct Cause {
+  int error_number = 0;  // errno
+  unsigned status = 0;   // the HTTP status with which another server has refused
+  // That server's error code, such as NoSuchKey, or a constant of ours in lower case. Only this member reaches other nodes.
+  std::string reason = {};
+};
+
 struct Error {
   // Not inline: every TRY moves and destroys an error, and compiling that code at each place is expensive.
   Error() noexcept;
   Error(Errc c, std::string text) noexcept;
+  Error(Errc c, std::string text, Cause cause);
   Error(const Error& other);
   Error(Error&& other) noexcept;
   Error& operator=(const Error& other);
   Error& operator=(Error&& other) noexcept;
   ~Error();
 
+  const Cause& cause() const;
+  bool is(std::string_view reason) const;
+
+  // Copies that keep the cause.
+  Error as(Errc other) const;
+  Error within(std::string_view context) const;  // "context: message"
+  Error followed_by(std::string_view text) const;
+  Error with_message(std::string text) const;
+
   Errc code = Errc::internal;
   std::string message;
+
+ private:
+  std::shared_ptr<const Cause> cause_;  // a pointer, as every Result has room for an Error
 };
 
 std::ostream& operator<<(std::ostream& out, const Error& error);

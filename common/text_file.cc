@@ -45,7 +45,9 @@ Result<std::string> from_utf16(std::string_view bytes, bool big_endian) {
   return out;
 }
 
-Error about_file(const std::string& path, const Error& error) { return {error.code, fmt::format("{} {}", path, error.message)}; }
+Error about_file(const std::string& path, const Error& error) {
+  return error.with_message(fmt::format("{} {}", path, error.message));
+}
 
 }  // namespace
 

@@ -465,8 +465,8 @@ void Front::stop(Duration grace) {
 }
 
 int refuse(const Error& error) {
-  LOG(error, "serve", with_permission_advice(error.message));
-  if (error.message == kNodeRemoved) return kExitRemoved;
+  LOG(error, "serve", with_permission_advice(error));
+  if (error.is(kRemoved)) return kExitRemoved;
   return error.code == Errc::invalid || error.code == Errc::corrupt ? kExitConfig : kExitUnavailable;
 }
 
@@ -496,12 +496,12 @@ void announce(const Config& config, const Storage& storage, const Front& front) 
 
 }  // namespace
 
-std::string with_permission_advice(const std::string& message) {
-  if (message.find(std::strerror(EACCES)) == std::string::npos) return message;
+std::string with_permission_advice(const Error& error) {
+  if (error.cause().error_number != EACCES) return error.message;
   return fmt::format(
       "{0}. The server runs as user {1} and group {2}. Give it the path (chown -R {1}:{2}), or run it as the path's owner "
       "(`user:` in a Compose file)",
-      message, ::geteuid(), ::getegid());
+      error.message, ::geteuid(), ::getegid());
 }
 
 int run_node(const Config& config, std::function<Result<Loaded>()> reload, gateway::console::Bundle bundle) {

@@ -120,7 +120,7 @@ int serve(ConfigFlags& flags) {
   auto loaded = flags.load();
   if (!loaded) {
     warn_of_variables();
-    print_problem(gabion::serve::with_permission_advice(loaded.error().message));
+    print_problem(gabion::serve::with_permission_advice(loaded.error()));
     return kExitConfig;
   }
   for (const auto& variable : gabion::serve::minio_variables_in(environ)) {
@@ -133,7 +133,7 @@ int serve_as_minio(const gabion::serve::MinioFlags& minio, ConfigFlags& flags) {
   auto start = gabion::serve::prepare_minio_start(minio, flags.file, flags.given());
   if (!start) {
     warn_of_variables();
-    fmt::print(stderr, "gabion: {}\n", gabion::printable(gabion::serve::with_permission_advice(start.error().message), "\n"));
+    fmt::print(stderr, "gabion: {}\n", gabion::printable(gabion::serve::with_permission_advice(start.error()), "\n"));
     return kExitConfig;
   }
   flags.texts = std::move(start->flags);

@@ -160,12 +160,11 @@ bool retry_helps(const Error& error) {
   return error.code == Errc::unavailable || error.code == Errc::deadline || error.code == Errc::exhausted;
 }
 
-bool is_refusal(const Error& error) { return error.message.find(" (status ") != std::string::npos; }
+bool is_refusal(const Error& error) { return error.cause().status != 0; }
 
 std::string_view error_code(const Error& error) {
-  const std::size_t end = error.message.find(": ");
-  const std::string_view code = std::string_view(error.message).substr(0, end);
-  return end != std::string::npos && is_name(code) && code[0] >= 'A' && code[0] <= 'Z' ? code : std::string_view();
+  const std::string_view code = error.cause().reason;
+  return !code.empty() && code[0] >= 'A' && code[0] <= 'Z' ? code : std::string_view();
 }
 
 std::string unquoted(std::string_view etag) {
@@ -191,8 +190,10 @@ Refusal parse_refusal(const Answer& answer, std::string_view what) {
   if (root.child("Endpoint")) text += fmt::format(" The bucket's endpoint is {}.", shortened(root.child_value("Endpoint")));
 
   Refusal out;
-  out.error.code = kind_of_refusal(answer.status, code);
-  out.error.message = fmt::format("{}{}{} (status {} for {})", code, code.empty() ? "" : ": ", text, answer.status, what);
+  text = fmt::format("{}{}{} (status {} for {})", code, code.empty() ? "" : ": ", text, answer.status, what);
+  // Reasons in lower case are ours, and no other server may claim one.
+  const bool is_foreign = !code.empty() && code[0] >= 'A' && code[0] <= 'Z';
+  out.error = Error(kind_of_refusal(answer.status, code), text, {.status = answer.status, .reason = is_foreign ? code : ""});
   std::string_view region = trim(root.child_value("Region"));
   if (region.empty()) region = answer.header("x-amz-bucket-region");
   if (is_region(region)) out.region = region;
@@ -214,7 +215,7 @@ Result<Listing> parse_versions(std::string_view body) {
   const pugi::xml_node root = load_root(document, body, "ListVersionsResult");
   // Google Cloud Storage has generations in place of versions, and servers without either ignore the parameter.
   if (!root && document.child("ListBucketResult")) {
-    return Error(Errc::invalid, "NotImplemented: the server does not list versions as S3 does");
+    return Error(Errc::invalid, "NotImplemented: the server does not list versions as S3 does", {.reason = "NotImplemented"});
   }
   if (!root) return no_document("ListVersionsResult");
   TRY(Listing out, read_listing(root));

@@ -122,7 +122,7 @@ task<Result<ObjectInfo>> put_in_parts(Client& client, ObjectName object, Body bo
   abort.query["uploadId"] = upload;
   co_await client.call(std::move(abort));  // the first error is the one to report
   // Somebody has aborted the upload, or the server has lost it.
-  if (error_code(stored.error()) == "NoSuchUpload") co_return Error(Errc::unavailable, stored.error().message);
+  if (error_code(stored.error()) == "NoSuchUpload") co_return stored.error().as(Errc::unavailable);
   co_return stored;
 }
 

@@ -216,8 +216,8 @@ task<Result<std::unique_ptr<Download>>> HttpClient::send(Request request) {
       co_return is_doubtful ? cause : refusal.error;
     }
     if (is_doubtful) {
-      co_return Error(Errc::unavailable,
-                      fmt::format("a proxy or another server answers instead of S3 (status 404 for {})", what));
+      co_return Error(Errc::unavailable, fmt::format("a proxy or another server answers instead of S3 (status 404 for {})", what),
+                      {.status = 404});
     }
     const bool moves_to_host = !in_host && wants_bucket_in_host(refusal.error);
     const bool changes_region = answer.status == 400 && !refusal.region.empty() && refusal.region != region;
@@ -230,7 +230,7 @@ task<Result<std::unique_ptr<Download>>> HttpClient::send(Request request) {
       regions_[object.bucket] = refusal.region;
     }
     // A stream cannot be read again, but the caller's next attempt will be right.
-    if (request.body.source) co_return Error(Errc::unavailable, refusal.error.message);
+    if (request.body.source) co_return refusal.error.as(Errc::unavailable);
   }
 }
 
@@ -239,7 +239,7 @@ task<Error> HttpClient::explain_head(Request head, Error refusal) {
   head.method = "GET";
   head.headers["range"] = "bytes=0-0";
   const auto got = co_await send(std::move(head));
-  co_return got ? Error(Errc::unavailable, std::move(refusal.message)) : got.error();
+  co_return got ? refusal.as(Errc::unavailable) : got.error();
 }
 
 }  // namespace gabion::s3client

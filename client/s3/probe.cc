@@ -18,7 +18,7 @@ Result<void> needed(std::string_view operation, const Result<T>& result) {
   if (result) return {};
   if (result.error().code == Errc::cancelled) return result.error();
   const Errc code = retry_helps(result.error()) ? Errc::unavailable : Errc::invalid;
-  return Error(code, fmt::format("the target fails {}: {}", operation, result.error().message));
+  return result.error().within(fmt::format("the target fails {}", operation)).as(code);
 }
 
 class Prober {

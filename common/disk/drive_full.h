@@ -6,19 +6,15 @@
 #include <string>
 #include <string_view>
 
-#include "common/result.h"
+#include "common/older_peers.h"
 
 namespace gabion {
 
-inline constexpr std::string_view kDriveFullPrefix = "out of space: ";
-
 // `what`: "drive n1/disk2"
 inline Error drive_full(std::string_view what) {
-  return {Errc::exhausted, std::string(kDriveFullPrefix).append(what).append(" is full")};
+  return {Errc::exhausted, std::string(kDriveFullPrefix).append(what).append(" is full"), {.reason = std::string(kDriveFull)}};
 }
 
-inline bool is_drive_full(const Error& error) {
-  return error.code == Errc::exhausted && error.message.starts_with(kDriveFullPrefix);
-}
+inline bool is_drive_full(const Error& error) { return error.code == Errc::exhausted && error.is(kDriveFull); }
 
 }  // namespace gabion

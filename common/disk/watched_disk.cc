@@ -12,13 +12,16 @@ Error retired_drive() { return {Errc::unavailable, "the drive is no longer in us
 
 }  // namespace
 
-bool is_write_rejection(std::string_view message) {
-  return std::ranges::any_of(std::array{EROFS, EPERM, EACCES, EIO},
-                             [message](int number) { return message.ends_with(std::strerror(number)); });
+bool is_write_rejection(int error_number) {
+  return error_number == EROFS || error_number == EPERM || error_number == EACCES || error_number == EIO;
 }
 
-WatchedDisk::WatchedDisk(Disk& disk, Clock& clock, std::string rejection)
-    : disk_(disk), clock_(clock), rejection_(std::move(rejection)), read_only_(!rejection_.empty()), was_writable_(!read_only_) {}
+WatchedDisk::WatchedDisk(Disk& disk, Clock& clock, const std::optional<Error>& rejection)
+    : disk_(disk),
+      clock_(clock),
+      rejection_(rejection.value_or(Error())),
+      read_only_(rejection.has_value()),
+      was_writable_(!read_only_) {}
 
 Duration WatchedDisk::note_duration(TimePoint began) {
   const Duration took = clock_.now() - began;
@@ -29,15 +32,15 @@ Duration WatchedDisk::note_duration(TimePoint began) {
 template <class Call>
 auto WatchedDisk::run_change(Call call) -> decltype(call()) {
   if (retired_) return retired_drive();
-  if (read_only_) return Error(Errc::exhausted, rejection());
+  if (read_only_) return rejection().as(Errc::exhausted);
   const TimePoint began = clock_.now();
   auto result = call();
   note_duration(began);
-  if (result || !is_write_rejection(result.error().message)) return result;
+  if (result || !is_write_rejection(result.error().cause().error_number)) return result;
   const std::lock_guard lock(mutex_);
-  rejection_ = result.error().message;
+  rejection_ = result.error();
   read_only_ = true;
-  return Error(Errc::exhausted, rejection_);
+  return result.error().as(Errc::exhausted);
 }
 
 template <class Call>
@@ -46,7 +49,7 @@ Result<void> WatchedDisk::run_sync(Call call) {
   Result<void> synced = call();
   sync_latency_ = note_duration(began);
   // ext4 rejects syncs after it has turned read-only. That loses nothing if this process has never written to it.
-  if (synced || (!was_writable_ && is_write_rejection(synced.error().message))) return {};
+  if (synced || (!was_writable_ && is_write_rejection(synced.error().cause().error_number))) return {};
   if (synced.error().code != Errc::not_found) failed_sync_ = true;
   return synced;
 }
@@ -150,7 +153,7 @@ Sickness WatchedDisk::sickness() const {
   return slow_ ? Sickness::slow : Sickness::none;
 }
 
-std::string WatchedDisk::rejection() const {
+Error WatchedDisk::rejection() const {
   const std::lock_guard lock(mutex_);
   return rejection_;
 }

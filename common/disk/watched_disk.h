@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <mutex>
+#include <optional>
 
 #include "common/clock.h"
 #include "common/disk/disk.h"
@@ -14,15 +15,15 @@ namespace gabion {
 
 enum class Sickness { none, slow, read_only, down };
 
-// Whether the message of a failed change ends with an errno that means that the drive takes no writes.
-bool is_write_rejection(std::string_view message);
+// Whether the errno of a failed change means that the drive takes no writes.
+bool is_write_rejection(int error_number);
 
 class WatchedDisk final : public Disk {
  public:
   static constexpr Duration kSlowCall = std::chrono::milliseconds(400);
 
-  // `rejection`: why the drive is read-only already, or empty.
-  WatchedDisk(Disk& disk, Clock& clock, std::string rejection = {});
+  // `rejection`: why the drive is read-only already, if it is.
+  WatchedDisk(Disk& disk, Clock& clock, const std::optional<Error>& rejection = {});
 
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override;
   Result<void> make_dir(const std::string& path) override;
@@ -36,7 +37,7 @@ class WatchedDisk final : public Disk {
   Sickness sickness() const;
   bool is_slow() const { return slow_; }
   bool is_read_only() const { return read_only_; }
-  std::string rejection() const;
+  Error rejection() const;
   bool has_failed_sync() const { return failed_sync_; }
   // Whether a call was slow, or a read failed, since the last call of this function.
   bool take_suspicion() { return suspect_.exchange(false); }
@@ -65,7 +66,7 @@ class WatchedDisk final : public Disk {
   Disk& disk_;
   Clock& clock_;
   mutable std::mutex mutex_;
-  std::string rejection_;  // guarded by mutex_
+  Error rejection_;  // guarded by mutex_
   std::atomic<bool> read_only_, was_writable_;
   std::atomic<bool> slow_{false}, down_{false}, retired_{false}, suspect_{false}, failed_sync_{false};
   std::atomic<std::uint64_t> bytes_{0};

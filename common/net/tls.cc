@@ -187,8 +187,9 @@ class TlsStream final : public SocketStream {
       if (more) continue;
       const long verdict = SSL_get_verify_result(ssl_.get());
       if (verdict == X509_V_OK) co_return more.error();
-      co_return Error(Errc::denied,
-                      std::string("the peer's certificate is not valid: ") + X509_verify_cert_error_string(verdict));
+      const bool is_untimely = verdict == X509_V_ERR_CERT_NOT_YET_VALID || verdict == X509_V_ERR_CERT_HAS_EXPIRED;
+      co_return Error(Errc::denied, std::string("the peer's certificate is not valid: ") + X509_verify_cert_error_string(verdict),
+                      {.reason = is_untimely ? kUntimelyCertificate : ""});
     }
     // The context has verified it, or the handshake would have failed.
     const X509* certificate = SSL_get0_peer_certificate(ssl_.get());
@@ -325,7 +326,7 @@ Result<std::shared_ptr<SSL_CTX>> make_web_context(const std::string& ca_file, co
   if (ca_file.empty()) return context;
   const auto pem = read_text_file(ca_file, kPemFileMax);
   const auto used = pem ? use_authorities(context.get(), *pem) : pem.error();
-  if (!used) return Error(Errc::invalid, "the certificates in '" + ca_file + "' cannot be read: " + used.error().message);
+  if (!used) return used.error().within("the certificates in '" + ca_file + "' cannot be read").as(Errc::invalid);
   return context;
 }
 
@@ -341,9 +342,9 @@ Result<void> use_client_certificate(SSL_CTX* context, const std::string& certifi
   const auto use = [context](const std::string& file, auto function) -> Result<void> {
     ERR_clear_error();
     const auto pem = read_text_file(file, kPemFileMax);
-    if (!pem) return Error(Errc::invalid, pem.error().message);
+    if (!pem) return pem.error().as(Errc::invalid);
     const auto used = function(context, *pem);
-    return used ? used : Error(Errc::invalid, file + ": " + used.error().message);
+    return used ? used : used.error().within(file).as(Errc::invalid);
   };
   TRY_OK(use(certificate_file, use_certificates));
   return use(key_file.empty() ? certificate_file : key_file, use_key);

@@ -15,6 +15,9 @@
 
 namespace gabion::net {
 
+// The reason of a handshake that fails because the peer's certificate has expired, or is not valid yet.
+inline constexpr const char* kUntimelyCertificate = "untimely_certificate";
+
 // The server's side of TLS for any client. `executor` is that of the one thread which uses the stream and owns
 // `sweeper` and `tls`.
 std::unique_ptr<ByteStream> make_tls_stream(Executor executor, DeadlineSweeper& sweeper, ThreadTls& tls,

@@ -108,7 +108,7 @@ Result<void> TlsContext::use(const Result<std::vector<Pair>>& pairs) {
   fresh->pairs = *pairs;
   for (std::size_t i = 0; i < pairs->size(); ++i) {
     const auto context = make_context((*pairs)[i].chain, (*pairs)[i].key);
-    if (!context) return Error(Errc::invalid, files_[i].chain + ", " + files_[i].key + ": " + context.error().message);
+    if (!context) return context.error().within(files_[i].chain + ", " + files_[i].key).as(Errc::invalid);
     // OpenSSL has drawn ticket keys for the first context: they become everybody's.
     if (i == 0) SSL_CTX_get_tlsext_ticket_keys(context->get(), fresh->ticket_keys.data(), fresh->ticket_keys.size());
   }

@@ -15,6 +15,7 @@
 
 #include "common/disk/watched_disk.h"
 #include "common/log.h"
+#include "common/rocks/status.h"
 
 namespace gabion {
 namespace {
@@ -28,8 +29,8 @@ using HeldContent = std::shared_ptr<std::string>;
 
 bool can_be_deferred(const IOStatus& status) {
   if (!status.IsIOError()) return false;
-  const std::string message = status.ToString();
-  return status.IsNoSpace() || message.ends_with(std::strerror(EDQUOT)) || is_write_rejection(message);
+  const int error_number = errno_in(status);
+  return status.IsNoSpace() || error_number == EDQUOT || is_write_rejection(error_number);
 }
 
 Slice copy_range(const std::string& content, std::uint64_t offset, std::size_t size, char* scratch) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/disk/shortage.h"
+#include "common/rocks/status.h"
 
 namespace gabion {
 namespace {
@@ -20,13 +21,10 @@ using rocksdb::IOOptions;
 using rocksdb::IOStatus;
 using rocksdb::Slice;
 
-// The errno of a shortage, or 0. RocksDB keeps an errno only as text, at the end of the message (IOError in env/io_posix.cc).
+// The errno of a shortage, or 0.
 int shortage_in(const IOStatus& status) {
-  if (!status.IsIOError()) return 0;
-  const std::string message = status.ToString();
-  for (const int error_number : kShortageErrors) {
-    if (message.ends_with(std::strerror(error_number))) return error_number;
-  }
+  const int error_number = errno_in(status);
+  if (std::ranges::count(kShortageErrors, error_number) != 0) return error_number;
   return 0;
 }
 
@@ -146,8 +144,8 @@ class RetryingFileSystem final : public rocksdb::FileSystemWrapper {
   IOStatus LinkFile(Path from, Path to, const IOOptions& options, IODebugContext* debug) override {
     IOStatus status = retry_io([&] { return target()->LinkFile(from, to, options, debug); });
     // RocksDB copies a file only after NotSupported. exFAT has no hard links and gives EPERM, and FUSE may give ENOSYS.
-    const auto has_errno = [&](int number) { return status.ToString().ends_with(std::strerror(number)); };
-    return !status.ok() && (has_errno(EPERM) || has_errno(ENOSYS)) ? IOStatus::NotSupported("no hard links") : status;
+    const int error_number = errno_in(status);
+    return error_number == EPERM || error_number == ENOSYS ? IOStatus::NotSupported("no hard links") : status;
   }
 
  private:

@@ -114,7 +114,7 @@ Result<void> Connection::accept(Frame frame) {
 // --- Calling ---
 
 Result<void> Connection::may_call(std::size_t bytes) const {
-  if (ended_) return Error(Errc::unavailable, name_ + ": " + why_.message);
+  if (ended_) return why_.within(name_).as(Errc::unavailable);
   if (!open()) return Error(Errc::unavailable, name_ + ": the connection is being closed");
   const bool full = pending_.size() >= host_.limits.calls ||
                     (pending_bytes_ != 0 && pending_bytes_ + bytes > host_.limits.bytes);
@@ -236,9 +236,9 @@ void Connection::end(Error why) {
   while (!pending_.empty()) {
     PendingCall& call = *pending_.begin()->second;
     if (call.sent) {
-      settle(call, Error(Errc::unknown_outcome, name_ + ": the connection broke before the response: " + why_.message));
+      settle(call, why_.within(name_ + ": the connection broke before the response").as(Errc::unknown_outcome));
     } else {
-      settle(call, Error(Errc::unavailable, name_ + ": " + why_.message));
+      settle(call, why_.within(name_).as(Errc::unavailable));
     }
   }
   writer_.stop();

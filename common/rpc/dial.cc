@@ -41,7 +41,7 @@ task<Result<std::unique_ptr<net::ByteStream>>> dial(Dialer& dialer, PeerAddress 
   const auto introduced = co_await introduce(dialer, *stream, to.node);
   if (!introduced) {
     stream->abort();
-    co_return Error(introduced.error().code, to_string(to) + ": " + introduced.error().message);
+    co_return introduced.error().within(to_string(to));
   }
   stream->set_deadline(TimePoint::max());
   co_return stream;

@@ -50,7 +50,7 @@ Connection* Link::open_connection() {
 }
 
 Error Link::unreachable_error() const {
-  if (failed_at_address_) return Error(Errc::unavailable, failure_.message);
+  if (failed_at_address_) return failure_.as(Errc::unavailable);
   return Error(Errc::unavailable, to_string(node_) + " is not connected");
 }
 

@@ -40,6 +40,7 @@ OutgoingFrame make_answer(const FrameHead& question, Result<Reply> reply) {
   } else {
     frame.head.kind = FrameKind::error;
     frame.meta = encode_error(reply.error());
+    if (const std::string& reason = reply.error().cause().reason; !reason.empty()) frame.payload = {Bytes::copy_of(reason)};
   }
   return frame;
 }
@@ -66,7 +67,7 @@ Result<Question> read_question(Frame frame, TimePoint now) {
 }
 
 Result<Reply> read_answer(Frame frame) {
-  if (frame.head.kind == FrameKind::error) return decode_error(frame.meta);
+  if (frame.head.kind == FrameKind::error) return decode_error(frame.meta, frame.payload.text());
   return Reply{std::move(frame.meta), std::move(frame.payload)};
 }
 

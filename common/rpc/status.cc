@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "common/bytes.h"
+#include "common/older_peers.h"
 
 namespace gabion::rpc {
 namespace {
@@ -36,12 +37,12 @@ std::string encode_error(const Error& error) {
   return out;
 }
 
-Error decode_error(std::string_view meta) {
+Error decode_error(std::string_view meta, std::string_view reason) {
   if (meta.size() < sizeof(std::uint16_t)) return Error(Errc::internal, "the peer reports an error without a code");
   const auto number = load_le<std::uint16_t>(meta.data());
   const auto* known = std::find_if(kCodes.begin(), kCodes.end(), [&](Code c) { return c.number == number; });
   std::string text(meta.substr(sizeof number, kTextMax));
-  if (known != kCodes.end()) return Error(known->code, std::move(text));
+  if (known != kCodes.end()) return error_of_peer(known->code, std::move(text), reason);
   return Error(Errc::internal, "error " + std::to_string(number) + " of a newer version: " + text);
 }
 

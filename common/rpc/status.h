@@ -10,6 +10,6 @@ namespace gabion::rpc {
 
 std::string encode_error(const Error& error);
 // A code that only a newer peer knows becomes Errc::internal; the text stays.
-Error decode_error(std::string_view meta);
+Error decode_error(std::string_view meta, std::string_view reason = {});
 
 }  // namespace gabion::rpc

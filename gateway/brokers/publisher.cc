@@ -52,7 +52,7 @@ struct Publisher::Attempt {
       if (sent || sent.error().code != Errc::end_of_stream || cancelled) return sent;
     }
     const auto secret = read_secret(target);
-    if (!secret) return Error(Errc::unavailable, secret.error().message);
+    if (!secret) return secret.error().as(Errc::unavailable);
     TRY(connection, new_connection(target));
     TRY_OK(connection->open(target, *secret));
     return connection->publish(messages, cancelled);

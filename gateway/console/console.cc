@@ -162,7 +162,7 @@ task<Outcome<>> Console::admit(Visit& visit) const {
   }
   if (!backend_.sessions.current()) {
     const auto caught_up = co_await backend_.sessions.catch_up(visit.exchange.context());
-    if (!caught_up) co_return account_failure(Error(Errc::unavailable, caught_up.error().message));
+    if (!caught_up) co_return account_failure(caught_up.error().as(Errc::unavailable));
   }
   for (const std::string_view cookie : session_cookies(visit.head)) {
     auto found = sign_in_.find(cookie, visit.alias ? text_in(visit.form, "key") : std::string(visit.head.get(kKeyHeader)));
@@ -310,9 +310,9 @@ task<Outcome<Visitor>> Console::authenticate(Visit& visit, json::object body) co
     visitor = co_await sign_in_.with_password(ctx, std::move(form), flag_in(body, "stay"));
   }
   if (visitor) co_return *std::move(visitor);
-  if (visitor.error().message == iam::directory_down().message) co_return Failure(kDirectoryDown, visitor.error().message);
-  if (visitor.error().message == iam::api::code_needed().message) co_return Failure(kCodeNeeded);
-  const bool is_unexplained = visitor.error().message == iam::api::sign_in_failed().message;
+  if (visitor.error().is(iam::kDirectoryIsDown)) co_return Failure(kDirectoryDown, visitor.error().message);
+  if (visitor.error().is(iam::api::kLacksCode)) co_return Failure(kCodeNeeded);
+  const bool is_unexplained = visitor.error().is(iam::api::kWrongSignIn);
   co_return is_unexplained ? Failure(kSignInFailed, visitor.error().message) : account_failure(visitor.error());
 }
 

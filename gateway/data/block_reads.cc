@@ -129,7 +129,7 @@ task<Result<std::vector<Bytes>>> read_verified(std::shared_ptr<SegmentRead> read
     if (fetched) fetched = Error(Errc::corrupt, fmt::format("block {} was altered at its remote", read->block.id.to_hex()));
     if (fetched.error().code == Errc::corrupt && read->ctx.priority == Priority::interactive) {
       read->core.damaged_in_tiers.add(read->block.manifest);
-      co_return Error(Errc::corrupt, kRemoteDamage + fetched.error().message);
+      co_return Error(Errc::corrupt, "damage in a remote class: " + fetched.error().message, {.reason = kRemoteDamage});
     }
     co_return fetched.error();
   }
@@ -171,7 +171,7 @@ task<Result<Bytes>> read_segments(Core& core, Context ctx, std::shared_ptr<OpenM
   auto read = std::make_shared<SegmentRead>(SegmentRead{core, ctx, std::move(open), block, range, std::move(avoided)});
   read->prefetched = std::move(prefetched);
   const auto sealed = co_await read_verified(read, out.span(), std::move(lease));
-  if (!sealed && sealed.error().code == Errc::deadline) co_return Error(Errc::unavailable, sealed.error().message);
+  if (!sealed && sealed.error().code == Errc::deadline) co_return sealed.error().as(Errc::unavailable);
   if (!sealed) co_return sealed.error();
   core.metrics.bytes_read.add(plain);
   co_return Bytes(out);

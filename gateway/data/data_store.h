@@ -28,8 +28,8 @@ inline constexpr std::size_t kInlineMax = 8 * KiB - 1;
 inline constexpr std::size_t kCopiesMax = kInlineMax;
 inline constexpr std::size_t kUndeduplicatedMax = 128 * KiB;  // objects up to this size are not worth a fingerprint
 
-// Begins the message of a read that fails because of what the remote of a class has.
-inline constexpr const char* kRemoteDamage = "damage in a remote class: ";
+// The reason of a read that fails because of what the remote of a class has.
+inline constexpr const char* kRemoteDamage = "remote_damage";
 
 // What a finished write gave. `intents` are shards that could not be written; they travel in the same commit.
 struct Written {

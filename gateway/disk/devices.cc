@@ -23,7 +23,7 @@ constexpr s3::ErrorCode kTooManyDevices{"TooManyDevices", 409, "The user has too
 constexpr s3::ErrorCode kNoSuchDevice{"NoSuchDevice", 404, "The user has no such device."};
 
 Failure account_failure(const Request& request, const Error& error) {
-  if (error.message == iam::directory_down().message) return {s3::kServiceUnavailable, error.message};
+  if (error.is(iam::kDirectoryIsDown)) return {s3::kServiceUnavailable, error.message};
   switch (error.code) {
     case Errc::denied: return {s3::kAccessDenied, error.message};
     case Errc::exhausted: return {s3::kSlowDown, error.message};

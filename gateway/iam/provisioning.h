@@ -22,7 +22,10 @@ bool is_directory_user(const Tenant& tenant, const User& user);
 // invalid for such a user.
 Result<void> check_local_password(const Tenant& tenant, const User& user);
 // All that a user is told about a failure of the directory. The log has the cause.
-inline Error directory_down() { return {Errc::unavailable, "The LDAP directory is not available. Please try again later."}; }
+inline constexpr const char* kDirectoryIsDown = "directory_down";
+inline Error directory_down() {
+  return {Errc::unavailable, "The LDAP directory is not available. Please try again later.", {.reason = kDirectoryIsDown}};
+}
 // "ldap", "openid", or empty for a local user.
 std::string source_of(const User& user);
 

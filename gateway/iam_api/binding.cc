@@ -16,7 +16,7 @@ task<Result<ldap::Person>> find_entry_to_bind(const Backend& backend, TenantPtr 
   CO_TRY(auto person, co_await backend.ldap->find(tenant, name));
   if (!person) co_return Error(Errc::not_found, fmt::format("no entry, or more than one, matches '{}'", name));
   if (person->disabled) co_return Error(Errc::conflict, person->dn + " is disabled or has expired in the directory");
-  if (const auto has_id = person->check_id(); !has_id) co_return Error(Errc::conflict, has_id.error().message);
+  if (const auto has_id = person->check_id(); !has_id) co_return has_id.error().as(Errc::conflict);
   co_return *std::move(person);
 }
 

@@ -50,6 +50,7 @@ struct SignedInUser {
 // sign_in_failed() if anything is wrong. exhausted: too many attempts.
 task<Result<SignedInUser>> check_sign_in(const Backend& backend, Context ctx, SignInForm form);
 // denied, without telling what was wrong.
+inline constexpr const char *kWrongSignIn = "wrong_sign_in", *kLacksCode = "lacks_code";  // the reasons of these two
 Error sign_in_failed();
 Error code_needed();
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/older_peers.h"
 #include "gateway/iam/one_time.h"
 #include "gateway/iam/people.h"
 #include "gateway/iam/provisioning.h"
@@ -119,7 +120,7 @@ Result<std::string> Mirror::free_name(const std::string& name) const {
                              name));
   }
   // In a directory that was rebuilt, the same people have new ids.
-  if (data_.tenant.ldap_problem().find(kMassDeparture) != std::string::npos) {
+  if (is_mass_departure(data_.tenant.ldap_problem())) {
     return Error(Errc::denied, fmt::format("The user '{}' belongs to another entry of the directory, which has changed a lot. An "
                                            "administrator must run `gabion admin ldap sync`.",
                                            name));
@@ -134,7 +135,10 @@ Result<std::string> Mirror::admit(const Person& person, WallMicros now, Rng& rng
     if (person.name.empty()) return Error(Errc::denied, "The service account cannot read the name of " + person.dn);
     TRY(const std::string name, free_name(person.name));
     const auto created = iam::provision_user(data_, name, person.id, now, rng);
-    if (!created) return Error(Errc::denied, fmt::format("The user cannot be created: {}.", created.error().message));
+    if (!created)
+      return created.error()
+          .with_message(fmt::format("The user cannot be created: {}.", created.error().message))
+          .as(Errc::denied);
     user = *created;
   }
   std::string id = user->id();

@@ -12,9 +12,6 @@
 
 namespace gabion::gateway::ldap {
 
-// In Tenant.ldap_problem while a synchronization waits for its confirmation.
-inline constexpr std::string_view kMassDeparture = "users are gone";
-
 struct Change {
   enum class Kind { disable, enable, join, leave, name };
   std::string user;

@@ -139,7 +139,7 @@ task<Result<void>> Permit::grow(Context ctx, Growth growth, Reclaim reclaim) {
   CO_TRY(wanted, co_await without_replaced(ctx));
   for (int attempt = 1;; ++attempt) {
     const auto read = co_await limiter_->readings_.read(subjects_, growth_.bucket);
-    if (!read) co_return Error(Errc::unavailable, "cannot check quota, usage is unavailable: " + read.error().message);
+    if (!read) co_return read.error().within("cannot check quota, usage is unavailable").as(Errc::unavailable);
     for (const Held& held : std::exchange(held_, {})) held.subject->counters->stored.cancel(held.amount);
     const Subject* const full = hold(wanted, 1);
     if (full == nullptr) co_return Result<void>();
@@ -186,7 +186,7 @@ task<Result<void>> Permit::confirm() {
   };
   if (full() == nullptr) co_return Result<void>();
   const auto read = co_await limiter_->readings_.read(subjects_, growth_.bucket);
-  if (!read) co_return Error(Errc::unavailable, "cannot check quota, usage is unavailable: " + read.error().message);
+  if (!read) co_return read.error().within("cannot check quota, usage is unavailable").as(Errc::unavailable);
   if (const Subject* const subject = full()) co_return refuse(*subject);
   co_return Result<void>();
 }

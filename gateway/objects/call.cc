@@ -22,7 +22,7 @@ Failure failure(const Call& call, const Error& error) {
   if (error.code == Errc::denied) return {kKmsDisabled, error.message};
   // A slow client gets its error from its body. Here, drives or nodes did not answer in time.
   Failure out = error.code == Errc::deadline ? Failure(s3::kServiceUnavailable) : s3::to_s3(error);
-  if (error.message.starts_with(data::kRemoteDamage)) {
+  if (error.is(data::kRemoteDamage)) {
     out = Failure(s3::kInternalError,
                   "This object is in a remote storage class, whose provider has lost or altered a part of it. Trying again does "
                   "not help. Ask the operator to restore it.");

@@ -67,7 +67,7 @@ std::vector<CallRule> call_rules() {
 Result<std::vector<sock_filter>> make_call_filter() {
   // A kernel that accepts filters fails only on the null pointer.
   if (::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, nullptr) != 0 && errno != EFAULT) {
-    return Error(Errc::denied, errno_error(errno, "seccomp filters are not available").message);
+    return errno_error(errno, "seccomp filters are not available").as(Errc::denied);
   }
   // ENOSYS makes the C library fall back from newer calls, such as clone3, whose arguments a filter cannot read.
   const std::unique_ptr<void, void (*)(void*)> context(seccomp_init(SCMP_ACT_ERRNO(ENOSYS)), seccomp_release);

@@ -51,10 +51,10 @@ std::string resolved_with_slash(const std::string& path) {
 Result<long> landlock_version() {
   const long version = ::syscall(SYS_landlock_create_ruleset, nullptr, 0, LANDLOCK_CREATE_RULESET_VERSION);
   if (version > 0) return version;
-  return Error(
-      Errc::denied,
-      errno_error(errno, "Landlock is not available").message +
-          "; use Linux 5.13 or later with Landlock enabled, and allow the landlock_* system calls in the unit or container");
+  return errno_error(errno, "Landlock is not available")
+      .followed_by(
+          "; use Linux 5.13 or later with Landlock enabled, and allow the landlock_* system calls in the unit or container")
+      .as(Errc::denied);
 }
 
 bool is_readable_in_sandbox(const std::string& path) {

@@ -127,7 +127,7 @@ Sandbox::Sandbox(Clock& clock, const std::vector<std::string>& private_paths)
     : clock_(clock), filter_(prepare_confinement(private_paths)) {}
 
 Result<void> Sandbox::check() const {
-  if (!filter_) return Error(Errc::denied, filter_.error().message);
+  if (!filter_) return filter_.error().as(Errc::denied);
   if (is_stopped_) return Error(Errc::cancelled, "the server is stopping");
   return {};
 }

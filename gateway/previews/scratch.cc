@@ -32,7 +32,7 @@ Result<Scratch> Scratch::lock(const std::string& path) {
 Result<Scratch> Scratch::create() {
   std::string path = temporary_folder().append("/").append(kScratchPrefix).append("XXXXXX");
   if (::mkdtemp(path.data()) != nullptr) return lock(path);
-  return Error(Errc::denied, errno_error(errno, "mkdtemp", path).message + "; set TMPDIR to a writable folder");
+  return errno_error(errno, "mkdtemp", path).followed_by("; set TMPDIR to a writable folder").as(Errc::denied);
 }
 
 void Scratch::remove_abandoned() {

@@ -43,7 +43,7 @@ std::string unique_name(const std::vector<std::string>& pages, std::size_t count
 // corrupt, or else unavailable: no other failure to read is a reason to give a page up.
 task<Result<LogPage>> read_log_page(usage::Books& books, Context ctx, std::string name) {
   const auto content = co_await books.read(ctx, std::move(name));
-  if (!content && content.error().code != Errc::corrupt) co_return Error(Errc::unavailable, content.error().message);
+  if (!content && content.error().code != Errc::corrupt) co_return content.error().as(Errc::unavailable);
   LogPage page;
   if (!content || !page.ParseFromString(*content)) co_return Error(Errc::corrupt, "a page of an access log cannot be read");
   co_return page;

@@ -107,7 +107,7 @@ task<Result<void>> Notifier::work(Context ctx) {
     if (away_ || subscription.progress.caught_up || clock_.now() < subscription.progress.next_try) continue;
     if (const auto told = co_await tell(ctx, bucket, subscription); !told && looked_) {
       const EventSource& source = subscription.source;
-      outcome = Error(told.error().code, fmt::format("bucket {}:{}: {}", source.owner, source.bucket, told.error().message));
+      outcome = told.error().within(fmt::format("bucket {}:{}", source.owner, source.bucket));
     }
   }
   const auto is_failing = [](const auto& one) { return one.second.progress.backoff.has_value(); };

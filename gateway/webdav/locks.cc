@@ -48,7 +48,7 @@ task<Result<Locks::Page>> Locks::fetch(Context ctx, std::string name) {
       // The bytes of a page go when it is replaced.
       const bool was_replaced = std::exchange(unreadable, sequence) != sequence;
       if (attempt < kPageReadAttempts) continue;
-      co_return Error(was_replaced ? Errc::unavailable : Errc::corrupt, content.error().message);
+      co_return content.error().as(was_replaced ? Errc::unavailable : Errc::corrupt);
     }
     page.sequence = sequence;
     page.content = std::make_shared<const std::string>(*std::move(content));

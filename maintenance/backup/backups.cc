@@ -228,9 +228,11 @@ task<Result<repository::Repository>> Backups::open(Context ctx, Definition defin
   } else {
     error = target.error();
   }
-  if (error.code != Errc::not_found) co_return Error(error.code, fmt::format("{}: {}", target_text(definition), error.message));
-  co_return Error(Errc::unavailable, fmt::format("the repository is missing from {}{}: {}", target_text(definition),
-                                                 definition.remote().empty() ? " (is it mounted?)" : "", error.message));
+  if (error.code != Errc::not_found) co_return error.within(target_text(definition));
+  co_return error
+      .within(fmt::format("the repository is missing from {}{}", target_text(definition),
+                          definition.remote().empty() ? " (is it mounted?)" : ""))
+      .as(Errc::unavailable);
 }
 
 task<Result<repository::Repository>> Backups::open_as_owner(Context ctx, Definition definition, std::function<bool()> stopping) {
@@ -268,7 +270,7 @@ task<Result<void>> Backups::check_moved(Context ctx, Definition definition) {
   CO_CHECK(co_await check_unused(ctx, definition));
   const auto opened = co_await open(ctx, std::move(definition));
   if (opened) co_return Result<void>();
-  co_return Error(Errc::conflict, opened.error().message + "; move or copy the repository there first");
+  co_return opened.error().followed_by("; move or copy the repository there first").as(Errc::conflict);
 }
 
 // Prunes and receipts rely on a repository having one cluster and one scope.

@@ -58,8 +58,9 @@ task<Result<Definition>> set_passphrase(Context ctx, Backups& backups, Definitio
   CO_TRY(definition, co_await backups.change(ctx, definition.name(), edit));
   const auto applied = co_await apply_unlock_files(repository, definition);
   if (applied) co_return definition;
-  co_return Error(Errc::conflict, "the new passphrase works, but so does the old one until the backup can remove its file: " +
-                                      applied.error().message);
+  co_return applied.error()
+      .within("the new passphrase works, but so does the old one until the backup can remove its file")
+      .as(Errc::conflict);
 }
 
 }  // namespace gabion::backup

@@ -27,7 +27,7 @@ task<Result<metadata::Manifest>> find_content(const Work& work, metadata::GroupI
   auto found = co_await work.blocks.find_manifest(work.soon(), group, id);
   if (found) co_return found;
   if (found.error().code == Errc::not_found) co_return content_gone();
-  co_return Error(Errc::unavailable, found.error().message);  // never taken for a lost content
+  co_return found.error().as(Errc::unavailable);  // never taken for a lost content
 }
 
 }  // namespace
@@ -97,11 +97,11 @@ task<Result<Bytes>> RowWriter::Stream::next() {
     // The manifest may have been re-encoded or rewrapped.
     if (!again) continue;
     const Error& error = bytes.error();
-    if (error.code == Errc::exhausted || owner_.options_.stopping->is_set()) co_return Error(Errc::unavailable, error.message);
-    if (error.code == Errc::corrupt || error.code == Errc::denied) co_return Error(Errc::corrupt, error.message);
+    if (error.code == Errc::exhausted || owner_.options_.stopping->is_set()) co_return error.as(Errc::unavailable);
+    if (error.code == Errc::corrupt || error.code == Errc::denied) co_return error.as(Errc::corrupt);
     if (work.clock.now() >= give_up) {
       owner_.met_absent_drives_ = true;
-      co_return Error(Errc::corrupt, error.message);
+      co_return error.as(Errc::corrupt);
     }
     co_await owner_.options_.stopping->sleep(work.clock, kReadAgain);
   }

@@ -9,8 +9,8 @@
 
 #include "common/background.h"
 #include "common/metrics.h"
-#include "maintenance/health/health_records.h"
 #include "maintenance/blocks/share.h"
+#include "maintenance/health/health_records.h"
 #include "metadata/metadata.h"
 
 namespace gabion::gateway::data {

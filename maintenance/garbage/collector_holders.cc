@@ -286,7 +286,7 @@ class HolderSearch {
 
 void GroupFailures::add(GroupId group, const Error& error) {
   groups_.insert(group);
-  if (first_) first_ = Error(error.code, fmt::format("metadata group {}: {}", group, error.message));
+  if (first_) first_ = error.within(fmt::format("metadata group {}", group));
 }
 
 task<void> GroupFailures::for_each(std::vector<GroupId> groups, std::function<task<Result<void>>(GroupId)> step) {

@@ -157,7 +157,7 @@ task<Result<BucketSetup::Text>> BucketSetup::read_versioning() {
   s3client::ListOptions options;
   options.limit = 1;
   CO_CHECK(co_await job_.source->list_objects(pair_.name, std::move(options)));
-  co_return Error(Errc::invalid, "the remote's key needs the right s3:GetBucketVersioning: " + text.error().message);
+  co_return text.error().within("the remote's key needs the right s3:GetBucketVersioning").as(Errc::invalid);
 }
 
 task<Result<void>> BucketSetup::send(std::string method, std::string_view query, std::string body) const {
@@ -258,7 +258,7 @@ task<Result<void>> BucketSetup::copy(Setting setting) const {
   Result<void> copied;
   if (!text) {
     if (text.error().code != Errc::denied) co_return text.error();
-    copied = Error(Errc::invalid, "the source refuses to show it: " + text.error().message);
+    copied = text.error().within("the source refuses to show it").as(Errc::invalid);
   } else if (has(setting.kind) && !was_created()) {
     co_return co_await name_kept(setting, text->value_or(""));
   } else if (stays) {

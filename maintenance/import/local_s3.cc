@@ -71,7 +71,7 @@ Error error_of(const s3::S3Error& error) {
   std::string text = fmt::format("{}: {}", error.code->name, error.message);
   for (const auto& [name, value] : error.details) text += fmt::format(" ({}: {})", name, value);
   const bool passes = error.code->status >= 500 && error.code != &s3::kNotImplemented;
-  return {passes ? Errc::unavailable : Errc::invalid, std::move(text)};
+  return {passes ? Errc::unavailable : Errc::invalid, std::move(text), {.reason = std::string(error.code->name)}};
 }
 
 task<s3::S3Result<>> run_locally(const s3::Service& service, s3::Request& request) {

@@ -75,7 +75,7 @@ task<Result<void>> Imports::check_source(Context ctx, const Order& order) {
   CO_TRY(const auto source, co_await remotes_.client(ctx, order.remote()));
   if (order.buckets().empty()) {
     const auto listed = co_await source->list_buckets();
-    if (!listed) co_return Error(Errc::conflict, "the source's buckets cannot be listed: " + listed.error().message);
+    if (!listed) co_return listed.error().within("the source's buckets cannot be listed").as(Errc::conflict);
   }
   s3client::ListOptions options;
   options.limit = 1;
@@ -85,7 +85,7 @@ task<Result<void>> Imports::check_source(Context ctx, const Order& order) {
     const auto listed = co_await source->list_objects(name, options);
     if (listed) continue;
     const Errc code = listed.error().code == Errc::not_found ? Errc::not_found : Errc::conflict;
-    co_return Error(code, fmt::format("the source's bucket '{}' cannot be listed: {}", name, listed.error().message));
+    co_return listed.error().within(fmt::format("the source's bucket '{}' cannot be listed", name)).as(code);
   }
   const std::vector<remotes::Place> places = places_of(order);
   for (const remotes::Place& place : places) CO_CHECK(co_await remotes_.places().admit(ctx, place, {}));

@@ -204,7 +204,7 @@ task<Result<void>> run_pass(Job& job) {
     if (name != progress.bucket()) progress.clear_after();
     progress.set_bucket(name);
     auto passed = co_await pass_bucket(job, name);
-    if (!passed) co_return Error(passed.error().code, "bucket " + name + ": " + passed.error().message);
+    if (!passed) co_return passed.error().within("bucket " + name);
   }
   if (job.step() != STEP_COPY && job.order.buckets().empty()) CO_CHECK(co_await name_deleted_buckets(job));
   if (job.step() != STEP_FINISH || progress.pass().changing() != 0) co_return Result<void>();

@@ -127,7 +127,7 @@ task<Result<void>> SourceVersion::check_lock_rights() {
     if (answer) continue;
     if (s3client::retry_helps(answer.error()) || answer.error().code == Errc::cancelled) co_return answer.error();
     if (answer.error().code != Errc::denied) continue;
-    co_return Error(Errc::denied, fmt::format("its {} cannot be read: {}", what, answer.error().message));
+    co_return answer.error().within(fmt::format("its {} cannot be read", what)).as(Errc::denied);
   }
   has_failed_ = false;
   bucket_.locks_are_readable = true;

@@ -5,9 +5,9 @@
 #include "common/planted_bugs.h"
 #include "maintenance/blocks/block_walk.h"
 #include "maintenance/blocks/coding.h"
-#include "maintenance/rebalance/rebalance.h"
 #include "maintenance/blocks/record_repairs.h"
 #include "maintenance/blocks/shard_risk.h"
+#include "maintenance/rebalance/rebalance.h"
 
 namespace gabion::gateway::data {
 namespace {

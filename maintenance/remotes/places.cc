@@ -177,7 +177,7 @@ task<Result<Places::Notes>> Places::admit_remote(Context ctx, Remote remote, std
   CO_TRY(auto made, s3client::HttpClient::make(clock_, remote.settings));
   const Connection connection{remote.settings, with_time_limit(s3client::with_retries(std::move(made), clock_))};
   const auto unusable = [&remote](const Error& error) {
-    return Error(Errc::conflict, fmt::format("{} cannot be used: {}", remote.settings.url, explain_timeout(error).message));
+    return explain_timeout(error).within(fmt::format("{} cannot be used", remote.settings.url)).as(Errc::conflict);
   };
   const auto listed = co_await connection.client->list_buckets();
   if (!listed && s3client::error_code(listed.error()) != "AccessDenied") co_return unusable(listed.error());

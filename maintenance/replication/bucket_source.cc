@@ -65,7 +65,7 @@ class StoredContent final : public Content {
     CO_CHECK(co_await look_again());
     bytes = co_await read_stored(range);
     if (bytes || bytes.error().code != Errc::not_found) co_return bytes;
-    co_return Error(Errc::unavailable, bytes.error().message);
+    co_return bytes.error().as(Errc::unavailable);
   }
 
  private:

@@ -64,14 +64,14 @@ task<Result<Delivered>> Sender::send(bool careful) {
     const Errc code = own_error_->code;
     if (code == Errc::not_found) co_return Delivered();
     if (code == Errc::invalid || code == Errc::exhausted) co_return *own_error_;
-    co_return Error(Errc::corrupt, "the object cannot be read: " + own_error_->message);
+    co_return own_error_->within("the object cannot be read").as(Errc::corrupt);
   }
   const Error& error = delivered.error();
   if (s3client::error_code(error) == "ReplicaExists") co_return Delivered();
   if (s3client::error_code(error) == "ReplicaSuperseded") co_return Delivered{Delivered::How::superseded};
   // Only a current version makes the two sites serve different things.
   if (s3client::error_code(error) == "ReplicaUndone" && item_.time == 0 && !item_.current) co_return Delivered();
-  co_return Error(refuses_version(error) ? Errc::invalid : Errc::unavailable, error.message);
+  co_return error.as(refuses_version(error) ? Errc::invalid : Errc::unavailable);
 }
 
 task<Result<Delivered>> Sender::deliver(bool careful) {
@@ -249,7 +249,7 @@ task<Result<Delivered>> Sender::update(Replica replica, bool is_current) {
     const auto answer = co_await needs_.client.call(std::move(request));
     if (answer) continue;
     // A lock of the replica's own may forbid the change for years.
-    if (s3client::error_code(answer.error()) == "AccessDenied") own_error_.emplace(Errc::invalid, answer.error().message);
+    if (s3client::error_code(answer.error()) == "AccessDenied") own_error_ = answer.error().as(Errc::invalid);
     co_return answer.error();
   }
   if (revision_ <= replica.revision) co_return Delivered();

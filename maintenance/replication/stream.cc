@@ -428,7 +428,7 @@ task<Result<metadata::Version>> Stream::newest_import(std::string key) {
   metadata::Version newest;
   for (std::optional<std::string> after;;) {
     const auto versions = co_await needs_.source.history(key, after);
-    if (!versions) co_return Error(Errc::unavailable, versions.error().message);
+    if (!versions) co_return versions.error().as(Errc::unavailable);
     if (versions->empty()) break;
     after = versions->back().version.version_id();
     for (const Item& item : *versions) {
@@ -441,7 +441,7 @@ task<Result<metadata::Version>> Stream::newest_import(std::string key) {
 
 task<Result<Delivered>> Stream::attempt(const Item& item, const Rule& rule, bool careful) {
   const auto client = co_await needs_.connect();
-  if (!client) co_return Error(Errc::unavailable, client.error().message);
+  if (!client) co_return client.error().as(Errc::unavailable);
   if (!target_) target_.emplace(route_, needs_.url());
   const bool is_scanned = item.time == 0;
   // An import keeps the bucket's name, and adds to a key only once the source has the replica of its newest version.

@@ -3,8 +3,8 @@
 // The references outlive it; call stop() before destruction.
 #pragma once
 
-#include "maintenance/scrub/object_scrub.h"
 #include "maintenance/repair/repair.h"
+#include "maintenance/scrub/object_scrub.h"
 
 namespace gabion::gateway::data {
 

@@ -59,7 +59,7 @@ class ObjectAttempt {
     if (error.code == Errc::corrupt && block.tier == 0 && core_.deps.placement.view()->shards_lost(block.id) != 0) {
       CO_TRY(const auto current, co_await core_.deps.metadata.cluster_state(ctx_));
       if (!current.state.awaited_nodes().empty() || !current.state.awaited_drives().empty()) {
-        error = Error(Errc::unavailable, "it has shards on a drive that was marked out: " + error.message);
+        error = error.within("it has shards on a drive that was marked out").as(Errc::unavailable);
       }
     }
     co_return data_failure(error);
@@ -96,10 +96,10 @@ class ObjectAttempt {
     if (length == 0) co_return Result<void>();
     const auto key = co_await core_.deps.keys.open_data_key(ctx_, leaf.wrapped_key(), KeyStore::Use::upkeep);
     if (core_.deps.keys.is_destroyed(leaf.wrapped_key())) co_return conclude(State::key_destroyed);
-    if (!key) co_return data_failure({key.error().code, "its data key cannot be opened: " + key.error().message});
+    if (!key) co_return data_failure(key.error().within("its data key cannot be opened"));
     if (!leaf.inline_data().empty()) {
       const auto plain = read_inline(leaf, *key, offset, length);
-      if (!plain) co_return data_failure({plain.error().code, "it does not decrypt: " + plain.error().message});
+      if (!plain) co_return data_failure(plain.error().within("it does not decrypt"));
       co_await core_.pace.take(length);
       digests_->update(plain->view());
       co_return Result<void>();

@@ -10,9 +10,9 @@
 
 #include "common/crypto/opaque_ids.h"
 #include "gateway/data/wrong_versions.h"
+#include "maintenance/blocks/share.h"
 #include "maintenance/health/health_records.h"
 #include "maintenance/scrub/object_check.h"
-#include "maintenance/blocks/share.h"
 
 namespace gabion::gateway::data {
 

@@ -111,7 +111,7 @@ class RemoteTiers::Request {
 task<Result<void>> RemoteTiers::run(Context ctx, const Tier& tier, std::string_view name, Duration timeout, Step step) {
   Clock& clock = core_.deps.clock;
   const auto client = co_await connect_(ctx, tier.remote());
-  if (!client) co_return Error(Errc::unavailable, client.error().message);
+  if (!client) co_return client.error().as(Errc::unavailable);
   const s3client::ObjectName object = object_of(tier, name);
   const TimePoint began = clock.now();
   Result<void> done;
@@ -129,9 +129,10 @@ task<Result<void>> RemoteTiers::run(Context ctx, const Tier& tier, std::string_v
   const Error& error = done.error();
   const std::string place = fmt::format("{} at {}", tier.storage_class(), metadata::location_of(tier));
   if (is_missing_object(error)) co_return Error(Errc::corrupt, fmt::format("{}: {} is missing", place, object.key));
-  if (error.code == Errc::corrupt) co_return Error(Errc::corrupt, place + ": " + error.message);
+  if (error.code == Errc::corrupt) co_return error.within(place).as(Errc::corrupt);
   if (timeout == kAnswerTimeout && clock.now() > began + kSlowFailure) avoided_until_[tier.id()] = clock.now() + kAvoidedFor;
-  co_return Error(Errc::unavailable, place + ": " + (error.code == Errc::cancelled ? "no answer in time" : error.message));
+  co_return error.with_message(place + ": " + (error.code == Errc::cancelled ? "no answer in time" : error.message))
+      .as(Errc::unavailable);
 }
 
 task<Result<void>> RemoteTiers::run_for_block(Context ctx, data::BlockRef block, Step step) {
@@ -207,7 +208,7 @@ task<Result<std::uint32_t>> RemoteTiers::write(Context ctx, Tier tier, std::stri
     co_return Result<void>();
   };
   const auto done = co_await run(ctx, tier, name, kUploadTimeout, step);
-  if (!done) co_return Error(Errc::unavailable, done.error().message);
+  if (!done) co_return done.error().as(Errc::unavailable);
   co_return crc32c(0, as_bytes(stored.etag));
 }
 

@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/log.h"
+#include "common/older_peers.h"
 #include "common/time_judge.h"
 #include "metadata/cluster/absences.h"
 #include "metadata/cluster/classes.h"
@@ -61,7 +62,7 @@ bool add_copy_checks(const ClusterState& state, Job& job, const std::vector<Node
     if (is_expected && find_window(state, node.node) != nullptr) return false;
     problems.push_back(fmt::format("the metadata of {} was not checked: the node is down", to_string(node.node)));
   }
-  const auto repaired = std::ranges::stable_partition(problems, [](const std::string& each) { return !is_repaired(each); });
+  const auto repaired = std::ranges::stable_partition(problems, std::not_fn(is_repaired_copy));
   job.set_failed_blocks(job.failed_blocks() + problems.size() - repaired.size());
   for (const std::string& problem : problems) {
     LOG(warn, "scrub", "a copy of the metadata was damaged or not checked", field("job", job.id()), field("problem", problem));

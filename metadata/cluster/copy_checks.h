@@ -8,10 +8,6 @@
 
 namespace gabion::metadata::cluster {
 
-// Ends those of CopyCheckReport.problems and Job.metadata_problems that do not fail the scrub.
-inline constexpr std::string_view kCopyRepaired = "was damaged and has been repaired";
-inline bool is_repaired(std::string_view problem) { return problem.ends_with(kCopyRepaired); }
-
 // A drain is leaving fewer than three metadata nodes, so unnoticed damage on one of them would stop the cluster.
 bool drain_needs_check(const ClusterState& state);
 

@@ -184,7 +184,7 @@ task<Result<CommandResult>> LocalGroup::commit(Context ctx, Command command) {
   // The log may have lost a drive while it wrote this very command.
   if (result.outcome() == APPLIED && stores_object(command) && options_.lacks_copies()) {
     const auto copied = co_await options_.wait_for_copies(ctx);
-    if (!copied) co_return Error(Errc::unknown_outcome, copied.error().message);
+    if (!copied) co_return copied.error().as(Errc::unknown_outcome);
   }
   co_return result;
 }

@@ -61,7 +61,7 @@ Result<void> LogReplica::inspect_members(Inventory& inventory) {
       continue;
     }
     if (!content && content.error().code != Errc::too_large) {
-      if (!content.error().message.ends_with(std::strerror(EIO))) return content.error();
+      if (content.error().cause().error_number != EIO) return content.error();
       unreadable = content.error();
     }
     auto members = content ? decode_members(*content) : Result<Members>(content.error());

@@ -152,9 +152,9 @@ void NodeGroup::fail(const Error& error) {
   failure_ = error;
   outgoing_.clear();
   outgoing_bytes_ = 0;
-  tell_in_flight(Error(Errc::unknown_outcome, error.message));
-  refuse_waiting(Error(Errc::unavailable, error.message));
-  fail_readers(Error(Errc::unavailable, error.message));
+  tell_in_flight(error.as(Errc::unknown_outcome));
+  refuse_waiting(error.as(Errc::unavailable));
+  fail_readers(error.as(Errc::unavailable));
   for (auto& [index, event] : std::exchange(applied_waits_, {})) event->set();
   publish();
 }

@@ -78,7 +78,7 @@ void NodeGroup::submit_waiting() {
   submitting_ = true;
   for (;;) {
     if (failure_) {
-      refuse_waiting(Error(Errc::unavailable, failure_->message));
+      refuse_waiting(failure_->as(Errc::unavailable));
       break;
     }
     if (!library_.leads()) {
@@ -292,7 +292,7 @@ task<void> NodeGroup::apply_one(Committed entry) {
     in_flight_.erase(it);
   }
   if (failure_) {
-    tell(batch, Error(Errc::unknown_outcome, failure_->message));
+    tell(batch, failure_->as(Errc::unknown_outcome));
     co_return;
   }
   if (entry.command && !entry.ours) {
@@ -307,9 +307,9 @@ task<void> NodeGroup::apply_one(Committed entry) {
   auto results = co_await state_.apply(entry.index, std::move(batch.commands));
   if (!results) {
     // It is committed, so it will have happened once there is a state again.
-    tell(batch, Error(Errc::unknown_outcome, results.error().message));
+    tell(batch, results.error().as(Errc::unknown_outcome));
     if (results.error().code != Errc::unknown_outcome) {
-      fail(Error(Errc::unavailable, results.error().message));
+      fail(results.error().as(Errc::unavailable));
       co_return;
     }
   } else {

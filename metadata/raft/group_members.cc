@@ -49,7 +49,7 @@ task<Result<void>> NodeGroup::await_library(Context ctx, Start start) {
   CO_CHECK(start([decided](int status) { *decided = status; }));
   follow();
   while (!*decided) {
-    if (failure_) co_return Error(Errc::unknown_outcome, failure_->message);
+    if (failure_) co_return failure_->as(Errc::unknown_outcome);
     if (clock_.now() >= ctx.deadline) co_return Error(Errc::unknown_outcome, "the deadline passed before the group decided");
     co_await clock_.sleep(kPoll);
   }

@@ -43,7 +43,7 @@ task<Result<void>> NodeGroup::read_barrier(Context ctx) {
 
 void NodeGroup::add_reader(Reader* reader) {
   if (failure_ || !leads_) {
-    reader->result = failure_ ? Error(Errc::unavailable, failure_->message)
+    reader->result = failure_ ? failure_->as(Errc::unavailable)
                               : Error(Errc::not_leader, "this node does not lead the group");
     complete(std::vector<Reader*>{reader});
     return;

@@ -78,7 +78,8 @@ task<Result<void>> Journal::load() {
     co_return Error(Errc::corrupt, damage + "the metadata log does not record where it begins");
   }
   for (auto& [group, image] : images_) {
-    if (const auto checked = check(group, image); !checked) co_return Error(Errc::corrupt, damage + checked.error().message);
+    const auto checked = check(group, image);
+    if (!checked) co_return checked.error().with_message(damage + checked.error().message).as(Errc::corrupt);
   }
   co_return Result<void>();
 }

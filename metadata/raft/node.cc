@@ -178,7 +178,7 @@ void RaftNode::fail(const Error& error) {
     const std::lock_guard lock(mutex_);
     failure_ = error;
   }
-  for (auto& [id, group] : groups_) group->fail(Error(Errc::unavailable, error.message));
+  for (auto& [id, group] : groups_) group->fail(error.as(Errc::unavailable));
 }
 
 std::optional<Error> RaftNode::failure() const {

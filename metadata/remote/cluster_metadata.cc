@@ -166,9 +166,9 @@ task<Result<Value>> ClusterMetadata::persist(Context ctx, Kind kind, Ask ask) {
     co_await options_.clock->sleep(pause);
   }
   Error last = failed.value_or(Error(Errc::unavailable, "no metadata member is known"));
-  if (sent) co_return Error(Errc::unknown_outcome, "the metadata did not confirm a change: " + last.message);
+  if (sent) co_return last.within("the metadata did not confirm a change").as(Errc::unknown_outcome);
   if (last.code == Errc::exhausted) co_return last;
-  co_return Error(Errc::unavailable, "the metadata has no reachable leader: " + last.message);
+  co_return last.within("the metadata has no reachable leader").as(Errc::unavailable);
 }
 
 task<Result<CommandResult>> ClusterMetadata::commit(Context ctx, Command command) {

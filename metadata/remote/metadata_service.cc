@@ -59,6 +59,7 @@ task<Result<rpc::Reply>> MetadataService::handle(Context ctx, rpc::Peer peer, rp
   if (value) co_return rpc::Reply{status.SerializeAsString(), Bytes::copy_of(*value)};
   status.set_error(static_cast<std::uint32_t>(value.error().code));
   status.set_message(value.error().message);
+  status.set_reason(value.error().cause().reason);
   if (value.error().code == Errc::not_leader) status.set_leader(static_cast<std::uint32_t>(leader_(group)));
   co_return rpc::Reply{status.SerializeAsString(), Bytes()};
 }

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "common/older_peers.h"
 #include "metadata/block_index.pb.h"
 #include "metadata/remote/rpc_values.h"
 #include "metadata/tiering.pb.h"
@@ -20,7 +21,7 @@ task<Result<Bytes>> RemoteMetadata::ask(Context ctx, rpc::Method method, std::st
   const bool known = status.error() <= static_cast<std::uint32_t>(Errc::moved);
   const Errc code = known ? static_cast<Errc>(status.error()) : Errc::internal;
   if (code == Errc::not_leader) leader_.store(status.leader());
-  co_return Error(code, status.message());
+  co_return error_of_peer(code, status.message(), status.reason());
 }
 
 template <class Value, class Message>

@@ -135,7 +135,7 @@ Result<std::string> RocksStateStorage::verify_next(std::size_t drive, const std:
   std::string name = std::ranges::max(names);
   const auto verified = verify_and_record(drive, directory, name);
   // A table that is missing but still in use was not removed by compaction.
-  if (!verified && open && std::ranges::count(open->tables(), name) != 0) return Error(Errc::corrupt, verified.error().message);
+  if (!verified && open && std::ranges::count(open->tables(), name) != 0) return verified.error().as(Errc::corrupt);
   if (verified || verified.error().code != Errc::corrupt) return name;
   if (!current->mark.primary) TRY_OK(replace_file(*places_[drive].disk, damaged_path(current->directory), std::string()));
   return verified.error();

@@ -20,6 +20,7 @@
 #include "common/rocks/deferring_env.h"
 #include "common/rocks/info_log.h"
 #include "common/rocks/pooled_env.h"
+#include "common/rocks/status.h"
 #include "metadata/state/bound_rows.h"
 #include "metadata/state/keys.h"
 #include "metadata/store/rocks_calls.h"
@@ -42,7 +43,7 @@ Error error_of(const rocksdb::Status& status, std::string_view what) {
   if (status.IsCorruption()) code = Errc::corrupt;
   if (status.IsNoSpace()) code = Errc::exhausted;
   if (status.IsIncomplete()) code = Errc::would_block;
-  return {code, "state store: " + std::string(what) + ": " + status.ToString()};
+  return {code, "state store: " + std::string(what) + ": " + status.ToString(), {.error_number = errno_in(status)}};
 }
 
 class RocksIterator final : public KvIterator {
@@ -174,9 +175,7 @@ rocksdb::DBOptions db_options(const RocksOptions& options) {
 // A file that is missing or unreadable is damage too. The caller must not blame the drive that was to get the copy.
 Error checkpoint_error(const rocksdb::Status& status) {
   Error error = error_of(status, "checkpoint");
-  // Only RocksDB's text tells a failed read from a rejected write.
-  const auto says = [&](std::string_view text) { return error.message.find(text) != std::string::npos; };
-  if (status.IsPathNotFound() || status.IsNotFound() || says("While reading") || says("While pread")) error.code = Errc::corrupt;
+  if (status.IsPathNotFound() || status.IsNotFound() || is_failed_read(status)) error.code = Errc::corrupt;
   return error;
 }
 

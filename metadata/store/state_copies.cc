@@ -99,7 +99,8 @@ task<void> StateHost::finish_checkpoint(Checkpoint checkpoint) {
     const std::lock_guard lock(mutex_);
     copies_[checkpoint.primary].covered = std::max(copies_[checkpoint.primary].covered, checkpoint.index);
   } else if (checkpoint.primary == primary_ && machine_ != nullptr && checkpoint.flushed.error().code != Errc::exhausted) {
-    if (!has_standby() && is_write_rejection(checkpoint.flushed.error().message)) co_return;  // it can still be read
+    // It can still be read.
+    if (!has_standby() && is_write_rejection(checkpoint.flushed.error().cause().error_number)) co_return;
     auto moved = co_await fail_now(checkpoint.primary, checkpoint.flushed.error().message);
     if (!moved) LOG(error, "metadata", "the metadata state is lost on all drives", field("error", moved.error().message));
   }

@@ -156,7 +156,7 @@ task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
   if (answered.error().code != Errc::unavailable) co_return admin_error(answered.error());
   // A standby never notices that its leader is gone.
   const std::string why = co_await control_.why_no_leader(ctx);
-  co_return admin_error(Error(Errc::unavailable, fmt::format("{} ({})", why, answered.error().message)));
+  co_return admin_error(answered.error().with_message(fmt::format("{} ({})", why, answered.error().message)));
 }
 
 task<AdminAnswer> AdminApi::answer_here(Context ctx, AdminRequest request) {

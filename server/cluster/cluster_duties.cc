@@ -205,7 +205,7 @@ void ClusterDuties::report_drives(Heartbeat& heartbeat) const {
     report->set_failed(!takes_writes || is_rebuilding);
     report->set_read_only(drive->up && !takes_writes && !is_rebuilding);
     report->set_rebuilding_index(takes_writes && is_rebuilding);
-    if (!takes_writes) report->set_reason(drive->up ? "read-only: " + drive->files.rejection() : drive->outage);
+    if (!takes_writes) report->set_reason(drive->up ? "read-only: " + drive->files.rejection().message : drive->outage);
     if (report->rebuilding_index()) report->set_reason("its index is being rebuilt");
     report->set_percent_done(is_rebuilding ? drive->store->rebuilt_percent() : drive->current_check().percent());
     report->set_total_bytes(drive->total_bytes);

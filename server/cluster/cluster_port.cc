@@ -22,6 +22,11 @@ void Gatekeeper::set_nodes(const metadata::ClusterState& state) {
   recovered_ = state.recovered_us() != 0;
 }
 
+Error node_removed() {
+  return {Errc::denied, "this node was removed from its cluster; empty its drives to use them again",
+          {.reason = std::string(kRemoved)}};
+}
+
 std::set<NodeId> Gatekeeper::callers() const {
   const std::lock_guard lock(mutex_);
   return callers_;
@@ -32,8 +37,9 @@ Result<void> Gatekeeper::check(NodeId node) const {
   if (node == NodeId{} || nodes_.empty() || nodes_.contains(node)) return {};
   // One that has just joined is newer than all that this node has heard of: it comes again.
   if (node > newest_) return Error(Errc::unavailable, to_string(node) + " is not yet known to this node");
-  if (recovered_) return Error(Errc::denied, fmt::format("{} was removed from the cluster, or {}", to_string(node), kFencedOff));
-  return Error(Errc::denied, to_string(node).append(kWasRemoved));
+  const std::string removed = to_string(node).append(kRemovedSuffix);
+  if (recovered_) return Error(Errc::denied, fmt::format("{}, or {}", removed, kFencedSuffix), {.reason = std::string(kFenced)});
+  return Error(Errc::denied, removed, {.reason = std::string(kRemoved)});
 }
 
 task<Result<rpc::Reply>> Gatekeeper::handle(Context ctx, rpc::Peer peer, rpc::Method method, std::string header, Bytes payload) {
@@ -43,7 +49,7 @@ task<Result<rpc::Reply>> Gatekeeper::handle(Context ctx, rpc::Peer peer, rpc::Me
     co_return Error(Errc::unavailable, "this node does not serve now");
   }
   // Clients of a node that was removed are to ask another gateway: to them it is one that does not work.
-  if (const auto known = check(peer.node); !known) co_return Error(Errc::unavailable, known.error().message);
+  if (const auto known = check(peer.node); !known) co_return known.error().as(Errc::unavailable);
   co_return co_await inner_.handle(ctx, peer, method, std::move(header), std::move(payload));
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "common/metrics.h"
+#include "common/older_peers.h"
 #include "common/rpc/client.h"
 #include "common/rpc/router.h"
 #include "common/rpc/server.h"
@@ -17,12 +18,8 @@
 
 namespace gabion::serve {
 
-// How the refusal of a node ends that must stop: see fence_watch.h.
-inline constexpr std::string_view kFencedOff = "was fenced off when the metadata was recovered without it";
-
-// How the refusal of a removed node ends, and how that node reports it.
-inline constexpr std::string_view kWasRemoved = " was removed from the cluster";
-inline constexpr std::string_view kNodeRemoved = "this node was removed from its cluster; empty its drives to use them again";
+// How a node reports that the others refuse it with the reason kRemoved. For kFenced, see fence_watch.h.
+Error node_removed();
 
 // Lets only nodes of the cluster through: the certificate of one that was removed is good for up to a year. Strangers are let
 // through, as they may only join. Thread-safe.

@@ -19,7 +19,7 @@ Result<void> probe_read(Disk& disk) {
 }
 
 Result<std::unique_ptr<File>> probe_write(LocalDrive& drive) {
-  if (!drive.open.rejection.empty() && !drive.locked_late) {
+  if (drive.open.rejection && !drive.locked_late) {
     TRY_OK(drive.open.disk->lock(kLockFile));
     drive.locked_late = true;
   }
@@ -94,7 +94,7 @@ void DriveMonitor::judge(LocalDrive& drive, Watch& watch, std::vector<Duration> 
   }
   const bool is_read_only = drive.files.is_read_only();
   const bool is_new = is_read_only && !watch.writability.is_sick();
-  if (is_new) LOG(error, "serve", "drive takes no writes", field("drive", path), field("error", drive.files.rejection()));
+  if (is_new) LOG(error, "serve", "drive takes no writes", field("drive", path), field("error", drive.files.rejection().message));
   watch.writability.note_round(is_new || (is_read_only && !watch.is_writable));
   if (!is_read_only || watch.writability.is_sick()) return;
   LOG(info, "serve", "drive takes writes again", field("drive", path));

@@ -36,14 +36,14 @@ struct Found {
 };
 
 Error about(const std::string& path, const std::string& text) { return Error(Errc::invalid, path + ": " + text); }
+Error about(const std::string& path, const Error& error) { return error.within(path).as(Errc::invalid); }
 
 Result<void> lock_new_drive(OpenDrive& drive) {
   TRY_OK(check_outlasts_service(drive.path));
   const auto locked = drive.disk->lock(kLockFile);
   if (locked) return {};
-  std::string text = locked.error().message;
-  if (text.ends_with(std::strerror(EROFS))) text += ". A systemd service needs it in ReadWritePaths=";
-  return about(drive.path, text);
+  const Error error = about(drive.path, locked.error());
+  return error.cause().error_number == EROFS ? error.followed_by(". A systemd service needs it in ReadWritePaths=") : error;
 }
 
 // What file systems, a NAS or a desktop add to any folder, and what people leave in an empty one.
@@ -110,9 +110,9 @@ Result<void> examine(const Config& config, std::uint32_t position, Found& found)
   auto identity = chunkserver::read_identity(*drive.disk);
   if (identity) {
     drive.identity = *identity;
-    if (auto locked = lock_if_writable(drive); !locked) return about(path, locked.error().message);
-    if (!drive.rejection.empty()) {
-      found.missing.emplace_back(path, Error(Errc::unavailable, drive.rejection));
+    if (auto locked = lock_if_writable(drive); !locked) return about(path, locked.error());
+    if (drive.rejection) {
+      found.missing.emplace_back(path, drive.rejection->as(Errc::unavailable));
       drive.is_late = true;
       found.unwritable.push_back(std::move(drive));
       return {};
@@ -120,7 +120,7 @@ Result<void> examine(const Config& config, std::uint32_t position, Found& found)
     found.identified.push_back(std::move(drive));
     return {};
   }
-  if (identity.error().code == Errc::invalid) return about(path, identity.error().message);
+  if (identity.error().code == Errc::invalid) return about(path, identity.error());
   if (identity.error().code != Errc::not_found) {
     leave_out(found, path, identity.error());
     return {};
@@ -177,7 +177,7 @@ Result<DriveSet> format_fresh(Found found, erasure::Profile profile, const Clust
   if (!found.strange.empty()) return not_empty(found.strange.front().first, found.strange.front().second);
   if (!found.missing.empty()) {
     const auto& [path, error] = found.missing.front();
-    if (error.code != Errc::not_found) return about(path, "cannot be used: " + error.message);
+    if (error.code != Errc::not_found) return about(path, error.within("cannot be used"));
     return about(path, "a new cluster needs all its directories: create it first");
   }
   const auto dedicated = std::ranges::count_if(found.blank, &OpenDrive::metadata_only) +
@@ -233,13 +233,13 @@ Result<void> format_replacement(OpenDrive& drive, const ClusterId& cluster, bool
                     .position = drive.position,
                     .created = clock.wall(),
                     .metadata = metadata};
-  if (auto done = chunkserver::format_drive(*drive.disk, drive.identity); !done) return about(drive.path, done.error().message);
+  if (auto done = chunkserver::format_drive(*drive.disk, drive.identity); !done) return about(drive.path, done.error());
   return {};
 }
 
 Result<OpenDrive> find_new_drive(const std::string& path, std::uint32_t position, const ClusterId& cluster) {
   auto disk = PosixDisk::open_root(path);
-  if (!disk) return about(path, "is not a usable directory: " + disk.error().message);
+  if (!disk) return about(path, disk.error().within("is not a usable directory"));
   OpenDrive drive{.path = path, .position = position, .disk = std::move(*disk), .identity = {}};
   const auto identity = chunkserver::read_identity(*drive.disk);
   if (identity) {
@@ -250,7 +250,7 @@ Result<OpenDrive> find_new_drive(const std::string& path, std::uint32_t position
     drive.identity = *identity;
     return drive;
   }
-  if (identity.error().code != Errc::not_found) return about(path, identity.error().message);
+  if (identity.error().code != Errc::not_found) return about(path, identity.error());
   // A node that has not noticed yet that its drive was wiped goes on keeping that file there.
   TRY(const std::string entry, entry_in_the_way(*drive.disk, kMembershipFile));
   if (!entry.empty()) return about(path, fmt::format("is not empty: it holds '{}'; use an empty directory", printable(entry)));
@@ -267,7 +267,7 @@ Result<OpenDrive> find_absent_drive(const std::string& path, std::uint32_t posit
 Result<void> lock_if_writable(OpenDrive& drive) {
   auto locked = drive.disk->lock(kLockFile);
   if (locked || locked.error().code == Errc::conflict) return locked;
-  drive.rejection = locked.error().message;
+  drive.rejection = locked.error();
   return {};
 }
 

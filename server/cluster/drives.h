@@ -31,7 +31,7 @@ struct OpenDrive {
   std::unique_ptr<PosixDisk> disk;
   chunkserver::Identity identity;
   DeviceLocation location = locate_directory(path);
-  std::string rejection = {};  // why it could not be locked for writing; empty: it was
+  std::optional<Error> rejection = {};  // why it could not be locked for writing
   bool is_late = false;        // it missed the start, and may lack the node's current secrets
   bool metadata_only = false;  // the configuration says so
 };

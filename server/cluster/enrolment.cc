@@ -194,7 +194,7 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
     return Error(Errc::invalid, "the drives given belong to two clusters");
   }
   if (out.membership.fenced()) {
-    return Error(Errc::invalid, fmt::format("this node {}; empty its drives to use them again", kFencedOff));
+    return Error(Errc::invalid, fmt::format("this node {}; empty its drives to use them again", kFencedSuffix));
   }
   if (out.membership.recovering()) {
     return Error(Errc::invalid, "`gabion recover-metadata` was interrupted on these drives: run it again");

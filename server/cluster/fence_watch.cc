@@ -28,7 +28,7 @@ task<void> FenceWatch::run() {
     for (std::size_t i = 0; i < probes && !stopping_; ++i) {
       const NodeId node = members[next++ % members.size()];
       const auto reply = co_await probe_node(options_.port, node, options_.clock.now() + kProbeTime);
-      if (!reply && reply.error().message.ends_with(kFencedOff)) options_.fenced(node);
+      if (!reply && reply.error().is(kFenced)) options_.fenced(node);
     }
     co_await stopping_.sleep(options_.clock, backoff.next(options_.clock.now()));
   }

@@ -6,6 +6,7 @@
 
 #include "common/crypto/digest.h"
 #include "common/log.h"
+#include "common/net/tls.h"
 #include "common/pki/join_token.h"
 #include "common/rpc/client.h"
 #include "metadata/cluster/edit_state.h"
@@ -129,9 +130,9 @@ task<Result<Joined>> join_cluster(const Config& config, JoinKey key, Clock& cloc
       // It may have been admitted all the same: any node tells it so when it asks again.
       // A final answer, such as an invalid token, is not hidden by another node that is unreachable.
       if (is_transient(last.code)) {
-        last = Error(reply.error().code, fmt::format("cannot join through {}: {}", at, reply.error().message));
-        if (last.message.ends_with("certificate is not yet valid") || last.message.ends_with("certificate has expired")) {
-          last = Error(Errc::unavailable, last.message + "; check this machine's clock");
+        last = reply.error().within(fmt::format("cannot join through {}", at));
+        if (last.is(net::kUntimelyCertificate)) {
+          last = last.followed_by("; check this machine's clock").as(Errc::unavailable);
         }
       }
       continue;

@@ -256,7 +256,7 @@ class MetadataRecovery {
     TRY(DriveSet set, reopen_drives(config_, clock_, rng_));
     TRY(auto known, read_membership(disks_of(set.drives)));
     if (!known || !known->metadata()) return Error(Errc::invalid, "these drives are not those of a metadata member");
-    if (known->fenced()) return Error(Errc::denied, fmt::format("this node {}", kFencedOff));
+    if (known->fenced()) return Error(Errc::denied, fmt::format("this node {}", kFencedSuffix));
     if (known->certificate().empty()) return Error(Errc::invalid, "this node is standalone, so there is nothing to recover");
     membership_ = *std::move(known);
     cluster_ = set.cluster;

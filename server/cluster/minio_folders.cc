@@ -64,7 +64,8 @@ Result<void> create_durably(const fs::path& folder) {
   TRY_OK(create_durably(folder.parent_path()));
   fs::create_directory(folder, failed);
   if (failed) {
-    return Error(Errc::invalid, fmt::format("cannot create {}: {}", folder.string(), failed.message()));
+    return Error(Errc::invalid, fmt::format("cannot create {}: {}", folder.string(), failed.message()),
+                 {.error_number = failed.value()});
   }
   TRY(const auto parent, PosixDisk::open_root(folder.parent_path()));
   return parent->sync_dir("");
@@ -89,7 +90,7 @@ Result<void> find_bucket_folders(const std::string& drive, std::vector<fs::path>
     TRY_OK(check_without_volumes(it->path()));
     folders.push_back(it->path());
   }
-  if (failed) return Error(Errc::invalid, fmt::format("{}: {}", drive, failed.message()));
+  if (failed) return Error(Errc::invalid, fmt::format("{}: {}", drive, failed.message()), {.error_number = failed.value()});
   return {};
 }
 

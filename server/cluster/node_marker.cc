@@ -57,7 +57,7 @@ bool runs_as_service() {
 
 Result<std::unique_ptr<PosixDisk>> open_marker_folder(const Config& config) {
   auto folder = PosixDisk::open_root(std::filesystem::path(config.cluster_marker).replace_filename("."));
-  if (!folder) return Error(Errc::invalid, folder.error().message);  // the folder itself may be on a disk that is not mounted
+  if (!folder) return folder.error().as(Errc::invalid);  // the folder itself may be on a disk that is not mounted
   return folder;
 }
 
@@ -71,7 +71,7 @@ Result<void> check_node_marker(const Config& config, const std::optional<Cluster
   const auto text = read_marker(config);
   if (!text) {
     if (of_drives || text.error().code == Errc::not_found) return {};
-    return Error(Errc::invalid, "cluster.marker cannot be read: " + text.error().message);
+    return text.error().within("cluster.marker cannot be read").as(Errc::invalid);
   }
   if (of_drives && *text == marker_text(*of_drives)) return {};
   return Error(Errc::invalid,

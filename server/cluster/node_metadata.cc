@@ -19,14 +19,13 @@ namespace {
 constexpr Duration kHandOver = std::chrono::seconds(2);
 
 // The metadata log knows drives by their IDs only.
-Error with_drive_paths(Error error, const LocalDrives& drives) {
+Error with_drive_paths(const Error& error, const LocalDrives& drives) {
+  std::string text = error.message;
   for (const auto& drive : drives.all()) {
     const std::string id = drive->id().to_hex();
-    if (const auto at = error.message.find(id); at != std::string::npos) {
-      error.message.insert(at + id.size(), " (" + drive->open.path + ")");
-    }
+    if (const auto at = text.find(id); at != std::string::npos) text.insert(at + id.size(), " (" + drive->open.path + ")");
   }
-  return error;
+  return error.with_message(std::move(text));
 }
 
 }  // namespace

@@ -425,7 +425,7 @@ Result<void> load_table(const toml::table& table, const std::string& prefix, con
     const Option* option = find_option(key);
     if (option == nullptr) return unknown_setting(where, key);
     if (auto done = assign_toml(loaded.config, *option, node); !done) {
-      return Error(Errc::invalid, fmt::format("{}: {}: {}", where, key, done.error().message));
+      return done.error().within(fmt::format("{}: {}", where, key)).as(Errc::invalid);
     }
     loaded.origins[key] = where;
   }
@@ -452,7 +452,7 @@ Result<void> load_presets(const std::vector<Preset>& presets, bool defaults, Loa
     const bool adds = list != nullptr && loaded.origins[preset.key] != "default";
     const std::vector<std::string> earlier = adds ? *list : std::vector<std::string>();
     if (auto done = assign(loaded.config, option, preset.text); !done) {
-      return Error(Errc::invalid, fmt::format("{}: {}", preset.origin, done.error().message));
+      return done.error().within(preset.origin).as(Errc::invalid);
     }
     if (adds) list->insert(list->begin(), earlier.begin(), earlier.end());
     loaded.origins[preset.key] = preset.origin;
@@ -474,7 +474,7 @@ Result<Loaded> load(const std::string& file, const Flags& flags, const std::func
     const char* value = getenv(std::string(option.env).c_str());
     if (value == nullptr) continue;
     if (auto done = assign(loaded.config, option, value); !done) {
-      return Error(Errc::invalid, fmt::format("{}: {}", option.env, done.error().message));
+      return done.error().within(option.env).as(Errc::invalid);
     }
     loaded.origins[std::string(option.key)] = option.env;
   }
@@ -485,7 +485,7 @@ Result<Loaded> load(const std::string& file, const Flags& flags, const std::func
     const bool is_repeated = list != nullptr && &text != &flags.lower_bound(key)->second;
     const std::vector<std::string> earlier = is_repeated ? *list : std::vector<std::string>();
     if (auto done = assign(loaded.config, *option, text); !done) {
-      return Error(Errc::invalid, fmt::format("{}: {}", option->flag.empty() ? key : option->flag, done.error().message));
+      return done.error().within(option->flag.empty() ? key : option->flag).as(Errc::invalid);
     }
     if (is_repeated) list->insert(list->begin(), earlier.begin(), earlier.end());
     loaded.origins[key] = option->flag.empty() ? "argument" : option->flag;

@@ -54,7 +54,7 @@ Result<std::vector<EventTarget>> event_targets(const Config& config) {
       return Error(Errc::invalid, fmt::format("events.targets: another target or webhook is named '{}'", entry->name));
     }
     auto broker = gateway::brokers::parse_target(entry->value);
-    if (!broker) return Error(Errc::invalid, fmt::format("events.targets: {}: {}", entry->name, broker.error().message));
+    if (!broker) return broker.error().within(fmt::format("events.targets: {}", entry->name)).as(Errc::invalid);
     broker->ca_file = config.events_ca_file;
     out.push_back({entry->name, {}, {}, *std::move(broker)});
   }

@@ -149,7 +149,7 @@ Result<KeyPair> local_credentials(const std::string& config_file, std::uint16_t 
   const std::string file = is_named ? config_file : installed_config();
   TRY(const FileVariables variables, variables_beside(file));
   auto loaded = load_local(file, variables);
-  if (!loaded) return Error(Errc::invalid, loaded.error().message);
+  if (!loaded) return loaded.error().as(Errc::invalid);
   TRY(const net::ListenAddress address, listen_address(loaded->config.admin_listen));
   if (!is_named && address.port != admin_port) return Error(Errc::not_found, "the installed server has another port");
   return find_credentials(variables, loaded->config.drives);

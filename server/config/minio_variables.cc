@@ -95,7 +95,7 @@ Result<std::string> take_credential(MinioVariables& variables, const std::string
   auto secret = read_secret_file(locate_secret(file));
   if (secret) return secret;
   if (secret.error().code == Errc::not_found && !value.empty()) return value;
-  return Error(Errc::invalid, fmt::format("{}_FILE: {}", name, secret.error().message));
+  return secret.error().within(fmt::format("{}_FILE", name)).as(Errc::invalid);
 }
 
 // `suffix` is "_ID", or empty for the target that MinIO calls "_".
@@ -149,7 +149,7 @@ Result<MinioVariables> read_minio_variables(const char* const* environment) {
   const std::string file = take_variable(variables, "MINIO_CONFIG_ENV_FILE");
   if (file.empty()) return variables;
   const auto text = read_text_file(locate_secret(file), MiB);
-  if (!text) return Error(Errc::invalid, "MINIO_CONFIG_ENV_FILE: " + text.error().message);
+  if (!text) return text.error().within("MINIO_CONFIG_ENV_FILE").as(Errc::invalid);
   if (const auto unread = unset_variable_in(*text)) {
     return Error(Errc::invalid, fmt::format("only MINIO_ variables are read from {}: set {} in the environment", file, *unread));
   }

@@ -54,7 +54,7 @@ Result<void> check_web(const Config& config) {
   }
   if (!config.web_listen.empty()) {
     if (const auto address = listen_address(config.web_listen); !address) {
-      return Error(Errc::invalid, "web.listen: " + address.error().message);
+      return address.error().within("web.listen").as(Errc::invalid);
     }
     if (std::ranges::count(config.cluster_roles, "gateway") == 0)
       return Error(Errc::invalid, "web.listen needs the gateway role");

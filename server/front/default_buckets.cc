@@ -38,7 +38,7 @@ task<Result<void>> create_if_missing(Context ctx, const gateway::iam::Directory&
   const std::string path = "/" + bucket.name;
   const auto found = co_await s3.send(ctx, root, "HEAD", path, "");
   if (found) co_return Result<void>();
-  if (!found.error().message.starts_with(gateway::s3::kNoSuchBucket.name)) co_return found.error();
+  if (!found.error().is(gateway::s3::kNoSuchBucket.name)) co_return found.error();
   CO_CHECK(co_await s3.send(ctx, root, "PUT", path, ""));
   if (bucket.downloads || bucket.uploads)
     CO_CHECK(co_await s3.send(ctx, root, "PUT", path + "?policy", anonymous_policy(bucket)));

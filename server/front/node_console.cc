@@ -14,7 +14,7 @@ namespace {
 Result<gateway::console::OpenId::Settings> openid_settings(const Config& config) {
   gateway::console::OpenId::Settings out;
   auto secret = read_authorization(config.openid_client_secret_file);
-  if (!secret) return Error(Errc::invalid, "openid.client_secret_file: " + secret.error().message);
+  if (!secret) return secret.error().within("openid.client_secret_file").as(Errc::invalid);
   TRY(const auto issuer, gateway::http::Address::parse(config.openid_issuer));
   out.issuer = config.openid_issuer;
   out.client_id = config.openid_client_id;

@@ -22,7 +22,7 @@ Result<std::unique_ptr<gateway::swift::ExternalKeystone>> open_keystone(const No
   curl::Options web;
   web.ca_file = needs.config.keystone_ca_file;
   web.time = kKeystoneTimeout;
-  if (const auto usable = curl::check(web); !usable) return Error(Errc::invalid, "keystone.ca_file: " + usable.error().message);
+  if (const auto usable = curl::check(web); !usable) return usable.error().within("keystone.ca_file").as(Errc::invalid);
   const auto client = std::make_shared<curl::Client>(needs.clock, std::move(web));
   const auto send = [client](curl::Request request) { return client->fetch(std::move(request)); };
   return std::make_unique<gateway::swift::ExternalKeystone>(*std::move(options), send, needs.storage.tenancy().directory(),

@@ -25,8 +25,10 @@ Result<SecretKey> load_audit_key(const std::vector<Disk*>& drives, const MasterK
   if (!wrapped) wrapped = wrap_key(master, gateway::audit::signing_seed(master.current(), cluster), kPurpose, rng);
   const auto key = unwrap_key(master, *wrapped, kPurpose);
   if (!key) {
-    return Error(Errc::invalid, "the master key is not the one this node used before: " + key.error().message +
-                                    ". A rotation leaves the old and the new key beside a key file, as FILE.cluster-*.*");
+    return key.error()
+        .within("the master key is not the one this node used before")
+        .followed_by(". A rotation leaves the old and the new key beside a key file, as FILE.cluster-*.*")
+        .as(Errc::invalid);
   }
   TRY_OK(keep_text(drives, kAuditKeyFile, hex_encode(as_bytes(*wrapped))));
   return *key;

@@ -26,7 +26,7 @@ Result<std::optional<std::string>> from_environment(const std::string& name,
   }
   if (file == nullptr) return std::optional<std::string>();
   auto text = read_text_file(file, kSecretFileMax);
-  if (!text) return Error(Errc::invalid, fmt::format("{}_FILE: {}", name, text.error().message));
+  if (!text) return text.error().within(fmt::format("{}_FILE", name)).as(Errc::invalid);
   if (strip(*text).empty()) return Error(Errc::invalid, fmt::format("{}_FILE: {} is empty", name, file));
   return std::optional<std::string>(strip(*text));
 }

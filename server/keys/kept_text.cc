@@ -58,8 +58,8 @@ Result<void> check_readable(const std::vector<Disk*>& drives, const char* file) 
   for (Disk* drive : drives) {
     const auto opened = drive->open(file, OpenMode::read);
     if (opened || opened.error().code == Errc::not_found) continue;
-    if (!opened.error().message.ends_with(std::strerror(EACCES))) return opened.error();
-    return Error(opened.error().code, opened.error().message + ". Give the drives to the server's user with chown -R");
+    if (opened.error().cause().error_number != EACCES) return opened.error();
+    return opened.error().followed_by(". Give the drives to the server's user with chown -R");
   }
   return {};
 }

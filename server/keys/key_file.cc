@@ -41,7 +41,7 @@ Result<void> write_keys(const std::filesystem::path& path, const std::vector<Sec
   TRY(const auto folder, PosixDisk::open_root(path.parent_path().string()));
   const auto replaced = replace_file(*folder, path.filename().string(), text_of(keys) + "\n");
   if (replaced) return {};
-  return Error(replaced.error().code, replaced.error().message + ". Its folder must be writable (systemd: ReadWritePaths=)");
+  return replaced.error().followed_by(". Its folder must be writable (systemd: ReadWritePaths=)");
 }
 
 std::vector<std::string> paths_that_begin_with(const std::filesystem::path& start) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <tuple>
 
+#include "common/older_peers.h"
 #include "server/admin/health/cluster_health.h"
 #include "server/admin/health/domains.h"
 #include "server/admin/health/redundancy.h"
@@ -56,8 +57,7 @@ void complete_cut_keys(AlarmBook::Alarms& reported, const std::vector<Problem>& 
     if (problem.subject.find(' ') == std::string::npos) continue;
     const std::string key = alarm_key(problem);
     for (Alarm& alarm : reported) {
-      if (key.starts_with(alarm.key() + " ") && alarm.message().find(problem.subject + " ") != std::string::npos)
-        alarm.set_key(key);
+      if (key.starts_with(alarm.key() + " ") && names_subject(alarm.message(), problem.subject)) alarm.set_key(key);
     }
   }
 }

@@ -137,7 +137,7 @@ task<Result<boost::json::object>> store_settings(AlarmCall& call, AlarmSetup::Ed
 task<Result<boost::json::object>> test_and_store(AlarmCall& call, AlarmSettings wanted) {
   CO_CHECK(co_await admit_sending(call));
   if (const auto tested = co_await send_tests(call, wanted); !tested) {
-    co_return Error(tested.error().code, tested.error().message + "; nothing was changed");
+    co_return tested.error().followed_by("; nothing was changed");
   }
   const AlarmSetup::Edit edit = [&wanted](AlarmSettings& settings) {
     if (wanted.has_mail()) settings.clear_mail();

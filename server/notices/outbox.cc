@@ -103,7 +103,7 @@ task<Result<void>> Outbox::send(const AlarmSettings& settings, const std::vector
     letter.set_token(token ? *token : "");
   }
   const auto mail = co_await write_letter(needs_.sources, soon(), letter);
-  if (!mail) co_return Error(Errc::denied, mail.error().message);  // other letters may not need what has failed
+  if (!mail) co_return mail.error().as(Errc::denied);  // other letters may not need what has failed
   if (!*mail) co_return Result<void>();
   co_return co_await needs_.courier.send_mail(settings.mail(), letter.address(), **mail);
 }

@@ -71,7 +71,7 @@ Result<void> add_certificates(const MinioFlags& minio, MinioSettings& settings) 
   const auto exists = [](const std::string& path) { return ::access(path.c_str(), F_OK) == 0; };
   // MinIO's chart names the folder also when it mounts none.
   if ((!given.empty() || exists(top)) && ::access(top.c_str(), R_OK | X_OK) != 0 && errno != ENOENT) {
-    return Error(Errc::invalid, fmt::format("--certs-dir: cannot read the folder {}: {}", top, std::strerror(errno)));
+    return errno_error(errno, "--certs-dir: cannot read the folder", top).as(Errc::invalid);
   }
   std::vector<std::string> folders = visible_entries(top);
   std::erase_if(folders, [](const std::string& path) { return path.ends_with("/CAs"); });

@@ -129,7 +129,7 @@ Result<std::unique_ptr<NodeAudit>> NodeAudit::open(NodeAuditOptions options) {
     }
     auto directory = PosixDisk::open_root(options.config.audit_directory);
     const auto locked = directory ? (*directory)->lock(kAuditLockFile) : Result<void>(directory.error());
-    if (!locked) return Error(Errc::invalid, "audit.directory: " + locked.error().message);
+    if (!locked) return locked.error().within("audit.directory").as(Errc::invalid);
     out->directory_ = std::move(*directory);
     disks = {out->directory_.get()};
   }

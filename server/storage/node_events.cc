@@ -40,7 +40,7 @@ Result<std::unique_ptr<NodeEvents>> NodeEvents::open(const Config& config, NodeI
     options.version_ids = version_ids;
     if (target.broker) {
       if (const auto usable = gateway::brokers::check_target(*target.broker); !usable) {
-        return Error(Errc::invalid, fmt::format("events.targets: {}: {}", target.name, usable.error().message));
+        return usable.error().within(fmt::format("events.targets: {}", target.name)).as(Errc::invalid);
       }
       auto& publisher = receiver->publisher.emplace(*target.broker, clock, out->stopping_);
       options.publish = std::bind_front(&gateway::brokers::Publisher::publish, &publisher);
@@ -76,7 +76,7 @@ task<Result<void>> NodeEvents::send(const Receiver& webhook, std::string message
   request.body = std::move(message);
   request.response_max = 0;  // the status says it all
   const auto response = co_await client_->fetch(std::move(request));
-  if (!response) co_return Error(Errc::unavailable, response.error().message);
+  if (!response) co_return response.error().as(Errc::unavailable);
   const unsigned status = response->status;
   if (status < 300) co_return Result<void>();
   const bool is_about_message = status / 100 == 4 && status != 408 && status != 429;

@@ -155,7 +155,7 @@ Result<void> Storage::open_all(const GetEnv& getenv, const std::shared_ptr<Maste
   tenancy_->open_ledger(*blocks_, cluster_, self(), [this] { return duties_->collects_here(); });
   // A wrong master key must be found out now, not at the first read.
   auto key = block_on(background_.executor(), keys_->tenant_key(Context{}, kTenant));
-  if (!key) return Error(Errc::invalid, "the master key is not the one this cluster was created with: " + key.error().message);
+  if (!key) return key.error().within("the master key is not the one this cluster was created with").as(Errc::invalid);
   secrets_.place->proven(drives_.metadata_disks(), secrets_.master_key.all());
   TRY(const SecretKey ids, block_on(background_.executor(), keys_->ids_secret(Context{})));
   version_ids_.replace(ids);
@@ -216,9 +216,9 @@ Result<void> Storage::open_metadata(bool founding, bool fresh) {
   const auto start = founding ? NodeMetadata::Start::found : fresh ? NodeMetadata::Start::join : NodeMetadata::Start::restart;
   const Result<void> opened = membership_.metadata() ? metadata_->open_member(self(), cluster_, start) : Result<void>();
   if (!opened && opened.error().code == Errc::not_found && membership_.state().nodes_size() > 1) {
-    return Error(Errc::not_found, fmt::format("{}. Bring back a metadata drive of this node. Otherwise give the node up "
+    return opened.error().with_message(fmt::format("{}. Bring back a metadata drive of this node. Otherwise give the node up "
                                               "(gabion admin node give-up {}), and join it again with empty drives",
-                                              opened.error().message, to_string(self())));
+                                              opened.error().message, to_string(self()))).as(Errc::not_found);
   }
   TRY_OK(opened);
   metadata_->open_router(self());
@@ -237,7 +237,7 @@ void Storage::watch_for_fence() {
     return members;
   };
   const auto end = [disks = drives_.disks()](NodeId told_by) {
-    LOG(error, "serve", fmt::format("stopping: this node {}", kFencedOff), field("told_by", to_string(told_by)));
+    LOG(error, "serve", fmt::format("stopping: this node {}", kFencedSuffix), field("told_by", to_string(told_by)));
     if (auto known = read_membership(disks); known && *known) {
       (*known)->set_fenced(true);
       (void)write_membership(disks, **known);  // it logs its failures, and the next start asks again
@@ -255,17 +255,17 @@ Result<void> Storage::listen() {
   }
   TRY(const net::ListenAddress at, cluster_listen_address(address));
   const auto listens = port_->listen(at);
-  if (listens || !listens.error().message.ends_with(std::strerror(EADDRNOTAVAIL))) return listens;
+  if (listens || listens.error().cause().error_number != EADDRNOTAVAIL) return listens;
   const Error& error = listens.error();
-  return Error(error.code, error.message + ". If this machine's address has changed, set cluster.listen to HOSTNAME:PORT");
+  return error.followed_by(". If this machine's address has changed, set cluster.listen to HOSTNAME:PORT");
 }
 
 bool Storage::was_removed() {
   std::vector<task<Result<metadata::Metadata::VersionedClusterState>>> questions;
   const TimePoint deadline = clock_.now() + std::chrono::seconds(1);
   for (const NodeId node : other_nodes()) questions.push_back(ask_known_state(*port_, node, deadline));
-  return std::ranges::any_of(block_on(background_.executor(), gather(std::move(questions))), [this](const auto& answer) {
-    return !answer && answer.error().message.ends_with(to_string(self()).append(kWasRemoved));
+  return std::ranges::any_of(block_on(background_.executor(), gather(std::move(questions))), [](const auto& answer) {
+    return !answer && answer.error().is(kRemoved);
   });
 }
 
@@ -284,7 +284,7 @@ Result<metadata::Metadata::VersionedClusterState> Storage::wait_for_cluster() {
     const std::string why = why_no_quorum();
     waiting_(*this, why);
     if (clock_.now() >= next_log) {
-      if (was_removed()) return Error(Errc::denied, std::string(kNodeRemoved));
+      if (was_removed()) return node_removed();
       LOG(warn, "serve", "waiting for the cluster metadata", field("reason", current.error().message), field("state", why));
       next_log = clock_.now() + kWaitInterval;
     }
@@ -392,7 +392,7 @@ Result<metadata::DriveInfo> Storage::choose_lost(const metadata::ClusterState& s
 Result<void> Storage::tell_description(const metadata::ClusterState& state) {
   const auto* const known = metadata::cluster::find_node(state, self());
   metadata::NodeInfo now = describe_node(config_);
-  if (known == nullptr) return Error(Errc::denied, std::string(kNodeRemoved));
+  if (known == nullptr) return node_removed();
   if (config_.cluster_listen.empty()) now.set_address(known->address());  // as `gabion admin cluster init` said
   now.set_id(known->id());
   now.set_draining(known->draining());

@@ -29,7 +29,7 @@ Result<void> Storage::open_administration() {
   Administration::Options administration;
   if (!config_.usage_prices.empty()) {
     auto prices = gateway::billing::read_prices(config_.usage_prices);
-    if (!prices) return Error(Errc::invalid, "usage.prices: " + prices.error().message);
+    if (!prices) return prices.error().within("usage.prices").as(Errc::invalid);
     administration.prices = *std::move(prices);
   }
   ClusterControlOptions& options = administration.control;

@@ -22,7 +22,7 @@ Result<void> Certificates::open(MetricsRegistry& registry) {
   }
   if (!config_.acme_directory.empty()) TRY_OK(open_renewal(files));
   auto loaded = net::TlsContext::load(files);
-  if (!loaded) return Error(Errc::invalid, loaded.error().message);
+  if (!loaded) return loaded.error().as(Errc::invalid);
   tls_ = std::move(*loaded);
   for (std::size_t i = 0; i < files.size(); ++i) {
     registry.add("gabion_tls_certificate_expires_seconds", "Expiry time of the certificate served to clients, in Unix seconds.",
@@ -46,7 +46,8 @@ Result<void> Certificates::open_renewal(std::vector<net::CertificateFiles>& file
   if (!wish.binding_id.empty()) {
     const auto text = read_secret_file(config_.acme_eab_key_file);
     const auto key = text ? acme::base64url_decode(*text) : std::nullopt;
-    if (!key) return Error(Errc::invalid, "acme.eab_key_file: " + (text ? "the key is not base64url" : text.error().message));
+  if (!text) return text.error().within("acme.eab_key_file").as(Errc::invalid);
+  if (!key) return Error(Errc::invalid, "acme.eab_key_file: the key is not base64url");
     wish.binding_key = *key;
   }
   TRY(renewal_, acme::Renewal::open(std::move(wish), config_.acme_state, clock_, rng_));

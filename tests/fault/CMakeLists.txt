@@ -22,8 +22,8 @@ add_executable(pad_index index/pad_index.cc)
 target_link_libraries(pad_index PRIVATE chunkserver)
 add_dependencies(script_tests pad_index)
 
-# The server's own objects, with the planted forms of the drive engine and the metadata.
+# The server's own objects, with the planted forms of the drive engine, the metadata and errors.
 add_executable(gabion-planted planted_server.cc $<TARGET_OBJECTS:gabion>)
 get_target_property(server_libraries gabion LINK_LIBRARIES)
-target_link_libraries(gabion-planted PRIVATE chunkserver_planted metadata_planted ${server_libraries})
+target_link_libraries(gabion-planted PRIVATE common_planted chunkserver_planted metadata_planted ${server_libraries})
 add_dependencies(script_tests gabion-planted)

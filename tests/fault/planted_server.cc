@@ -14,6 +14,7 @@ Bug chosen_bug() noexcept {
   if (name == "skip_prefilled_sync") return Bug::skip_prefilled_sync;
   if (name == "skip_deferred_sync") return Bug::skip_deferred_sync;
   if (name == "punch_too_far") return Bug::punch_too_far;
+  if (name == "longer_messages") return Bug::longer_messages;
   std::abort();
 }
 

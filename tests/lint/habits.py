@@ -20,6 +20,10 @@ BANNED = {
     r"#include <boost/asio\.hpp>": ("the single headers", ()),
     r"\b(TODO|FIXME|XXX|HACK)\b": ("an issue", ()),
     r"\bSKIP\(": ("a test that always runs", ()),
+    # Decisions by a message. The adapters for outside libraries read those libraries' texts, not an Error's.
+    r"(\bmessage|problem\.action)(\(\))?\.(r?find|starts_with|ends_with|contains)\(|[.>]message [!=]= (\"|k[A-Z]|[\w:]+\()":
+        ("Error::cause() or a member of Problem", ("common/older_peers.cc", "tests/")),
+    r"(Error\(|\{)([\w.()]*[eE]rror[()]*)\.code, .*\2\.message\b": ("Error::within(), which keeps the cause", ("client/sync/", "tests/")),
     r"catch \(\.\.\.\)": ("letting it escape to spawn()", ("common/async.cc", "server/", "tools/", "tests/")),
 }
 

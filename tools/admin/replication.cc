@@ -48,7 +48,7 @@ Result<std::string> remote_secret(const std::string& file, const char* variable)
   const char* const value = std::getenv(variable);
   if (value == nullptr || *value == '\0') return std::string();
   auto secret = secret_of(value);
-  if (!secret) return Error(Errc::invalid, fmt::format("{} {}", variable, secret.error().message));
+  if (!secret) return secret.error().with_message(fmt::format("{} {}", variable, secret.error().message)).as(Errc::invalid);
   return secret;
 }
 

@@ -35,7 +35,7 @@ class Hidden {
 };
 
 Error about_input(const std::string& file, const Error& error) {
-  return {Errc::invalid, fmt::format("{} {}", file == "-" ? "standard input" : file, error.message)};
+  return error.with_message(fmt::format("{} {}", file == "-" ? "standard input" : file, error.message)).as(Errc::invalid);
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ Result<std::string> key_of_variables(const std::string& own, const std::string& 
   const std::string file = variable_text(own + "_FILE");
   if (file.empty()) return variable_text(aws);
   auto secret = read_secret_file(file);
-  if (!secret) return Error(Errc::denied, fmt::format("{}_FILE: {}", own, secret.error().message));
+  if (!secret) return secret.error().within(fmt::format("{}_FILE", own)).as(Errc::denied);
   return secret;
 }
 

@@ -29,7 +29,7 @@ task<Result<bool>> open_and_run(const Options& options, Command command, reposit
   CO_TRY(std::string passphrase, read_secret_file(options.passphrase_file));
   CO_TRY(auto target, repository::open_target(location, *environment.clock, environment.blocking));
   auto opened = co_await repository::Repository::open(environment, std::move(target), std::move(passphrase));
-  if (!opened) co_return Error(opened.error().code, options.from + ": " + opened.error().message);
+  if (!opened) co_return opened.error().within(options.from);
   Session session(options, *std::move(opened));
   CO_CHECK(co_await command(session));
   if (std::fflush(stdout) != 0) co_return errno_error(errno, "write to", "standard output");

@@ -85,7 +85,7 @@ task<Result<void>> get_one(Session& session) {
   };
   CO_CHECK(co_await session.walk(options.key, false, visit));
   // It may be in the part of the catalogue that is damaged.
-  if (!outcome && session.has_complained()) co_return Error(Errc::corrupt, outcome.error().message);
+  if (!outcome && session.has_complained()) co_return outcome.error().as(Errc::corrupt);
   co_return outcome;
 }
 

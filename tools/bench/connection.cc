@@ -85,7 +85,7 @@ task<Result<void>> Connection::connect() {
   if (tls_.context) {
     const TimePoint deadline = clock_.now() + kConnectTime;
     auto made = co_await net::connect_web(tls_.host, peer_.port(), tls_.context, clock_, sweeper_, deadline);
-    if (!made) co_return Error(Errc::unavailable, made.error().message);  // `denied` would blame the credentials
+    if (!made) co_return made.error().as(Errc::unavailable);  // `denied` would blame the credentials
     secure_ = *std::move(made);
     secure_->set_deadline(TimePoint::max());
     co_return Result<void>();

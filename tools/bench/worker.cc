@@ -98,7 +98,8 @@ task<Result<ResponseHead>> Worker::call(Call request, const Payload* payload) {
   const Errc kind = response.status == 403   ? Errc::denied
                     : response.status == 404 ? Errc::not_found
                                              : Errc::unavailable;
-  co_return Error(kind, code.empty() ? fmt::format("HTTP {}", response.status) : std::string(code));
+  const std::string name = code.empty() ? fmt::format("HTTP {}", response.status) : std::string(code);
+  co_return Error(kind, name, {.reason = name});
 }
 
 task<Result<std::string>> Worker::read_text() {
@@ -120,7 +121,7 @@ task<Result<std::string>> Worker::call_for_text(Call request, const Payload* pay
 task<Result<void>> Worker::create_bucket() {
   Call request{.method = "PUT", .path = path_of(""), .query = ""};
   auto created = co_await call_for_text(std::move(request), nullptr);
-  if (created.has_value() || created.error().message.starts_with("BucketAlready")) co_return Result<void>();
+  if (created.has_value() || created.error().cause().reason.starts_with("BucketAlready")) co_return Result<void>();
   co_return created.error();
 }
 

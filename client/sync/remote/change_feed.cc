@@ -6,6 +6,7 @@
 #include "client/sync/filter.h"
 #include "client/sync/remote/responses.h"
 #include "common/encoding.h"
+#include "common/older_peers.h"
 
 namespace gabion::sync::remote {
 namespace {
@@ -18,7 +19,7 @@ constexpr Duration kPollPauseMin = std::chrono::seconds(1);
 constexpr Duration kPollPauseMax = std::chrono::seconds(15);
 
 Error feed_error(const Failure& failure) {
-  if (failure.reason == "InvalidArgument" && failure.message.find("'locators'") != std::string::npos) {
+  if (failure.reason == "InvalidArgument" && refuses_locators(failure.message)) {
     return {Errc::unavailable, "This server is too old for files on demand. Upgrade the server."};
   }
   const bool is_known = failure.code == Errc::denied || failure.code == Errc::not_found;

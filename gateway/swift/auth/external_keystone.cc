@@ -116,7 +116,7 @@ task<Result<ExternalKeystone::Validated>> ExternalKeystone::validate(std::string
   request.headers.push_back({"X-Subject-Token", token});
   request.headers.push_back({"Accept", "application/json"});
   const auto response = co_await send_(std::move(request));
-  if (!response) co_return Error(Errc::unavailable, response.error().message);
+  if (!response) co_return response.error().as(Errc::unavailable);
   if (response->status == 401 || response->status == 404) co_return rejected_token();
   if (response->status != 200) co_return Error(Errc::unavailable, fmt::format("it responded with status {}", response->status));
   CO_TRY(const KeystoneToken parsed, parse_validation(response->body));

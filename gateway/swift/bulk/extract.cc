@@ -18,7 +18,7 @@ constexpr std::size_t kContainerNameMax = 256;
 // Small files are collected and stored at once, so that they share the syncs and round trips of their commits.
 constexpr std::size_t kBatchFilesMax = 64, kBatchBytesMax = 2 * MiB, kBatchedFileMax = 256 * KiB;
 
-Error bad_archive(const Error& cause) { return {cause.code, "Invalid Tar File: " + cause.message}; }
+Error bad_archive(const Error& cause) { return cause.within("Invalid Tar File"); }
 Error truncated_archive() { return bad_archive({Errc::invalid, "it is truncated"}); }
 
 // Object names are not paths, but clients that download them treat them as such.

@@ -206,8 +206,7 @@ task<Outcome<Pairs>> open_container_secrets(const Service& service, const object
     if (!opened && opened.error().code == Errc::not_found && co_await credentials.catch_up(call.context)) {
       opened = credentials.open_secret(bucket.record.owner(), secret.value(), purpose);
     }
-    if (!opened)
-      co_return objects::failure(call, Error(Errc::unavailable, "cannot open a TempURL key: " + opened.error().message));
+    if (!opened) co_return objects::failure(call, opened.error().within("cannot open a TempURL key").as(Errc::unavailable));
     secret.set_value(*std::move(opened));
   }
   co_return secrets;

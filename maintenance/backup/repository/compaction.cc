@@ -152,7 +152,7 @@ task<Result<void>> Compaction::rewrite_batch(std::vector<Pending> batch, RunWrit
     for (Extent& extent : *pending.row.mutable_extents()) {
       auto done = co_await rewrite_extent(extent, *prefetched);
       if (!done && done.error().code == Errc::corrupt) {
-        co_return Error(Errc::corrupt, fmt::format("\"{}\" is unreadable: {}", pending.row.stored_key(), done.error().message));
+        co_return done.error().within(fmt::format("\"{}\" is unreadable", pending.row.stored_key())).as(Errc::corrupt);
       }
       CO_CHECK(std::move(done));
     }

@@ -30,7 +30,7 @@ class DirectoryTarget final : public Target {
       const Buffer buffer(std::min<std::uint64_t>(length, size - std::min(size, offset)));
       const auto read = file->read(offset, buffer.span(), ReadMode::wait);
       // A bad sector stays bad. As damage it costs one object, while any other error would end a whole restore each time.
-      if (!read && is_medium_error(read.error())) return Error(Errc::corrupt, read.error().message);
+      if (!read && is_medium_error(read.error())) return read.error().as(Errc::corrupt);
       TRY_OK(read);
       return Bytes(buffer).slice(0, *read);
     };
@@ -63,7 +63,7 @@ class DirectoryTarget final : public Target {
   task<Result<void>> erase_deleted(std::string) override { co_return Result<void>(); }
 
  private:
-  static bool is_medium_error(const Error& error) { return error.message.ends_with(std::generic_category().message(EIO)); }
+  static bool is_medium_error(const Error& error) { return error.cause().error_number == EIO; }
 
   // A folder that exists may not be durable yet, so each one is synced once.
   Result<void> make_folder(const std::string& folder) {
@@ -101,7 +101,7 @@ class DirectoryTarget final : public Target {
     (void)disk_->remove(temporary);
     const std::lock_guard lock(mutex_);
     durable_folders_.clear();
-    return done.error().code == Errc::not_found ? Error(Errc::unavailable, done.error().message) : done.error();
+    return done.error().code == Errc::not_found ? done.error().as(Errc::unavailable) : done.error();
   }
 
   Result<std::vector<FileInfo>> list_folder(const std::string& folder, std::size_t limit) {

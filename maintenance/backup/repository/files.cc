@@ -19,10 +19,12 @@ task<Result<void>> put_twice(Target& target, std::string name, Bytes content) {
 task<Result<Bytes>> read_one(Target& target, Twin twin, bool copy) {
   const std::string name = copy ? copy_name(twin.name) : twin.name;
   auto stored = co_await target.get(name, twin.offset, twin.length);
-  if (!stored && stored.error().code == Errc::not_found) co_return Error(Errc::corrupt, name + " is missing");
+  if (!stored && stored.error().code == Errc::not_found) {
+    co_return Error(Errc::corrupt, name + " is missing", {.error_number = ENOENT});
+  }
   if (!stored) co_return stored;
   auto decoded = co_await twin.decode(*stored);
-  if (!decoded) co_return Error(Errc::corrupt, fmt::format("{} is damaged: {}", name, decoded.error().message));
+  if (!decoded) co_return decoded.error().within(fmt::format("{} is damaged", name)).as(Errc::corrupt);
   co_return decoded;
 }
 
@@ -32,7 +34,9 @@ task<Result<Bytes>> read_either(Target& target, Twin twin) {
   auto second = co_await read_one(target, twin, true);
   if (second || second.error().code != Errc::corrupt) co_return second;
   if (first.error().code != Errc::corrupt) co_return first;
-  co_return Error(Errc::corrupt, fmt::format("{}, and {}", first.error().message, second.error().message));
+  co_return first.error()
+      .with_message(fmt::format("{}, and {}", first.error().message, second.error().message))
+      .as(Errc::corrupt);
 }
 
 std::string random_bytes(Rng& rng, std::size_t count) {

@@ -16,7 +16,7 @@ task<Result<std::shared_ptr<const PastListing::Folder>>> PastListing::folder(std
     const auto page = co_await client_->list_versions(bucket_, options);
     if (!page) {
       const Errc code = page.error().code == Errc::not_found ? Errc::unavailable : page.error().code;
-      co_return Error(code, "cannot list old versions at the target: " + page.error().message);
+      co_return page.error().within("cannot list old versions at the target").as(code);
     }
     for (const s3client::Listed& entry : page->entries) {
       if (entry.key == decided || entry.modified > time_ || entry.key.size() <= prefix.size()) continue;

@@ -49,8 +49,8 @@ task<Result<Removed>> prune_with_room(Repository repository, std::string id, Kee
 }  // namespace
 
 bool is_full(const Error& error) {
-  const auto says = [&](std::string_view text) { return error.message.find(text) != std::string::npos; };
-  return error.code == Errc::exhausted && (!says("(status ") || says("QuotaExceeded") || says("(status 507"));
+  const Cause& cause = error.cause();
+  return error.code == Errc::exhausted && (cause.status == 0 || cause.status == 507 || cause.reason.ends_with("QuotaExceeded"));
 }
 
 // The first round only deletes, and each further one copies as much as there is room for.

@@ -204,7 +204,7 @@ class S3Target final : public Target {
       if (!page) {
         const std::string code(s3client::error_code(page.error()));
         if (code == "NotImplemented" || (code == "AccessDenied" && !strict)) co_return std::nullopt;
-        co_return Error(page.error().code, "cannot list old versions at the target: " + page.error().message);
+        co_return page.error().within("cannot list old versions at the target");
       }
       versions.insert(versions.end(), page->entries.begin(), page->entries.end());
       if (!page->truncated) co_return std::optional(std::move(versions));
@@ -218,8 +218,9 @@ class S3Target final : public Target {
     const auto removed = co_await attempt(call);
     if (removed || s3client::retry_helps(removed.error()) || removed.error().code == Errc::cancelled) co_return removed;
     // AWS answers AccessDenied for a locked version, and MinIO InvalidRequest.
-    co_return Error(Errc::denied, fmt::format("the target refuses to delete {}, which may be under an object lock: {}", key,
-                                              removed.error().message));
+    co_return removed.error()
+        .within(fmt::format("the target refuses to delete {}, which may be under an object lock", key))
+        .as(Errc::denied);
   }
 
   const std::shared_ptr<s3client::Client> client_;

@@ -85,7 +85,7 @@ class Verifier {
     for (const Result<Bytes>* one : {&original, &copy}) {
       if (*one) continue;
       if (one->error().code != Errc::corrupt) co_return one->error();
-      if (last_written && copy && one->error().message == twin.name + " is missing") continue;
+      if (last_written && copy && one->error().cause().error_number == ENOENT) continue;
       --good;
       report_file(one->error().message + (original || copy ? "; its other copy is readable" : ""));
     }

@@ -243,7 +243,7 @@ task<Result<void>> restore_classes(const Services& services, const Snapshot& sna
       return {};
     };
     const auto done = co_await cluster::edit_state(services.metadata, services.soon(), define);
-    if (!done && done.error().code == Errc::conflict) co_return Error(Errc::unavailable, done.error().message);
+    if (!done && done.error().code == Errc::conflict) co_return done.error().as(Errc::unavailable);
     if (!done && done.error().code != Errc::already_exists) co_return done.error();
     if (!note.empty()) notes.push_back(std::move(note));
     // The loader would take a class that this node has not heard of for STANDARD.

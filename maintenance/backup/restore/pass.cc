@@ -22,7 +22,7 @@ constexpr std::uint64_t kPrefetchedMax = 4 * MiB;
 
 // Only damage is final. A target that refuses the credentials or has lost its mount may work again.
 Error of_target(const Error& error) {
-  return error.code == Errc::corrupt || error.code == Errc::invalid ? error : Error(Errc::unavailable, error.message);
+  return error.code == Errc::corrupt || error.code == Errc::invalid ? error : error.as(Errc::unavailable);
 }
 
 }  // namespace
@@ -178,7 +178,7 @@ loader::Item Pass::item_of(const repository::Entry& entry) {
 // In a directory that has lost its mount, every file is missing.
 task<Result<void>> Pass::check_target() const {
   const auto files = co_await source_.repository.target().list("", 1);
-  if (!files) co_return Error(Errc::unavailable, files.error().message);
+  if (!files) co_return files.error().as(Errc::unavailable);
   if (files->empty()) co_return Error(Errc::unavailable, "the repository is empty; is it still mounted?");
   co_return Result<void>();
 }

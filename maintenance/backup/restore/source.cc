@@ -258,7 +258,7 @@ task<Result<void>> add_destroyed_nodes(Source& source, const Job& job) {
       if (!order.nodes().empty() || order.ordered_us() <= job.at_us()) continue;
       CO_TRY(repository::SavedBucket stored, co_await source.repository.bucket(bucket.id));
       const auto found = co_await repository::locate(source.repository, std::move(stored), order.object(), order.ordered_us());
-      if (!found && found.error().code != Errc::corrupt) co_return Error(Errc::unavailable, found.error().message);
+      if (!found && found.error().code != Errc::corrupt) co_return found.error().as(Errc::unavailable);
       if (!found) {
         source.damage.push_back(fmt::format("{}: the destroyed file '{}' may return under an earlier path: {}",
                                             bucket.saved.name(), order.object(), found.error().message));
@@ -277,8 +277,7 @@ task<Result<repository::Repository>> unlock_repository(const Services& services,
   CO_TRY(auto target, repository::open_target(location, services.clock, services.blocking));
   auto found = co_await repository::Repository::open(environment_of(services), std::move(target), std::move(passphrase));
   if (!found && !location.endpoint.empty() && location.as_of == 0 && !is_passing(found.error())) {
-    co_return Error(found.error().code,
-                    found.error().message + ". If its files were overwritten or deleted in a versioned bucket, add --as-of TIME");
+    co_return found.error().followed_by(". If its files were overwritten or deleted in a versioned bucket, add --as-of TIME");
   }
   CO_TRY(auto opened, std::move(found));
   out.set_directory(location.directory);
@@ -337,7 +336,7 @@ task<Result<Source>> open_source(const Services& services, const Job& job, std::
   if (!job.backup().empty()) CO_CHECK(co_await services.backups.find(services.soon(), job.backup()));
   auto opened = co_await open_repository(services, job, std::move(stopping));
   // The repository was there when the job began, so it may be mounted or accept the credentials again.
-  if (!opened) co_return Error(Errc::unavailable, opened.error().message);
+  if (!opened) co_return opened.error().as(Errc::unavailable);
   Source source(*std::move(opened));
   CO_TRY(source.newest, co_await read_snapshot(source, std::nullopt));
   CO_TRY(source.then, co_await read_snapshot(source, job.at_us()));

@@ -251,7 +251,7 @@ Result<WallMicros> Carrier::expiry_of(const std::string& id, const boost::json::
   const auto asked = source_.expiry_of(id);
   if (asked) return *asked;
   if (asked.error().code != Errc::not_found) {
-    return Error(Errc::invalid, "the export lacks its expiry, and the source cannot be asked: " + asked.error().message);
+    return asked.error().within("the export lacks its expiry, and the source cannot be asked").as(Errc::invalid);
   }
   note("expiry of key", id, "the export lacks it, and the source is not the MinIO that has it. The key does not expire here",
        true);

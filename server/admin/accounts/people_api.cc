@@ -251,7 +251,7 @@ Result<doc::LdapCheck> rehearse_ldap_sign_in(const PeopleCall& call, ldap::Reade
   TRY_OK(reader.add_groups(*person));
   iam::TenantData data = call.tenant->data();
   const auto admitted = ldap::Mirror(data, true).admit(*person, call.backend.clock.wall(), call.backend.rng);
-  if (!admitted) return Error(Errc::conflict, admitted.error().message);
+  if (!admitted) return admitted.error().as(Errc::conflict);
   const iam::User& user = *iam::find_external_user(data, person->id);
   if (user.disabled()) return Error(Errc::conflict, "the user is disabled here: gabion admin user enable " + user.name());
   return doc::LdapCheck{std::nullopt, user.name(), person->dn, std::vector(user.groups().begin(), user.groups().end())};

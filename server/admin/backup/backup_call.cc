@@ -23,7 +23,7 @@ task<Result<boost::json::object>> BackupCall::send_to(NodeId node) {
   request.body = boost::json::serialize(body);
   const auto answer = co_await needs.ask(ctx, node, std::move(request));
   if (answer) co_return answered_body(*answer);
-  co_return Error(answer.error().code, fmt::format("{} does not answer: {}", to_string(node), answer.error().message));
+  co_return answer.error().within(fmt::format("{} does not answer", to_string(node)));
 }
 
 task<Result<backup::Backup>> BackupCall::own() {

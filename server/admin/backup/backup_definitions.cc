@@ -210,7 +210,7 @@ task<Result<object>> add_backup(BackupCall& call) {
 task<Result<object>> reach_backup(BackupCall& call) {
   CO_TRY(const backup::Backup found, co_await call.needs.backups.find(call.ctx, call.name));
   const auto opened = co_await call.needs.backups.open(call.ctx, found.definition);
-  if (!opened) co_return Error(Errc::conflict, opened.error().message);
+  if (!opened) co_return opened.error().as(Errc::conflict);
   co_return doc::write(backup_json(found, call.needs.clock.wall()));
 }
 

@@ -158,7 +158,7 @@ task<Result<boost::json::object>> ReplicationApi::answer(Context ctx, std::strin
     if (destination.empty()) co_return Error(Errc::invalid, "give the destination, as REMOTE:BUCKET");
     CO_TRY(std::string after, text_in(body, "after"));
     const auto page = co_await replication::compare_page(ctx, metadata_, remotes_, ids_, standings.front(), std::move(after));
-    if (!page) co_return Error(Errc::conflict, fmt::format("cannot compare with {}: {}", destination, page.error().message));
+    if (!page) co_return page.error().within(fmt::format("cannot compare with {}", destination)).as(Errc::conflict);
     co_return doc::write(doc::ReplicaComparison{page->listed, page->missing, page->lacks_own, doc::text_if_set(page->next),
                                                 doc::text_if_set(page->refusal), page->undone, page->newer, page->undone_there});
   }

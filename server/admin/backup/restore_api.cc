@@ -289,7 +289,7 @@ task<Result<object>> RestoreApi::answer(Context ctx, std::string method, std::st
   RestoreCall call{restores_, ask_, version_ids_, ctx, std::move(found.names), std::move(body)};
   auto answered = co_await found.route->run(call);
   // A damaged repository is no failure of the server.
-  if (!answered && answered.error().code == Errc::corrupt) co_return Error(Errc::denied, answered.error().message);
+  if (!answered && answered.error().code == Errc::corrupt) co_return answered.error().as(Errc::denied);
   co_return answered;
 }
 

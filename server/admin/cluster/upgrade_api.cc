@@ -144,10 +144,9 @@ task<Result<boost::json::object>> UpgradeApi::finish(Context ctx, Survey survey)
     co_return Error(Errc::denied, "the upgrade cannot be finished: " + blocked);
   }
   if (const auto raised = co_await raise_level(metadata_, ctx, metadata::kNewestLevel); !raised) {
-    co_return Error(raised.error().code,
-                    "some metadata groups may have the new level already, so do not go back to the old "
-                    "program; run this command again: " +
-                        raised.error().message);
+    co_return raised.error().within(
+        "some metadata groups may have the new level already, so do not go back to the old "
+        "program; run this command again");
   }
   LOG(info, "cluster", "the upgrade is finished", field("featureLevel", metadata::kNewestLevel));
   survey.level = metadata::kNewestLevel;

@@ -185,7 +185,7 @@ TierAnswer set_tier(TierCall& call) {
   CO_CHECK(define(current.state));
   if (is_untried) {
     const auto tried = co_await probe_tier(call, tier);
-    if (!tried) co_return Error(Errc::conflict, "the remote cannot be used: " + tried.error().message);
+    if (!tried) co_return tried.error().within("the remote cannot be used").as(Errc::conflict);
   }
   CO_CHECK(co_await metadata::cluster::edit_state(call.metadata, call.ctx, define));
   // So that a lifecycle rule can name the class as soon as the answer is there.

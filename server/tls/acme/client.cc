@@ -193,7 +193,7 @@ Result<void> AcmeClient::enter(const Wish& wish) {
     const auto* required =
         meta != nullptr && meta->is_object() ? meta->get_object().if_contains("externalAccountRequired") : nullptr;
     if (required == nullptr || *required != true || !wish.binding_id.empty()) return entered.error();
-    return Error(Errc::denied, entered.error().message + " (this CA needs acme.eab_key_id and acme.eab_key_file)");
+    return entered.error().followed_by(" (this CA needs acme.eab_key_id and acme.eab_key_file)").as(Errc::denied);
   }
   if (entered->location.empty()) return Error(Errc::invalid, "the ACME server returned no account URL");
   account_ = entered->location;

@@ -35,7 +35,7 @@ Result<std::unique_ptr<Renewal>> Renewal::open(Wish wish, const std::string& sta
   TRY(const auto directory, gateway::http::Address::parse(wish.directory));
   std::error_code code;
   std::filesystem::create_directories(state, code);
-  if (code) return Error(Errc::invalid, "acme.state: cannot create " + state + ": " + code.message());
+  if (code) return errno_error(code.value(), "acme.state: cannot create", state).as(Errc::invalid);
   TRY(auto disk, PosixDisk::open_root(state));
   std::unique_ptr<Renewal> renewal(new Renewal(std::move(wish), std::move(disk), clock, rng));
   // Each authority has its own, so that trying another one first costs nothing.

@@ -162,7 +162,8 @@ class FakeTarget final : public s3client::Client {
                                          s3client::PutOptions options) override {
     CO_TRY(const Bytes content, co_await body.source());
     if (!co_await weather_.step() || away) co_return Weather::failure();
-    if (object.key.starts_with(refused)) co_return Error(Errc::invalid, "InvalidRequest: not this one");
+    if (object.key.starts_with(refused))
+      co_return Error(Errc::invalid, "not this one", {.status = 400, .reason = "InvalidRequest"});
     keys[object.key].push_back(
         {std::string(content.text()), options.headers["x-amz-meta-gabion-replica"], options.headers["x-amz-tagging"]});
     if (!co_await weather_.step()) co_return Weather::failure();
@@ -183,7 +184,7 @@ class FakeTarget final : public s3client::Client {
     }
     if (versions.empty()) return Error(Errc::not_found, "it does not exist");
     const std::size_t index = parse_u64(request.object.version).value_or(versions.size() - 1);
-    if (versions[index].content.empty()) return Error(Errc::not_found, "DeleteMarker: it does not exist");
+    if (versions[index].content.empty()) return Error(Errc::not_found, "it does not exist", {.reason = "DeleteMarker"});
     if (request.query.contains("tagging")) versions[index].tags = request.body.bytes.text();
     out.headers["x-amz-version-id"] = std::to_string(index);
     out.headers["x-amz-meta-gabion-replica"] = versions[index].stamp;

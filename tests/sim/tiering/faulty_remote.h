@@ -36,7 +36,7 @@ class FaultyRemote {
 
   task<Sent> send(s3client::Request request) {
     co_await world_.clock().sleep(std::chrono::milliseconds(world_.rng().below(fails() ? 20'000 : 50)));
-    if (fails()) co_return Error(Errc::exhausted, "SlowDown: the request is refused");
+    if (fails()) co_return Error(Errc::exhausted, "the request is refused", {.reason = "SlowDown"});
     Sent sent = apply(request);
     co_await world_.clock().sleep(std::chrono::milliseconds(world_.rng().below(50)));
     if (fails()) co_return Error(Errc::unavailable, "the answer is lost");
@@ -77,14 +77,14 @@ class FaultyRemote {
     reply->answer.status = 200;
     const bool lists = request.query.contains("list-type");
     ++requests[lists ? "LIST" : request.method + (is_block(key) ? " block" : " other")];
-    if (refused.contains(key)) return Error(Errc::denied, "AccessDenied: refused (status 403)");
+    if (refused.contains(key)) return Error(Errc::denied, "refused", {.status = 403, .reason = "AccessDenied"});
     if (key.empty()) {
       if (lists) reply->body = Bytes::copy_of(listing(request.query));
     } else if (request.method == "PUT") {
       const auto digest = request.headers.find("content-md5");
       if (checks_digests && digest != request.headers.end() &&
           digest->second != base64_encode(as_bytes(md5(request.body.bytes.view())))) {
-        return Error(Errc::invalid, "BadDigest: refused (status 400)");
+        return Error(Errc::invalid, "refused", {.status = 400, .reason = "BadDigest"});
       }
       reply->answer.headers["etag"] = etag_of(request.body.bytes.text());
       objects[key] = request.body.bytes.text();
@@ -93,7 +93,7 @@ class FaultyRemote {
     } else if (request.method == "DELETE") {
       objects.erase(key);
     } else if (!objects.contains(key)) {
-      return Error(Errc::not_found, "NoSuchKey: " + key);
+      return Error(Errc::not_found, key + " does not exist", {.reason = "NoSuchKey"});
     } else if (request.method == "HEAD") {
       reply->answer.headers = {{"content-length", std::to_string(objects[key].size())}, {"etag", etag_of(objects[key])}};
     } else if (request.headers.contains("range")) {

@@ -1,5 +1,6 @@
 // Frames survive the trip, and nothing else passes for one: every truncation waits, every flipped bit is noticed, and no
 // length is believed before it is checked.
+#include "common/disk/drive_full.h"
 #include "common/rpc/frame.h"
 
 #include <catch2/catch_test_macros.hpp>
@@ -203,6 +204,25 @@ TEST_CASE("errors keep code and text; a code of a newer version is internal") {
   CHECK(newer.message.find("what") != std::string::npos);
   CHECK(decode_error("").code == Errc::internal);
   CHECK(decode_error(encode_error(Error(Errc::invalid, std::string(1 * MiB, 'x')))).message.size() == 4 * KiB);
+}
+
+TEST_CASE("an error's reason travels beside the text that older nodes read") {
+  const Error sent = drive_full("drive n1/disk2").within("metadata group 3").followed_by("; add drives");
+  const OutgoingFrame answer = make_answer({}, sent);
+  CHECK(answer.meta == encode_error(Error(sent.code, sent.message)));
+  REQUIRE(answer.payload.size() == 1);
+  const Error received = read_answer({answer.head, answer.meta, answer.payload.front()}).error();
+  CHECK(is_drive_full(received));
+  CHECK(received.message == sent.message);
+}
+
+TEST_CASE("the sentences of release 0.5.0 are understood") {
+  const auto from_older = [](Errc code, const char* text) { return decode_error(encode_error(Error(code, text))); };
+  CHECK(is_drive_full(from_older(Errc::exhausted, "out of space: drive n1/disk2 is full")));
+  CHECK(from_older(Errc::unavailable, "n3 was removed from the cluster").is(kRemoved));
+  const char* const fenced = "n3 was removed from the cluster, or was fenced off when the metadata was recovered without it";
+  CHECK(from_older(Errc::unavailable, fenced).is(kFenced));
+  CHECK(from_older(Errc::exhausted, "the queue is full").cause().reason.empty());
 }
 
 TEST_CASE("deadlines travel as what is left, rounded up, and come back as a moment") {

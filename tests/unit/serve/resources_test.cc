@@ -4,9 +4,9 @@
 #include <map>
 
 #include "metadata/cluster/splits.h"
-#include "server/front/body_memory.h"
 #include "server/config/cgroup.h"
 #include "server/config/descriptors.h"
+#include "server/front/body_memory.h"
 #include "tests/support/sim/sim.h"
 
 namespace gabion::serve {
