@@ -9,6 +9,11 @@ std::string_view reason_in_words(std::string_view message) {
   if (message.starts_with(kDriveFullPrefix)) return kDriveFull;
   if (message.ends_with(kFencedSuffix)) return kFenced;
   if (message.ends_with(kRemovedSuffix)) return kRemoved;
+  if (message.starts_with("there is no /admin/")) return kUnknownRoute;
+  if (message.starts_with("the plan is stale")) return kStalePlan;
+  if (message.starts_with("no sound copy")) return kNoSoundCopy;
+  if (says(message, "--allow-fewer-voters")) return kFewerVoters;
+  if (says(message, "--allow-no-redundancy")) return kNoRedundancy;
   return {};
 }
 

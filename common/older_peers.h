@@ -13,6 +13,9 @@ namespace gabion {
 inline constexpr std::string_view kDriveFull = "drive_full", kDriveFullPrefix = "out of space: ";
 inline constexpr std::string_view kFenced = "fenced", kFencedSuffix = "was fenced off when the metadata was recovered without it";
 inline constexpr std::string_view kRemoved = "removed", kRemovedSuffix = " was removed from the cluster";
+// Reasons in the errors of the admin API. Their words are in older_peers.cc.
+inline constexpr std::string_view kUnknownRoute = "unknown_route", kStalePlan = "stale_plan", kNoSoundCopy = "no_sound_copy";
+inline constexpr std::string_view kFewerVoters = "fewer_voters", kNoRedundancy = "no_redundancy";
 
 // The error that another node has sent. An older one sends no reason.
 Error error_of_peer(Errc code, std::string message, std::string_view reason);

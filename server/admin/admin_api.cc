@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "common/encoding.h"
+#include "common/older_peers.h"
 #include "common/text.h"
 #include "server/admin/accounts/accounts_api.h"
 #include "server/admin/cluster/admin_json.h"
@@ -89,7 +90,8 @@ Named named(Errc code) {
 
 AdminAnswer admin_error(const Error& error) {
   const Named name = named(error.code);
-  AdminAnswer answer = answer_with(doc::write(doc::Error{{std::string(name.code), error.message}}));
+  const doc::ErrorDetail detail{std::string(name.code), error.message, doc::text_if_set(error.cause().reason)};
+  AdminAnswer answer = answer_with(doc::write(doc::Error{detail}));
   answer.status = name.status;
   return answer;
 }
@@ -101,11 +103,12 @@ Result<object> answered_body(const AdminAnswer& answer) {
   object& body = parsed.get_object();
   const auto* error = body.if_contains("error");
   if (error == nullptr || !error->is_object()) return std::move(body);
-  std::string message = text_or_none(error->get_object(), "message");
+  const object& detail = error->get_object();
+  const Error sent = error_of_peer(Errc::unavailable, text_or_none(detail, "message"), text_or_none(detail, "reason"));
   for (const Errc known : {Errc::invalid, Errc::not_found, Errc::denied, Errc::conflict, Errc::unknown_outcome, Errc::internal}) {
-    if (named(known).code == text_or_none(error->get_object(), "code")) return Error(known, std::move(message));
+    if (named(known).code == text_or_none(detail, "code")) return sent.as(known);
   }
-  return Error(Errc::unavailable, std::move(message));
+  return sent;
 }
 
 task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
@@ -144,7 +147,7 @@ task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
   auto routed = route(request);
   if (!routed) co_return admin_error(routed.error());
   const bool between_nodes = routed->route->operation.response == nullptr;
-  if (between_nodes) co_return admin_error(Error(Errc::not_found, fmt::format("there is no {}", request.path)));
+  if (between_nodes) co_return admin_error(unknown_route(request.path));
   const NodeId node = control_.leader();
   if (node == control_.self()) co_return co_await answer_here(ctx, std::move(request));
   if (node == NodeId{}) {
@@ -152,6 +155,10 @@ task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
     co_return admin_error(Error(Errc::unavailable, std::move(why)));
   }
   auto answered = co_await ask_(ctx, node, std::move(request));
+  // An error is written again, which adds the reason that an older leader gives only in words.
+  if (answered && answered->status >= 400) {
+    if (const auto body = answered_body(*answered); !body) co_return admin_error(body.error());
+  }
   if (answered) co_return std::move(*answered);
   if (answered.error().code != Errc::unavailable) co_return admin_error(answered.error());
   // A standby never notices that its leader is gone.

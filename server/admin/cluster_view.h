@@ -82,6 +82,7 @@ struct DriveView {
   bool rebuilding_index = false;            // it is not up for that reason alone, and returns by itself
   unsigned percent_done = 0;                // of that rebuild, or else of the check of an incomplete drive
   bool awaited = false;                     // it is out only because its node is, and that node is awaited
+  std::optional<Problem> stuck_drain = {};  // the drives that stay have no room for its copy of the metadata
 };
 
 struct WorkerView {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/older_peers.h"
 #include "common/result.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/paths.h"
@@ -45,6 +46,10 @@ constexpr AdminOperation http_post(std::string_view path, std::string_view id, s
   }
 }
 
+inline Error unknown_route(std::string_view path) {
+  return {Errc::not_found, fmt::format("there is no {}", path), {.reason = std::string(kUnknownRoute)}};
+}
+
 template <class Route>
 struct FoundRoute {
   const Route* route = nullptr;
@@ -63,7 +68,7 @@ Result<FoundRoute<Route>> find_route(const Routes& routes, std::string_view meth
     other_method = true;
   }
   if (other_method) return Error(Errc::invalid, fmt::format("method {} is not allowed for {}", method, path));
-  return Error(Errc::not_found, fmt::format("there is no {}", path));
+  return unknown_route(path);
 }
 
 template <class Routes>

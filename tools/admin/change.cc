@@ -1,3 +1,4 @@
+#include "common/older_peers.h"
 #include "common/span_text.h"
 #include "tools/admin/change.h"
 
@@ -52,7 +53,7 @@ std::optional<int> apply(Session& session, const Planned& planned, const std::st
   boost::json::object body = planned.request;
   body["planId"] = plan_id;
   const Answer answer = session.client.post(planned.changes, body);
-  if (may_replan && answer.exit == Exit::conflict && answer.message.starts_with("the plan is stale")) return std::nullopt;
+  if (may_replan && answer.reason == kStalePlan) return std::nullopt;
   return answer.exit == Exit::ok ? planned.done(answer) : session.fail(answer);
 }
 

@@ -7,6 +7,7 @@
 
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
+#include "common/older_peers.h"
 #include "common/text.h"
 #include "tools/admin/query_answer.h"
 
@@ -180,8 +181,8 @@ Answer Client::ask(std::string_view method, std::string_view path, const std::st
   if (received->status < 300) return answer;
   answer.message = text_at(answer.body, "error", "message");
   answer.exit = exit_of(received->status, text_at(answer.body, "error", "code"));
-  // Every release reports an unknown route in these words.
-  if (received->status == 404 && answer.message.starts_with("there is no /admin/")) {
+  answer.reason = error_of_peer(Errc::unavailable, answer.message, text_at(answer.body, "error", "reason")).cause().reason;
+  if (answer.reason == kUnknownRoute) {
     answer.message += ": this node or the leader runs an older version. Upgrade all nodes, then run: gabion admin upgrade finish";
   }
   return answer;

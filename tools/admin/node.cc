@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "common/older_peers.h"
 #include "common/span_text.h"
 #include "common/text.h"
 #include "common/typed.h"
@@ -62,8 +63,7 @@ int wait_until_it_left(Session& session, const std::string& node, const boost::j
     boost::json::object request;
     request["change"] = change;
     const Answer plan = session.client.post("plans", request);
-    const bool is_blocked = plan.exit == Exit::refused && plan.message.starts_with("no sound copy");
-    return is_blocked ? std::optional(session.fail(plan)) : std::nullopt;
+    return plan.reason == kNoSoundCopy ? std::optional(session.fail(plan)) : std::nullopt;
   };
   return follow(session, followed);
 }

@@ -7,6 +7,7 @@
 #include <boost/json.hpp>
 
 #include "common/async.h"
+#include "common/older_peers.h"
 #include "common/pace.h"
 #include "common/pki/certificate.h"
 #include "common/pki/join_token.h"
@@ -45,9 +46,8 @@ constexpr Duration kMemberPatience = std::chrono::seconds(1);
 Result<void> check_pending_copies(const ClusterView& view, const DriveId& id, ChangeKind kind, Plan& plan) {
   const auto drive = std::ranges::find(view.drives, id, &DriveView::id);
   if (drive == view.drives.end() || drive->pending_metadata_copies == 0) return {};
-  for (const Problem& problem : view.reported) {
-    if (problem.code != "METADATA_DRIVE_FULL" || !problem.message.ends_with(" " + drive->name)) continue;
-    plan.warnings.push_back(problem.message + ": " + problem.action);
+  if (drive->stuck_drain) {
+    plan.warnings.push_back(drive->stuck_drain->message + ": " + drive->stuck_drain->action);
     if (kind == ChangeKind::remove_drive || drive->metadata_only) return Error(Errc::denied, plan.warnings.back());
   }
   if (kind != ChangeKind::remove_drive) return {};
@@ -446,7 +446,8 @@ task<Result<Plan>> NodeClusterControl::plan(Context ctx, Change change) {
 }
 
 task<Result<Applied>> NodeClusterControl::apply(Context ctx, Change change, std::string plan_id) {
-  const Error stale(Errc::conflict, "the plan is stale: the cluster has changed; review the change again");
+  const Error stale(Errc::conflict, "the plan is stale: the cluster has changed; review the change again",
+                    {.reason = std::string(kStalePlan)});
   CO_TRY(auto current, co_await options_.metadata->cluster_state(ctx));
   const std::uint64_t version = current.version, jobs = current.state.last_job();
   CO_TRY(const PlannedChange looked, co_await planned(ctx, current, change, Drive::look));

@@ -25,8 +25,9 @@ namespace gabion::serve::doc {
 
 struct ErrorDetail {
   std::string code, message;
+  std::optional<std::string> reason = {};
 };
-BOOST_DESCRIBE_STRUCT(ErrorDetail, (), (code, message))
+BOOST_DESCRIBE_STRUCT(ErrorDetail, (), (code, message, reason))
 
 struct Error {
   ErrorDetail error;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "common/older_peers.h"
 #include "metadata/cluster/edit_state.h"
 #include "server/admin/cluster/cluster_control.h"
 
@@ -104,7 +105,8 @@ task<Result<SplitView>> NodeClusterControl::begin_split(Context ctx, SplitWish w
   const auto begin = [&](ClusterState& state) -> Result<void> {
     TRY(PlannedSplit planned_split, serve::plan_split(state, wish, facts));
     if (planned_split.plan.id != plan_id) {
-      return Error(Errc::conflict, "the plan is stale: the ranges have changed; review the split again");
+      return Error(Errc::conflict, "the plan is stale: the ranges have changed; review the split again",
+                   {.reason = std::string(kStalePlan)});
     }
     split = std::move(planned_split.plan.split);
     state = std::move(planned_split.state);

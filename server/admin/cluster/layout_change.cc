@@ -8,6 +8,7 @@
 #include "common/check.h"
 #include "common/crypto/digest.h"
 #include "common/encoding.h"
+#include "common/older_peers.h"
 #include "common/storage_classes.h"
 #include "common/text.h"
 #include "maintenance/rebalance/census.h"
@@ -248,7 +249,7 @@ Result<void> check_sound_voters(const ClusterState& after, NodeId drained, const
   }
   return Error(Errc::denied, fmt::format("no sound copy of the metadata is on {0}, so the cluster still needs {1}: keep or "
                                          "undrain {1}, and first drain {0}; see: gabion admin health",
-                                         fmt::join(names, ", "), to_string(drained)));
+                                         fmt::join(names, ", "), to_string(drained)), {.reason = std::string(kNoSoundCopy)});
 }
 
 // A node that is given up is lost already: the plan says what that means, and does not stand in the way of the recovery.
@@ -263,7 +264,8 @@ Result<void> check_voters(const ClusterState& before, const ClusterState& after,
   const std::string effect = fmt::format("the metadata would go from {} voters to {}, and could not survive the loss of {}", now,
                                          left, left == 1 ? "that node" : "either");
   if (change.kind == ChangeKind::drain_node && !change.allow_fewer_voters) {
-    return Error(Errc::denied, effect + ": first add a node with the metadata role, or pass --allow-fewer-voters");
+    return Error(Errc::denied, effect + ": first add a node with the metadata role, or pass --allow-fewer-voters",
+                 {.reason = std::string(kFewerVoters)});
   }
   warnings.push_back(effect);
   return {};
@@ -409,7 +411,8 @@ Result<void> check_redundancy_stays(const cluster::Plan& plan, const Change& cha
                                : "all objects and the metadata will be on one drive, and are lost if it fails");
   if (change.allow_no_redundancy) return {};
   return Error(Errc::denied, fmt::format("{}: {}, or pass --allow-no-redundancy", warnings.back(),
-                                         is_set ? "choose a code with parity" : "first add a drive"));
+                                         is_set ? "choose a code with parity" : "first add a drive"),
+               {.reason = std::string(kNoRedundancy)});
 }
 
 // The node is lost, so the operator may still want it out of the cluster.

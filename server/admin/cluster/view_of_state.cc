@@ -164,15 +164,14 @@ std::size_t pending_metadata_copies(const ClusterState& state, const metadata::D
   return report->lacks_sound_copy ? goal : goal - std::min(goal, staying.with_copy);
 }
 
-void add_stuck_drain(const ClusterState& state, const metadata::DriveInfo& drive, const NodeReport* report,
-                     std::vector<Problem>& problems) {
-  if (!drive.draining() || report == nullptr || !report->up || report->drives.empty()) return;
-  if (report->lacks_sound_copy) return;  // space is not the cause
-  if (pending_metadata_copies(state, drive, report) <= staying_drives(state, *report).with_room) return;
-  problems.push_back({Health::warn, "METADATA_DRIVE_FULL",
-                      fmt::format("too few drives have room to take the metadata from {}", cluster::drive_name(drive)),
-                      fmt::format("free space on the other drives of {}, or add drives; a copy needs {}",
-                                  to_string(report->node), format_size(room_for_a_copy(*report)))});
+std::optional<Problem> stuck_drain(const ClusterState& state, const metadata::DriveInfo& drive, const NodeReport* report) {
+  if (!drive.draining() || report == nullptr || !report->up || report->drives.empty()) return std::nullopt;
+  if (report->lacks_sound_copy) return std::nullopt;  // space is not the cause
+  if (pending_metadata_copies(state, drive, report) <= staying_drives(state, *report).with_room) return std::nullopt;
+  return Problem{Health::warn, "METADATA_DRIVE_FULL",
+                 fmt::format("too few drives have room to take the metadata from {}", cluster::drive_name(drive)),
+                 fmt::format("free space on the other drives of {}, or add drives; a copy needs {}", to_string(report->node),
+                             format_size(room_for_a_copy(*report)))};
 }
 
 DriveView drive_view(const ClusterState& state, const metadata::DriveInfo& info, const NodeReport* report) {
@@ -362,8 +361,11 @@ Result<ClusterView> view_of_state(const metadata::Metadata::VersionedClusterStat
   out.reported = link_problems(out.nodes, reports);
   for (const auto& node : state.nodes()) add_failed_copies(report_of(reports, node.id()), out.reported);
   for (const auto& node : state.nodes()) add_slow_drives(report_of(reports, node.id()), out.reported);
-  for (const auto& drive : state.drives()) add_stuck_drain(state, drive, report_of(reports, drive.node()), out.reported);
-  for (const auto& drive : state.drives()) out.drives.push_back(drive_view(state, drive, report_of(reports, drive.node())));
+  for (const auto& drive : state.drives()) {
+    DriveView& view = out.drives.emplace_back(drive_view(state, drive, report_of(reports, drive.node())));
+    view.stuck_drain = stuck_drain(state, drive, report_of(reports, drive.node()));
+    if (view.stuck_drain) out.reported.push_back(*view.stuck_drain);
+  }
   for (const auto& job : state.jobs()) {
     out.jobs.push_back(job_view(job, reports, now));
     JobView& view = out.jobs.back();

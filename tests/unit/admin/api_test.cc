@@ -1,4 +1,5 @@
 // The admin API: what each path answers, in JSON; errors by their code; requests that another node answers.
+#include "common/older_peers.h"
 #include "server/admin/admin_api.h"
 
 #include <boost/json.hpp>
@@ -38,11 +39,13 @@ class ApiRig {
 
   FakeControl control;
   std::vector<std::pair<NodeId, serve::AdminRequest>> forwarded;
+  std::optional<Error> leaders_error;
   serve::AdminApi api{control, [this](Context, NodeId node, serve::AdminRequest request) { return forward(node, request); }};
 
  private:
   task<Result<serve::AdminAnswer>> forward(NodeId node, serve::AdminRequest request) {
     forwarded.emplace_back(node, std::move(request));
+    if (leaders_error) co_return serve::admin_error(*leaders_error);
     serve::AdminAnswer answer;
     answer.body = R"({"apiVersion":"gabion.admin/v1","kind":"FromAfar"})";
     co_return answer;
@@ -98,6 +101,20 @@ TEST_CASE("repair is paused and limited on all nodes, and what is not named stay
   CHECK(rig.ask("GET", "cluster").body.at("problems").as_array().size() > 1);  // nobody forgets it
   CHECK(rig.ask("POST", "repair", R"({"paused":1})").status == 400);
   CHECK(rig.ask("POST", "repair", R"({"bytesPerSecond":10})").status == 400);
+}
+
+TEST_CASE("an error keeps its reason on the way from the leader, and gets one if an older leader sends only words") {
+  ApiRig rig;
+  const auto reason_of = [&rig](const char* path) { return rig.ask("GET", path).body.at("error").at("reason"); };
+  CHECK(reason_of("nothing") == "unknown_route");
+  rig.control.leader_node = NodeId{1};
+  rig.leaders_error = Error(Errc::conflict, "other words", {.reason = std::string(kStalePlan)});
+  CHECK(reason_of("nodes") == "stale_plan");
+  rig.leaders_error = Error(Errc::denied, "first add a node with the metadata role, or pass --allow-fewer-voters");
+  CHECK(reason_of("nodes") == "fewer_voters");
+  CHECK(rig.ask("GET", "nodes").body.at("error").at("code") == "refused");
+  rig.leaders_error = Error(Errc::denied, "other words");
+  CHECK_FALSE(rig.ask("GET", "nodes").body.at("error").as_object().contains("reason"));
 }
 
 TEST_CASE("a plan is applied by its id, and not when it is stale") {

@@ -1,5 +1,6 @@
 // The metadata's voters in plans, status and ok-to-stop; full drives and shared devices in status.
 #include "server/admin/cluster/voters.h"
+#include "common/older_peers.h"
 
 #include <catch2/catch_test_macros.hpp>
 
@@ -86,6 +87,7 @@ TEST_CASE("voters: the standby of a damaged leader stays until another member ha
   const auto refused = rig.plan(drain);
   REQUIRE(refused.has_error());
   CHECK(refused.error().message.starts_with("no sound copy of the metadata is on n1"));
+  CHECK(refused.error().is(kNoSoundCopy));
   members.back().matched = 1000;
   CHECK(rig.plan(drain).has_value());
 }

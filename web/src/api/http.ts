@@ -6,6 +6,7 @@ export class ApiError extends Error {
     readonly status: number,
     readonly code: string,
     message: string,
+    readonly reason?: string,
   ) {
     super(message);
   }
@@ -62,19 +63,19 @@ export function encodeQuery(query: Query = {}): string {
 
 /** The error in a response body: S3's or IAM's XML, or the JSON of the other APIs. */
 export function errorIn(status: number, text: string): ApiError {
-  let code: string | undefined, message: string | undefined;
+  let code: string | undefined, message: string | undefined, reason: string | undefined;
   if (text.trimStart().startsWith("<")) {
     const xml = new DOMParser().parseFromString(text, "application/xml");
     code = xml.querySelector("Error > Code")?.textContent ?? undefined;
     message = xml.querySelector("Error > Message")?.textContent ?? undefined;
   } else {
     try {
-      ({ code, message } = (JSON.parse(text) as { error: { code: string; message: string } }).error);
+      ({ code, message, reason } = (JSON.parse(text) as { error: { code: string; message: string; reason?: string } }).error);
     } catch {
       // A response to HEAD has no body, and a proxy may send any.
     }
   }
-  return new ApiError(status, code ?? `Http${status}`, message ?? `HTTP ${status}`);
+  return new ApiError(status, code ?? `Http${status}`, message ?? `HTTP ${status}`, reason);
 }
 
 /** Sends a request to `/console/api/PATH`. Throws ApiError unless the status is 2xx, and AbortError if it was aborted. */

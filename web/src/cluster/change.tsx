@@ -15,10 +15,10 @@ const needsPath = ({ kind }: Change) => kind === "add-drive" || kind === "replac
 const titleOf = ({ kind, node, drive, class: name }: Change) =>
   t("changeOf", { change: t(kind), subject: name ?? drive ?? node ?? t("wholeCluster") });
 
-// What a plan needs the operator's word for. The refusal names the flag.
+// What a plan needs the operator's word for.
 const CONSENTS = [
-  { field: "allowFewerVoters", flag: "--allow-fewer-voters", text: "fewerVoters" },
-  { field: "allowNoRedundancy", flag: "--allow-no-redundancy", text: "noRedundancy" },
+  { field: "allowFewerVoters", flag: "--allow-fewer-voters", reason: "fewer_voters", text: "fewerVoters" },
+  { field: "allowNoRedundancy", flag: "--allow-no-redundancy", reason: "no_redundancy", text: "noRedundancy" },
 ] as const;
 
 function commandOf(change: Change): string {
@@ -93,7 +93,7 @@ export function PlanDialog({ wanted, onClose }: { wanted: Change; onClose: () =>
     }
   };
   const refusal = plan.error instanceof ApiError && plan.error.status >= 400 && plan.error.status < 500 ? plan.error : undefined;
-  const offered = CONSENTS.filter(({ field, flag }) => change[field] !== undefined || refusal?.message.includes(flag));
+  const offered = CONSENTS.filter(({ field, reason }) => change[field] !== undefined || refusal?.reason === reason);
   return (
     <FormDialog
       title={titleOf(change)}
