@@ -4,22 +4,12 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <optional>
 
 #include "common/encoding.h"
 #include "common/older_peers.h"
 #include "common/text.h"
-#include "server/admin/accounts/accounts_api.h"
-#include "server/admin/cluster/admin_json.h"
 #include "server/admin/admin_part.h"
-#include "server/admin/cluster/cluster_api.h"
-#include "server/admin/disks/disks_api.h"
 #include "server/admin/json_texts.h"
-#include "server/admin/keys/keys_api.h"
-#include "server/admin/openapi.h"
-#include "server/admin/traffic/traffic_api.h"
-#include "server/admin/cluster/upgrade_api.h"
-#include "server/admin/accounts/usage_api.h"
 
 namespace gabion::serve {
 namespace {
@@ -36,33 +26,23 @@ AdminAnswer answer_with(object body) {
   return answer;
 }
 
-Result<object> body_of(const AdminRequest& request) {
-  if (request.body.empty()) return object();
-  boost::system::error_code code;
-  const auto parsed = boost::json::parse(request.body, code);
-  if (code || !parsed.is_object()) return Error(Errc::invalid, "the body is not a JSON object");
-  return parsed.get_object();
+Result<void> check_dry_run(const AdminOperation& operation, const object& body) {
+  if (operation.body_members != nullptr && std::ranges::count(operation.body_members(), "dryRun") != 0) return {};
+  for (const auto& member : body) {
+    const bool is_off = member.value().is_bool() && !member.value().get_bool();
+    if (is_off || !to_lower(member.key()).starts_with("dry")) continue;
+    return Error(Errc::invalid, "this request has no dry run, so nothing was done");
+  }
+  return {};
 }
 
-// Of the accounts, their keys or their usage. `by`: who asks, where the answer depends on it.
-template <class Api, class... By>
-task<Result<object>> answer_at_this_node(Api& api, Context ctx, AdminRequest request, By... by) {
-  CO_TRY(object body, body_of(request));
-  co_return co_await api.answer(ctx, std::move(request.method), std::move(request.path), std::move(body), std::move(by)...);
-}
-
-struct Routed {
-  const ClusterRoute* route = nullptr;
-  ClusterCall call;
-};
-
-Result<Routed> route(const AdminRequest& request) {
-  TRY(const auto found, find_route(cluster_routes(), request.method, request.path));
-  Routed routed;
-  routed.route = found.route;
-  if (!found.names.empty()) routed.call.argument = found.names.front();
-  TRY(routed.call.body, body_of(request));
-  return routed;
+task<AdminAnswer> run_route(AdminParts::Found found) {
+  if (found.route->rules.is_strict) {
+    const auto checked = check_body(found.route->operation, found.call.body);
+    if (!checked) co_return admin_error(checked.error());
+  }
+  auto done = co_await found.route->run(std::move(found.call));
+  co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
 }
 
 struct Named {
@@ -112,44 +92,12 @@ Result<object> answered_body(const AdminAnswer& answer) {
 }
 
 task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
-  if (const auto body = body_of(request)) {
-    if (const auto checked = check_dry_run(request.path, *body); !checked) co_return admin_error(checked.error());
-  }
-  if (parts_ != nullptr && parts_->serving(request.path) != nullptr) co_return co_await answer_here(ctx, std::move(request));
-  if (request.path == kOpenApiPath) {
-    if (request.method == "GET") co_return answer_with(describe_admin_api());
-    co_return admin_error(Error(Errc::invalid, fmt::format("method {} is not allowed for {}", request.method, request.path)));
-  }
-  if (traffic_ != nullptr && TrafficApi::serves(request.path)) {
-    auto done = co_await answer_at_this_node(*traffic_, ctx, std::move(request));
-    co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
-  }
-  if (usage_ != nullptr && UsageApi::tenant_of(request.path)) {
-    auto done = co_await answer_at_this_node(*usage_, ctx, std::move(request));
-    co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
-  }
-  if (disks_ != nullptr && DisksApi::serves(request.path)) {
-    auto done = co_await answer_at_this_node(*disks_, ctx, request, &request);
-    co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
-  }
-  if (accounts_ != nullptr && AccountsApi::serves(request.path)) {
-    auto done = co_await answer_at_this_node(*accounts_, ctx, request, request.by);
-    co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
-  }
-  if (keys_ != nullptr && KeysApi::serves(request.path)) {
-    auto done = co_await answer_at_this_node(*keys_, ctx, std::move(request));
-    co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
-  }
-  if (upgrade_ != nullptr && UpgradeApi::serves(request.path)) {
-    auto done = co_await answer_at_this_node(*upgrade_, ctx, std::move(request));
-    co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
-  }
-  auto routed = route(request);
-  if (!routed) co_return admin_error(routed.error());
-  const bool between_nodes = routed->route->operation.response == nullptr;
-  if (between_nodes) co_return admin_error(unknown_route(request.path));
+  auto found = parts_.find(ctx, request, Callers::clients);
+  if (!found) co_return admin_error(found.error());
+  const auto checked = check_dry_run(found->route->operation, found->call.body);
+  if (!checked) co_return admin_error(checked.error());
   const NodeId node = control_.leader();
-  if (node == control_.self()) co_return co_await answer_here(ctx, std::move(request));
+  if (!found->route->rules.at_leader || node == control_.self()) co_return co_await run_route(*std::move(found));
   if (node == NodeId{}) {
     std::string why = co_await control_.why_no_leader(ctx);
     co_return admin_error(Error(Errc::unavailable, std::move(why)));
@@ -167,20 +115,9 @@ task<AdminAnswer> AdminApi::answer(Context ctx, AdminRequest request) {
 }
 
 task<AdminAnswer> AdminApi::answer_here(Context ctx, AdminRequest request) {
-  if (AdminPart* const part = parts_ == nullptr ? nullptr : parts_->serving(request.path)) {
-    auto done = co_await answer_at_this_node(*part, ctx, std::move(request));
-    co_return done ? answer_with(*std::move(done)) : admin_error(done.error());
-  }
-  if (traffic_ != nullptr && request.path == TrafficApi::kOwnPath) {
-    const auto body = body_of(request);
-    auto rates = body ? traffic_->answer_node(*body) : body;
-    co_return rates ? answer_with(*std::move(rates)) : admin_error(rates.error());
-  }
-  auto routed = route(request);
-  if (!routed) co_return admin_error(routed.error());
-  auto done = co_await routed->route->run(control_, ctx, std::move(routed->call));
-  if (!done) co_return admin_error(done.error());
-  co_return answer_with(std::move(*done));
+  auto found = parts_.find(ctx, request, Callers::nodes);
+  if (!found) co_return admin_error(found.error());
+  co_return co_await run_route(*std::move(found));
 }
 
 }  // namespace gabion::serve

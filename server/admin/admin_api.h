@@ -1,7 +1,7 @@
 // The admin API, /admin/v1/...: JSON for `gabion admin` and whatever else operates a cluster. AdminApi answers requests that
-// are authenticated already (admin_front.h does that); what it tells and does comes from a ClusterControl.
+// are authenticated already (admin_front.h does that), by the routes of an AdminParts.
 //
-// Any node answers: a request goes on to the leader as it is, and its answer is passed on.
+// Any node answers: a request about the cluster goes on to the leader as it is, and its answer is passed on.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -117,13 +117,7 @@ AdminAnswer admin_error(const Error& error);
 // The body of another node's answer, or the error that it names.
 Result<boost::json::object> answered_body(const AdminAnswer& answer);
 
-class AccountsApi;
 class AdminParts;
-class DisksApi;
-class UsageApi;
-class KeysApi;
-class TrafficApi;
-class UpgradeApi;
 
 // Whoever answers operators. Thread-safe.
 class AdminAnswers {
@@ -135,16 +129,8 @@ class AdminAnswers {
 // Thread-safe. What it is made from must outlive it.
 class AdminApi final : public AdminAnswers {
  public:
-  // Answered at this node: `accounts` what is about tenants, `usage` what they have used, `keys` what is about their keys;
-  // nullptr: there is none of it.
-  AdminApi(ClusterControl& control, AskNode ask, AccountsApi* accounts = nullptr, UsageApi* usage = nullptr,
-           KeysApi* keys = nullptr, UpgradeApi* upgrade = nullptr)
-      : control_(control), ask_(std::move(ask)), accounts_(accounts), usage_(usage), keys_(keys), upgrade_(upgrade) {}
-
-  // Before the first request. Without it there are no routes of disks.
-  void serve_disks(DisksApi& disks) { disks_ = &disks; }
-  void serve_traffic(TrafficApi& traffic) { traffic_ = &traffic; }
-  void serve_parts(const AdminParts& parts) { parts_ = &parts; }
+  AdminApi(ClusterControl& control, AskNode ask, const AdminParts& parts)
+      : control_(control), ask_(std::move(ask)), parts_(parts) {}
 
   task<AdminAnswer> answer(Context ctx, AdminRequest request) override;
   // For a request that another node has sent here: it is not sent on, and may be one that only nodes ask each other.
@@ -153,13 +139,7 @@ class AdminApi final : public AdminAnswers {
  private:
   ClusterControl& control_;
   const AskNode ask_;
-  AccountsApi* const accounts_;
-  UsageApi* const usage_;
-  KeysApi* const keys_;
-  UpgradeApi* const upgrade_;
-  DisksApi* disks_ = nullptr;
-  TrafficApi* traffic_ = nullptr;
-  const AdminParts* parts_ = nullptr;
+  const AdminParts& parts_;
 };
 
 }  // namespace gabion::serve

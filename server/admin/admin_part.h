@@ -4,14 +4,13 @@
 #pragma once
 
 #include <boost/json/object.hpp>
+#include <map>
 #include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "common/context.h"
-#include "common/result.h"
-#include "common/task.h"
+#include "server/admin/operation.h"
 
 namespace gabion::gateway::data {
 class Destruction;
@@ -25,10 +24,8 @@ class AdminPart {
  public:
   virtual ~AdminPart() = default;
 
-  virtual bool serves(std::string_view path) const = 0;
-  // At the node that got the request, or that another node sent it to. `body` is empty where there was none.
-  virtual task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path,
-                                                   boost::json::object body) = 0;
+  // Called once, when the part is added.
+  virtual AdminRoutes routes() { return {}; }
   // Adds to ClusterView::reported, and to its own members of the view.
   virtual task<Result<void>> report(Context, ClusterView&) { co_return Result<void>(); }
   // Ends its problems with this code that tell of something past. Returns whether there was one.
@@ -45,7 +42,15 @@ class AdminPart {
 class AdminParts {
  public:
   void add(AdminPart& part);
-  AdminPart* serving(std::string_view path) const;  // nullptr: none does
+  void add(AdminRoutes routes);
+
+  struct Found {
+    const AdminRoute* route = nullptr;
+    AdminCall call;
+  };
+  // `caller` is `clients` or `nodes`. not_found: no such path for that caller; invalid: another method, or a malformed body.
+  Result<Found> find(Context ctx, const AdminRequest& request, Callers caller) const;
+  std::vector<AdminOperation> operations() const;
 
   // A part that fails is a finding itself, as a cluster in trouble must still show its status.
   task<void> report(Context ctx, ClusterView& view) const;
@@ -58,6 +63,8 @@ class AdminParts {
 
   mutable std::mutex mutex_;
   std::vector<AdminPart*> parts_;  // guarded by mutex_
+  // The same. By each subject's first path, so that the description does not depend on the order of the start.
+  std::multimap<std::string_view, AdminRoutes> routes_;
 };
 
 }  // namespace gabion::serve

@@ -1,5 +1,8 @@
 #include "server/admin/administration.h"
 
+#include "server/admin/cluster/cluster_api.h"
+#include "server/admin/openapi.h"
+
 namespace gabion::serve {
 namespace {
 
@@ -34,10 +37,13 @@ Administration::Administration(Options options)
       upgrade_(*options.control.metadata, control_, ask_, *options.control.clock),
       traffic_(*options.control.metadata, control_, ask_, *options.control.clock),
       disk_parts_{options.control.metadata, options.accounts, options.directory},
-      api_(control_, ask_, &accounts_, &usage_, &keys_, &upgrade_),
+      parts_(*options.control.parts),
+      api_(control_, ask_, parts_),
       front_(api_, *options.directory, options.region, *options.control.clock, options.audit) {
-  api_.serve_traffic(traffic_);
-  if (options.control.parts != nullptr) api_.serve_parts(*options.control.parts);
+  for (const AdminRoutes& routes : {cluster_routes(control_), accounts_.routes(), usage_.routes(), keys_.routes(),
+                                    upgrade_.routes(), traffic_.routes(), description_routes(parts_)}) {
+    parts_.add(routes);
+  }
 }
 
 void Administration::serve_disks(const gateway::objects::Layer& layer, const gateway::links::Links& links,
@@ -46,7 +52,7 @@ void Administration::serve_disks(const gateway::objects::Layer& layer, const gat
   disk_parts_.links = &links;
   disk_parts_.people = &people;
   accounts_.use_directories(people);
-  api_.serve_disks(disks_.emplace(disk_parts_));
+  parts_.add(disks_.emplace(disk_parts_).routes());
 }
 
 task<Result<rpc::Reply>> Administration::handle(Context ctx, rpc::Peer peer, rpc::Method, std::string header, Bytes) {

@@ -19,7 +19,7 @@ namespace gabion::serve {
 class Administration final : public rpc::Handler {
  public:
   struct Options {
-    ClusterControlOptions control;  // but for `ask`
+    ClusterControlOptions control;  // but for `ask`; `parts` is required
     rpc::Peers* peers = nullptr;
     const gateway::iam::Directory* directory = nullptr;
     gateway::iam::Accounts* accounts = nullptr;
@@ -59,6 +59,7 @@ class Administration final : public rpc::Handler {
   TrafficApi traffic_;
   DisksApi::Parts disk_parts_;
   std::optional<DisksApi> disks_;
+  AdminParts& parts_;
   AdminApi api_;
   AdminFront front_;
 };

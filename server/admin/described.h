@@ -32,6 +32,17 @@ struct Time {
 
 std::optional<std::string> text_if_set(const std::string& text);
 
+struct ErrorDetail {
+  std::string code, message;
+  std::optional<std::string> reason = {};
+};
+BOOST_DESCRIBE_STRUCT(ErrorDetail, (), (code, message, reason))
+
+struct Error {
+  ErrorDetail error;
+};
+BOOST_DESCRIBE_STRUCT(Error, (), (error))
+
 // Written as null when it is empty.
 template <class T>
 struct Nullable {

@@ -1,14 +1,16 @@
-// One operation of the admin API. The routing tables are made of them, and openapi.h describes the same tables. Pure.
+// One operation of the admin API, and the route that serves it. AdminParts has the table of all routes, from which requests are
+// answered and the OpenAPI description is made.
 #pragma once
 
-#include <fmt/format.h>
-
+#include <array>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "common/older_peers.h"
+#include "common/context.h"
 #include "common/result.h"
+#include "common/task.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/paths.h"
 #include "server/admin/schema.h"
@@ -22,12 +24,11 @@ struct AdminOperation {
   std::string_view path;  // after kAdminPrefix; "{name}" stands for one segment
   std::string_view id = {};
   std::string_view summary = {};
-  Schema response = nullptr;  // nullptr: only nodes call it, and it is not described
+  Schema response = nullptr;  // nullptr: it is not described
   Schema body = nullptr;
   std::vector<std::string> (*body_members)() = nullptr;
 };
 
-// For routes at which an ignored member would widen the request.
 inline Result<void> check_body(const AdminOperation& operation, const boost::json::object& body) {
   return check_member_names(body, operation.body_members == nullptr ? std::vector<std::string>() : operation.body_members());
 }
@@ -46,37 +47,64 @@ constexpr AdminOperation http_post(std::string_view path, std::string_view id, s
   }
 }
 
-inline Error unknown_route(std::string_view path) {
-  return {Errc::not_found, fmt::format("there is no {}", path), {.reason = std::string(kUnknownRoute)}};
+// match_path() for the whole path of a request.
+inline std::optional<std::vector<std::string>> match_route(std::string_view pattern, std::string_view path) {
+  return path.starts_with(kAdminPrefix) ? match_path(pattern, path.substr(kAdminPrefix.size())) : std::nullopt;
 }
 
-template <class Route>
-struct FoundRoute {
-  const Route* route = nullptr;
+struct AdminRequest;
+
+// What a handler gets. A subject derives from it to add what its handlers need.
+struct AdminCall {
+  Context ctx;
+  const AdminRequest& sent;        // outlives the handler
+  std::string name;                // the first of `names`, or empty
   std::vector<std::string> names;  // the segments that the path leaves open, decoded
+  boost::json::object body;        // empty where there was none
 };
 
-// Among routes with a member `operation`. not_found: no such path; invalid: the path has other methods.
-template <class Routes, class Route = typename Routes::value_type>
-Result<FoundRoute<Route>> find_route(const Routes& routes, std::string_view method, std::string_view path) {
-  bool other_method = false;
-  for (const Route& route : routes) {
-    if (!path.starts_with(kAdminPrefix)) break;
-    auto names = match_path(route.operation.path, path.substr(kAdminPrefix.size()));
-    if (!names) continue;
-    if (route.operation.method == method) return FoundRoute<Route>{&route, *std::move(names)};
-    other_method = true;
+using AdminResult = task<Result<boost::json::object>>;
+
+// Clients come through AdminFront, which decides on their rights. Other nodes come through the cluster port.
+enum class Callers { all, clients, nodes };
+
+struct RouteRules {
+  Callers callers = Callers::all;
+  bool at_leader = false;  // a client's request goes on to the leader
+  bool is_strict = false;  // rejects unknown members, because ignoring one would widen the request
+};
+
+struct AdminRoute {
+  AdminOperation operation;
+  std::function<AdminResult(AdminCall)> run;
+  RouteRules rules = {};
+};
+using AdminRoutes = std::vector<AdminRoute>;
+
+// For static rows with a member `operation`. A request is answered by `run(row, call)`.
+template <class Rows, class Run>
+AdminRoutes bind_routes(const Rows& rows, RouteRules rules, Run run) {
+  AdminRoutes out;
+  out.reserve(rows.size());
+  for (const auto& row : rows) {
+    out.push_back({row.operation, [&row, run](AdminCall call) { return run(row, std::move(call)); }, rules});
   }
-  if (other_method) return Error(Errc::invalid, fmt::format("method {} is not allowed for {}", method, path));
-  return unknown_route(path);
+  return out;
 }
 
-template <class Routes>
-std::vector<AdminOperation> operations_of(const Routes& routes) {
-  std::vector<AdminOperation> out;
-  out.reserve(routes.size());
-  for (const auto& route : routes) out.push_back(route.operation);
-  return out;
+template <class Call>
+struct RouteTo {
+  AdminOperation operation;
+  AdminResult (*run)(Call&);
+
+  AdminResult answer(Call call) const { co_return co_await run(call); }
+};
+
+// A handler gets `Call{call, needs...}`. The needs must outlive the routes.
+template <class Call, std::size_t kCount, class... Needs>
+AdminRoutes routes_with(const std::array<RouteTo<Call>, kCount>& rows, RouteRules rules, Needs&... needs) {
+  return bind_routes(rows, rules,
+                     [&needs...](const RouteTo<Call>& row, AdminCall call) { return row.answer({std::move(call), needs...}); });
 }
 
 }  // namespace gabion::serve

@@ -17,11 +17,7 @@ constexpr std::size_t kEdgeListMax = 32;
 constexpr std::uint64_t kEdgeDefaultKeep = 7 * 86400;
 constexpr std::uint64_t kEdgeDefaultCache = 10 * GiB;
 
-struct EdgeCall : EdgesApi::Needs {
-  Context ctx;
-  std::string name;
-  boost::json::object body;
-};
+struct EdgeCall : AdminCall, EdgesApi::Needs {};
 
 Result<void> read_edge_list(const boost::json::object& body, std::string_view name,
                             google::protobuf::RepeatedPtrField<std::string>& into) {
@@ -162,10 +158,7 @@ std::string destroyed_tenant(const gateway::data::KeyStore& keys, const gateway:
   return key ? key->record.tenant() : std::string();
 }
 
-struct EdgeRoute {
-  AdminOperation operation;
-  task<Result<boost::json::object>> (*run)(EdgeCall&);
-};
+using EdgeRoute = RouteTo<EdgeCall>;
 
 constexpr std::array kEdgeRoutes = {
     EdgeRoute{http_get<doc::EdgeList>("edges", "ListEdges", "The edge caches and the bytes that they saved."), list_edges},
@@ -179,16 +172,7 @@ constexpr std::array kEdgeRoutes = {
 
 }  // namespace
 
-std::vector<AdminOperation> EdgesApi::operations() { return operations_of(kEdgeRoutes); }
-
-bool EdgesApi::serves(std::string_view path) const { return path == "/admin/v1/edges" || path.starts_with("/admin/v1/edges/"); }
-
-task<Result<boost::json::object>> EdgesApi::answer(Context ctx, std::string method, std::string path, boost::json::object body) {
-  CO_TRY(const auto found, find_route(kEdgeRoutes, method, path));
-  CO_CHECK(check_body(found.route->operation, body));
-  EdgeCall call{needs_, ctx, found.names.empty() ? std::string() : found.names.front(), std::move(body)};
-  co_return co_await found.route->run(call);
-}
+AdminRoutes EdgesApi::routes() { return routes_with(kEdgeRoutes, {.is_strict = true}, needs_); }
 
 // A removed edge stays listed: if its nginx was stopped, nothing has deleted its files.
 task<Result<void>> EdgesApi::add_to_receipt(Context ctx, const gateway::data::Destruction& what, boost::json::object& receipt) {

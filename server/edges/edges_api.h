@@ -3,13 +3,11 @@
 
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "common/rng.h"
 #include "gateway/data/keys/keys.h"
 #include "gateway/iam/credentials.h"
 #include "server/admin/admin_part.h"
-#include "server/admin/operation.h"
 #include "server/edges/edge_store.h"
 
 namespace gabion::serve {
@@ -26,9 +24,7 @@ class EdgesApi final : public AdminPart {
   };
   explicit EdgesApi(Needs needs) : needs_(std::move(needs)) {}
 
-  static std::vector<AdminOperation> operations();
-  bool serves(std::string_view path) const override;
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  AdminRoutes routes() override;
   task<Result<void>> add_to_receipt(Context ctx, const gateway::data::Destruction& what, boost::json::object& receipt) override;
 
  private:

@@ -22,11 +22,7 @@ namespace {
 constexpr std::size_t kAlarmRecipientsMax = 10;
 constexpr std::uint64_t kAlarmDelayMax = 3600;
 
-struct AlarmCall : AlarmsApi::Needs {
-  Context ctx;
-  std::string name;
-  boost::json::object body;
-
+struct AlarmCall : AdminCall, AlarmsApi::Needs {
   // A test may have used up the request's time.
   Context renewed() const { return {.deadline = clock.now() + std::chrono::seconds(10)}; }
 };
@@ -210,10 +206,7 @@ task<Result<boost::json::object>> remove_channel(AlarmCall& call) {
   co_return co_await store_settings(call, edit);
 }
 
-struct AlarmSetupRoute {
-  AdminOperation operation;
-  task<Result<boost::json::object>> (*run)(AlarmCall&);
-};
+using AlarmSetupRoute = RouteTo<AlarmCall>;
 
 constexpr std::array kAlarmSetupRoutes = {
     AlarmSetupRoute{http_get<doc::AlarmChannels>("alarms", "GetAlarms", "Where alarms are sent."), show_alarms},
@@ -236,18 +229,7 @@ constexpr std::array kAlarmSetupRoutes = {
 
 }  // namespace
 
-std::vector<AdminOperation> AlarmsApi::operations() { return operations_of(kAlarmSetupRoutes); }
-
-bool AlarmsApi::serves(std::string_view path) const {
-  return path == "/admin/v1/alarms" || path.starts_with("/admin/v1/alarms/");
-}
-
-task<Result<boost::json::object>> AlarmsApi::answer(Context ctx, std::string method, std::string path, boost::json::object body) {
-  CO_TRY(const auto found, find_route(kAlarmSetupRoutes, method, path));
-  CO_CHECK(check_body(found.route->operation, body));
-  AlarmCall call{needs_, ctx, found.names.empty() ? std::string() : found.names.front(), std::move(body)};
-  co_return co_await found.route->run(call);
-}
+AdminRoutes AlarmsApi::routes() { return routes_with(kAlarmSetupRoutes, {.is_strict = true}, needs_); }
 
 task<Result<void>> AlarmsApi::report(Context ctx, ClusterView& view) {
   CO_CHECK(co_await needs_.setup.read(ctx));

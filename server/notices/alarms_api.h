@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "server/admin/admin_part.h"
-#include "server/admin/operation.h"
 #include "server/admin/problem.h"
 
 namespace gabion::metadata {
@@ -34,9 +33,7 @@ class AlarmsApi final : public AdminPart {
   };
   explicit AlarmsApi(Needs needs) : needs_(std::move(needs)) {}
 
-  static std::vector<AdminOperation> operations();
-  bool serves(std::string_view path) const override;
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  AdminRoutes routes() override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
   task<Result<void>> reseal(Context ctx) override;
 

@@ -127,10 +127,6 @@ void NodeSettings::hear(const metadata::Record& record) {
   if (record.key() == kSharedSettingsRecord) is_due_ = true;
 }
 
-task<Result<boost::json::object>> NodeSettings::answer(Context, std::string, std::string, boost::json::object) {
-  co_return Error(Errc::not_found, "there is no such route");
-}
-
 task<Result<void>> NodeSettings::report(Context ctx, ClusterView& view) {
   if (view.nodes.size() < 2) co_return Result<void>();
   CO_TRY(Stored stored, co_await read(ctx));

@@ -45,8 +45,6 @@ class NodeSettings final : public AdminPart {
   task<void> stop() { return background_.stop(); }
   void hear(const metadata::Record& record);  // any of group 0 that has changed. Thread-safe
 
-  bool serves(std::string_view) const override { return false; }
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
   task<Result<void>> reseal(Context ctx) override;
 

@@ -13,6 +13,7 @@
 #include "gateway/policy/policy.h"
 #include "gateway/objects/bucket_access.h"
 #include "server/admin/accounts/accounts_json.h"
+#include "server/admin/admin_api.h"
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/accounts/limits_json.h"
@@ -25,16 +26,12 @@ namespace {
 namespace iam = gateway::iam;
 using boost::json::object;
 
-struct AccountsCall {
+struct AccountsCall : AdminCall {  // the first name is the tenant
   iam::Accounts& accounts;
   const iam::Directory& directory;
-  Context ctx;
-  std::vector<std::string> names;  // the parts of the path that the route leaves open; the first one is the tenant
-  object body;
-  iam::IdentityPtr sender;  // nullptr: who operates the cluster
   gateway::limits::Limiter* limiter;
 
-  iam::IdentityPtr by() const { return sender ? sender : iam::root_of(std::string(iam::kDefaultTenant)); }
+  iam::IdentityPtr by() const { return sent.by ? sent.by : iam::root_of(std::string(iam::kDefaultTenant)); }
   iam::Actor actor() const { return {by(), names[0]}; }
   task<Result<iam::TenantPtr>> tenant() const { return accounts.tenant(ctx, names[0]); }
 };
@@ -405,10 +402,7 @@ task<Result<object>> set_limits(AccountsCall& call) {
 
 // --- Which request is which operation ---
 
-struct AccountsRoute {
-  AdminOperation operation;
-  task<Result<object>> (*run)(AccountsCall&);
-};
+using AccountsRoute = RouteTo<AccountsCall>;
 
 constexpr std::array kAccountsRoutes = {
     AccountsRoute{http_get<doc::TenantList>("tenants", "ListTenants", "All tenants."), list_tenants},
@@ -500,35 +494,31 @@ task<Result<std::string>> user_meant(const AccountsCall& call, const iam::api::B
   co_return co_await resolve_user(people, tenant, id);
 }
 
-}  // namespace
-
-std::vector<AdminOperation> AccountsApi::operations() { return operations_of(kAccountsRoutes); }
-
-bool AccountsApi::serves(std::string_view path) {
-  if (!path.starts_with(kAdminPrefix)) return false;
-  const std::string_view rest = path.substr(kAdminPrefix.size());
-  return rest == "tenants" || rest.starts_with("tenants/");
-}
-
-bool AccountsApi::is_open_to(const iam::Identity& who, std::string_view path) {
-  if (who.kind != iam::Identity::Kind::root || !who.session.empty() || !serves(path)) return false;
-  const auto names = match_path("tenants/{tenant}/limits", path.substr(kAdminPrefix.size()));
-  return names && names->front() == who.tenant;
-}
-
-task<Result<object>> AccountsApi::answer(Context ctx, std::string method, std::string path, object body, iam::IdentityPtr by) {
-  CO_TRY(auto found, find_route(kAccountsRoutes, method, path));
-  AccountsCall call{accounts_, directory_, ctx, std::move(found.names), std::move(body), std::move(by), limiter_};
-  if (found.route->operation.path.starts_with("tenants/{tenant}/users/{user}")) {
-    CO_TRY(call.names[1], co_await user_meant(call, people_, *found.route, call.names[1]));
+AdminResult run_accounts_route(const AccountsRoute& route, AccountsCall call, const iam::api::Backend* people) {
+  if (route.operation.path.starts_with("tenants/{tenant}/users/{user}")) {
+    CO_TRY(call.names[1], co_await user_meant(call, people, route, call.names[1]));
   }
   if (const auto user = text_in(call.body, "user"); user && !user->empty() && !call.names.empty()) {
-    const auto name = co_await user_meant(call, people_, *found.route, *user);
+    const auto name = co_await user_meant(call, people, route, *user);
     if (name) call.body["user"] = *name;
     // The operation reports a missing user itself, after it has validated the request.
     if (!name && name.error().code != Errc::not_found) co_return name.error();
   }
-  co_return co_await found.route->run(call);
+  co_return co_await route.run(call);
+}
+
+}  // namespace
+
+bool AccountsApi::is_open_to(const iam::Identity& who, std::string_view path) {
+  if (who.kind != iam::Identity::Kind::root || !who.session.empty()) return false;
+  const auto names = match_route("tenants/{tenant}/limits", path);
+  return names && names->front() == who.tenant;
+}
+
+AdminRoutes AccountsApi::routes() {
+  return bind_routes(kAccountsRoutes, {Callers::clients}, [this](const AccountsRoute& route, AdminCall call) {
+    return run_accounts_route(route, {std::move(call), accounts_, directory_, limiter_}, people_);
+  });
 }
 
 }  // namespace gabion::serve

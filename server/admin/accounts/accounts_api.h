@@ -26,13 +26,9 @@ class AccountsApi {
 
   void use_directories(const gateway::iam::api::Backend& people) { people_ = &people; }
 
-  static std::vector<AdminOperation> operations();
-  static bool serves(std::string_view path);
+  AdminRoutes routes();
   // What the root user of any tenant may ask for and change: the limits in his own.
   static bool is_open_to(const gateway::iam::Identity& who, std::string_view path);
-  // For a request of `by`, or of who operates the cluster. `body` is empty where there was none.
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body,
-                                           gateway::iam::IdentityPtr by = nullptr);
 
  private:
   gateway::iam::Accounts& accounts_;

@@ -229,30 +229,27 @@ constexpr std::array kBucketsRoutes = {
         locate_tenant_object},
 };
 
+AdminResult run_buckets_route(const BucketsApi::Needs& needs, const BucketsRoute& route, AdminCall asked) {
+  CO_TRY(const gateway::iam::TenantPtr tenant, co_await needs.accounts.tenant(asked.ctx, asked.name));
+  CO_CHECK(check_not_suspended(*tenant));
+  asked.names[0] = tenant->name();
+  DiskCall call(needs.layer, asked.ctx, root_of_view(*tenant), objects::Step("AdministerBuckets", route.operation.method, ""));
+  BucketsCall request{needs, std::move(asked.names), std::move(asked.body), *call};
+  co_return co_await route.run(request);
+}
+
 }  // namespace
 
-std::vector<AdminOperation> BucketsApi::operations() { return operations_of(kBucketsRoutes); }
-
 bool BucketsApi::only_reads(std::string_view path) {
-  const auto found = find_route(kBucketsRoutes, "POST", path);
-  return found && !found->route->changes;
+  return std::ranges::any_of(kBucketsRoutes, [path](const BucketsRoute& route) {
+    return route.operation.method == "POST" && !route.changes && match_route(route.operation.path, path);
+  });
 }
 
-bool BucketsApi::serves(std::string_view path) const {
-  return find_route(kBucketsRoutes, "GET", path).has_value() || find_route(kBucketsRoutes, "POST", path).has_value();
-}
-
-task<Result<boost::json::object>> BucketsApi::answer(Context ctx, std::string method, std::string path,
-                                                     boost::json::object body) {
-  CO_TRY(auto found, find_route(kBucketsRoutes, method, path));
-  const AdminOperation& operation = found.route->operation;
-  CO_CHECK(check_body(operation, body));
-  CO_TRY(const gateway::iam::TenantPtr tenant, co_await needs_.accounts.tenant(ctx, found.names[0]));
-  CO_CHECK(check_not_suspended(*tenant));
-  found.names[0] = tenant->name();
-  DiskCall call(needs_.layer, ctx, root_of_view(*tenant), objects::Step("AdministerBuckets", operation.method, ""));
-  BucketsCall request{needs_, std::move(found.names), std::move(body), *call};
-  co_return co_await found.route->run(request);
+AdminRoutes BucketsApi::routes() {
+  return bind_routes(kBucketsRoutes, {.is_strict = true}, [this](const BucketsRoute& route, AdminCall call) {
+    return run_buckets_route(needs_, route, std::move(call));
+  });
 }
 
 }  // namespace gabion::serve

@@ -2,10 +2,7 @@
 // never reads the content of an object. Thread-safe; what it is made from outlives it.
 #pragma once
 
-#include <vector>
-
 #include "server/admin/admin_part.h"
-#include "server/admin/operation.h"
 
 namespace gabion::metadata {
 class Metadata;
@@ -32,11 +29,9 @@ class BucketsApi final : public AdminPart {
   };
   explicit BucketsApi(Needs needs) : needs_(needs) {}
 
-  static std::vector<AdminOperation> operations();
+  AdminRoutes routes() override;
   // Whether a POST to the path changes nothing.
   static bool only_reads(std::string_view path);
-  bool serves(std::string_view path) const override;
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
 
  private:
   const Needs needs_;

@@ -32,14 +32,12 @@ namespace iam = gateway::iam;
 namespace ldap = gateway::ldap;
 using boost::json::object;
 
-struct PeopleCall {
+struct PeopleCall : AdminCall {
   const iam::api::Backend& backend;
   metadata::Metadata& metadata;
   const Config& config;
-  Context ctx;
-  iam::TenantPtr tenant;
-  std::string user;  // in the routes that have one
-  object body;
+  iam::TenantPtr tenant = nullptr;
+  std::string user = {};  // in the routes that have one
 
   iam::Actor actor() const { return {iam::root_of(std::string(iam::kDefaultTenant)), tenant->name()}; }
   Result<void> require_ldap() const {
@@ -304,10 +302,7 @@ task<Result<object>> test_policies(PeopleCall& call) {
   co_return co_await answer_policy_test(call.backend, call.ctx, *call.tenant, call.body);
 }
 
-struct PeopleRoute {
-  AdminOperation operation;
-  task<Result<object>> (*run)(PeopleCall&);
-};
+using PeopleRoute = RouteTo<PeopleCall>;
 
 constexpr std::array kPeopleRoutes = {
     PeopleRoute{http_post<doc::PolicyTest, doc::PolicyQuery>("tenants/{tenant}/policy-test", "TestPolicies",
@@ -345,18 +340,18 @@ constexpr std::array kPeopleRoutes = {
     PeopleRoute{http_post<doc::Deleted>("tenants/{tenant}/ldap/delete", "DeleteLdap", "Stop using the directory."), delete_ldap},
 };
 
+AdminResult run_people_route(const PeopleRoute& route, PeopleCall call) {
+  CO_TRY(call.tenant, co_await call.backend.accounts.tenant(call.ctx, call.name));
+  call.user = call.names.back();
+  co_return co_await route.run(call);
+}
+
 }  // namespace
 
-std::vector<AdminOperation> PeopleApi::operations() { return operations_of(kPeopleRoutes); }
-
-bool PeopleApi::serves(std::string_view path) const { return find_route(kPeopleRoutes, "POST", path).has_value(); }
-
-task<Result<object>> PeopleApi::answer(Context ctx, std::string method, std::string path, object body) {
-  CO_TRY(const auto found, find_route(kPeopleRoutes, method, path));
-  CO_CHECK(check_body(found.route->operation, body));
-  CO_TRY(iam::TenantPtr tenant, co_await backend_.accounts.tenant(ctx, found.names.front()));
-  PeopleCall call{backend_, metadata_, config_, ctx, std::move(tenant), found.names.back(), std::move(body)};
-  co_return co_await found.route->run(call);
+AdminRoutes PeopleApi::routes() {
+  return bind_routes(kPeopleRoutes, {.is_strict = true}, [this](const PeopleRoute& route, AdminCall call) {
+    return run_people_route(route, {std::move(call), backend_, metadata_, config_});
+  });
 }
 
 task<Result<void>> PeopleApi::report(Context, ClusterView& view) {

@@ -2,8 +2,6 @@
 // OPENID_NOT_CHECKED. The references must outlive it.
 #pragma once
 
-#include <vector>
-
 #include "server/admin/admin_part.h"
 
 namespace gabion::gateway::iam::api {
@@ -16,7 +14,6 @@ class Metadata;
 
 namespace gabion::serve {
 
-struct AdminOperation;
 struct Config;
 
 class PeopleApi final : public AdminPart {
@@ -24,9 +21,7 @@ class PeopleApi final : public AdminPart {
   PeopleApi(const gateway::iam::api::Backend& backend, metadata::Metadata& metadata, const Config& config)
       : backend_(backend), metadata_(metadata), config_(config) {}
 
-  static std::vector<AdminOperation> operations();
-  bool serves(std::string_view path) const override;
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  AdminRoutes routes() override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
 
  private:

@@ -5,6 +5,7 @@
 
 #include "common/calendar.h"
 #include "common/text.h"
+#include "server/admin/admin_api.h"
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/accounts/bill_api.h"
 #include "server/admin/json_texts.h"
@@ -74,7 +75,12 @@ constexpr std::array kUsageOperations = {
 
 }  // namespace
 
-std::vector<AdminOperation> UsageApi::operations() { return {kUsageOperations.begin(), kUsageOperations.end()}; }
+AdminRoutes UsageApi::routes() {
+  const auto run = [this](AdminCall call) { return answer(std::move(call)); };
+  AdminRoutes out;
+  for (const AdminOperation& operation : kUsageOperations) out.push_back({operation, run, {Callers::clients}});
+  return out;
+}
 
 std::optional<std::string> UsageApi::tenant_of(std::string_view path) {
   if (!path.starts_with(kAdminPrefix)) return std::nullopt;
@@ -85,21 +91,20 @@ std::optional<std::string> UsageApi::tenant_of(std::string_view path) {
   return std::nullopt;
 }
 
-task<Result<object>> UsageApi::answer(Context ctx, std::string method, std::string path, object body) {
-  if (method != "POST") co_return Error(Errc::invalid, fmt::format("method {} is not allowed for {}", method, path));
+AdminResult UsageApi::answer(AdminCall call) {
   usage::Books* const books = books_ ? books_() : nullptr;
   if (books == nullptr) co_return Error(Errc::unavailable, "this node is still starting");
   const WallMicros now = clock_.wall();
-  if (path.ends_with("/bill")) {
+  if (call.sent.path.ends_with("/bill")) {
     const BillSources sources{metadata_, *books, prices_, now};
-    co_return co_await answer_bill(sources, ctx, tenant_of(path).value_or(""), std::move(body));
+    co_return co_await answer_bill(sources, call.ctx, call.name, std::move(call.body));
   }
-  CO_TRY(usage::ReportQuestion question, question_in(body, now));
-  question.tenant = tenant_of(path).value_or("");
+  CO_TRY(usage::ReportQuestion question, question_in(call.body, now));
+  question.tenant = call.name;
   doc::UsageReport out;
   out.from = doc::Time{question.from};
   out.to = doc::Time{question.to};
-  CO_TRY(const usage::Report report, co_await usage::report(metadata_, *books, ctx, std::move(question), now));
+  CO_TRY(const usage::Report report, co_await usage::report(metadata_, *books, call.ctx, std::move(question), now));
   out.stored_until = doc::Time{report.stored_until};
   for (const usage::BucketUse& use : report.uses) out.items.push_back(use_json(use));
   co_return doc::write(out);

@@ -25,14 +25,15 @@ class UsageApi {
   UsageApi(metadata::Metadata& metadata, FindBooks books, std::optional<gateway::billing::Prices> prices, Clock& clock)
       : metadata_(metadata), books_(std::move(books)), prices_(std::move(prices)), clock_(clock) {}
 
-  static std::vector<AdminOperation> operations();
+  AdminRoutes routes();
   // Whose usage or bill the path is about: "" of all tenants; nullopt when it is about something else.
   static std::optional<std::string> tenant_of(std::string_view path);
 
   const std::optional<gateway::billing::Prices>& prices() const { return prices_; }
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body);
 
  private:
+  AdminResult answer(AdminCall call);
+
   metadata::Metadata& metadata_;
   const FindBooks books_;
   const std::optional<gateway::billing::Prices> prices_;

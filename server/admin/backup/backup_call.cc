@@ -18,8 +18,8 @@ std::optional<std::string> backup_node(std::uint32_t node) {
 
 task<Result<boost::json::object>> BackupCall::send_to(NodeId node) {
   AdminRequest request;
-  request.method = method;
-  request.path = path;
+  request.method = sent.method;
+  request.path = sent.path;
   request.body = boost::json::serialize(body);
   const auto answer = co_await needs.ask(ctx, node, std::move(request));
   if (answer) co_return answered_body(*answer);

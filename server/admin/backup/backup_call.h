@@ -10,11 +10,8 @@
 
 namespace gabion::serve {
 
-struct BackupCall {
+struct BackupCall : AdminCall {
   const BackupsApi::Needs& needs;
-  Context ctx;
-  std::string method, path, name;
-  boost::json::object body;
 
   task<Result<boost::json::object>> send_to(NodeId node);
   // The named backup. denied: it is only attached.

@@ -26,7 +26,6 @@ namespace {
 
 using boost::json::object;
 
-constexpr std::string_view kBackupsPath = "/admin/v1/backups";
 constexpr std::size_t kPurgesShown = 100;
 // A prune runs daily, and deletes files a day after it has found them unused.
 constexpr WallMicros kPruneDelay = 3 * 86400 * 1'000'000ull;
@@ -181,10 +180,7 @@ task<Result<object>> repository_in_receipt(const BackupsApi::Needs& needs, Conte
 
 // --- Which request is which operation ---
 
-struct BackupRoute {
-  AdminOperation operation;
-  task<Result<object>> (*run)(BackupCall&);
-};
+using BackupRoute = RouteTo<BackupCall>;
 
 constexpr std::array kBackupRoutes = {
     BackupRoute{http_get<doc::BackupList>("backups", "ListBackups", "All backups."), list_backups},
@@ -220,19 +216,7 @@ constexpr std::array kBackupRoutes = {
 
 }  // namespace
 
-std::vector<AdminOperation> BackupsApi::operations() { return operations_of(kBackupRoutes); }
-
-bool BackupsApi::serves(std::string_view path) const {
-  return path.starts_with(kBackupsPath) && (path.size() == kBackupsPath.size() || path[kBackupsPath.size()] == '/');
-}
-
-task<Result<object>> BackupsApi::answer(Context ctx, std::string method, std::string path, object body) {
-  CO_TRY(auto found, find_route(kBackupRoutes, method, path));
-  CO_CHECK(check_body(found.route->operation, body));
-  BackupCall call{needs_,         ctx, std::move(method), std::move(path), found.names.empty() ? "" : found.names.front(),
-                  std::move(body)};
-  co_return co_await found.route->run(call);
-}
+AdminRoutes BackupsApi::routes() { return routes_with(kBackupRoutes, {.is_strict = true}, needs_); }
 
 task<Result<void>> BackupsApi::report(Context ctx, ClusterView& view) {
   CO_TRY(const auto all, co_await needs_.backups.list(ctx));

@@ -8,7 +8,6 @@
 
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_part.h"
-#include "server/admin/operation.h"
 
 namespace gabion::backup {
 class Backups;
@@ -43,9 +42,7 @@ class BackupsApi final : public AdminPart {
   };
   explicit BackupsApi(Needs needs) : needs_(std::move(needs)) {}
 
-  static std::vector<AdminOperation> operations();
-  bool serves(std::string_view path) const override;
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  AdminRoutes routes() override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
   task<Result<void>> add_to_receipt(Context ctx, const gateway::data::Destruction& what, boost::json::object& receipt) override;
   task<Result<void>> reseal(Context ctx) override;

@@ -21,15 +21,11 @@ namespace {
 
 constexpr std::uint64_t kFollowSecondsMax = 7 * 24 * 3600;
 
-struct ImportCall {
+struct ImportCall : AdminCall {
   importer::Imports& imports;
   gateway::iam::Accounts& accounts;
   const ImportsApi::KeyExpiry& key_expiry;
-  Context ctx;
-  std::string remote, key;  // in the path
-  boost::json::object body;
 };
-using ImportAnswer = task<Result<boost::json::object>>;
 
 Result<std::vector<std::string>> names_in(const boost::json::object& body, std::string_view name) {
   std::vector<std::string> names;
@@ -122,7 +118,7 @@ ServiceJobView import_job_view(const doc::Import& import) {
   return job;
 }
 
-ImportAnswer list_imports(ImportCall call) {
+AdminResult list_imports(ImportCall& call) {
   CO_TRY(const auto imports, co_await call.imports.list(call.ctx));
   doc::ImportList out;
   out.items.reserve(imports.size());
@@ -130,12 +126,12 @@ ImportAnswer list_imports(ImportCall call) {
   co_return doc::write(out);
 }
 
-ImportAnswer get_import(ImportCall call) {
-  CO_TRY(const auto import, co_await call.imports.find(call.ctx, call.remote));
+AdminResult get_import(ImportCall& call) {
+  CO_TRY(const auto import, co_await call.imports.find(call.ctx, call.name));
   co_return doc::write(shown_import(import));
 }
 
-ImportAnswer start_import(ImportCall call) {
+AdminResult start_import(ImportCall& call) {
   importer::Order order;
   CO_TRY(*order.mutable_remote(), text_in(call.body, "remote"));
   CO_TRY(*order.mutable_tenant(), text_in(call.body, "tenant"));
@@ -149,9 +145,9 @@ ImportAnswer start_import(ImportCall call) {
   co_return doc::write(shown_import(import));
 }
 
-ImportAnswer order_import_step(ImportCall call, importer::Step step) {
+AdminResult order_import_step(ImportCall& call, importer::Step step) {
   importer::Order order;
-  order.set_remote(call.remote);
+  order.set_remote(call.name);
   order.set_step(step);
   CO_TRY(const bool reads, flag_in(call.body, "read"));
   CO_TRY(const bool skips, flag_in(call.body, "skipAttributes"));
@@ -161,26 +157,26 @@ ImportAnswer order_import_step(ImportCall call, importer::Step step) {
   co_return doc::write(shown_import(import));
 }
 
-ImportAnswer verify_import(ImportCall call) { return order_import_step(std::move(call), importer::STEP_VERIFY); }
-ImportAnswer finish_import(ImportCall call) { return order_import_step(std::move(call), importer::STEP_FINISH); }
+AdminResult verify_import(ImportCall& call) { return order_import_step(call, importer::STEP_VERIFY); }
+AdminResult finish_import(ImportCall& call) { return order_import_step(call, importer::STEP_FINISH); }
 
-ImportAnswer cancel_import(ImportCall call) {
-  CO_TRY(const auto import, co_await call.imports.cancel(call.ctx, call.remote));
+AdminResult cancel_import(ImportCall& call) {
+  CO_TRY(const auto import, co_await call.imports.cancel(call.ctx, call.name));
   doc::Import out = shown_import(import);
   out.state = doc::ImportState::cancelled;
   out.busy = false;
   co_return doc::write(out);
 }
 
-ImportAnswer get_source_key(ImportCall call) {
-  CO_CHECK(co_await call.imports.find(call.ctx, call.remote));
-  CO_TRY(const WallMicros expires, co_await call.key_expiry(call.ctx, call.remote, call.key));
-  doc::SourceKey out{call.key, {}};
+AdminResult get_source_key(ImportCall& call) {
+  CO_CHECK(co_await call.imports.find(call.ctx, call.name));
+  CO_TRY(const WallMicros expires, co_await call.key_expiry(call.ctx, call.name, call.names[1]));
+  doc::SourceKey out{call.names[1], {}};
   if (expires != 0) out.expires = doc::Time{expires};
   co_return doc::write(out);
 }
 
-ImportAnswer import_account(ImportCall call) {
+AdminResult import_account(ImportCall& call) {
   namespace iam = gateway::iam;
   doc::ImportedAccount out;
   importer::ImportedAccount account;
@@ -207,10 +203,7 @@ ImportAnswer import_account(ImportCall call) {
   co_return doc::write(out);
 }
 
-struct ImportRoute {
-  AdminOperation operation;
-  ImportAnswer (*run)(ImportCall);
-};
+using ImportRoute = RouteTo<ImportCall>;
 
 constexpr std::array<ImportRoute, 8> kImportRoutes = {{
     {http_get<doc::ImportList>("imports", "ListImports", "All imports."), list_imports},
@@ -232,21 +225,7 @@ constexpr std::array<ImportRoute, 8> kImportRoutes = {{
 
 }  // namespace
 
-std::vector<AdminOperation> ImportsApi::operations() { return operations_of(kImportRoutes); }
-
-bool ImportsApi::serves(std::string_view path) const {
-  return path == "/admin/v1/imports" || path.starts_with("/admin/v1/imports/") || path == "/admin/v1/imported-accounts";
-}
-
-task<Result<boost::json::object>> ImportsApi::answer(Context ctx, std::string method, std::string path,
-                                                     boost::json::object body) {
-  CO_TRY(const auto found, find_route(kImportRoutes, method, path));
-  CO_CHECK(check_body(found.route->operation, body));
-  std::vector<std::string> names = found.names;
-  names.resize(2);
-  ImportCall call{imports_, accounts_, key_expiry_, ctx, std::move(names[0]), std::move(names[1]), std::move(body)};
-  co_return co_await found.route->run(std::move(call));
-}
+AdminRoutes ImportsApi::routes() { return routes_with(kImportRoutes, {.is_strict = true}, imports_, accounts_, key_expiry_); }
 
 task<Result<void>> ImportsApi::report(Context ctx, ClusterView& view) {
   CO_TRY(const auto imports, co_await imports_.list(ctx));

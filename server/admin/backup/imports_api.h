@@ -5,7 +5,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "server/admin/admin_part.h"
 
@@ -18,8 +17,6 @@ class Imports;
 
 namespace gabion::serve {
 
-struct AdminOperation;
-
 class ImportsApi final : public AdminPart {
  public:
   // When a service account of a MinIO expires; 0: never.
@@ -28,9 +25,7 @@ class ImportsApi final : public AdminPart {
   ImportsApi(importer::Imports& imports, gateway::iam::Accounts& accounts, KeyExpiry key_expiry)
       : imports_(imports), accounts_(accounts), key_expiry_(std::move(key_expiry)) {}
 
-  static std::vector<AdminOperation> operations();
-  bool serves(std::string_view path) const override;
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  AdminRoutes routes() override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
 
  private:

@@ -14,10 +14,8 @@
 namespace gabion::serve {
 namespace {
 
-struct PlaceCall {
+struct PlaceCall : AdminCall {
   remotes::Places& places;
-  Context ctx;
-  boost::json::object body;
   std::vector<std::string> notes = {};
 };
 
@@ -71,10 +69,7 @@ task<Result<boost::json::object>> take_place_over(PlaceCall& call) {
   co_return co_await list_places(call);
 }
 
-struct PlaceRoute {
-  AdminOperation operation;
-  task<Result<boost::json::object>> (*run)(PlaceCall&);
-};
+using PlaceRoute = RouteTo<PlaceCall>;
 
 constexpr std::array kPlaceRoutes = {
     PlaceRoute{http_get<doc::PlaceList>("places", "ListPlaces", "The buckets and folders that the cluster uses elsewhere."),
@@ -87,18 +82,7 @@ constexpr std::array kPlaceRoutes = {
 
 }  // namespace
 
-std::vector<AdminOperation> PlacesApi::operations() { return operations_of(kPlaceRoutes); }
-
-bool PlacesApi::serves(std::string_view path) const {
-  return path == "/admin/v1/places" || path.starts_with("/admin/v1/places/");
-}
-
-task<Result<boost::json::object>> PlacesApi::answer(Context ctx, std::string method, std::string path, boost::json::object body) {
-  CO_TRY(const auto found, find_route(kPlaceRoutes, method, path));
-  CO_CHECK(check_body(found.route->operation, body));
-  PlaceCall call{places_, ctx, std::move(body)};
-  co_return co_await found.route->run(call);
-}
+AdminRoutes PlacesApi::routes() { return routes_with(kPlaceRoutes, {.is_strict = true}, places_); }
 
 task<Result<void>> PlacesApi::report(Context ctx, ClusterView& view) {
   CO_TRY(const auto all, co_await distinct_places(places_, ctx));

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "server/admin/admin_part.h"
-#include "server/admin/operation.h"
 #include "server/admin/problem.h"
 
 namespace gabion::remotes {
@@ -17,9 +16,7 @@ class PlacesApi final : public AdminPart {
  public:
   explicit PlacesApi(remotes::Places& places) : places_(places) {}
 
-  static std::vector<AdminOperation> operations();
-  bool serves(std::string_view path) const override;
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  AdminRoutes routes() override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
 
  private:

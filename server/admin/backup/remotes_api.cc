@@ -12,12 +12,9 @@
 namespace gabion::serve {
 namespace {
 
-struct RemoteCall {
+struct RemoteCall : AdminCall {
   remotes::Remotes& remotes;
   gateway::iam::CredentialSource& tenants;
-  Context ctx;
-  std::string name;
-  boost::json::object body;
   std::vector<std::string> notes = {};  // of a check
 };
 
@@ -111,10 +108,7 @@ task<Result<boost::json::object>> remove_remote(RemoteCall& call) {
   co_return doc::write(doc::RemoteRemoved{call.name});
 }
 
-struct RemoteRoute {
-  AdminOperation operation;
-  task<Result<boost::json::object>> (*run)(RemoteCall&);
-};
+using RemoteRoute = RouteTo<RemoteCall>;
 
 constexpr std::array kRemoteRoutes = {
     RemoteRoute{http_get<doc::RemoteList>("remotes", "ListRemotes", "The S3 servers for backup, replication and import."),
@@ -134,18 +128,7 @@ constexpr std::array kRemoteRoutes = {
 
 }  // namespace
 
-std::vector<AdminOperation> RemotesApi::operations() { return operations_of(kRemoteRoutes); }
-
-bool RemotesApi::serves(std::string_view path) const {
-  return path == "/admin/v1/remotes" || path.starts_with("/admin/v1/remotes/");
-}
-
-task<Result<boost::json::object>> RemotesApi::answer(Context ctx, std::string method, std::string path,
-                                                     boost::json::object body) {
-  CO_TRY(const auto found, find_route(kRemoteRoutes, method, path));
-  RemoteCall call{remotes_, tenants_, ctx, found.names.empty() ? std::string() : found.names.front(), std::move(body)};
-  co_return co_await found.route->run(call);
-}
+AdminRoutes RemotesApi::routes() { return routes_with(kRemoteRoutes, {}, remotes_, tenants_); }
 
 task<Result<void>> RemotesApi::reseal(Context ctx) { return remotes_.reseal(ctx); }
 

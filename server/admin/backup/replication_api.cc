@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <array>
-
 #include "common/span_text.h"
 #include "gateway/data/keys/key_records.pb.h"
 #include "gateway/objects/names.h"
@@ -19,31 +17,6 @@ namespace {
 
 constexpr std::uint64_t kReplicationLagSecondsMax = 900;
 constexpr WallMicros kReplicationHiccup = 3'000'000;  // a failure that passes so soon is no finding
-
-struct ReplicationRoute {
-  enum class Does { list, retry, resync, compare };
-  AdminOperation operation;
-  Does does;
-};
-
-constexpr std::array kReplicationRoutes = {
-    ReplicationRoute{http_get<doc::ReplicationList>("replication", "ListReplication",
-                                                    "The lag and the failures of every bucket and destination."),
-                     ReplicationRoute::Does::list},
-    ReplicationRoute{
-        http_get<doc::ReplicationList>("replication/{tenant}/{bucket}", "GetReplication", "The same for one bucket."),
-        ReplicationRoute::Does::list},
-    ReplicationRoute{http_post<doc::ReplicationList, doc::ReplicationOrder>(
-                         "replication/{tenant}/{bucket}/retry", "RetryReplication", "Send the failed versions again."),
-                     ReplicationRoute::Does::retry},
-    ReplicationRoute{http_post<doc::ReplicationList, doc::ReplicationOrder>(
-                         "replication/{tenant}/{bucket}/resync", "ResyncReplication", "Send all that the target lacks."),
-                     ReplicationRoute::Does::resync},
-    ReplicationRoute{http_post<doc::ReplicaComparison, doc::ReplicaComparisonRequest>(
-                         "replication/{tenant}/{bucket}/compare", "CompareReplicas",
-                         "Find current versions that the target has lost, one page at a time."),
-                     ReplicationRoute::Does::compare},
-};
 
 std::string replicated_bucket(const replication::Progress& progress) {
   return std::string(gateway::objects::name_in_tenant(progress.bucket_name()));
@@ -137,38 +110,50 @@ void add_replication_problems(const replication::Progress& progress, WallMicros 
 
 }  // namespace
 
-std::vector<AdminOperation> ReplicationApi::operations() { return operations_of(kReplicationRoutes); }
-
-bool ReplicationApi::serves(std::string_view path) const {
-  return path == "/admin/v1/replication" || path.starts_with("/admin/v1/replication/");
+AdminRoutes ReplicationApi::routes() {
+  const auto run = [this](Does does) { return [this, does](AdminCall call) { return answer(does, std::move(call)); }; };
+  return {{http_get<doc::ReplicationList>("replication", "ListReplication",
+                                          "The lag and the failures of every bucket and destination."),
+           run(Does::list)},
+          {http_get<doc::ReplicationList>("replication/{tenant}/{bucket}", "GetReplication", "The same for one bucket."),
+           run(Does::list)},
+          {http_post<doc::ReplicationList, doc::ReplicationOrder>("replication/{tenant}/{bucket}/retry", "RetryReplication",
+                                                                  "Send the failed versions again."),
+           run(Does::retry)},
+          {http_post<doc::ReplicationList, doc::ReplicationOrder>("replication/{tenant}/{bucket}/resync", "ResyncReplication",
+                                                                  "Send all that the target lacks."),
+           run(Does::resync)},
+          {http_post<doc::ReplicaComparison, doc::ReplicaComparisonRequest>(
+               "replication/{tenant}/{bucket}/compare", "CompareReplicas",
+               "Find current versions that the target has lost, one page at a time."),
+           run(Does::compare)}};
 }
 
-task<Result<boost::json::object>> ReplicationApi::answer(Context ctx, std::string method, std::string path,
-                                                         boost::json::object body) {
-  CO_TRY(const auto found, find_route(kReplicationRoutes, method, path));
-  CO_TRY(const std::string destination, text_in(body, "destination"));
-  CO_TRY(const bool replicas, flag_in(body, "replicas"));
+AdminResult ReplicationApi::answer(Does does, AdminCall call) {
+  CO_TRY(const std::string destination, text_in(call.body, "destination"));
+  CO_TRY(const bool replicas, flag_in(call.body, "replicas"));
   replication::Order order;
-  order.set_resync(found.route->does == ReplicationRoute::Does::resync);
+  order.set_resync(does == Does::resync);
   order.set_replicas(replicas);
   if (replicas && !order.resync()) co_return Error(Errc::invalid, "only a resync sends replicas");
-  CO_TRY(auto standings, co_await overview_.standings(ctx));
-  CO_CHECK(select_standings(found.names, destination, standings));
-  if (found.route->does == ReplicationRoute::Does::compare) {
+  CO_TRY(auto standings, co_await overview_.standings(call.ctx));
+  CO_CHECK(select_standings(call.names, destination, standings));
+  if (does == Does::compare) {
     if (destination.empty()) co_return Error(Errc::invalid, "give the destination, as REMOTE:BUCKET");
-    CO_TRY(std::string after, text_in(body, "after"));
-    const auto page = co_await replication::compare_page(ctx, metadata_, remotes_, ids_, standings.front(), std::move(after));
+    CO_TRY(std::string after, text_in(call.body, "after"));
+    const auto page =
+        co_await replication::compare_page(call.ctx, metadata_, remotes_, ids_, standings.front(), std::move(after));
     if (!page) co_return page.error().within(fmt::format("cannot compare with {}", destination)).as(Errc::conflict);
     co_return doc::write(doc::ReplicaComparison{page->listed, page->missing, page->lacks_own, doc::text_if_set(page->next),
                                                 doc::text_if_set(page->refusal), page->undone, page->newer, page->undone_there});
   }
   doc::ReplicationList out;
   for (replication::Standing& standing : standings) {
-    if (found.route->does != ReplicationRoute::Does::list) {
-      CO_CHECK(co_await overview_.order(ctx, standing.progress, order));
+    if (does != Does::list) {
+      CO_CHECK(co_await overview_.order(call.ctx, standing.progress, order));
       standing.ordered = true;
     }
-    CO_TRY(const bool is_drained, co_await overview_.is_drained(ctx, standing.progress));
+    CO_TRY(const bool is_drained, co_await overview_.is_drained(call.ctx, standing.progress));
     out.items.push_back(replication_document(standing.progress, ids_, clock_.wall()));
     out.items.back().state = replication_state(standing, is_drained);
   }

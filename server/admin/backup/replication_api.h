@@ -2,11 +2,8 @@
 // what it refers to outlives it.
 #pragma once
 
-#include <vector>
-
 #include "common/crypto/opaque_ids.h"
 #include "server/admin/admin_part.h"
-#include "server/admin/operation.h"
 
 namespace gabion::metadata {
 class Metadata;
@@ -26,13 +23,14 @@ class ReplicationApi final : public AdminPart {
                  Clock& clock)
       : overview_(overview), metadata_(metadata), remotes_(remotes), ids_(std::move(ids)), clock_(clock) {}
 
-  static std::vector<AdminOperation> operations();
-  bool serves(std::string_view path) const override;
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  AdminRoutes routes() override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
   task<Result<void>> add_to_receipt(Context ctx, const gateway::data::Destruction& what, boost::json::object& receipt) override;
 
  private:
+  enum class Does { list, retry, resync, compare };
+  AdminResult answer(Does does, AdminCall call);
+
   replication::Overview& overview_;
   metadata::Metadata& metadata_;
   remotes::Remotes& remotes_;

@@ -23,13 +23,10 @@ using boost::json::object;
 
 constexpr std::string_view kRestoresPath = "/admin/v1/restores";
 
-struct RestoreCall {
+struct RestoreCall : AdminCall {
   restoring::Restores& restores;
   const AskNode& ask;
   const OpaqueIds& version_ids;
-  Context ctx;
-  std::vector<std::string> names;
-  object body;
 };
 
 // A version costs about as much time as this many bytes.
@@ -251,10 +248,7 @@ task<Result<object>> list_restore_findings(RestoreCall& call) {
   co_return doc::write(out);
 }
 
-struct RestoreRoute {
-  AdminOperation operation;
-  task<Result<object>> (*run)(RestoreCall&);
-};
+using RestoreRoute = RouteTo<RestoreCall>;
 
 constexpr std::array kRestoreRoutes = {
     RestoreRoute{http_get<doc::RestoreList>("restores", "ListRestores", "Running and recent restores and drills."),
@@ -278,19 +272,19 @@ constexpr std::array kRestoreRoutes = {
                  resume_rules},
 };
 
-}  // namespace
-
-std::vector<AdminOperation> RestoreApi::operations() { return operations_of(kRestoreRoutes); }
-
-bool RestoreApi::serves(std::string_view path) const { return path.starts_with(kRestoresPath); }
-
-task<Result<object>> RestoreApi::answer(Context ctx, std::string method, std::string path, object body) {
-  CO_TRY(auto found, find_route(kRestoreRoutes, method, path));
-  RestoreCall call{restores_, ask_, version_ids_, ctx, std::move(found.names), std::move(body)};
-  auto answered = co_await found.route->run(call);
+AdminResult run_restore_route(const RestoreRoute& route, RestoreCall call) {
+  auto answered = co_await route.run(call);
   // A damaged repository is no failure of the server.
   if (!answered && answered.error().code == Errc::corrupt) co_return answered.error().as(Errc::denied);
   co_return answered;
+}
+
+}  // namespace
+
+AdminRoutes RestoreApi::routes() {
+  return bind_routes(kRestoreRoutes, {}, [this](const RestoreRoute& route, AdminCall call) {
+    return run_restore_route(route, {std::move(call), restores_, ask_, version_ids_});
+  });
 }
 
 task<Result<void>> RestoreApi::report(Context ctx, ClusterView& view) {

@@ -1,12 +1,9 @@
 // The part of the admin API for restores and drills: /admin/v1/restores. Thread-safe; what it is made from must outlive it.
 #pragma once
 
-#include <vector>
-
 #include "common/crypto/opaque_ids.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_part.h"
-#include "server/admin/operation.h"
 
 namespace gabion::backup::restore {
 class Restores;
@@ -19,9 +16,7 @@ class RestoreApi final : public AdminPart {
   RestoreApi(backup::restore::Restores& restores, AskNode ask, OpaqueIds version_ids)
       : restores_(restores), ask_(std::move(ask)), version_ids_(std::move(version_ids)) {}
 
-  static std::vector<AdminOperation> operations();
-  bool serves(std::string_view path) const override;
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  AdminRoutes routes() override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
   task<Result<bool>> acknowledge(Context ctx, std::string code) override;
   task<Result<void>> reseal(Context ctx) override;

@@ -21,8 +21,12 @@ namespace gabion::serve {
 namespace {
 
 using boost::json::object;
-using Call = ClusterCall;
-using Route = ClusterRoute;
+using Call = AdminCall;
+
+struct Route {
+  AdminOperation operation;  // one without a response type is for other nodes alone
+  task<Result<object>> (*run)(ClusterControl&, Context, Call);
+};
 
 constexpr std::uint64_t kJoinSecondsDefault = 3600;
 constexpr std::uint64_t kJoinSecondsMax = 7 * 86400;
@@ -192,7 +196,7 @@ task<Result<object>> list_jobs(ClusterControl& control, Context ctx, Call) {
 }
 
 task<Result<object>> job(ClusterControl& control, Context ctx, Call call) {
-  CO_TRY(const std::uint64_t id, job_of(call.argument));
+  CO_TRY(const std::uint64_t id, job_of(call.name));
   CO_TRY(const ClusterView view, co_await control.view(ctx));
   const auto found = std::find_if(view.jobs.begin(), view.jobs.end(), [&](const JobView& j) { return j.id == id; });
   if (found == view.jobs.end()) co_return Error(Errc::not_found, fmt::format("there is no job J-{}", id));
@@ -200,7 +204,7 @@ task<Result<object>> job(ClusterControl& control, Context ctx, Call call) {
 }
 
 task<Result<object>> act_on_job(ClusterControl& control, Context ctx, Call call, JobAction action) {
-  CO_TRY(const std::uint64_t id, job_of(call.argument));
+  CO_TRY(const std::uint64_t id, job_of(call.name));
   CO_CHECK(co_await control.act_on_job(ctx, id, action));
   co_return co_await job(control, ctx, std::move(call));
 }
@@ -224,7 +228,7 @@ task<Result<object>> last_job(ClusterControl& control, Context ctx, JobKind kind
 }
 task<Result<object>> start_job(ClusterControl& control, Context ctx, Call call, JobKind kind) {
   CO_TRY(const std::uint64_t id, co_await control.start_job(ctx, kind));
-  call.argument = std::to_string(id);
+  call.name = std::to_string(id);
   co_return co_await job(control, ctx, std::move(call));
 }
 
@@ -237,11 +241,11 @@ task<Result<object>> start_scrub(ClusterControl& control, Context ctx, Call call
 // A route of its own, so that a leader of an older version refuses it instead of running an ordinary scrub.
 task<Result<object>> start_deep_scrub(ClusterControl& control, Context ctx, Call call) {
   CO_TRY(const std::uint64_t id, co_await control.start_deep_scrub(ctx));
-  call.argument = std::to_string(id);
+  call.name = std::to_string(id);
   co_return co_await job(control, ctx, std::move(call));
 }
 task<Result<object>> lost_objects(ClusterControl& control, Context ctx, Call call) {
-  return control.lost_objects(ctx, std::move(call.argument));
+  return control.lost_objects(ctx, std::move(call.name));
 }
 task<Result<object>> orphans(ClusterControl& control, Context ctx, Call) {
   return last_job<doc::OrphansStatus>(control, ctx, JobKind::orphans);
@@ -340,13 +344,13 @@ task<Result<object>> begin_move(ClusterControl& control, Context ctx, Call call)
 }
 
 task<Result<object>> tell_move(ClusterControl& control, Context ctx, Call call) {
-  CO_TRY(const std::uint32_t group, group_number(call.argument));
+  CO_TRY(const std::uint32_t group, group_number(call.name));
   CO_TRY(const MoveView view, co_await control.move(ctx, group));
   co_return move_json(view);
 }
 
 task<Result<object>> tell_split(ClusterControl& control, Context ctx, Call call) {
-  CO_TRY(const std::uint32_t group, group_number(call.argument));
+  CO_TRY(const std::uint32_t group, group_number(call.name));
   CO_TRY(const SplitView view, co_await control.split(ctx, group));
   co_return split_json(view);
 }
@@ -502,6 +506,15 @@ constexpr std::array kRoutes = {
 
 }  // namespace
 
-std::span<const ClusterRoute> cluster_routes() { return kRoutes; }
+AdminRoutes cluster_routes(ClusterControl& control) {
+  AdminRoutes routes = bind_routes(kRoutes, {.at_leader = true}, [&control](const Route& route, Call call) {
+    const Context ctx = call.ctx;
+    return route.run(control, ctx, std::move(call));
+  });
+  for (AdminRoute& route : routes) {
+    if (route.operation.response == nullptr) route.rules = {Callers::nodes};
+  }
+  return routes;
+}
 
 }  // namespace gabion::serve

@@ -51,7 +51,7 @@ struct ClusterControlOptions {
   Rng* rng = nullptr;
   std::uint64_t bytes_per_second = 0;  // that one node moves
   std::function<task<Result<boost::json::object>>(Context, boost::json::object)> master_key;
-  const AdminParts* parts = nullptr;
+  AdminParts* parts = nullptr;
   const gateway::iam::Directory* tenants = nullptr;
 };
 

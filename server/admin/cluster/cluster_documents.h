@@ -23,17 +23,6 @@ BOOST_DESCRIBE_ENUM(ChangeKind, drain_node, undrain_node, give_up_node, remove_n
 
 namespace gabion::serve::doc {
 
-struct ErrorDetail {
-  std::string code, message;
-  std::optional<std::string> reason = {};
-};
-BOOST_DESCRIBE_STRUCT(ErrorDetail, (), (code, message, reason))
-
-struct Error {
-  ErrorDetail error;
-};
-BOOST_DESCRIBE_STRUCT(Error, (), (error))
-
 // --- Jobs ---
 
 struct Findings {

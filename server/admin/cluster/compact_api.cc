@@ -1,7 +1,5 @@
 #include "server/admin/cluster/compact_api.h"
 
-#include <array>
-
 #include "common/async.h"
 #include "server/admin/operation.h"
 
@@ -26,22 +24,9 @@ BOOST_DESCRIBE_STRUCT(Compaction, (), (items))
 
 namespace {
 
-constexpr std::string_view kCompactPath = "/admin/v1/compact", kCompactNodePath = "/admin/v1/compact/node";
-
-struct CompactRoute {
-  AdminOperation operation;
-};
-
-constexpr std::array kCompactRoutes = {
-    CompactRoute{http_get<doc::Compaction>("compact", "GetCompaction", "Whether each node still compacts, and its garbage.")},
-    CompactRoute{http_post<doc::Compaction>("compact", "StartCompaction", "Rewrite all segments that have garbage.")},
-    CompactRoute{{"GET", "compact/node"}}, CompactRoute{{"POST", "compact/node"}}};
+constexpr std::string_view kCompactNodePath = "/admin/v1/compact/node";
 
 }  // namespace
-
-std::vector<AdminOperation> CompactApi::operations() { return operations_of(kCompactRoutes); }
-
-bool CompactApi::serves(std::string_view path) const { return path == kCompactPath || path == kCompactNodePath; }
 
 task<Result<CompactApi::NodeState>> CompactApi::ask_node(Context ctx, NodeId node, std::string method) {
   if (node == needs_.self) co_return co_await needs_.compact(method == "POST");
@@ -61,19 +46,26 @@ task<Result<CompactApi::NodeState>> CompactApi::ask_node(Context ctx, NodeId nod
   co_return state;
 }
 
-task<Result<boost::json::object>> CompactApi::answer(Context ctx, std::string method, std::string path, boost::json::object) {
-  CO_CHECK(find_route(kCompactRoutes, method, path));
-  if (path == kCompactNodePath) {
-    CO_TRY(const NodeState own, co_await ask_node(ctx, needs_.self, method));
+AdminRoutes CompactApi::routes() {
+  const auto run = [this](AdminCall call) { return answer(std::move(call)); };
+  return {{http_get<doc::Compaction>("compact", "GetCompaction", "Whether each node still compacts, and its garbage."), run},
+          {http_post<doc::Compaction>("compact", "StartCompaction", "Rewrite all segments that have garbage."), run},
+          {{"GET", "compact/node"}, run},
+          {{"POST", "compact/node"}, run}};
+}
+
+AdminResult CompactApi::answer(AdminCall call) {
+  if (call.sent.path == kCompactNodePath) {
+    CO_TRY(const NodeState own, co_await ask_node(call.ctx, needs_.self, call.sent.method));
     co_return doc::write(doc::NodeCompaction{to_string(needs_.self), own.running, own.reclaimable_bytes, {}, own.skipped_drives});
   }
-  CO_TRY(const auto current, co_await needs_.metadata.cluster_state(ctx));
+  CO_TRY(const auto current, co_await needs_.metadata.cluster_state(call.ctx));
   doc::Compaction out;
   std::vector<task<Result<NodeState>>> asked;
   for (const metadata::NodeInfo& node : current.state.nodes()) {
     if (!node.chunkserver() || node.out()) continue;
     out.items.emplace_back().node = to_string(NodeId{node.id()});
-    asked.push_back(ask_node(ctx, NodeId{node.id()}, method));
+    asked.push_back(ask_node(call.ctx, NodeId{node.id()}, call.sent.method));
   }
   const auto states = co_await gather(std::move(asked));
   for (std::size_t i = 0; i < states.size(); ++i) {

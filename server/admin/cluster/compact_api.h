@@ -12,8 +12,6 @@
 
 namespace gabion::serve {
 
-struct AdminOperation;
-
 class CompactApi final : public AdminPart {
  public:
   struct NodeState {
@@ -29,11 +27,10 @@ class CompactApi final : public AdminPart {
   };
   explicit CompactApi(Needs needs) : needs_(std::move(needs)) {}
 
-  static std::vector<AdminOperation> operations();
-  bool serves(std::string_view path) const override;
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  AdminRoutes routes() override;
 
  private:
+  AdminResult answer(AdminCall call);
   task<Result<NodeState>> ask_node(Context ctx, NodeId node, std::string method);
 
   const Needs needs_;

@@ -16,8 +16,6 @@
 namespace gabion::serve {
 namespace {
 
-constexpr std::string_view kUpgradePath = "/admin/v1/upgrade";
-constexpr std::string_view kFinishPath = "/admin/v1/upgrade/finish";
 constexpr std::string_view kFirstRelease = "0.1.0";  // the only one that does not name itself
 constexpr Duration kSurveyTime = std::chrono::seconds(5);
 
@@ -48,22 +46,18 @@ void describe_program(boost::json::object& self) {
   self["levelMax"] = metadata::kNewestLevel;
 }
 
-std::vector<AdminOperation> UpgradeApi::operations() {
-  return {http_get<doc::Upgrade>(kUpgradePath.substr(kAdminPrefix.size()), "GetUpgrade",
-                                 "The feature level and the program of each node."),
-          http_post<doc::Upgrade>(kFinishPath.substr(kAdminPrefix.size()), "FinishUpgrade", "Raise the feature level.")};
+AdminRoutes UpgradeApi::routes() {
+  const auto run = [this](AdminCall call) { return answer(std::move(call)); };
+  return {{http_get<doc::Upgrade>("upgrade", "GetUpgrade", "The feature level and the program of each node."),
+           run,
+           {Callers::clients}},
+          {http_post<doc::Upgrade>("upgrade/finish", "FinishUpgrade", "Raise the feature level."), run, {Callers::clients}}};
 }
 
-bool UpgradeApi::serves(std::string_view path) { return path == kUpgradePath || path == kFinishPath; }
-
-task<Result<boost::json::object>> UpgradeApi::answer(Context ctx, std::string method, std::string path,
-                                                     boost::json::object /*body*/) {
-  const bool finishing = path == kFinishPath;
-  const std::string_view needed = finishing ? "POST" : "GET";
-  if (method != needed) co_return Error(Errc::invalid, fmt::format("{} takes {} only", path, needed));
-  CO_TRY(Survey found, co_await survey(ctx));
-  if (!finishing) co_return status(found);
-  co_return co_await finish(ctx, std::move(found));
+AdminResult UpgradeApi::answer(AdminCall call) {
+  CO_TRY(Survey found, co_await survey(call.ctx));
+  if (call.sent.method == "GET") co_return status(found);
+  co_return co_await finish(call.ctx, std::move(found));
 }
 
 // A node that does not answer is reported as down.

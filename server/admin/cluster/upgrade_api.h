@@ -21,9 +21,7 @@ class UpgradeApi {
   UpgradeApi(metadata::Metadata& metadata, const ClusterControl& control, AskNode ask, Clock& clock)
       : metadata_(metadata), control_(control), ask_(std::move(ask)), clock_(clock) {}
 
-  static std::vector<AdminOperation> operations();
-  static bool serves(std::string_view path);
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body);
+  AdminRoutes routes();
 
  private:
   struct NodeProgram {
@@ -39,6 +37,7 @@ class UpgradeApi {
     std::vector<NodeProgram> nodes;  // all that are not out
   };
 
+  AdminResult answer(AdminCall call);
   task<NodeProgram> program_of(Context ctx, NodeId node);
   task<Result<Survey>> survey(Context ctx);
   // Why the level cannot be raised now; empty when it can.

@@ -396,11 +396,11 @@ task<Result<void>> check_disks_level(metadata::Metadata& metadata, Context ctx) 
   co_return Error(Errc::conflict, "disks need a finished upgrade: run `gabion admin upgrade finish`");
 }
 
-task<Result<object>> run_disks_route(const DisksApi::Parts& parts, const DisksRoute& route, Context ctx,
-                                     std::vector<std::string> names, object body, const AdminRequest& sent) {
+AdminResult run_disks_route(const DisksApi::Parts& parts, const DisksRoute& route, AdminCall asked) {
+  auto& [ctx, sent, tenant_name, names, body] = asked;
   CO_CHECK(co_await check_disks_level(*parts.metadata, ctx));
   CO_CHECK(check_body(route.operation, body));
-  CO_TRY(const iam::TenantPtr tenant, co_await parts.accounts->tenant(ctx, names[0]));
+  CO_TRY(const iam::TenantPtr tenant, co_await parts.accounts->tenant(ctx, tenant_name));
   if (route.about != DisksRoute::About::devices) CO_CHECK(check_not_suspended(*tenant));
   const bool of_disk = route.about == DisksRoute::About::one_disk;
   DiskCall call(*parts.layer, ctx, sent.by ? sent.by : root_of_view(*tenant),
@@ -413,23 +413,14 @@ task<Result<object>> run_disks_route(const DisksApi::Parts& parts, const DisksRo
 
 }  // namespace
 
-std::vector<AdminOperation> DisksApi::operations() { return operations_of(kDisksRoutes); }
-
-bool DisksApi::serves(std::string_view path) {
-  if (!path.starts_with(kAdminPrefix)) return false;
-  if (match_path(kHandoverPath, path.substr(kAdminPrefix.size()))) return true;
-  const auto parts = gabion::split(path.substr(kAdminPrefix.size()), '/');
-  return parts.size() >= 3 && parts[0] == "tenants" && (parts[2] == "disks" || parts[2] == "devices");
-}
-
 bool DisksApi::is_handover_in(std::string_view tenant, std::string_view path) {
-  const auto names = path.starts_with(kAdminPrefix) ? match_path(kHandoverPath, path.substr(kAdminPrefix.size())) : std::nullopt;
+  const auto names = match_route(kHandoverPath, path);
   return names && names->front() == tenant;
 }
 
-task<Result<object>> DisksApi::answer(Context ctx, std::string method, std::string path, object body, const AdminRequest* sent) {
-  CO_TRY(auto found, find_route(kDisksRoutes, method, path));
-  co_return co_await run_disks_route(parts_, *found.route, ctx, std::move(found.names), std::move(body), *sent);
+AdminRoutes DisksApi::routes() {
+  return bind_routes(kDisksRoutes, {Callers::clients},
+                     [this](const DisksRoute& route, AdminCall call) { return run_disks_route(parts_, route, std::move(call)); });
 }
 
 }  // namespace gabion::serve

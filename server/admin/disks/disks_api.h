@@ -2,13 +2,8 @@
 // and every node answers for itself. Thread-safe; what it is made from outlives it.
 #pragma once
 
-#include <boost/json/object.hpp>
-#include <string>
 #include <string_view>
 
-#include "common/context.h"
-#include "common/result.h"
-#include "common/task.h"
 #include "server/admin/operation.h"
 
 namespace gabion::metadata {
@@ -30,8 +25,6 @@ class Links;
 
 namespace gabion::serve {
 
-struct AdminRequest;
-
 class DisksApi {
  public:
   struct Parts {
@@ -44,13 +37,9 @@ class DisksApi {
   };
   explicit DisksApi(Parts parts) : parts_(parts) {}
 
-  static std::vector<AdminOperation> operations();
-  static bool serves(std::string_view path);
-  // The one route that the tenant's own administrators may use.
+  AdminRoutes routes();
+  // The one route that the tenant's own administrators may use. It then acts with their rights.
   static bool is_handover_in(std::string_view tenant, std::string_view path);
-  // It acts with the rights of such an administrator if `sent` is by one. `sent` must outlive the task.
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body,
-                                           const AdminRequest* sent);
 
  private:
   const Parts parts_;

@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <array>
 #include <cstdlib>
 
 #include "common/span_text.h"
 #include "common/text.h"
 #include "maintenance/health/time_keeper.h"
+#include "server/admin/admin_api.h"
 #include "server/admin/cluster_view.h"
 #include "server/admin/operation.h"
 
@@ -23,25 +23,14 @@ BOOST_DESCRIBE_STRUCT(ClockStatus, (), (wall, believed, jumped, behind_seconds))
 
 }  // namespace doc
 
-namespace {
+AdminRoutes ClockApi::routes() {
+  const auto run = [this](AdminCall call) { return answer(std::move(call)); };
+  return {{http_get<doc::ClockStatus>("clock", "GetClock", "The wall clock, and the time by which things expire."), run},
+          {http_post<doc::ClockStatus>("clock/accept", "AcceptClock", "Believe the wall clock after a jump."), run}};
+}
 
-struct ClockRoute {
-  AdminOperation operation;
-};
-
-constexpr std::array kClockRoutes = {
-    ClockRoute{http_get<doc::ClockStatus>("clock", "GetClock", "The wall clock, and the time by which things expire.")},
-    ClockRoute{http_post<doc::ClockStatus>("clock/accept", "AcceptClock", "Believe the wall clock after a jump.")}};
-
-}  // namespace
-
-std::vector<AdminOperation> ClockApi::operations() { return operations_of(kClockRoutes); }
-
-bool ClockApi::serves(std::string_view path) const { return path == "/admin/v1/clock" || path == "/admin/v1/clock/accept"; }
-
-task<Result<boost::json::object>> ClockApi::answer(Context ctx, std::string method, std::string path, boost::json::object) {
-  CO_CHECK(find_route(kClockRoutes, method, path));
-  if (method == "POST") CO_CHECK(co_await keeper_.accept(ctx));
+AdminResult ClockApi::answer(AdminCall call) {
+  if (call.sent.method == "POST") CO_CHECK(co_await keeper_.accept(call.ctx));
   const TimeJudge& judge = keeper_.clock().judge();
   const TimeJudge::Reading reading = keeper_.clock().reading();
   const std::uint64_t behind = judge.behind(reading) / 1'000'000;

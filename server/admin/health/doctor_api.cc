@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <boost/json/value_to.hpp>
 
 #include "common/async.h"
@@ -19,14 +18,6 @@ constexpr std::string_view kDoctorPath = "/admin/v1/doctor";
 constexpr std::string_view kNodeSetupPath = "/admin/v1/doctor/node";
 constexpr Duration kPlaceProbeTime = std::chrono::seconds(5);
 constexpr Duration kNodeSetupTime = std::chrono::seconds(5);
-
-struct DoctorRoute {
-  AdminOperation operation;
-};
-
-constexpr std::array kDoctorRoutes = {
-    DoctorRoute{http_get<doc::Checklist>("doctor", "CheckCluster", "Evaluate the production checklist on every node.")},
-    DoctorRoute{http_get<doc::NodeSetup>("doctor/node", "GetNodeSetup", "What the checklist needs of the node that is asked.")}};
 
 // A missing member is an error: its default could pass a check.
 Result<doc::NodeSetup> read_node_setup(const boost::json::object& body) {
@@ -62,10 +53,6 @@ Result<doc::NodeSetup> read_node_setup(const boost::json::object& body) {
 }
 
 }  // namespace
-
-std::vector<AdminOperation> DoctorApi::operations() { return operations_of(kDoctorRoutes); }
-
-bool DoctorApi::serves(std::string_view path) const { return path == kDoctorPath || path == kNodeSetupPath; }
 
 doc::NodeSetup DoctorApi::own_setup() const {
   doc::NodeSetup setup = needs_.setup();
@@ -142,14 +129,19 @@ task<Result<boost::json::object>> DoctorApi::check_cluster(Context ctx) {
   co_return doc::write(out);
 }
 
-task<Result<boost::json::object>> DoctorApi::answer(Context ctx, std::string method, std::string path, boost::json::object body) {
-  CO_CHECK(find_route(kDoctorRoutes, method, path));
-  if (path == kNodeSetupPath) co_return doc::write(own_setup());
+AdminRoutes DoctorApi::routes() {
+  const auto run = [this](AdminCall call) { return answer(std::move(call)); };
+  return {{http_get<doc::Checklist>("doctor", "CheckCluster", "Evaluate the production checklist on every node."), run},
+          {http_get<doc::NodeSetup>("doctor/node", "GetNodeSetup", "What the checklist needs of the node that is asked."), run}};
+}
+
+AdminResult DoctorApi::answer(AdminCall call) {
+  if (call.sent.path == kNodeSetupPath) co_return doc::write(own_setup());
   const NodeId leader = needs_.control.leader();
-  if (leader == needs_.control.self()) co_return co_await check_cluster(ctx);
-  if (body.contains("forwarded")) co_return Error(Errc::unavailable, "the leader has changed; try again");
-  if (leader != NodeId{}) co_return co_await ask_leader(ctx, leader);
-  std::string reason = co_await needs_.control.why_no_leader(ctx);
+  if (leader == needs_.control.self()) co_return co_await check_cluster(call.ctx);
+  if (call.body.contains("forwarded")) co_return Error(Errc::unavailable, "the leader has changed; try again");
+  if (leader != NodeId{}) co_return co_await ask_leader(call.ctx, leader);
+  std::string reason = co_await needs_.control.why_no_leader(call.ctx);
   co_return Error(Errc::unavailable, std::move(reason));
 }
 

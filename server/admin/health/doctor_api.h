@@ -3,13 +3,11 @@
 #pragma once
 
 #include <functional>
-#include <vector>
 
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_part.h"
 #include "server/admin/cluster/class_users.h"
 #include "server/admin/health/checklist.h"
-#include "server/admin/operation.h"
 
 namespace gabion::backup {
 class Backups;
@@ -30,11 +28,10 @@ class DoctorApi final : public AdminPart {
   };
   explicit DoctorApi(Needs needs) : needs_(std::move(needs)) {}
 
-  static std::vector<AdminOperation> operations();
-  bool serves(std::string_view path) const override;
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  AdminRoutes routes() override;
 
  private:
+  AdminResult answer(AdminCall call);
   doc::NodeSetup own_setup() const;
   task<SurveyedNode> survey_node(Context ctx, NodeId node);
   task<Result<boost::json::object>> ask_leader(Context ctx, NodeId leader);

@@ -21,10 +21,6 @@ task<Result<bool>> forget_loss(Context ctx, gateway::data::HealthRecords& record
 
 }  // namespace
 
-task<Result<boost::json::object>> EventHealth::answer(Context, std::string, std::string path, boost::json::object) {
-  co_return Error(Errc::not_found, "there is no route " + path);
-}
-
 task<Result<EventHealth::Unconfigured>> EventHealth::find_unconfigured(Context ctx) {
   Unconfigured found;
   {

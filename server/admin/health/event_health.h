@@ -15,8 +15,6 @@ class EventHealth final : public AdminPart {
         log_records_(metadata, "access_logs/"),
         targets_(std::move(targets)) {}
 
-  bool serves(std::string_view) const override { return false; }
-  task<Result<boost::json::object>> answer(Context, std::string, std::string path, boost::json::object) override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
   task<Result<bool>> acknowledge(Context ctx, std::string code) override;
 

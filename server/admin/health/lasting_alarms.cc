@@ -34,13 +34,6 @@ constexpr Duration kAlarmRecordTime = std::chrono::seconds(3);
 constexpr std::array<std::string_view, 4> kLastingCodes = {"AUDIT_LOST", "EVENTS_LOST", "METADATA_MISMATCH",
                                                            "RESTORE_INCOMPLETE"};
 
-struct AlarmRoute {
-  AdminOperation operation;
-};
-
-constexpr std::array kAlarmRoutes = {AlarmRoute{http_post<doc::Acknowledged, doc::AcknowledgeRequest>(
-    "health/acknowledge", "AcknowledgeProblem", "End a health problem that reports a past loss.")}};
-
 }  // namespace
 
 LastingAlarms::LastingAlarms(Needs needs)
@@ -73,20 +66,21 @@ task<void> LastingAlarms::record() {
     recorded_ = now;
 }
 
-std::vector<AdminOperation> LastingAlarms::operations() { return operations_of(kAlarmRoutes); }
+AdminRoutes LastingAlarms::routes() {
+  const auto run = [this](AdminCall call) { return answer(std::move(call)); };
+  return {{http_post<doc::Acknowledged, doc::AcknowledgeRequest>("health/acknowledge", "AcknowledgeProblem",
+                                                                 "End a health problem that reports a past loss."),
+           run,
+           {.is_strict = true}}};
+}
 
-bool LastingAlarms::serves(std::string_view path) const { return path == "/admin/v1/health/acknowledge"; }
-
-task<Result<boost::json::object>> LastingAlarms::answer(Context ctx, std::string method, std::string path,
-                                                        boost::json::object body) {
-  CO_TRY(const auto found, find_route(kAlarmRoutes, method, path));
-  CO_CHECK(check_body(found.route->operation, body));
-  CO_TRY(const std::string code, text_in(body, "code"));
+AdminResult LastingAlarms::answer(AdminCall call) {
+  CO_TRY(const std::string code, text_in(call.body, "code"));
   if (std::ranges::count(kLastingCodes, code) == 0) {
     co_return Error(Errc::invalid, fmt::format("only {} can be acknowledged; every other problem ends with its cause",
                                                fmt::join(kLastingCodes, ", ")));
   }
-  CO_TRY(const bool ended, co_await needs_.parts.acknowledge(ctx, code));
+  CO_TRY(const bool ended, co_await needs_.parts.acknowledge(call.ctx, code));
   co_return doc::write(doc::Acknowledged{ended});
 }
 

@@ -9,8 +9,6 @@
 
 namespace gabion::serve {
 
-struct AdminOperation;
-
 class LastingAlarms final : public AdminPart {
  public:
   struct Needs {
@@ -25,13 +23,12 @@ class LastingAlarms final : public AdminPart {
   void start(const Executor& executor);
   task<void> stop();
 
-  static std::vector<AdminOperation> operations();
-  bool serves(std::string_view path) const override;
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  AdminRoutes routes() override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
   task<Result<bool>> acknowledge(Context ctx, std::string code) override;
 
  private:
+  AdminResult answer(AdminCall call);
   task<void> record();
 
   const Needs needs_;

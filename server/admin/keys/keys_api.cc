@@ -21,13 +21,9 @@ namespace {
 namespace data = gateway::data;
 using boost::json::object;
 
-constexpr std::string_view kFolder = "/admin/v1/kms/";
 
-struct KeysCall {
+struct KeysCall : AdminCall {
   const KeysApiOptions& options;
-  Context ctx;
-  std::vector<std::string> names;  // the parts of the path that the route leaves open
-  object body;
 
   // By its id, or as "acme" or "acme/payroll".
   task<Result<data::KnownKeyPtr>> key() const {
@@ -252,10 +248,7 @@ task<Result<object>> show_receipt_key(KeysCall& call) {
 
 // --- Which request is which operation ---
 
-struct KeysRoute {
-  AdminOperation operation;
-  task<Result<object>> (*run)(KeysCall&);
-};
+using KeysRoute = RouteTo<KeysCall>;
 
 constexpr std::array kKeysRoutes = {
     KeysRoute{http_get<doc::EncryptionKeyList>("kms/keys", "ListEncryptionKeys", "All encryption keys."), list_keys},
@@ -285,14 +278,6 @@ constexpr std::array kKeysRoutes = {
 
 }  // namespace
 
-std::vector<AdminOperation> KeysApi::operations() { return operations_of(kKeysRoutes); }
-
-bool KeysApi::serves(std::string_view path) { return path.starts_with(kFolder); }
-
-task<Result<object>> KeysApi::answer(Context ctx, std::string method, std::string path, object body) {
-  CO_TRY(auto found, find_route(kKeysRoutes, method, path));
-  KeysCall call{options_, ctx, std::move(found.names), std::move(body)};
-  co_return co_await found.route->run(call);
-}
+AdminRoutes KeysApi::routes() { return routes_with(kKeysRoutes, {Callers::clients}, options_); }
 
 }  // namespace gabion::serve

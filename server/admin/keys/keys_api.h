@@ -33,10 +33,7 @@ class KeysApi {
  public:
   explicit KeysApi(const KeysApiOptions& options) : options_(options) {}
 
-  static std::vector<AdminOperation> operations();
-  static bool serves(std::string_view path);
-  // For a request of the root user of the default tenant. `body` is empty where there was none.
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body);
+  AdminRoutes routes();
 
  private:
   const KeysApiOptions options_;

@@ -21,10 +21,6 @@ class RotationJobs final : public AdminPart {
   RotationJobs(const gateway::data::KeyStore& keys, std::function<std::string()> master_key_step)
       : keys_(keys), master_key_step_(std::move(master_key_step)) {}
 
-  bool serves(std::string_view) const override { return false; }
-  task<Result<boost::json::object>> answer(Context, std::string, std::string path, boost::json::object) override {
-    co_return Error(Errc::not_found, "there is no route " + path);
-  }
   task<Result<void>> report(Context, ClusterView& view) override {
     if (const std::string step = master_key_step_(); !step.empty()) {
       view.service_jobs.push_back({"rotation", "master-key", "running", "step " + step, "gabion admin cluster master-key"});

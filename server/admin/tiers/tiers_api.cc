@@ -19,17 +19,13 @@ namespace gabion::serve {
 namespace {
 
 using metadata::Tier;
-using TierAnswer = task<Result<boost::json::object>>;
 
 constexpr std::uint64_t kSecondsOfDay = 86'400;
 constexpr std::uint64_t kUsualKeepDeleted = 7 * kSecondsOfDay, kKeepDeletedMax = 3650 * kSecondsOfDay;
 constexpr std::size_t kTierLocationMax = 512;
 
-struct TierCall : TiersApi::Needs {
+struct TierCall : AdminCall, TiersApi::Needs {
   metadata::Metadata& metadata;
-  Context ctx;
-  std::string name;
-  boost::json::object body;
   std::vector<std::string> notes = {};
 };
 
@@ -115,7 +111,7 @@ task<Result<Tier>> find_tier(TierCall& call) {
   co_return Error(Errc::not_found, fmt::format("{} is not a remote class; see: gabion admin class ls", call.name));
 }
 
-TierAnswer list_tiers(TierCall& call) {
+AdminResult list_tiers(TierCall& call) {
   CO_TRY(const auto current, co_await call.metadata.cluster_state(call.ctx));
   doc::TierList out;
   for (const Tier& tier : current.state.tiers()) {
@@ -124,7 +120,7 @@ TierAnswer list_tiers(TierCall& call) {
   co_return doc::write(out);
 }
 
-TierAnswer show_tier(TierCall& call) {
+AdminResult show_tier(TierCall& call) {
   CO_TRY(const Tier tier, co_await find_tier(call));
   CO_TRY(const doc::Tier out, co_await describe_tier(call, tier));
   co_return doc::write(out);
@@ -175,7 +171,7 @@ task<Result<void>> probe_tier(TierCall& call, const Tier& tier) {
   co_return Result<void>();
 }
 
-TierAnswer set_tier(TierCall& call) {
+AdminResult set_tier(TierCall& call) {
   CO_TRY(auto current, co_await call.metadata.cluster_state(call.ctx));
   const Tier* const known = metadata::tier_of_class(current.state.tiers(), call.name);
   CO_TRY(const Tier tier, wanted_tier(call, known));
@@ -198,7 +194,7 @@ TierAnswer set_tier(TierCall& call) {
   co_return co_await show_tier(call);
 }
 
-TierAnswer verify_tier(TierCall& call) {
+AdminResult verify_tier(TierCall& call) {
   CO_TRY(const Tier tier, co_await find_tier(call));
   CO_TRY(const std::uint64_t percent, unsigned_in(call.body, "readPercent", tiering::kUsualReadPercent));
   if (percent > 100) co_return Error(Errc::invalid, "at most 100% of the blocks can be read");
@@ -233,7 +229,7 @@ task<Result<metadata::BucketId>> bucket_to_recall(TierCall& call) {
   co_return bucket->id();
 }
 
-TierAnswer recall_tier(TierCall& call) {
+AdminResult recall_tier(TierCall& call) {
   CO_TRY(const Tier tier, co_await find_tier(call));
   metadata::BucketId bucket = 0;
   if (!call.body.empty()) {
@@ -249,14 +245,14 @@ TierAnswer recall_tier(TierCall& call) {
   co_return co_await show_tier(call);
 }
 
-TierAnswer accept_tier(TierCall& call) {
+AdminResult accept_tier(TierCall& call) {
   CO_TRY(const Tier tier, co_await find_tier(call));
   CO_CHECK(co_await call.remotes.places().ownership().holds().release(call.ctx, tiering::place_of(tier)));
   CO_CHECK(co_await call.ledger.accept(call.ctx, tier));
   co_return co_await show_tier(call);
 }
 
-TierAnswer abandon_tier(TierCall& call) {
+AdminResult abandon_tier(TierCall& call) {
   CO_TRY(const auto current, co_await call.metadata.cluster_state(call.ctx));
   for (const Tier& tier : current.state.tiers()) {
     if (tier.removed() && tier.storage_class() == call.name) CO_CHECK(co_await call.ledger.note_abandoned(call.ctx, tier));
@@ -275,10 +271,7 @@ TierAnswer abandon_tier(TierCall& call) {
   co_return co_await list_tiers(call);
 }
 
-struct TierRoute {
-  AdminOperation operation;
-  TierAnswer (*run)(TierCall&);
-};
+using TierRoute = RouteTo<TierCall>;
 
 constexpr std::array kTierRoutes = {
     TierRoute{http_get<doc::TierList>("tiers", "ListTiers", "The storage classes on other S3 servers."), list_tiers},
@@ -298,17 +291,7 @@ constexpr std::array kTierRoutes = {
 
 }  // namespace
 
-std::vector<AdminOperation> TiersApi::operations() { return operations_of(kTierRoutes); }
-
-bool TiersApi::serves(std::string_view path) const { return path == "/admin/v1/tiers" || path.starts_with("/admin/v1/tiers/"); }
-
-TierAnswer TiersApi::answer(Context ctx, std::string method, std::string path, boost::json::object body) {
-  CO_TRY(const auto found, find_route(kTierRoutes, method, path));
-  CO_CHECK(check_body(found.route->operation, body));
-  TierCall call{needs_, needs_.core.deps.metadata, ctx, found.names.empty() ? std::string() : found.names.front(),
-                std::move(body)};
-  co_return co_await found.route->run(call);
-}
+AdminRoutes TiersApi::routes() { return routes_with(kTierRoutes, {.is_strict = true}, needs_, needs_.core.deps.metadata); }
 
 task<Result<void>> TiersApi::report(Context ctx, ClusterView& view) {
   const auto known = needs_.core.deps.placement.view();

@@ -5,7 +5,6 @@
 #include "maintenance/remotes/remotes.h"
 #include "maintenance/tiering/ledger.h"
 #include "server/admin/admin_part.h"
-#include "server/admin/operation.h"
 
 namespace gabion::serve {
 
@@ -19,9 +18,7 @@ class TiersApi final : public AdminPart {
   };
   explicit TiersApi(const Needs& needs) : needs_(needs) {}
 
-  static std::vector<AdminOperation> operations();
-  bool serves(std::string_view path) const override;
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  AdminRoutes routes() override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
   task<Result<void>> add_to_receipt(Context ctx, const gateway::data::Destruction&, boost::json::object& receipt) override;
   task<Result<std::vector<remotes::Place>>> places(Context ctx) const;

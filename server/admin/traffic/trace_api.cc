@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <boost/json.hpp>
 #include <utility>
 
@@ -19,13 +18,6 @@ namespace {
 
 constexpr Duration kTraceAnswerTime = std::chrono::seconds(2);
 constexpr std::uint64_t kTraceMicrosMax = 86'400'000'000;
-
-struct TraceRoute {
-  AdminOperation operation;
-};
-
-constexpr std::array kTraceRoutes = {TraceRoute{http_post<doc::Trace, doc::TraceRequest>(
-    "trace", "Trace", "The matching requests that have ended since the listener's last call, which is at most 10 s ago.")}};
 
 Result<gateway::objects::TraceFilter> read_trace_filter(const boost::json::object& body) {
   TRY_OK(check_member_names(body, doc::member_names<doc::TraceRequest>()));
@@ -98,8 +90,6 @@ Result<boost::json::object> merge_traces(const std::vector<NodeId>& nodes, std::
 
 }  // namespace
 
-std::vector<AdminOperation> TraceApi::operations() { return operations_of(kTraceRoutes); }
-
 Result<boost::json::object> TraceApi::take_own(const boost::json::object& body) {
   TRY(auto filter, read_trace_filter(body));
   TRY(const auto batch, trace_.take(text_or_none(body, "listener"), std::move(filter)));
@@ -121,22 +111,29 @@ task<Result<boost::json::object>> TraceApi::ask_one(Context ctx, NodeId node, bo
   co_return answered_body(answered);
 }
 
-task<Result<boost::json::object>> TraceApi::answer(Context ctx, std::string method, std::string path, boost::json::object body) {
-  CO_CHECK(find_route(kTraceRoutes, method, path));
-  CO_CHECK(read_trace_filter(body));
-  CO_TRY(const std::string only, text_in(body, "node"));
-  if (only == gabion::to_string(self_)) co_return take_own(body);
-  CO_TRY(const auto current, co_await metadata_.cluster_state(ctx));
+AdminRoutes TraceApi::routes() {
+  const auto run = [this](AdminCall call) { return answer(std::move(call)); };
+  return {
+      {http_post<doc::Trace, doc::TraceRequest>(
+           "trace", "Trace", "The matching requests that have ended since the listener's last call, which is at most 10 s ago."),
+       run}};
+}
+
+AdminResult TraceApi::answer(AdminCall call) {
+  CO_CHECK(read_trace_filter(call.body));
+  CO_TRY(const std::string only, text_in(call.body, "node"));
+  if (only == gabion::to_string(self_)) co_return take_own(call.body);
+  CO_TRY(const auto current, co_await metadata_.cluster_state(call.ctx));
   std::vector<NodeId> nodes;
   for (const metadata::NodeInfo& node : current.state.nodes()) {
     const NodeId id{node.id()};
     if (only.empty() ? node.gateway() && !node.out() : gabion::to_string(id) == only) nodes.push_back(id);
   }
   if (nodes.empty() && !only.empty()) co_return Error(Errc::not_found, fmt::format("there is no node {}", only));
-  ctx.deadline = std::min(ctx.deadline, clock_.now() + kTraceAnswerTime);
+  call.ctx.deadline = std::min(call.ctx.deadline, clock_.now() + kTraceAnswerTime);
   std::vector<task<Result<boost::json::object>>> asked;
   asked.reserve(nodes.size());
-  for (const NodeId node : nodes) asked.push_back(ask_one(ctx, node, body));
+  for (const NodeId node : nodes) asked.push_back(ask_one(call.ctx, node, call.body));
   auto answers = co_await gather(std::move(asked));
   co_return merge_traces(nodes, std::move(answers));
 }

@@ -2,13 +2,10 @@
 // is made from outlives it.
 #pragma once
 
-#include <vector>
-
 #include "gateway/objects/trace.h"
 #include "metadata/metadata.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_part.h"
-#include "server/admin/operation.h"
 
 namespace gabion::serve {
 
@@ -21,11 +18,10 @@ class TraceApi final : public AdminPart {
 
   gateway::objects::Trace& trace() { return trace_; }
 
-  static std::vector<AdminOperation> operations();
-  bool serves(std::string_view path) const override { return path == kPath; }
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body) override;
+  AdminRoutes routes() override;
 
  private:
+  AdminResult answer(AdminCall call);
   task<Result<boost::json::object>> ask_one(Context ctx, NodeId node, boost::json::object body);
   Result<boost::json::object> take_own(const boost::json::object& body);
 

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <boost/json.hpp>
 
 #include "common/async.h"
@@ -19,16 +18,6 @@ constexpr std::uint64_t kTrafficMicros = 1'000'000;  // of a second
 constexpr std::uint64_t kTrafficStepSeconds = 2 * kTrafficInterval.count();
 constexpr std::uint64_t kTrafficStepsMax = 120;
 constexpr Duration kTrafficAnswerTime = std::chrono::seconds(3);
-
-struct TrafficRoute {
-  AdminOperation operation;
-};
-
-constexpr std::array kTrafficRoutes = {
-    TrafficRoute{http_get<doc::Traffic>("traffic/{seconds}", "GetTraffic",
-                                        "Requests, latency and throughput of all nodes in the last 10 to 86400 seconds.")},
-    TrafficRoute{http_get<doc::Traffic>("nodes/{node}/traffic/{seconds}", "GetNodeTraffic", "The same for one node.")},
-};
 
 Result<TrafficSteps> traffic_steps(std::string_view span, WallMicros now) {
   const std::uint64_t seconds = parse_u64(span).value_or(0);
@@ -122,20 +111,26 @@ task<void> TrafficApi::sample(const MetricsRegistry& metrics) {
   co_return;
 }
 
-std::vector<AdminOperation> TrafficApi::operations() { return operations_of(kTrafficRoutes); }
+AdminRoutes TrafficApi::routes() {
+  const auto run = [this](AdminCall call) { return answer(std::move(call)); };
+  return {{http_get<doc::Traffic>("traffic/{seconds}", "GetTraffic",
+                                  "Requests, latency and throughput of all nodes in the last 10 to 86400 seconds."),
+           run,
+           {Callers::clients}},
+          {http_get<doc::Traffic>("nodes/{node}/traffic/{seconds}", "GetNodeTraffic", "The same for one node."),
+           run,
+           {Callers::clients}},
+          {{"POST", "self/traffic"}, [this](AdminCall call) { return answer_node(std::move(call.body)); }, {Callers::nodes}}};
+}
 
-bool TrafficApi::serves(std::string_view path) { return find_route(kTrafficRoutes, "GET", path).has_value(); }
-
-task<Result<boost::json::object>> TrafficApi::answer(Context ctx, std::string method, std::string path,
-                                                     boost::json::object /*body*/) {
-  CO_TRY(const auto found, find_route(kTrafficRoutes, method, path));
-  CO_TRY(const TrafficSteps steps, traffic_steps(found.names.back(), clock_.wall()));
-  CO_TRY(const auto current, co_await metadata_.cluster_state(ctx));
-  CO_TRY(const auto nodes, traffic_nodes(current.state, found.names.size() > 1 ? found.names.front() : std::string()));
-  ctx.deadline = std::min(ctx.deadline, clock_.now() + kTrafficAnswerTime);
+AdminResult TrafficApi::answer(AdminCall call) {
+  CO_TRY(const TrafficSteps steps, traffic_steps(call.names.back(), clock_.wall()));
+  CO_TRY(const auto current, co_await metadata_.cluster_state(call.ctx));
+  CO_TRY(const auto nodes, traffic_nodes(current.state, call.names.size() > 1 ? call.names.front() : std::string()));
+  call.ctx.deadline = std::min(call.ctx.deadline, clock_.now() + kTrafficAnswerTime);
   std::vector<task<std::optional<TrafficRates>>> asked;
   asked.reserve(nodes.size());
-  for (const NodeId node : nodes) asked.push_back(rates_of(ctx, node, steps));
+  for (const NodeId node : nodes) asked.push_back(rates_of(call.ctx, node, steps));
   const auto answers = co_await gather(std::move(asked));
   co_return doc::write(traffic_of(nodes, answers, steps));
 }
@@ -144,14 +139,14 @@ task<std::optional<TrafficRates>> TrafficApi::rates_of(Context ctx, NodeId node,
   if (node == control_.self()) co_return history_.rates(steps);
   AdminRequest request;
   request.method = "POST";
-  request.path = kOwnPath;
+  request.path = "/admin/v1/self/traffic";
   request.body = fmt::format(R"({{"from":{},"stepMicros":{},"count":{}}})", steps.from, steps.step_micros, steps.count);
   const auto answered = co_await ask_(ctx, node, std::move(request));
   if (!answered || answered->status != 200) co_return std::nullopt;
   co_return read_traffic_rates(answered->body, steps);
 }
 
-Result<boost::json::object> TrafficApi::answer_node(const boost::json::object& body) const {
+AdminResult TrafficApi::answer_node(boost::json::object body) const {
   TrafficSteps steps;
   for (const auto& [name, into] :
        {std::pair("from", &steps.from), std::pair("stepMicros", &steps.step_micros), std::pair("count", &steps.count)}) {
@@ -159,13 +154,13 @@ Result<boost::json::object> TrafficApi::answer_node(const boost::json::object& b
     const auto* const value = body.if_contains(name);
     *into = value == nullptr ? 0 : value->to_number<std::uint64_t>(code);
   }
-  if (steps.step_micros == 0 || steps.count > kTrafficStepsMax) return Error(Errc::invalid, "malformed steps");
+  if (steps.step_micros == 0 || steps.count > kTrafficStepsMax) co_return Error(Errc::invalid, "malformed steps");
   boost::json::object out = document("NodeTraffic");
   auto& points = out["rates"].emplace_object();
   for (const auto& [step, rates] : history_.rates(steps)) {
     points[std::to_string(step)] = boost::json::array(rates.values.begin(), rates.values.end());
   }
-  return out;
+  co_return out;
 }
 
 }  // namespace gabion::serve

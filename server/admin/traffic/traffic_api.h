@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "common/background.h"
 #include "metadata/metadata.h"
@@ -21,8 +20,6 @@ std::optional<TrafficRates> read_traffic_rates(std::string_view text, TrafficSte
 
 class TrafficApi {
  public:
-  static constexpr std::string_view kOwnPath = "/admin/v1/self/traffic";  // between nodes
-
   TrafficApi(metadata::Metadata& metadata, const ClusterControl& control, AskNode ask, Clock& clock)
       : metadata_(metadata), control_(control), ask_(std::move(ask)), clock_(clock), sampling_(clock, kTrafficInterval) {}
 
@@ -30,13 +27,11 @@ class TrafficApi {
   void start(const Executor& executor, const MetricsRegistry& metrics);
   task<void> stop() { return sampling_.stop(); }
 
-  static std::vector<AdminOperation> operations();
-  static bool serves(std::string_view path);
-  task<Result<boost::json::object>> answer(Context ctx, std::string method, std::string path, boost::json::object body);
-  // A request for kOwnPath.
-  Result<boost::json::object> answer_node(const boost::json::object& body) const;
+  AdminRoutes routes();
 
  private:
+  AdminResult answer(AdminCall call);
+  AdminResult answer_node(boost::json::object body) const;
   task<void> sample(const MetricsRegistry& metrics);
   // Absent if the node does not answer.
   task<std::optional<TrafficRates>> rates_of(Context ctx, NodeId node, TrafficSteps steps);

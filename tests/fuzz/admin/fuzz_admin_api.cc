@@ -3,6 +3,7 @@
 
 #include "common/check.h"
 #include "tests/support/helpers/run.h"
+#include "tests/unit/admin/cluster_only_api.h"
 #include "tests/unit/admin/fake_control.h"
 
 namespace gabion::test {
@@ -20,7 +21,7 @@ void answer(std::string_view input) {
   if (space < line) request.path = input.substr(space + 1, line - space - 1);
   if (line < input.size()) request.body = input.substr(line + 1);
   FakeControl control;
-  serve::AdminApi api(control, nobody);
+  ClusterOnlyApi api(control, nobody);
   const serve::AdminAnswer answered = run(api.answer(Context{}, std::move(request)));
   GABION_CHECK(boost::json::parse(answered.body).as_object().contains("apiVersion"), "every answer names its version");
 }

@@ -1,6 +1,8 @@
 // The admin API about accounts: what each request does and what is wrong with bad ones.
 #include "server/admin/accounts/accounts_api.h"
 
+#include "server/admin/admin_api.h"
+#include "server/admin/admin_part.h"
 #include "tests/unit/iam/iam_world.h"
 
 namespace gabion::test {
@@ -10,8 +12,15 @@ using boost::json::object;
 
 class ApiWorld : public IamWorld {
  public:
-  Result<object> ask(std::string method, const std::string& path, const std::string& body = "{}") {
-    return run(api.answer(Context(), std::move(method), "/admin/v1/" + path, boost::json::parse(body).as_object()));
+  ApiWorld() { parts.add(api.routes()); }
+  Result<object> ask(std::string method, const std::string& path, const std::string& body = "{}", iam::IdentityPtr by = nullptr) {
+    serve::AdminRequest request;
+    request.method = std::move(method);
+    request.path = "/admin/v1/" + path;
+    request.body = body;
+    request.by = std::move(by);
+    TRY(auto found, parts.find(Context(), request, serve::Callers::clients));
+    return run(found.route->run(std::move(found.call)));
   }
   Errc error(std::string method, const std::string& path, const std::string& body = "{}") {
     const auto answer = ask(std::move(method), path, body);
@@ -19,15 +28,20 @@ class ApiWorld : public IamWorld {
     return answer.error().code;
   }
   serve::AccountsApi api{here.accounts, here.directory};
+  serve::AdminParts parts;
 };
 
 std::string text(const object& from, std::string_view name) { return std::string(from.at(name).as_string()); }
 
 }  // namespace
 
-TEST_CASE("only what is about tenants is the accounts' part of the API") {
-  for (const char* path : {"/admin/v1/tenants", "/admin/v1/tenants/acme/users"}) CHECK(serve::AccountsApi::serves(path));
-  for (const char* path : {"/admin/v1/nodes", "/admin/v1/tenantsx", "/tenants", ""}) CHECK(!serve::AccountsApi::serves(path));
+TEST_CASE("other nodes do not reach the accounts") {
+  ApiWorld w;
+  serve::AdminRequest request;
+  request.method = "GET";
+  request.path = "/admin/v1/tenants";
+  CHECK(w.parts.find(Context(), request, serve::Callers::clients).has_value());
+  CHECK_FALSE(w.parts.find(Context(), request, serve::Callers::nodes).has_value());
 }
 
 TEST_CASE("a tenant's life over the API") {
@@ -78,17 +92,13 @@ TEST_CASE("a tenant's root sets the limits of its users and buckets, not its own
                              "/admin/v1/tenants/acme/limits/x", "/admin/v1/nodes", ""}) {
     CHECK(!serve::AccountsApi::is_open_to(*root, closed));
   }
-  const auto set = [&](const char* body) {
-    return w.run(w.api.answer(Context(), "POST", path, boost::json::parse(body).as_object(), root));
-  };
+  const auto set = [&](const char* body) { return w.ask("POST", "tenants/acme/limits", body, root); };
   CHECK(set(R"({"user":"bob","bytes":1})").has_value());
   CHECK(set(R"({"bucket":"photos","bytes":1})").has_value());
   CHECK(set(R"({"bytes":1})").error().code == Errc::denied);
   const iam::NewKey bob = w.run(w.here.accounts.create_key(Context(), w.root("acme"), "bob", "", "")).value();
   CHECK(!serve::AccountsApi::is_open_to(*w.who(bob.id), path));
-  auto body = boost::json::parse(R"({"user":"bob","bytes":9})").as_object();
-  auto change = w.api.answer(Context(), "POST", path, std::move(body), w.who(bob.id));
-  CHECK(w.run(std::move(change)).error().code == Errc::denied);
+  CHECK(w.ask("POST", "tenants/acme/limits", R"({"user":"bob","bytes":9})", w.who(bob.id)).error().code == Errc::denied);
 }
 
 TEST_CASE("users, keys and policies over the API") {

@@ -11,6 +11,7 @@
 #include "server/admin/admin_part.h"
 #include "server/admin/health/cluster_health.h"
 #include "tests/support/helpers/run.h"
+#include "tests/unit/admin/cluster_only_api.h"
 
 namespace gabion::test {
 namespace {
@@ -40,7 +41,7 @@ class ApiRig {
   FakeControl control;
   std::vector<std::pair<NodeId, serve::AdminRequest>> forwarded;
   std::optional<Error> leaders_error;
-  serve::AdminApi api{control, [this](Context, NodeId node, serve::AdminRequest request) { return forward(node, request); }};
+  ClusterOnlyApi api{control, [this](Context, NodeId node, serve::AdminRequest request) { return forward(node, request); }};
 
  private:
   task<Result<serve::AdminAnswer>> forward(NodeId node, serve::AdminRequest request) {
@@ -101,6 +102,30 @@ TEST_CASE("repair is paused and limited on all nodes, and what is not named stay
   CHECK(rig.ask("GET", "cluster").body.at("problems").as_array().size() > 1);  // nobody forgets it
   CHECK(rig.ask("POST", "repair", R"({"paused":1})").status == 400);
   CHECK(rig.ask("POST", "repair", R"({"bytesPerSecond":10})").status == 400);
+}
+
+TEST_CASE("a route is open only to its callers, and checks the body as its rules say") {
+  ApiRig rig;
+  const auto echo = [](serve::AdminCall call) -> serve::AdminResult { co_return serve::document(call.name); };
+  rig.api.parts.add({{{"POST", "clients/{name}"}, echo, {serve::Callers::clients}},
+                     {{"POST", "peers/{name}"}, echo, {serve::Callers::nodes}},
+                     {{"POST", "strict/{name}"}, echo, {.is_strict = true}}});
+  const auto status_for_node = [&rig](const std::string& path) {
+    serve::AdminRequest request;
+    request.method = "POST";
+    request.path = "/admin/v1/" + path;
+    return run(rig.api.inner.answer_here(Context{}, std::move(request))).status;
+  };
+  rig.control.leader_node = NodeId{1};  // none of these goes on to it
+  CHECK(rig.ask("POST", "clients/a%2Fb", R"({"unknown":1})").body.at("kind") == "a/b");
+  CHECK(status_for_node("clients/a") == 404);
+  CHECK(rig.ask("POST", "peers/a").status == 404);
+  CHECK(status_for_node("peers/a") == 200);
+  CHECK(rig.ask("POST", "strict/a").status == 200);
+  CHECK(status_for_node("strict/a") == 200);
+  CHECK(rig.ask("POST", "strict/a", R"({"unknown":1})").status == 400);
+  CHECK(rig.ask("POST", "clients/a", R"({"dryRun":true})").status == 400);
+  CHECK(rig.ask("GET", "clients/a").status == 400);
 }
 
 TEST_CASE("an error keeps its reason on the way from the leader, and gets one if an older leader sends only words") {
@@ -220,12 +245,12 @@ TEST_CASE("what another node must decide is sent there whole, once") {
   serve::AdminRequest request;
   request.method = "GET";
   request.path = "/admin/v1/nodes";
-  CHECK(run(rig.api.answer_here(Context{}, request)).status == 200);
+  CHECK(run(rig.api.inner.answer_here(Context{}, request)).status == 200);
   // What nodes ask each other is nothing for anybody else.
   request.method = "POST";
   request.path = "/admin/v1/self/drives";
   request.body = R"({"path":"/mnt/new","make":true})";
-  CHECK(run(rig.api.answer_here(Context{}, request)).status == 200);
+  CHECK(run(rig.api.inner.answer_here(Context{}, request)).status == 200);
   CHECK(rig.ask("POST", "self/drives", request.body).status == 404);
   // A request that is wrong goes nowhere.
   rig.ask("GET", "nothing");
@@ -281,10 +306,6 @@ TEST_CASE("an audit log that fails or has lost records is a warning, and so is a
 
 TEST_CASE("a status that lacks a part, and rows of other keys, are reported for as long as they last") {
   struct Part final : serve::AdminPart {
-    bool serves(std::string_view) const override { return false; }
-    task<Result<boost::json::object>> answer(Context, std::string, std::string, boost::json::object body) override {
-      co_return body;
-    }
     task<Result<void>> report(Context, serve::ClusterView&) override { co_return outcome; }
     Result<void> outcome;
   } part;

@@ -8,6 +8,7 @@
 #include "tests/support/fakes/fake_trail.h"
 #include "tests/support/helpers/run.h"
 #include "tests/support/helpers/s3_signer.h"
+#include "tests/unit/admin/cluster_only_api.h"
 
 namespace gabion::test {
 namespace {
@@ -29,7 +30,7 @@ class FrontRig {
   }
 
   FakeControl control;
-  serve::AdminApi api{control, [](Context, NodeId, serve::AdminRequest) -> task<Result<serve::AdminAnswer>> {
+  ClusterOnlyApi api{control, [](Context, NodeId, serve::AdminRequest) -> task<Result<serve::AdminAnswer>> {
                         co_return Error(Errc::unavailable, "nobody is asked");
                       }};
   OneCredential credentials;

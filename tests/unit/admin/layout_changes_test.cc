@@ -6,6 +6,7 @@
 #include "server/admin/health/cluster_health.h"
 #include "server/admin/cluster/view_of_state.h"
 #include "tests/support/helpers/loopback.h"
+#include "tests/unit/admin/cluster_only_api.h"
 #include "tests/unit/admin/control_rig.h"
 
 namespace gabion::test {
@@ -146,7 +147,7 @@ TEST_CASE("a drive of this node and of another is added and replaces one") {
 
   // n4 is another process; here it is a second control behind an RPC channel.
   ControlRig other;
-  serve::AdminApi api(other.control, other.ask);
+  ClusterOnlyApi api(other.control, other.ask);
   class Service final : public rpc::Handler {
    public:
     explicit Service(serve::AdminApi& api) : api_(api) {}
@@ -157,7 +158,7 @@ TEST_CASE("a drive of this node and of another is added and replaces one") {
 
    private:
     serve::AdminApi& api_;
-  } service(api);
+  } service(api.inner);
   class OneChannel final : public rpc::Peers {
    public:
     rpc::Channel* channel = nullptr;

@@ -9,6 +9,7 @@
 #include "server/admin/cluster/group_views.h"
 #include "server/admin/cluster/layout_change.h"
 #include "tests/support/helpers/run.h"
+#include "tests/unit/admin/cluster_only_api.h"
 
 namespace gabion::test {
 namespace {
@@ -203,7 +204,7 @@ TEST_CASE("a node is not removed while it may be a member of any group") {
 
 TEST_CASE("the API of ranges") {
   FakeControl control;
-  serve::AdminApi api(control, [](Context, NodeId, serve::AdminRequest) -> task<Result<serve::AdminAnswer>> {
+  ClusterOnlyApi api(control, [](Context, NodeId, serve::AdminRequest) -> task<Result<serve::AdminAnswer>> {
     co_return Error(Errc::unavailable, "nobody is asked");
   });
   const auto ask = [&](std::string method, std::string path, std::string body = "") {
@@ -242,7 +243,7 @@ TEST_CASE("the API of ranges") {
   request.method = "POST";
   request.path = "/admin/v1/self/transfer";
   request.body = handover;
-  CHECK(run(api.answer_here(Context{}, request)).status == 200);
+  CHECK(run(api.inner.answer_here(Context{}, request)).status == 200);
   CHECK(control.handed_over == std::pair(std::uint32_t{3}, NodeId{2}));
 }
 

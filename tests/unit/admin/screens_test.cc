@@ -7,6 +7,7 @@
 #include "fake_control.h"
 #include "gateway/http/server.h"
 #include "server/admin/admin_front.h"
+#include "tests/unit/admin/cluster_only_api.h"
 #include "tools/admin/commands.h"
 
 namespace gabion::test {
@@ -78,7 +79,7 @@ class ScreensRig {
 
  private:
   SystemRng rng_;
-  serve::AdminApi api_{control, [](Context, NodeId, serve::AdminRequest) -> task<Result<serve::AdminAnswer>> {
+  ClusterOnlyApi api_{control, [](Context, NodeId, serve::AdminRequest) -> task<Result<serve::AdminAnswer>> {
                          co_return Error(Errc::unavailable, "nobody is asked");
                        }};
   RootUser users_;
