@@ -3,6 +3,8 @@
 
 #include <string>
 
+#include "server/admin/health_code.h"
+
 namespace gabion::serve {
 
 enum class Health { ok, warn, error };
@@ -10,7 +12,7 @@ enum class Ends { by_action, by_itself };
 
 struct Problem {
   Health severity = Health::warn;
-  std::string code;     // NODE_DOWN
+  HealthCode code;
   std::string message;  // "n3 is down for 12m"
   std::string action;   // what to do; may be empty if it ends by itself
   // The domain, node, drive or backup that it is about: "n3". Alarms are stored by code and subject, so both must stay as they
@@ -19,6 +21,7 @@ struct Problem {
   Ends ends = Ends::by_action;
 };
 
-inline bool needs_person(const Problem& problem) { return problem.severity == Health::error || problem.ends == Ends::by_action; }
+inline bool needs_person(Health severity, Ends ends) { return severity == Health::error || ends == Ends::by_action; }
+inline bool needs_person(const Problem& problem) { return needs_person(problem.severity, problem.ends); }
 
 }  // namespace gabion::serve

@@ -119,11 +119,11 @@ task<boost::json::object> NodeNotices::health(Context ctx) {
   if (!status) co_return out;
   out["health"] = status->at("health");
   for (const boost::json::value& item : status->at("problems").get_array()) {
-    Problem problem;
-    problem.severity = item.at("severity") == "error" ? Health::error : Health::warn;
-    if (const auto ends = flag_in(item.get_object(), "endsByItself"); ends && *ends) problem.ends = Ends::by_itself;
+    const Health severity = item.at("severity") == "error" ? Health::error : Health::warn;
+    const auto ends = flag_in(item.get_object(), "endsByItself");
+    if (!needs_person(severity, ends && *ends ? Ends::by_itself : Ends::by_action)) continue;
     // That one describes how the cluster was built, which a banner on every page cannot change.
-    if (needs_person(problem) && item.at("code") != "METADATA_TWO_MEMBERS") out["codes"].get_array().push_back(item.at("code"));
+    if (item.at("code") != "METADATA_TWO_MEMBERS") out["codes"].get_array().push_back(item.at("code"));
   }
   co_return out;
 }

@@ -24,24 +24,7 @@ constexpr std::size_t kAlarmTextMax = 600;
 // Also true if the clock was set back by that much.
 bool is_day_apart(WallMicros a, WallMicros b) { return std::max(a, b) - std::min(a, b) >= kAlarmDay; }
 
-struct AlarmStage {
-  std::string_view first, later;
-  bool is_worse;
-};
-// A node has one alarm for as long as it does not serve.
-constexpr std::array kAlarmStages = {AlarmStage{"DRIVE_DOWN", "DRIVE_OUT", true}, AlarmStage{"NODE_DOWN", "NODE_OUT", false},
-                                     AlarmStage{"NODE_DOWN", "NODE_UNREACHABLE", false},
-                                     AlarmStage{"BACKUP_LAGGING", "BACKUP_FAILING", true}};
-
-const AlarmStage* later_stage_of(const Problem& problem) {
-  const auto* const stage = std::ranges::find(kAlarmStages, problem.code, &AlarmStage::later);
-  return stage == kAlarmStages.end() ? nullptr : stage;
-}
-
-std::string alarm_key(const Problem& problem) {
-  const AlarmStage* const stage = later_stage_of(problem);
-  return fmt::format("{} {}", stage == nullptr ? problem.code : stage->first, problem.subject);
-}
+std::string alarm_key(const Problem& problem) { return fmt::format("{} {}", problem.code.first_stage(), problem.subject); }
 
 std::string node_alarm_key(const NodeView& node) { return "NODE_DOWN " + to_string(node.id); }
 bool is_node_alarm(std::string_view key) { return key.starts_with("NODE_"); }
@@ -76,10 +59,9 @@ std::map<std::string, Extent> extents_of(const std::vector<Problem>& problems) {
     Extent& extent = out[alarm_key(problem)];
     extent.is_error |= problem.severity == Health::error;
     extent.heals &= !needs_person(problem);
-    const AlarmStage* const later = later_stage_of(problem);
-    const std::uint32_t stage = later != nullptr && later->is_worse ? 2 : 1;
+    const std::uint32_t stage = problem.code.is_worse() ? 2 : 1;
     if (extent.count < stage) {
-      extent.code = problem.code;
+      extent.code = problem.code.name();
       extent.message = problem.message.substr(0, kAlarmTextMax);
     }
     extent.count = problem.subject.empty() ? extent.count + 1 : std::max(extent.count, stage);
@@ -105,13 +87,15 @@ AlarmMessage::State note_worse(Alarm& alarm, const Extent& extent, WallMicros wa
   return state;
 }
 
-void add_item(AlarmMessage& out, AlarmMessage::State state, const Problem& problem) {
+// The code is a text, as a later release may have stored it.
+AlarmMessage::Item& add_item(AlarmMessage& out, AlarmMessage::State state, std::string_view code, bool is_error,
+                             const std::string& message) {
   AlarmMessage::Item& item = *out.add_items();
   item.set_state(state);
-  item.set_code(problem.code);
-  item.set_is_error(problem.severity == Health::error);
-  item.set_message(problem.message.substr(0, kAlarmTextMax));
-  item.set_action(problem.action.substr(0, kAlarmTextMax));
+  item.set_code(std::string(code));
+  item.set_is_error(is_error);
+  item.set_message(message.substr(0, kAlarmTextMax));
+  return item;
 }
 
 void note_better(Alarm& alarm, const Extent& extent, WallMicros wall) {
@@ -135,15 +119,16 @@ void add_domain_news(AlarmMessage& out, const Observation& seen, AlarmNews& news
     return found != news.end() && found->second == AlarmMessage::ENDED;
   };
   for (const WholeDomain& domain : whole_domains(seen.nodes, has_returned)) {
-    add_item(out, AlarmMessage::ENDED,
-             {Health::warn, "DOMAIN_DOWN", fmt::format("{} is up again: {}", domain.name, domain.addresses()), ""});
+    add_item(out, AlarmMessage::ENDED, "DOMAIN_DOWN", false, fmt::format("{} is up again: {}", domain.name, domain.addresses()));
   }
 }
 
 void add_present_problems(AlarmMessage& out, const Observation& seen, const AlarmNews& news) {
   for (const Problem& problem : seen.problems) {
     const auto found = news.find(alarm_key(problem));
-    add_item(out, found == news.end() ? AlarmMessage::OPEN : found->second, problem);
+    const AlarmMessage::State state = found == news.end() ? AlarmMessage::OPEN : found->second;
+    add_item(out, state, problem.code.name(), problem.severity == Health::error, problem.message)
+        .set_action(problem.action.substr(0, kAlarmTextMax));
   }
   const auto order = [](const AlarmMessage::Item* item) {
     const bool is_about_delivery = item->code().ends_with("_FAILING") && !item->code().starts_with("BACKUP_");
@@ -162,7 +147,7 @@ template <class Predicate>
 void leave_out_problems(Observation& seen, Predicate is_explained) {
   std::erase_if(seen.problems, [&](const Problem& problem) {
     if (!is_explained(problem)) return false;
-    seen.unknown.push_back(problem.code);
+    seen.unknown.emplace_back(problem.code.name());
     return true;
   });
 }
@@ -193,7 +178,8 @@ void leave_out_effects_of_outages(const ClusterView& view, Observation& seen) {
 Observation observe_health(const ClusterView& view) {
   Observation out{problems(view)};
   const auto has = [&out](std::string_view prefix) {
-    return std::ranges::any_of(out.problems, [prefix](const Problem& problem) { return problem.code.starts_with(prefix); });
+    return std::ranges::any_of(out.problems,
+                               [prefix](const Problem& problem) { return problem.code.name().starts_with(prefix); });
   };
   const Redundancy redundancy = redundancy_of(view);
   const bool is_known = redundancy.unknown.empty();
@@ -282,8 +268,7 @@ AlarmMessage AlarmBook::update(Alarms& reported, const Observation& seen, Durati
     }
     if (extents[key].count == 0) {
       news[key] = AlarmMessage::ENDED;
-      add_item(out, AlarmMessage::ENDED,
-               {alarm.is_error() ? Health::error : Health::warn, alarm.code(), "it was: " + alarm.message(), ""});
+      add_item(out, AlarmMessage::ENDED, alarm.code(), alarm.is_error(), "it was: " + alarm.message());
     }
     note_better(alarm, extents[key], wall);
   }

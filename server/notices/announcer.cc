@@ -11,7 +11,7 @@
 namespace gabion::serve {
 namespace {
 
-const char* failure_code(const std::string& to) { return to.empty() ? "WEBHOOK_FAILING" : "MAIL_FAILING"; }
+HealthCode failure_code(const std::string& to) { return to.empty() ? HealthCode("WEBHOOK_FAILING") : "MAIL_FAILING"; }
 
 }  // namespace
 
@@ -36,7 +36,7 @@ void Announcer::observe(const AlarmSettings& settings, const Observation& seen) 
 void Announcer::enqueue(const std::string& to, AlarmMessage message) {
   using Item = AlarmMessage::Item;
   // It could only arrive when it is no longer true.
-  gateway::iam::erase_where(*message.mutable_items(), [&to](const Item& item) { return item.code() == failure_code(to); });
+  gateway::iam::erase_where(*message.mutable_items(), [&to](const Item& item) { return item.code() == failure_code(to).name(); });
   if (std::ranges::all_of(message.items(), [](const Item& item) { return item.state() == AlarmMessage::OPEN; })) return;
   auto& queue = *state_.mutable_queue();
   if (std::ranges::count(queue, to, &AlarmState::Queued::to) >= kQueuedAlarmsMax) {

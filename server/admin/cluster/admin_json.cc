@@ -181,8 +181,8 @@ object cluster_json(const ClusterView& view) {
   const auto found = problems(view);
   out.health = health(found);
   for (const Problem& problem : found) {
-    out.problems.push_back({problem.severity, problem.code, problem.message, problem.action, doc::text_if_set(problem.subject),
-                            problem.ends == Ends::by_itself});
+    out.problems.push_back({problem.severity, std::string(problem.code.name()), problem.message, problem.action,
+                            doc::text_if_set(problem.subject), problem.ends == Ends::by_itself});
   }
   out.notices = notices_json(view);
   for (const JobView& job : view.jobs) {

@@ -39,7 +39,7 @@ void report_backup(const backup::Backup& backup, Duration interval, WallMicros n
       {name, std::string(backup::state_of(backup)), status.protected_until_us(), lag, backup.drill.last_good_us()});
   view.service_jobs.push_back(backup_job_view(backup, lag));
   if (backup.definition.removed_us() != 0) return;
-  const auto warn = [&](const char* code, const std::string& message, std::string_view verb, WallMicros failing_since = 0) {
+  const auto warn = [&](HealthCode code, const std::string& message, std::string_view verb, WallMicros failing_since = 0) {
     const Health level =
         failing_since != 0 && backup::seconds_since(failing_since, now) > kFailingMax ? Health::error : Health::warn;
     view.reported.push_back({level, code, fmt::format("backup {} {}", name, message),

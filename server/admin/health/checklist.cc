@@ -350,10 +350,10 @@ std::string check_health(const ClusterSurvey& survey, doc::Check& check) {
   return "the cluster reports no other problem";
 }
 
-std::string_view check_of_problem(std::string_view code) {
-  if (code.starts_with("BACKUP_")) return "backup";
-  if (code.starts_with("MAIL_") || code == "WEBHOOK_FAILING" || code == "HEARTBEAT_FAILING") return "alarms";
-  if (code.starts_with("CLOCK_")) return "clocks";
+std::string_view check_of_problem(HealthCode code) {
+  if (code.name().starts_with("BACKUP_")) return "backup";
+  if (code.name().starts_with("MAIL_") || code == "WEBHOOK_FAILING" || code == "HEARTBEAT_FAILING") return "alarms";
+  if (code.name().starts_with("CLOCK_")) return "clocks";
   if (code == "METADATA_TOO_FEW_VOTERS" || code == "METADATA_TWO_MEMBERS" || code == "METADATA_DEGRADED") return "voters";
   if (code == "PROTECTION_BELOW_RULE") return "redundancy";
   if (code == "METADATA_ONE_COPY" || code == "DATA_UNDERPROTECTED" || code == "DATA_POORLY_SPREAD") return "redundancy";
@@ -387,8 +387,8 @@ std::vector<doc::Check> evaluate_checklist(const ClusterSurvey& survey) {
       if (check_of_problem(problem.code) != entry.name) continue;
       // The remedy for a node names it, which would keep the findings of several apart.
       const bool is_one_of_many =
-          problem.code.starts_with("NODE_") && std::ranges::count(known, problem.code, &Problem::code) > 1;
-      add_warning(check, problem.code, problem.message,
+          problem.code.name().starts_with("NODE_") && std::ranges::count(known, problem.code, &Problem::code) > 1;
+      add_warning(check, std::string(problem.code.name()), problem.message,
                   is_one_of_many           ? "for the remedy of each, see: gabion admin status"
                   : problem.action.empty() ? "wait: it ends by itself"
                                            : problem.action);

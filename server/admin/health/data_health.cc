@@ -73,7 +73,7 @@ void lost_object_problems(const ClusterView& view, std::vector<Problem>& out) {
   std::string action = "list them: gabion admin repair lost";
   if (stored.unavailable_objects != 0) action += "; do not delete unavailable objects, which return with their nodes and drives";
   if (stored.more_lost) action += "; scrub again when they are restored or deleted";
-  const char* const code = are_objects_only_offline(view) ? "DATA_UNAVAILABLE" : "OBJECTS_LOST";
+  const HealthCode code = are_objects_only_offline(view) ? HealthCode("DATA_UNAVAILABLE") : "OBJECTS_LOST";
   out.push_back({Health::error, code, fmt::format("{}", fmt::join(parts, "; ")), std::move(action)});
 }
 

@@ -44,7 +44,7 @@ task<void> HealthMetric::cycle() {
 
 void HealthMetric::publish(const std::vector<Problem>& found) {
   std::map<std::string, std::int64_t> counts;
-  for (const Problem& problem : found) ++counts[health_labels(problem.code, problem.severity)];
+  for (const Problem& problem : found) ++counts[health_labels(problem.code.name(), problem.severity)];
   for (const auto& [labels, count] : counts) {
     const auto [series, is_new] = series_.try_emplace(labels);
     if (is_new) registry_.add(kHealthMetric, kHealthHelp, labels, series->second);

@@ -34,22 +34,20 @@ void add_too_few_voters(const ClusterView& view, std::vector<Problem>& problems)
 void add_full_metadata_drives(const ClusterView& view, const NodeView& node, std::vector<Problem>& problems) {
   const bool leads = std::any_of(view.groups.begin(), view.groups.end(), [&](const auto& led) { return led.leader == node.id; });
   for (const FullDriveView& drive : node.full_metadata_drives) {
-    Problem problem;
-    problem.action = "free at least 128 MiB on it";
+    const char* const action = "free at least 128 MiB on it";
     if (drive.copying) {
-      problem = {Health::warn, "METADATA_COPYING", fmt::format("{} is getting its copy of the metadata", drive.name), ""};
-      problem.ends = Ends::by_itself;
+      problems.push_back({Health::warn, "METADATA_COPYING", fmt::format("{} is getting its copy of the metadata", drive.name), "",
+                          "", Ends::by_itself});
     } else if (drive.suspended) {
-      problem.code = "METADATA_COPY_SUSPENDED";
-      problem.message =
-          fmt::format("metadata drive {} filled up: {} writes to its other copies only", drive.name, to_string(node.id));
+      problems.push_back(
+          {Health::warn, "METADATA_COPY_SUSPENDED",
+           fmt::format("metadata drive {} filled up: {} writes to its other copies only", drive.name, to_string(node.id)),
+           action});
     } else {
-      problem.severity = leads ? Health::error : Health::warn;
-      problem.code = "METADATA_DRIVE_FULL";
-      problem.message = fmt::format("metadata drive {} is full: {}", drive.name,
-                                    leads ? "new objects are rejected" : "its node cannot lead, and will fall behind");
+      const char* const effect = leads ? "new objects are rejected" : "its node cannot lead, and will fall behind";
+      problems.push_back({leads ? Health::error : Health::warn, "METADATA_DRIVE_FULL",
+                          fmt::format("metadata drive {} is full: {}", drive.name, effect), action});
     }
-    problems.push_back(std::move(problem));
   }
 }
 

@@ -13,7 +13,7 @@
 namespace gabion::serve {
 namespace {
 
-constexpr std::string_view kBelowRule = "PROTECTION_BELOW_RULE";
+constexpr HealthCode kBelowRule = "PROTECTION_BELOW_RULE";
 
 bool can_meet_rule(const StoredView& stored, erasure::Profile code) {
   const ring::Height rule = stored.levels.rule;
@@ -65,7 +65,7 @@ void data_below_rule(const StoredView& stored, std::vector<Problem>& out) {
     const bool are_good_copies =
         coding.copies && ring::FailureModel(stored.rings.front()).of_all_partitions(copies).meets(stored.levels.rule);
     if (!has_data || are_good_copies || !named.insert(subject).second) continue;
-    out.push_back({Health::warn, std::string(kBelowRule), fmt::format("{} {}", subject, tolerance_text(now, stored.levels)),
+    out.push_back({Health::warn, kBelowRule, fmt::format("{} {}", subject, tolerance_text(now, stored.levels)),
                    code_advice(stored, coding)});
   }
 }
@@ -93,7 +93,7 @@ void voters_below_rule(const ClusterView& view, std::vector<Problem>& out) {
     action = fmt::format("add nodes with the metadata role until three {}s have one; {}", noun, lowering_advice(levels));
   }
   const std::string others = groups.size() == 1 ? "" : fmt::format(" and {} more", groups.size() - 1);
-  out.push_back({Health::warn, std::string(kBelowRule),
+  out.push_back({Health::warn, kBelowRule,
                  fmt::format("one {} holds the quorum of metadata group {}{}, so its loss would stop the cluster", noun,
                              groups.front(), others),
                  std::move(action), "metadata", can_move ? Ends::by_itself : Ends::by_action});

@@ -298,7 +298,7 @@ TEST_CASE("an audit log that fails or has lost records is a warning, and so is a
   view.nodes[3].clock_ahead = -7200ll * 1'000'000;
   std::vector<std::string> found;
   for (const auto& problem : serve::problems(view)) {
-    if (problem.code.starts_with("AUDIT") || problem.code == "CLOCK_WRONG") found.push_back(problem.message);
+    if (problem.code.name().starts_with("AUDIT") || problem.code == "CLOCK_WRONG") found.push_back(problem.message);
   }
   CHECK(found == std::vector<std::string>{"n2 cannot write its audit log", "n3 has lost 7 audit records",
                                           "the clock of n4 is 2h slow; the node uses cluster time instead"});
@@ -309,6 +309,7 @@ TEST_CASE("a status that lacks a part, and rows of other keys, are reported for 
     task<Result<void>> report(Context, serve::ClusterView&) override { co_return outcome; }
     Result<void> outcome;
   } part;
+  const auto name_of = [](const serve::Problem& problem) { return problem.code.name(); };
   serve::AdminParts parts;
   parts.add(part);
   asio::thread_pool thread(1);
@@ -318,7 +319,7 @@ TEST_CASE("a status that lacks a part, and rows of other keys, are reported for 
     view.nodes[1].foreign_rows = is_broken ? 3 : 0;
     block_on(thread.get_executor(), parts.report(Context(), view));
     for (const char* const code : {"STATUS_INCOMPLETE", "METADATA_MISMATCH"}) {
-      CHECK(std::ranges::count(serve::problems(view), code, &serve::Problem::code) == (is_broken ? 1 : 0));
+      CHECK(std::ranges::count(serve::problems(view), code, name_of) == (is_broken ? 1 : 0));
     }
   }
 }
@@ -328,7 +329,7 @@ TEST_CASE("more drives down than parity is an error, not a warning") {
   for (std::size_t i : {0, 1, 2}) view.drives[i].up = false;
   const auto found = serve::problems(view);
   CHECK(serve::health(found) == serve::Health::error);
-  CHECK(found[0].code == "DATA_UNAVAILABLE");
+  CHECK(found[0].code.name() == "DATA_UNAVAILABLE");
   view = example_view();
   view.nodes[4].up = view.drives[4].up = true;
   view.repair.waiting_blocks = 0;

@@ -151,7 +151,7 @@ TEST_CASE("a group without a leader is an error, unless somebody was not heard y
   view.groups = views;
   const auto problems = serve::problems(view);
   CHECK(serve::health(problems) == serve::Health::error);
-  CHECK(problems[0].code == "GROUP_WITHOUT_LEADER");
+  CHECK(problems[0].code.name() == "GROUP_WITHOUT_LEADER");
   reports[1].heard = false;
   views = serve::group_views(state, reports, {own(1, 3, false)}, NodeId{1});
   CHECK_FALSE(views[1].lost);

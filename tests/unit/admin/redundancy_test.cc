@@ -62,7 +62,7 @@ class RedundancyRig : public ControlRig {
   }
   std::optional<serve::Problem> problem(std::string_view code) {
     for (const serve::Problem& found : serve::problems(status())) {
-      if (found.code == code) return found;
+      if (found.code.name() == code) return found;
     }
     return std::nullopt;
   }

@@ -37,10 +37,17 @@ Codes codes_in(const Items& items) {
   return codes;
 }
 
+Codes codes_in(const std::vector<serve::Problem>& problems) {
+  Codes codes;
+  for (const serve::Problem& problem : problems) codes.emplace_back(problem.code.name());
+  return codes;
+}
+
 std::vector<serve::Problem> own_problems(const serve::ClusterView& view) {
   std::vector<serve::Problem> found = serve::problems(view);
   std::erase_if(found, [](const serve::Problem& problem) {
-    return !problem.code.ends_with("_FULL") && !problem.code.ends_with("_SUSPENDED") && !problem.code.ends_with("_VOTERS");
+    return !problem.code.name().ends_with("_FULL") && !problem.code.name().ends_with("_SUSPENDED") &&
+           !problem.code.name().ends_with("_VOTERS");
   });
   return found;
 }

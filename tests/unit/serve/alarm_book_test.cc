@@ -133,7 +133,7 @@ TEST_CASE("health names the widest domain whose nodes are all down, first, and e
   const auto lines = [](const ClusterView& view) {
     Messages out;
     for (const Problem& problem : problems(view)) {
-      if (problem.code.ends_with("_DOWN")) out.push_back(problem.message);
+      if (problem.code.name().ends_with("_DOWN")) out.push_back(problem.message);
     }
     return out;
   };

@@ -60,6 +60,19 @@ const TITLES = {
   WEBHOOK_FAILING: ["Alarms do not reach the webhook", "告警无法送达 Webhook"],
   HEARTBEAT_FAILING: ["The heartbeat does not arrive", "心跳无法送达"],
   AUTHORITY_EXPIRES: ["The cluster's CA is due for rotation", "集群 CA 需要轮换"],
+  RESTORE_WAITING: ["A restore is waiting", "恢复任务正在等待"],
+  RESTORE_INCOMPLETE: ["A restore has left data out", "恢复任务遗漏了部分数据"],
+  RESTORE_RULES_OFF: ["The rules of restored buckets are off", "已恢复存储桶的规则处于关闭状态"],
+  REPLICATION_WAITING: ["A replication target fails", "复制目标出现故障"],
+  REPLICATION_LAG: ["A replication is behind", "复制进度落后"],
+  REPLICATION_FAILED: ["Some versions were not replicated", "部分版本复制失败"],
+  REPLICATION_DIVERGED: ["A replica differs after a restore", "恢复后副本与本集群不一致"],
+  IMPORT_WAITING: ["An import is waiting", "导入任务正在等待"],
+  PLACE_HELD: ["Writes to an outside location are on hold", "已暂停向外部位置写入"],
+  PLACE_UNSAFE: ["An outside location is unsafe", "外部位置不安全"],
+  MASTER_KEY_MISSING: ["A key file lacks the master key", "密钥文件中缺少主密钥"],
+  VAULT_FAILING: ["A node cannot use Vault", "节点无法使用 Vault"],
+  STATUS_INCOMPLETE: ["A part of the status cannot be read", "部分状态无法读取"],
 } as const;
 
 type Code = keyof typeof TITLES;
@@ -177,6 +190,19 @@ const REMEDIES = {
   BACKUP_DRILL_FAILED: ["Remove the cause, and run the drill again.", "请排除原因后重新演练。"],
   BACKUP_UNTESTED: ["Run a drill.", "请执行一次恢复演练。"],
   AUTHORITY_EXPIRES: ["Rotate it. The nodes keep running.", "请轮换 CA，节点无需停机。"],
+  RESTORE_WAITING: ["Remove the cause. The restore then continues by itself.", "请排除原因，之后恢复会自动继续。"],
+  RESTORE_INCOMPLETE: ["Remove the cause and repeat it, or acknowledge the loss.", "请排除原因后重新恢复，或确认该告警。"],
+  RESTORE_RULES_OFF: ["Check the restored data, then turn them on.", "请检查已恢复的数据，然后启用这些规则。"],
+  REPLICATION_WAITING: ["Check the remote's address, credentials and space.", "请检查远程存储的地址、凭据和空间。"],
+  REPLICATION_LAG: ["Check the speed of the target and of the link to it.", "请检查复制目标及其链路的速度。"],
+  REPLICATION_FAILED: ["Remove the cause, and send them again.", "请排除原因，然后重新发送。"],
+  REPLICATION_DIVERGED: ["Compare the target with this cluster.", "请将复制目标与本集群进行比对。"],
+  IMPORT_WAITING: ["It retries by itself. Run the command only to give up.", "任务会自动重试。仅当要放弃时才执行下方命令。"],
+  PLACE_HELD: ["If this cluster is the one to keep, stop the other first.", "如果要保留的是本集群，请先停止另一个集群。"],
+  PLACE_UNSAFE: ["Remove the cause, then check it again.", "请排除原因，然后重新检查。"],
+  MASTER_KEY_MISSING: ["Do not restart the node before the key file is back.", "在密钥文件恢复之前，请勿重启该节点。"],
+  VAULT_FAILING: ["Remove the cause before the node restarts.", "请在节点重启之前排除原因。"],
+  STATUS_INCOMPLETE: ["If it lasts, see the leader's log.", "如果持续出现，请查看主节点的日志。"],
 } as const satisfies Record<Code, unknown>;
 
 /** The page with the buttons that help. */
