@@ -10,8 +10,8 @@
 
 #include "common/net/tls_context.h"
 #include "gateway/http/server.h"
-#include "server/admin/admin_front.h"
-#include "server/admin/admin_handler.h"
+#include "server/admin/front/admin_front.h"
+#include "server/admin/front/admin_handler.h"
 #include "server/config/http_options.h"
 #include "server/config/local_server.h"
 #include "server/keys/master_key.h"

@@ -13,7 +13,7 @@
 #include "common/net/udp.h"
 #include "common/text.h"
 #include "gateway/http/address.h"
-#include "server/admin/traffic/audit_documents.h"
+#include "server/admin/cluster/audit_documents.h"
 #include "server/admin/json_texts.h"
 #include "server/config/authorization_file.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/admin/cluster/node_report.h"
+#include "server/admin/health/node_report.h"
 
 namespace gabion::serve {
 namespace {

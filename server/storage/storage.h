@@ -20,7 +20,7 @@
 #include "gateway/data/block_store.h"
 #include "maintenance/health/time_keeper.h"
 #include "metadata/level.h"
-#include "server/admin/administration.h"
+#include "server/admin/front/administration.h"
 #include "server/admin/cluster/compact_api.h"
 #include "server/admin/health/clock_api.h"
 #include "server/admin/health/health_metric.h"

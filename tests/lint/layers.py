@@ -30,7 +30,7 @@ SWIFT_FRONT = ["gateway/swift/auth", "gateway/swift/bulk", "gateway/swift/web"]
 SWIFT_CORE = ["gateway/swift", "gateway/swift/account", "gateway/swift/container", "gateway/swift/object"]
 UPKEEP_FOLDERS = [f"maintenance/{part}" for part in ("blocks", "garbage", "health", "keys", "rebalance", "repair", "scrub")]
 ADMIN_FOLDERS = [f"server/admin/{part}"
-                 for part in ("accounts", "backup", "cluster", "disks", "health", "keys", "tiers", "traffic")]
+                 for part in ("accounts", "backup", "buckets", "cluster", "disks", "front", "health", "keys", "tiers", "traffic")]
 SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme",
                   "server/edges", "server/minio", "server/notices", "server/front", "server/jobs", "server/process",
                   "server/startup", "server/storage", *ADMIN_FOLDERS]

@@ -17,8 +17,8 @@
 #include "server/admin/backup/backup_call.h"
 #include "server/admin/backup/backup_definitions.h"
 #include "server/admin/backup/backup_documents.h"
+#include "server/admin/backup/backup_health.h"
 #include "server/admin/cluster/admin_json.h"
-#include "server/admin/health/backup_health.h"
 #include "server/admin/json_texts.h"
 
 namespace gabion::serve {

@@ -11,15 +11,68 @@
 #include "metadata/cluster/ring_change.h"
 #include "server/admin/health/cluster_health.h"
 #include "server/admin/health/data_health.h"
+#include "server/admin/health/redundancy.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/health/node_health.h"
 #include "server/admin/cluster/room_view.h"
-#include "server/admin/cluster/voters.h"
+#include "server/admin/health/voters.h"
 
 namespace gabion::serve {
 namespace {
 
 using boost::json::object;
+
+template <class Document>
+void set_tolerance(Document& out, ring::Tolerance tolerance) {
+  out.survives_nodes = std::max(0, tolerance.nodes);
+  out.survives_drives = std::max(0, tolerance.drives);
+}
+
+doc::Redundancy redundancy_json(const ClusterView& view) {
+  const Redundancy redundancy = redundancy_of(view);
+  doc::Redundancy out;
+  out.summary = redundancy_text(view, redundancy);
+  out.known = redundancy.unknown.empty();
+  out.readable = nothing_unreadable(redundancy);
+  set_tolerance(out, redundancy.unknown.empty() ? redundancy.overall() : ring::Tolerance());
+  out.lost_objects = are_objects_only_offline(view) ? 0 : view.stored.damaged_objects + view.stored.unavailable_objects;
+  std::uint64_t underprotected = 0;
+  for (std::size_t i = 0; i < redundancy.codings.size(); ++i) {
+    const CodingView& coding = view.stored.codings[i];
+    doc::StoredCoding& item = out.stored.emplace_back();
+    item.class_ = coding.storage_class;
+    item.code = coding_text(coding);
+    item.bytes = coding.bytes;
+    item.underprotected = coding.underprotected;
+    item.readable = redundancy.codings[i].readable();
+    set_tolerance(item, redundancy.codings[i]);
+    if (coding.underprotected) underprotected += coding.bytes;
+  }
+  out.underprotected_bytes = underprotected;
+  const Levels& levels = view.stored.levels;
+  out.rule = {levels.word(levels.rule), levels.is_automatic, out.known && redundancy.overall().meets(levels.rule),
+              fmt::format("the cluster must survive the loss of a {} ({})", levels.noun(levels.rule),
+                          levels.is_automatic ? "automatic" : "set by an operator")};
+  out.data = out.known ? tolerance_text(redundancy.data, levels) : "not known: " + redundancy.unknown;
+  out.metadata = tolerance_text(redundancy.metadata, levels);
+  return out;
+}
+
+doc::Findings findings_json(const ScrubView& findings) {
+  doc::Findings out;
+  out.summary = findings_text(findings);
+  out.bad_shards = findings.bad_shards;
+  out.unread_shards = findings.unread_shards;
+  out.unread_drives = findings.unread_drives;
+  out.verified_objects = findings.verified_objects;
+  out.decrypted_objects = findings.decrypted_objects;
+  out.destroyed_objects = findings.destroyed_objects;
+  out.suspect_objects = findings.suspect_objects;
+  out.lost_objects = findings.lost_objects;
+  out.failed_listings = findings.failed_listings;
+  out.metadata_problems = findings.metadata_problems;
+  return out;
+}
 
 template <class Item>
 doc::Presence state_of(const Item& item) {

@@ -10,7 +10,7 @@
 #include "common/pace.h"
 #include "common/text.h"
 #include "server/admin/cluster/admin_json.h"
-#include "server/admin/traffic/audit_documents.h"
+#include "server/admin/cluster/audit_documents.h"
 #include "server/admin/health/cluster_health.h"
 #include "server/admin/keys/key_documents.h"
 #include "server/admin/health/ok_to_stop.h"

@@ -16,7 +16,7 @@
 #include "server/admin/admin_part.h"
 #include "server/admin/cluster/cluster_ranges.h"
 #include "server/admin/cluster/layout_change.h"
-#include "server/admin/cluster/node_report.h"
+#include "server/admin/health/node_report.h"
 #include "server/admin/cluster/stored_survey.h"
 
 namespace gabion::gateway::iam {

@@ -6,7 +6,7 @@
 
 #include "metadata/raft/raft.h"
 #include "metadata/records.pb.h"
-#include "server/admin/cluster/node_report.h"
+#include "server/admin/health/node_report.h"
 
 namespace gabion::serve {
 

@@ -21,7 +21,7 @@
 #include "metadata/tiers.h"
 #include "server/admin/cluster/outlook.h"
 #include "server/admin/cluster/view_of_state.h"
-#include "server/admin/cluster/voters.h"
+#include "server/admin/health/voters.h"
 
 namespace gabion::serve {
 namespace {

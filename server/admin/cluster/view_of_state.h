@@ -5,7 +5,7 @@
 
 #include "metadata/metadata.h"
 #include "server/admin/cluster_view.h"
-#include "server/admin/cluster/node_report.h"
+#include "server/admin/health/node_report.h"
 
 namespace gabion::serve {
 

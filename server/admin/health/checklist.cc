@@ -13,9 +13,9 @@
 #include "common/span_text.h"
 #include "common/text.h"
 #include "metadata/cluster/clocks.h"
-#include "server/admin/cluster/voters.h"
 #include "server/admin/health/node_health.h"
 #include "server/admin/health/redundancy.h"
+#include "server/admin/health/voters.h"
 
 namespace gabion::serve {
 namespace {

@@ -8,7 +8,7 @@
 #include "common/text.h"
 #include "maintenance/blocks/coding.h"
 #include "ring/goals.h"
-#include "server/admin/cluster/job_waits.h"
+#include "server/admin/health/job_waits.h"
 #include "server/admin/health/redundancy.h"
 #include "server/admin/health/rule_health.h"
 
@@ -51,16 +51,6 @@ void unavailable_data_problems(const ClusterView& view, const Redundancy& redund
                  fmt::format("too many drives are down or lost for data stored in {}: some objects may be unreadable",
                              fmt::join(affected, ", ")),
                  action + "; find the objects with: gabion admin scrub start"});
-}
-
-// Without a drive that has failed in a running node, unavailable objects only wait for something that is off.
-bool are_objects_only_offline(const ClusterView& view) {
-  const auto has_failed = [&](const DriveView& drive) {
-    const auto node = std::ranges::find(view.nodes, drive.node, &NodeView::id);
-    return node != view.nodes.end() && node->up && !node->out && !drive.replaced && (drive.out || !drive.up);
-  };
-  return view.stored.unavailable_objects != 0 && view.stored.damaged_objects == 0 &&
-         std::ranges::none_of(view.drives, has_failed);
 }
 
 void lost_object_problems(const ClusterView& view, std::vector<Problem>& out) {
@@ -175,13 +165,16 @@ void metadata_copy_problems(const ClusterView& view, const Redundancy& redundanc
                  "", Ends::by_itself});
 }
 
-template <class Document>
-void set_tolerance(Document& out, ring::Tolerance tolerance) {
-  out.survives_nodes = std::max(0, tolerance.nodes);
-  out.survives_drives = std::max(0, tolerance.drives);
-}
-
 }  // namespace
+
+bool are_objects_only_offline(const ClusterView& view) {
+  const auto has_failed = [&](const DriveView& drive) {
+    const auto node = std::ranges::find(view.nodes, drive.node, &NodeView::id);
+    return node != view.nodes.end() && node->up && !node->out && !drive.replaced && (drive.out || !drive.up);
+  };
+  return view.stored.unavailable_objects != 0 && view.stored.damaged_objects == 0 &&
+         std::ranges::none_of(view.drives, has_failed);
+}
 
 void data_problems(const ClusterView& view, std::vector<Problem>& out) {
   const Redundancy redundancy = redundancy_of(view);
@@ -193,52 +186,6 @@ void data_problems(const ClusterView& view, std::vector<Problem>& out) {
   rule_problems(view, out);
   older_ring_problems(view, out);
   metadata_copy_problems(view, redundancy, out);
-}
-
-doc::Redundancy redundancy_json(const ClusterView& view) {
-  const Redundancy redundancy = redundancy_of(view);
-  doc::Redundancy out;
-  out.summary = redundancy_text(view, redundancy);
-  out.known = redundancy.unknown.empty();
-  out.readable = nothing_unreadable(redundancy);
-  set_tolerance(out, redundancy.unknown.empty() ? redundancy.overall() : ring::Tolerance());
-  out.lost_objects = are_objects_only_offline(view) ? 0 : view.stored.damaged_objects + view.stored.unavailable_objects;
-  std::uint64_t underprotected = 0;
-  for (std::size_t i = 0; i < redundancy.codings.size(); ++i) {
-    const CodingView& coding = view.stored.codings[i];
-    doc::StoredCoding& item = out.stored.emplace_back();
-    item.class_ = coding.storage_class;
-    item.code = coding_text(coding);
-    item.bytes = coding.bytes;
-    item.underprotected = coding.underprotected;
-    item.readable = redundancy.codings[i].readable();
-    set_tolerance(item, redundancy.codings[i]);
-    if (coding.underprotected) underprotected += coding.bytes;
-  }
-  out.underprotected_bytes = underprotected;
-  const Levels& levels = view.stored.levels;
-  out.rule = {levels.word(levels.rule), levels.is_automatic, out.known && redundancy.overall().meets(levels.rule),
-              fmt::format("the cluster must survive the loss of a {} ({})", levels.noun(levels.rule),
-                          levels.is_automatic ? "automatic" : "set by an operator")};
-  out.data = out.known ? tolerance_text(redundancy.data, levels) : "not known: " + redundancy.unknown;
-  out.metadata = tolerance_text(redundancy.metadata, levels);
-  return out;
-}
-
-doc::Findings findings_json(const ScrubView& findings) {
-  doc::Findings out;
-  out.summary = findings_text(findings);
-  out.bad_shards = findings.bad_shards;
-  out.unread_shards = findings.unread_shards;
-  out.unread_drives = findings.unread_drives;
-  out.verified_objects = findings.verified_objects;
-  out.decrypted_objects = findings.decrypted_objects;
-  out.destroyed_objects = findings.destroyed_objects;
-  out.suspect_objects = findings.suspect_objects;
-  out.lost_objects = findings.lost_objects;
-  out.failed_listings = findings.failed_listings;
-  out.metadata_problems = findings.metadata_problems;
-  return out;
 }
 
 std::string findings_text(const ScrubView& findings) {

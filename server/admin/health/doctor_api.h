@@ -6,8 +6,8 @@
 
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_part.h"
-#include "server/admin/cluster/class_users.h"
 #include "server/admin/health/checklist.h"
+#include "server/admin/health/class_users.h"
 
 namespace gabion::backup {
 class Backups;

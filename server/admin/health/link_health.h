@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "server/admin/cluster/node_report.h"
+#include "server/admin/health/node_report.h"
 
 namespace gabion::serve {
 

@@ -7,7 +7,7 @@
 #include <map>
 
 #include "common/disk/mounts.h"
-#include "server/admin/cluster/voters.h"
+#include "server/admin/health/voters.h"
 
 namespace gabion::serve {
 namespace {

@@ -9,7 +9,6 @@
 #include "common/time_judge.h"
 #include "gateway/data/keys/key_edits.h"
 #include "gateway/objects/names.h"
-#include "server/admin/cluster/admin_json.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/keys/key_documents.h"
 #include "server/admin/paths.h"

@@ -7,7 +7,6 @@
 
 #include "common/async.h"
 #include "common/text.h"
-#include "server/admin/cluster/admin_json.h"
 #include "server/admin/traffic/traffic_documents.h"
 
 namespace gabion::serve {

@@ -9,7 +9,7 @@
 #include "metadata/cluster/layout.h"
 #include "server/admin/admin_rpc.h"
 #include "server/admin/health/cluster_health.h"
-#include "server/admin/cluster/job_waits.h"
+#include "server/admin/health/job_waits.h"
 #include "server/admin/cluster/view_of_state.h"
 #include "tests/support/helpers/loopback.h"
 #include "tests/unit/admin/control_rig.h"

@@ -1,5 +1,5 @@
 // Who is let in to the admin API: the root credentials, signed in the headers over the very body, and nobody else.
-#include "server/admin/admin_front.h"
+#include "server/admin/front/admin_front.h"
 
 #include <catch2/catch_test_macros.hpp>
 

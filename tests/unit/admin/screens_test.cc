@@ -6,7 +6,7 @@
 
 #include "fake_control.h"
 #include "gateway/http/server.h"
-#include "server/admin/admin_front.h"
+#include "server/admin/front/admin_front.h"
 #include "tests/unit/admin/cluster_only_api.h"
 #include "tools/admin/commands.h"
 

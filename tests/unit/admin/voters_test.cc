@@ -1,5 +1,5 @@
 // The metadata's voters in plans, status and ok-to-stop; full drives and shared devices in status.
-#include "server/admin/cluster/voters.h"
+#include "server/admin/health/voters.h"
 #include "common/older_peers.h"
 
 #include <catch2/catch_test_macros.hpp>

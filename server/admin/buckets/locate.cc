@@ -1,4 +1,4 @@
-#include "server/admin/cluster/locate.h"
+#include "server/admin/buckets/locate.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "server/admin/health/backup_health.h"
+#include "server/admin/backup/backup_health.h"
 
 #include <fmt/format.h>
 

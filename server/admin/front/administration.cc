@@ -1,7 +1,7 @@
-#include "server/admin/administration.h"
+#include "server/admin/front/administration.h"
 
 #include "server/admin/cluster/cluster_api.h"
-#include "server/admin/openapi.h"
+#include "server/admin/front/openapi.h"
 
 namespace gabion::serve {
 namespace {

@@ -1,4 +1,4 @@
-#include "server/admin/openapi.h"
+#include "server/admin/front/openapi.h"
 
 #include <string>
 #include <utility>

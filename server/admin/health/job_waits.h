@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "metadata/records.pb.h"
-#include "server/admin/cluster/node_report.h"
+#include "server/admin/health/node_report.h"
 
 namespace gabion::serve {
 

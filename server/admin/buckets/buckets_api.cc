@@ -1,4 +1,4 @@
-#include "server/admin/accounts/buckets_api.h"
+#include "server/admin/buckets/buckets_api.h"
 
 #include <fmt/format.h>
 
@@ -10,8 +10,8 @@
 #include "gateway/iam/accounts.h"
 #include "gateway/objects/versions.h"
 #include "server/admin/accounts/account_documents.h"
+#include "server/admin/buckets/locate.h"
 #include "server/admin/cluster/inspection_documents.h"
-#include "server/admin/cluster/locate.h"
 #include "server/admin/disks/disk_call.h"
 #include "server/admin/disks/disks_json.h"
 #include "server/admin/json_texts.h"

@@ -1,4 +1,4 @@
-#include "server/admin/cluster/job_waits.h"
+#include "server/admin/health/job_waits.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "server/admin/accounts/accounts_api.h"
-#include "server/admin/admin_front.h"
+#include "server/admin/front/admin_front.h"
 #include "server/admin/admin_rpc.h"
 #include "server/admin/cluster/cluster_control.h"
 #include "server/admin/disks/disks_api.h"

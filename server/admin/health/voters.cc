@@ -1,4 +1,4 @@
-#include "server/admin/cluster/voters.h"
+#include "server/admin/health/voters.h"
 
 #include <algorithm>
 #include <optional>

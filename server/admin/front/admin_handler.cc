@@ -1,9 +1,9 @@
-#include "server/admin/admin_handler.h"
+#include "server/admin/front/admin_handler.h"
 
 #include <string_view>
 
 #include "gateway/http/forwarded.h"
-#include "server/admin/admin_front.h"
+#include "server/admin/front/admin_front.h"
 
 namespace gabion::serve {
 

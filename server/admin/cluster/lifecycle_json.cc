@@ -1,4 +1,4 @@
-#include "server/admin/accounts/lifecycle_json.h"
+#include "server/admin/cluster/lifecycle_json.h"
 
 #include <boost/json.hpp>
 

@@ -1,4 +1,4 @@
-#include "server/admin/admin_front.h"
+#include "server/admin/front/admin_front.h"
 
 #include <boost/json.hpp>
 
@@ -13,7 +13,7 @@
 #include "gateway/iam_api/facts.h"
 #include "server/admin/accounts/accounts_api.h"
 #include "server/admin/cluster/admin_json.h"
-#include "server/admin/accounts/buckets_api.h"
+#include "server/admin/buckets/buckets_api.h"
 #include "server/admin/disks/disks_api.h"
 #include "server/admin/traffic/trace_api.h"
 #include "server/admin/accounts/usage_api.h"

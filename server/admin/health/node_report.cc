@@ -1,4 +1,4 @@
-#include "server/admin/cluster/node_report.h"
+#include "server/admin/health/node_report.h"
 
 #include <algorithm>
 #include <map>

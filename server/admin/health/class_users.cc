@@ -1,4 +1,4 @@
-#include "server/admin/cluster/class_users.h"
+#include "server/admin/health/class_users.h"
 
 #include <fmt/format.h>
 
