@@ -1,5 +1,5 @@
-// Writes the structs of *_documents.h as JSON. Boost.Describe lists their members, from which schema.h also derives the OpenAPI
-// description. A member `used_bytes` is written as "usedBytes", `class_` as "class", and an enumerator `drain_node` as
+// Writes and reads the structs of *_documents.h as JSON. Boost.Describe lists their members, from which schema.h also derives the
+// OpenAPI description. A member `used_bytes` is written as "usedBytes", `class_` as "class", and an enumerator `drain_node` as
 // "drain-node". An empty std::optional is left out. Pure.
 #pragma once
 
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "common/clock.h"
+#include "common/text.h"
 
 namespace gabion::serve {
 
@@ -95,13 +96,18 @@ std::optional<Enum> enumerator_named(std::string_view name) {
   return found;
 }
 
+template <class Enum>
+std::string word_of(Enum value) {
+  return enumerator_name(boost::describe::enum_to_string(value, "unknown"));
+}
+
 template <class T>
 void add_members(const T& item, boost::json::object& out);
 
 template <class T>
 boost::json::value to_json(const T& item) {
   if constexpr (std::is_enum_v<T>) {
-    return boost::json::string(enumerator_name(boost::describe::enum_to_string(item, "")));
+    return boost::json::string(word_of(item));
   } else if constexpr (std::is_arithmetic_v<T>) {
     return item;
   } else if constexpr (std::is_same_v<T, std::string>) {
@@ -143,6 +149,72 @@ boost::json::object write(const T& item) {
   add_members(item, out);
   return out;
 }
+
+// exact: only optional members may be missing or null. request: any may be missing, and none null. lenient: what does not fit
+// keeps its default, but an enumerator becomes "unknown".
+enum class Reading { exact, request, lenient };
+
+// After a read has returned false, `member` is the innermost one at fault, and `wanted` what it must be.
+struct Reader {
+  explicit Reader(Reading reading) : how(reading) {}
+
+  template <class T>
+  bool read_members(const boost::json::object& from, T& out) {
+    bool fits = true;
+    boost::mp11::mp_for_each<Members<T>>([&](auto each) { fits = fits && read_member(from, each.name, out.*each.pointer); });
+    return fits;
+  }
+
+  template <class T>
+  bool read_member(const boost::json::object& from, std::string_view identifier, T& out) {
+    static const boost::json::value kAbsent;
+    member = member_name(identifier);
+    const boost::json::value* const found = from.if_contains(member);
+    if (found == nullptr && how == Reading::request) return true;
+    return read(found != nullptr ? *found : kAbsent, out) || how == Reading::lenient;
+  }
+
+  template <class T>
+  bool read(const boost::json::value& value, T& out) {
+    const auto assign = [&](const auto& found, const char* kind) {
+      wanted = kind;
+      if (found) out = T{*found};
+      return found.has_value();
+    };
+    if constexpr (kIs<T, std::optional>) {
+      return (value.is_null() && how != Reading::request) || read(value, out.emplace());
+    } else if constexpr (std::is_enum_v<T>) {
+      out = static_cast<T>(-1);
+      return assign(value.is_string() ? enumerator_named<T>(value.get_string()) : std::nullopt, "a known word");
+    } else if constexpr (std::is_same_v<T, Time>) {
+      return assign(value.is_string() ? parse_iso_date(value.get_string()) : std::nullopt, "a time");
+    } else if constexpr (std::is_same_v<T, std::string>) {
+      return assign(boost::json::try_value_to<T>(value), "a string");
+    } else if constexpr (std::is_arithmetic_v<T>) {
+      return assign(boost::json::try_value_to<T>(value), std::is_same_v<T, bool> ? "true or false" : "a whole number");
+    } else if constexpr (kIs<T, std::vector>) {
+      wanted = "a list";
+      return value.is_array() &&
+             std::ranges::all_of(value.get_array(), [&](const auto& each) { return read(each, out.emplace_back()); });
+    } else {
+      wanted = "an object";
+      return value.is_object() && read_members(value.get_object(), out);
+    }
+  }
+
+  const Reading how;
+  std::string member;
+  const char* wanted = "";
+};
+
+struct NoBody {};
+BOOST_DESCRIBE_STRUCT(NoBody, (), ())
+
+// The constant by which the server serves an operation, and the command line calls it. See AdminOperation.
+template <class Response, class Request = NoBody>
+struct Operation {
+  std::string_view method, path, id, summary;
+};
 
 }  // namespace doc
 }  // namespace gabion::serve

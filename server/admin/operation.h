@@ -100,6 +100,30 @@ struct RouteTo {
   AdminResult answer(Call call) const { co_return co_await run(call); }
 };
 
+template <auto kHandler, class Response, class Request, class Call>
+AdminResult run_typed(Call& call) {
+  if constexpr (std::is_same_v<Request, doc::NoBody>) {
+    CO_TRY(const Response response, co_await kHandler(call));
+    co_return doc::write(response);
+  } else {
+    Request request;
+    doc::Reader reader(doc::Reading::request);
+    if (!reader.read_members(call.body, request))
+      co_return Error(Errc::invalid, '"' + reader.member + "\" must be " + reader.wanted);
+    CO_TRY(const Response response, co_await kHandler(call, std::move(request)));
+    co_return doc::write(response);
+  }
+}
+
+// The handler takes the call, and the request if the operation has one. It returns the response.
+template <class Call, auto kHandler, class Response, class Request>
+constexpr RouteTo<Call> route_to(const doc::Operation<Response, Request>& typed) {
+  using Body = std::conditional_t<std::is_same_v<Request, doc::NoBody>, void, Request>;
+  AdminOperation operation = http_post<Response, Body>(typed.path, typed.id, typed.summary);
+  operation.method = typed.method;
+  return {operation, run_typed<kHandler, Response, Request, Call>};
+}
+
 // A handler gets `Call{call, needs...}`. The needs must outlive the routes.
 template <class Call, std::size_t kCount, class... Needs>
 AdminRoutes routes_with(const std::array<RouteTo<Call>, kCount>& rows, RouteRules rules, Needs&... needs) {

@@ -50,4 +50,11 @@ struct EdgeRemoved {
 };
 BOOST_DESCRIBE_STRUCT(EdgeRemoved, (), (name))
 
+inline constexpr Operation<EdgeList> kListEdges{"GET", "edges", "ListEdges", "The edge caches and the bytes that they saved."};
+inline constexpr Operation<EdgeConfiguration, NewEdge> kAddEdge{"POST", "edges", "AddEdge", "Register an edge cache."};
+inline constexpr Operation<EdgeConfiguration> kGetEdge{"GET", "edges/{name}", "GetEdge", "The nginx configuration of an edge."};
+inline constexpr Operation<EdgeConfiguration, EdgeSettings> kChangeEdge{"POST", "edges/{name}", "ChangeEdge",
+                                                                        "Change an edge's addresses, peers or size."};
+inline constexpr Operation<EdgeRemoved> kRemoveEdge{"POST", "edges/{name}/remove", "RemoveEdge", "Stop using an edge's cache."};
+
 }  // namespace gabion::serve::doc

@@ -19,27 +19,21 @@ constexpr std::uint64_t kEdgeDefaultCache = 10 * GiB;
 
 struct EdgeCall : AdminCall, EdgesApi::Needs {};
 
-Result<void> read_edge_list(const boost::json::object& body, std::string_view name,
-                            google::protobuf::RepeatedPtrField<std::string>& into) {
-  if (!body.contains(name)) return {};
-  const boost::json::array* const list = body.at(name).if_array();
-  if (list == nullptr || list->size() > kEdgeListMax || !std::ranges::all_of(*list, &boost::json::value::is_string)) {
+Result<void> set_edge_list(const std::vector<std::string>& list, google::protobuf::RepeatedPtrField<std::string>& into,
+                           std::string_view name) {
+  if (list.size() > kEdgeListMax)
     return Error(Errc::invalid, fmt::format("{} must be a list of at most {} strings", name, kEdgeListMax));
-  }
   into.Clear();
-  for (const boost::json::value& item : *list) into.Add(std::string(trim(item.get_string())));
+  for (const std::string& item : list) into.Add(std::string(trim(item)));
   return {};
 }
 
-Result<void> apply_edge_settings(const boost::json::object& body, EdgeRecord& edge) {
-  TRY_OK(read_edge_list(body, "addresses", *edge.mutable_addresses()));
-  TRY_OK(read_edge_list(body, "peers", *edge.mutable_peers()));
-  for (const auto& [name, into] : {std::pair("origin", edge.mutable_origin()), std::pair("url", edge.mutable_url())}) {
-    TRY(const std::string text, text_in(body, name));
-    if (body.contains(name)) *into = trim(text);
-  }
-  TRY(const std::uint64_t cache_bytes, unsigned_in(body, "cacheBytes", edge.cache_bytes()));
-  edge.set_cache_bytes(cache_bytes);
+Result<void> apply_edge_settings(const doc::EdgeSettings& given, EdgeRecord& edge) {
+  if (given.addresses) TRY_OK(set_edge_list(*given.addresses, *edge.mutable_addresses(), "addresses"));
+  if (given.peers) TRY_OK(set_edge_list(*given.peers, *edge.mutable_peers(), "peers"));
+  if (given.origin) *edge.mutable_origin() = trim(*given.origin);
+  if (given.url) *edge.mutable_url() = trim(*given.url);
+  if (given.cache_bytes) edge.set_cache_bytes(*given.cache_bytes);
   if (edge.origin().empty()) return Error(Errc::invalid, "give the URL at which the edge reaches the S3 port (--origin)");
   if (edge.url().empty()) edge.set_url(edge.origin());
   if (edge.addresses().empty()) return Error(Errc::invalid, "give the address from which the edge connects (--address)");
@@ -84,12 +78,12 @@ doc::Edge edge_document(const EdgeRecord& edge) {
   return out;
 }
 
-Result<boost::json::object> edge_configuration(const EdgeRecord& edge) {
+Result<doc::EdgeConfiguration> edge_configuration(const EdgeRecord& edge) {
   TRY(std::string file, nginx_file(edge));
-  return doc::write(doc::EdgeConfiguration{edge.name(), std::move(file)});
+  return doc::EdgeConfiguration{edge.name(), std::move(file)};
 }
 
-task<Result<boost::json::object>> list_edges(EdgeCall& call) {
+task<Result<doc::EdgeList>> list_edges(EdgeCall& call) {
   CO_CHECK(co_await call.tenants.catch_up(call.ctx));
   co_await call.edges.store_counts();
   CO_TRY(const auto all, co_await call.edges.list(call.ctx, EdgeStore::Which::active));
@@ -99,30 +93,29 @@ task<Result<boost::json::object>> list_edges(EdgeCall& call) {
     if (!scope && scope.error().code != Errc::not_found) co_return scope.error();
     out.items.emplace_back(edge_document(edge)).scope_deleted = !scope || *scope != edge.bucket_id();
   }
-  co_return doc::write(out);
+  co_return out;
 }
 
-Result<EdgeRecord> new_edge(const EdgeCall& call) {
+Result<EdgeRecord> new_edge(const EdgeCall& call, const doc::NewEdge& given) {
   EdgeRecord edge;
-  TRY(*edge.mutable_name(), text_in(call.body, "name"));
-  TRY(*edge.mutable_tenant(), text_in(call.body, "tenant"));
-  TRY(*edge.mutable_bucket(), text_in(call.body, "bucket"));
+  edge.set_name(given.name);
+  edge.set_tenant(given.tenant);
+  edge.set_bucket(given.bucket.value_or(""));
   if (edge.tenant().empty()) return Error(Errc::invalid, "give the tenant whose data the edge may store");
-  if (edge.bucket().empty() && call.body.contains("bucket")) return Error(Errc::invalid, "the name of the bucket is empty");
-  TRY(const std::uint64_t keep, unsigned_in(call.body, "keepSeconds", kEdgeDefaultKeep));
-  edge.set_keep_seconds(keep);
+  if (given.bucket == "") return Error(Errc::invalid, "the name of the bucket is empty");
+  edge.set_keep_seconds(given.keep_seconds.value_or(kEdgeDefaultKeep));
   edge.set_cache_bytes(kEdgeDefaultCache);
   edge.set_origin(call.web_url);
   edge.set_id(fmt::format("{:016x}", call.rng.next()));
   std::array<std::byte, 32> secret{};
   call.rng.fill(secret);
   edge.set_secret(secret.data(), secret.size());
-  TRY_OK(apply_edge_settings(call.body, edge));
+  TRY_OK(apply_edge_settings(given, edge));
   return edge;
 }
 
-task<Result<boost::json::object>> add_edge(EdgeCall& call) {
-  CO_TRY(EdgeRecord edge, new_edge(call));
+task<Result<doc::EdgeConfiguration>> add_edge(EdgeCall& call, doc::NewEdge given) {
+  CO_TRY(EdgeRecord edge, new_edge(call, given));
   CO_TRY(const auto cluster, co_await call.metadata.cluster_state(call.ctx));
   if (cluster.state.level() < metadata::kLevelEdges) {
     co_return Error(Errc::denied, "edge caches need a finished upgrade: run `gabion admin upgrade finish`");
@@ -134,20 +127,20 @@ task<Result<boost::json::object>> add_edge(EdgeCall& call) {
   co_return edge_configuration(edge);
 }
 
-task<Result<boost::json::object>> show_edge(EdgeCall& call) {
+task<Result<doc::EdgeConfiguration>> show_edge(EdgeCall& call) {
   CO_TRY(const EdgeRecord edge, co_await call.edges.find(call.ctx, call.name));
   co_return edge_configuration(edge);
 }
 
-task<Result<boost::json::object>> change_edge(EdgeCall& call) {
-  const EdgeStore::Edit apply = [&call](EdgeRecord& stored) { return apply_edge_settings(call.body, stored); };
+task<Result<doc::EdgeConfiguration>> change_edge(EdgeCall& call, doc::EdgeSettings given) {
+  const EdgeStore::Edit apply = [&given](EdgeRecord& stored) { return apply_edge_settings(given, stored); };
   CO_TRY(const EdgeRecord edge, co_await call.edges.change(call.ctx, call.name, apply));
   co_return edge_configuration(edge);
 }
 
-task<Result<boost::json::object>> remove_edge(EdgeCall& call) {
+task<Result<doc::EdgeRemoved>> remove_edge(EdgeCall& call) {
   CO_CHECK(co_await call.edges.remove(call.ctx, call.name));
-  co_return doc::write(doc::EdgeRemoved{call.name});
+  co_return doc::EdgeRemoved{call.name};
 }
 
 // The destruction of a key names no tenant. Empty if the key is unknown.
@@ -158,17 +151,10 @@ std::string destroyed_tenant(const gateway::data::KeyStore& keys, const gateway:
   return key ? key->record.tenant() : std::string();
 }
 
-using EdgeRoute = RouteTo<EdgeCall>;
-
-constexpr std::array kEdgeRoutes = {
-    EdgeRoute{http_get<doc::EdgeList>("edges", "ListEdges", "The edge caches and the bytes that they saved."), list_edges},
-    EdgeRoute{http_post<doc::EdgeConfiguration, doc::NewEdge>("edges", "AddEdge", "Register an edge cache."), add_edge},
-    EdgeRoute{http_get<doc::EdgeConfiguration>("edges/{name}", "GetEdge", "The nginx configuration of an edge."), show_edge},
-    EdgeRoute{http_post<doc::EdgeConfiguration, doc::EdgeSettings>("edges/{name}", "ChangeEdge",
-                                                                   "Change an edge's addresses, peers or size."),
-              change_edge},
-    EdgeRoute{http_post<doc::EdgeRemoved>("edges/{name}/remove", "RemoveEdge", "Stop using an edge's cache."), remove_edge},
-};
+constexpr std::array kEdgeRoutes = {route_to<EdgeCall, list_edges>(doc::kListEdges), route_to<EdgeCall, add_edge>(doc::kAddEdge),
+                                    route_to<EdgeCall, show_edge>(doc::kGetEdge),
+                                    route_to<EdgeCall, change_edge>(doc::kChangeEdge),
+                                    route_to<EdgeCall, remove_edge>(doc::kRemoveEdge)};
 
 }  // namespace
 

@@ -50,4 +50,17 @@ struct AlarmChannels {
 };
 BOOST_DESCRIBE_STRUCT(AlarmChannels, (), (mail, webhook, webhook_format, heartbeat, delay_seconds, notes))
 
+inline constexpr Operation<AlarmChannels> kGetAlarms{"GET", "alarms", "GetAlarms", "Where alarms are sent."};
+inline constexpr Operation<AlarmChannels, MailRequest> kSetMail{"POST", "alarms/mail", "SetMail",
+                                                                "Test and store the mail server."};
+inline constexpr Operation<AlarmChannels, WebhookRequest> kSetWebhook{"POST", "alarms/webhook", "SetWebhook",
+                                                                      "Test and store the webhook."};
+inline constexpr Operation<AlarmChannels, HeartbeatRequest> kSetHeartbeat{"POST", "alarms/heartbeat", "SetHeartbeat",
+                                                                          "Test and store the heartbeat's URL."};
+inline constexpr Operation<AlarmChannels, AlarmDelay> kSetAlarmDelay{"POST", "alarms/delay", "SetAlarmDelay",
+                                                                     "Set how long a problem must last."};
+inline constexpr Operation<AlarmChannels> kTestAlarms{"POST", "alarms/test", "TestAlarms", "Send a test to every destination."};
+inline constexpr Operation<AlarmChannels> kRemoveAlarmChannel{"POST", "alarms/{channel}/remove", "RemoveAlarmChannel",
+                                                              "Stop using mail, the webhook or the heartbeat."};
+
 }  // namespace gabion::serve::doc

@@ -27,11 +27,6 @@ struct AlarmCall : AdminCall, AlarmsApi::Needs {
   Context renewed() const { return {.deadline = clock.now() + std::chrono::seconds(10)}; }
 };
 
-Result<std::string> stripped_text_in(const boost::json::object& body, std::string_view name) {
-  TRY(const std::string text, text_in(body, name));
-  return std::string(strip(text));
-}
-
 // HOST[:PORT] alone is taken too. Only port 465 has implicit TLS.
 Result<std::string> parse_mail_server(std::string text) {
   text = to_lower(text.substr(0, text.find_last_not_of('/') + 1));
@@ -42,32 +37,26 @@ Result<std::string> parse_mail_server(std::string text) {
   return Error(Errc::invalid, "give the mail server as smtp://HOST:587 for STARTTLS, or as smtps://HOST:465");
 }
 
-Result<AlarmSettings::Mail> read_mail_request(const boost::json::object& body) {
+Result<AlarmSettings::Mail> read_mail_request(const doc::MailRequest& given) {
   AlarmSettings::Mail out;
-  TRY(const std::string server, stripped_text_in(body, "server"));
-  TRY(*out.mutable_url(), parse_mail_server(server));
-  TRY(const std::string from, text_in(body, "from"));
-  TRY(*out.mutable_from(), gateway::iam::parse_mail_address(from));
-  const boost::json::array* const to = body.contains("to") ? body.at("to").if_array() : nullptr;
-  if (to == nullptr || to->empty() || to->size() > kAlarmRecipientsMax ||
-      !std::ranges::all_of(*to, &boost::json::value::is_string)) {
+  TRY(*out.mutable_url(), parse_mail_server(std::string(strip(given.server))));
+  TRY(*out.mutable_from(), gateway::iam::parse_mail_address(given.from));
+  if (given.to.empty() || given.to.size() > kAlarmRecipientsMax)
     return Error(Errc::invalid, "give 1 to 10 recipients of the alarms");
-  }
-  for (const boost::json::value& text : *to) {
-    TRY(std::string address, gateway::iam::parse_mail_address(text.get_string()));
+  for (const std::string& text : given.to) {
+    TRY(std::string address, gateway::iam::parse_mail_address(text));
     if (std::ranges::count(out.to(), address) == 0) out.add_to(std::move(address));
   }
-  TRY(*out.mutable_user(), stripped_text_in(body, "user"));
-  TRY(*out.mutable_password(), text_in(body, "password"));
-  TRY(*out.mutable_ca(), text_in(body, "ca"));
-  TRY(const bool no_tls, flag_in(body, "noTls"));
-  out.set_no_tls(no_tls && out.url().starts_with("smtp://"));
+  *out.mutable_user() = strip(given.user.value_or(""));
+  out.set_password(given.password.value_or(""));
+  out.set_ca(given.ca.value_or(""));
+  out.set_no_tls(given.no_tls == true && out.url().starts_with("smtp://"));
   if (out.no_tls() && !out.user().empty()) return Error(Errc::invalid, "a password is sent only over TLS");
   if (out.user().empty() != out.password().empty()) return Error(Errc::invalid, "give both a user and a password, or neither");
   return out;
 }
 
-task<Result<boost::json::object>> show_alarms(AlarmCall& call) {
+task<Result<doc::AlarmChannels>> show_alarms(AlarmCall& call) {
   CO_TRY(const AlarmSetup::Stored stored, co_await call.setup.read(call.renewed()));
   const AlarmSettings& settings = stored.settings;
   doc::AlarmChannels out;
@@ -82,7 +71,7 @@ task<Result<boost::json::object>> show_alarms(AlarmCall& call) {
   out.heartbeat = doc::text_if_set(server_of_url(settings.heartbeat_url()));
   out.delay_seconds = static_cast<std::uint64_t>(delay_of(settings) / std::chrono::seconds(1));
   if (!stored.held_because.empty()) out.notes.push_back("nothing is sent: " + stored.held_because);
-  co_return doc::write(out);
+  co_return out;
 }
 
 // Returns the stored settings if this cluster may send.
@@ -123,14 +112,14 @@ task<Result<void>> send_tests(AlarmCall& call, AlarmSettings settings) {
   co_return Result<void>();
 }
 
-task<Result<boost::json::object>> store_settings(AlarmCall& call, AlarmSetup::Edit edit) {
+task<Result<doc::AlarmChannels>> store_settings(AlarmCall& call, AlarmSetup::Edit edit) {
   CO_CHECK(co_await call.setup.change(call.renewed(), std::move(edit)));
   call.on_change();
   co_return co_await show_alarms(call);
 }
 
 // `wanted` has only what is to be replaced. It is stored once its test has been delivered.
-task<Result<boost::json::object>> test_and_store(AlarmCall& call, AlarmSettings wanted) {
+task<Result<doc::AlarmChannels>> test_and_store(AlarmCall& call, AlarmSettings wanted) {
   CO_CHECK(co_await admit_sending(call));
   if (const auto tested = co_await send_tests(call, wanted); !tested) {
     co_return tested.error().followed_by("; nothing was changed");
@@ -144,18 +133,18 @@ task<Result<boost::json::object>> test_and_store(AlarmCall& call, AlarmSettings 
   co_return co_await store_settings(call, edit);
 }
 
-task<Result<boost::json::object>> set_mail(AlarmCall& call) {
+task<Result<doc::AlarmChannels>> set_mail(AlarmCall& call, doc::MailRequest given) {
   AlarmSettings wanted;
-  CO_TRY(*wanted.mutable_mail(), read_mail_request(call.body));
+  CO_TRY(*wanted.mutable_mail(), read_mail_request(given));
   co_return co_await test_and_store(call, std::move(wanted));
 }
 
-task<Result<boost::json::object>> set_webhook(AlarmCall& call) {
+task<Result<doc::AlarmChannels>> set_webhook(AlarmCall& call, doc::WebhookRequest given) {
   AlarmSettings wanted;
   AlarmSettings::Webhook& webhook = *wanted.mutable_webhook();
-  CO_TRY(*webhook.mutable_url(), stripped_text_in(call.body, "target"));
-  CO_TRY(*webhook.mutable_secret(), stripped_text_in(call.body, "secret"));
-  CO_TRY(const std::string format, stripped_text_in(call.body, "format"));
+  *webhook.mutable_url() = strip(given.target);
+  *webhook.mutable_secret() = strip(given.secret.value_or(""));
+  const std::string format(strip(given.format.value_or("")));
   const auto address = gateway::http::Address::parse(server_of_url(webhook.url()));
   if (!address) co_return Error(Errc::invalid, "give the webhook's URL, which begins with https:// or http:// and has no user");
   webhook.set_format(format.empty() ? std::string(webhook_format_at(to_lower(address->host))) : to_lower(format));
@@ -168,17 +157,17 @@ task<Result<boost::json::object>> set_webhook(AlarmCall& call) {
   co_return co_await test_and_store(call, std::move(wanted));
 }
 
-task<Result<boost::json::object>> set_heartbeat(AlarmCall& call) {
+task<Result<doc::AlarmChannels>> set_heartbeat(AlarmCall& call, doc::HeartbeatRequest given) {
   AlarmSettings wanted;
-  CO_TRY(*wanted.mutable_heartbeat_url(), stripped_text_in(call.body, "target"));
+  *wanted.mutable_heartbeat_url() = strip(given.target);
   if (!gateway::http::Address::parse(server_of_url(wanted.heartbeat_url()))) {
     co_return Error(Errc::invalid, "give the heartbeat's URL, which begins with https:// or http:// and has no user");
   }
   co_return co_await test_and_store(call, std::move(wanted));
 }
 
-task<Result<boost::json::object>> set_alarm_delay(AlarmCall& call) {
-  CO_TRY(const std::uint64_t seconds, unsigned_in(call.body, "seconds", 0));
+task<Result<doc::AlarmChannels>> set_alarm_delay(AlarmCall& call, doc::AlarmDelay given) {
+  const std::uint64_t seconds = given.seconds;
   if (seconds == 0 || seconds > kAlarmDelayMax) co_return Error(Errc::invalid, "the delay must be from 1 second to 1 hour");
   CO_CHECK(co_await admit_sending(call));
   const AlarmSetup::Edit edit = [seconds](AlarmSettings& settings) {
@@ -188,13 +177,13 @@ task<Result<boost::json::object>> set_alarm_delay(AlarmCall& call) {
   co_return co_await store_settings(call, edit);
 }
 
-task<Result<boost::json::object>> test_alarms(AlarmCall& call) {
+task<Result<doc::AlarmChannels>> test_alarms(AlarmCall& call) {
   CO_TRY(AlarmSettings settings, co_await admit_sending(call));
   CO_CHECK(co_await send_tests(call, std::move(settings)));
   co_return co_await show_alarms(call);
 }
 
-task<Result<boost::json::object>> remove_channel(AlarmCall& call) {
+task<Result<doc::AlarmChannels>> remove_channel(AlarmCall& call) {
   const AlarmSetup::Edit edit = [&name = call.name](AlarmSettings& settings) -> Result<void> {
     const std::size_t before = settings.ByteSizeLong();
     if (name == "mail") settings.clear_mail();
@@ -206,26 +195,13 @@ task<Result<boost::json::object>> remove_channel(AlarmCall& call) {
   co_return co_await store_settings(call, edit);
 }
 
-using AlarmSetupRoute = RouteTo<AlarmCall>;
-
-constexpr std::array kAlarmSetupRoutes = {
-    AlarmSetupRoute{http_get<doc::AlarmChannels>("alarms", "GetAlarms", "Where alarms are sent."), show_alarms},
-    AlarmSetupRoute{http_post<doc::AlarmChannels, doc::MailRequest>("alarms/mail", "SetMail", "Test and store the mail server."),
-                    set_mail},
-    AlarmSetupRoute{
-        http_post<doc::AlarmChannels, doc::WebhookRequest>("alarms/webhook", "SetWebhook", "Test and store the webhook."),
-        set_webhook},
-    AlarmSetupRoute{http_post<doc::AlarmChannels, doc::HeartbeatRequest>("alarms/heartbeat", "SetHeartbeat",
-                                                                         "Test and store the heartbeat's URL."),
-                    set_heartbeat},
-    AlarmSetupRoute{
-        http_post<doc::AlarmChannels, doc::AlarmDelay>("alarms/delay", "SetAlarmDelay", "Set how long a problem must last."),
-        set_alarm_delay},
-    AlarmSetupRoute{http_post<doc::AlarmChannels>("alarms/test", "TestAlarms", "Send a test to every destination."), test_alarms},
-    AlarmSetupRoute{http_post<doc::AlarmChannels>("alarms/{channel}/remove", "RemoveAlarmChannel",
-                                                  "Stop using mail, the webhook or the heartbeat."),
-                    remove_channel},
-};
+constexpr std::array kAlarmSetupRoutes = {route_to<AlarmCall, show_alarms>(doc::kGetAlarms),
+                                          route_to<AlarmCall, set_mail>(doc::kSetMail),
+                                          route_to<AlarmCall, set_webhook>(doc::kSetWebhook),
+                                          route_to<AlarmCall, set_heartbeat>(doc::kSetHeartbeat),
+                                          route_to<AlarmCall, set_alarm_delay>(doc::kSetAlarmDelay),
+                                          route_to<AlarmCall, test_alarms>(doc::kTestAlarms),
+                                          route_to<AlarmCall, remove_channel>(doc::kRemoveAlarmChannel)};
 
 }  // namespace
 

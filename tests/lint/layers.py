@@ -144,10 +144,10 @@ LAYERS = {
                      "server/cluster/metadata_recovery.h", "server/cluster/node_marker.h", "server/config", "tools/admin",
                      "tools/backup", "tools/bench"],
     "tools/admin": CURL + ["maintenance/backup/repository/target.h", "maintenance/import/minio", "client/s3", "gateway/audit", "gateway/aws/xml.h", "gateway/billing",
-                           "server/admin/described.h",
+                           "server/admin/described.h", "server/edges/edge_documents.h", "server/notices/alarm_documents.h",
                            *(f"server/admin/{name}_documents.h" for name in (
-                               "backup/backup", "backup/import", "backup/replication", "backup/restore", "cluster/cluster",
-                               "disks/handover", "keys/key", "tiers/tier"))],
+                               "backup/backup", "backup/import", "backup/place", "backup/replication", "backup/restore",
+                               "cluster/cluster", "disks/handover", "keys/key", "tiers/tier"))],
     "tools/portable": ["common/system_cas.h"],
     "tools/references": ["gateway/iam_api/actions.h", "gateway/s3/routes.h"],
     "tools/bench": NET + ["client/s3"],

@@ -4,8 +4,10 @@
 #include <memory>
 
 #include "common/text_file.h"
+#include "server/notices/alarm_documents.h"
 #include "tools/admin/command_line.h"
 #include "tools/admin/secret_input.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
@@ -17,59 +19,63 @@ struct AlarmWords {
   std::uint64_t seconds = 0;
 };
 
-int show_channels(Session& session, const Answer& answer, std::string_view note = "") {
-  if (answer.exit == Exit::ok) session.note(note);
-  session.warn_of_notes(answer.body);
-  return session.show(answer, [](const boost::json::object& body) {
-    const boost::json::object& mail = object_of(body, "mail");
-    std::string by_mail, webhook = text_of(body, "webhook");
-    if (!mail.empty()) {
-      by_mail = fmt::format("{}{} from {} to {}", text_of(mail, "server"), flag_of(mail, "noTls") ? " without TLS" : "",
-                            text_of(mail, "from"), joined(list_of(mail, "to"), ", "));
-    }
-    if (!webhook.empty()) webhook += " as " + text_of(body, "webhookFormat");
-    return fmt::format("mail       {}\nwebhook    {}\nheartbeat  {}\ndelay      {}s\n", or_dash(by_mail), or_dash(webhook),
-                       or_dash(text_of(body, "heartbeat")), number_of(body, "delaySeconds"));
-  });
+constexpr std::string_view kTestSent = "a test was sent\n";
+
+std::string channels_text(const Session&, const doc::AlarmChannels& channels) {
+  std::string by_mail, webhook;
+  if (const auto& mail = channels.mail) {
+    by_mail =
+        fmt::format("{}{} from {} to {}", mail->server, mail->no_tls ? " without TLS" : "", mail->from, joined(mail->to, ", "));
+  }
+  if (channels.webhook) webhook = *channels.webhook + " as " + channels.webhook_format.value_or("");
+  return fmt::format("mail       {}\nwebhook    {}\nheartbeat  {}\ndelay      {}s\n", or_dash(by_mail), or_dash(webhook),
+                     channels.heartbeat.value_or("-"), channels.delay_seconds);
 }
 
-// `file` has the member `secret` of the body, unless it is empty.
-int test_and_store(Session& session, const char* channel, boost::json::object body, const char* secret, const std::string& file) {
-  if (!file.empty()) {
-    if (!session.client.is_private())
-      return session.fail(Exit::usage, "a secret needs an https endpoint, or one on this machine");
-    const auto text = read_secret_input(session, file, fmt::format("The {} {}", channel, secret));
-    if (!text) return session.fail(Exit::usage, text.error().message);
-    body[secret] = *text;
-  }
-  return show_channels(session, session.client.post(std::string("alarms/") + channel, body), "a test was sent\n");
+int show_channels(Session& session, const Reply<doc::AlarmChannels>& reply, std::string_view note = "") {
+  if (reply.exit == Exit::ok) session.note(note);
+  session.warn_of(reply.value.notes);
+  return show(session, reply, channels_text);
+}
+
+// Leaves `secret` absent if `file` is empty.
+Result<void> read_alarm_secret(Session& session, const std::string& file, const char* prompt,
+                               std::optional<std::string>& secret) {
+  if (file.empty()) return {};
+  if (!session.client.is_private()) return Error(Errc::invalid, "a secret needs an https endpoint, or one on this machine");
+  TRY(secret, read_secret_input(session, file, prompt));
+  return {};
 }
 
 int alarm_mail(Session& session, const AlarmWords& given) {
-  boost::json::object body{{"server", given.url}, {"from", given.from}, {"user", given.user}, {"noTls", given.no_tls}};
-  body["to"] = boost::json::array(given.to.begin(), given.to.end());
+  doc::MailRequest mail{given.url, given.from, given.to, given.user, {}, {}, given.no_tls};
   if (!given.ca_file.empty()) {
     const auto ca = read_text_file(given.ca_file, 32 * KiB);
     if (!ca) return session.fail(Exit::usage, ca.error().message);
-    body["ca"] = *ca;
+    mail.ca = *ca;
   }
-  return test_and_store(session, "mail", std::move(body), "password", given.user.empty() ? "" : given.password_file);
+  const auto read = read_alarm_secret(session, given.user.empty() ? "" : given.password_file, "The mail password", mail.password);
+  if (!read) return session.fail(Exit::usage, read.error().message);
+  return show_channels(session, call(session, doc::kSetMail, {}, mail), kTestSent);
 }
 
 int alarm_webhook(Session& session, const AlarmWords& given) {
-  return test_and_store(session, "webhook", {{"target", given.url}, {"format", given.format}}, "secret", given.secret_file);
+  doc::WebhookRequest webhook{given.url, given.format, {}};
+  const auto read = read_alarm_secret(session, given.secret_file, "The webhook secret", webhook.secret);
+  if (!read) return session.fail(Exit::usage, read.error().message);
+  return show_channels(session, call(session, doc::kSetWebhook, {}, webhook), kTestSent);
 }
 
 int alarm_heartbeat(Session& session, const AlarmWords& given) {
-  return test_and_store(session, "heartbeat", {{"target", given.url}}, "", "");
+  return show_channels(session, call(session, doc::kSetHeartbeat, {}, {given.url}), kTestSent);
 }
 
 int alarm_delay(Session& session, const AlarmWords& given) {
-  return show_channels(session, session.client.post("alarms/delay", {{"seconds", given.seconds}}));
+  return show_channels(session, call(session, doc::kSetAlarmDelay, {}, {given.seconds}));
 }
 
 int alarm_remove(Session& session, const AlarmWords& given) {
-  return show_channels(session, session.client.post("alarms/" + given.channel + "/remove", {}));
+  return show_channels(session, call(session, doc::kRemoveAlarmChannel, {given.channel}));
 }
 
 }  // namespace
@@ -104,9 +110,9 @@ void add_alarm_commands(CLI::App& app, const AddVerb& verb) {
       ->required()
       ->transform(typed_seconds());
   verb(noun, "show", "Show where alarms are sent",
-       [](Session& session) { return show_channels(session, session.client.get("alarms")); });
+       [](Session& session) { return show_channels(session, call(session, doc::kGetAlarms)); });
   verb(noun, "test", "Send a test to every destination",
-       [](Session& session) { return show_channels(session, session.client.post("alarms/test", {}), "a test was sent\n"); });
+       [](Session& session) { return show_channels(session, call(session, doc::kTestAlarms), kTestSent); });
   add("rm", "Stop using one of them", alarm_remove)
       ->add_option("WHICH", given->channel)
       ->required()

@@ -3,86 +3,55 @@
 
 #include <memory>
 
-#include "common/encoding.h"
 #include "common/span_text.h"
 #include "common/text.h"
+#include "server/edges/edge_documents.h"
 #include "tools/admin/command_line.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
 
-struct EdgeArguments {
-  std::string name, tenant;
-  std::vector<std::string> addresses, peers;
-  std::optional<std::string> bucket, origin, url;
-  std::optional<std::uint64_t> keep_seconds, cache_bytes;
-  bool no_peers = false;
-};
-
-std::string edge_path(const EdgeArguments& given) { return "edges/" + percent_encode(trim(given.name), Slash::encode); }
-
-boost::json::object edge_settings(const EdgeArguments& given) {
-  boost::json::object body;
-  if (!given.addresses.empty()) body["addresses"] = boost::json::array(given.addresses.begin(), given.addresses.end());
-  if (!given.peers.empty() || given.no_peers) body["peers"] = boost::json::array(given.peers.begin(), given.peers.end());
-  if (given.origin) body["origin"] = *given.origin;
-  if (given.url) body["url"] = *given.url;
-  if (given.cache_bytes) body["cacheBytes"] = *given.cache_bytes;
-  return body;
+std::string nginx_text(Session& session, const doc::EdgeConfiguration& edge) {
+  session.note("Save the output as /etc/nginx/conf.d/gabion-edge.conf on each machine of the edge, and reload nginx.\n");
+  return edge.nginx;
 }
 
-int print_nginx_file(Session& session, const Answer& answer) {
-  return session.show(answer, [&session](const boost::json::object& body) {
-    session.note("Save the output as /etc/nginx/conf.d/gabion-edge.conf on each machine of the edge, and reload nginx.\n");
-    return text_of(body, "nginx");
-  });
+int edge_add(Session& session, doc::NewEdge given) {
+  given.tenant = std::string(trim(given.tenant));
+  return show(session, call(session, doc::kAddEdge, {}, given), nginx_text);
 }
 
-int edge_add(Session& session, const EdgeArguments& given) {
-  boost::json::object body = edge_settings(given);
-  body["name"] = trim(given.name);
-  body["tenant"] = trim(given.tenant);
-  if (given.bucket) body["bucket"] = *given.bucket;
-  if (given.keep_seconds) body["keepSeconds"] = *given.keep_seconds;
-  return print_nginx_file(session, session.client.post("edges", body));
+int edge_set(Session& session, doc::NewEdge given) {
+  if (doc::to_json<doc::EdgeSettings>(given).get_object().empty()) {
+    return session.fail(Exit::usage, "nothing to change: give --address, --origin, --url, --peer or --size");
+  }
+  return show(session, call(session, doc::kChangeEdge, {given.name}, given), nginx_text);
 }
 
-int edge_set(Session& session, const EdgeArguments& given) {
-  const boost::json::object body = edge_settings(given);
-  if (body.empty()) return session.fail(Exit::usage, "nothing to change: give --address, --origin, --url, --peer or --size");
-  return print_nginx_file(session, session.client.post(edge_path(given), body));
+int edge_config(Session& session, doc::NewEdge given) {
+  return show(session, call(session, doc::kGetEdge, {given.name}), nginx_text);
 }
 
-int edge_config(Session& session, const EdgeArguments& given) {
-  return print_nginx_file(session, session.client.get(edge_path(given)));
-}
-
-int edge_remove(Session& session, const EdgeArguments& given) {
-  return session.show(session.client.post(edge_path(given) + "/remove", {}), [&session](const boost::json::object& body) {
-    session.note(fmt::format("the edge {} was removed; delete /var/cache/gabion-edge on its machines\n", text_of(body, "name")));
+int edge_remove(Session& session, doc::NewEdge given) {
+  return show(session, call(session, doc::kRemoveEdge, {given.name}), [](Session& s, const doc::EdgeRemoved& edge) {
+    s.note(fmt::format("the edge {} was removed; delete /var/cache/gabion-edge on its machines\n", edge.name));
     return std::string();
   });
 }
 
-int edge_list(Session& session) {
-  return session.show_table(session.client.get("edges"), [&session](const boost::json::object& body) {
-    Table table({"NAME", "SCOPE", "ADDRESSES", "KEEP", "SEEN", "HITS", "MISSES", "FETCHED", "SAVED"});
-    for (const boost::json::value& item : list_of(body, "items")) {
-      if (!item.is_object()) continue;
-      const boost::json::object& edge = item.get_object();
-      std::string scope = text_of(edge, "tenant");
-      if (edge.contains("bucket")) scope += ":" + text_of(edge, "bucket");
-      if (flag_of(edge, "scopeDeleted")) scope += " (deleted)";
-      table.add({text_of(edge, "name"), scope, joined(list_of(edge, "addresses"), ","), span_text(number_of(edge, "keepSeconds")),
-                 ago(text_of(edge, "lastSeen"), session.clock.wall()), std::to_string(number_of(edge, "hits")),
-                 std::to_string(number_of(edge, "misses")), session.size_of(edge, "fetchedBytes"),
-                 session.size_of(edge, "savedBytes")});
-    }
-    return table;
-  });
+Table edge_table(const Session& session, const doc::EdgeList& list) {
+  Table table({"NAME", "SCOPE", "ADDRESSES", "KEEP", "SEEN", "HITS", "MISSES", "FETCHED", "SAVED"});
+  for (const doc::Edge& edge : list.items) {
+    const std::string scope = edge.tenant + (edge.bucket ? ":" + *edge.bucket : "") + (edge.scope_deleted ? " (deleted)" : "");
+    table.add({edge.name, scope, joined(edge.addresses, ","), span_text(edge.keep_seconds),
+               ago(edge.last_seen, session.clock.wall()), std::to_string(edge.hits), std::to_string(edge.misses),
+               session.size(edge.fetched_bytes), session.size(edge.saved_bytes)});
+  }
+  return table;
 }
 
-void add_edge_settings(CLI::App& command, EdgeArguments& given) {
+void add_edge_settings(CLI::App& command, doc::EdgeSettings& given) {
   command.add_option("--address", given.addresses, "IP address or CIDR range from which the edge connects; repeatable")
       ->delimiter(',')
       ->allow_extra_args(false);
@@ -97,10 +66,13 @@ void add_edge_settings(CLI::App& command, EdgeArguments& given) {
 }  // namespace
 
 void add_edge_commands(CLI::App& app, const AddVerb& verb) {
-  const auto given = std::make_shared<EdgeArguments>();
+  const auto given = std::make_shared<doc::NewEdge>();
   CLI::App* const noun = app.add_subcommand("edge", "Manage edge caches")->require_subcommand(1);
-  const auto named = [&](const char* name, const char* help, int (*run)(Session&, const EdgeArguments&)) {
-    CLI::App* const command = verb(noun, name, help, [given, run](Session& session) { return run(session, *given); });
+  const auto named = [&](const char* name, const char* help, int (*run)(Session&, doc::NewEdge)) {
+    CLI::App* const command = verb(noun, name, help, [given, run](Session& session) {
+      given->name = std::string(trim(given->name));
+      return run(session, *given);
+    });
     command->add_option("NAME", given->name, "edge name")->required();
     return command;
   };
@@ -113,9 +85,10 @@ void add_edge_commands(CLI::App& app, const AddVerb& verb) {
   add_edge_settings(*add, *given);
   CLI::App* const set = named("set", "Change an edge and print its new nginx configuration", edge_set);
   add_edge_settings(*set, *given);
-  set->add_flag("--no-peers", given->no_peers, "stop sharing the cache")->excludes("--peer");
+  set->add_flag_callback("--no-peers", [given] { given->peers.emplace(); }, "stop sharing the cache")->excludes("--peer");
   named("config", "Print an edge's nginx configuration", edge_config);
-  verb(noun, "ls", "List edges and the bytes that they saved", edge_list);
+  verb(noun, "ls", "List edges and the bytes that they saved",
+       [](Session& s) { return show(s, call(s, doc::kListEdges), edge_table); });
   named("rm", "Stop using an edge's cache; its requests still pass", edge_remove);
 }
 

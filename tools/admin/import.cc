@@ -15,6 +15,7 @@
 #include "common/typed.h"
 #include "maintenance/import/minio/iam_export.h"
 #include "server/admin/backup/import_documents.h"
+#include "server/admin/backup/replication_documents.h"
 #include "tools/admin/change.h"
 #include "tools/admin/command_line.h"
 #include "tools/admin/typed_answer.h"
@@ -26,9 +27,7 @@ std::string amount_of(std::uint64_t count, std::string_view one, std::string_vie
   return fmt::format("{} {}", count, count == 1 ? one : many);
 }
 
-std::string versions_in(const boost::json::object& from, std::string_view member) {
-  return amount_of(number_of(from, member), "version", "versions");
-}
+std::string versions_text(std::uint64_t count) { return amount_of(count, "version", "versions"); }
 
 struct ImportWish {
   std::string remote, tenant, iam;
@@ -37,79 +36,63 @@ struct ImportWish {
   std::uint64_t interval_seconds = 30;
 };
 
-std::string import_path(const std::string& remote) { return "imports/" + percent_encode(remote, Slash::encode); }
+using PassMember = std::optional<doc::ImportPass> doc::Import::*;
 
-std::string findings_text(const boost::json::array& findings, std::uint64_t count) {
+std::string findings_text(const std::vector<doc::ImportFinding>& findings, std::uint64_t count) {
   std::string out;
-  for (const boost::json::value& item : findings) {
-    if (!item.is_object()) continue;
-    const boost::json::object& finding = item.get_object();
-    const std::string key = text_of(finding, "key"), version = text_of(finding, "version");
-    out += fmt::format("  {}{}{}{}: {}\n", text_of(finding, "bucket"), key.empty() ? "" : "/", key,
-                       version.empty() ? "" : fmt::format(" (version {})", version), text_of(finding, "reason"));
+  for (const auto& [bucket, key, version, reason] : findings) {
+    out += fmt::format("  {}{}{}: {}\n", bucket, key ? "/" + *key : "", version ? " (version " + *version + ")" : "", reason);
   }
   if (count > findings.size()) out += fmt::format("  and {} more, which the working node's log names\n", count - findings.size());
   return out;
 }
 
-std::string pass_text(const Session& session, const boost::json::object& import, std::string_view member, std::string_view label,
-                      std::string_view findings_are) {
-  if (!import.contains(member)) return {};
-  const boost::json::object& pass = object_of(import, member);
-  const std::string when =
-      pass.contains("ended") ? ago(text_of(pass, "ended"), session.clock.wall()) : "at " + text_of(import, "bucket");
-  return fmt::format("{:<11}{}: {}, {}; {} {}\n{}", label, when, versions_in(pass, "versions"),
-                     session.size(number_of(pass, "bytes")), number_of(pass, "findingCount"), findings_are,
-                     findings_text(list_of(pass, "findings"), number_of(pass, "findingCount")));
-}
-
-std::string import_text(const Session& session, const boost::json::object& import) {
-  const std::string buckets = joined(list_of(import, "buckets"), ", ");
-  std::string out = fmt::format("Import     from {} into the tenant {}: {}\nState      {}\n", text_of(import, "remote"),
-                                text_of(import, "tenant"), buckets.empty() ? "all buckets" : buckets, text_of(import, "state"));
-  if (import.contains("error")) {
-    out += fmt::format("Waiting    since {}: {}\n", text_of(import, "failingSince"), text_of(import, "error"));
-  }
-  out += fmt::format("Copied     {}, {}; {} updated, {} removed\n", versions_in(import, "copiedVersions"),
-                     session.size(number_of(import, "copiedBytes")), number_of(import, "updatedVersions"),
-                     number_of(import, "removedVersions"));
-  if (flag_of(import, "busy")) out += pass_text(session, import, "pass", "This pass", "findings");
-  out += pass_text(session, import, "lastCopy", "Last pass", "not carried over");
-  const auto ended = [&](std::string_view pass) { return text_of(object_of(import, pass), "ended"); };
-  const bool is_outdated = text_of(import, "state") == "finished" && ended("verification") < ended("lastCopy");
-  if (!is_outdated) out += pass_text(session, import, "verification", "Verified", "differ");
-  if (const std::uint64_t notes = number_of(import, "noteCount"); notes != 0) {
-    out += fmt::format("Notes      {}\n{}", notes, findings_text(list_of(import, "notes"), notes));
-  }
-  if (import.contains("warning")) out += fmt::format("Warning    {}\n", text_of(import, "warning"));
+std::string import_text(const Session& session, const doc::Import& import) {
+  std::string out =
+      fmt::format("Import     from {} into the tenant {}: {}\nState      {}\n", import.remote, import.tenant,
+                  import.buckets.empty() ? "all buckets" : joined(import.buckets, ", "), doc::word_of(import.state));
+  if (import.error)
+    out += fmt::format("Waiting    since {}: {}\n", iso_date(import.failing_since.value_or(doc::Time()).micros), *import.error);
+  out += fmt::format("Copied     {}, {}; {} updated, {} removed\n", versions_text(import.copied_versions),
+                     session.size(import.copied_bytes), import.updated_versions, import.removed_versions);
+  const auto add_pass = [&](const std::optional<doc::ImportPass>& pass, std::string_view label, std::string_view findings_are) {
+    if (!pass) return;
+    const std::string when = pass->ended ? ago(pass->ended, session.clock.wall()) : "at " + import.bucket.value_or("");
+    out += fmt::format("{:<11}{}: {}, {}; {} {}\n{}", label, when, versions_text(pass->versions), session.size(pass->bytes),
+                       pass->finding_count, findings_are, findings_text(pass->findings, pass->finding_count));
+  };
+  if (import.busy) add_pass(import.pass, "This pass", "findings");
+  add_pass(import.last_copy, "Last pass", "not carried over");
+  const auto ended = [](const std::optional<doc::ImportPass>& pass) { return pass && pass->ended ? pass->ended->micros : 0; };
+  const bool is_outdated = import.state == doc::ImportState::finished && ended(import.verification) < ended(import.last_copy);
+  if (!is_outdated) add_pass(import.verification, "Verified", "differ");
+  if (import.note_count != 0)
+    out += fmt::format("Notes      {}\n{}", import.note_count, findings_text(import.notes, import.note_count));
+  if (import.warning) out += fmt::format("Warning    {}\n", *import.warning);
   return out;
 }
 
-int show_import(Session& session, const Answer& answer) {
-  return session.show(answer, [&](const boost::json::object& import) { return import_text(session, import); });
-}
-
-// `judged` is the member whose findings make the command fail.
-int show_or_await(Session& session, const ImportWish& wish, const Answer& answer, std::string_view judged) {
-  if (answer.exit != Exit::ok || !session.options.wait) return show_import(session, answer);
-  const std::string remote = text_of(answer.body, "remote");
+// `judged` is the pass whose findings make the command fail.
+int show_or_await(Session& session, const ImportWish& wish, const Reply<doc::Import>& reply, PassMember judged) {
+  if (reply.exit != Exit::ok || !session.options.wait) return show(session, reply, import_text);
+  const std::string& remote = reply.value.remote;
   Followed followed;
-  followed.path = import_path(remote);
+  followed.path = filled_path(doc::kGetImport.path, {remote});
   followed.what = "the import from " + remote;
   followed.command = fmt::format("gabion admin import status {} --wait", remote);
-  followed.line = [&](const boost::json::object& import) {
-    return fmt::format("{} {}  {} seen  {} copied{}", text_of(import, "state"), text_of(import, "bucket"),
-                       versions_in(object_of(import, "pass"), "versions"), session.size(number_of(import, "copiedBytes")),
-                       import.contains("error") ? "  waiting: " + text_of(import, "error").substr(0, 60) : "");
+  followed.line = [&](const boost::json::object& body) {
+    const auto import = read_leniently<doc::Import>(body);
+    return fmt::format("{} {}  {} seen  {} copied{}", doc::word_of(import.state), import.bucket.value_or(""),
+                       versions_text(import.pass ? import.pass->versions : 0), session.size(import.copied_bytes),
+                       import.error ? "  waiting: " + import.error->substr(0, 60) : "");
   };
   followed.end = [&](const boost::json::object& import) -> std::optional<int> {
     MemberReader reader;
     if (reader.read(import, &doc::Import::busy)) return std::nullopt;
-    const std::uint64_t count =
-        import.contains(judged) ? reader.read(object_of(import, judged), &doc::ImportPass::finding_count) : 0;
+    const std::uint64_t count = reader.read(import, judged).value_or(doc::ImportPass()).finding_count;
     const std::uint64_t notes = reader.read(import, &doc::Import::note_count);
     if (reader.failure()) return session.fail(*reader.failure());
-    const int shown = show_import(session, {Exit::ok, {}, import});
+    const int shown = show(session, Reply<doc::Import>({Exit::ok, {}, import}), import_text);
     if (count == 0 && (wish.accept_notes || notes == 0)) return shown;
     if (count == 0) {
       return session.fail(Exit::job_failed,
@@ -123,14 +106,14 @@ int show_or_await(Session& session, const ImportWish& wish, const Answer& answer
 }
 
 // The import that the command names, or else the only one.
-Answer meant_import(Session& session, const ImportWish& wish) {
-  if (!wish.remote.empty()) return session.client.get(import_path(wish.remote));
-  Answer list = session.client.get("imports");
-  if (list.exit != Exit::ok) return list;
-  const boost::json::array& items = list_of(list.body, "items");
-  if (items.empty()) return {Exit::not_found, "there is no import; start one with: gabion admin import start", {}};
-  if (items.size() > 1 || !items.front().is_object()) return {Exit::usage, "there are several imports: name the remote", {}};
-  return session.client.get(import_path(text_of(items.front().get_object(), "remote")));
+Reply<doc::Import> meant_import(Session& session, const ImportWish& wish) {
+  if (!wish.remote.empty()) return call(session, doc::kGetImport, {wish.remote});
+  const auto list = call(session, doc::kListImports);
+  if (list.exit != Exit::ok) return Answer(list);
+  if (list.value.items.empty())
+    return Answer{Exit::not_found, "there is no import; start one with: gabion admin import start", {}};
+  if (list.value.items.size() > 1) return Answer{Exit::usage, "there are several imports: name the remote", {}};
+  return call(session, doc::kGetImport, {list.value.items.front().remote});
 }
 
 // Names the working keys of imported users that the export lacks. They may have been revoked at the source, or be made here.
@@ -179,21 +162,21 @@ Answer name_leftover_keys(Session& session, const ImportWish& wish, const minio:
 
 // Exit::job_failed if some were not carried over. The report goes to standard error, as the import's document follows it.
 Answer import_accounts(Session& session, const ImportWish& wish, const minio::IamExport& files) {
-  Answer last = session.client.get("remotes/" + percent_encode(wish.remote, Slash::encode));
+  const auto remote = call(session, doc::kGetRemote, {wish.remote});
+  Answer last = remote;
   if (last.exit != Exit::ok) return last;
   const auto expiry_of = [&](const std::string& key) -> Result<WallMicros> {
-    const Answer told = session.client.get(import_path(wish.remote) + "/keys/" + percent_encode(key, Slash::encode));
+    const auto told = call(session, doc::kGetSourceKey, {wish.remote, key});
     if (told.exit != Exit::ok) return Error(told.exit == Exit::not_found ? Errc::not_found : Errc::unavailable, told.message);
-    return parse_iso_date(text_of(told.body, "expires")).value_or(0);
+    return told.value.expires.value_or(doc::Time()).micros;
   };
-  const minio::Source source{text_of(last.body, "accessKey"), expiry_of};
+  const minio::Source source{remote.value.access_key, expiry_of};
   bool has_local_changes = false;
   const auto report = minio::carry_over(files, source, session.clock.wall(), [&](boost::json::object account) -> Result<void> {
     account["tenant"] = wish.tenant;
-    last = session.client.post("imported-accounts", account);
-    if (const std::string note = text_of(last.body, "note"); !note.empty()) {
-      session.terminal.err(printable(fmt::format("note: {} {}: {}", text_of(account, "type"), text_of(account, "name"), note)) +
-                           "\n");
+    last = session.client.post(doc::kImportAccount.path, account);
+    if (const auto done = read_leniently<doc::ImportedAccount>(last.body); done.note) {
+      session.terminal.err(printable(fmt::format("note: {} {}: {}", done.type, done.name, *done.note)) + "\n");
       has_local_changes = true;
     }
     if (last.exit == Exit::ok) return {};
@@ -229,74 +212,68 @@ int import_start(Session& session, const ImportWish& wish) {
     if (!read) return session.fail(Exit::usage, fmt::format("--iam {}: {}", wish.iam, read.error().message));
     files = *std::move(read);
   }
-  boost::json::object request;
-  request["remote"] = wish.remote;
-  request["tenant"] = wish.tenant;
-  boost::json::array& buckets = request["buckets"].emplace_array();
-  for (const std::string& bucket : wish.buckets) buckets.emplace_back(strip(bucket));
-  request["followSeconds"] = wish.follow ? std::max<std::uint64_t>(wish.interval_seconds, 1) : 0;
-  const Answer started = session.client.post("imports", request);
+  doc::ImportRequest request{wish.remote, wish.tenant, wish.buckets,
+                             wish.follow ? std::max<std::uint64_t>(wish.interval_seconds, 1) : 0};
+  for (std::string& bucket : *request.buckets) bucket = std::string(strip(bucket));
+  const auto started = call(session, doc::kStartImport, {}, request);
   if (started.exit != Exit::ok) return session.fail(started);
   const Answer accounts = files ? import_accounts(session, wish, *files) : Answer();
   if (files) {
     const std::string text = accounts.exit == Exit::ok ? "" : accounts.message + ". For the details, repeat `start --iam`";
     const Answer noted =
-        session.client.post("imported-accounts", {{"type", "note"}, {"name", wish.remote}, {"description", text}});
+        session.client.post(doc::kImportAccount.path, {{"type", "note"}, {"name", wish.remote}, {"description", text}});
     if (noted.exit != Exit::ok && noted.exit != Exit::usage) return session.fail(noted);  // usage: an older server
   }
   if (accounts.exit != Exit::ok && accounts.exit != Exit::job_failed) return session.fail(accounts);
-  const int exit = show_or_await(session, wish, started, "lastCopy");
+  const int exit = show_or_await(session, wish, started, &doc::Import::last_copy);
   return exit == 0 && accounts.exit != Exit::ok ? session.fail(accounts.exit, accounts.message) : exit;
 }
 
 int import_status(Session& session, const ImportWish& wish) {
-  if (!wish.remote.empty() || session.options.wait) return show_or_await(session, wish, meant_import(session, wish), "lastCopy");
-  return session.show(session.client.get("imports"), [&](const boost::json::object& list) {
+  if (!wish.remote.empty() || session.options.wait)
+    return show_or_await(session, wish, meant_import(session, wish), &doc::Import::last_copy);
+  return show(session, call(session, doc::kListImports), [](const Session& s, const doc::ImportList& list) {
     std::string out;
-    for (const boost::json::value& item : list_of(list, "items")) {
-      if (item.is_object()) out += (out.empty() ? "" : "\n") + import_text(session, item.get_object());
-    }
+    for (const doc::Import& import : list.items) out += (out.empty() ? "" : "\n") + import_text(s, import);
     return out.empty() ? std::string("There is no import.\n") : out;
   });
 }
 
-Answer post_import_step(Session& session, const ImportWish& wish, std::string_view step, const boost::json::object& request) {
-  Answer import = meant_import(session, wish);
-  if (import.exit != Exit::ok) return import;
-  return session.client.post(fmt::format("{}/{}", import_path(text_of(import.body, "remote")), step), request);
+template <class Request>
+Reply<doc::Import> post_import_step(Session& session, const ImportWish& wish, const doc::Operation<doc::Import, Request>& step,
+                                    const Request& request) {
+  const auto import = meant_import(session, wish);
+  return import.exit != Exit::ok ? import : call(session, step, {import.value.remote}, request);
 }
 
 int import_verify(Session& session, const ImportWish& wish) {
-  boost::json::object request;
-  request["read"] = wish.read;
-  request["skipAttributes"] = wish.skip_attributes;
-  return show_or_await(session, wish, post_import_step(session, wish, "verify", request), "verification");
+  const auto started = post_import_step(session, wish, doc::kVerifyImport, {wish.read, wish.skip_attributes});
+  return show_or_await(session, wish, started, &doc::Import::verification);
 }
 
 int import_finish(Session& session, const ImportWish& wish) {
-  const Answer import = meant_import(session, wish);
+  const auto import = meant_import(session, wish);
   if (import.exit != Exit::ok) return session.fail(import);
-  boost::json::object request;
-  request["skipAttributes"] = wish.skip_attributes;
   // Another pass could bring back what applications have deleted here since the switch.
-  if (text_of(import.body, "state") == "finished") {
+  if (import.value.state == doc::ImportState::finished) {
     session.terminal.err(
         "note: the import is finished already, so this copies nothing. For later changes, run `import start` again\n");
-    const Answer comparing = post_import_step(session, wish, "verify", request);
-    if (comparing.exit != Exit::not_found) return show_or_await(session, wish, comparing, "verification");
+    const auto comparing = post_import_step(session, wish, doc::kVerifyImport, {{}, wish.skip_attributes});
+    if (comparing.exit != Exit::not_found) return show_or_await(session, wish, comparing, &doc::Import::verification);
   }
   constexpr std::string_view kQuestion =
       "Imported versions that the source no longer has are deleted, and lifecycle rules take effect. Have all writers stopped?";
   if (!session.options.yes && !session.terminal.confirm(kQuestion)) {
     return session.fail(Exit::no_change, "the import was not finished; pass --yes to confirm without a terminal");
   }
-  return show_or_await(session, wish, post_import_step(session, wish, "finish", request), "lastCopy");
+  return show_or_await(session, wish, post_import_step(session, wish, doc::kFinishImport, {wish.skip_attributes}),
+                       &doc::Import::last_copy);
 }
 
 int import_cancel(Session& session, const ImportWish& wish) {
-  const Answer cancelled = post_import_step(session, wish, "cancel", {});
+  const auto cancelled = post_import_step(session, wish, doc::kCancelImport, {});
   if (cancelled.exit == Exit::ok) session.note("What was copied stays. Lifecycle rules are copied only by `import finish`.\n");
-  return show_import(session, cancelled);
+  return show(session, cancelled, import_text);
 }
 
 }  // namespace

@@ -6,57 +6,55 @@
 #include <memory>
 #include <set>
 
+#include "server/admin/backup/place_documents.h"
 #include "tools/admin/command_line.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
 
-Table place_table(const boost::json::object& body) {
+Table place_table(const Session&, const doc::PlaceList& list) {
   Table table({"NAME", "LOCATION", "STATE", "FINDINGS"});
-  for (const auto& item : list_of(body, "items")) {
-    const boost::json::object& place = item.as_object();
-    std::vector<std::string> findings = {text_of(place, "heldBecause"), joined(list_of(place, "hazards"), "; "),
-                                         joined(list_of(place, "notes"), "; ")};
+  for (const doc::Place& place : list.items) {
+    std::vector<std::string> findings = {place.held_because, joined(place.hazards, "; "), joined(place.notes, "; ")};
     std::erase(findings, "");
-    table.add({text_of(place, "name"), text_of(place, "location"), text_of(place, "state"),
-               or_dash(fmt::format("{}", fmt::join(findings, "; ")))});
+    table.add({place.name, place.location, doc::word_of(place.state), or_dash(joined(findings, "; "))});
   }
   return table;
 }
 
-std::set<std::string> held_places(const boost::json::object& body) {
+std::set<std::string> held_places(const doc::PlaceList& list) {
   std::set<std::string> names;
-  for (const auto& item : list_of(body, "items")) {
-    if (text_of(item.as_object(), "state") == "held") names.insert(text_of(item.as_object(), "name"));
+  for (const doc::Place& place : list.items) {
+    if (place.state == doc::PlaceState::held) names.insert(place.name);
   }
   return names;
 }
 
-int show_places(Session& session, const Answer& answer) {
-  const int shown = session.show_table(answer, place_table);
+int show_places(Session& session, const Reply<doc::PlaceList>& reply) {
+  const int shown = show(session, reply, place_table);
   if (shown != 0) return shown;
-  if (flag_of(answer.body, "rehearsal")) {
+  if (reply.value.rehearsal) {
     session.note("This cluster is a rehearsal, and cannot take anything over.\n");
-  } else if (!held_places(answer.body).empty()) {
+  } else if (!held_places(reply.value).empty()) {
     session.note("If this cluster is the one to keep, stop the other, then: gabion admin place take-over\n");
   }
-  const auto& notes = list_of(answer.body, "notes");
-  return notes.empty() ? 0 : session.fail(Exit::partial, joined(notes, "; "));
+  return reply.value.notes.empty() ? 0 : session.fail(Exit::partial, joined(reply.value.notes, "; "));
 }
 
 int check_places(Session& session) {
-  const Answer answer = session.client.post("places/check", {});
-  const int shown = show_places(session, answer);
-  const auto is_unsafe = [](const boost::json::value& item) { return !list_of(item.as_object(), "hazards").empty(); };
-  if (shown != 0 || std::ranges::none_of(list_of(answer.body, "items"), is_unsafe)) return shown;
+  const auto reply = call(session, doc::kCheckPlaces);
+  const int shown = show_places(session, reply);
+  if (shown != 0 || std::ranges::all_of(reply.value.items, [](const doc::Place& place) { return place.hazards.empty(); }))
+    return shown;
   return session.fail(Exit::job_failed, "a place is unsafe");
 }
 
 int take_places_over(Session& session, const std::optional<std::string>& name) {
-  Answer answer = session.client.get("places");
+  auto answer = call(session, doc::kListPlaces);
   if (answer.exit != Exit::ok) return session.fail(answer);
-  const std::set<std::string> names = name ? std::set{*name} : held_places(answer.body);
-  if (names.empty() && flag_of(answer.body, "rehearsal")) {
+  const std::set<std::string> names = name ? std::set{*name} : held_places(answer.value);
+  if (names.empty() && answer.value.rehearsal) {
     return session.fail(Exit::refused, "a rehearsal cannot take anything over; recover on empty drives, without --rehearsal");
   }
   if (names.empty()) session.note("No place is held.\n");
@@ -65,19 +63,17 @@ int take_places_over(Session& session, const std::optional<std::string>& name) {
       "of its remote classes.",
       fmt::join(names, ", ")));
   // The server refuses a rehearsal, so there is nothing to ask.
-  const bool asks = !names.empty() && !session.options.yes && !flag_of(answer.body, "rehearsal");
+  const bool asks = !names.empty() && !session.options.yes && !answer.value.rehearsal;
   if (asks && !session.terminal.confirm(question + " Continue?")) {
     return session.fail(Exit::no_change, question + " Nothing was taken over; pass --yes to confirm without a terminal");
   }
-  boost::json::array notes;
+  std::vector<std::string> notes;
   for (const std::string& each : names) {
-    boost::json::object body;
-    body["name"] = each;
-    answer = session.client.post("places/take-over", body);
+    answer = call(session, doc::kTakePlaceOver, {}, {each});
     if (answer.exit != Exit::ok) return session.fail(answer);
-    std::ranges::copy(list_of(answer.body, "notes"), std::back_inserter(notes));
+    std::ranges::copy(answer.value.notes, std::back_inserter(notes));
   }
-  answer.body["notes"] = std::move(notes);
+  answer.body["notes"] = doc::to_json(answer.value.notes = notes);
   return show_places(session, answer);
 }
 
@@ -87,7 +83,7 @@ void add_place_commands(CLI::App& app, Options& options, const AddVerb& verb) {
   CLI::App* noun = app.add_subcommand("place", "Check and take over the targets of backups, remote classes and replication");
   noun->require_subcommand(1)->fallthrough();
   verb(noun, "ls", "List the places, and whether this cluster may write to them",
-       [](Session& session) { return show_places(session, session.client.get("places")); });
+       [](Session& session) { return show_places(session, call(session, doc::kListPlaces)); });
   verb(noun, "check", "Probe every place for expiry rules, unreadable classes and overlaps", check_places);
   const auto name = std::make_shared<std::optional<std::string>>();
   CLI::App* take = verb(noun, "take-over", "Make this cluster the owner, after a recovery, a rollback or a move",

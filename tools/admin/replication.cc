@@ -38,10 +38,6 @@ struct ReplicationWish {
 
 // --- Remotes ---
 
-std::string remote_path(const RemoteWish& wish, std::string_view rest = {}) {
-  return fmt::format("remotes/{}{}", percent_encode(trim(wish.name), Slash::encode), rest);
-}
-
 // From the file if one is named, else from the variable; empty if there is neither.
 Result<std::string> remote_secret(const std::string& file, const char* variable) {
   if (!file.empty()) return read_secret_file(file);
@@ -52,7 +48,7 @@ Result<std::string> remote_secret(const std::string& file, const char* variable)
   return secret;
 }
 
-Result<void> add_remote_credentials(const RemoteWish& wish, bool needed, boost::json::object& body) {
+Result<void> add_remote_credentials(const RemoteWish& wish, bool needed, doc::RemoteSettings& body) {
   TRY(std::string access_key, remote_secret("", "GABION_REMOTE_ACCESS_KEY"));
   TRY(const std::string secret_key, remote_secret(wish.secret_key_file, "GABION_REMOTE_SECRET_KEY"));
   TRY(const std::string token, remote_secret(wish.session_token_file, "GABION_REMOTE_SESSION_TOKEN"));
@@ -62,33 +58,33 @@ Result<void> add_remote_credentials(const RemoteWish& wish, bool needed, boost::
                  "give the remote's credentials with --access-key and --secret-key-file, or in GABION_REMOTE_ACCESS_KEY and "
                  "GABION_REMOTE_SECRET_KEY");
   }
-  if (!access_key.empty()) body["accessKey"] = access_key;
-  if (!secret_key.empty()) body["secretKey"] = secret_key;
-  if (!token.empty()) body["sessionToken"] = token;
+  if (!access_key.empty()) body.access_key = access_key;
+  if (!secret_key.empty()) body.secret_key = secret_key;
+  if (!token.empty()) body.session_token = token;
   return {};
 }
 
-Result<boost::json::object> remote_body(const RemoteWish& wish, bool is_new) {
-  boost::json::object body;
-  if (is_new) body["name"] = trim(wish.name);
-  if (wish.url) body["url"] = trim(*wish.url);
-  if (wish.region) body["region"] = trim(*wish.region);
-  if (wish.tenant) body["tenant"] = trim(*wish.tenant);
-  if (wish.ca_file) body["caText"] = "";
+Result<doc::RemoteSettings> remote_body(const RemoteWish& wish, bool is_new) {
+  doc::RemoteSettings body;
+  if (wish.url) body.url = trim(*wish.url);
+  if (wish.region) body.region = trim(*wish.region);
+  if (wish.tenant) body.tenant = trim(*wish.tenant);
+  if (wish.ca_file) body.ca_text = "";
   if (wish.ca_file && !wish.ca_file->empty()) {
-    TRY(body["caText"], read_text_file(*wish.ca_file, kRemoteCaBytesMax));
+    TRY(body.ca_text, read_text_file(*wish.ca_file, kRemoteCaBytesMax));
   }
   TRY_OK(add_remote_credentials(wish, is_new, body));
-  if (!wish.try_bucket.empty()) body["tryBucket"] = wish.try_bucket;
-  if (body.empty()) return Error(Errc::invalid, "nothing to change: give credentials, --url, --region, --tenant or --ca-file");
-  if (wish.no_check) body["noCheck"] = true;
+  if (!wish.try_bucket.empty()) body.try_bucket = wish.try_bucket;
+  if (doc::to_json(body).get_object().empty())
+    return Error(Errc::invalid, "nothing to change: give credentials, --url, --region, --tenant or --ca-file");
+  if (wish.no_check) body.no_check = true;
   return body;
 }
 
-int tell_remote(Session& session, const Answer& answer, std::string_view done) {
-  return session.show(answer, [&](const boost::json::object& remote) {
-    session.note(fmt::format("the remote {} {}\n", text_of(remote, "name"), done));
-    session.warn_of_notes(remote);
+int tell_remote(Session& session, Answer answer, std::string_view done) {
+  return show(session, Reply<doc::Remote>(std::move(answer)), [done](Session& s, const doc::Remote& remote) {
+    s.note(fmt::format("the remote {} {}\n", remote.name, done));
+    if (remote.notes) s.warn_of(*remote.notes);
     return std::string();
   });
 }
@@ -96,19 +92,17 @@ int tell_remote(Session& session, const Answer& answer, std::string_view done) {
 int write_remote(Session& session, const RemoteWish& wish, bool is_new) {
   const auto body = remote_body(wish, is_new);
   if (!body) return session.fail(Exit::usage, body.error().message);
-  if (body->contains("secretKey") && !session.client.is_private()) {
+  if (body->secret_key && !session.client.is_private()) {
     session.note("warning: the remote's secret key travels to the admin port without TLS\n");
   }
-  return tell_remote(session, session.client.post(is_new ? "remotes" : remote_path(wish), *body),
-                     is_new ? "was added" : "was changed");
+  if (is_new) return tell_remote(session, call(session, doc::kAddRemote, {}, {*body, std::string(trim(wish.name))}), "was added");
+  return tell_remote(session, call(session, doc::kChangeRemote, {trim(wish.name)}, *body), "was changed");
 }
 
-Table remote_table(const boost::json::object& body) {
+Table remote_table(const Session&, const doc::RemoteList& list) {
   Table table({"NAME", "URL", "REGION", "TENANT", "ACCESS KEY"});
-  for (const auto& item : list_of(body, "items")) {
-    const boost::json::object& remote = item.as_object();
-    table.add({text_of(remote, "name"), text_of(remote, "url"), or_dash(text_of(remote, "region")),
-               or_dash(text_of(remote, "tenant")), text_of(remote, "accessKey")});
+  for (const doc::Remote& remote : list.items) {
+    table.add({remote.name, remote.url, remote.region.value_or("-"), remote.tenant.value_or("-"), remote.access_key});
   }
   return table;
 }
@@ -138,7 +132,7 @@ void add_remote_noun(CLI::App& app, const AddVerb& verb) {
     added->add_option("NAME", wish->name, "remote name")->required();
     return added;
   };
-  verb(noun, "ls", "List the remotes", [](Session& s) { return s.show_table(s.client.get("remotes"), remote_table); });
+  verb(noun, "ls", "List the remotes", [](Session& s) { return show(s, call(s, doc::kListRemotes), remote_table); });
   CLI::App* add = named("add", "Add a remote, after checking that it accepts the credentials",
                         [wish](Session& s) { return write_remote(s, *wish, true); });
   add->add_option("URL", wish->url, "http[s]://HOST[:PORT]; {bucket}.HOST puts the bucket into the host name")->required();
@@ -148,13 +142,11 @@ void add_remote_noun(CLI::App& app, const AddVerb& verb) {
   set->add_option("--url", wish->url, "http[s]://HOST[:PORT]; {bucket}.HOST puts the bucket into the host name");
   add_remote_options(*set, *wish);
   CLI::App* check = named("check", "Connect to a remote with its credentials", [wish](Session& s) {
-    boost::json::object body;
-    if (!wish->try_bucket.empty()) body["tryBucket"] = wish->try_bucket;
-    return tell_remote(s, s.client.post(remote_path(*wish, "/check"), body), "accepts its credentials");
+    return tell_remote(s, call(s, doc::kCheckRemote, {trim(wish->name)}, {wish->try_bucket}), "accepts its credentials");
   });
   add_bucket_to_try(*check, *wish);
   named("rm", "Remove a remote that nothing uses",
-        [wish](Session& s) { return tell_remote(s, s.client.post(remote_path(*wish, "/remove"), {}), "was removed"); });
+        [wish](Session& s) { return tell_remote(s, call(s, doc::kRemoveRemote, {trim(wish->name)}), "was removed"); });
 }
 
 // --- Replication ---

@@ -1,6 +1,7 @@
 #include "tools/admin/session.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -14,8 +15,18 @@ namespace gabion::admin {
 
 int Session::show(const Answer& answer, const std::function<std::string(const boost::json::object&)>& text) {
   if (answer.exit != Exit::ok) return fail(answer);
-  terminal.out(options.json ? printable_json(boost::json::serialize(answer.body)) + "\n" : printable_lines(text(answer.body)));
+  if (!options.json) return print(text(answer.body));
+  terminal.out(printable_json(boost::json::serialize(answer.body)) + "\n");
   return static_cast<int>(Exit::ok);
+}
+
+int Session::print(const std::string& text) {
+  terminal.out(printable_lines(text));
+  return static_cast<int>(Exit::ok);
+}
+
+void Session::warn_of(const std::vector<std::string>& notes) {
+  for (const std::string& one : notes) terminal.err("warning: " + printable(one) + "\n");
 }
 
 void Session::warn_of_notes(const boost::json::object& object) {
@@ -25,10 +36,7 @@ void Session::warn_of_notes(const boost::json::object& object) {
 }
 
 int Session::show_table(const Answer& answer, const std::function<Table(const boost::json::object&)>& table) {
-  return show(answer, [&](const boost::json::object& body) {
-    const Table filled = table(body);
-    return terminal.out_is_terminal ? filled.aligned() : filled.tab_separated();
-  });
+  return answer.exit != Exit::ok || options.json ? show(answer, nullptr) : print(table(answer.body));
 }
 
 int Session::fail(const Answer& answer) {
@@ -50,6 +58,15 @@ std::string Session::size(std::uint64_t bytes) const { return options.bytes ? st
 
 std::string Session::size_of(const boost::json::object& object, std::string_view name) const {
   return is_told(object, name) ? size(number_of(object, name)) : "-";
+}
+
+std::string filled_path(std::string_view pattern, PathNames names) {
+  std::string out(pattern);
+  for (const std::string_view name : names) {
+    const std::size_t open = out.find('{');
+    out.replace(open, out.find('}') + 1 - open, percent_encode(name, Slash::encode));
+  }
+  return out;
 }
 
 Answer get_pages(Session& session, const std::string& path) {
@@ -121,6 +138,10 @@ std::string joined(const boost::json::array& texts, std::string_view separator) 
     out += std::string_view(text.get_string());
   }
   return out;
+}
+
+std::string joined(const std::vector<std::string>& texts, std::string_view separator) {
+  return fmt::to_string(fmt::join(texts, separator));
 }
 
 std::string lines_of(const boost::json::object& body) {

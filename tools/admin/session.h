@@ -37,10 +37,13 @@ class Session {
   // Prints the document, or in its place what `text` makes of it. Control characters but tabs and line ends are escaped.
   int show(const Answer& answer, const std::function<std::string(const boost::json::object&)>& text);
   int show_table(const Answer& answer, const std::function<Table(const boost::json::object&)>& table);
+  int print(const std::string& text);
+  int print(const Table& table) { return print(terminal.out_is_terminal ? table.aligned() : table.tab_separated()); }
   // Prints why it did not work and gives the exit code.
   int fail(const Answer& answer);
   int fail(Exit exit, std::string_view message);
   void note(std::string_view text);  // for people: to standard error unless --quiet
+  void warn_of(const std::vector<std::string>& notes);    // to standard error
   void warn_of_notes(const boost::json::object& object);  // its "notes", to standard error
   std::string size(std::uint64_t bytes) const;
   std::string size_of(const boost::json::object& object, std::string_view name) const;  // "-": nobody has told it yet
@@ -50,6 +53,10 @@ class Session {
   const Options& options;
   Clock& clock;
 };
+
+// The path of an operation, with `names` in its open segments.
+using PathNames = std::initializer_list<std::string_view>;
+std::string filled_path(std::string_view pattern, PathNames names);
 
 // One list with the items of all pages.
 Answer get_pages(Session& session, const std::string& path);
@@ -64,6 +71,7 @@ bool flag_of(const boost::json::object& object, std::string_view name);
 const boost::json::object& object_of(const boost::json::object& object, std::string_view name);
 const boost::json::array& list_of(const boost::json::object& object, std::string_view name);
 std::string joined(const boost::json::array& texts, std::string_view separator);
+std::string joined(const std::vector<std::string>& texts, std::string_view separator);
 std::string lines_of(const boost::json::object& body);  // name and value of each member, a line each
 
 std::string percent(double part);                // "57.3%"

@@ -1,7 +1,6 @@
 // Remote storage classes: class set --remote, show, verify, recall, accept and abandon.
 #include <fmt/format.h>
 
-#include "common/encoding.h"
 #include "common/text.h"
 #include "server/admin/tiers/tier_documents.h"
 #include "tools/admin/change.h"
@@ -20,36 +19,25 @@ struct TierOptions {
   std::optional<std::string> remote_class, bucket;
   std::optional<std::uint64_t> keep_deleted;
 
-  std::string path() const { return "tiers/" + percent_encode(name, Slash::encode); }
+  std::string path() const { return filled_path(doc::kGetTier.path, {name}); }
 };
 
-std::string tier_text(const Session& session, const boost::json::object& tier) {
-  const auto& last = object_of(tier, "verification");
-  std::string out =
-      fmt::format("{} at {}: {}\nobjects    {} with {}; {} wait to be moved\nat remote  {}, stored as {}\n",
-                  text_of(tier, "name"), text_of(tier, "remote"), text_of(tier, "state"), number_of(tier, "objects"),
-                  session.size_of(tier, "bytes"), number_of(tier, "waitingObjects") + number_of(tier, "failingObjects"),
-                  session.size_of(tier, "remoteBytes"), session.size_of(tier, "remoteStoredBytes"));
-  if (last.contains("finished")) {
+std::string tier_text(Session& session, const doc::Tier& tier) {
+  session.warn_of(tier.notes);
+  std::string out = fmt::format("{} at {}: {}\nobjects    {} with {}; {} wait to be moved\nat remote  {}, stored as {}\n",
+                                tier.name, tier.remote, doc::word_of(tier.state), tier.objects, session.size(tier.bytes),
+                                tier.waiting_objects + tier.failing_objects, session.size(tier.remote_bytes),
+                                session.size(tier.remote_stored_bytes));
+  if (const doc::TierVerification& last = tier.verification; last.finished) {
     out += fmt::format("verified   {}: {} blocks, {} of them read, {} not reached; {} objects unreadable\n",
-                       ago(text_of(last, "finished"), session.clock.wall()), number_of(last, "blocks"),
-                       number_of(last, "blocksRead"), number_of(last, "uncheckedBlocks"), number_of(last, "lostObjects"));
+                       ago(last.finished, session.clock.wall()), last.blocks, last.blocks_read, last.unchecked_blocks,
+                       last.lost_objects);
   }
-  const auto& problems = list_of(tier, "problems");
-  return problems.empty() ? out : out + "problem    " + joined(problems, "\nproblem    ") + "\n";
-}
-
-int print_tier(Session& session, const Answer& answer) {
-  return session.show(answer, [&](const boost::json::object& tier) {
-    session.warn_of_notes(tier);
-    return tier_text(session, tier);
-  });
+  return tier.problems.empty() ? out : out + "problem    " + joined(tier.problems, "\nproblem    ") + "\n";
 }
 
 int print_tier(Session& session, const boost::json::object& tier) {
-  Answer answer;
-  answer.body = tier;
-  return print_tier(session, answer);
+  return show(session, Reply<doc::Tier>({Exit::ok, "", tier}), tier_text);
 }
 
 int define_class(Session& session, const TierOptions& given) {
@@ -58,11 +46,8 @@ int define_class(Session& session, const TierOptions& given) {
   if (session.options.dry_run || !session.options.plan_id.empty()) {
     return session.fail(Exit::usage, "a remote class has no plan: defining it moves no data");
   }
-  boost::json::object body;
-  body["remote"] = given.remote;
-  if (given.remote_class) body["remoteClass"] = *given.remote_class;
-  if (given.keep_deleted) body["keepDeletedSeconds"] = *given.keep_deleted;
-  return print_tier(session, session.client.post(given.path(), body));
+  return show(session, call(session, doc::kSetTier, {given.name}, {given.remote, given.remote_class, given.keep_deleted}),
+              tier_text);
 }
 
 int follow_verification(Session& session, const TierOptions& given, const Answer& started) {
@@ -90,15 +75,12 @@ int verify_class(Session& session, const TierOptions& given) {
   if (share.ends_with('%')) share.remove_suffix(1);
   const auto read_percent = parse_u64(trim(share));
   if (!read_percent || *read_percent > 100) return session.fail(Exit::usage, "--read takes a whole percentage from 0% to 100%");
-  boost::json::object body;
-  body["readPercent"] = *read_percent;
-  return follow_verification(session, given, session.client.post(given.path() + "/verify", body));
+  return follow_verification(session, given, call(session, doc::kVerifyTier, {given.name}, {read_percent}));
 }
 
 int recall_class(Session& session, const TierOptions& given) {
-  boost::json::object body;
-  if (given.bucket) body = {{"tenant", given.tenant}, {"bucket", *given.bucket}};
-  const Answer started = session.client.post(given.path() + "/recall", body);
+  const auto order = given.bucket ? doc::TierRecallOrder{given.tenant, given.bucket} : doc::TierRecallOrder();
+  const Answer started = call(session, doc::kRecallTier, {given.name}, order);
   if (started.exit != Exit::ok) return session.fail(started);
   std::uint64_t left = 0;
   TimePoint progressed = session.clock.now();
@@ -108,24 +90,26 @@ int recall_class(Session& session, const TierOptions& given) {
     if (reader.failure()) return session.fail(*reader.failure());
     if (state == doc::TierState::active && !given.bucket) return session.fail(Exit::conflict, "`class set` has ended the recall");
     if (state != doc::TierState::recalling) return print_tier(session, tier);
-    const std::uint64_t before = std::exchange(left, number_of(tier, "remoteBytes"));
-    if (before != left || number_of(tier, "failingObjects") == 0) progressed = session.clock.now();
+    const auto now = read_leniently<doc::Tier>(tier);
+    if (std::exchange(left, now.remote_bytes) != now.remote_bytes || now.failing_objects == 0) progressed = session.clock.now();
     if (session.clock.now() < progressed + kRecallStall) return std::nullopt;
     print_tier(session, tier);
     return session.fail(Exit::job_failed, "some objects cannot be recalled now; the cluster keeps trying");
   };
-  const auto line = [&](const boost::json::object& tier) { return session.size_of(tier, "remoteBytes") + " are at the remote"; };
+  const auto line = [&](const boost::json::object& tier) {
+    return session.size(read_leniently<doc::Tier>(tier).remote_bytes) + " are at the remote";
+  };
   return follow(session, {given.path(), "the recall", "gabion admin class show " + given.name, line, end});
 }
 
 int accept_class(Session& session, const TierOptions& given) {
   if (!is_meant(given.name, given.confirm, "what only another copy of this cluster needs of the remote"))
     return not_meant(session, given.name);
-  return follow_verification(session, given, session.client.post(given.path() + "/accept", {}));
+  return follow_verification(session, given, call(session, doc::kAcceptTier, {given.name}));
 }
 
 int abandon_class(Session& session, const TierOptions& given) {
-  return session.show(session.client.post(given.path() + "/abandon", {}), [&](const boost::json::object&) {
+  return session.show(call(session, doc::kAbandonTier, {given.name}), [&](const boost::json::object&) {
     return "the deleted blocks of " + given.name + " stay at its remote\n";
   });
 }
@@ -159,7 +143,7 @@ void add_tier_commands(CLI::App& noun, const AddVerb& verb) {
     return command;
   };
   add("show", "Show the state of a remote class",
-      [](Session& session, const TierOptions& of) { return print_tier(session, session.client.get(of.path())); });
+      [](Session& session, const TierOptions& of) { return show(session, call(session, doc::kGetTier, {of.name}), tier_text); });
   add("verify", "Check that the remote has every block of a class, and name the damaged objects", verify_class)
       ->add_option("--read", given->read, "share of the blocks to download and decrypt")
       ->capture_default_str();

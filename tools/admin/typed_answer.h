@@ -1,48 +1,46 @@
-// Reads an answer of the admin API into the struct from which the server wrote it. Use it where an exit code depends on the
-// answer: a member that is missing or has another type is an error, and does not count as 0. Members that an earlier release
-// lacks must be std::optional. Pure.
+// Calls the admin API by the constants of *_documents.h, and reads its answers into the structs from which the server wrote them.
+// A Reply is lenient, so that another release is no reason to stop. Where an exit code depends on a member, use MemberReader or
+// read_answer(): one that is missing or has another type is an error, and does not count as 0.
 #pragma once
 
 #include <fmt/format.h>
 
 #include "common/text.h"
 #include "server/admin/described.h"
-#include "tools/admin/client.h"
+#include "tools/admin/session.h"
 
 namespace gabion::admin {
 
 namespace doc = serve::doc;
 
-// False if the value does not fit. `member` is then the innermost one at fault.
 template <class T>
-bool read_value(const boost::json::value& value, T& out, std::string& member) {
-  const auto assign = [&out](const auto& read) {
-    if (read) out = T{*read};
-    return read.has_value();
-  };
-  if constexpr (doc::kIs<T, std::optional>) {
-    return value.is_null() || read_value(value, out.emplace(), member);
-  } else if constexpr (std::is_enum_v<T>) {
-    return value.is_string() && assign(doc::enumerator_named<T>(value.get_string()));
-  } else if constexpr (std::is_same_v<T, doc::Time>) {
-    return value.is_string() && assign(parse_iso_date(value.get_string()));
-  } else if constexpr (std::is_arithmetic_v<T> || std::is_same_v<T, std::string>) {
-    return assign(boost::json::try_value_to<T>(value));
-  } else if constexpr (doc::kIs<T, std::vector>) {
-    const auto append = [&](const boost::json::value& element) { return read_value(element, out.emplace_back(), member); };
-    return value.is_array() && std::ranges::all_of(value.get_array(), append);
-  } else {
-    const boost::json::value absent;
-    bool fits = value.is_object();
-    boost::mp11::mp_for_each<doc::Members<T>>([&](auto described) {
-      if (!fits) return;
-      member = doc::member_name(described.name);
-      const boost::json::value* const found = value.get_object().if_contains(member);
-      fits = read_value(found != nullptr ? *found : absent, out.*described.pointer, member);
-    });
-    return fits;
-  }
+T read_leniently(const boost::json::object& body) {
+  T out;
+  doc::Reader(doc::Reading::lenient).read_members(body, out);
+  return out;
 }
+
+template <class T>
+struct Reply : Answer {
+  Reply(Answer answer) : Answer(std::move(answer)), value(read_leniently<T>(body)) {}
+  T value;
+};
+
+template <class Response, class Request>
+Reply<Response> call(Session& session, const doc::Operation<Response, Request>& operation, PathNames names = {},
+                     const std::type_identity_t<Request>& request = {}) {
+  const std::string path = filled_path(operation.path, names);
+  return operation.method == "GET" ? session.client.get(path) : session.client.post(path, doc::to_json(request).get_object());
+}
+
+// As Session::show(). `print(session, value)` returns a text or a Table.
+template <class T, class Print>
+int show(Session& session, const Reply<T>& reply, Print print) {
+  return reply.exit != Exit::ok || session.options.json ? session.show(reply, nullptr)
+                                                        : session.print(print(session, reply.value));
+}
+
+inline std::string ago(std::optional<doc::Time> time, WallMicros now) { return time ? ago(iso_date(time->micros), now) : "-"; }
 
 inline Answer invalid_answer(std::string_view member) {
   return {
@@ -58,9 +56,8 @@ class MemberReader {
     boost::mp11::mp_for_each<doc::Members<Document>>([&](auto described) {
       if constexpr (std::is_same_v<std::remove_const_t<decltype(described.pointer)>, T Document::*>) {
         if (described.pointer != wanted) return;
-        std::string member = doc::member_name(described.name);
-        const boost::json::value* const found = body.if_contains(member);
-        if (!read_value(found != nullptr ? *found : boost::json::value(), out, member)) failure_ = invalid_answer(member);
+        doc::Reader reader(doc::Reading::exact);
+        if (!reader.read_member(body, described.name, out)) failure_ = invalid_answer(reader.member);
       }
     });
     return out;
@@ -76,9 +73,9 @@ template <class T>
 std::optional<T> read_answer(Answer& answer) {
   if (answer.exit != Exit::ok) return std::nullopt;
   T out;
-  std::string member;
-  if (read_value(answer.body, out, member)) return out;
-  answer = invalid_answer(member);
+  doc::Reader reader(doc::Reading::exact);
+  if (reader.read_members(answer.body, out)) return out;
+  answer = invalid_answer(reader.member);
   return std::nullopt;
 }
 

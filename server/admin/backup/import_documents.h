@@ -95,4 +95,21 @@ struct ImportedAccount {
 };
 BOOST_DESCRIBE_STRUCT(ImportedAccount, (), (tenant, type, name, note))
 
+inline constexpr Operation<ImportList> kListImports{"GET", "imports", "ListImports", "All imports."};
+inline constexpr Operation<Import, ImportRequest> kStartImport{"POST", "imports", "StartImport",
+                                                               "Start copying buckets from a remote."};
+inline constexpr Operation<Import> kGetImport{"GET", "imports/{remote}", "GetImport",
+                                              "The progress and the findings of an import."};
+inline constexpr Operation<Import, ImportVerifyRequest> kVerifyImport{"POST", "imports/{remote}/verify", "VerifyImport",
+                                                                      "Start a comparison."};
+inline constexpr Operation<Import, ImportFinishRequest> kFinishImport{"POST", "imports/{remote}/finish", "FinishImport",
+                                                                      "Start the last pass."};
+inline constexpr Operation<Import> kCancelImport{"POST", "imports/{remote}/cancel", "CancelImport", "Stop and forget an import."};
+inline constexpr Operation<SourceKey> kGetSourceKey{"GET", "imports/{remote}/keys/{key}", "GetSourceKey",
+                                                    "Ask MinIO when a service account expires."};
+inline constexpr Operation<ImportedAccount, ImportedAccountRequest> kImportAccount{
+    "POST", "imported-accounts", "ImportAccount",
+    "Create or update a policy, group, user or key of another server. The type `note` sets the named import's note about "
+    "accounts."};
+
 }  // namespace gabion::serve::doc

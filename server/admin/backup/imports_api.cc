@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <boost/json.hpp>
 #include <utility>
 
 #include "common/text.h"
@@ -13,7 +12,6 @@
 #include "maintenance/import/imports.h"
 #include "server/admin/backup/import_documents.h"
 #include "server/admin/cluster_view.h"
-#include "server/admin/json_texts.h"
 #include "server/admin/operation.h"
 
 namespace gabion::serve {
@@ -26,19 +24,6 @@ struct ImportCall : AdminCall {
   gateway::iam::Accounts& accounts;
   const ImportsApi::KeyExpiry& key_expiry;
 };
-
-Result<std::vector<std::string>> names_in(const boost::json::object& body, std::string_view name) {
-  std::vector<std::string> names;
-  const boost::json::value* const list = body.if_contains(name);
-  if (list == nullptr) return names;
-  Error wrong(Errc::invalid, fmt::format("'{}' must be a list of texts", name));
-  if (!list->is_array()) return wrong;
-  for (const boost::json::value& item : list->get_array()) {
-    if (!item.is_string()) return wrong;
-    names.emplace_back(item.get_string());
-  }
-  return names;
-}
 
 // The source's names and messages need not be UTF-8.
 std::vector<doc::ImportFinding> shown_findings(const importer::Findings& findings) {
@@ -108,7 +93,7 @@ doc::Import shown_import(const importer::Import& import) {
 
 ServiceJobView import_job_view(const doc::Import& import) {
   ServiceJobView job{
-      "import", import.remote, import.error ? "waiting" : doc::to_json(import.state).get_string().c_str(),
+      "import", import.remote, import.error ? "waiting" : doc::word_of(import.state),
       import.error.value_or(fmt::format("{} versions copied to the tenant {}", import.copied_versions, import.tenant)),
       "gabion admin import status " + import.remote};
   job.started = import.started.micros;
@@ -118,110 +103,94 @@ ServiceJobView import_job_view(const doc::Import& import) {
   return job;
 }
 
-AdminResult list_imports(ImportCall& call) {
+task<Result<doc::ImportList>> list_imports(ImportCall& call) {
   CO_TRY(const auto imports, co_await call.imports.list(call.ctx));
   doc::ImportList out;
   out.items.reserve(imports.size());
   for (const importer::Import& import : imports) out.items.push_back(shown_import(import));
-  co_return doc::write(out);
+  co_return out;
 }
 
-AdminResult get_import(ImportCall& call) {
+task<Result<doc::Import>> get_import(ImportCall& call) {
   CO_TRY(const auto import, co_await call.imports.find(call.ctx, call.name));
-  co_return doc::write(shown_import(import));
+  co_return shown_import(import);
 }
 
-AdminResult start_import(ImportCall& call) {
+task<Result<doc::Import>> start_import(ImportCall& call, doc::ImportRequest given) {
   importer::Order order;
-  CO_TRY(*order.mutable_remote(), text_in(call.body, "remote"));
-  CO_TRY(*order.mutable_tenant(), text_in(call.body, "tenant"));
-  CO_TRY(const auto buckets, names_in(call.body, "buckets"));
-  CO_TRY(const std::uint64_t seconds, unsigned_in(call.body, "followSeconds", 0));
+  order.set_remote(given.remote);
+  order.set_tenant(given.tenant);
+  const std::uint64_t seconds = given.follow_seconds.value_or(0);
   if (order.remote().empty() || order.tenant().empty()) co_return Error(Errc::invalid, "an import needs a remote and a tenant");
   if (seconds > kFollowSecondsMax) co_return Error(Errc::invalid, "the time between passes is at most 7 days");
-  order.mutable_buckets()->Assign(buckets.begin(), buckets.end());
+  if (given.buckets) order.mutable_buckets()->Assign(given.buckets->begin(), given.buckets->end());
   order.set_follow_seconds(static_cast<std::uint32_t>(seconds));
   CO_TRY(const auto import, co_await call.imports.begin(call.ctx, std::move(order)));
-  co_return doc::write(shown_import(import));
+  co_return shown_import(import);
 }
 
-AdminResult order_import_step(ImportCall& call, importer::Step step) {
+task<Result<doc::Import>> order_import_step(ImportCall& call, importer::Step step, doc::ImportVerifyRequest given) {
   importer::Order order;
   order.set_remote(call.name);
   order.set_step(step);
-  CO_TRY(const bool reads, flag_in(call.body, "read"));
-  CO_TRY(const bool skips, flag_in(call.body, "skipAttributes"));
-  order.set_reads_content(reads && step == importer::STEP_VERIFY);
-  order.set_skips_attributes(skips);
+  order.set_reads_content(given.read == true);
+  order.set_skips_attributes(given.skip_attributes == true);
   CO_TRY(const auto import, co_await call.imports.order_step(call.ctx, std::move(order)));
-  co_return doc::write(shown_import(import));
+  co_return shown_import(import);
 }
 
-AdminResult verify_import(ImportCall& call) { return order_import_step(call, importer::STEP_VERIFY); }
-AdminResult finish_import(ImportCall& call) { return order_import_step(call, importer::STEP_FINISH); }
+task<Result<doc::Import>> verify_import(ImportCall& call, doc::ImportVerifyRequest given) {
+  return order_import_step(call, importer::STEP_VERIFY, given);
+}
+task<Result<doc::Import>> finish_import(ImportCall& call, doc::ImportFinishRequest given) {
+  return order_import_step(call, importer::STEP_FINISH, {false, given.skip_attributes});
+}
 
-AdminResult cancel_import(ImportCall& call) {
+task<Result<doc::Import>> cancel_import(ImportCall& call) {
   CO_TRY(const auto import, co_await call.imports.cancel(call.ctx, call.name));
   doc::Import out = shown_import(import);
   out.state = doc::ImportState::cancelled;
   out.busy = false;
-  co_return doc::write(out);
+  co_return out;
 }
 
-AdminResult get_source_key(ImportCall& call) {
+task<Result<doc::SourceKey>> get_source_key(ImportCall& call) {
   CO_CHECK(co_await call.imports.find(call.ctx, call.name));
   CO_TRY(const WallMicros expires, co_await call.key_expiry(call.ctx, call.name, call.names[1]));
   doc::SourceKey out{call.names[1], {}};
   if (expires != 0) out.expires = doc::Time{expires};
-  co_return doc::write(out);
+  co_return out;
 }
 
-AdminResult import_account(ImportCall& call) {
+task<Result<doc::ImportedAccount>> import_account(ImportCall& call, doc::ImportedAccountRequest given) {
   namespace iam = gateway::iam;
-  doc::ImportedAccount out;
-  importer::ImportedAccount account;
-  CO_TRY(out.tenant, text_in(call.body, "tenant"));
-  CO_TRY(out.type, text_in(call.body, "type"));
-  CO_TRY(out.name, text_in(call.body, "name"));
-  CO_TRY(account.document, text_in(call.body, "document"));
-  CO_TRY(account.policies, names_in(call.body, "policies"));
-  CO_TRY(account.groups, names_in(call.body, "groups"));
-  CO_TRY(account.disabled, flag_in(call.body, "disabled"));
-  CO_TRY(account.user, text_in(call.body, "user"));
-  CO_TRY(account.secret, text_in(call.body, "secretKey"));
-  CO_TRY(account.description, text_in(call.body, "description"));
+  doc::ImportedAccount out{given.tenant, given.type, given.name, {}};
   if (out.type == "note") {
-    CO_CHECK(co_await call.imports.note_accounts(call.ctx, out.name, account.description));
-    co_return doc::write(out);
+    CO_CHECK(co_await call.imports.note_accounts(call.ctx, out.name, given.description.value_or("")));
+    co_return out;
   }
-  account.type = out.type;
-  account.name = out.name;
+  importer::ImportedAccount account;
+  account.type = given.type;
+  account.name = given.name;
+  account.document = given.document.value_or("");
+  if (given.policies) account.policies = *given.policies;
+  if (given.groups) account.groups = *given.groups;
+  account.disabled = given.disabled == true;
+  account.user = given.user.value_or("");
+  account.secret = given.secret_key.value_or("");
+  account.description = given.description.value_or("");
   const iam::Actor actor(iam::root_of(std::string(iam::kDefaultTenant)), out.tenant);
   CO_TRY(const std::string note,
          co_await importer::import_account(call.accounts, call.imports.records(), call.ctx, actor, std::move(account)));
   out.note = doc::text_if_set(note);
-  co_return doc::write(out);
+  co_return out;
 }
 
-using ImportRoute = RouteTo<ImportCall>;
-
-constexpr std::array<ImportRoute, 8> kImportRoutes = {{
-    {http_get<doc::ImportList>("imports", "ListImports", "All imports."), list_imports},
-    {http_post<doc::Import, doc::ImportRequest>("imports", "StartImport", "Start copying buckets from a remote."), start_import},
-    {http_get<doc::Import>("imports/{remote}", "GetImport", "The progress and the findings of an import."), get_import},
-    {http_post<doc::Import, doc::ImportVerifyRequest>("imports/{remote}/verify", "VerifyImport", "Start a comparison."),
-     verify_import},
-    {http_post<doc::Import, doc::ImportFinishRequest>("imports/{remote}/finish", "FinishImport", "Start the last pass."),
-     finish_import},
-    {http_post<doc::Import>("imports/{remote}/cancel", "CancelImport", "Stop and forget an import."), cancel_import},
-    {http_get<doc::SourceKey>("imports/{remote}/keys/{key}", "GetSourceKey", "Ask MinIO when a service account expires."),
-     get_source_key},
-    {http_post<doc::ImportedAccount, doc::ImportedAccountRequest>(
-         "imported-accounts", "ImportAccount",
-         "Create or update a policy, group, user or key of another server. The type `note` sets the named import's note about "
-         "accounts."),
-     import_account},
-}};
+constexpr std::array kImportRoutes = {
+    route_to<ImportCall, list_imports>(doc::kListImports),    route_to<ImportCall, start_import>(doc::kStartImport),
+    route_to<ImportCall, get_import>(doc::kGetImport),        route_to<ImportCall, verify_import>(doc::kVerifyImport),
+    route_to<ImportCall, finish_import>(doc::kFinishImport),  route_to<ImportCall, cancel_import>(doc::kCancelImport),
+    route_to<ImportCall, get_source_key>(doc::kGetSourceKey), route_to<ImportCall, import_account>(doc::kImportAccount)};
 
 }  // namespace
 

@@ -9,7 +9,6 @@
 #include "maintenance/remotes/places.h"
 #include "server/admin/backup/place_documents.h"
 #include "server/admin/cluster_view.h"
-#include "server/admin/json_texts.h"
 
 namespace gabion::serve {
 namespace {
@@ -41,7 +40,7 @@ task<Result<doc::Place>> describe_place(remotes::Places& places, Context ctx, co
   co_return out;
 }
 
-task<Result<boost::json::object>> list_places(PlaceCall& call) {
+task<Result<doc::PlaceList>> list_places(PlaceCall& call) {
   CO_TRY(const auto all, co_await distinct_places(call.places, call.ctx));
   doc::PlaceList out;
   CO_TRY(out.rehearsal, co_await call.places.ownership().holds().is_rehearsal(call.ctx));
@@ -49,36 +48,28 @@ task<Result<boost::json::object>> list_places(PlaceCall& call) {
     CO_TRY(out.items.emplace_back(), co_await describe_place(call.places, call.ctx, place));
   }
   out.notes = std::move(call.notes);
-  co_return doc::write(out);
+  co_return out;
 }
 
-task<Result<boost::json::object>> check_places(PlaceCall& call) {
+task<Result<doc::PlaceList>> check_places(PlaceCall& call) {
   CO_TRY(call.notes, co_await probe_places(call.places, call.ctx, remotes::kProbeTime));
   co_return co_await list_places(call);
 }
 
-task<Result<boost::json::object>> take_place_over(PlaceCall& call) {
-  CO_TRY(const std::string name, text_in(call.body, "name"));
+task<Result<doc::PlaceList>> take_place_over(PlaceCall& call, doc::PlaceTakeOver given) {
   CO_TRY(auto named, co_await distinct_places(call.places, call.ctx));
-  std::erase_if(named, [&](const remotes::Place& place) { return place.name != name || !place.needs_owner; });
+  std::erase_if(named, [&](const remotes::Place& place) { return place.name != given.name || !place.needs_owner; });
   if (named.empty()) {
     co_return Error(Errc::not_found,
-                    fmt::format("'{}' is no place that the cluster writes to; see: gabion admin place ls", name));
+                    fmt::format("'{}' is no place that the cluster writes to; see: gabion admin place ls", given.name));
   }
   CO_TRY(call.notes, co_await call.places.take_over(call.ctx, std::move(named)));
   co_return co_await list_places(call);
 }
 
-using PlaceRoute = RouteTo<PlaceCall>;
-
-constexpr std::array kPlaceRoutes = {
-    PlaceRoute{http_get<doc::PlaceList>("places", "ListPlaces", "The buckets and folders that the cluster uses elsewhere."),
-               list_places},
-    PlaceRoute{http_post<doc::PlaceList>("places/check", "CheckPlaces", "Probe every place."), check_places},
-    PlaceRoute{http_post<doc::PlaceList, doc::PlaceTakeOver>("places/take-over", "TakePlaceOver",
-                                                             "Make this cluster the owner of a place."),
-               take_place_over},
-};
+constexpr std::array kPlaceRoutes = {route_to<PlaceCall, list_places>(doc::kListPlaces),
+                                     route_to<PlaceCall, check_places>(doc::kCheckPlaces),
+                                     route_to<PlaceCall, take_place_over>(doc::kTakePlaceOver)};
 
 }  // namespace
 

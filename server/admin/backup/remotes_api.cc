@@ -7,7 +7,6 @@
 #include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remotes.h"
 #include "server/admin/backup/replication_documents.h"
-#include "server/admin/json_texts.h"
 
 namespace gabion::serve {
 namespace {
@@ -31,27 +30,22 @@ doc::Remote remote_document(const remotes::Remote& remote) {
   return out;
 }
 
-task<Result<void>> try_remote(RemoteCall& call, const remotes::Remote& remote) {
-  CO_TRY(std::string bucket, text_in(call.body, "tryBucket"));
-  CO_TRY(call.notes, co_await call.remotes.places().admit_remote(call.ctx, remote, std::move(bucket)));
+task<Result<void>> try_remote(RemoteCall& call, const remotes::Remote& remote, std::optional<std::string> bucket) {
+  CO_TRY(call.notes, co_await call.remotes.places().admit_remote(call.ctx, remote, bucket.value_or("")));
   co_return Result<void>();
 }
 
-task<Result<void>> apply_remote_settings(RemoteCall& call, remotes::Remote& remote) {
+task<Result<void>> apply_remote_settings(RemoteCall& call, const doc::RemoteSettings& given, remotes::Remote& remote) {
   s3client::Settings& settings = remote.settings;
-  if (call.body.contains("accessKey")) settings.secret_key = settings.session_token = "";
-  const std::array<std::pair<std::string_view, std::string*>, 7> members{{{"url", &settings.url},
-                                                                          {"region", &settings.region},
-                                                                          {"tenant", &remote.tenant},
-                                                                          {"caText", &settings.ca_text},
-                                                                          {"accessKey", &settings.access_key},
-                                                                          {"secretKey", &settings.secret_key},
-                                                                          {"sessionToken", &settings.session_token}}};
-  for (const auto& [name, into] : members) {
-    if (!call.body.contains(name)) continue;
-    CO_TRY(*into, text_in(call.body, name));
-  }
-  if (call.body.contains("tenant") && !remote.tenant.empty()) {
+  if (given.access_key) settings.secret_key = settings.session_token = "";
+  settings.url = given.url.value_or(settings.url);
+  settings.region = given.region.value_or(settings.region);
+  settings.ca_text = given.ca_text.value_or(settings.ca_text);
+  settings.access_key = given.access_key.value_or(settings.access_key);
+  settings.secret_key = given.secret_key.value_or(settings.secret_key);
+  settings.session_token = given.session_token.value_or(settings.session_token);
+  remote.tenant = given.tenant.value_or(remote.tenant);
+  if (given.tenant && !remote.tenant.empty()) {
     CO_CHECK(co_await call.tenants.catch_up(call.ctx));
     if (!call.tenants.has_tenant(remote.tenant)) co_return Error(Errc::not_found, "there is no tenant " + remote.tenant);
     CO_TRY(const auto places, co_await call.remotes.places().list(call.ctx));
@@ -62,69 +56,54 @@ task<Result<void>> apply_remote_settings(RemoteCall& call, remotes::Remote& remo
       co_return Error(Errc::denied, "the remote holds a storage class, whose blocks a tenant's replication could overwrite");
     }
   }
-  CO_TRY(const bool unchecked, flag_in(call.body, "noCheck"));
-  if (unchecked) co_return Result<void>();
-  co_return co_await try_remote(call, remote);
+  if (given.no_check == true) co_return Result<void>();
+  co_return co_await try_remote(call, remote, given.try_bucket);
 }
 
-task<Result<boost::json::object>> list_remotes(RemoteCall& call) {
+task<Result<doc::RemoteList>> list_remotes(RemoteCall& call) {
   CO_TRY(const auto all, co_await call.remotes.list(call.ctx));
   doc::RemoteList out;
   std::ranges::transform(all, std::back_inserter(out.items), remote_document);
-  co_return doc::write(out);
+  co_return out;
 }
 
-task<Result<boost::json::object>> show_remote(RemoteCall& call) {
+task<Result<doc::Remote>> show_remote(RemoteCall& call) {
   CO_TRY(const remotes::Remote remote, co_await call.remotes.find(call.ctx, call.name));
   doc::Remote out = remote_document(remote);
   if (!call.notes.empty()) out.notes = call.notes;
-  co_return doc::write(out);
+  co_return out;
 }
 
-task<Result<boost::json::object>> add_remote(RemoteCall& call) {
-  CO_TRY(call.name, text_in(call.body, "name"));
+task<Result<doc::Remote>> add_remote(RemoteCall& call, doc::NewRemote given) {
   remotes::Remote remote;
-  remote.name = call.name;
-  CO_CHECK(co_await apply_remote_settings(call, remote));
+  remote.name = call.name = given.name;
+  CO_CHECK(co_await apply_remote_settings(call, given, remote));
   CO_CHECK(co_await call.remotes.add(call.ctx, std::move(remote)));
   co_return co_await show_remote(call);
 }
 
-task<Result<boost::json::object>> change_remote(RemoteCall& call) {
+task<Result<doc::Remote>> change_remote(RemoteCall& call, doc::RemoteSettings given) {
   CO_TRY(remotes::Remote remote, co_await call.remotes.find(call.ctx, call.name));
-  CO_CHECK(co_await apply_remote_settings(call, remote));
+  CO_CHECK(co_await apply_remote_settings(call, given, remote));
   CO_CHECK(co_await call.remotes.update(call.ctx, std::move(remote)));
   co_return co_await show_remote(call);
 }
 
-task<Result<boost::json::object>> check_remote(RemoteCall& call) {
+task<Result<doc::Remote>> check_remote(RemoteCall& call, doc::RemoteCheck given) {
   CO_TRY(const remotes::Remote remote, co_await call.remotes.find(call.ctx, call.name));
-  CO_CHECK(co_await try_remote(call, remote));
+  CO_CHECK(co_await try_remote(call, remote, given.try_bucket));
   co_return co_await show_remote(call);
 }
 
-task<Result<boost::json::object>> remove_remote(RemoteCall& call) {
+task<Result<doc::RemoteRemoved>> remove_remote(RemoteCall& call) {
   CO_CHECK(co_await call.remotes.remove(call.ctx, call.name));
-  co_return doc::write(doc::RemoteRemoved{call.name});
+  co_return doc::RemoteRemoved{call.name};
 }
 
-using RemoteRoute = RouteTo<RemoteCall>;
-
 constexpr std::array kRemoteRoutes = {
-    RemoteRoute{http_get<doc::RemoteList>("remotes", "ListRemotes", "The S3 servers for backup, replication and import."),
-                list_remotes},
-    RemoteRoute{http_post<doc::Remote, doc::NewRemote>("remotes", "AddRemote", "Name an S3 server, after connecting to it."),
-                add_remote},
-    RemoteRoute{http_get<doc::Remote>("remotes/{name}", "GetRemote", "One remote."), show_remote},
-    RemoteRoute{http_post<doc::Remote, doc::RemoteSettings>("remotes/{name}", "ChangeRemote",
-                                                            "Change a remote's credentials or other settings."),
-                change_remote},
-    RemoteRoute{http_post<doc::Remote, doc::RemoteCheck>("remotes/{name}/check", "CheckRemote",
-                                                         "Connect to a remote with its credentials."),
-                check_remote},
-    RemoteRoute{http_post<doc::RemoteRemoved>("remotes/{name}/remove", "RemoveRemote", "Forget a remote that nothing uses."),
-                remove_remote},
-};
+    route_to<RemoteCall, list_remotes>(doc::kListRemotes), route_to<RemoteCall, add_remote>(doc::kAddRemote),
+    route_to<RemoteCall, show_remote>(doc::kGetRemote),    route_to<RemoteCall, change_remote>(doc::kChangeRemote),
+    route_to<RemoteCall, check_remote>(doc::kCheckRemote), route_to<RemoteCall, remove_remote>(doc::kRemoveRemote)};
 
 }  // namespace
 

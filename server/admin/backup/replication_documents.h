@@ -50,6 +50,18 @@ struct RemoteRemoved {
 };
 BOOST_DESCRIBE_STRUCT(RemoteRemoved, (), (name))
 
+inline constexpr Operation<RemoteList> kListRemotes{"GET", "remotes", "ListRemotes",
+                                                    "The S3 servers for backup, replication and import."};
+inline constexpr Operation<Remote, NewRemote> kAddRemote{"POST", "remotes", "AddRemote",
+                                                         "Name an S3 server, after connecting to it."};
+inline constexpr Operation<Remote> kGetRemote{"GET", "remotes/{name}", "GetRemote", "One remote."};
+inline constexpr Operation<Remote, RemoteSettings> kChangeRemote{"POST", "remotes/{name}", "ChangeRemote",
+                                                                 "Change a remote's credentials or other settings."};
+inline constexpr Operation<Remote, RemoteCheck> kCheckRemote{"POST", "remotes/{name}/check", "CheckRemote",
+                                                             "Connect to a remote with its credentials."};
+inline constexpr Operation<RemoteRemoved> kRemoveRemote{"POST", "remotes/{name}/remove", "RemoveRemote",
+                                                        "Forget a remote that nothing uses."};
+
 struct ReplicationFailure {
   std::string key, version_id, reason;
   Time time;

@@ -51,4 +51,17 @@ struct TierRecallOrder {
 };
 BOOST_DESCRIBE_STRUCT(TierRecallOrder, (), (tenant, bucket))
 
+inline constexpr Operation<TierList> kListTiers{"GET", "tiers", "ListTiers", "The storage classes on other S3 servers."};
+inline constexpr Operation<Tier> kGetTier{"GET", "tiers/{name}", "GetTier", "One remote class."};
+inline constexpr Operation<Tier, TierSettings> kSetTier{"POST", "tiers/{name}", "SetTier",
+                                                        "Define a remote class, or change it."};
+inline constexpr Operation<Tier, TierVerifyOrder> kVerifyTier{"POST", "tiers/{name}/verify", "VerifyTier",
+                                                              "Start to check its blocks."};
+inline constexpr Operation<Tier, TierRecallOrder> kRecallTier{"POST", "tiers/{name}/recall", "RecallTier",
+                                                              "Start to bring its objects back."};
+inline constexpr Operation<Tier> kAcceptTier{"POST", "tiers/{name}/accept", "AcceptTier",
+                                             "Take its remote as it is after a mismatch."};
+inline constexpr Operation<TierList> kAbandonTier{"POST", "tiers/{name}/abandon", "AbandonTier",
+                                                  "Leave the garbage of a removed class at its remote."};
+
 }  // namespace gabion::serve::doc

@@ -111,25 +111,23 @@ task<Result<Tier>> find_tier(TierCall& call) {
   co_return Error(Errc::not_found, fmt::format("{} is not a remote class; see: gabion admin class ls", call.name));
 }
 
-AdminResult list_tiers(TierCall& call) {
+task<Result<doc::TierList>> list_tiers(TierCall& call) {
   CO_TRY(const auto current, co_await call.metadata.cluster_state(call.ctx));
   doc::TierList out;
   for (const Tier& tier : current.state.tiers()) {
     CO_TRY(out.items.emplace_back(), co_await describe_tier(call, tier));
   }
-  co_return doc::write(out);
+  co_return out;
 }
 
-AdminResult show_tier(TierCall& call) {
+task<Result<doc::Tier>> show_tier(TierCall& call) {
   CO_TRY(const Tier tier, co_await find_tier(call));
-  CO_TRY(const doc::Tier out, co_await describe_tier(call, tier));
-  co_return doc::write(out);
+  co_return co_await describe_tier(call, tier);
 }
 
 // Options that are not given stay as they are.
-Result<Tier> wanted_tier(const TierCall& call, const Tier* known) {
-  TRY(const std::string given, text_in(call.body, "remote"));
-  std::string_view location = trim(given);
+Result<Tier> wanted_tier(const TierCall& call, const doc::TierSettings& given, const Tier* known) {
+  std::string_view location = trim(given.remote);
   while (location.ends_with('/')) location.remove_suffix(1);
   const auto parts = split(location, '/');
   const auto is_odd = [](std::string_view part) {
@@ -145,14 +143,12 @@ Result<Tier> wanted_tier(const TierCall& call, const Tier* known) {
   out.set_remote(std::string(parts[0]));
   out.set_bucket(std::string(parts[1]));
   if (parts.size() > 2) out.set_prefix(std::string(location.substr(parts[0].size() + parts[1].size() + 2)));
-  TRY(*out.mutable_remote_class(), text_in(call.body, "remoteClass"));
-  if (known != nullptr && !call.body.contains("remoteClass")) out.set_remote_class(known->remote_class());
+  out.set_remote_class(given.remote_class.value_or(known != nullptr ? known->remote_class() : ""));
   if (is_archive_class(out.remote_class())) {
     return Error(Errc::invalid,
                  fmt::format("blocks must be readable at once, so their class at the remote cannot be {}", out.remote_class()));
   }
-  TRY(const std::uint64_t keep,
-      unsigned_in(call.body, "keepDeletedSeconds", known != nullptr ? known->keep_deleted_seconds() : kUsualKeepDeleted));
+  const auto keep = given.keep_deleted_seconds.value_or(known != nullptr ? known->keep_deleted_seconds() : kUsualKeepDeleted);
   if (keep > kKeepDeletedMax) return Error(Errc::invalid, "deleted blocks are kept for at most 3650 days");
   out.set_keep_deleted_seconds(keep);
   return out;
@@ -171,10 +167,10 @@ task<Result<void>> probe_tier(TierCall& call, const Tier& tier) {
   co_return Result<void>();
 }
 
-AdminResult set_tier(TierCall& call) {
+task<Result<doc::Tier>> set_tier(TierCall& call, doc::TierSettings given) {
   CO_TRY(auto current, co_await call.metadata.cluster_state(call.ctx));
   const Tier* const known = metadata::tier_of_class(current.state.tiers(), call.name);
-  CO_TRY(const Tier tier, wanted_tier(call, known));
+  CO_TRY(const Tier tier, wanted_tier(call, given, known));
   // Other changes must be possible while the remote is full.
   const bool is_untried = known == nullptr || known->remote_class() != tier.remote_class();
   const metadata::cluster::Edit define = [&](metadata::ClusterState& state) { return metadata::cluster::set_tier(state, tier); };
@@ -194,18 +190,16 @@ AdminResult set_tier(TierCall& call) {
   co_return co_await show_tier(call);
 }
 
-AdminResult verify_tier(TierCall& call) {
+task<Result<doc::Tier>> verify_tier(TierCall& call, doc::TierVerifyOrder given) {
   CO_TRY(const Tier tier, co_await find_tier(call));
-  CO_TRY(const std::uint64_t percent, unsigned_in(call.body, "readPercent", tiering::kUsualReadPercent));
+  const std::uint64_t percent = given.read_percent.value_or(tiering::kUsualReadPercent);
   if (percent > 100) co_return Error(Errc::invalid, "at most 100% of the blocks can be read");
   if (tier.removed()) co_return Error(Errc::not_found, call.name + " was removed");
   CO_CHECK(co_await call.ledger.order_verification(call.ctx, tier.id(), percent));
   co_return co_await show_tier(call);
 }
 
-task<Result<metadata::BucketId>> bucket_to_recall(TierCall& call) {
-  CO_TRY(const std::string tenant, text_in(call.body, "tenant"));
-  CO_TRY(const std::string name, text_in(call.body, "bucket"));
+task<Result<metadata::BucketId>> bucket_to_recall(TierCall& call, std::string tenant, std::string name) {
   if (tenant.empty() || name.empty()) co_return Error(Errc::invalid, "the recall of one bucket needs its name and its tenant");
   CO_CHECK(co_await call.tenants.catch_up(call.ctx));
   const auto bucket = co_await call.metadata.bucket(call.ctx, gateway::objects::bucket_record(call.tenants, name, tenant));
@@ -229,11 +223,11 @@ task<Result<metadata::BucketId>> bucket_to_recall(TierCall& call) {
   co_return bucket->id();
 }
 
-AdminResult recall_tier(TierCall& call) {
+task<Result<doc::Tier>> recall_tier(TierCall& call, doc::TierRecallOrder given) {
   CO_TRY(const Tier tier, co_await find_tier(call));
   metadata::BucketId bucket = 0;
-  if (!call.body.empty()) {
-    CO_TRY(bucket, co_await bucket_to_recall(call));
+  if (given.tenant || given.bucket) {
+    CO_TRY(bucket, co_await bucket_to_recall(call, given.tenant.value_or(""), given.bucket.value_or("")));
   }
   const auto order = [bucket](Tier& stored) {
     if (bucket == 0)
@@ -245,14 +239,14 @@ AdminResult recall_tier(TierCall& call) {
   co_return co_await show_tier(call);
 }
 
-AdminResult accept_tier(TierCall& call) {
+task<Result<doc::Tier>> accept_tier(TierCall& call) {
   CO_TRY(const Tier tier, co_await find_tier(call));
   CO_CHECK(co_await call.remotes.places().ownership().holds().release(call.ctx, tiering::place_of(tier)));
   CO_CHECK(co_await call.ledger.accept(call.ctx, tier));
   co_return co_await show_tier(call);
 }
 
-AdminResult abandon_tier(TierCall& call) {
+task<Result<doc::TierList>> abandon_tier(TierCall& call) {
   CO_TRY(const auto current, co_await call.metadata.cluster_state(call.ctx));
   for (const Tier& tier : current.state.tiers()) {
     if (tier.removed() && tier.storage_class() == call.name) CO_CHECK(co_await call.ledger.note_abandoned(call.ctx, tier));
@@ -271,23 +265,11 @@ AdminResult abandon_tier(TierCall& call) {
   co_return co_await list_tiers(call);
 }
 
-using TierRoute = RouteTo<TierCall>;
-
 constexpr std::array kTierRoutes = {
-    TierRoute{http_get<doc::TierList>("tiers", "ListTiers", "The storage classes on other S3 servers."), list_tiers},
-    TierRoute{http_get<doc::Tier>("tiers/{name}", "GetTier", "One remote class."), show_tier},
-    TierRoute{http_post<doc::Tier, doc::TierSettings>("tiers/{name}", "SetTier", "Define a remote class, or change it."),
-              set_tier},
-    TierRoute{http_post<doc::Tier, doc::TierVerifyOrder>("tiers/{name}/verify", "VerifyTier", "Start to check its blocks."),
-              verify_tier},
-    TierRoute{http_post<doc::Tier, doc::TierRecallOrder>("tiers/{name}/recall", "RecallTier", "Start to bring its objects back."),
-              recall_tier},
-    TierRoute{http_post<doc::Tier>("tiers/{name}/accept", "AcceptTier", "Take its remote as it is after a mismatch."),
-              accept_tier},
-    TierRoute{
-        http_post<doc::TierList>("tiers/{name}/abandon", "AbandonTier", "Leave the garbage of a removed class at its remote."),
-        abandon_tier},
-};
+    route_to<TierCall, list_tiers>(doc::kListTiers),    route_to<TierCall, show_tier>(doc::kGetTier),
+    route_to<TierCall, set_tier>(doc::kSetTier),        route_to<TierCall, verify_tier>(doc::kVerifyTier),
+    route_to<TierCall, recall_tier>(doc::kRecallTier),  route_to<TierCall, accept_tier>(doc::kAcceptTier),
+    route_to<TierCall, abandon_tier>(doc::kAbandonTier)};
 
 }  // namespace
 

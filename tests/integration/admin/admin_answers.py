@@ -8,11 +8,12 @@ from admin_exits import DONE, UNAVAILABLE, Admin
 from outcome import check, check_equal, run_test
 
 VERIFICATION = {"running": False, "blocks": 1, "blocksRead": 0, "uncheckedBlocks": 0, "lostObjects": 0}
+PASS = {"versions": 0, "bytes": 0, "findingCount": 0, "findings": []}
 CASES = (  # a command, an answer to all its requests that means success, and the members that it depends on
     ("class verify COLD", {"verification": VERIFICATION}, ("lostObjects", "uncheckedBlocks", "running")),
     ("job watch J-1", {"name": "J-1", "state": "done", "failedBlocks": 0}, ("failedBlocks",)),
     ("backup now main --wait", {"name": "main", "number": 1, "flushesDone": 1, "unreadableCount": 0}, ("number", "unreadableCount")),
-    ("import status old --wait", {"remote": "old", "busy": False, "noteCount": 0, "lastCopy": {"findingCount": 0}},
+    ("import status old --wait", {"remote": "old", "busy": False, "noteCount": 0, "lastCopy": PASS},
      ("busy", "noteCount", "findingCount")),
 )
 
