@@ -31,7 +31,9 @@ struct Time {
   WallMicros micros = 0;
 };
 
-std::optional<std::string> text_if_set(const std::string& text);
+inline std::optional<std::string> text_if_set(const std::string& text) {
+  return text.empty() ? std::nullopt : std::optional(text);
+}
 
 struct ErrorDetail {
   std::string code, message;
@@ -75,8 +77,6 @@ inline std::string enumerator_name(std::string_view identifier) {
   return out;
 }
 
-boost::json::value time_json(Time time);
-
 // Without namespaces: the "kind" of a document, and its name in the description.
 template <class T>
 const std::string& name_of() {
@@ -113,7 +113,7 @@ boost::json::value to_json(const T& item) {
   } else if constexpr (std::is_same_v<T, std::string>) {
     return boost::json::string(item);
   } else if constexpr (std::is_same_v<T, Time>) {
-    return time_json(item);
+    return boost::json::string(iso_date(item.micros));
   } else if constexpr (kIs<T, Nullable>) {
     return item.value ? to_json(*item.value) : boost::json::value();
   } else if constexpr (kIs<T, std::vector>) {
@@ -183,6 +183,8 @@ struct Reader {
     };
     if constexpr (kIs<T, std::optional>) {
       return (value.is_null() && how != Reading::request) || read(value, out.emplace());
+    } else if constexpr (kIs<T, Nullable>) {
+      return read(value, out.value);
     } else if constexpr (std::is_enum_v<T>) {
       out = static_cast<T>(-1);
       return assign(value.is_string() ? enumerator_named<T>(value.get_string()) : std::nullopt, "a known word");

@@ -115,13 +115,18 @@ AdminResult run_typed(Call& call) {
   }
 }
 
-// The handler takes the call, and the request if the operation has one. It returns the response.
-template <class Call, auto kHandler, class Response, class Request>
-constexpr RouteTo<Call> route_to(const doc::Operation<Response, Request>& typed) {
+template <class Response, class Request>
+constexpr AdminOperation operation_of(const doc::Operation<Response, Request>& typed) {
   using Body = std::conditional_t<std::is_same_v<Request, doc::NoBody>, void, Request>;
   AdminOperation operation = http_post<Response, Body>(typed.path, typed.id, typed.summary);
   operation.method = typed.method;
-  return {operation, run_typed<kHandler, Response, Request, Call>};
+  return operation;
+}
+
+// The handler takes the call, and the request if the operation has one. It returns the response.
+template <class Call, auto kHandler, class Response, class Request>
+constexpr RouteTo<Call> route_to(const doc::Operation<Response, Request>& typed) {
+  return {operation_of(typed), run_typed<kHandler, Response, Request, Call>};
 }
 
 // A handler gets `Call{call, needs...}`. The needs must outlive the routes.

@@ -5,36 +5,34 @@
 namespace gabion::admin {
 namespace {
 
-void add_row(const Session& session, Table& table, const std::string& name, const boost::json::object& space,
-             std::string saved = "-", std::string stored = "-") {
-  table.add({name, session.size_of(space, "rawBytes"), session.size_of(space, "usedBytes"),
-             used_percent(space), session.size_of(space, "availableBytes"), session.size_of(space, "usableAvailableBytes"),
-             std::move(saved), session.size_of(space, "reclaimableBytes"), std::move(stored)});
+Table capacity_table(const Session& session, const doc::Capacity& all) {
+  Table table({"NODE", "RAW", "USED", "USED%", "FREE", "FREE AT " + all.storage_class, "SAVED", "RECLAIMABLE", "STORED"});
+  const auto size = [&](doc::Nullable<std::uint64_t> bytes) { return size_text(session, bytes); };
+  const auto add = [&](const std::string& name, const doc::Space& space, std::string saved, std::string stored) {
+    table.add({name, size(space.raw_bytes), size(space.used_bytes), used_percent(space), size(space.available_bytes),
+               size(space.usable_available_bytes), std::move(saved), size(space.reclaimable_bytes), std::move(stored)});
+  };
+  for (const doc::NodeCapacity& node : all.nodes) add(node.name, node, "-", "-");
+  std::uint64_t saved = 0;
+  for (const doc::Deduplicated& tenant : all.deduplicated) saved += tenant.saved_bytes;
+  for (const doc::Compressed& tenant : all.compressed) saved += tenant.saved_bytes;
+  add("total", all.total, session.size(saved), size({all.stored_bytes}));
+  if (all.remote_bytes) table.add({"at remotes", "-", "-", "-", "-", "-", "-", "-", session.size(*all.remote_bytes)});
+  return table;
 }
 
 }  // namespace
 
+std::string used_percent(const doc::Space& space) {
+  if (!space.raw_bytes.value) return "-";
+  const std::uint64_t raw = *space.raw_bytes.value, used = space.used_bytes.value.value_or(0);
+  return percent(raw == 0 ? 0 : static_cast<double>(used) / static_cast<double>(raw));
+}
+
 int capacity(Session& session) {
-  const Answer answer = session.client.get("capacity");
-  const int shown = session.show_table(answer, [&](const boost::json::object& body) {
-    Table table({"NODE", "RAW", "USED", "USED%", "FREE", fmt::format("FREE AT {}", text_of(body, "storageClass")), "SAVED",
-                 "RECLAIMABLE", "STORED"});
-    for (const auto& item : list_of(body, "nodes")) {
-      if (item.is_object()) add_row(session, table, text_of(item.get_object(), "name"), item.get_object());
-    }
-    std::uint64_t saved = 0;
-    for (const Saving& saving : {kDeduplication, kCompression}) {
-      for (const auto& item : list_of(body, saving.list)) saved += number_of(item.get_object(), "savedBytes");
-    }
-    add_row(session, table, "total", object_of(body, "total"), session.size(saved),
-            body.contains("storedBytes") ? session.size_of(body, "storedBytes") : "-");
-    if (body.contains("remoteBytes")) {
-      table.add({"at remotes", "-", "-", "-", "-", "-", "-", "-", session.size_of(body, "remoteBytes")});
-    }
-    return table;
-  });
-  const std::string limit = text_of(answer.body, "roomLimit");
-  if (!session.options.json && !limit.empty()) session.note(fmt::format("The room is {}.\n", limit));
+  const auto answer = call(session, doc::kGetCapacity);
+  const int shown = show(session, answer, capacity_table);
+  if (!session.options.json && answer.value.room_limit) session.note(fmt::format("The room is {}.\n", *answer.value.room_limit));
   return shown;
 }
 

@@ -8,35 +8,30 @@ namespace gabion::admin {
 namespace {
 
 // What a plan would do, in columns: now and after.
-std::string plan_text(const Session& session, const boost::json::object& plan) {
-  const auto& before = object_of(plan, "before");
-  const auto& after = object_of(plan, "after");
-  Table table({"PLAN " + text_of(plan, "id"), "now", "after"});
-  const auto row = [&](const char* name, const auto& value) { table.add({name, value(before), value(after)}); };
-  row("drives", [](const auto& layout) { return std::to_string(number_of(layout, "drives")); });
-  row("capacity", [&](const auto& layout) { return session.size(number_of(layout, "capacityBytes")); });
-  if (after.contains("survives")) {
-    row("usable", [&](const auto& layout) { return session.size(number_of(layout, "usableBytes")); });
-    row("code", [](const auto& layout) { return text_of(layout, "code"); });
-    row("survives", [](const auto& layout) { return text_of(layout, "survives"); });
+std::string plan_text(const Session& session, const doc::Plan& plan) {
+  Table table({"PLAN " + plan.id, "now", "after"});
+  const auto row = [&](const char* name, const auto& value) { table.add({name, value(plan.before), value(plan.after)}); };
+  row("drives", [](const auto& layout) { return std::to_string(layout.drives); });
+  row("capacity", [&](const auto& layout) { return session.size(layout.capacity_bytes); });
+  if (!plan.after.survives.empty()) {
+    row("usable", [&](const auto& layout) { return session.size(layout.usable_bytes); });
+    row("code", [](const auto& layout) { return layout.code; });
+    row("survives", [](const auto& layout) { return layout.survives; });
   }
-  row("imbalance", [](const auto& layout) { return percent(real_of(layout, "imbalance")); });
-  row("crowded rows", [](const auto& layout) { return std::to_string(number_of(layout, "crowdedRows")); });
-  const double total = static_cast<double>(std::max<std::uint64_t>(1, number_of(plan, "placesTotal")));
-  std::string out = text_of(plan, "summary") + "\n" + table.aligned();
-  const auto share = [&](std::string_view places) { return percent(static_cast<double>(number_of(plan, places)) / total); };
-  out += fmt::format("to move       {} ({} of all places; at least {})   about {}\n",
-                     session.size(number_of(plan, "bytesToMove")), share("placesMoved"), share("placesMinimum"),
-                     span_text(number_of(plan, "seconds")));
-  if (flag_of(plan, "lowersProtection")) out += "warning       this change lowers protection\n";
-  for (const auto& warning : list_of(plan, "warnings")) {
-    if (warning.is_string()) out += fmt::format("warning       {}\n", std::string_view(warning.get_string()));
-  }
+  row("imbalance", [](const auto& layout) { return percent(layout.imbalance); });
+  row("crowded rows", [](const auto& layout) { return std::to_string(layout.crowded_rows); });
+  const double total = static_cast<double>(std::max<std::uint64_t>(1, plan.places_total));
+  std::string out = plan.summary + "\n" + table.aligned();
+  const auto share = [&](std::uint64_t places) { return percent(static_cast<double>(places) / total); };
+  out += fmt::format("to move       {} ({} of all places; at least {})   about {}\n", session.size(plan.bytes_to_move),
+                     share(plan.places_moved), share(plan.places_minimum), span_text(plan.seconds));
+  if (plan.lowers_protection) out += "warning       this change lowers protection\n";
+  for (const std::string& warning : plan.warnings) out += fmt::format("warning       {}\n", warning);
   return out;
 }
 
-int applied(Session& session, const Answer& answer) {
-  const std::string job = text_of(answer.body, "job");
+int applied(Session& session, const Reply<doc::Applied>& answer) {
+  const std::string job = answer.value.job.value_or("");
   if (session.options.json && !session.options.wait) session.terminal.out(boost::json::serialize(answer.body) + "\n");
   if (job.empty()) {
     session.note("done\n");
@@ -93,25 +88,25 @@ int plan_and_apply(Session& session, const Planned& planned) {
   }
 }
 
-int make_change(Session& session, boost::json::object change, const std::string& command, const std::function<int()>& wait_also) {
+int make_change(Session& session, doc::Change change, const std::string& command, const std::function<int()>& wait_also) {
   Planned planned;
-  planned.plans = "plans";
-  planned.changes = "changes";
+  planned.plans = doc::kPlanChange.path;
+  planned.changes = doc::kApplyChange.path;
   planned.command = command;
   if (session.options.accept_data_loss) {
-    change["acceptDataLoss"] = true;
+    change.accept_data_loss = true;
     planned.command += " --accept-data-loss";
   }
   if (session.options.allow_no_redundancy) {
-    change["allowNoRedundancy"] = true;
+    change.allow_no_redundancy = true;
     planned.command += " --allow-no-redundancy";
   }
-  planned.request["change"] = std::move(change);
-  planned.text = [&session](const boost::json::object& plan) { return plan_text(session, plan); };
-  planned.done = [&](const Answer& answer) {
+  planned.request = doc::to_json(doc::PlanRequest{std::move(change)}).get_object();
+  planned.text = [&session](const boost::json::object& plan) { return plan_text(session, read_leniently<doc::Plan>(plan)); };
+  planned.done = [&](const Reply<doc::Applied>& answer) {
     if (!wait_also || !session.options.wait) return applied(session, answer);
     // The job comes first: a drain that narrows the class marks its drive as draining only after the data is re-encoded.
-    const std::string job = text_of(answer.body, "job");
+    const std::string job = answer.value.job.value_or("");
     int ended = job.empty() ? static_cast<int>(Exit::ok) : follow_job(session, job);
     if (ended == static_cast<int>(Exit::ok)) ended = wait_also();
     return ended == static_cast<int>(Exit::ok) && job.empty() ? applied(session, answer) : ended;

@@ -4,13 +4,14 @@
 
 #include <string>
 
-#include "tools/admin/session.h"
+#include "server/admin/cluster/cluster_documents.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 
 // `change` is what the API plans; `command` is how the user wrote it, to be written again with --plan-id.
 // With --wait, `wait_also` waits for what the change causes besides its job, and gives an exit code.
-int make_change(Session& session, boost::json::object change, const std::string& command,
+int make_change(Session& session, doc::Change change, const std::string& command,
                 const std::function<int()>& wait_also = {});
 
 // Anything else that is planned, shown and then applied as shown.
@@ -23,8 +24,8 @@ struct Planned {
 };
 int plan_and_apply(Session& session, const Planned& planned);
 
-// Starts a job that needs no plan, by a POST to `path`.
-int start_job(Session& session, const std::string& path);
+// Starts a job that needs no plan.
+int start_job(Session& session, const doc::Operation<doc::Job>& start);
 
 // Follows a job to its end: a line that is written over on a terminal, a JSON line every five seconds otherwise.
 int follow_job(Session& session, const std::string& job);
@@ -39,7 +40,16 @@ struct Followed {
 };
 int follow(Session& session, const Followed& followed);
 
+// `line` takes the response, and `end` the Reply.
+template <class T, class Line, class End>
+int follow(Session& session, const doc::Operation<T>& operation, PathNames names, const std::string& what,
+           const std::string& command, Line line, End end) {
+  return follow(session, {filled_path(operation.path, names), what, command,
+                          [&](const boost::json::object& body) { return line(read_leniently<T>(body)); },
+                          [&](const boost::json::object& body) { return end(Reply<T>({Exit::ok, "", body})); }});
+}
+
 // "J-12 rebalance  ███░░ 57.3%  3.4 GiB moved  1.1 GiB/s  ETA 41m"
-std::string job_line(const Session& session, const boost::json::object& job);
+std::string job_line(const Session& session, const doc::Job& job);
 
 }  // namespace gabion::admin

@@ -9,133 +9,122 @@
 namespace gabion::admin {
 namespace {
 
-std::string health_word(const std::string& health) {
-  if (health == "ok") return "HEALTH_OK";
-  return health == "error" ? "HEALTH_ERR" : "HEALTH_WARN";
+using serve::Health;
+
+std::string health_word(Health health) {
+  if (health == Health::ok) return "HEALTH_OK";
+  return health == Health::error ? "HEALTH_ERR" : "HEALTH_WARN";
 }
 
-std::string authority_line(const boost::json::object& body) {
-  const auto& authority = object_of(body, "authority");
-  if (!flag_of(authority, "changing")) return "the cluster CA has been rotated";
-  return "the cluster CA is being rotated; waiting for " + joined(list_of(authority, "waitsFor"), ", ");
+bool is_rotating(const doc::ClusterStatus& status) { return status.authority && status.authority->changing; }
+
+std::string authority_line(const doc::ClusterStatus& status) {
+  if (!is_rotating(status)) return "the cluster CA has been rotated";
+  return "the cluster CA is being rotated; waiting for " + joined(status.authority->waits_for, ", ");
 }
 
-std::string problems_text(const boost::json::object& body) {
+std::string problems_text(const doc::ClusterStatus& status) {
   std::string out;
-  for (const auto& item : list_of(body, "problems")) {
-    if (!item.is_object()) continue;
-    const auto text = [&](std::string_view name) { return printable(text_of(item.get_object(), name)); };
-    const std::string action = text("action").empty() ? "" : "  → " + text("action");
-    out += fmt::format("{:<9} {}  {}{}\n", text("severity"), text("code"), text("message"), action);
+  for (const doc::Problem& problem : status.problems) {
+    out += fmt::format("{:<9} {}  {}{}\n", doc::word_of(problem.severity), printable(problem.code), printable(problem.message),
+                       problem.action.empty() ? "" : "  → " + printable(problem.action));
   }
   return out;
 }
 
-std::string problem_lines(const boost::json::object& body) {
+std::string problem_lines(const doc::ClusterStatus& status) {
   std::string out;
-  for (const auto& item : list_of(body, "problems")) {
-    if (!item.is_object()) continue;
-    const auto text = [&](std::string_view name) { return printable(text_of(item.get_object(), name)); };
-    out += fmt::format("problem\t{}\t{}\t{}\t{}\n", text("severity"), text("code"), text("message"), text("action"));
+  for (const doc::Problem& problem : status.problems) {
+    out += fmt::format("problem\t{}\t{}\t{}\t{}\n", doc::word_of(problem.severity), printable(problem.code),
+                       printable(problem.message), printable(problem.action));
   }
   return out;
 }
 
-std::string rule_line(const boost::json::object& body) {
-  const std::string summary = text_of(object_of(object_of(body, "redundancy"), "rule"), "summary");
-  return summary.empty() ? "" : fmt::format("rule      {}\n", summary);
+std::string rule_line(const doc::Redundancy& redundancy) {
+  return redundancy.rule ? fmt::format("rule      {}\n", redundancy.rule->summary) : "";
 }
 
-std::string safety_lines(const boost::json::object& body) {
-  if (!body.contains("redundancy")) return {};
-  return fmt::format("safety    {}\n{}", text_of(object_of(body, "redundancy"), "summary"),
-                     number_of(body, "nodes") > 1 ? rule_line(body) : "");
+std::string safety_lines(const doc::ClusterStatus& status) {
+  if (status.redundancy.summary.empty()) return {};
+  return fmt::format("safety    {}\n{}", status.redundancy.summary, status.nodes > 1 ? rule_line(status.redundancy) : "");
 }
 
-std::string status_text(const Session& session, const boost::json::object& body) {
-  const auto count = [&](std::string_view name) { return number_of(body, name); };
-  const auto& space = object_of(body, "capacity");
-  const std::string leader = text_of(body, "leader");
-  std::string out = fmt::format("cluster   {}   {}   {}/{} nodes   {}/{} drives   {}\n", text_of(body, "cluster").substr(0, 8),
-                                health_word(text_of(body, "health")), count("nodesUp"), count("nodes"), count("drivesUp"),
-                                count("drives"), leader.empty() ? "no leader" : "leader " + leader);
-  const std::string groups = count("groups") < 2 ? "" : fmt::format("{}/{} groups led   ", count("groupsLed"), count("groups"));
-  out += fmt::format("metadata  {}/{} members   {}{} buckets   about {} objects\n", count("metadataMembersUp"),
-                     count("metadataMembers"), groups, count("buckets"), count("objects"));
-  out += fmt::format("data      {} used of {} raw ({})   {}   ring epoch {}\n", session.size_of(space, "usedBytes"),
-                     session.size_of(space, "rawBytes"), used_percent(space), text_of(body, "storageClass"), count("ringEpoch"));
-  if (count("deletedObjects") != 0 || number_of(space, "reclaimableBytes") >= MiB) {
-    out += fmt::format("deleted   {} objects wait for garbage collection   {} wait for compaction\n", count("deletedObjects"),
-                       session.size_of(space, "reclaimableBytes"));
+std::string status_text(const Session& session, const doc::ClusterStatus& status) {
+  const doc::Space& space = status.capacity;
+  std::string out = fmt::format("cluster   {}   {}   {}/{} nodes   {}/{} drives   {}\n", status.cluster.substr(0, 8),
+                                health_word(status.health), status.nodes_up, status.nodes, status.drives_up, status.drives,
+                                status.leader.empty() ? "no leader" : "leader " + status.leader);
+  const std::string groups = status.groups < 2 ? "" : fmt::format("{}/{} groups led   ", status.groups_led, status.groups);
+  out += fmt::format("metadata  {}/{} members   {}{} buckets   about {} objects\n", status.metadata_members_up,
+                     status.metadata_members, groups, status.buckets, status.objects);
+  out += fmt::format("data      {} used of {} raw ({})   {}   ring epoch {}\n", size_text(session, space.used_bytes),
+                     size_text(session, space.raw_bytes), used_percent(space), status.storage_class, status.ring_epoch);
+  if (status.deleted_objects != 0 || space.reclaimable_bytes.value.value_or(0) >= MiB) {
+    out += fmt::format("deleted   {} objects wait for garbage collection   {} wait for compaction\n", status.deleted_objects,
+                       size_text(session, space.reclaimable_bytes));
   }
-  out += safety_lines(body);
-  for (const auto& item : list_of(body, "backups")) {
-    if (item.is_object()) out += fmt::format("backup    {}\n", backup_line(session, item.get_object()));
+  out += safety_lines(status);
+  for (const doc::BackupSummary& backup : status.backups.value_or(std::vector<doc::BackupSummary>())) {
+    out += fmt::format("backup    {}\n", backup_line(session, doc::to_json(backup).get_object()));
   }
-  out += problems_text(body);
-  for (const auto& item : list_of(body, "notices")) {
-    if (!item.is_object()) continue;
-    out += fmt::format("notice    {}  {}\n", text_of(item.get_object(), "code"), text_of(item.get_object(), "message"));
-  }
-  if (flag_of(object_of(body, "authority"), "changing")) out += fmt::format("authority {}\n", authority_line(body));
-  for (const auto& item : list_of(body, "jobs")) {
-    if (item.is_object()) out += fmt::format("job       {}   {}\n", job_line(session, item.get_object()),
-                                             text_of(item.get_object(), "reason"));
-  }
+  out += problems_text(status);
+  for (const doc::Notice& notice : status.notices) out += fmt::format("notice    {}  {}\n", notice.code, notice.message);
+  if (is_rotating(status)) out += fmt::format("authority {}\n", authority_line(status));
+  for (const doc::Job& job : status.jobs) out += fmt::format("job       {}   {}\n", job_line(session, job), job.reason);
   return out;
 }
 
 // The same numbers as name and value, for scripts.
-std::string status_lines(const boost::json::object& body) {
+std::string status_lines(const doc::ClusterStatus& status) {
   std::string out;
-  const auto add = [&](std::string_view name, const std::string& value) { out += fmt::format("{}\t{}\n", name, value); };
-  for (const char* name : {"cluster", "health", "leader", "storageClass"}) add(name, text_of(body, name));
-  for (const char* name : {"nodes", "nodesUp", "drives", "drivesUp", "metadataMembers", "metadataMembersUp", "groups",
-                           "groupsLed", "ringEpoch", "buckets", "objects", "repairWaitingBlocks", "deletedObjects"}) {
-    add(name, std::to_string(number_of(body, name)));
+  const auto add = [&](std::string_view name, const auto& value) { out += fmt::format("{}\t{}\n", name, value); };
+  const auto add_all = [&](std::initializer_list<std::pair<const char*, std::uint64_t>> numbers) {
+    for (const auto& [name, number] : numbers) add(name, number);
+  };
+  out += fmt::format("cluster\t{}\nhealth\t{}\nleader\t{}\nstorageClass\t{}\n", status.cluster, doc::word_of(status.health),
+                     status.leader, status.storage_class);
+  const doc::Space& space = status.capacity;
+  add_all({{"nodes", status.nodes}, {"nodesUp", status.nodes_up}, {"drives", status.drives}, {"drivesUp", status.drives_up},
+           {"metadataMembers", status.metadata_members}, {"metadataMembersUp", status.metadata_members_up},
+           {"groups", status.groups}, {"groupsLed", status.groups_led}, {"ringEpoch", status.ring_epoch},
+           {"buckets", status.buckets}, {"objects", status.objects}, {"repairWaitingBlocks", status.repair_waiting_blocks},
+           {"deletedObjects", status.deleted_objects}, {"rawBytes", space.raw_bytes.value.value_or(0)},
+           {"usedBytes", space.used_bytes.value.value_or(0)}, {"availableBytes", space.available_bytes.value.value_or(0)}});
+  if (const doc::Redundancy& redundancy = status.redundancy; !redundancy.summary.empty()) {
+    add("redundancy", redundancy.summary);
+    add("survivesNodes", redundancy.survives_nodes);
+    add("survivesDrives", redundancy.survives_drives);
+    add_all({{"underprotectedBytes", redundancy.underprotected_bytes}, {"lostObjects", redundancy.lost_objects}});
   }
-  for (const char* name : {"rawBytes", "usedBytes", "availableBytes"}) {
-    add(name, std::to_string(number_of(object_of(body, "capacity"), name)));
+  for (const doc::BackupSummary& backup : status.backups.value_or(std::vector<doc::BackupSummary>())) {
+    add("backup", fmt::format("{}\t{}\t{}\t{}", backup.name, backup.state, backup.lag_seconds,
+                              backup.last_good_drill ? iso_date(backup.last_good_drill->micros) : "-"));
   }
-  if (body.contains("redundancy")) {
-    const auto& redundancy = object_of(body, "redundancy");
-    add("redundancy", text_of(redundancy, "summary"));
-    for (const char* name : {"survivesNodes", "survivesDrives", "underprotectedBytes", "lostObjects"}) {
-      add(name, std::to_string(number_of(redundancy, name)));
-    }
-  }
-  for (const auto& item : list_of(body, "backups")) {
-    if (!item.is_object()) continue;
-    const auto& backup = item.get_object();
-    add("backup", fmt::format("{}\t{}\t{}\t{}", text_of(backup, "name"), text_of(backup, "state"),
-                              number_of(backup, "lagSeconds"), or_dash(text_of(backup, "lastGoodDrill"))));
-  }
-  out += problem_lines(body);
-  for (const auto& item : list_of(body, "notices")) {
-    if (item.is_object()) add("notice", text_of(item.get_object(), "code") + "\t" + text_of(item.get_object(), "message"));
-  }
+  out += problem_lines(status);
+  for (const doc::Notice& notice : status.notices) add("notice", notice.code + "\t" + notice.message);
   return out;
 }
 
-int show_status(Session& session, const Answer& answer) {
-  return session.show(answer, [&](const boost::json::object& body) {
-    return session.terminal.out_is_terminal ? status_text(session, body) : status_lines(body);
+int show_status(Session& session, const Reply<doc::ClusterStatus>& answer) {
+  return show(session, answer, [](const Session& s, const doc::ClusterStatus& status) {
+    return s.terminal.out_is_terminal ? status_text(s, status) : status_lines(status);
   });
 }
 
 }  // namespace
 
-int cluster_status(Session& session) { return show_status(session, session.client.get("cluster")); }
+int cluster_status(Session& session) { return show_status(session, call(session, doc::kGetCluster)); }
 
 int cluster_health(Session& session) {
-  const Answer answer = session.client.get("cluster");
-  const std::string health = text_of(answer.body, "health");
-  const int shown = session.show(answer, [&](const boost::json::object& body) {
-    if (session.terminal.out_is_terminal) return health_word(health) + "\n" + problems_text(body) + safety_lines(body);
-    return fmt::format("health\t{}\n{}", health, problem_lines(body));
+  const auto answer = call(session, doc::kGetCluster);
+  const Health health = answer.value.health;
+  const int shown = show(session, answer, [&](const Session& s, const doc::ClusterStatus& status) {
+    if (s.terminal.out_is_terminal) return health_word(health) + "\n" + problems_text(status) + safety_lines(status);
+    return fmt::format("health\t{}\n{}", doc::word_of(health), problem_lines(status));
   });
-  if (answer.exit != Exit::ok || health == "ok") return shown;
-  return static_cast<int>(health == "error" ? Exit::health_error : Exit::health_warn);
+  if (answer.exit != Exit::ok || health == Health::ok) return shown;
+  return static_cast<int>(health == Health::error ? Exit::health_error : Exit::health_warn);
 }
 
 int health_acknowledge(Session& session, const std::string& code) {
@@ -148,56 +137,43 @@ int health_acknowledge(Session& session, const std::string& code) {
 }
 
 int cluster_init(Session& session, const std::string& listen) {
-  boost::json::object body;
-  if (!listen.empty()) body["listen"] = listen;
-  const Answer answer = session.client.post("cluster/init", body);
+  const auto answer = call(session, doc::kInitCluster, {}, {doc::text_if_set(listen)});
   if (answer.exit == Exit::ok) session.note("cluster initialized; add nodes with: gabion admin node add\n");
   return show_status(session, answer);
 }
 
 int cluster_rotate_authority(Session& session) {
-  const Answer answer = session.client.post("cluster/authority", {});
+  const auto answer = call(session, doc::kRotateAuthority);
   if (answer.exit != Exit::ok || !session.options.wait) return show_status(session, answer);
-  Followed followed;
-  followed.path = "cluster";
-  followed.what = "the CA rotation";
-  followed.command = "gabion admin cluster status";
-  followed.line = authority_line;
-  followed.end = [&session](const boost::json::object& body) -> std::optional<int> {
-    if (flag_of(object_of(body, "authority"), "changing")) return std::nullopt;
-    if (session.options.json) session.terminal.out(boost::json::serialize(body) + "\n");
-    session.note(authority_line(body) + "\n");
+  const auto end = [&session](const Reply<doc::ClusterStatus>& now) -> std::optional<int> {
+    if (is_rotating(now.value)) return std::nullopt;
+    if (session.options.json) session.terminal.out(boost::json::serialize(now.body) + "\n");
+    session.note(authority_line(now.value) + "\n");
     return static_cast<int>(Exit::ok);
   };
-  return follow(session, followed);
+  return follow(session, doc::kGetCluster, {}, "the CA rotation", "gabion admin cluster status", authority_line, end);
 }
 
 int cluster_survive(Session& session, const std::string& level) {
   if (!level.empty()) {
-    return make_change(session, {{"kind", "set-rule"}, {"rule", level}}, "gabion admin cluster survive " + level);
+    return make_change(session, {.kind = serve::ChangeKind::set_rule, .rule = level}, "gabion admin cluster survive " + level);
   }
-  const Answer answer = session.client.get("cluster");
-  if (answer.exit == Exit::ok && !object_of(answer.body, "redundancy").contains("rule")) {
+  const auto answer = call(session, doc::kGetCluster);
+  const doc::Redundancy& redundancy = answer.value.redundancy;
+  if (answer.exit == Exit::ok && !redundancy.rule) {
     return session.fail(Exit::refused, "the cluster's leader runs an earlier release, which has no such rule: upgrade it first");
   }
-  return session.show(answer, [&](const boost::json::object& body) {
-    const auto& redundancy = object_of(body, "redundancy");
-    const auto& rule = object_of(redundancy, "rule");
-    if (!session.terminal.out_is_terminal) {
-      return fmt::format("level\t{}\nautomatic\t{}\nmet\t{}\ndata\t{}\nmetadata\t{}\n", text_of(rule, "level"),
-                         flag_of(rule, "automatic"), flag_of(rule, "met"), text_of(redundancy, "data"),
-                         text_of(redundancy, "metadata"));
-    }
-    return fmt::format("{}data      {}\nmetadata  {}\n", rule_line(body), text_of(redundancy, "data"),
-                       text_of(redundancy, "metadata"));
+  return session.show(answer, [&](const boost::json::object&) {
+    const std::string data = redundancy.data.value_or(""), metadata = redundancy.metadata.value_or("");
+    if (session.terminal.out_is_terminal) return rule_line(redundancy) + "data      " + data + "\nmetadata  " + metadata + "\n";
+    return fmt::format("level\t{}\nautomatic\t{}\nmet\t{}\ndata\t{}\nmetadata\t{}\n", redundancy.rule->level,
+                       redundancy.rule->automatic, redundancy.rule->met, data, metadata);
   });
 }
 
 int cluster_token(Session& session, std::uint64_t valid_seconds) {
-  boost::json::object body;
-  body["validSeconds"] = valid_seconds;
-  return session.show(session.client.post("cluster/tokens", body),
-                      [](const boost::json::object& grant) { return text_of(grant, "token") + "\n"; });
+  return show(session, call(session, doc::kCreateJoinToken, {}, {valid_seconds}),
+              [](const Session&, const doc::JoinGrant& grant) { return grant.token + "\n"; });
 }
 
 }  // namespace gabion::admin

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/admin/session.h"
+#include "tools/admin/change.h"
 
 namespace gabion::admin {
 
@@ -42,6 +42,7 @@ int ring_show(Session& session);
 int ring_rebalance(Session& session, std::uint32_t partitions);  // 0: as many as the drives need
 
 int capacity(Session& session);
+std::string used_percent(const doc::Space& space);  // of the raw bytes; "-" while no node has reported them
 
 int class_list(Session& session);
 int class_set(Session& session, const std::string& name, const std::string& code);  // "4+2"

@@ -3,15 +3,13 @@
 namespace gabion::admin {
 
 int lifecycle_status(Session& session) {
-  return session.show_table(session.client.get("lifecycle"), [&](const boost::json::object& body) {
+  return show(session, call(session, doc::kGetLifecycle), [](const Session& s, const doc::LifecycleStatus& status) {
     Table table({"BUCKET", "STATE", "NODE", "STARTED", "SEEN", "EXPIRED", "VERSIONS", "UPLOADS", "LOCKED", "MOVED", "NOT MOVED"});
-    for (const auto& item : list_of(body, "items")) {
-      if (!item.is_object()) continue;
-      const auto& walk = item.get_object();
-      const auto count = [&](std::string_view name) { return std::to_string(number_of(walk, name)); };
-      table.add({text_of(walk, "bucket"), text_of(walk, "state"), text_of(walk, "node"),
-                 ago(text_of(walk, "started"), session.clock.wall()), count("seen"), count("expired"), count("removedVersions"),
-                 count("abortedUploads"), count("locked"), count("moved"), count("notMoved")});
+    using std::to_string;
+    for (const doc::LifecycleScan& scan : status.items) {
+      table.add({scan.bucket, doc::word_of(scan.state), scan.node, ago(scan.started, s.clock.wall()), to_string(scan.seen),
+                 to_string(scan.expired), to_string(scan.removed_versions), to_string(scan.aborted_uploads),
+                 to_string(scan.locked), to_string(scan.moved), to_string(scan.not_moved)});
     }
     return table;
   });

@@ -6,21 +6,17 @@
 namespace gabion::admin {
 
 int orphans_status(Session& session) {
-  return session.show(session.client.get("orphans"), [&](const boost::json::object& body) -> std::string {
-    if (!body.contains("job")) {
-      return session.terminal.out_is_terminal ? "no orphan scan has run; start one: gabion admin orphans start\n" : "";
+  return show(session, call(session, doc::kGetOrphans), [](const Session& s, const doc::OrphansStatus& status) -> std::string {
+    if (!status.job) return s.terminal.out_is_terminal ? "no orphan scan has run; start one: gabion admin orphans start\n" : "";
+    const doc::Job& job = *status.job;
+    if (!s.terminal.out_is_terminal) {
+      return fmt::format("{}\t{}\t{}\t{}\n", job.name, doc::word_of(job.state), job.bytes_moved, job.failed_blocks);
     }
-    const auto& job = object_of(body, "job");
-    if (!session.terminal.out_is_terminal) {
-      return fmt::format("{}\t{}\t{}\t{}\n", text_of(job, "name"), text_of(job, "state"), number_of(job, "bytesMoved"),
-                         number_of(job, "failedBlocks"));
-    }
-    return fmt::format("{}\nstarted {}   {} freed   {} drives skipped\n", job_line(session, job),
-                       ago(text_of(job, "started"), session.clock.wall()), session.size(number_of(job, "bytesMoved")),
-                       number_of(job, "failedBlocks"));
+    return fmt::format("{}\nstarted {}   {} freed   {} drives skipped\n", job_line(s, job), ago(job.started, s.clock.wall()),
+                       s.size(job.bytes_moved), job.failed_blocks);
   });
 }
 
-int orphans_start(Session& session) { return start_job(session, "orphans"); }
+int orphans_start(Session& session) { return start_job(session, doc::kRemoveOrphans); }
 
 }  // namespace gabion::admin

@@ -3,9 +3,7 @@
 #include <algorithm>
 
 #include "common/span_text.h"
-#include "server/admin/cluster/cluster_documents.h"
 #include "tools/admin/change.h"
-#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
@@ -16,63 +14,54 @@ constexpr Duration kLineInterval = std::chrono::seconds(5);
 // A node that is asked may restart while its cluster goes on.
 constexpr Duration kPatience = std::chrono::seconds(60);
 
-bool frees(const boost::json::object& job) { return text_of(job, "type") == "orphans"; }
+bool frees(const doc::Job& job) { return job.type == serve::JobKind::orphans; }
 
-std::string what_failed(const boost::json::object& job) {
-  if (std::string findings = text_of(object_of(job, "findings"), "summary"); !findings.empty()) return findings;
-  return fmt::format("{} {}", number_of(job, "failedBlocks"), frees(job) ? "drives were skipped" : "blocks failed");
+std::string what_failed(const doc::Job& job) {
+  if (job.findings && !job.findings->summary.empty()) return job.findings->summary;
+  return fmt::format("{} {}", job.failed_blocks, frees(job) ? "drives were skipped" : "blocks failed");
 }
 
 // How a job that has come to its end ends the command.
-int end_of(Session& session, const boost::json::object& job) {
-  const std::string name = text_of(job, "name");
-  if (session.options.json) session.terminal.out(boost::json::serialize(job) + "\n");
-  if (text_of(job, "state") == "cancelled") {
-    return session.fail(Exit::job_failed, fmt::format("{} was cancelled", name));
-  }
+int end_of(Session& session, const Reply<doc::Job>& answer) {
+  const doc::Job& job = answer.value;
+  if (session.options.json) session.terminal.out(boost::json::serialize(answer.body) + "\n");
+  if (job.state == serve::JobState::cancelled) return session.fail(Exit::job_failed, fmt::format("{} was cancelled", job.name));
   MemberReader reader;
-  const std::uint64_t failed = reader.read(job, &doc::Job::failed_blocks);
+  const std::uint64_t failed = reader.read(answer.body, &doc::Job::failed_blocks);
   if (reader.failure()) return session.fail(*reader.failure());
   if (failed != 0) {
-    return session.fail(Exit::job_failed, fmt::format("{0} is done, but {1}; see: gabion admin job show {0}", name,
+    return session.fail(Exit::job_failed, fmt::format("{0} is done, but {1}; see: gabion admin job show {0}", job.name,
                                                       what_failed(job)));
   }
-  const std::string findings = text_of(object_of(job, "findings"), "summary");
-  session.note(fmt::format("{} is done{}{}\n", name, findings.empty() ? "" : "; ", findings));
+  const std::string findings = job.findings ? job.findings->summary : "";
+  session.note(fmt::format("{} is done{}{}\n", job.name, findings.empty() ? "" : "; ", findings));
   return static_cast<int>(Exit::ok);
 }
 
 }  // namespace
 
-std::string job_line(const Session& session, const boost::json::object& job) {
-  const double part = real_of(job, "fraction");
-  std::string out = fmt::format("{} {}  {} {}", text_of(job, "name"), text_of(job, "type"), progress_bar(part, kBarCells),
-                                percent(part));
-  const std::uint64_t bytes = number_of(job, "bytesMoved");
-  if (bytes != 0) out += fmt::format("  {} {}", session.size(bytes), frees(job) ? "freed" : "moved");
-  if (number_of(job, "bytesPerSecond") != 0) out += fmt::format("  {}/s", session.size(number_of(job, "bytesPerSecond")));
-  if (job.contains("secondsLeft")) out += "  ETA " + span_text(number_of(job, "secondsLeft"));
-  if (text_of(job, "state") != "running") out += "  " + text_of(job, "state");
-  if (number_of(job, "failedBlocks") != 0) out += "  " + what_failed(job);
-  if (job.contains("waitingFor")) out += "  waits for " + text_of(job, "waitingFor");
+std::string job_line(const Session& session, const doc::Job& job) {
+  std::string out = fmt::format("{} {}  {} {}", job.name, doc::word_of(job.type), progress_bar(job.fraction, kBarCells),
+                                percent(job.fraction));
+  if (job.bytes_moved != 0) out += fmt::format("  {} {}", session.size(job.bytes_moved), frees(job) ? "freed" : "moved");
+  if (job.bytes_per_second != 0) out += fmt::format("  {}/s", session.size(job.bytes_per_second));
+  if (job.seconds_left) out += "  ETA " + span_text(*job.seconds_left);
+  if (job.state != serve::JobState::running) out += "  " + doc::word_of(job.state);
+  if (job.failed_blocks != 0) out += "  " + what_failed(job);
+  if (job.waiting_for) out += "  waits for " + *job.waiting_for;
   return out;
 }
 
 int follow_job(Session& session, const std::string& job) {
-  Followed followed;
-  followed.path = "jobs/" + job;
-  followed.what = job;
-  followed.command = "gabion admin job watch " + job;
-  followed.line = [&session](const boost::json::object& body) { return job_line(session, body); };
-  followed.end = [&session](const boost::json::object& body) -> std::optional<int> {
-    const std::string state = text_of(body, "state");
-    if (state != "done" && state != "cancelled") return std::nullopt;
-    const std::string next = text_of(body, "next");
-    if (state == "cancelled" || number_of(body, "failedBlocks") != 0 || next.empty()) return end_of(session, body);
-    session.note(fmt::format("{} is done, {} continues it\n", text_of(body, "name"), next));
-    return follow_job(session, next);
+  const auto line = [&session](const doc::Job& now) { return job_line(session, now); };
+  const auto end = [&session](const Reply<doc::Job>& answer) -> std::optional<int> {
+    const doc::Job& now = answer.value;
+    if (now.state != serve::JobState::done && now.state != serve::JobState::cancelled) return std::nullopt;
+    if (now.state == serve::JobState::cancelled || now.failed_blocks != 0 || !now.next) return end_of(session, answer);
+    session.note(fmt::format("{} is done, {} continues it\n", now.name, *now.next));
+    return follow_job(session, *now.next);
   };
-  return follow(session, followed);
+  return follow(session, doc::kGetJob, {job}, job, "gabion admin job watch " + job, line, end);
 }
 
 int follow(Session& session, const Followed& followed) {

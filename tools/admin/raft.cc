@@ -1,24 +1,18 @@
 #include <fmt/format.h>
 
+#include "server/admin/cluster/group_documents.h"
 #include "tools/admin/commands.h"
 
 namespace gabion::admin {
 
 int raft_status(Session& session) {
-  return session.show_table(session.client.get("raft"), [&](const boost::json::object& body) {
+  return show(session, call(session, doc::kGetRaft), [](const Session&, const doc::RaftStatus& status) {
     Table table({"GROUP", "TERM", "COMMITTED", "APPLIED", "MEMBER", "ROLE", "MATCHED", "BEHIND"});
-    for (const auto& item : list_of(body, "items")) {
-      if (!item.is_object()) continue;
-      const auto& group = item.get_object();
-      for (const auto& each : list_of(group, "members")) {
-        if (!each.is_object()) continue;
-        const auto& member = each.get_object();
-        const bool known = member.contains("matched");
-        table.add({std::to_string(number_of(group, "group")), std::to_string(number_of(group, "term")),
-                   std::to_string(number_of(group, "committed")), std::to_string(number_of(group, "applied")),
-                   text_of(member, "node"), flag_of(member, "leader") ? "leader" : text_of(member, "role"),
-                   known ? std::to_string(number_of(member, "matched")) : "-",
-                   known ? std::to_string(number_of(member, "behind")) : "-"});
+    for (const doc::RaftGroup& group : status.items) {
+      for (const doc::RaftMember& member : group.members) {
+        table.add({std::to_string(group.group), std::to_string(group.term), std::to_string(group.committed),
+                   std::to_string(group.applied), member.node, member.leader ? "leader" : doc::word_of(member.role),
+                   count_text(member.matched), count_text(member.behind)});
       }
     }
     return table;
@@ -26,11 +20,8 @@ int raft_status(Session& session) {
 }
 
 int raft_transfer(Session& session, std::uint64_t group, const std::string& to) {
-  boost::json::object body;
-  body["group"] = group;
-  body["to"] = to;
-  return session.show(session.client.post("raft/transfer", body),
-                      [](const boost::json::object& done) { return "leader\t" + text_of(done, "leader") + "\n"; });
+  return show(session, call(session, doc::kTransferLeader, {}, {to, group}),
+              [](const Session&, const doc::Transferred& done) { return "leader\t" + done.leader + "\n"; });
 }
 
 }  // namespace gabion::admin

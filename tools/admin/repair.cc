@@ -11,36 +11,26 @@ namespace {
 
 constexpr std::uint64_t kFullSpeed = gateway::data::Pace::kFullSpeed;
 
-int show_repair(Session& session, const Answer& answer) {
-  return session.show(answer, [&](const boost::json::object& body) {
-    const std::uint64_t waiting = number_of(body, "waitingBlocks"), rate = number_of(body, "bytesPerSecond");
-    const bool paused = flag_of(body, "paused");
-    if (!session.terminal.out_is_terminal) {
-      std::string out = fmt::format("waitingBlocks\t{}\npaused\t{}\nbytesPerSecond\t{}\n", waiting, paused, rate);
-      for (const auto& item : list_of(body, "jobs")) {
-        if (item.is_object()) out += fmt::format("job\t{}\n", text_of(item.get_object(), "name"));
-      }
-      return out;
-    }
-    std::string out = waiting == 0 ? "no blocks are waiting for repair\n"
-                                   : fmt::format("{} blocks have missing shards and are waiting for repair\n", waiting);
-    if (paused) out += "repair, rebalance and scrub are paused; resume with: gabion admin repair resume\n";
-    if (rate == kFullSpeed) out += "jobs run at full speed and slow down clients; undo with: gabion admin repair set-rate auto\n";
-    else if (rate != 0) out += fmt::format("each node is limited to {}/s\n", session.size_of(body, "bytesPerSecond"));
-    for (const auto& item : list_of(body, "jobs")) {
-      if (item.is_object()) out += job_line(session, item.get_object()) + "   " + text_of(item.get_object(), "reason") + "\n";
-    }
+std::string repair_text(const Session& session, const doc::RepairStatus& status) {
+  const auto& [waiting, paused, rate, jobs] = status;
+  if (!session.terminal.out_is_terminal) {
+    std::string out = fmt::format("waitingBlocks\t{}\npaused\t{}\nbytesPerSecond\t{}\n", waiting, paused, rate);
+    for (const doc::Job& job : jobs) out += fmt::format("job\t{}\n", job.name);
     return out;
-  });
+  }
+  std::string out = waiting == 0 ? "no blocks are waiting for repair\n"
+                                 : fmt::format("{} blocks have missing shards and are waiting for repair\n", waiting);
+  if (paused) out += "repair, rebalance and scrub are paused; resume with: gabion admin repair resume\n";
+  if (rate == kFullSpeed) out += "jobs run at full speed and slow down clients; undo with: gabion admin repair set-rate auto\n";
+  else if (rate != 0) out += fmt::format("each node is limited to {}/s\n", session.size(rate));
+  for (const doc::Job& job : jobs) out += job_line(session, job) + "   " + job.reason + "\n";
+  return out;
 }
 
-Table lost_table(const boost::json::object& body) {
+Table lost_table(const Session&, const doc::LostObjectList& list) {
   Table table({"TENANT", "BUCKET", "KEY", "VERSION", "STATE", "REASON"});
-  for (const auto& item : list_of(body, "items")) {
-    if (!item.is_object()) continue;
-    const auto& lost = item.get_object();
-    table.add({or_dash(text_of(lost, "tenant")), text_of(lost, "bucket"), escaped_text(text_of(lost, "key")),
-               text_of(lost, "version"), text_of(lost, "state"), text_of(lost, "reason")});
+  for (const doc::LostObject& lost : list.items) {
+    table.add({or_dash(lost.tenant), lost.bucket, escaped_text(lost.key), lost.version, doc::word_of(lost.state), lost.reason});
   }
   return table;
 }
@@ -48,30 +38,28 @@ Table lost_table(const boost::json::object& body) {
 }  // namespace
 
 int repair_lost(Session& session) {
-  Answer answer = session.client.get("repair/lost");
+  auto answer = call(session, doc::kListLostObjects);
   boost::json::array items;
   while (answer.exit == Exit::ok) {
     const auto& page = list_of(answer.body, "items");
     items.insert(items.end(), page.begin(), page.end());
-    if (!answer.body.contains("next")) break;
-    answer = session.client.get("repair/lost/" + text_of(answer.body, "next"));
+    if (!answer.value.next) break;
+    answer = call(session, doc::kListMoreLostObjects, {*answer.value.next});
   }
   if (answer.exit != Exit::ok) return session.fail(answer);
-  if (!flag_of(answer.body, "complete")) {
+  if (!answer.value.complete) {
     session.note("more objects are unreadable than this list holds; restore or delete these, then scrub again\n");
   } else if (items.empty()) {
     session.note("no object is known to be unreadable; verify all of them with: gabion admin scrub start --deep\n");
   }
   answer.body["items"] = std::move(items);
-  return session.show_table(answer, lost_table);
+  return show(session, Reply<doc::LostObjectList>({Exit::ok, "", answer.body}), lost_table);
 }
 
-int repair_status(Session& session) { return show_repair(session, session.client.get("repair")); }
+int repair_status(Session& session) { return show(session, call(session, doc::kGetRepair), repair_text); }
 
 int repair_pause(Session& session, bool paused) {
-  boost::json::object body;
-  body["paused"] = paused;
-  return show_repair(session, session.client.post("repair", body));
+  return show(session, call(session, doc::kSetRepair, {}, {paused, {}}), repair_text);
 }
 
 int repair_rate(Session& session, const std::string& rate) {
@@ -82,9 +70,7 @@ int repair_rate(Session& session, const std::string& rate) {
     session.terminal.err(fmt::format("gabion admin: '{}' is not a rate; use a size such as 50MiB, auto or max\n", rate));
     return static_cast<int>(Exit::usage);
   }
-  boost::json::object body;
-  body["bytesPerSecond"] = *bytes;
-  return show_repair(session, session.client.post("repair", body));
+  return show(session, call(session, doc::kSetRepair, {}, {{}, bytes}), repair_text);
 }
 
 }  // namespace gabion::admin

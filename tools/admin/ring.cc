@@ -8,63 +8,44 @@
 namespace gabion::admin {
 namespace {
 
-Table ring_table(const boost::json::object& body) {
-  const std::uint64_t all = std::max<std::uint64_t>(1, number_of(body, "partitions") * number_of(body, "width"));
+std::string ring_text(const Session& session, const doc::Ring& ring) {
+  const auto all = static_cast<double>(std::max<std::uint64_t>(1, ring.partitions * ring.width));
   Table table({"DRIVE", "STATE", "WEIGHT", "PLACES", "SHARE"});
-  for (const auto& item : list_of(body, "drives")) {
-    if (!item.is_object()) continue;
-    const auto& drive = item.get_object();
-    const std::uint64_t places = number_of(drive, "places");
-    table.add({text_of(drive, "name"), text_of(drive, "state"), fmt::format("{:.1f}", real_of(drive, "weight")),
-               std::to_string(places), percent(static_cast<double>(places) / static_cast<double>(all))});
+  for (const doc::Drive& drive : ring.drives) {
+    table.add({drive.name, doc::word_of(drive.state), fmt::format("{:.1f}", drive.weight), std::to_string(drive.places),
+               percent(static_cast<double>(drive.places) / all)});
   }
-  return table;
-}
-
-std::string ring_head(const boost::json::object& body) {
-  std::string out = fmt::format("epoch {}   {} partitions of {} places   imbalance {}   {} crowded rows\n",
-                                number_of(body, "epoch"), number_of(body, "partitions"), number_of(body, "width"),
-                                percent(real_of(body, "imbalance")), number_of(body, "crowdedRows"));
+  if (!session.terminal.out_is_terminal) return table.tab_separated();
+  std::string out = fmt::format("epoch {}   {} partitions of {} places   imbalance {}   {} crowded rows\n", ring.epoch,
+                                ring.partitions, ring.width, percent(ring.imbalance), ring.crowded_rows);
   std::string previous;
-  for (const auto& epoch : list_of(body, "previousEpochs")) previous += " " + boost::json::serialize(epoch);
+  for (const std::uint64_t epoch : ring.previous_epochs) previous += " " + std::to_string(epoch);
   if (!previous.empty()) out += fmt::format("blocks of epoch{} are still being moved\n", previous);
-  return out;
+  return out + table.aligned();
 }
 
 // A rebalance may widen the class, and nodes then keep more copies of the metadata on their data drives.
 int wait_for_further_copies(Session& session) {
-  Followed followed;
-  followed.path = "drives";
-  followed.what = "copying the metadata";
-  followed.command = "gabion admin cluster status";
-  followed.line = [what = followed.what](const boost::json::object&) { return what; };
-  followed.end = [](const boost::json::object& body) -> std::optional<int> {
-    const auto is_pending = [](const boost::json::value& item) {
-      const auto* const drive = item.if_object();
-      if (drive == nullptr || text_of(*drive, "state") != "up" || flag_of(*drive, "metadataOnly")) return false;
-      return number_of(*drive, "pendingMetadataCopies") != 0;
-    };
-    if (std::ranges::any_of(list_of(body, "items"), is_pending)) return std::nullopt;
+  const auto line = [](const doc::DriveList&) { return "copying the metadata"; };
+  const auto is_pending = [](const doc::Drive& drive) {
+    return drive.state == doc::Presence::up && drive.metadata_only != true && drive.pending_metadata_copies.value_or(0) != 0;
+  };
+  const auto end = [&](const Reply<doc::DriveList>& drives) -> std::optional<int> {
+    if (std::ranges::any_of(drives.value.items, is_pending)) return std::nullopt;
     return static_cast<int>(Exit::ok);
   };
-  return follow(session, followed);
+  return follow(session, doc::kListDrives, {}, "copying the metadata", "gabion admin cluster status", line, end);
 }
 
 }  // namespace
 
-int ring_show(Session& session) {
-  return session.show(session.client.get("ring"), [&](const boost::json::object& body) {
-    if (!session.terminal.out_is_terminal) return ring_table(body).tab_separated();
-    return ring_head(body) + ring_table(body).aligned();
-  });
-}
+int ring_show(Session& session) { return show(session, call(session, doc::kGetRing), ring_text); }
 
 int ring_rebalance(Session& session, std::uint32_t partitions) {
-  boost::json::object change;
-  change["kind"] = "rebalance";
+  doc::Change change{serve::ChangeKind::rebalance};
   std::string command = "gabion admin ring rebalance";
   if (partitions != 0) {
-    change["partitions"] = partitions;
+    change.partitions = partitions;
     command += fmt::format(" --partitions {}", partitions);
   }
   return make_change(session, std::move(change), command, [&] { return wait_for_further_copies(session); });

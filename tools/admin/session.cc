@@ -88,12 +88,6 @@ bool is_told(const boost::json::object& object, std::string_view name) {
 
 std::string or_dash(std::string text) { return text.empty() ? "-" : text; }
 
-std::string used_percent(const boost::json::object& space) {
-  if (!is_told(space, "rawBytes")) return "-";
-  const std::uint64_t raw = number_of(space, "rawBytes"), used = number_of(space, "usedBytes");
-  return percent(raw == 0 ? 0 : static_cast<double>(used) / static_cast<double>(raw));
-}
-
 std::string text_of(const boost::json::object& object, std::string_view name) {
   const auto* value = object.if_contains(name);
   return value == nullptr || !value->is_string() ? std::string() : std::string(value->get_string());

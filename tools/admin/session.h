@@ -75,7 +75,6 @@ std::string joined(const std::vector<std::string>& texts, std::string_view separ
 std::string lines_of(const boost::json::object& body);  // name and value of each member, a line each
 
 std::string percent(double part);                // "57.3%"
-std::string used_percent(const boost::json::object& space);  // of rawBytes; "-": nobody has told it yet
 std::string ago(std::string_view date, WallMicros now);  // "12m ago"; "-" for no date
 std::string progress_bar(double part, std::size_t cells);
 

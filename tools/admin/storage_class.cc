@@ -10,51 +10,40 @@
 namespace gabion::admin {
 
 int class_list(Session& session) {
-  const Answer answer = session.client.get("classes");
-  const int shown = session.show_table(answer, [&](const boost::json::object& body) {
-    const auto& items = list_of(body, "items");
-    const auto is_remote = [](const auto& item) { return item.is_object() && item.get_object().contains("remote"); };
-    const bool has_remotes = std::ranges::any_of(items, is_remote);
+  const auto answer = call(session, doc::kListClasses);
+  const int shown = show(session, answer, [](const Session& s, const doc::StorageClassList& list) {
+    const bool has_remotes = std::ranges::any_of(list.items, [](const auto& known) { return known.remote.has_value(); });
     std::vector<std::string> row{"CLASS", "CODE", "OBJECTS", "STORED", "ROOM FOR"};
     if (has_remotes) row.insert(row.end(), {"AT REMOTE", "REMOTE"});
     Table table(row);
-    for (const auto& item : items) {
-      if (!item.is_object()) continue;
-      const auto& known = item.get_object();
-      row = {text_of(known, "name"), text_of(known, "code"), std::to_string(number_of(known, "objects")),
-             session.size_of(known, "bytes"), is_remote(item) ? "-" : session.size_of(known, "availableBytes")};
-      if (has_remotes) row.push_back(is_remote(item) ? session.size_of(known, "remoteBytes") : "-");
-      if (has_remotes) row.push_back(or_dash(text_of(known, "remote")));
+    for (const doc::StorageClass& known : list.items) {
+      row = {known.name, known.code, std::to_string(known.objects), s.size(known.bytes),
+             known.remote ? "-" : s.size(known.available_bytes)};
+      if (has_remotes) row.push_back(known.remote ? s.size(known.remote_bytes.value_or(0)) : "-");
+      if (has_remotes) row.push_back(known.remote.value_or("-"));
       table.add(row);
     }
     return table;
   });
+  if (session.options.json) return shown;
   std::set<std::string> told;
-  for (const auto& item : list_of(answer.body, "items")) {
-    if (item.is_object() && item.get_object().contains("belowRule") && !session.options.json) {
-      const auto text = [&](std::string_view name) { return text_of(item.get_object(), name); };
-      session.note(fmt::format("{} ({}) does not survive the loss of a {}.\n", text("name"), text("code"), text("belowRule")));
+  for (const doc::StorageClass& known : answer.value.items) {
+    if (known.below_rule) {
+      session.note(fmt::format("{} ({}) does not survive the loss of a {}.\n", known.name, known.code, *known.below_rule));
     }
-    const std::string limit = item.is_object() ? text_of(item.get_object(), "roomLimit") : "";
-    if (session.options.json || limit.empty() || !told.insert(limit).second) continue;
-    session.note(fmt::format("The room for {} is {}.\n", text_of(item.get_object(), "code"), limit));
+    if (!known.room_limit || !told.insert(*known.room_limit).second) continue;
+    session.note(fmt::format("The room for {} is {}.\n", known.code, *known.room_limit));
   }
   return shown;
 }
 
 int class_set(Session& session, const std::string& name, const std::string& code) {
-  boost::json::object change;
-  change["kind"] = "set-class";
-  change["class"] = name;
-  change["code"] = code;
-  return make_change(session, std::move(change), fmt::format("gabion admin class set {} {}", name, code));
+  return make_change(session, {.kind = serve::ChangeKind::set_class, .class_ = name, .code = code},
+                     fmt::format("gabion admin class set {} {}", name, code));
 }
 
 int class_remove(Session& session, const std::string& name) {
-  boost::json::object change;
-  change["kind"] = "remove-class";
-  change["class"] = name;
-  return make_change(session, std::move(change), fmt::format("gabion admin class rm {}", name));
+  return make_change(session, {.kind = serve::ChangeKind::remove_class, .class_ = name}, "gabion admin class rm " + name);
 }
 
 int class_default(Session& session, const std::string& tenant, const std::string& name) {

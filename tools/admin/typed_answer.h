@@ -40,6 +40,12 @@ int show(Session& session, const Reply<T>& reply, Print print) {
                                                         : session.print(print(session, reply.value));
 }
 
+inline std::string count_text(std::optional<std::uint64_t> count) { return count ? std::to_string(*count) : "-"; }
+
+inline std::string size_text(const Session& session, doc::Nullable<std::uint64_t> bytes) {
+  return bytes.value ? session.size(*bytes.value) : "-";
+}
+
 inline std::string ago(std::optional<doc::Time> time, WallMicros now) { return time ? ago(iso_date(time->micros), now) : "-"; }
 
 inline Answer invalid_answer(std::string_view member) {

@@ -393,11 +393,11 @@ BOOST_DESCRIBE_STRUCT(JoinGrant, (), (join, token, expires))
 
 struct Change {
   ChangeKind kind{};
-  std::optional<std::string> node, drive, path, class_, code;
-  std::optional<bool> allow_fewer_voters, allow_no_redundancy, accept_data_loss;
-  std::optional<std::uint64_t> partitions, weight_bytes;
-  std::optional<std::vector<std::string>> nodes;  // in place of `node`: they change together
-  std::optional<std::string> rule;
+  std::optional<std::string> node{}, drive{}, path{}, class_{}, code{};
+  std::optional<bool> allow_fewer_voters{}, allow_no_redundancy{}, accept_data_loss{};
+  std::optional<std::uint64_t> partitions{}, weight_bytes{};
+  std::optional<std::vector<std::string>> nodes{};  // in place of `node`: they change together
+  std::optional<std::string> rule{};
 };
 BOOST_DESCRIBE_STRUCT(Change, (),
                       (kind, node, drive, path, class_, code, allow_fewer_voters, allow_no_redundancy, accept_data_loss,
@@ -457,5 +457,51 @@ struct Upgrade {
   std::vector<NodeProgram> nodes;
 };
 BOOST_DESCRIBE_STRUCT(Upgrade, (), (level, newest_level, can_finish, blocked_by, nodes))
+
+// --- Operations ---
+
+inline constexpr Operation<ClusterStatus> kGetCluster{"GET", "cluster", "GetCluster", "Health and summary."};
+inline constexpr Operation<ClusterStatus, InitRequest> kInitCluster{"POST", "cluster/init", "InitCluster",
+                                                                    "Open the cluster port of a single node."};
+inline constexpr Operation<JoinGrant, JoinRequest> kCreateJoinToken{"POST", "cluster/tokens", "CreateJoinToken",
+                                                                    "Create a token with which one node can join."};
+inline constexpr Operation<ClusterStatus> kRotateAuthority{"POST", "cluster/authority", "RotateAuthority",
+                                                           "Start a rotation of the cluster's CA."};
+inline constexpr Operation<NodeList> kListNodes{"GET", "nodes", "ListNodes", "All nodes."};
+inline constexpr Operation<StopCheck, StopQuery> kCheckStop{
+    "POST", "nodes/ok-to-stop", "CheckStop",
+    "Whether these nodes can be down together. If not: QUORUM_LOST, GROUP_UNKNOWN, DATA_UNREADABLE or DATA_UNKNOWN."};
+inline constexpr Operation<Maintenance, MaintenanceRequest> kSetMaintenance{
+    "POST", "nodes/maintenance", "SetMaintenance", "Reserve the stop of nodes and postpone their rebuild; 0 seconds end that."};
+inline constexpr Operation<DriveList> kListDrives{"GET", "drives", "ListDrives", "All drives."};
+inline constexpr Operation<Ring> kGetRing{"GET", "ring", "GetRing", "The placement ring."};
+inline constexpr Operation<Capacity> kGetCapacity{"GET", "capacity", "GetCapacity", "Raw and usable space by node."};
+inline constexpr Operation<StorageClassList> kListClasses{"GET", "classes", "ListClasses",
+                                                          "The storage classes and what they hold."};
+inline constexpr Operation<Plan, PlanRequest> kPlanChange{"POST", "plans", "PlanChange",
+                                                          "Show what a change of the layout would do."};
+inline constexpr Operation<Applied, ApplyRequest> kApplyChange{"POST", "changes", "ApplyChange",
+                                                               "Apply a change as it was planned."};
+inline constexpr Operation<JobList> kListJobs{
+    "GET", "jobs", "ListJobs", "Running and recent jobs, oldest first; also backups, restores, imports and replication."};
+inline constexpr Operation<Job> kGetJob{"GET", "jobs/{job}", "GetJob", "One job."};
+inline constexpr Operation<Job> kPauseJob{"POST", "jobs/{job}/pause", "PauseJob", "Pause a job."};
+inline constexpr Operation<Job> kResumeJob{"POST", "jobs/{job}/resume", "ResumeJob", "Resume a job."};
+inline constexpr Operation<Job> kCancelJob{"POST", "jobs/{job}/cancel", "CancelJob", "Cancel a job."};
+inline constexpr Operation<RepairStatus> kGetRepair{"GET", "repair", "GetRepair", "The repair backlog and its limits."};
+inline constexpr Operation<RepairStatus, RepairChange> kSetRepair{"POST", "repair", "SetRepair",
+                                                                  "Pause, resume or throttle background work."};
+inline constexpr Operation<LostObjectList> kListLostObjects{"GET", "repair/lost", "ListLostObjects",
+                                                            "The first page of unreadable objects."};
+inline constexpr Operation<LostObjectList> kListMoreLostObjects{"GET", "repair/lost/{next}", "ListMoreLostObjects",
+                                                                "A further page."};
+inline constexpr Operation<ScrubStatus> kGetScrub{"GET", "scrub", "GetScrub", "The latest scrub."};
+inline constexpr Operation<Job> kStartScrub{"POST", "scrub", "StartScrub", "Verify every shard."};
+inline constexpr Operation<Job> kStartDeepScrub{"POST", "scrub/deep", "StartDeepScrub", "Verify every shard and every object."};
+inline constexpr Operation<OrphansStatus> kGetOrphans{"GET", "orphans", "GetOrphans", "The latest removal of orphans."};
+inline constexpr Operation<Job> kRemoveOrphans{"POST", "orphans", "RemoveOrphans",
+                                               "Remove shards that failed uploads have left."};
+inline constexpr Operation<LifecycleStatus> kGetLifecycle{"GET", "lifecycle", "GetLifecycle",
+                                                          "The progress of lifecycle rules by bucket."};
 
 }  // namespace gabion::serve::doc

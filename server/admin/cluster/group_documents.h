@@ -144,4 +144,21 @@ struct SplitRequest : SplitPlanRequest {
 };
 BOOST_DESCRIBE_STRUCT(SplitRequest, (SplitPlanRequest), (plan_id))
 
+// --- Operations ---
+
+inline constexpr Operation<RaftStatus> kGetRaft{"GET", "raft", "GetRaft", "The metadata groups and their replicas."};
+inline constexpr Operation<Transferred, TransferRequest> kTransferLeader{"POST", "raft/transfer", "TransferLeader",
+                                                                         "Make another node the leader of a group."};
+inline constexpr Operation<RangeList> kListRanges{"GET", "ranges", "ListRanges", "The key ranges and their groups."};
+inline constexpr Operation<SplitPlan, SplitPlanRequest> kPlanSplit{"POST", "ranges/plans", "PlanSplit",
+                                                                   "Show what splitting a range would do."};
+inline constexpr Operation<Split, SplitRequest> kStartSplit{"POST", "ranges/splits", "StartSplit", "Split a range as planned."};
+inline constexpr Operation<Split> kGetSplit{"GET", "ranges/splits/{group}", "GetSplit", "The split that creates this group."};
+inline constexpr Operation<RangePolicy, RangePolicyChange> kSetRangePolicy{
+    "POST", "ranges/policy", "SetRangePolicy", "Turn automatic splits and moves on or off, and set their limits."};
+inline constexpr Operation<ReplicaMove, MoveRequest> kStartMove{"POST", "ranges/moves", "StartMove",
+                                                                "Move a replica of a group to another node."};
+inline constexpr Operation<ReplicaMove> kGetMove{"GET", "ranges/moves/{group}", "GetMove",
+                                                 "Whether a group has its wanted members."};
+
 }  // namespace gabion::serve::doc
