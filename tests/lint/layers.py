@@ -147,7 +147,8 @@ LAYERS = {
                            "server/admin/described.h", "server/edges/edge_documents.h", "server/notices/alarm_documents.h",
                            *(f"server/admin/{name}_documents.h" for name in (
                                "backup/backup", "backup/import", "backup/place", "backup/replication", "backup/restore",
-                               "cluster/cluster", "cluster/group", "disks/handover", "keys/key", "tiers/tier"))],
+                               "cluster/cluster", "cluster/group", "buckets/inspection", "disks/disk",
+                               "disks/handover", "keys/key", "tiers/tier"))],
     "tools/portable": ["common/system_cas.h"],
     "tools/references": ["gateway/iam_api/actions.h", "gateway/s3/routes.h"],
     "tools/bench": NET + ["client/s3"],

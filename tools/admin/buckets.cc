@@ -3,9 +3,10 @@
 
 #include <vector>
 
-#include "common/encoding.h"
 #include "common/typed.h"
+#include "server/admin/buckets/inspection_documents.h"
 #include "tools/admin/inspection.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
@@ -25,30 +26,25 @@ BucketWish split_bucket_name(BucketWish wish) {
   return wish;
 }
 
-std::string buckets_path(const BucketWish& wish) { return "tenants/" + percent_encode(wish.tenant, Slash::encode) + "/buckets"; }
-
-std::string bucket_path(const BucketWish& wish) { return buckets_path(wish) + "/" + percent_encode(wish.name, Slash::encode); }
-
 int not_a_bucket(Session& session, const BucketWish& given) {
   return session.fail(Exit::usage, fmt::format("'{}' is not the name of a bucket", given.name));
 }
 
-Answer ask_about_object(Session& session, const BucketWish& given, std::string_view verb, boost::json::object body) {
+template <class Response, class Request>
+Reply<Response> ask_about_object(Session& session, const BucketWish& given, const doc::Operation<Response, Request>& operation,
+                                 Request request = {}) {
   const BucketWish wish = split_bucket_name(given);
-  if (wish.key.empty() || wish.name.empty()) return {Exit::usage, "name an object as BUCKET/KEY", {}};
-  body["key"] = wish.key;
-  if (!wish.version.empty()) body["version"] = wish.version;
-  return session.client.post(fmt::format("{}/{}", bucket_path(wish), verb), body);
+  if (wish.key.empty() || wish.name.empty()) return Answer{Exit::usage, "name an object as BUCKET/KEY", {}};
+  request.key = wish.key;
+  request.version = doc::text_if_set(wish.version);
+  return call(session, operation, {wish.tenant, wish.name}, request);
 }
 
 std::string object_lines(const boost::json::object& body) {
+  const auto info = read_leniently<doc::ObjectInfo>(body);
   std::string pairs;
-  for (const auto& [list, each] : {std::pair("headers", "header"), std::pair("metadata", "metadata"), std::pair("tags", "tag")}) {
-    for (const auto& item : list_of(body, list)) {
-      if (!item.is_object()) continue;
-      const auto& pair = item.get_object();
-      pairs += fmt::format("{}\t{}={}\n", each, printable(text_of(pair, "name")), printable(text_of(pair, "value")));
-    }
+  for (const auto& [list, each] : {std::pair(info.headers, "header"), {info.metadata, "metadata"}, {info.tags, "tag"}}) {
+    for (const auto& [name, value] : list) pairs += fmt::format("{}\t{}={}\n", each, printable(name), printable(value));
   }
   boost::json::object rest;
   for (const auto& member : body) {
@@ -57,21 +53,15 @@ std::string object_lines(const boost::json::object& body) {
   return lines_of(rest) + pairs;
 }
 
-Table shard_table(const Session& session, const boost::json::object& body) {
+Table shard_table(const Session& session, const doc::ObjectLocation& location) {
   Table table({"OFFSET", "SIZE", "CODE", "BLOCK", "SHARD", "DRIVE", "STATE"});
-  for (const auto& item : list_of(body, "items")) {
-    if (!item.is_object()) continue;
-    const auto& block = item.get_object();
-    const auto add = [&](std::string shard, std::string drive, std::string state) {
-      table.add({std::to_string(number_of(block, "offset")), session.size_of(block, "bytes"), text_of(block, "code"),
-                 or_dash(text_of(block, "id")), std::move(shard), std::move(drive), std::move(state)});
+  for (const doc::LocatedBlock& block : location.items) {
+    const auto add = [&](const std::string& shard, const std::string& drive, const std::string& state) {
+      table.add(
+          {std::to_string(block.offset), session.size(block.bytes), block.code, block.id.value_or("-"), shard, drive, state});
     };
-    if (list_of(block, "shards").empty()) add("-", fmt::format("metadata group {}", number_of(body, "metadataGroup")), "ok");
-    for (const auto& entry : list_of(block, "shards")) {
-      if (!entry.is_object()) continue;
-      const auto& shard = entry.get_object();
-      add(std::to_string(number_of(shard, "index")), or_dash(text_of(shard, "drive")), text_of(shard, "state"));
-    }
+    if (block.shards.empty()) add("-", fmt::format("metadata group {}", location.metadata_group), "ok");
+    for (const auto& shard : block.shards) add(std::to_string(shard.index), shard.drive.value_or("-"), doc::word_of(shard.state));
   }
   return table;
 }
@@ -79,14 +69,11 @@ Table shard_table(const Session& session, const boost::json::object& body) {
 }  // namespace
 
 int bucket_list(Session& session, const BucketWish& wish) {
-  return session.show_table(get_pages(session, buckets_path(wish)), [&](const boost::json::object& body) {
+  return show(session, call_pages(session, doc::kListBuckets, {wish.tenant}), [](const Session& s, const doc::BucketList& list) {
     Table table({"BUCKET", "TYPE", "OBJECTS", "SIZE", "VERSIONING", "CREATED"});
-    for (const auto& item : list_of(body, "items")) {
-      if (!item.is_object()) continue;
-      const auto& bucket = item.get_object();
-      const bool counted = bucket.contains("objects");
-      table.add({text_of(bucket, "name"), text_of(bucket, "type"), counted ? std::to_string(number_of(bucket, "objects")) : "-",
-                 counted ? session.size_of(bucket, "bytes") : "-", text_of(bucket, "versioning"), text_of(bucket, "created")});
+    for (const doc::BucketInfo& bucket : list.items) {
+      table.add({bucket.name, bucket.type, count_text(bucket.objects), size_text(s, {bucket.bytes}), bucket.versioning,
+                 iso_date(bucket.created.micros)});
     }
     return table;
   });
@@ -95,43 +82,37 @@ int bucket_list(Session& session, const BucketWish& wish) {
 int bucket_show(Session& session, const BucketWish& given) {
   const BucketWish wish = split_bucket_name(given);
   if (wish.name.empty() || !wish.key.empty()) return not_a_bucket(session, given);
-  return session.show(session.client.get(bucket_path(wish)), lines_of);
+  return session.show(call(session, doc::kGetBucket, {wish.tenant, wish.name}), lines_of);
 }
 
 int bucket_create(Session& session, const BucketWish& given) {
   const BucketWish wish = split_bucket_name(given);
   if (!wish.key.empty()) return not_a_bucket(session, given);
-  boost::json::object body;
-  body["name"] = wish.name;
-  body["versioning"] = wish.versioning;
-  body["objectLock"] = wish.object_lock;
-  return session.show(session.client.post(buckets_path(wish), body), lines_of);
+  return session.show(call(session, doc::kCreateBucket, {wish.tenant}, {wish.name, wish.versioning, wish.object_lock}), lines_of);
 }
 
 int bucket_remove(Session& session, const BucketWish& given) {
   const BucketWish wish = split_bucket_name(given);
   if (wish.name.empty() || !wish.key.empty()) return not_a_bucket(session, given);
-  return session.show(session.client.post(bucket_path(wish) + "/delete", {}), [](const auto&) { return std::string(); });
+  return session.show(call(session, doc::kDeleteBucket, {wish.tenant, wish.name}), [](const auto&) { return std::string(); });
 }
 
 int object_stat(Session& session, const BucketWish& wish) {
-  return session.show(ask_about_object(session, wish, "stat", {}), object_lines);
+  return session.show(ask_about_object(session, wish, doc::kStatObject), object_lines);
 }
 
 int object_locate(Session& session, const BucketWish& given) {
-  Answer all = ask_about_object(session, given, "locate", {});
+  auto all = ask_about_object(session, given, doc::kLocateObject);
   BucketWish wish = given;
-  wish.version = text_of(all.body, "version");
-  for (std::uint64_t next = number_of(all.body, "next"); all.exit == Exit::ok && next != 0;) {
-    boost::json::object body;
-    body["offset"] = next;
-    const Answer page = ask_about_object(session, wish, "locate", std::move(body));
+  wish.version = all.value.version;
+  for (auto next = all.value.next; all.exit == Exit::ok && next;) {
+    const auto page = ask_about_object(session, wish, doc::kLocateObject, {"", {}, next});
     if (page.exit != Exit::ok) return session.fail(page);
     for (const auto& item : list_of(page.body, "items")) all.body["items"].as_array().push_back(item);
-    next = number_of(page.body, "next");
+    next = page.value.next;
   }
   all.body.erase("next");
-  return session.show_table(all, [&](const boost::json::object& body) { return shard_table(session, body); });
+  return show(session, Reply<doc::ObjectLocation>(Answer(all)), shard_table);
 }
 
 }  // namespace gabion::admin

@@ -5,7 +5,6 @@
 #include <cstdlib>
 #include <memory>
 
-#include "common/encoding.h"
 #include "common/span_text.h"
 #include "common/text.h"
 #include "common/text_file.h"
@@ -151,20 +150,17 @@ void add_remote_noun(CLI::App& app, const AddVerb& verb) {
 
 // --- Replication ---
 
-std::string replication_path(const ReplicationWish& wish) {
-  if (wish.bucket.empty()) return "replication";
-  return fmt::format("replication/{}/{}", percent_encode(trim(wish.tenant), Slash::encode),
-                     percent_encode(trim(wish.bucket), Slash::encode));
+Reply<doc::ReplicationList> get_replication(Session& session, const ReplicationWish& wish) {
+  if (wish.bucket.empty()) return call(session, doc::kListReplication);
+  return call(session, doc::kGetReplication, {trim(wish.tenant), trim(wish.bucket)});
 }
 
-Table replication_table(Session& session, const boost::json::object& body) {
+Table replication_table(const Session& session, const doc::ReplicationList& list) {
   Table table({"TENANT", "BUCKET", "DESTINATION", "STATE", "LAG", "PENDING", "PENDING SIZE", "SENT", "FAILED", "PROBLEM"});
-  for (const auto& item : list_of(body, "items")) {
-    const boost::json::object& one = item.as_object();
-    table.add({text_of(one, "tenant"), text_of(one, "bucket"), text_of(one, "destination"), text_of(one, "state"),
-               span_text(number_of(one, "lagSeconds")), std::to_string(number_of(one, "pendingObjects")),
-               session.size_of(one, "pendingBytes"), std::to_string(number_of(one, "sentObjects")),
-               std::to_string(number_of(one, "failedObjects")), or_dash(text_of(one, "problem"))});
+  for (const doc::Replication& one : list.items) {
+    table.add({one.tenant, one.bucket, one.destination, doc::word_of(one.state), span_text(one.lag_seconds),
+               std::to_string(one.pending_objects), session.size(one.pending_bytes), std::to_string(one.sent_objects),
+               std::to_string(one.failed_objects), one.problem.value_or("-")});
   }
   return table;
 }
@@ -176,14 +172,10 @@ struct DivergedKeys {
 // Stops at the first page that shows a loss, if it looks for those. Prints and counts the keys with undone and lost changes.
 int compare_pages(Session& session, const ReplicationWish& wish, const doc::Replication& one, bool finds_losses,
                   DivergedKeys& found) {
-  ReplicationWish of = wish;
-  of.tenant = one.tenant;
-  of.bucket = one.bucket;
   const std::string what = fmt::format("{} to {}", one.bucket, one.destination);
-  boost::json::object body;
-  body["destination"] = one.destination;
+  doc::ReplicaComparisonRequest body{one.destination, {}};
   for (std::uint64_t listed = 0; listed < wish.compared_max;) {
-    Answer answer = session.client.post(replication_path(of) + "/compare", body);
+    Answer answer = call(session, doc::kCompareReplicas, {one.tenant, one.bucket}, body);
     const auto page = read_answer<doc::ReplicaComparison>(answer);
     if (!page && answer.exit != Exit::not_found) return session.fail(answer);
     if (!page || page->refusal) {  // an earlier release has no such route
@@ -206,7 +198,7 @@ int compare_pages(Session& session, const ReplicationWish& wish, const doc::Repl
                       one.destination, one.bucket, one.tenant, page->needs_replicas ? "--replicas " : ""));
     }
     if (!page->next) return 0;
-    body["after"] = *page->next;
+    body.after = page->next;
     listed += page->listed;
   }
   session.note(
@@ -270,16 +262,15 @@ int show_replication(Session& session, const ReplicationWish& wish, Answer answe
     std::erase_if(awaited, [&](const auto& one) { return !wish.destination.empty() && one.destination != wish.destination; });
     const auto busy = std::ranges::find_if(awaited, [](const auto& one) { return one.state != doc::ReplicationState::current; });
     if (busy == awaited.end()) break;
-    const std::string unfinished =
-        fmt::format("{} to {} is {}{}", busy->bucket, busy->destination, boost::describe::enum_to_string(busy->state, ""),
-                    busy->problem ? ": " + *busy->problem : "");
+    const std::string unfinished = fmt::format("{} to {} is {}{}", busy->bucket, busy->destination, doc::word_of(busy->state),
+                                               busy->problem ? ": " + *busy->problem : "");
     if (std::exchange(told, unfinished) != unfinished) session.note(unfinished + "\n");
     const std::uint64_t limit = session.options.wait_seconds;
     if (limit != 0 && session.clock.now() - began > std::chrono::seconds(limit)) return session.fail(Exit::timeout, unfinished);
     if (!session.client.pause(kReplicationLook)) return session.fail(Exit::interrupted, "replication goes on");
-    answer = session.client.get(replication_path(wish));
+    answer = get_replication(session, wish);
   }
-  int code = session.show_table(answer, [&](const boost::json::object& body) { return replication_table(session, body); });
+  int code = show(session, Reply<doc::ReplicationList>(answer), replication_table);
   std::uint64_t failed = 0;
   for (const doc::Replication& one : awaited) {
     failed += one.failed_objects;
@@ -289,20 +280,14 @@ int show_replication(Session& session, const ReplicationWish& wish, Answer answe
   return session.fail(Exit::job_failed, fmt::format("{} versions have failed; see: gabion admin replication failed", failed));
 }
 
-Table replication_failures(const boost::json::object& body) {
+Table replication_failures(const Session&, const doc::ReplicationList& list) {
   Table table({"TENANT", "BUCKET", "DESTINATION", "KEY", "VERSION", "REASON"});
-  for (const auto& item : list_of(body, "items")) {
-    const boost::json::object& one = item.as_object();
-    const auto add = [&](std::string key, std::string version, std::string reason) {
-      table.add({text_of(one, "tenant"), text_of(one, "bucket"), text_of(one, "destination"), std::move(key), std::move(version),
-                 std::move(reason)});
-    };
-    for (const auto& entry : list_of(one, "failures")) {
-      const boost::json::object& failure = entry.as_object();
-      add(text_of(failure, "key"), text_of(failure, "versionId"), text_of(failure, "reason"));
+  for (const doc::Replication& one : list.items) {
+    for (const doc::ReplicationFailure& failure : one.failures) {
+      table.add({one.tenant, one.bucket, one.destination, failure.key, failure.version_id, failure.reason});
     }
-    const std::uint64_t more = number_of(one, "failedObjects") - list_of(one, "failures").size();
-    if (more != 0) add("-", "-", fmt::format("{} more are not listed", more));
+    const std::uint64_t more = one.failed_objects - one.failures.size();
+    if (more != 0) table.add({one.tenant, one.bucket, one.destination, "-", "-", fmt::format("{} more are not listed", more)});
   }
   return table;
 }
@@ -314,18 +299,18 @@ Answer await_order(Session& session, const ReplicationWish& wish, Answer answer)
     if (std::ranges::count(list->items, doc::ReplicationState::starting, &doc::Replication::state) == 0) break;
     if (session.clock.now() > end) return {Exit::timeout, "the order is stored, but no node has taken it yet", {}};
     if (!session.client.pause(kReplicationLook)) return {Exit::interrupted, "the order is stored", {}};
-    answer = session.client.get(replication_path(wish));
+    answer = get_replication(session, wish);
   }
   return answer;
 }
 
-int order_replication(Session& session, const ReplicationWish& wish, std::string_view what) {
+int order_replication(Session& session, const ReplicationWish& wish, bool resyncs) {
   if (trim(wish.bucket).empty()) return session.fail(Exit::usage, "BUCKET is empty");
-  boost::json::object body;
-  if (!wish.destination.empty()) body["destination"] = wish.destination;
-  if (wish.replicas) body["replicas"] = true;
-  const Answer given = session.client.post(fmt::format("{}/{}", replication_path(wish), what), body);
-  return show_replication(session, wish, await_order(session, wish, given), what == "resync" ? check_after_resync : nullptr);
+  doc::ReplicationOrder body{doc::text_if_set(wish.destination), {}};
+  if (wish.replicas) body.replicas = true;
+  const Answer given =
+      call(session, resyncs ? doc::kResyncReplication : doc::kRetryReplication, {trim(wish.tenant), trim(wish.bucket)}, body);
+  return show_replication(session, wish, await_order(session, wish, given), resyncs ? check_after_resync : nullptr);
 }
 
 void add_replication_noun(CLI::App& app, Options& options, const AddVerb& verb) {
@@ -334,21 +319,19 @@ void add_replication_noun(CLI::App& app, Options& options, const AddVerb& verb) 
   noun->require_subcommand(1)->fallthrough();
   noun->add_option("--tenant", wish->tenant, "tenant of the bucket")->capture_default_str();
   CLI::App* status = verb(noun, "status", "Show the lag of each bucket and destination", [wish](Session& s) {
-    return show_replication(s, *wish, s.client.get(replication_path(*wish)),
-                            wish->compared_max != 0 ? check_after_status : nullptr);
+    return show_replication(s, *wish, get_replication(s, *wish), wish->compared_max != 0 ? check_after_status : nullptr);
   });
   status
       ->add_option("--compare", wish->compared_max,
                    "with --wait: look for losses at the target among so many versions; 0: do not")
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
-  CLI::App* failed = verb(noun, "failed", "List the versions that could not be replicated, and why", [wish](Session& s) {
-    return s.show_table(s.client.get(replication_path(*wish)), replication_failures);
-  });
+  CLI::App* failed = verb(noun, "failed", "List the versions that could not be replicated, and why",
+                          [wish](Session& s) { return show(s, get_replication(s, *wish), replication_failures); });
   CLI::App* retry = verb(noun, "retry", "Send a bucket's failed versions again",
-                         [wish](Session& s) { return order_replication(s, *wish, "retry"); });
+                         [wish](Session& s) { return order_replication(s, *wish, false); });
   CLI::App* resync = verb(noun, "resync", "Compare all versions of a bucket with the target, and send what it lacks",
-                          [wish](Session& s) { return order_replication(s, *wish, "resync"); });
+                          [wish](Session& s) { return order_replication(s, *wish, true); });
   resync->add_flag("--replicas", wish->replicas, "also send versions that came from other sites, to fill a site that was lost");
   for (CLI::App* command : {status, failed}) command->add_option("BUCKET", wish->bucket, "default: all buckets of all tenants");
   for (CLI::App* command : {retry, resync}) command->add_option("BUCKET", wish->bucket, "bucket name")->required();

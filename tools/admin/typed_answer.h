@@ -33,6 +33,12 @@ Reply<Response> call(Session& session, const doc::Operation<Response, Request>& 
   return operation.method == "GET" ? session.client.get(path) : session.client.post(path, doc::to_json(request).get_object());
 }
 
+// One list with the items of all pages.
+template <class List>
+Reply<List> call_pages(Session& session, const doc::Operation<List>& first_page, PathNames names) {
+  return get_pages(session, filled_path(first_page.path, names));
+}
+
 // As Session::show(). `print(session, value)` returns a text or a Table.
 template <class T, class Print>
 int show(Session& session, const Reply<T>& reply, Print print) {

@@ -112,21 +112,11 @@ void add_replication_problems(const replication::Progress& progress, WallMicros 
 
 AdminRoutes ReplicationApi::routes() {
   const auto run = [this](Does does) { return [this, does](AdminCall call) { return answer(does, std::move(call)); }; };
-  return {{http_get<doc::ReplicationList>("replication", "ListReplication",
-                                          "The lag and the failures of every bucket and destination."),
-           run(Does::list)},
-          {http_get<doc::ReplicationList>("replication/{tenant}/{bucket}", "GetReplication", "The same for one bucket."),
-           run(Does::list)},
-          {http_post<doc::ReplicationList, doc::ReplicationOrder>("replication/{tenant}/{bucket}/retry", "RetryReplication",
-                                                                  "Send the failed versions again."),
-           run(Does::retry)},
-          {http_post<doc::ReplicationList, doc::ReplicationOrder>("replication/{tenant}/{bucket}/resync", "ResyncReplication",
-                                                                  "Send all that the target lacks."),
-           run(Does::resync)},
-          {http_post<doc::ReplicaComparison, doc::ReplicaComparisonRequest>(
-               "replication/{tenant}/{bucket}/compare", "CompareReplicas",
-               "Find current versions that the target has lost, one page at a time."),
-           run(Does::compare)}};
+  return {{operation_of(doc::kListReplication), run(Does::list)},
+          {operation_of(doc::kGetReplication), run(Does::list)},
+          {operation_of(doc::kRetryReplication), run(Does::retry)},
+          {operation_of(doc::kResyncReplication), run(Does::resync)},
+          {operation_of(doc::kCompareReplicas), run(Does::compare)}};
 }
 
 AdminResult ReplicationApi::answer(Does does, AdminCall call) {

@@ -126,4 +126,16 @@ struct ReplicaComparison {
 };
 BOOST_DESCRIBE_STRUCT(ReplicaComparison, (), (listed, missing, needs_replicas, next, refusal, undone, newer, undone_there))
 
+inline constexpr Operation<ReplicationList> kListReplication{"GET", "replication", "ListReplication",
+                                                             "The lag and the failures of every bucket and destination."};
+inline constexpr Operation<ReplicationList> kGetReplication{"GET", "replication/{tenant}/{bucket}", "GetReplication",
+                                                            "The same for one bucket."};
+inline constexpr Operation<ReplicationList, ReplicationOrder> kRetryReplication{
+    "POST", "replication/{tenant}/{bucket}/retry", "RetryReplication", "Send the failed versions again."};
+inline constexpr Operation<ReplicationList, ReplicationOrder> kResyncReplication{
+    "POST", "replication/{tenant}/{bucket}/resync", "ResyncReplication", "Send all that the target lacks."};
+inline constexpr Operation<ReplicaComparison, ReplicaComparisonRequest> kCompareReplicas{
+    "POST", "replication/{tenant}/{bucket}/compare", "CompareReplicas",
+    "Find current versions that the target has lost, one page at a time."};
+
 }  // namespace gabion::serve::doc

@@ -9,12 +9,10 @@
 #include "common/encoding.h"
 #include "gateway/iam/accounts.h"
 #include "gateway/objects/versions.h"
-#include "server/admin/accounts/account_documents.h"
+#include "server/admin/buckets/inspection_documents.h"
 #include "server/admin/buckets/locate.h"
-#include "server/admin/cluster/inspection_documents.h"
 #include "server/admin/disks/disk_call.h"
 #include "server/admin/disks/disks_json.h"
-#include "server/admin/json_texts.h"
 
 namespace gabion::serve {
 namespace {
@@ -75,16 +73,16 @@ task<Result<void>> open_named_bucket(BucketsCall& request, std::string name, obj
   co_return for_admin(opened);
 }
 
-task<Result<boost::json::object>> describe_named_bucket(BucketsCall& request, std::string name) {
+task<Result<doc::BucketInfo>> describe_named_bucket(BucketsCall& request, std::string name) {
   const objects::BucketRef bucket(request.tenant(), name);
   CO_TRY(const auto found, for_admin(co_await request.needs.layer.buckets.peek(request.call, bucket)));
   if (!found) co_return Error(Errc::not_found, fmt::format("tenant {} has no bucket named '{}'", request.tenant(), name));
   std::vector<metadata::Bucket> records(1, found->record);
   const auto described = co_await describe_buckets(request, std::move(records));
-  co_return doc::write(described.front());
+  co_return described.front();
 }
 
-task<Result<boost::json::object>> list_tenant_buckets(BucketsCall& request) {
+task<Result<doc::BucketList>> list_tenant_buckets(BucketsCall& request) {
   objects::BucketQuery query;
   const auto after = hex_decode(request.names.size() > 1 ? request.names[1] : "");
   if (!after) co_return Error(Errc::invalid, "the page must be \"next\" of the previous one");
@@ -93,19 +91,18 @@ task<Result<boost::json::object>> list_tenant_buckets(BucketsCall& request) {
   doc::BucketList out;
   if (records.size() == query.limit) out.next = hex_encode(as_bytes(records.back().name()));
   out.items = co_await describe_buckets(request, std::move(records));
-  co_return doc::write(out);
+  co_return out;
 }
 
-task<Result<boost::json::object>> show_tenant_bucket(BucketsCall& request) {
+task<Result<doc::BucketInfo>> show_tenant_bucket(BucketsCall& request) {
   return describe_named_bucket(request, request.names[1]);
 }
 
-task<Result<boost::json::object>> create_tenant_bucket(BucketsCall& request) {
+task<Result<doc::BucketInfo>> create_tenant_bucket(BucketsCall& request, doc::BucketRequest given) {
   const objects::Buckets& buckets = request.needs.layer.buckets;
   objects::NewBucket wanted;
-  CO_TRY(wanted.name, text_in(request.body, "name"));
-  CO_TRY(wanted.object_lock, flag_in(request.body, "objectLock"));
-  CO_TRY(const bool versioning, flag_in(request.body, "versioning"));
+  wanted.name = given.name;
+  wanted.object_lock = given.object_lock == true;
   if (!objects::is_valid_bucket_name(wanted.name)) {
     co_return Error(Errc::invalid,
                     fmt::format("'{}' is not a valid bucket name: use 3 to 63 lower-case letters, digits, dots and "
@@ -115,7 +112,7 @@ task<Result<boost::json::object>> create_tenant_bucket(BucketsCall& request) {
   const objects::BucketRef bucket(request.tenant(), wanted.name);
   CO_CHECK(for_admin(co_await buckets.open_tenant(request.call, bucket, "s3:CreateBucket")));
   CO_CHECK(for_admin(co_await buckets.create(request.call, wanted)));
-  if (versioning && !wanted.object_lock) {
+  if (given.versioning == true && !wanted.object_lock) {
     const objects::Intent intent("s3:PutBucketVersioning");
     const objects::VersioningChange change;
     CO_CHECK(co_await open_named_bucket(request, wanted.name, intent));
@@ -124,7 +121,7 @@ task<Result<boost::json::object>> create_tenant_bucket(BucketsCall& request) {
   co_return co_await describe_named_bucket(request, wanted.name);
 }
 
-task<Result<boost::json::object>> delete_tenant_bucket(BucketsCall& request) {
+task<Result<doc::Deleted>> delete_tenant_bucket(BucketsCall& request) {
   const std::string& name = request.names[1];
   const objects::Intent intent("s3:DeleteBucket");
   CO_CHECK(co_await open_named_bucket(request, name, intent));
@@ -135,13 +132,13 @@ task<Result<boost::json::object>> delete_tenant_bucket(BucketsCall& request) {
                                               name, request.tenant(), name));
   }
   CO_CHECK(for_admin(removed));
-  co_return doc::write(doc::Deleted{name});
+  co_return doc::Deleted{name};
 }
 
-task<Result<metadata::Object>> find_named_object(BucketsCall& request, bool with_content) {
+task<Result<metadata::Object>> find_named_object(BucketsCall& request, doc::ObjectName name, bool with_content) {
   objects::ObjectRef ref;
-  CO_TRY(ref.key, text_in(request.body, "key"));
-  CO_TRY(const std::string version, text_in(request.body, "version"));
+  ref.key = name.key;
+  const std::string version = name.version.value_or("");
   if (ref.key.empty()) co_return Error(Errc::invalid, "\"key\" is missing");
   CO_CHECK(for_admin(objects::check_key(ref.key)));
   objects::Intent intent("s3:GetObject", ref.key);
@@ -164,12 +161,12 @@ std::vector<doc::NamedValue> named_values(const objects::TagSet& pairs) {
   return out;
 }
 
-task<Result<boost::json::object>> stat_tenant_object(BucketsCall& request) {
-  CO_TRY(const metadata::Object found, co_await find_named_object(request, false));
+task<Result<doc::ObjectInfo>> stat_tenant_object(BucketsCall& request, doc::ObjectName given) {
+  CO_TRY(const metadata::Object found, co_await find_named_object(request, given, false));
   const metadata::Version& version = found.version;
   doc::ObjectInfo out;
   out.bucket = request.names[1];
-  out.key = text_or_none(request.body, "key");
+  out.key = given.key;
   out.version = objects::version_text(request.call.version_ids, version.version_id());
   out.bytes = version.size();
   out.modified = doc::Time{version.modified_us()};
@@ -191,42 +188,31 @@ task<Result<boost::json::object>> stat_tenant_object(BucketsCall& request) {
   out.headers = named_values(version.headers());
   out.metadata = named_values(version.user_metadata());
   out.tags = named_values(version.tags());
-  co_return doc::write(out);
+  co_return out;
 }
 
-task<Result<boost::json::object>> locate_tenant_object(BucketsCall& request) {
-  CO_TRY(const std::uint64_t offset, unsigned_in(request.body, "offset", 0));
-  CO_TRY(const metadata::Object found, co_await find_named_object(request, true));
+task<Result<doc::ObjectLocation>> locate_tenant_object(BucketsCall& request, doc::LocateRequest given) {
+  const std::uint64_t offset = given.offset.value_or(0);
+  CO_TRY(const metadata::Object found, co_await find_named_object(request, {given.key, given.version}, true));
   Context ctx = request.call.context;
   ctx.deadline = std::min(ctx.deadline, request.needs.layer.clock().now() + kLocateTime);
   CO_TRY(doc::ObjectLocation out, co_await locate_object(request.needs.metadata, request.needs.placement, ctx, found, offset));
   out.version = objects::version_text(request.call.version_ids, found.version.version_id());
-  co_return doc::write(out);
+  co_return out;
 }
 
-struct BucketsRoute {
-  AdminOperation operation;
-  task<Result<boost::json::object>> (*run)(BucketsCall&);
+struct BucketsRoute : RouteTo<BucketsCall> {
   bool changes = false;
 };
 
 constexpr std::array kBucketsRoutes = {
-    BucketsRoute{http_get<doc::BucketList>("tenants/{tenant}/buckets", "ListBuckets", "The first page of a tenant's buckets."),
-                 list_tenant_buckets},
-    BucketsRoute{http_get<doc::BucketList>("tenants/{tenant}/buckets/pages/{next}", "ListMoreBuckets", "A further page."),
-                 list_tenant_buckets},
-    BucketsRoute{http_get<doc::BucketInfo>("tenants/{tenant}/buckets/{bucket}", "GetBucket", "One bucket."), show_tenant_bucket},
-    BucketsRoute{http_post<doc::BucketInfo, doc::BucketRequest>("tenants/{tenant}/buckets", "CreateBucket", "Create a bucket."),
-                 create_tenant_bucket, true},
-    BucketsRoute{http_post<doc::Deleted>("tenants/{tenant}/buckets/{bucket}/delete", "DeleteBucket", "Delete an empty bucket."),
-                 delete_tenant_bucket, true},
-    BucketsRoute{http_post<doc::ObjectInfo, doc::ObjectName>("tenants/{tenant}/buckets/{bucket}/stat", "StatObject",
-                                                             "The attributes of an object."),
-                 stat_tenant_object},
-    BucketsRoute{
-        http_post<doc::ObjectLocation, doc::LocateRequest>("tenants/{tenant}/buckets/{bucket}/locate", "LocateObject",
-                                                           "A page of an object's blocks, with the drive of each shard."),
-        locate_tenant_object},
+    BucketsRoute{route_to<BucketsCall, list_tenant_buckets>(doc::kListBuckets)},
+    BucketsRoute{route_to<BucketsCall, list_tenant_buckets>(doc::kListMoreBuckets)},
+    BucketsRoute{route_to<BucketsCall, show_tenant_bucket>(doc::kGetBucket)},
+    BucketsRoute{route_to<BucketsCall, create_tenant_bucket>(doc::kCreateBucket), true},
+    BucketsRoute{route_to<BucketsCall, delete_tenant_bucket>(doc::kDeleteBucket), true},
+    BucketsRoute{route_to<BucketsCall, stat_tenant_object>(doc::kStatObject)},
+    BucketsRoute{route_to<BucketsCall, locate_tenant_object>(doc::kLocateObject)},
 };
 
 AdminResult run_buckets_route(const BucketsApi::Needs& needs, const BucketsRoute& route, AdminCall asked) {

@@ -3,7 +3,7 @@
 
 #include "gateway/data/placement.h"
 #include "metadata/metadata.h"
-#include "server/admin/cluster/inspection_documents.h"
+#include "server/admin/buckets/inspection_documents.h"
 
 namespace gabion::serve {
 

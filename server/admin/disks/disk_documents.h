@@ -207,4 +207,41 @@ struct DeviceList {
 };
 BOOST_DESCRIBE_STRUCT(DeviceList, (), (items))
 
+inline constexpr Operation<DiskList> kListDisks{"GET", "tenants/{tenant}/disks", "ListDisks", "A tenant's disks."};
+inline constexpr Operation<Disk, DiskRequest> kCreateDisk{"POST", "tenants/{tenant}/disks", "CreateDisk", "Create a disk."};
+inline constexpr Operation<Disk, DiskChange> kChangeDisk{"POST", "tenants/{tenant}/disks/{disk}/change", "ChangeDisk",
+                                                         "Set the display name, or the retention of trash and history."};
+inline constexpr Operation<MemberList> kListMembers{"GET", "tenants/{tenant}/disks/{disk}/members", "ListMembers",
+                                                    "A disk's members."};
+inline constexpr Operation<MemberList, MemberRequest> kSetMember{"POST", "tenants/{tenant}/disks/{disk}/members", "SetMember",
+                                                                 "Add a member or change its role."};
+inline constexpr Operation<MemberList, MemberName> kRemoveMember{"POST", "tenants/{tenant}/disks/{disk}/members/remove",
+                                                                 "RemoveMember", "Remove a member."};
+inline constexpr Operation<TrashList> kListTrash{"GET", "tenants/{tenant}/disks/{disk}/trash", "ListTrash",
+                                                 "The first page of the trash."};
+inline constexpr Operation<TrashList> kListMoreTrash{"GET", "tenants/{tenant}/disks/{disk}/trash/pages/{next}", "ListMoreTrash",
+                                                     "A further page."};
+inline constexpr Operation<Restored, RestoreRequest> kRestoreFromTrash{"POST", "tenants/{tenant}/disks/{disk}/trash/restore",
+                                                                       "RestoreFromTrash", "Restore a file or folder."};
+inline constexpr Operation<Erased, EraseRequest> kEmptyTrash{"POST", "tenants/{tenant}/disks/{disk}/trash/empty", "EmptyTrash",
+                                                             "Erase one item of the trash, or all."};
+inline constexpr Operation<LinkList> kListLinks{"GET", "tenants/{tenant}/disks/{disk}/links", "ListLinks",
+                                                "The first page of share links."};
+inline constexpr Operation<LinkList> kListMoreLinks{"GET", "tenants/{tenant}/disks/{disk}/links/pages/{next}", "ListMoreLinks",
+                                                    "A further page."};
+inline constexpr Operation<NewLink, LinkRequest> kCreateLink{"POST", "tenants/{tenant}/disks/{disk}/links", "CreateLink",
+                                                             "Create a share link."};
+inline constexpr Operation<Deleted> kRevokeLink{"POST", "tenants/{tenant}/disks/{disk}/links/{id}/revoke", "RevokeLink",
+                                                "Revoke a share link."};
+inline constexpr Operation<LinkRules> kGetLinkRules{"GET", "tenants/{tenant}/disks/{disk}/link-rules", "GetLinkRules",
+                                                    "Who may make share links, and with what limits."};
+inline constexpr Operation<LinkRules, LinkRulesChange> kChangeLinkRules{
+    "POST", "tenants/{tenant}/disks/{disk}/link-rules", "ChangeLinkRules", "Change the rules, also for existing links."};
+inline constexpr Operation<DeviceList> kListDevices{"GET", "tenants/{tenant}/devices", "ListDevices",
+                                                    "The devices of all users."};
+inline constexpr Operation<DeviceList> kListUserDevices{"GET", "tenants/{tenant}/devices/users/{user}", "ListUserDevices",
+                                                        "The devices of one user."};
+inline constexpr Operation<Deleted> kRevokeDevice{"POST", "tenants/{tenant}/devices/{id}/revoke", "RevokeDevice",
+                                                  "Revoke a device."};
+
 }  // namespace gabion::serve::doc

@@ -9,7 +9,7 @@
 #include "common/async.h"
 #include "common/encoding.h"
 #include "common/typed.h"
-#include "server/admin/cluster/inspection_documents.h"
+#include "server/admin/buckets/inspection_documents.h"
 #include "server/admin/disks/disks_json.h"
 #include "server/admin/json_texts.h"
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "server/admin/accounts/account_documents.h"
 #include "server/admin/described.h"
 
 namespace gabion::serve::doc {
@@ -93,6 +94,21 @@ struct ObjectLocation {
   std::optional<std::uint64_t> next;
 };
 BOOST_DESCRIBE_STRUCT(ObjectLocation, (), (version, bytes, metadata_group, items, next))
+
+inline constexpr Operation<BucketList> kListBuckets{"GET", "tenants/{tenant}/buckets", "ListBuckets",
+                                                    "The first page of a tenant's buckets."};
+inline constexpr Operation<BucketList> kListMoreBuckets{"GET", "tenants/{tenant}/buckets/pages/{next}", "ListMoreBuckets",
+                                                        "A further page."};
+inline constexpr Operation<BucketInfo> kGetBucket{"GET", "tenants/{tenant}/buckets/{bucket}", "GetBucket", "One bucket."};
+inline constexpr Operation<BucketInfo, BucketRequest> kCreateBucket{"POST", "tenants/{tenant}/buckets", "CreateBucket",
+                                                                    "Create a bucket."};
+inline constexpr Operation<Deleted> kDeleteBucket{"POST", "tenants/{tenant}/buckets/{bucket}/delete", "DeleteBucket",
+                                                  "Delete an empty bucket."};
+inline constexpr Operation<ObjectInfo, ObjectName> kStatObject{"POST", "tenants/{tenant}/buckets/{bucket}/stat", "StatObject",
+                                                               "The attributes of an object."};
+inline constexpr Operation<ObjectLocation, LocateRequest> kLocateObject{
+    "POST", "tenants/{tenant}/buckets/{bucket}/locate", "LocateObject",
+    "A page of an object's blocks, with the drive of each shard."};
 
 struct TraceRequest {
   std::string listener;  // a name that the caller chooses and repeats
