@@ -283,9 +283,12 @@ struct Revisions {
   std::uint64_t directory = 0;      // directory_changes() reports nothing from this position on
 };
 
+class RecordFollower;
+
 class Metadata {
  public:
-  virtual ~Metadata() = default;
+  Metadata();
+  virtual ~Metadata();
 
   // `time_us` of the command is filled in here from the clock when it is 0.
   virtual task<Result<CommandResult>> commit(Context ctx, Command command) = 0;
@@ -343,6 +346,7 @@ class Metadata {
   virtual task<Result<VersionedClusterState>> cluster_state(Context ctx) = 0;
   // What changed in the records of group 0 since a position, at least `limit` of them where there are as many.
   virtual task<Result<RecordPage>> records(Context ctx, RecordPosition since, std::size_t limit) = 0;
+  RecordFollower& follower() const { return *follower_; }  // of those records
   virtual task<Result<Statistics>> statistics(Context ctx) = 0;  // of all groups together
 
   // --- A node of release 0.1.0 answers these with Errc::invalid. ---
@@ -378,6 +382,9 @@ class Metadata {
   virtual task<Result<std::vector<GroupId>>> groups_of(Context ctx, std::vector<BucketId>) { return groups(ctx); }
   // False: a few seconds ago no group had a repair intent.
   virtual bool may_have_repairs() const { return true; }
+
+ private:
+  const std::unique_ptr<RecordFollower> follower_;
 };
 
 }  // namespace gabion::metadata

@@ -1,5 +1,4 @@
-// A node: everything `gabion serve` runs, composed in one place and torn down in reverse. This is the only code that
-// chooses implementations.
+// A node: everything `gabion serve` runs, as one list of services (process/services.h) that Storage and Front fill.
 #pragma once
 
 #include <functional>

@@ -9,23 +9,17 @@
 namespace gabion::gateway::favorites {
 
 Sweeper::Sweeper(Store& store, metadata::Metadata& metadata, iam::Directory& directory, Clock& clock)
-    : store_(store), metadata_(metadata), directory_(directory), clock_(clock), background_(clock, std::chrono::hours(24)) {}
-
-void Sweeper::start(const Executor& executor) {
-  background_.start(executor, [this] { return run_cycle(); });
-}
+    : Periodic(clock, {"favorites", "cannot delete the favorites of deleted users and disks", std::chrono::hours(24)}),
+      store_(store),
+      metadata_(metadata),
+      directory_(directory),
+      clock_(clock) {}
 
 Context Sweeper::step_context() const {
   Context ctx;
   ctx.priority = Priority::background;
   ctx.deadline = clock_.now() + std::chrono::seconds(10);
   return ctx;
-}
-
-task<void> Sweeper::run_cycle() {
-  const auto swept = co_await sweep();
-  if (swept || background_.stopping()) co_return;
-  LOG(warn, "favorites", "cannot delete the favorites of deleted users and disks", field("error", swept.error().message));
 }
 
 task<Result<void>> Sweeper::sweep() {
@@ -36,7 +30,7 @@ task<Result<void>> Sweeper::sweep() {
     // After the listing, so that the directory knows every user that has one of these pages.
     CO_CHECK(co_await directory_.catch_up(step_context()));
     for (const std::string& page : pages) {
-      if (background_.stopping()) co_return outcome;
+      if (stopping()) co_return outcome;
       const auto judged = co_await erase_if_orphaned(page);
       if (!judged && judged.error().code != Errc::not_found) outcome = judged;
     }

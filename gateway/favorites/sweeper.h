@@ -2,7 +2,7 @@
 // twice does no harm. All that it is given must outlive it.
 #pragma once
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "gateway/favorites/store.h"
 
 namespace gabion::gateway::iam {
@@ -11,16 +11,13 @@ class Directory;
 
 namespace gabion::gateway::favorites {
 
-class Sweeper {
+class Sweeper final : public Periodic {
  public:
   Sweeper(Store& store, metadata::Metadata& metadata, iam::Directory& directory, Clock& clock);
 
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
-
  private:
   Context step_context() const;
-  task<void> run_cycle();
+  task<Result<void>> step(Context) override { return sweep(); }
   // Keeps the pages that it cannot judge, and returns the last such error.
   task<Result<void>> sweep();
   task<Result<void>> erase_if_orphaned(std::string page);
@@ -29,7 +26,6 @@ class Sweeper {
   metadata::Metadata& metadata_;
   iam::Directory& directory_;
   Clock& clock_;
-  data::Background background_;
 };
 
 }  // namespace gabion::gateway::favorites

@@ -18,19 +18,10 @@ constexpr Duration kSweepStepMax = std::chrono::seconds(10);
 }  // namespace
 
 Sweeper::Sweeper(Store& store, metadata::Metadata& metadata, Clock& clock)
-    : store_(store), metadata_(metadata), clock_(clock), background_(clock, std::chrono::microseconds(kSweepDay)) {}
-
-void Sweeper::start(const Executor& executor) {
-  background_.start(executor, [this] { return run_cycle(); });
-}
-
-task<void> Sweeper::run_cycle() {
-  Context ctx;
-  ctx.priority = Priority::background;
-  const auto swept = co_await sweep(ctx);
-  if (!swept && !background_.stopping())
-    LOG(warn, "links", "cannot delete old share links", field("error", swept.error().message));
-}
+    : Periodic(clock, {"links", "cannot delete old share links", std::chrono::microseconds(kSweepDay)}),
+      store_(store),
+      metadata_(metadata),
+      clock_(clock) {}
 
 task<Result<void>> Sweeper::sweep(Context ctx) {
   Result<void> outcome;
@@ -39,7 +30,7 @@ task<Result<void>> Sweeper::sweep(Context ctx) {
     ctx.deadline = clock_.now() + kSweepStepMax;
     CO_TRY(const auto entries, co_await store_.list(ctx, index_prefix(), after, kSweptAtOnce));
     for (const IndexEntry& entry : entries) {
-      if (background_.stopping()) co_return outcome;
+      if (stopping()) co_return outcome;
       ctx.deadline = clock_.now() + kSweepStepMax;
       const auto judged = co_await erase_if_dead(ctx, entry);
       if (!judged) outcome = judged;

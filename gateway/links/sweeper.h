@@ -3,7 +3,7 @@
 // it.
 #pragma once
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "gateway/links/store.h"
 
 namespace gabion::metadata {
@@ -14,24 +14,20 @@ namespace gabion::gateway::links {
 
 inline constexpr std::uint64_t kExpiredDaysKept = 30;
 
-class Sweeper {
+class Sweeper final : public Periodic {
  public:
   Sweeper(Store& store, metadata::Metadata& metadata, Clock& clock);
-
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
 
   // One pass over all links. It keeps those that it cannot judge, and returns the last such error.
   task<Result<void>> sweep(Context ctx);
 
  private:
   task<Result<void>> erase_if_dead(Context ctx, const IndexEntry& entry);
-  task<void> run_cycle();
+  task<Result<void>> step(Context ctx) override { return sweep(ctx); }
 
   Store& store_;
   metadata::Metadata& metadata_;
   Clock& clock_;
-  data::Background background_;
 };
 
 }  // namespace gabion::gateway::links

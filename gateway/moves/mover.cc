@@ -77,7 +77,7 @@ class Mover::Lease {
     Clock& clock = mover_.layer_.clock();
     while (is_writing_) co_await clock.sleep(std::chrono::milliseconds(5));
     if (!is_lost_ && sequence_ != 0 && clock.now() - renewed_ >= kRenewal) co_await take(sequence_);
-    if (is_lost_ || mover_.background_.stopping()) co_return Error(Errc::unavailable, "a move between disks was interrupted");
+    if (is_lost_ || mover_.stopping()) co_return Error(Errc::unavailable, "a move between disks was interrupted");
     co_return Result<void>();
   }
 
@@ -101,11 +101,7 @@ Remainder remainder_of(const Leftovers& leftovers) {
 }
 
 Mover::Mover(const objects::Layer& layer, metadata::Metadata& metadata, data::DataStore& data)
-    : layer_(layer), books_(metadata, data, "$moves"), background_(layer.clock(), kCycle) {}
-
-void Mover::start(const Executor& executor) {
-  background_.start(executor, [this] { return run_cycle(); });
-}
+    : Periodic(layer.clock(), {"moves", "", kCycle}), layer_(layer), books_(metadata, data, "$moves") {}
 
 Context Mover::step_context() const {
   Context ctx;
@@ -232,9 +228,9 @@ task<Result<void>> Mover::resume_abandoned() {
     CO_TRY(const std::uint64_t sequence, co_await books_.sequence_of(step_context(), page));
     seen_[page] = sequence;
     const auto earlier = before.find(page);
-    if (sequence == 0 || earlier == before.end() || earlier->second != sequence || background_.stopping()) continue;
+    if (sequence == 0 || earlier == before.end() || earlier->second != sequence || stopping()) continue;
     const auto resumed = co_await resume(page, sequence);
-    if (resumed || resumed.error().code == Errc::conflict || background_.stopping()) continue;
+    if (resumed || resumed.error().code == Errc::conflict || stopping()) continue;
     LOG(warn, "disk", "cannot finish a move between disks yet", field("error", resumed.error().message));
   }
   co_return Result<void>();
@@ -243,7 +239,7 @@ task<Result<void>> Mover::resume_abandoned() {
 task<Result<void>> Mover::erase_old_reports() {
   CO_TRY(const auto pages, co_await pages_below(std::string(kStopped)));
   for (const std::string& page : pages) {
-    if (background_.stopping()) break;
+    if (stopping()) break;
     CO_TRY(const Record record, co_await read(page));
     if (record.began_us() + kReportLifetime < layer_.clock().believed()) CO_CHECK(co_await erase(page));
   }
@@ -251,10 +247,11 @@ task<Result<void>> Mover::erase_old_reports() {
 }
 
 // If the metadata is unavailable, a later cycle does the work.
-task<void> Mover::run_cycle() {
-  if (!layer_.has_disk_moves()) co_return;
-  const auto listed = co_await resume_abandoned();
-  if (listed && cycles_++ % kCyclesPerDay == 0) co_await erase_old_reports();
+task<Result<void>> Mover::step(Context) {
+  if (!layer_.has_disk_moves()) co_return skipped();
+  CO_CHECK(co_await resume_abandoned());
+  if (cycles_++ % kCyclesPerDay == 0) co_await erase_old_reports();
+  co_return Result<void>();
 }
 
 }  // namespace gabion::gateway::moves

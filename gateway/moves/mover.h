@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "gateway/moves/plan.h"
 #include "gateway/moves/tree_move.h"
 #include "gateway/usage/books.h"
@@ -24,13 +24,11 @@ struct Order {
   std::string disk, folder;  // the destination's name, and a node of it
 };
 
-class Mover {
+class Mover final : public Periodic {
  public:
   Mover(const objects::Layer& layer, metadata::Metadata& metadata, data::DataStore& data);
 
-  void start(const Executor& executor);
   // Moves that are running end at their next step, and are continued later.
-  task<void> stop() { return background_.stop(); }
 
   task<Outcome<Plan>> preview(const objects::Call& call, const Order& order, Inspector inspect) const;
   // Goes on when the client has gone. After a failure other than kMoveRunning or a transient one, nothing was changed.
@@ -53,11 +51,10 @@ class Mover {
   task<Result<void>> resume(std::string page, std::uint64_t sequence);
   task<Result<void>> resume_abandoned();
   task<Result<void>> erase_old_reports();
-  task<void> run_cycle();
+  task<Result<void>> step(Context ctx) override;
 
   const objects::Layer& layer_;
   usage::Books books_;
-  data::Background background_;
   // These two belong to the background task.
   std::map<std::string, std::uint64_t> seen_;  // the sequences of the running moves in the cycle before
   std::uint64_t cycles_ = 0;

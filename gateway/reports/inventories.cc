@@ -38,32 +38,26 @@ bool is_same(const s3::Inventory& one, const s3::Inventory& other) {
 }  // namespace
 
 Inventories::Inventories(metadata::Metadata& metadata, Clock& clock, Rng& rng, Deliver deliver, InventoriesOptions options)
-    : metadata_(metadata),
+    : Periodic(clock, {"inventories", "cannot write inventories, will retry",
+                       std::min(kNewsInterval, inventory_interval(options.day))}),
+      metadata_(metadata),
       clock_(clock),
       rng_(rng),
       deliver_(std::move(deliver)),
       options_(options),
-      background_(clock, std::min(kNewsInterval, inventory_interval(options.day))),
       limit_(clock, options.entries_per_second),
       claims_(metadata, clock, "inventories/") {}
-
-void Inventories::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
 
 void Inventories::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_inventories_total", "Bucket inventories written.", "", lists_);
   registry.add("gabion_inventories_failed_total", "Failed attempts to write a bucket inventory.", "", failures_);
 }
 
-task<void> Inventories::cycle() {
-  Context ctx;
-  ctx.priority = Priority::background;
-  if (!co_await has_news(ctx) && clock_.now() < next_look_) co_return;
+task<Result<void>> Inventories::step(Context ctx) {
+  if (!co_await has_news(ctx) && clock_.now() < next_look_) co_return skipped();
   const auto done = co_await look_for_lists(ctx);
   next_look_ = clock_.now() + inventory_interval(options_.day);
-  if (done || background_.stopping()) co_return;
-  LOG(warn, "reports", "cannot write inventories, will retry", field("error", done.error().message));
+  co_return done;
 }
 
 // Whether a bucket with inventories has changed since the last call.
@@ -86,12 +80,12 @@ task<Result<void>> Inventories::look_for_lists(Context ctx) {
   if (!due.empty()) std::rotate(due.begin(), due.begin() + static_cast<std::ptrdiff_t>(rng_.below(due.size())), due.end());
   for (const std::string& name : due) {
     CO_CHECK(co_await claims_.catch_up(ctx));
-    if (background_.stopping()) break;
+    if (stopping()) break;
     const Wanted& one = wanted.find(name)->second;
     if (!is_due(name, one.inventory)) continue;
     const auto written = co_await write_list(ctx, name, one);
     // conflict: another node was faster.
-    if (written || written.error().code == Errc::conflict || background_.stopping()) continue;
+    if (written || written.error().code == Errc::conflict || stopping()) continue;
     failures_.add();
     LOG(warn, "reports", "cannot write an inventory, will retry",
         field("bucket", one.bucket.name()), field("id", one.inventory.id()),
@@ -149,7 +143,7 @@ task<Result<void>> Inventories::write_list(Context ctx, std::string name, Wanted
 
 // Tells the others now and then that this node is at it, and always what has not to be done again.
 task<Result<void>> Inventories::keep(Context ctx, std::string name, const ListProgress& progress, bool advanced) {
-  if (background_.stopping()) co_return Error(Errc::cancelled, "the inventory was interrupted");
+  if (stopping()) co_return Error(Errc::cancelled, "the inventory was interrupted");
   const upkeep::Claims::Claim claim = claims_.find(name);
   if (!advanced && clock_.now() - claim.heard < upkeep::Claims::kRenewal) co_return Result<void>();
   co_return co_await claims_.write(ctx, std::move(name), claim.revision, progress.SerializeAsString());

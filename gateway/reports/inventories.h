@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "common/metrics.h"
 #include "common/rng.h"
 #include "gateway/reports/inventory_list.h"
@@ -16,7 +16,7 @@
 
 namespace gabion::gateway::reports {
 
-class Inventories {
+class Inventories final : public Periodic {
  public:
   struct InventoriesOptions {
     std::uint32_t node = 0;
@@ -27,8 +27,6 @@ class Inventories {
   };
   Inventories(metadata::Metadata& metadata, Clock& clock, Rng& rng, Deliver deliver, InventoriesOptions options);
 
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
   void add_to(MetricsRegistry& registry) const;
   // What start() does now and then.
   task<Result<void>> look_for_lists(Context ctx);
@@ -40,7 +38,7 @@ class Inventories {
   };
   using AllWanted = std::map<std::string, Wanted, std::less<>>;  // by the names of their records
 
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override;
   task<bool> has_news(Context ctx);
   task<Result<AllWanted>> find_wanted(Context ctx);
   bool is_due(std::string_view name, const s3::Inventory& inventory) const;
@@ -53,7 +51,6 @@ class Inventories {
   Rng& rng_;
   const Deliver deliver_;
   const InventoriesOptions options_;
-  data::Background background_;
   // On the executor of start().
   data::RateLimit limit_;
   upkeep::Claims claims_;

@@ -65,35 +65,19 @@ std::string log_key(const LogObject& object) {
 }
 
 LogCarrier::LogCarrier(usage::Books& books, metadata::Metadata& metadata, Clock& clock, Deliver deliver, CarrierOptions options)
-    : books_(books),
+    : Periodic(clock, {"access-log-delivery", "cannot deliver access logs, will retry", carrier_interval(options.period),
+                       {.leave = [this] { return post_.leave(); }}}),
+      books_(books),
       metadata_(metadata),
       clock_(clock),
       deliver_(std::move(deliver)),
       options_(std::move(options)),
-      background_(clock, carrier_interval(options_.period)),
       claims_(metadata, clock, "access_logs/"),
       post_(claims_, clock, options_.node, "worker") {}
-
-void LogCarrier::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
-
-task<void> LogCarrier::stop() {
-  co_await background_.stop();
-  co_await post_.leave();
-}
 
 void LogCarrier::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_access_logs_delivered_total", "Access log objects delivered to buckets.", "", delivered_);
   registry.add("gabion_access_logs_dropped_total", "Pages of access logs that were undeliverable for a day.", "", dropped_);
-}
-
-task<void> LogCarrier::cycle() {
-  Context ctx;
-  ctx.priority = Priority::background;
-  const auto done = co_await carry(ctx);
-  if (done || background_.stopping()) co_return;
-  LOG(warn, "reports", "cannot deliver access logs, will retry", field("error", done.error().message));
 }
 
 task<Result<void>> LogCarrier::carry(Context ctx) {
@@ -108,7 +92,7 @@ task<Result<void>> LogCarrier::carry(Context ctx) {
 
 task<Result<void>> LogCarrier::carry_all(Context ctx, const std::string& end) {
   std::string after = log_pages_from(0);
-  while (!background_.stopping()) {
+  while (!stopping()) {
     CO_TRY(const bool mine, co_await post_.is_mine(ctx));
     if (!mine) break;
     CO_TRY(auto names, co_await books_.list(ctx, after, end, kPagesListed));

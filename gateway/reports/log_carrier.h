@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "common/metrics.h"
 #include "gateway/reports/deliver.h"
 #include "gateway/reports/progress.pb.h"
@@ -26,7 +26,7 @@ struct LogObject {
 };
 std::string log_key(const LogObject& object);
 
-class LogCarrier {
+class LogCarrier final : public Periodic {
  public:
   struct CarrierOptions {
     std::uint32_t node = 0;
@@ -35,14 +35,12 @@ class LogCarrier {
   };
   LogCarrier(usage::Books& books, metadata::Metadata& metadata, Clock& clock, Deliver deliver, CarrierOptions options);
 
-  void start(const Executor& executor);
-  task<void> stop();
   void add_to(MetricsRegistry& registry) const;
   // What start() does now and then.
   task<Result<void>> carry(Context ctx);
 
  private:
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override { return carry(ctx); }
   task<Result<void>> carry_all(Context ctx, const std::string& end);
   task<Result<std::size_t>> carry_some(Context ctx, std::vector<std::string> names);
   task<Result<void>> record_loss(Context ctx, std::string page_name);
@@ -52,7 +50,6 @@ class LogCarrier {
   Clock& clock_;
   const Deliver deliver_;
   const CarrierOptions options_;
-  data::Background background_;
   // On the executor of start().
   upkeep::Claims claims_;
   upkeep::Post post_;

@@ -33,24 +33,22 @@ std::string log_page_name(WallMicros period, metadata::BucketId bucket, std::str
 std::string log_pages_from(WallMicros period) { return fmt::format("log/{:010}/", period / kSecond); }
 
 LogKeeper::LogKeeper(objects::AccessLog& log, usage::Books& books, metadata::Metadata& metadata, Clock& clock, std::string source)
-    : log_(log), books_(books), metadata_(metadata), clock_(clock), source_(std::move(source)), background_(clock, kInterval) {}
+    : Periodic(clock, {"access-logs", "cannot save access logs, will retry", kInterval}),
+      log_(log), books_(books), metadata_(metadata), clock_(clock), source_(std::move(source)) {}
 
 void LogKeeper::start(const Executor& executor) {
-  log_.when_much([this] { background_.wake(); });
-  background_.start(executor, [this] { return cycle(kWritePatience); });
+  log_.when_much([this] { wake(); });
+  Periodic::start(executor);
 }
 
 task<void> LogKeeper::stop() {
-  co_await background_.stop();
-  co_await cycle(kLastWritePatience);
+  co_await Periodic::stop();
+  note_outcome(co_await write({.deadline = clock_.now() + kLastWritePatience, .priority = Priority::background}));
 }
 
-task<void> LogKeeper::cycle(Duration patience) {
-  Context ctx;
-  ctx.deadline = clock_.now() + patience;
-  ctx.priority = Priority::background;
-  const auto written = co_await write(ctx);
-  if (!written) LOG(warn, "reports", "cannot save access logs, will retry", field("error", written.error().message));
+task<Result<void>> LogKeeper::step(Context ctx) {
+  ctx.deadline = clock_.now() + kWritePatience;
+  return write(ctx);
 }
 
 task<Result<void>> LogKeeper::write(Context ctx) {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "gateway/objects/access_log.h"
 #include "gateway/usage/books.h"
 
@@ -17,15 +17,15 @@ std::string log_page_name(WallMicros period, metadata::BucketId bucket, std::str
 // What the names of all later periods come after.
 std::string log_pages_from(WallMicros period);
 
-class LogKeeper {
+class LogKeeper final : public Periodic {
  public:
   static constexpr Duration kInterval = std::chrono::seconds(5);
 
   // `source` names this run of this node.
   LogKeeper(objects::AccessLog& log, usage::Books& books, metadata::Metadata& metadata, Clock& clock, std::string source);
 
-  void start(const Executor& executor);
-  task<void> stop();  // once no request is under way any more
+  void start(const Executor& executor) override;
+  task<void> stop() override;  // once no request is under way any more
   // What start() does every few seconds.
   task<Result<void>> write(Context ctx);
 
@@ -34,7 +34,7 @@ class LogKeeper {
     objects::LoggedRequests requests;
     std::uint64_t number = 0;
   };
-  task<void> cycle(Duration patience);
+  task<Result<void>> step(Context ctx) override;
   task<Result<void>> write_page(Context ctx, const Waiting& waiting);
 
   objects::AccessLog& log_;
@@ -44,7 +44,6 @@ class LogKeeper {
   const std::string source_;
   std::uint64_t pages_ = 0;
   std::vector<Waiting> waiting_;  // to be written
-  data::Background background_;
 };
 
 }  // namespace gabion::gateway::reports

@@ -3,53 +3,38 @@
 #include "common/log.h"
 
 namespace gabion::gateway::upkeep {
-namespace {
 
-constexpr std::size_t kClaimsPerPage = 1000;
-
-}  // namespace
-
-task<Result<void>> Claims::catch_up(Context ctx) {
-  for (bool more = true; more;) {
-    CO_TRY(metadata::RecordPage page, co_await metadata_.records(ctx, position_, kClaimsPerPage));
-    if (page.anew) claims_.clear();
-    for (metadata::Record& record : page.records) {
-      if (!record.key().starts_with(prefix_)) continue;
-      const std::string name = record.key().substr(prefix_.size());
-      if (record.erased()) claims_.erase(name);
-      else if (find(name).revision < record.revision()) {
-        claims_[name] = Claim{std::move(*record.mutable_value()), record.revision(), clock_.now()};
-      }
-    }
-    position_ = page.next;
-    more = page.more;
+// A copy that lags must not undo what this node has written since.
+void Claims::take(const metadata::RecordFollower::Records& records, metadata::RecordFollower::Version version) {
+  if (version == seen_) return;
+  if (version.reloads != seen_.reloads) {
+    claims_.clear();
+    seen_.revision = 0;
   }
-  co_return Result<void>();
+  std::erase_if(claims_, [&](const auto& claim) {
+    return claim.second.revision <= version.revision && !records.contains(prefix_ + claim.first);
+  });
+  for (auto it = records.lower_bound(prefix_); it != records.end() && it->first.starts_with(prefix_); ++it) {
+    const metadata::Record& record = it->second;
+    if (record.revision() <= seen_.revision) continue;
+    Claim& claim = claims_[it->first.substr(prefix_.size())];
+    if (claim.revision < record.revision()) claim = Claim{record.value(), record.revision(), clock_.now()};
+  }
+  seen_ = version;
 }
+
+task<Result<void>> Claims::catch_up(Context ctx) { return records_.look(ctx, std::bind_front(&Claims::take, this)); }
 
 Claims::Claim Claims::find(std::string_view name) const {
   const auto found = claims_.find(name);
   return found == claims_.end() ? Claim() : found->second;
 }
 
-task<Result<std::uint64_t>> Claims::change(Context ctx, std::uint64_t revision, metadata::Record record) {
-  metadata::Command command;
-  auto& change = *command.mutable_change_records();
-  auto& check = *change.add_checks();
-  check.set_key(record.key());
-  check.set_revision(revision);
-  *change.add_records() = std::move(record);
-  CO_TRY(const auto result, co_await metadata_.commit(ctx, std::move(command)));
-  if (result.outcome() == metadata::STALE) co_return Error(Errc::conflict, "another node has taken over the lease");
-  if (result.outcome() != metadata::APPLIED) co_return Error(Errc::internal, "the metadata rejected a record");
-  co_return result.revision();
-}
-
 task<Result<void>> Claims::write(Context ctx, std::string name, std::uint64_t revision, std::string value) {
   metadata::Record record;
   record.set_key(prefix_ + name);
   record.set_value(value);
-  CO_TRY(const std::uint64_t written, co_await change(ctx, revision, std::move(record)));
+  CO_TRY(const std::uint64_t written, co_await records_.change(ctx, std::move(record), revision));
   claims_[name] = Claim{std::move(value), written, clock_.now()};
   co_return Result<void>();
 }
@@ -58,7 +43,7 @@ task<Result<void>> Claims::erase(Context ctx, std::string name, std::uint64_t re
   metadata::Record record;
   record.set_key(prefix_ + name);
   record.set_erased(true);
-  CO_CHECK(co_await change(ctx, revision, std::move(record)));
+  CO_CHECK(co_await records_.change(ctx, std::move(record), revision));
   claims_.erase(name);
   co_return Result<void>();
 }
@@ -92,6 +77,21 @@ task<void> Post::leave() {
   const auto left = co_await claims_.write(ctx, name_, revision_, "");
   if (!left) LOG(debug, "upkeep", "cannot release a lease; another node will take over in a minute",
                  field("post", name_), field("error", left.error().message));
+}
+
+Where under_lease(metadata::Metadata& metadata, Clock& clock, std::uint32_t node, std::string prefix, std::string name,
+                  std::function<bool()> has_work) {
+  const auto lease = std::make_shared<Lease>(metadata, clock, node, std::move(prefix), std::move(name));
+  const auto is_here = [lease, &clock, has_work = std::move(has_work)](Context) -> task<Result<bool>> {
+    if (!has_work()) co_return false;
+    co_return co_await lease->hold({.deadline = clock.now() + Claims::kRenewal});
+  };
+  return {is_here, [lease] { return lease->post.leave(); }, std::chrono::seconds(2)};
+}
+
+task<Result<bool>> Lease::hold(Context ctx) {
+  CO_CHECK(co_await claims.catch_up(ctx));
+  co_return co_await post.is_mine(ctx);
 }
 
 }  // namespace gabion::gateway::upkeep

@@ -10,9 +10,10 @@
 
 #include "common/clock.h"
 #include "common/context.h"
+#include "common/periodic.h"
 #include "common/result.h"
 #include "common/task.h"
-#include "metadata/metadata.h"
+#include "metadata/record_follower.h"
 
 namespace gabion::gateway::upkeep {
 
@@ -30,7 +31,7 @@ class Claims {
 
   // The records whose keys begin with `prefix`; here they are called by what follows.
   Claims(metadata::Metadata& metadata, Clock& clock, std::string prefix)
-      : metadata_(metadata), clock_(clock), prefix_(std::move(prefix)) {}
+      : records_(metadata.follower()), clock_(clock), prefix_(std::move(prefix)) {}
 
   task<Result<void>> catch_up(Context ctx);
   const std::map<std::string, Claim, std::less<>>& all() const { return claims_; }
@@ -42,12 +43,12 @@ class Claims {
   task<Result<void>> erase(Context ctx, std::string name, std::uint64_t revision);
 
  private:
-  task<Result<std::uint64_t>> change(Context ctx, std::uint64_t revision, metadata::Record record);
+  void take(const metadata::RecordFollower::Records& records, metadata::RecordFollower::Version version);
 
-  metadata::Metadata& metadata_;
+  metadata::RecordFollower& records_;
   Clock& clock_;
   const std::string prefix_;
-  metadata::RecordPosition position_;
+  metadata::RecordFollower::Version seen_;
   std::map<std::string, Claim, std::less<>> claims_;
 };
 
@@ -72,5 +73,19 @@ class Post {
   const std::string self_, name_;
   std::uint64_t revision_ = 0;  // of the record by which it is this node's; 0: it never was
 };
+
+// A Post that shares its prefix with no other record.
+struct Lease {
+  Lease(metadata::Metadata& metadata, Clock& clock, std::uint32_t node, std::string prefix, std::string name)
+      : claims(metadata, clock, std::move(prefix)), post(claims, clock, node, std::move(name)) {}
+  task<Result<bool>> hold(Context ctx);  // as Post::is_mine(), after catching up
+
+  Claims claims;
+  Post post;
+};
+
+// Periodic work for the node that holds the record `prefix` + `name`. Without work, no node writes that record.
+Where under_lease(metadata::Metadata& metadata, Clock& clock, std::uint32_t node, std::string prefix, std::string name,
+                  std::function<bool()> has_work);
 
 }  // namespace gabion::gateway::upkeep

@@ -23,16 +23,11 @@ constexpr Duration kSlowGroupWaitMax = std::chrono::seconds(30);
 }  // namespace
 
 Expirer::Expirer(metadata::Metadata& metadata, Clock& clock, WallMicros keep_us, std::function<bool()> works_here)
-    : metadata_(metadata),
+    : Periodic(clock, {"expiry", "cannot delete expired objects, will retry", kInterval, on_leader(std::move(works_here))}),
+      metadata_(metadata),
       clock_(clock),
       delay_us_(std::max(keep_us, kGraceMicros)),
-      works_here_(std::move(works_here)),
-      background_(clock, kInterval),
       limit_(clock, kExpiredPerSecond) {}
-
-void Expirer::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
 
 void Expirer::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_expiry_deleted_total", "Objects deleted because their X-Delete-At time had passed.", "", deleted_);
@@ -45,16 +40,12 @@ Context Expirer::soon() const {
   return ctx;
 }
 
-task<void> Expirer::cycle() {
-  if (!works_here_()) co_return;
+task<Result<void>> Expirer::step(Context) {
   if (clock_.now() >= rescan_at_) {
     rescan_at_ = clock_.now() + kExpiryRescan;
     positions_.clear();
   }
-  const auto done = co_await sweep_all(soon());
-  const std::string problem = done || background_.stopping() ? "" : done.error().message;
-  if (std::exchange(logged_, problem) == problem || problem.empty()) co_return;
-  LOG(warn, "expiry", "cannot delete expired objects, will retry", field("error", problem));
+  return sweep_all(soon());
 }
 
 // Groups take turns page by page. While one has a backlog, the others are asked again after each interval.
@@ -75,7 +66,7 @@ task<Result<void>> Expirer::sweep_all(Context ctx) {
     }
     const std::vector<metadata::GroupId> turns = std::exchange(busy, {});
     for (const metadata::GroupId group : turns) {
-      if (background_.stopping() || !works_here_()) co_return outcome;
+      if (const auto leads = co_await is_here({}); stopping() || !leads || !*leads) co_return outcome;
       const TimePoint began = clock_.now();
       if (began < retry_at_[group]) continue;
       const auto more = co_await sweep(soon(), group);

@@ -11,14 +11,14 @@
 #include <string>
 #include <vector>
 
-#include "common/background.h"
 #include "common/metrics.h"
+#include "common/periodic.h"
 #include "common/rate_limit.h"
 #include "metadata/metadata.h"
 
 namespace gabion::gateway::upkeep {
 
-class Expirer {
+class Expirer final : public Periodic {
  public:
   static constexpr Duration kInterval = std::chrono::seconds(3);
   // Objects are deleted at least this long after their expiry, so that a gateway with a slower clock already hides them.
@@ -27,8 +27,6 @@ class Expirer {
   // Expired objects are kept for `keep_us`.
   Expirer(metadata::Metadata& metadata, Clock& clock, WallMicros keep_us, std::function<bool()> works_here);
 
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
   // Pauses the deletions. The counting goes on, because Swift cannot describe a container before it is counted.
   void set_paused(bool paused) { paused_.store(paused); }
   void add_to(MetricsRegistry& registry) const;
@@ -36,7 +34,7 @@ class Expirer {
  private:
   using Versionings = std::map<metadata::BucketId, metadata::Versioning>;
 
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override;
   task<Result<void>> sweep_all(Context ctx);
   // Adds the next groups in turn to those with a backlog.
   task<Result<void>> add_next_groups(std::vector<metadata::GroupId>& busy);
@@ -50,8 +48,6 @@ class Expirer {
   metadata::Metadata& metadata_;
   Clock& clock_;
   const WallMicros delay_us_;
-  const std::function<bool()> works_here_;
-  data::Background background_;
   Counter deleted_;
   std::atomic<bool> paused_{false};
   // On the executor of start().
@@ -62,7 +58,6 @@ class Expirer {
   std::map<metadata::GroupId, TimePoint> retry_at_;
   TimePoint rescan_at_;  // for objects that a lock has kept, or that a wrong clock has passed
   std::map<metadata::BucketId, std::string> bucket_names_;
-  std::string logged_;  // the error of the last cycle
 };
 
 }  // namespace gabion::gateway::upkeep

@@ -37,22 +37,18 @@ void drop_unknown_classes(Rules& rules, const data::DataStore& store) {
 }  // namespace
 
 Lifecycle::Lifecycle(metadata::Metadata& metadata, Clock& clock, Rng& rng, data::Pace& pace, LifecycleOptions options)
-    : metadata_(metadata),
+    : Periodic(clock, {"lifecycle", "lifecycle processing failed, will retry", look_interval(options.interval)}),
+      metadata_(metadata),
       clock_(clock),
       rng_(rng),
       pace_(pace),
       options_(options),
-      background_(clock, look_interval(options.interval)),
       claims_(metadata, clock, std::string(kRecords)) {}
 
-void Lifecycle::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
-
 void Lifecycle::set_paused(bool paused) {
-  if (paused == background_.paused()) return;
-  if (paused) background_.pause();
-  else background_.resume();
+  if (paused == is_paused()) return;
+  if (paused) pause();
+  else resume();
 }
 
 void Lifecycle::add_to(MetricsRegistry& registry) const {
@@ -68,14 +64,6 @@ void Lifecycle::add_to(MetricsRegistry& registry) const {
                metrics_.locked);
 }
 
-task<void> Lifecycle::cycle() {
-  Context ctx;
-  ctx.priority = Priority::background;
-  const auto done = co_await look_for_work(ctx);
-  if (done || background_.stopping()) co_return;
-  LOG(warn, "lifecycle", "lifecycle processing failed, will retry", field("error", done.error().message));
-}
-
 task<Result<void>> Lifecycle::look_for_work(Context ctx) {
   CO_CHECK(co_await claims_.catch_up(ctx));
   CO_TRY(auto buckets, co_await metadata_.buckets(ctx));
@@ -85,12 +73,12 @@ task<Result<void>> Lifecycle::look_for_work(Context ctx) {
   if (!buckets.empty()) std::rotate(buckets.begin(), buckets.begin() + rng_.below(buckets.size()), buckets.end());
   for (metadata::Bucket& bucket : buckets) {
     CO_CHECK(co_await claims_.catch_up(ctx));
-    if (background_.stopping()) break;
+    if (stopping()) break;
     if (!is_free(bucket)) continue;
     const std::string name = bucket.name();
     const auto walked = co_await walk_through(ctx, std::move(bucket));
     // conflict: another node was faster, or there are new rules.
-    if (walked || walked.error().code == Errc::conflict || background_.stopping()) continue;
+    if (walked || walked.error().code == Errc::conflict || stopping()) continue;
     LOG(warn, "lifecycle", "lifecycle processing of a bucket failed, will retry", field("bucket", name),
         field("error", walked.error().message));
   }
@@ -144,7 +132,7 @@ task<Result<void>> Lifecycle::walk_through(Context ctx, metadata::Bucket bucket)
 
 // Tells the others now and then that this node is at it.
 task<Result<void>> Lifecycle::keep(Context ctx, std::string name, const Walk& walk) {
-  if (background_.stopping()) co_return Error(Errc::cancelled, "the scan was interrupted");
+  if (stopping()) co_return Error(Errc::cancelled, "the scan was interrupted");
   const Claims::Claim claim = claims_.find(name);
   if (clock_.now() - claim.heard < Claims::kRenewal) co_return Result<void>();
   co_return co_await claims_.write(ctx, std::move(name), claim.revision, walk.SerializeAsString());

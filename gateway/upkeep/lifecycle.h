@@ -6,14 +6,14 @@
 
 #include <vector>
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "common/rng.h"
 #include "gateway/upkeep/bucket_walk.h"
 #include "gateway/upkeep/claims.h"
 
 namespace gabion::gateway::upkeep {
 
-class Lifecycle {
+class Lifecycle final : public Periodic {
  public:
   struct LifecycleOptions {
     std::uint32_t node = 0;
@@ -24,14 +24,11 @@ class Lifecycle {
   };
   Lifecycle(metadata::Metadata& metadata, Clock& clock, Rng& rng, data::Pace& pace, LifecycleOptions options);
 
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
   void set_paused(bool paused);
-  void wake() { background_.wake(); }
   void add_to(MetricsRegistry& registry) const;
 
  private:
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override { return look_for_work(ctx); }
   task<Result<void>> look_for_work(Context ctx);
   bool is_free(const metadata::Bucket& bucket) const;
   Walk next_walk(const metadata::Bucket& bucket) const;
@@ -44,7 +41,6 @@ class Lifecycle {
   Rng& rng_;
   data::Pace& pace_;
   const LifecycleOptions options_;
-  data::Background background_;
   // On the executor of start().
   Claims claims_;
   LifecycleMetrics metrics_;

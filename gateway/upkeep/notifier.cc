@@ -48,22 +48,14 @@ const metadata::Document* document_of(const metadata::Bucket& bucket) {
 }  // namespace
 
 Notifier::Notifier(metadata::Metadata& metadata, Clock& clock, NotifierOptions options)
-    : metadata_(metadata),
+    : Periodic(clock, {"events/" + options.target, "event delivery failed, will retry", options.interval,
+                       {std::bind_front(&Notifier::takes_post, this), [this] { return post_.leave(); }}, Duration::zero()}),
+      metadata_(metadata),
       clock_(clock),
       options_(std::move(options)),
-      background_(clock, options_.interval, Duration::zero()),
       claims_(metadata, clock, fmt::format("events/{}/", options_.target)),
       post_(claims_, clock, options_.node, std::string(kWorker)),
       follower_(metadata, claims_) {}
-
-void Notifier::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
-
-task<void> Notifier::stop() {
-  co_await background_.stop();
-  co_await post_.leave();
-}
 
 void Notifier::add_to(MetricsRegistry& registry) const {
   const std::string labels = fmt::format("target=\"{}\"", label_value(options_.target));
@@ -74,26 +66,20 @@ void Notifier::add_to(MetricsRegistry& registry) const {
                labels, losses_);
 }
 
-task<void> Notifier::cycle() {
-  Context ctx;
-  ctx.priority = Priority::background;
-  const auto done = co_await work(ctx);
-  if (done || background_.stopping()) co_return;
-  LOG(warn, "events", "event delivery failed, will retry",
-      field("target", options_.target), field("error", done.error().message));
-}
-
-task<Result<void>> Notifier::work(Context ctx) {
+task<Result<bool>> Notifier::takes_post(Context ctx) {
   CO_CHECK(co_await look_for_buckets(ctx));
   const bool has_cursors = claims_.all().size() > claims_.all().count(kWorker);
-  if (subscriptions_.empty() && !has_cursors) co_return Result<void>();
+  if (subscriptions_.empty() && !has_cursors) co_return false;
   CO_CHECK(co_await claims_.catch_up(lagging(ctx)));
-  CO_TRY(const bool mine, co_await post_.is_mine(ctx));
-  if (!mine) {
-    positions_.clear();
-    failing_.set(0);
-    co_return Result<void>();
-  }
+  co_return co_await post_.is_mine(ctx);
+}
+
+void Notifier::elsewhere() {
+  positions_.clear();
+  failing_.set(0);
+}
+
+task<Result<void>> Notifier::step(Context ctx) {
   CO_CHECK(co_await forget_others(ctx));
   co_await note_changes(ctx);
   Result<void> outcome;
@@ -101,7 +87,7 @@ task<Result<void>> Notifier::work(Context ctx) {
   for (auto& [bucket, subscription] : subscriptions_) {
     if (subscription.wanted.empty()) continue;
     CO_TRY(const bool still_mine, co_await post_.is_mine(ctx));
-    if (!still_mine || background_.stopping()) break;
+    if (!still_mine || stopping()) break;
     if (auto kept = co_await keep_subscription(ctx, bucket, subscription); !kept) outcome = std::move(kept);
     // A target that is away is asked once a cycle, and each time for a bucket whose own pause is over.
     if (away_ || subscription.progress.caught_up || clock_.now() < subscription.progress.next_try) continue;
@@ -112,7 +98,7 @@ task<Result<void>> Notifier::work(Context ctx) {
   }
   const auto is_failing = [](const auto& one) { return one.second.progress.backoff.has_value(); };
   failing_.set(std::ranges::any_of(subscriptions_, is_failing) ? 1 : 0);
-  if (!background_.stopping()) CO_CHECK(co_await store_status(ctx));
+  if (!stopping()) CO_CHECK(co_await store_status(ctx));
   co_return outcome;
 }
 
@@ -321,7 +307,7 @@ class Notifier::Delivery final : public Follower::Sink {
         field("target", notifier_.options_.target), field("tenant", subscription_.source.owner),
         field("bucket", subscription_.source.bucket), field("group", group), field("after", cursor), field("until", trimmed));
   }
-  bool stopping() const override { return notifier_.background_.stopping(); }
+  bool stopping() const override { return notifier_.stopping(); }
   std::size_t entries() const { return entries_; }  // that the journals had
 
  private:
@@ -349,8 +335,8 @@ task<Result<void>> Notifier::tell(Context ctx, metadata::BucketId bucket, Subscr
   if (options_.send) CO_CHECK(co_await send_tests(ctx, bucket, subscription, told));
   Delivery delivery(*this, ctx, bucket, subscription);
   CO_TRY(const bool complete, co_await follower_.follow(ctx, bucket, std::move(told), groups, delivery));
-  if (delivery.entries() >= kBacklogEntries) background_.wake();
-  if (!complete || delivery.entries() != 0 || background_.stopping()) co_return Result<void>();
+  if (delivery.entries() >= kBacklogEntries) wake();
+  if (!complete || delivery.entries() != 0 || stopping()) co_return Result<void>();
   if (subscription.deleted) {
     CO_TRY(const auto now, co_await follower_.read_groups(ctx, bucket));
     if (now != groups) co_return Result<void>();
@@ -381,7 +367,7 @@ task<Result<void>> Notifier::send_tests(Context ctx, metadata::BucketId bucket, 
 task<Result<void>> Notifier::send(Subscription& subscription, std::vector<metadata::JournalEntry> entries) {
   Progress& progress = subscription.progress;
   for (std::size_t count = options_.records_max; progress.taken < entries.size();) {
-    if (background_.stopping()) co_return Error(Errc::cancelled, "the node is stopping");
+    if (stopping()) co_return Error(Errc::cancelled, "the node is stopping");
     count = std::min(count, entries.size() - progress.taken);
     const auto first = entries.begin() + static_cast<std::ptrdiff_t>(progress.taken);
     const std::vector<metadata::JournalEntry> part(first, first + static_cast<std::ptrdiff_t>(count));
@@ -411,7 +397,7 @@ task<Result<void>> Notifier::publish(Context ctx, metadata::BucketId bucket, Sub
                                      std::vector<metadata::JournalEntry> entries) {
   Progress& progress = subscription.progress;
   while (progress.taken < entries.size()) {
-    if (background_.stopping()) co_return Error(Errc::cancelled, "the node is stopping");
+    if (stopping()) co_return Error(Errc::cancelled, "the node is stopping");
     CO_TRY(const bool mine, co_await post_.is_mine(ctx));  // renews the lease: a page can take a round trip for each entry
     if (!mine) co_return Error(Errc::conflict, "another node has taken over the lease");
     const auto rest = std::span(entries).subspan(progress.taken);

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "common/backoff.h"
 #include "common/metrics.h"
 #include "gateway/brokers/message.h"
@@ -21,7 +21,7 @@
 
 namespace gabion::gateway::upkeep {
 
-class Notifier {
+class Notifier final : public Periodic {
  public:
   struct NotifierOptions {
     std::uint32_t node = 0;
@@ -42,8 +42,6 @@ class Notifier {
   };
   Notifier(metadata::Metadata& metadata, Clock& clock, NotifierOptions options);
 
-  void start(const Executor& executor);
-  task<void> stop();
   void add_to(MetricsRegistry& registry) const;
 
  private:
@@ -67,8 +65,9 @@ class Notifier {
 
   class Delivery;
 
-  task<void> cycle();
-  task<Result<void>> work(Context ctx);
+  task<Result<void>> step(Context ctx) override;
+  void elsewhere() override;
+  task<Result<bool>> takes_post(Context ctx);
   task<Result<void>> look_for_buckets(Context ctx);
   task<bool> are_subscriptions_current(Context ctx);
   task<void> note_changes(Context ctx);
@@ -89,7 +88,6 @@ class Notifier {
   metadata::Metadata& metadata_;
   Clock& clock_;
   const NotifierOptions options_;
-  data::Background background_;
   Claims claims_;
   // On the executor of start().
   Post post_;

@@ -15,37 +15,26 @@ constexpr Duration kLastPatience = std::chrono::seconds(2);  // when the node st
 }  // namespace
 
 Bookkeeper::Bookkeeper(Options options)
-    : options_(std::move(options)), books_(*options_.metadata, *options_.data),
-      traffic_(books_, *options_.meter, options_.source), background_(*options_.clock, options_.interval) {}
-
-void Bookkeeper::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(kPatience); });
-}
+    : Periodic(*options.clock, {"usage", "cannot save usage yet; keeping it in memory", options.interval}),
+      options_(std::move(options)), books_(*options_.metadata, *options_.data),
+      traffic_(books_, *options_.meter, options_.source) {}
 
 task<void> Bookkeeper::stop() {
-  co_await background_.stop();
+  co_await Periodic::stop();
   options_.meter->close_sheets();
-  co_await cycle(kLastPatience);
+  note_outcome(co_await run_once({.deadline = options_.clock->now() + kLastPatience, .priority = Priority::background}));
 }
 
-task<void> Bookkeeper::cycle(Duration patience) {
-  Context ctx;
-  ctx.deadline = options_.clock->now() + patience;
-  ctx.priority = Priority::background;
-  tell(co_await run_once(ctx));
+task<Result<void>> Bookkeeper::step(Context ctx) {
+  ctx.deadline = options_.clock->now() + kPatience;
+  return run_once(ctx);
 }
 
 task<void> Bookkeeper::settle() {
   Context ctx;
   ctx.deadline = options_.clock->now() + kPatience;
   const auto written = co_await write_traffic(ctx);
-  if (!written) tell(written);
-}
-
-void Bookkeeper::tell(const Result<void>& done) {
-  if (!failing_.exchange(!done) && !done) {
-    LOG(warn, "usage", "cannot save usage yet; keeping it in memory", field("error", done.error().message));
-  }
+  if (!written) note_outcome(written);
 }
 
 task<Result<void>> Bookkeeper::run_once(Context ctx) {

@@ -10,13 +10,13 @@
 #include <functional>
 #include <mutex>
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "gateway/usage/meter.h"
 #include "gateway/usage/traffic_book.h"
 
 namespace gabion::gateway::usage {
 
-class Bookkeeper {
+class Bookkeeper final : public Periodic {
  public:
   struct Options {
     Options() = default;
@@ -32,8 +32,7 @@ class Bookkeeper {
 
   Books& books() { return books_; }
 
-  void start(const Executor& executor);
-  task<void> stop();
+  task<void> stop() override;
   // What start() does every few seconds.
   task<Result<void>> run_once(Context ctx);
   // Writes down all that was counted before the call; what cannot be stays in the meter for the next time. For any number of
@@ -46,8 +45,7 @@ class Bookkeeper {
     std::optional<Result<void>> written;  // nullopt when it is woken: it is to write, for all that wait
   };
   task<Result<void>> write_traffic(Context ctx);
-  void tell(const Result<void>& done);
-  task<void> cycle(Duration patience);
+  task<Result<void>> step(Context ctx) override;
   task<Result<void>> take_stock_once(Context ctx);
 
   const Options options_;
@@ -55,8 +53,6 @@ class Bookkeeper {
   TrafficBook traffic_;            // for the task that is writing
   std::uint64_t stock_taken_ = 0;  // the hour
   StockPage last_stock_;           // that this node has written or left out
-  std::atomic<bool> failing_{false};
-  data::Background background_;
   std::mutex mutex_;
   // Guarded by mutex_.
   std::vector<std::shared_ptr<Waiter>> waiting_;

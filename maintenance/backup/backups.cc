@@ -102,7 +102,7 @@ WallMicros lock_span(const Definition& definition) {
 
 std::uint32_t read_days(const Definition& definition) { return definition.has_read_days() ? definition.read_days() : 30; }
 
-Backups::Backups(Needs needs) : needs_(std::move(needs)), records_(needs_.metadata, "backup/") {}
+Backups::Backups(Needs needs) : needs_(std::move(needs)), records_(needs_.metadata.follower()) {}
 
 task<Result<std::vector<Backup>>> Backups::list(Context ctx) {
   CO_TRY(const auto records, co_await records_.read<BackupRecord>(ctx, std::string(kNamedRecords)));

@@ -12,8 +12,8 @@
 #include "common/rng.h"
 #include "maintenance/backup/backup.pb.h"
 #include "maintenance/backup/repository/repository.h"
-#include "maintenance/health/health_records.h"
 #include "maintenance/remotes/ownership.h"
+#include "metadata/record_follower.h"
 
 namespace gabion::remotes {
 class Places;
@@ -107,7 +107,7 @@ class Backups {
   task<Result<void>> erase_under(Context ctx, std::string prefix);
 
   const Needs needs_;
-  gateway::data::HealthRecords records_;
+  metadata::RecordFollower& records_;
   mutable std::mutex mutex_;
   std::vector<std::string> temporary_directories_;
 };

@@ -1,6 +1,5 @@
 // Supervisor runs on every node, and has each backup worked on by one of them. A node that reaches the repository is preferred,
-// and one that keeps failing to open it lets another one try. Thread-safe, but for start() and stop(). Call stop() before
-// destruction.
+// and one that keeps failing to open it lets another one try. Thread-safe.
 #pragma once
 
 #include <atomic>
@@ -17,10 +16,7 @@ class Supervisor {
   explicit Supervisor(Work work);
 
   void add_to(MetricsRegistry& registry);
-  // The executor runs one handler at a time, and stop() is called on it.
-  void start(const Executor& executor) { runner_.start(executor); }
-  void wake() { runner_.wake(); }
-  task<void> stop() { return runner_.stop(); }
+  jobs::JobRunner& runner() { return runner_; }
 
  private:
   task<Result<jobs::JobRunner::Names>> list(Context ctx);

@@ -68,32 +68,26 @@ task<Result<std::set<metadata::GroupId>>> rewrite_block_index(Context ctx, Index
 }
 
 BlockIndexer::BlockIndexer(metadata::Metadata& metadata, Clock& clock, std::function<bool()> leads)
-    : metadata_(metadata), clock_(clock), leads_(std::move(leads)), background_(clock, kIndexerPoll) {}
-
-void BlockIndexer::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
+    : Periodic(clock, {"block-index", "cannot complete the block index, will retry", kIndexerPoll}),
+      metadata_(metadata),
+      clock_(clock),
+      leads_(std::move(leads)) {}
 
 void BlockIndexer::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_block_index_complete", "1 once every metadata group has its block index. Reported by the leader.", "",
                [this] { return complete_.load() ? 1.0 : 0.0; });
 }
 
-task<void> BlockIndexer::cycle() {
-  if (complete_.load() && clock_.now() < checked_at_ + kIndexerRecheck) co_return;
+task<Result<void>> BlockIndexer::step(Context ctx) {
+  if (complete_.load() && clock_.now() < checked_at_ + kIndexerRecheck) co_return skipped();
   checked_at_ = clock_.now();
-  Context ctx;
-  ctx.priority = Priority::background;
   const auto complete = co_await index_all(ctx);
-  if (!complete && !failing_ && !background_.stopping()) {
-    LOG(warn, "index", "cannot complete the block index, will retry", field("error", complete.error().message));
-  }
-  failing_ = !complete;
   Result<void> reported;
   if (complete ? *complete : complete.error().code == Errc::corrupt) {
     reported = co_await set_alarm(ctx, complete ? std::string() : complete.error().message);
   }
   complete_.store(complete && *complete && reported);
+  co_return complete ? reported : complete.error();
 }
 
 task<Result<void>> BlockIndexer::set_alarm(Context ctx, std::string message) {
@@ -109,7 +103,7 @@ task<Result<void>> BlockIndexer::set_alarm(Context ctx, std::string message) {
 }
 
 task<Result<bool>> BlockIndexer::may_work(Context ctx) {
-  if (background_.stopping() || !leads_()) co_return false;
+  if (stopping() || !leads_()) co_return false;
   CO_TRY(const auto current, co_await metadata_.cluster_state(lagging(ctx)));
   co_return current.state.level() >= metadata::kLevelBlockIndex && !current.state.background().paused();
 }

@@ -7,8 +7,8 @@
 #include <functional>
 #include <set>
 
-#include "common/background.h"
 #include "common/metrics.h"
+#include "common/periodic.h"
 #include "maintenance/blocks/share.h"
 #include "maintenance/health/health_records.h"
 #include "metadata/metadata.h"
@@ -30,16 +30,14 @@ struct IndexRewrite {
 // Returns the groups that cannot, because their drives are full or a row is damaged.
 task<Result<std::set<metadata::GroupId>>> rewrite_block_index(Context ctx, IndexRewrite rewrite);
 
-class BlockIndexer {
+class BlockIndexer final : public Periodic {
  public:
   BlockIndexer(metadata::Metadata& metadata, Clock& clock, std::function<bool()> leads);
 
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
   void add_to(MetricsRegistry& registry) const;
 
  private:
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override;
   // These return whether the work is complete.
   task<Result<bool>> index_all(Context ctx);
   task<Result<bool>> index_group(Context ctx, metadata::GroupId group);
@@ -49,11 +47,9 @@ class BlockIndexer {
   metadata::Metadata& metadata_;
   Clock& clock_;
   const std::function<bool()> leads_;
-  Background background_;
-  HealthRecords alarms_{metadata_, std::string(kIndexAlarmRecord)};
+  metadata::RecordFollower& alarms_ = metadata_.follower();
   std::atomic<bool> complete_{false};
   TimePoint checked_at_;
-  bool failing_ = false;
 };
 
 }  // namespace gabion::gateway::data

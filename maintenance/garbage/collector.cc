@@ -29,11 +29,8 @@ task<bool> erase_from(chunkserver::ShardStore& store, Context ctx, const std::ve
 }  // namespace
 
 Collector::Collector(BlockStore& store, CollectorOptions options)
-    : core_(store.core()), options_(std::move(options)), background_(store.core().deps.clock, options_.interval) {}
-
-void Collector::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
+    : Periodic(store.core().deps.clock, {"gc", "garbage collection was interrupted", options.interval}),
+      core_(store.core()), options_(std::move(options)) {}
 
 void Collector::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_gc_entries_total", "Deleted manifests whose blocks were erased by garbage collection.",
@@ -49,12 +46,9 @@ void Collector::add_to(MetricsRegistry& registry) const {
                lag_seconds_);
 }
 
-task<void> Collector::cycle() {
-  Context ctx;
-  ctx.priority = Priority::background;
-  const auto result = co_await run_once(ctx);
-  if (result || background_.stopping()) co_return;
-  LOG(warn, "gc", "garbage collection was interrupted", field("error", result.error().message));
+task<Result<void>> Collector::step(Context ctx) {
+  CO_CHECK(co_await run_once(ctx));
+  co_return Result<void>();
 }
 
 task<Result<std::uint64_t>> Collector::run_once(Context ctx) {
@@ -113,7 +107,7 @@ task<Result<bool>> Collector::orphans_are_sought(Context ctx) {
 task<Result<void>> Collector::repeat_in(Context ctx, metadata::GroupId group, metadata::Command command, TimePoint until) {
   command.set_group(group);
   for (bool more = true; more;) {
-    if (background_.stopping()) co_return Error(Errc::cancelled, "garbage collection is stopping");
+    if (stopping()) co_return Error(Errc::cancelled, "garbage collection is stopping");
     CO_TRY(const auto result, co_await core_.deps.metadata.commit(ctx, command));
     more = result.more() && core_.deps.clock.now() < until;
   }
@@ -182,7 +176,7 @@ task<Result<void>> Collector::clean_up(Context ctx, metadata::GroupId group, Tim
   end.mutable_end_loan()->set_limit(kRowsAtOnce);
   if (table_.was_split()) CO_CHECK(co_await repeat_in(ctx, group, std::move(end)));
   if (trimmed) cleaned_up_at_[group] = now;
-  else background_.wake();
+  else wake();
   co_return Result<void>();
 }
 
@@ -202,7 +196,7 @@ task<Result<std::vector<metadata::ManifestId>>> Collector::pinned_elsewhere(Cont
 task<std::uint64_t> Collector::collect_discards(Context ctx) {
   std::uint64_t erased = 0;
   // No more than there are now: what cannot be erased goes back to the end of the queue.
-  for (std::size_t left = core_.discards.size(); left > 0 && !background_.stopping();) {
+  for (std::size_t left = core_.discards.size(); left > 0 && !stopping();) {
     const auto batch = core_.discards.take(std::min(left, options_.batch));
     if (batch.empty()) break;
     left -= batch.size();

@@ -17,7 +17,7 @@
 #include <map>
 #include <vector>
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "gateway/data/block_store.h"
 #include "maintenance/garbage/collector_holders.h"
 #include "maintenance/garbage/grace_timer.h"
@@ -25,7 +25,7 @@
 
 namespace gabion::gateway::data {
 
-class Collector {
+class Collector final : public Periodic {
  public:
   struct CollectorOptions {
     Duration interval = std::chrono::seconds(60);
@@ -54,11 +54,6 @@ class Collector {
 
   Collector(BlockStore& store, CollectorOptions options);
 
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
-  void pause() { background_.pause(); }
-  void resume() { background_.resume(); }
-  void wake() { background_.wake(); }
   void add_to(MetricsRegistry& registry) const;
 
   // One look at everything. Gives the number of entries and discarded blocks that were erased. If a group fails, the rest
@@ -71,7 +66,7 @@ class Collector {
   struct Round;
   struct Pass;
 
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override;
   bool collects_here() const { return !options_.collects_here || options_.collects_here(); }
   bool is_full() const { return options_.is_full && options_.is_full(); }
   // Those that this node is to collect now.
@@ -118,7 +113,6 @@ class Collector {
 
   Core& core_;
   const CollectorOptions options_;
-  Background background_;
   // Used by one run_once() at a time.
   GroupTable table_;  // at its beginning
   GroupFailures failures_;

@@ -119,7 +119,7 @@ task<Result<void>> Collector::run_pass(Context ctx, Pass& pass) {
   const TimePoint began = core_.deps.clock.now();
   pass.skip_tried = options_.tier == 0 && view->up_count() < view->drives.size() && began < retry_blocked_at_;
   Round ready;
-  while (!background_.stopping() && !own_groups().empty()) {
+  while (!stopping() && !own_groups().empty()) {
     Round next;
     const std::uint64_t erased_before = pass.erased;
     pass.erasing = std::exchange(pass.preparing, {});
@@ -160,7 +160,7 @@ task<void> Collector::read_round(Context ctx, Pass& pass, Round& round) {
   const auto own = own_groups();
   for (; pass.current < pass.groups.size(); ++pass.current, pass.after = 0) {
     const metadata::GroupId group = pass.groups[pass.current];
-    while (!background_.stopping() && !failures_.contains(group) && std::ranges::count(own, group) != 0) {
+    while (!stopping() && !failures_.contains(group) && std::ranges::count(own, group) != 0) {
       const auto page = co_await core_.deps.metadata.doomed(ctx, group, pass.after, page_size);
       if (!page) failures_.add(group, page.error());
       if (!page || page->empty()) break;
@@ -253,7 +253,7 @@ task<Result<void>> Collector::judge_round(Context ctx, const Pass& pass, Round& 
   CO_TRY(const auto table, co_await GroupTable::read(ctx, core_.deps.metadata));
   for (Batch& batch : round.batches) batch.has_links = table.has_links();
   const WallMicros now = core_.deps.clock.believed(), due = now - std::min(now, wall_span(pass.shared_grace));
-  const auto is_stopping = [this] { return background_.stopping(); };
+  const auto is_stopping = [this] { return stopping(); };
   const WallMicros moved_due = now - std::min(now, wall_span(options_.moved_grace));
   const HolderSearchNeeds needs{core_.deps.metadata, table, failures_, due, moved_due, options_.batch, is_stopping};
   CO_CHECK(co_await find_holders(ctx, needs, std::move(confirmed)));
@@ -315,7 +315,7 @@ task<Result<void>> Collector::erase_round(Context ctx, Pass& pass, Round& round)
 
 task<Result<void>> Collector::erase_batch(Context ctx, Batch& batch) {
   // Another node may have begun to collect since the round was prepared.
-  if (background_.stopping() || own_groups().empty()) co_return Result<void>();
+  if (stopping() || own_groups().empty()) co_return Result<void>();
   batch.erased = co_await erase(ctx, std::move(batch.blocks));
   co_return Result<void>();
 }
@@ -363,7 +363,7 @@ task<Result<void>> Collector::finish_batch(Context ctx, Pass& pass, Batch& batch
 
 task<Result<void>> Collector::for_each_batch(Round& round, std::size_t at_once, BatchStep step) {
   const auto attempt = [&](std::size_t i) -> task<Result<void>> {
-    if (background_.stopping()) co_return Error(Errc::cancelled, "garbage collection is stopping");
+    if (stopping()) co_return Error(Errc::cancelled, "garbage collection is stopping");
     Batch& batch = round.batches[i];
     if (failures_.contains(batch.group)) co_return Result<void>();
     const auto done = co_await step(batch);

@@ -32,14 +32,10 @@ Error interrupted() { return {Errc::cancelled, "the job was interrupted"}; }
 }  // namespace
 
 OrphanSweeper::OrphanSweeper(BlockStore& store, SweepOptions options)
-    : core_(store.core()),
+    : Periodic(store.core().deps.clock, {"orphans", "orphan scan interrupted, will retry", options.retry}),
+      core_(store.core()),
       options_(options),
-      background_(store.core().deps.clock, options.retry),
       limit_(store.core().deps.clock, options.entries_per_second) {}
-
-void OrphanSweeper::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
 
 void OrphanSweeper::set_drives(std::vector<LocalDrive> drives) {
   const std::lock_guard lock(mutex_);
@@ -47,7 +43,7 @@ void OrphanSweeper::set_drives(std::vector<LocalDrive> drives) {
 }
 
 void OrphanSweeper::assign(std::optional<Assignment> assignment) {
-  if (work_.assign(std::move(assignment))) background_.wake();
+  if (work_.assign(std::move(assignment))) wake();
 }
 
 void OrphanSweeper::add_to(MetricsRegistry& registry) const {
@@ -57,7 +53,7 @@ void OrphanSweeper::add_to(MetricsRegistry& registry) const {
 
 bool OrphanSweeper::goes_on(std::uint64_t job) const {
   const auto now = work_.current();
-  return !background_.stopping() && now && now->job == job;
+  return !stopping() && now && now->job == job;
 }
 
 // False when there is nothing to go on with.
@@ -78,18 +74,15 @@ task<Result<void>> OrphanSweeper::take_turn(std::uint64_t job, std::uint64_t ent
   co_return Result<void>();
 }
 
-task<void> OrphanSweeper::cycle() {
+task<Result<void>> OrphanSweeper::step(Context ctx) {
   const auto begun = work_.current();
-  if (!begun || begun->paused || progress().finished) co_return;
-  Context ctx;
-  ctx.priority = Priority::background;
+  if (!begun || begun->paused || progress().finished) co_return skipped();
   const bool stands = begun->stands || planted(Bug::orphans_without_fence) ||
                       (planted(Bug::orphans_before_fence) && begun->fence != 0);
   Result<void> done;
   if (begun->fence == 0 || (planted(Bug::orphans_late_note) && !stands)) done = co_await note(ctx, begun->job);
   if (done && stands) done = co_await sweep(ctx, begun->job);
-  if (done || !goes_on(begun->job)) co_return;
-  LOG(warn, "orphans", "orphan scan interrupted, will retry", field("job", begun->job), field("error", done.error().message));
+  co_return done || goes_on(begun->job) ? done : skipped();
 }
 
 task<Result<metadata::Job>> OrphanSweeper::open_job(Context ctx, std::uint64_t job) {

@@ -28,7 +28,7 @@
 #include <optional>
 #include <vector>
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "common/rate_limit.h"
 #include "gateway/data/block_store.h"
 #include "maintenance/blocks/assigned_work.h"
@@ -48,7 +48,7 @@ struct SweepWork {
   friend bool operator==(const SweepWork&, const SweepWork&) = default;
 };
 
-class OrphanSweeper {
+class OrphanSweeper final : public Periodic {
  public:
   struct SweepOptions {
     std::size_t memory_bytes = 64 * MiB;           // of one slice: eight bytes a block
@@ -76,8 +76,6 @@ class OrphanSweeper {
 
   OrphanSweeper(BlockStore& store, SweepOptions options);
 
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
   // Those that work now.
   void set_drives(std::vector<LocalDrive> drives);
   void assign(std::optional<Assignment> assignment);
@@ -96,7 +94,7 @@ class OrphanSweeper {
   };
   using Drives = std::vector<NotedDrive>;
 
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override;
   bool goes_on(std::uint64_t job) const;
   task<bool> wait_while_paused(std::uint64_t job);
   task<Result<void>> note(Context ctx, std::uint64_t job);
@@ -116,7 +114,6 @@ class OrphanSweeper {
 
   Core& core_;
   const SweepOptions options_;
-  Background background_;
   RateLimit limit_;  // used on the executor of start()
   Note note_;        // likewise
   AssignedWork<Assignment, Progress> work_;

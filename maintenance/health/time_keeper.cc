@@ -92,4 +92,18 @@ task<Result<void>> TimeKeeper::accept(Context ctx) {
   co_return Result<void>();
 }
 
+task<Result<void>> TimeWatch::step(Context) {
+  const bool had_jumped = jumped_.value_or(has_jumped());
+  co_await keeper_.poll(leads_());
+  jumped_ = has_jumped();
+  if (had_jumped && !*jumped_) corrected_();
+  co_return Result<void>();
+}
+
+task<void> TimeWatch::stop() {
+  co_await Periodic::stop();
+  keeper_.note_activity();
+  co_await keeper_.poll(leads_());
+}
+
 }  // namespace gabion::gateway::data

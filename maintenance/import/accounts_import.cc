@@ -146,7 +146,7 @@ std::string replaced_state(const iam::TenantData& data, const ImportedAccount& a
 
 }  // namespace
 
-task<Result<std::string>> import_account(iam::Accounts& accounts, gateway::data::HealthRecords& records, Context ctx,
+task<Result<std::string>> import_account(iam::Accounts& accounts, metadata::RecordFollower& records, Context ctx,
                                          iam::Actor actor, ImportedAccount account) {
   CO_TRY(iam::TenantPtr tenant, co_await accounts.tenant(ctx, actor.tenant));
   const std::string record = fmt::format("import/account/{}/{}/{}/", tenant->data().tenant.id(), account.type, account.name);

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "gateway/iam/accounts.h"
-#include "maintenance/health/health_records.h"
+#include "metadata/record_follower.h"
 
 namespace gabion::importer {
 
@@ -23,7 +23,7 @@ struct ImportedAccount {
 };
 
 // Gives a note for the operator if the account was changed here since its last import.
-task<Result<std::string>> import_account(gateway::iam::Accounts& accounts, gateway::data::HealthRecords& records, Context ctx,
+task<Result<std::string>> import_account(gateway::iam::Accounts& accounts, metadata::RecordFollower& records, Context ctx,
                                          gateway::iam::Actor actor, ImportedAccount account);
 
 }  // namespace gabion::importer

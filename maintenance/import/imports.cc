@@ -101,7 +101,7 @@ Imports::Imports(Services services, remotes::Remotes& remotes, std::uint32_t nod
     : services_(std::move(services)),
       remotes_(remotes),
       node_(node),
-      records_(services_.metadata, "import/"),
+      records_(services_.metadata.follower()),
       runner_(services_.clock, {"import", [this](Context ctx) { return list_work(ctx); },
                                 [this](const std::string& name) { return std::make_unique<Worker>(*this, name); }}) {}
 

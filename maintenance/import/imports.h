@@ -1,5 +1,5 @@
 // Imports keeps the orders of operators in group 0, one for each remote, and carries them out on whichever node holds the lease.
-// Thread-safe, but for start() and stop(). What it is given outlives it. See docs/design/import.md.
+// Thread-safe. What it is given outlives it. See docs/design/import.md.
 #pragma once
 
 #include <atomic>
@@ -8,10 +8,10 @@
 #include <string_view>
 #include <vector>
 
-#include "maintenance/health/health_records.h"
 #include "maintenance/import/job.h"
 #include "maintenance/jobs/runner.h"
 #include "maintenance/remotes/place.h"
+#include "metadata/record_follower.h"
 
 namespace gabion::remotes {
 class Remotes;
@@ -39,8 +39,7 @@ class Imports {
  public:
   Imports(Services services, remotes::Remotes& remotes, std::uint32_t node);
 
-  void start(const Executor& executor) { runner_.start(executor); }  // of one thread
-  task<void> stop() { return runner_.stop(); }                       // on that executor
+  jobs::JobRunner& runner() { return runner_; }
 
   task<Result<std::vector<Import>>> list(Context ctx);  // by remote
   task<Result<Import>> find(Context ctx, std::string remote);
@@ -52,7 +51,7 @@ class Imports {
   task<Result<void>> note_accounts(Context ctx, std::string remote, std::string text);
   // Forgets the import. What it has copied stays.
   task<Result<Import>> cancel(Context ctx, std::string remote);
-  gateway::data::HealthRecords& records() { return records_; }  // for import_account()
+  metadata::RecordFollower& records() { return records_; }  // for import_account()
 
  private:
   class Worker;
@@ -65,7 +64,7 @@ class Imports {
   const Services services_;
   remotes::Remotes& remotes_;
   const std::uint32_t node_;
-  gateway::data::HealthRecords records_;
+  metadata::RecordFollower& records_;
   std::atomic<bool> changed_{false};  // an order or a progress has, so the worker ends its pause
   jobs::JobRunner runner_;
 };

@@ -19,14 +19,9 @@ task<void> run_then_stop(LeasedJob& job, SharedStopFlag stopping) {
 
 }  // namespace
 
-task<Result<bool>> PostJob::renew(Context ctx) {
-  CO_CHECK(co_await claims_.catch_up(lagging(ctx)));
-  co_return co_await post_.is_mine(ctx);
-}
-
 task<Result<bool>> PostJob::is_free(Context ctx) {
-  CO_CHECK(co_await claims_.catch_up(lagging(ctx)));
-  co_return post_.is_free();
+  CO_CHECK(co_await lease_.claims.catch_up(lagging(ctx)));
+  co_return lease_.post.is_free();
 }
 
 void JobRunner::Listed::end() const {
@@ -35,15 +30,14 @@ void JobRunner::Listed::end() const {
 }
 
 JobRunner::JobRunner(Clock& clock, Service service)
-    : clock_(clock), service_(std::move(service)), lister_(clock, service_.list_interval, kListGap) {}
-
-void JobRunner::start(const Executor& executor) {
-  lister_.start(executor, [this] { return reconcile(); });
-}
+    : Periodic(clock,
+               {service.name, "cannot read or lease the jobs of a service, will retry", service.list_interval, {}, kListGap}),
+      clock_(clock),
+      service_(std::move(service)) {}
 
 task<void> JobRunner::stop() {
   for (const auto& [name, listed] : listed_) listed.end();
-  co_await lister_.stop();
+  co_await Periodic::stop();
   co_await gate_.close();
 }
 
@@ -53,34 +47,27 @@ Context JobRunner::call_context() const {
   return ctx;
 }
 
-void JobRunner::log_failure(const Error& error) {
-  if (lister_.stopping() || std::exchange(logged_, error.message) == error.message) return;
-  LOG(warn, "jobs", "cannot read or lease the jobs of a service, will retry", field("service", service_.name),
-      field("error", error.message));
-}
-
-task<void> JobRunner::reconcile() {
-  const auto names = co_await service_.list(call_context());
-  if (!names) co_return log_failure(names.error());
+task<Result<void>> JobRunner::step(Context) {
+  CO_TRY(const Names names, co_await service_.list(call_context()));
   const Executor executor = co_await asio::this_coro::executor;
-  if (lister_.stopping()) co_return;
+  if (stopping()) co_return skipped();
   for (const auto& [name, listed] : listed_) {
-    if (std::ranges::find(*names, name) == names->end()) listed.end();
+    if (std::ranges::find(names, name) == names.end()) listed.end();
   }
-  for (const std::string& name : *names) {
+  for (const std::string& name : names) {
     if (listed_.contains(name)) continue;
     listed_[name].job = service_.make(name);
     spawn(executor, gate_, "leased job", run_when_leased(name));
   }
+  co_return Result<void>();
 }
 
 task<void> JobRunner::run_when_leased(std::string name) {
   Listed& listed = listed_.at(name);
   for (; !listed.ended->is_set(); co_await listed.ended->sleep(clock_, kLeaseInterval)) {
     const auto leased = co_await listed.job->acquire(call_context(), listed.ended);
-    if (!leased) log_failure(leased.error());
+    if (!leased && !stopping()) note_outcome(leased.error());
     if (!leased || !*leased) continue;
-    logged_.clear();
     if (!listed.ended->is_set()) {
       listed.run = std::make_shared<StopFlag>();
       std::vector<task<void>> both;

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "common/stop_flag.h"
 #include "gateway/upkeep/claims.h"
 
@@ -34,22 +34,21 @@ class LeasedJob {
 class PostJob : public LeasedJob {
  public:
   PostJob(metadata::Metadata& metadata, Clock& clock, std::uint32_t node, std::string prefix, std::string name)
-      : claims_(metadata, clock, std::move(prefix)), post_(claims_, clock, node, std::move(name)) {}
+      : lease_(metadata, clock, node, std::move(prefix), std::move(name)) {}
 
   task<Result<bool>> acquire(Context ctx, SharedStopFlag) override { return renew(ctx); }
-  task<Result<bool>> renew(Context ctx) override;
-  task<void> release() override { return post_.leave(); }
+  task<Result<bool>> renew(Context ctx) override { return lease_.hold(lagging(ctx)); }
+  task<void> release() override { return lease_.post.leave(); }
 
  protected:
   task<Result<bool>> is_free(Context ctx);
-  task<Result<void>> erase_lease(Context ctx) { return post_.erase(ctx); }
+  task<Result<void>> erase_lease(Context ctx) { return lease_.post.erase(ctx); }
 
  private:
-  gateway::upkeep::Claims claims_;
-  gateway::upkeep::Post post_;
+  gateway::upkeep::Lease lease_;
 };
 
-class JobRunner {
+class JobRunner final : public Periodic {
  public:
   using Names = std::vector<std::string>;
   struct Service {
@@ -61,11 +60,8 @@ class JobRunner {
 
   JobRunner(Clock& clock, Service service);
 
-  // The executor runs one handler at a time, and stop() is called on it.
-  void start(const Executor& executor);
-  task<void> stop();
-  // Lists the jobs again soon. Thread-safe.
-  void wake() { lister_.wake(); }
+  // The executor of start() runs one handler at a time, and stop() is called on it.
+  task<void> stop() override;
 
  private:
   struct Listed {
@@ -76,16 +72,13 @@ class JobRunner {
   };
 
   Context call_context() const;
-  void log_failure(const Error& error);
-  task<void> reconcile();
+  task<Result<void>> step(Context) override;  // lists the jobs
   task<void> run_when_leased(std::string name);
   task<void> renew_until_stopped(LeasedJob& job, SharedStopFlag stopping);
 
   Clock& clock_;
   const Service service_;
-  gateway::data::Background lister_;
   std::map<std::string, Listed> listed_;
-  std::string logged_;
   Gate gate_;
 };
 

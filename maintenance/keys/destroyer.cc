@@ -94,12 +94,9 @@ task<Result<void>> check_locks(Context ctx, metadata::Metadata& metadata, std::s
 }
 
 Destroyer::Destroyer(metadata::Metadata& metadata, KeyStore& keys, Clock& clock, Rng& rng, DestroyerOptions options)
-    : metadata_(metadata), keys_(keys), clock_(clock), rng_(rng), options_(std::move(options)),
-      background_(clock, kDestroyInterval) {}
-
-void Destroyer::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
+    : Periodic(clock, {"destruction", "cannot finish destroying data, will retry", kDestroyInterval,
+                       on_leader(options.works_here)}),
+      metadata_(metadata), keys_(keys), clock_(clock), rng_(rng), options_(std::move(options)) {}
 
 // --- Orders ---
 
@@ -161,12 +158,9 @@ task<Result<void>> Destroyer::save(Context ctx, const Destruction& what, KeyStor
 
 // --- Removal ---
 
-task<void> Destroyer::cycle() {
-  if (options_.works_here && !options_.works_here()) co_return;
-  Context ctx;
-  ctx.priority = Priority::background;
-  const auto done = co_await run_once(ctx);
-  if (!done) LOG(warn, "keys", "cannot finish destroying data, will retry", field("error", done.error().message));
+task<Result<void>> Destroyer::step(Context ctx) {
+  CO_CHECK(co_await run_once(ctx));
+  co_return Result<void>();
 }
 
 task<Result<bool>> Destroyer::run_once(Context ctx) {
@@ -190,7 +184,7 @@ task<Result<bool>> Destroyer::run_once(Context ctx) {
     const auto done = co_await carry_out(ctx, what);
     if (!done) {
       all = false;
-      if (background_.stopping() || done.error().message == what.problem()) continue;
+      if (stopping() || done.error().message == what.problem()) continue;
       what.set_problem(done.error().message);
     } else {
       what.clear_problem();
@@ -247,7 +241,7 @@ task<Result<void>> Destroyer::remove_bucket(Context ctx, Destruction& what, meta
 task<Result<void>> Destroyer::remove_objects(Context ctx, Destruction& what, const metadata::Bucket& bucket) {
   Place after;
   for (bool more = true; more;) {
-    if (background_.stopping()) co_return Error(Errc::cancelled, "the node is stopping");
+    if (stopping()) co_return Error(Errc::cancelled, "the node is stopping");
     CO_TRY(Page page, co_await list(ctx, what, bucket, after));
     more = page.more;
     if (page.command.delete_objects().objects_size() == 0) continue;

@@ -13,7 +13,7 @@
 
 #include <functional>
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "gateway/data/keys/keys.h"
 
 namespace gabion::gateway::data {
@@ -21,7 +21,7 @@ namespace gabion::gateway::data {
 // denied while a bucket of the tenant has object lock: without its key, versions would be lost that must be kept.
 task<Result<void>> check_locks(Context ctx, metadata::Metadata& metadata, std::string tenant);
 
-class Destroyer {
+class Destroyer final : public Periodic {
  public:
   struct DestroyerOptions {
     DestroyerOptions() = default;
@@ -31,9 +31,6 @@ class Destroyer {
   };
 
   Destroyer(metadata::Metadata& metadata, KeyStore& keys, Clock& clock, Rng& rng, DestroyerOptions options);
-
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
 
   // `what` says tenant, bucket, object and who; for a key alone its `keys`. Gives the order's id. not_found: what is named.
   task<Result<KeyId>> order(Context ctx, Destruction what);
@@ -59,7 +56,7 @@ class Destroyer {
   // The manifests that an object's bytes are in, with their wrapped data keys.
   using DataKeys = std::vector<std::pair<metadata::ManifestId, std::string>>;
 
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override;
   task<Result<void>> destroy_keys(Context ctx, google::protobuf::RepeatedPtrField<KeyUpTo> keys);
   task<Result<void>> carry_out(Context ctx, Destruction& what);
   task<Result<void>> empty(Context ctx, Destruction& what);
@@ -85,7 +82,6 @@ class Destroyer {
   Clock& clock_;
   Rng& rng_;
   const DestroyerOptions options_;
-  Background background_;
   TimePoint followed_;  // the blocks
 };
 

@@ -26,11 +26,8 @@ task<Result<int>> count_merges(metadata::Metadata& metadata, Context ctx) {
 }  // namespace
 
 Rewrapper::Rewrapper(metadata::Metadata& metadata, KeyStore& keys, Clock& clock, RewrapOptions options)
-    : metadata_(metadata), keys_(keys), clock_(clock), options_(std::move(options)), background_(clock, options_.interval) {}
-
-void Rewrapper::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
+    : Periodic(clock, {"key-rotation", "key rotation interrupted, will retry", options.interval, on_leader(options.works_here)}),
+      metadata_(metadata), keys_(keys), clock_(clock), options_(std::move(options)) {}
 
 void Rewrapper::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_keys_rewrapped_total", "Data keys rewrapped with a newer version of their key.", "", rewrapped_);
@@ -38,16 +35,9 @@ void Rewrapper::add_to(MetricsRegistry& registry) const {
                versions_destroyed_);
 }
 
-task<void> Rewrapper::cycle() {
-  if (options_.works_here && !options_.works_here()) {
-    unused_.clear();  // others see to it, and whoever does next looks for himself
-    co_return;
-  }
-  Context ctx;
-  ctx.priority = Priority::background;
-  const auto done = co_await run_once(ctx);
-  if (done || background_.stopping()) co_return;
-  LOG(warn, "keys", "key rotation interrupted, will retry", field("error", done.error().message));
+task<Result<void>> Rewrapper::step(Context ctx) {
+  CO_CHECK(co_await run_once(ctx));
+  co_return Result<void>();
 }
 
 task<Result<void>> Rewrapper::run_once(Context ctx) {
@@ -177,7 +167,7 @@ void Rewrapper::add(const metadata::Metadata::ListedManifest& entry, Keys& keys,
 
 task<Result<void>> Rewrapper::walk_group(Context ctx, metadata::GroupId group, Versions& met) {
   for (metadata::ManifestId last = 0;;) {
-    if (background_.stopping()) co_return rewrapping_interrupted();
+    if (stopping()) co_return rewrapping_interrupted();
     CO_TRY(const auto page, co_await metadata_.manifests(ctx, group, last, kKeysWrappedPerPage));
     if (page.empty()) co_return Result<void>();
     last = page.back().id;

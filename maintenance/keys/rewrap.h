@@ -14,13 +14,13 @@
 #include <map>
 #include <set>
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "common/metrics.h"
 #include "gateway/data/keys/keys.h"
 
 namespace gabion::gateway::data {
 
-class Rewrapper {
+class Rewrapper final : public Periodic {
  public:
   struct RewrapOptions {
     RewrapOptions() = default;
@@ -32,10 +32,6 @@ class Rewrapper {
 
   Rewrapper(metadata::Metadata& metadata, KeyStore& keys, Clock& clock, RewrapOptions options);
 
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
-  void pause() { background_.pause(); }
-  void resume() { background_.resume(); }
   void add_to(MetricsRegistry& registry) const;
 
   // Does what is due now.
@@ -45,7 +41,8 @@ class Rewrapper {
   using Versions = std::set<KeyStore::WrappedBy>;
   using Keys = google::protobuf::RepeatedPtrField<metadata::RewrapKeys::Key>;
 
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override;
+  void elsewhere() override { unused_.clear(); }  // the next leader looks for itself
   task<Result<void>> destroy_due(Context ctx);
   task<Result<void>> find_abandoned(Context ctx);
   // What is to go when nothing is under it.
@@ -64,7 +61,6 @@ class Rewrapper {
   KeyStore& keys_;
   Clock& clock_;
   const RewrapOptions options_;
-  Background background_;
   // Used by one run_once() at a time, as the next four.
   std::map<KeyStore::WrappedBy, TimePoint> unused_;  // when the look began that found nothing under the version
   Versions abandoned_;  // the only ones of keys of buckets that are gone

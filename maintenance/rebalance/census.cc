@@ -116,31 +116,24 @@ Result<std::uint64_t> underprotected_bytes(const CensusRecord& census, const met
   return sum;
 }
 
-CensusTaker::CensusTaker(metadata::Metadata& metadata, HealthRecords& records, Clock& clock, CensusOptions options)
-    : metadata_(metadata), records_(records), clock_(clock), options_(std::move(options)), background_(clock, kCensusPoll) {}
-
-void CensusTaker::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
+CensusTaker::CensusTaker(metadata::Metadata& metadata, metadata::RecordFollower& records, Clock& clock, CensusOptions options)
+    : Periodic(clock, {"census", "cannot count the stored data, will retry", kCensusPoll, on_leader(options.leads)}),
+      metadata_(metadata),
+      records_(records),
+      clock_(clock),
+      options_(std::move(options)) {}
 
 void CensusTaker::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_underprotected_bytes", "Bytes that are less protected than their storage class. Reported by the leader.",
                "", [this] { return static_cast<double>(underprotected_.load()); });
 }
 
-task<void> CensusTaker::cycle() {
-  if (!options_.leads()) {
-    underprotected_ = 0;
-    co_return;
-  }
-  if (failing_ && clock_.now() < rested_) co_return;
-  Context ctx;
-  ctx.priority = Priority::background;
+task<Result<void>> CensusTaker::step(Context ctx) {
+  if (failing_ && clock_.now() < rested_) co_return skipped();
   const auto done = co_await keep_current(ctx);
-  const bool failed = !done && done.error().code != Errc::cancelled;
-  if (failed && !failing_) LOG(warn, "census", "cannot count the stored data, will retry", field("error", done.error().message));
-  if (failed) rested_ = std::min(rested_, clock_.now() + kCensusRetryMax);
-  failing_ = failed;
+  failing_ = !done && done.error().code != Errc::cancelled;
+  if (failing_) rested_ = std::min(rested_, clock_.now() + kCensusRetryMax);
+  co_return done;
 }
 
 task<Result<void>> CensusTaker::keep_current(Context ctx) {
@@ -171,7 +164,7 @@ task<Result<void>> CensusTaker::keep_current(Context ctx) {
 
 task<Result<CensusRecord>> CensusTaker::scan(Context ctx, metadata::ClusterState state) {
   const TimePoint began = clock_.now();
-  const auto may_continue = [this](std::size_t) { return !background_.stopping() && options_.leads(); };
+  const auto may_continue = [this](std::size_t) { return !stopping() && options_.leads(); };
   auto census = co_await take_census(metadata_, ctx, std::move(state), options_.destroyed, may_continue);
   rested_ = clock_.now() + (clock_.now() - began) * kCensusRestFactor;
   co_return census;

@@ -12,8 +12,8 @@
 #include <functional>
 #include <optional>
 
-#include "common/background.h"
 #include "common/metrics.h"
+#include "common/periodic.h"
 #include "maintenance/blocks/coding.h"
 #include "maintenance/health/health_records.h"
 
@@ -37,31 +37,29 @@ erasure::Profile class_profile(const metadata::ClusterState& state, std::string_
 Result<std::uint64_t> underprotected_bytes(const CensusRecord& census, const metadata::ClusterState& state);
 
 // Keeps the record up to date while this node leads. Thread-safe. The references outlive it; call stop() before destruction.
-class CensusTaker {
+class CensusTaker final : public Periodic {
  public:
   struct CensusOptions {
     std::function<bool()> leads;
     KeyDestroyed destroyed;
   };
-  CensusTaker(metadata::Metadata& metadata, HealthRecords& records, Clock& clock, CensusOptions options);
+  CensusTaker(metadata::Metadata& metadata, metadata::RecordFollower& records, Clock& clock, CensusOptions options);
 
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
   void add_to(MetricsRegistry& registry) const;
 
  private:
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override;
+  void elsewhere() override { underprotected_ = 0; }
   task<Result<void>> keep_current(Context ctx);
   task<Result<CensusRecord>> scan(Context ctx, metadata::ClusterState state);
   task<Result<void>> start_reencoding(Context ctx, metadata::ClusterState state);
 
   metadata::Metadata& metadata_;
-  HealthRecords& records_;
+  metadata::RecordFollower& records_;
   Clock& clock_;
   const CensusOptions options_;
-  Background background_;
   std::atomic<std::uint64_t> underprotected_{0};
-  // Used by cycle() alone.
+  // Used by step() alone.
   TimePoint rested_ = TimePoint::min();  // the earliest time of a scan that only follows progress, or repeats a failed one
   bool failing_ = false;
 };

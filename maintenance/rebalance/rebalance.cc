@@ -41,17 +41,13 @@ bool is_own_block(const RebalanceWork& work, const BlockId& block) { return work
 }  // namespace
 
 Rebalancer::Rebalancer(BlockStore& store, Repairer& repairer, RebalanceOptions options)
-    : core_(store.core()),
+    : Periodic(store.core().deps.clock, {"rebalance", "rebalance interrupted, will retry", options.retry}),
+      core_(store.core()),
       repairer_(repairer),
-      options_(options),
-      background_(store.core().deps.clock, options.retry) {}
-
-void Rebalancer::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
+      options_(options) {}
 
 void Rebalancer::assign(std::optional<Assignment> assignment) {
-  if (work_.assign(std::move(assignment))) background_.wake();
+  if (work_.assign(std::move(assignment))) wake();
 }
 
 void Rebalancer::add_to(MetricsRegistry& registry) const {
@@ -64,7 +60,7 @@ void Rebalancer::add_to(MetricsRegistry& registry) const {
 
 bool Rebalancer::goes_on(const Assignment& begun) const {
   const auto now = work_.current();
-  return !background_.stopping() && now && now->continues(begun);
+  return !stopping() && now && now->continues(begun);
 }
 
 task<bool> Rebalancer::may_go_on(const Assignment& begun) {
@@ -85,19 +81,18 @@ task<bool> Rebalancer::wait_for(const Assignment& begun, bool Assignment::* cond
   co_return false;
 }
 
-task<void> Rebalancer::cycle() {
+task<Result<void>> Rebalancer::step(Context ctx) {
   const auto begun = work_.current();
-  if (!begun || begun->paused || progress().finished) co_return;
-  if (core_.deps.placement.view()->epoch() < begun->epoch) co_return;  // the ring has not come yet
-  Context ctx;
-  ctx.priority = Priority::background;
+  if (!begun || begun->paused || progress().finished) co_return skipped();
+  if (core_.deps.placement.view()->epoch() < begun->epoch) co_return skipped();  // the ring has not come yet
   if (!retry_.view || !retry_.of.continues(*begun)) retry_ = {*begun, core_.deps.placement.view()};
   Left left;
   const auto done = co_await carry_out(ctx, *begun, left);
-  if (done || !goes_on(*begun)) co_return;
-  LOG(warn, "rebalance", "rebalance interrupted, will retry", field("job", begun->job), field("error", done.error().message));
+  if (done || !goes_on(*begun)) co_return done ? done : skipped();
+  note_outcome(done);
   const bool on = co_await wait_to_retry(*begun, left.only_unreachable && done.error().code == Errc::unavailable);
-  if (on) background_.wake();
+  if (on) wake();
+  co_return done;
 }
 
 void Rebalancer::set_waits_for_drives(const Assignment& begun, bool waits) {

@@ -39,7 +39,7 @@ struct RebalanceWork {
   friend bool operator==(const RebalanceWork&, const RebalanceWork&) = default;
 };
 
-class Rebalancer {
+class Rebalancer final : public Periodic {
  public:
   struct RebalanceOptions {
     std::size_t blocks_at_once = 64;   // that are looked at; MovingBlocks says how many are moved
@@ -61,8 +61,6 @@ class Rebalancer {
 
   Rebalancer(BlockStore& store, Repairer& repairer, RebalanceOptions options);
 
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
   // nullopt: nothing to do. Another job, share or epoch begins anew.
   void assign(std::optional<Assignment> assignment);
   Progress progress() const { return work_.progress(); }
@@ -97,7 +95,7 @@ class Rebalancer {
     Duration pause{0};                            // the last one
   };
 
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override;
   // The job that was begun is still to be done, as it was begun.
   bool goes_on(const Assignment& begun) const;
   task<bool> wait_for(const Assignment& begun, bool Assignment::* condition);
@@ -145,9 +143,8 @@ class Rebalancer {
   Core& core_;
   Repairer& repairer_;
   const RebalanceOptions options_;
-  Background background_;
   AssignedWork<Assignment, Progress> work_;
-  // Used by cycle() alone.
+  // Used by step() alone.
   Urgent urgent_;
   Retry retry_;
   std::map<DriveId, std::uint64_t> room_;  // bytes that may be rebuilt there before the drive is asked again

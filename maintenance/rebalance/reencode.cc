@@ -28,16 +28,12 @@ bool is_wide(const Core& core, const Stored& stored) {
 }  // namespace
 
 Reencoder::Reencoder(BlockStore& store, ReencodeOptions options)
-    : core_(store.core()),
-      options_(options),
-      background_(store.core().deps.clock, options.retry) {}
-
-void Reencoder::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
+    : Periodic(store.core().deps.clock, {"reencode", "re-encoding interrupted, will retry", options.retry}),
+      core_(store.core()),
+      options_(options) {}
 
 void Reencoder::assign(std::optional<Assignment> assignment) {
-  if (work_.assign(std::move(assignment))) background_.wake();
+  if (work_.assign(std::move(assignment))) wake();
 }
 
 void Reencoder::add_to(MetricsRegistry& registry) const {
@@ -50,25 +46,23 @@ void Reencoder::add_to(MetricsRegistry& registry) const {
 
 bool Reencoder::goes_on(const Assignment& begun) const {
   const auto now = work_.current();
-  return !background_.stopping() && now && !now->paused && now->continues(begun);
+  return !stopping() && now && !now->paused && now->continues(begun);
 }
 
-task<void> Reencoder::cycle() {
+task<Result<void>> Reencoder::step(Context ctx) {
   const auto begun = work_.current();
-  if (!begun || begun->paused || progress().finished) co_return;
-  if (core_.deps.placement.view()->epoch() < begun->epoch) co_return;  // the class has not come yet
+  if (!begun || begun->paused || progress().finished) co_return skipped();
+  if (core_.deps.placement.view()->epoch() < begun->epoch) co_return skipped();  // the class has not come yet
   if (!retry_ || retry_->of != *begun) retry_ = Retry{*begun, Backoff(options_.retry, kProtectBackoffMax)};
-  if (core_.deps.clock.now() < retry_->at) co_return;
-  Context ctx;
-  ctx.priority = Priority::background;
+  if (core_.deps.clock.now() < retry_->at) co_return skipped();
   const std::uint64_t done_before = progress().blocks_done;
   auto work = begun->protects ? protect(ctx, *begun) : carry_out(ctx, *begun);
   const auto done = co_await std::move(work);
-  if (done || !goes_on(*begun)) co_return;
+  if (done || !goes_on(*begun)) co_return done ? done : skipped();
   const TimePoint now = core_.deps.clock.now();
   if (progress().blocks_done != done_before) retry_->backoff.reset();
   if (begun->protects || done.error().code == Errc::exhausted) retry_->at = now + retry_->backoff.next(now);
-  LOG(warn, "reencode", "re-encoding interrupted, will retry", field("job", begun->job), field("error", done.error().message));
+  co_return done;
 }
 
 task<Result<void>> Reencoder::count(Context ctx, Assignment begun) {

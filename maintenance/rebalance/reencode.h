@@ -19,7 +19,7 @@
 #include <map>
 #include <optional>
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "common/backoff.h"
 #include "gateway/data/block_store.h"
 #include "maintenance/blocks/assigned_work.h"
@@ -27,7 +27,7 @@
 
 namespace gabion::gateway::data {
 
-class Reencoder {
+class Reencoder final : public Periodic {
  public:
   struct ReencodeOptions {
     ReencodeOptions() = default;
@@ -54,8 +54,6 @@ class Reencoder {
 
   Reencoder(BlockStore& store, ReencodeOptions options);
 
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
   // nullopt: nothing to do. Another job, share or epoch begins anew.
   void assign(std::optional<Assignment> assignment);
   Progress progress() const { return work_.progress(); }
@@ -71,7 +69,7 @@ class Reencoder {
   // group that it had passed.
   enum class Walk { count, recode, last };
 
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override;
   bool goes_on(const Assignment& begun) const;
   task<Result<void>> carry_out(Context ctx, Assignment begun);
   task<Result<void>> count(Context ctx, Assignment begun);
@@ -90,9 +88,8 @@ class Reencoder {
 
   Core& core_;
   const ReencodeOptions options_;
-  Background background_;
   AssignedWork<Assignment, Progress> work_;
-  // Used by cycle() alone.
+  // Used by step() alone.
   struct Retry {
     Assignment of;
     Backoff backoff;

@@ -1,14 +1,14 @@
 // PlaceRecords reads and changes the records of place.proto. Thread-safe; `metadata` outlives it.
 #pragma once
 
-#include "maintenance/health/health_records.h"
 #include "maintenance/remotes/place.h"
 #include "maintenance/remotes/place.pb.h"
+#include "metadata/record_follower.h"
 
 namespace gabion::remotes {
 
 template <class Message>
-using Stored = gateway::data::HealthRecords::Stored<Message>;
+using Stored = metadata::Stored<Message>;
 
 inline std::string grant_record(const Place& place) { return place.folder + "grant"; }
 inline std::string owner_record(const Place& place) {
@@ -20,11 +20,11 @@ inline std::string findings_record(const Place& place) {
 
 class PlaceRecords {
  public:
-  explicit PlaceRecords(metadata::Metadata& metadata) : places_(metadata, "places/"), tiers_(metadata, "tiers/") {}
+  explicit PlaceRecords(metadata::Metadata& metadata) : records_(metadata.follower()) {}
 
   template <class Message>
   task<Result<std::vector<Stored<Message>>>> list(Context ctx, const std::string& prefix) {
-    return (prefix.starts_with("tiers/") ? tiers_ : places_).read<Message>(ctx, prefix);
+    return records_.read<Message>(ctx, prefix);
   }
 
   // Empty, with revision 0, if there is none.
@@ -40,7 +40,7 @@ class PlaceRecords {
   // conflict: it has changed since it was read.
   template <class Message>
   task<Result<void>> replace(Context ctx, const Stored<Message>& stored) {
-    return places_.replace(ctx, stored.key, stored.revision, stored.value.SerializeAsString());
+    return records_.replace(ctx, stored.key, stored.revision, stored.value.SerializeAsString());
   }
 
   // `change` may be called several times. Nothing is written if it changes nothing.
@@ -57,11 +57,11 @@ class PlaceRecords {
   }
 
   task<Result<void>> erase(Context ctx, std::string key, std::uint64_t revision) {
-    return places_.erase(ctx, std::move(key), revision);
+    return records_.erase(ctx, std::move(key), revision);
   }
 
  private:
-  gateway::data::HealthRecords places_, tiers_;
+  metadata::RecordFollower& records_;
 };
 
 }  // namespace gabion::remotes

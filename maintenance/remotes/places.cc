@@ -45,24 +45,19 @@ Places::Places(Remotes& remotes, metadata::Metadata& metadata, Clock& clock, Rng
       clock_(clock),
       rng_(rng),
       ownership_(metadata, rng, node, std::move(home), [this](Context ctx) { return list(ctx); }),
-      prober_(clock, kProberTick),
-      voucher_(clock, kVoucherTick) {}
+      prober_(clock, {"places", "", kProberTick, on_leader([this] { return leads_(); })},
+              [this](Context) { return probe_due(); }),
+      voucher_(clock, {"homes", "", kVoucherTick},
+               [this](Context) { return ownership_.holds().vouch_for_moved_nodes({.deadline = clock_.now() + kVoucherTick}); }) {}
 
 void Places::add_source(Purpose purpose, Holds::ListPlaces source) {
   sources_[purpose] = std::move(source);
   has_all_sources_ = sources_.size() - sources_.count(Purpose::alarms) == kPurposes;
 }
 
-void Places::start(const Executor& executor, std::function<bool()> probes_here) {
-  probes_here_ = std::move(probes_here);
-  prober_.start(executor, [this] { return probe_due(); });
-  voucher_.start(executor, [this] { return vouch(); });
-}
-
-task<void> Places::stop() {
-  stopping_->set();
-  co_await prober_.stop();
-  co_await voucher_.stop();
+std::array<Periodic*, 2> Places::tasks(std::function<bool()> leads) {
+  leads_ = std::move(leads);
+  return {&prober_, &voucher_};
 }
 
 // It outlasts the requests to a place.
@@ -206,13 +201,11 @@ task<Result<Findings>> Places::findings(Context ctx, Place place) {
   co_return std::move(stored.value);
 }
 
-task<void> Places::probe_due() {
-  if (!probes_here_()) co_return;
-  const auto places = co_await list(lagging(patient_context()));
-  if (!places) co_return;
+task<Result<void>> Places::probe_due() {
+  CO_TRY(const auto places, co_await list(lagging(patient_context())));
   const auto before = std::exchange(probed_at_, {});
   const auto probe_one = [&](std::size_t i) -> task<Result<void>> {
-    const Place& place = (*places)[i];
+    const Place& place = places[i];
     if (!place.is_active || place.remote.empty()) co_return Result<void>();
     const auto remote = co_await remotes_.find(lagging(patient_context()), place.remote);
     const auto [entry, is_first] =
@@ -228,7 +221,7 @@ task<void> Places::probe_due() {
     }
     co_return Result<void>();
   };
-  co_await for_each_index(places->size(), kProbesAtOnce, probe_one);
+  co_return co_await for_each_index(places.size(), kProbesAtOnce, probe_one);
 }
 
 task<Result<std::string>> Places::tier_beside(Context ctx, Place backup) {
@@ -247,13 +240,6 @@ task<Result<std::string>> Places::tier_beside(Context ctx, Place backup) {
 }
 
 // --- Ownership ---
-
-task<void> Places::vouch() {
-  Context ctx;
-  ctx.deadline = clock_.now() + kVoucherTick;
-  const auto done = co_await ownership_.holds().vouch_for_moved_nodes(ctx);
-  if (!done) LOG(debug, "places", "cannot compare the nodes' homes, will retry", field("error", done.error().message));
-}
 
 // A replica is a bucket that applications list, so it has no token until it changes hands.
 task<Result<void>> Places::keep_replica_token(Context ctx, Place place, std::shared_ptr<s3client::Client> client) {

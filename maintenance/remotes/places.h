@@ -1,9 +1,9 @@
 // Places knows every place of the cluster. It probes them at set-up and periodically, and hands them over when an operator says
-// so. Thread-safe, except for add_source(), start() and stop(). What it is given outlives it.
+// so. Thread-safe, except for add_source() and tasks(). What it is given outlives it.
 #pragma once
 
 #include "client/s3/probe.h"
-#include "common/background.h"
+#include "common/periodic.h"
 #include "maintenance/remotes/ownership.h"
 #include "maintenance/remotes/probe.h"
 
@@ -22,9 +22,9 @@ class Places {
 
   // Once for each purpose. Nothing can be listed before all are there, except for the optional alarms, which come earlier.
   void add_source(Purpose purpose, Holds::ListPlaces source);
-  // `probes_here` chooses one node of the cluster.
-  void start(const Executor& executor, std::function<bool()> probes_here);
-  task<void> stop();
+  // The periodic work, all for one executor. `leads` chooses the node that probes.
+  std::array<Periodic*, 2> tasks(std::function<bool()> leads);
+  void interrupt() { stopping_->set(); }  // before they are stopped
 
   Ownership& ownership() { return ownership_; }
   // With one place without a bucket for each remote of a tenant that no rule names.
@@ -56,8 +56,7 @@ class Places {
   task<Result<Findings>> inspect(Context ctx, const Place& place, const Connection& connection, bool is_new);
   task<Result<Notes>> admit_at(Context ctx, Place place, Connection connection, s3client::Probe trial);
   task<Result<void>> keep_replica_token(Context ctx, Place place, std::shared_ptr<s3client::Client> client);
-  task<void> probe_due();
-  task<void> vouch();
+  task<Result<void>> probe_due();
 
   Remotes& remotes_;
   metadata::Metadata& metadata_;
@@ -67,10 +66,10 @@ class Places {
   std::map<Purpose, Holds::ListPlaces> sources_;
   std::atomic<bool> has_all_sources_{false};
   const SharedStopFlag stopping_ = std::make_shared<StopFlag>();
-  // On the executor of start().
-  std::function<bool()> probes_here_;
+  // On the executor of the tasks.
+  std::function<bool()> leads_;
   std::map<std::pair<std::string, WallMicros>, TimePoint> probed_at_;  // by the record of the findings, and Remote::changed
-  gateway::data::Background prober_, voucher_;
+  PeriodicCall prober_, voucher_;
 };
 
 }  // namespace gabion::remotes

@@ -7,7 +7,6 @@
 #include <set>
 
 #include "client/s3/retry.h"
-#include "maintenance/health/health_records.h"
 #include "maintenance/remotes/places.h"
 #include "maintenance/remotes/remote.pb.h"
 #include "metadata/level.h"
@@ -19,7 +18,7 @@ constexpr std::string_view kRemoteRecords = "remotes/";
 constexpr std::size_t kRemoteNameMax = 63;
 constexpr std::size_t kRemotesMax = 1000;
 
-using Record = gateway::data::HealthRecords::Stored<StoredRemote>;
+using Record = metadata::Stored<StoredRemote>;
 
 std::string record_key(std::string_view name) { return std::string(kRemoteRecords).append(name); }
 
@@ -29,7 +28,7 @@ Result<void> check_name(std::string_view name) {
   return Error(Errc::invalid, "the name of a remote has 1 to 63 lower-case letters, digits, hyphens and underscores");
 }
 
-task<Result<Record>> find_record(gateway::data::HealthRecords& records, Context ctx, std::string name) {
+task<Result<Record>> find_record(metadata::RecordFollower& records, Context ctx, std::string name) {
   const std::string key = record_key(name);
   CO_TRY(auto found, co_await records.read<StoredRemote>(ctx, key));
   if (!found.empty() && found.front().key == key) co_return std::move(found.front());
@@ -63,13 +62,13 @@ Remotes::Remotes(metadata::Metadata& metadata, MasterKeys master, Clock& clock, 
       master_(std::move(master)),
       clock_(clock),
       rng_(rng),
-      records_(std::make_unique<gateway::data::HealthRecords>(metadata, std::string(kRemoteRecords))),
+      records_(metadata.follower()),
       places_(std::make_unique<Places>(*this, metadata, clock, rng, node, home)) {}
 
 Remotes::~Remotes() = default;
 
 task<Result<std::vector<Remote>>> Remotes::list(Context ctx) {
-  CO_TRY(const auto records, co_await records_->read<StoredRemote>(ctx, record_key("")));
+  CO_TRY(const auto records, co_await records_.read<StoredRemote>(ctx, record_key("")));
   std::vector<Remote> out;
   out.reserve(records.size());
   for (const Record& record : records) {
@@ -79,7 +78,7 @@ task<Result<std::vector<Remote>>> Remotes::list(Context ctx) {
 }
 
 task<Result<Remote>> Remotes::find(Context ctx, std::string name) {
-  CO_TRY(const Record record, co_await find_record(*records_, ctx, std::move(name)));
+  CO_TRY(const Record record, co_await find_record(records_, ctx, std::move(name)));
   co_return open_record(master_, record);
 }
 
@@ -95,7 +94,7 @@ task<Result<std::shared_ptr<s3client::Client>>> Remotes::client(Context ctx, std
 }
 
 task<Result<std::map<std::string, std::string>>> Remotes::tenants(Context ctx) {
-  CO_TRY(const auto records, co_await records_->read<StoredRemote>(ctx, record_key("")));
+  CO_TRY(const auto records, co_await records_.read<StoredRemote>(ctx, record_key("")));
   std::map<std::string, std::string> out;
   for (const Record& record : records) out[record.key.substr(kRemoteRecords.size())] = record.value.tenant();
   co_return out;
@@ -108,7 +107,7 @@ task<Result<void>> Remotes::add(Context ctx, Remote remote) {
   if (cluster.state.level() < metadata::kLevelImports) {
     co_return Error(Errc::denied, "remotes need a finished upgrade: run `gabion admin upgrade finish`");
   }
-  CO_TRY(const std::size_t count, co_await records_->count(ctx, record_key("")));
+  CO_TRY(const std::size_t count, co_await records_.count(ctx, record_key("")));
   if (count >= kRemotesMax) co_return Error(Errc::too_large, "a cluster has at most 1000 remotes");
   CO_TRY(const auto present, co_await tenants(ctx));
   if (!remote.tenant.empty() && !present.contains(remote.name))
@@ -119,7 +118,7 @@ task<Result<void>> Remotes::add(Context ctx, Remote remote) {
 }
 
 task<Result<void>> Remotes::update(Context ctx, Remote remote) {
-  CO_TRY(const Record record, co_await find_record(*records_, ctx, remote.name));
+  CO_TRY(const Record record, co_await find_record(records_, ctx, remote.name));
   if (!remote.tenant.empty() && (record.value.tenant().empty() || record.value.url() != remote.settings.url)) {
     CO_CHECK(co_await places_->ownership().holds().extend_to(ctx, remote.name));
   }
@@ -141,19 +140,19 @@ task<Result<void>> Remotes::write(Context ctx, Remote remote, std::uint64_t revi
   stored.set_access_key(settings.access_key);
   stored.set_secrets(wrap(master_, as_bytes(secrets.SerializeAsString()), key, rng_));
   stored.set_changed_us(clock_.wall());
-  co_return co_await records_->replace(ctx, key, revision, stored.SerializeAsString());
+  co_return co_await records_.replace(ctx, key, revision, stored.SerializeAsString());
 }
 
 task<Result<void>> Remotes::remove(Context ctx, std::string name) {
-  CO_TRY(const Record record, co_await find_record(*records_, ctx, name));
+  CO_TRY(const Record record, co_await find_record(records_, ctx, name));
   CO_TRY(const auto places, co_await places_->list(ctx));
   std::set<std::string> used;
   for (const Place& place : places) {
     if (place.remote == name && !place.use.empty()) used.insert(place.use);
   }
   if (!used.empty()) co_return Error(Errc::conflict, fmt::format("the remote {} is in use: {}", name, fmt::join(used, ", ")));
-  CO_CHECK(co_await records_->erase(ctx, record.key, record.revision));
-  const auto left = co_await find_record(*records_, ctx, name);
+  CO_CHECK(co_await records_.erase(ctx, record.key, record.revision));
+  const auto left = co_await find_record(records_, ctx, name);
   if (left) co_return Error(Errc::conflict, fmt::format("the remote {} was changed meanwhile; try again", name));
   const std::lock_guard lock(mutex_);
   connected_.erase(name);
@@ -161,10 +160,10 @@ task<Result<void>> Remotes::remove(Context ctx, std::string name) {
 }
 
 task<Result<void>> Remotes::reseal(Context ctx) {
-  CO_TRY(auto records, co_await records_->read<StoredRemote>(ctx, record_key("")));
+  CO_TRY(auto records, co_await records_.read<StoredRemote>(ctx, record_key("")));
   for (Record& record : records) {
     CO_TRY(const bool changed, wrap_anew(master_, *record.value.mutable_secrets(), record.key, rng_));
-    if (changed) CO_CHECK(co_await records_->replace(ctx, record.key, record.revision, record.value.SerializeAsString()));
+    if (changed) CO_CHECK(co_await records_.replace(ctx, record.key, record.revision, record.value.SerializeAsString()));
   }
   co_return Result<void>();
 }

@@ -11,11 +11,7 @@
 #include "client/s3/http_client.h"
 #include "common/crypto/master_keys.h"
 #include "common/rng.h"
-#include "metadata/metadata.h"
-
-namespace gabion::gateway::data {
-class HealthRecords;
-}
+#include "metadata/record_follower.h"
 
 namespace gabion::remotes {
 
@@ -64,7 +60,7 @@ class Remotes {
   const MasterKeys master_;
   Clock& clock_;
   Rng& rng_;
-  const std::unique_ptr<gateway::data::HealthRecords> records_;
+  metadata::RecordFollower& records_;
   const std::unique_ptr<Places> places_;
   std::mutex mutex_;
   std::map<std::string, Connected> connected_;  // guarded by mutex_

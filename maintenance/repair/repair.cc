@@ -45,19 +45,19 @@ Error ring_changed_in_repair() { return {Errc::conflict, "the ring changed while
 }  // namespace
 
 Repairer::Repairer(BlockStore& store, RepairOptions options)
-    : core_(store.core()),
-      background_(core_.deps.clock, options.interval),
+    : Periodic(store.core().deps.clock, {"repair", "repair was interrupted", options.interval}),
+      core_(store.core()),
       moving_(core_.pace, core_.deps.memory.capacity()),
       threads_(std::move(options.threads)) {}
 
 void Repairer::start(const Executor& executor) {
-  core_.repairs.on_add([this] { background_.wake(); });
-  background_.start(executor, [this] { return cycle(); });
+  core_.repairs.on_add([this] { wake(); });
+  Periodic::start(executor);
 }
 
 task<void> Repairer::stop() {
   core_.repairs.on_add(nullptr);
-  co_await background_.stop();
+  co_await Periodic::stop();
 }
 
 Repairer::Progress Repairer::progress() const {
@@ -84,16 +84,16 @@ void Repairer::add_to(MetricsRegistry& registry) const {
                [this] { return core_.pace.share(Pace::Work::routine); });
 }
 
-task<void> Repairer::cycle() {
-  Context ctx;
-  ctx.priority = Priority::background;
-  const bool idle = !background_.was_woken() && settled_.load() && waiting_.load() == 0 && core_.repairs.empty();
-  if (idle && !core_.deps.metadata.may_have_repairs()) co_return co_await core_.deps.placement.refresh_next(ctx);
+task<Result<void>> Repairer::step(Context ctx) {
+  const bool idle = !was_woken() && settled_.load() && waiting_.load() == 0 && core_.repairs.empty();
+  if (idle && !core_.deps.metadata.may_have_repairs()) {
+    co_await core_.deps.placement.refresh_next(ctx);
+    co_return Result<void>();
+  }
   co_await core_.deps.placement.refresh(ctx);
-  auto flushed = co_await flush(ctx);
-  if (!flushed) LOG(warn, "repair", "bad shards could not be recorded", field("error", flushed.error().message));
-  const auto done = co_await run_once(ctx);
-  if (!done) LOG(warn, "repair", "repair was interrupted", field("error", done.error().message));
+  const auto flushed = co_await flush(ctx);
+  CO_CHECK(co_await run_once(ctx));
+  co_return flushed ? flushed : flushed.error().within("bad shards could not be recorded");
 }
 
 task<Result<void>> Repairer::flush(Context ctx) {
@@ -134,7 +134,7 @@ void Repairer::forget_unrepairable() {
 task<Result<bool>> Repairer::run_once(Context ctx) {
   rounds_begun_.fetch_add(1);
   const auto settled = co_await run_round(ctx);
-  settled_.store(settled && *settled && !background_.stopping());
+  settled_.store(settled && *settled && !stopping());
   rounds_ended_.fetch_add(1);
   if (!settled) co_return settled.error();
   co_return waiting_.load() == 0;
@@ -145,7 +145,7 @@ task<Result<bool>> Repairer::run_round(Context ctx) {
   std::optional<Error> unanswered;
   const Share mine = share();
   GroupWalk groups(core_.deps.metadata);
-  while (!background_.stopping()) {
+  while (!stopping()) {
     CO_TRY(const auto group, co_await groups.next(ctx));
     if (!group) break;
     const auto left = co_await run_round_in(ctx, *group, mine);
@@ -164,7 +164,7 @@ task<Result<bool>> Repairer::run_round(Context ctx) {
 task<Result<Repairer::Left>> Repairer::run_round_in(Context ctx, metadata::GroupId group, Share mine) {
   Left left;
   std::string after;
-  for (bool more = true; more && !background_.stopping();) {
+  for (bool more = true; more && !stopping();) {
     Batch batch;
     batch.group = group;
     CO_TRY(more, co_await fill(ctx, batch, after, mine));
@@ -201,7 +201,7 @@ task<Result<bool>> Repairer::fill(Context ctx, Batch& batch, std::string& after,
 
 // One after the other, beside others that do the same.
 task<bool> Repairer::work_on(Context ctx, Batch& batch) {
-  while (batch.outcome && !batch.intents.empty() && !background_.stopping()) {
+  while (batch.outcome && !batch.intents.empty() && !stopping()) {
     const metadata::RepairIntent intent = std::move(batch.intents.front());
     batch.intents.pop_front();
     Result<Outcome> outcome = Outcome::kept;

@@ -11,7 +11,7 @@
 #include <set>
 #include <unordered_map>
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "gateway/data/block_reads.h"
 #include "gateway/data/block_store.h"
 #include "maintenance/repair/moving_blocks.h"
@@ -19,7 +19,7 @@
 
 namespace gabion::gateway::data {
 
-class Repairer {
+class Repairer final : public Periodic {
  public:
   struct RepairOptions {
     Duration interval = std::chrono::seconds(30);  // between looks at intents that could not be carried out
@@ -36,11 +36,8 @@ class Repairer {
 
   Repairer(BlockStore& store, RepairOptions options);
 
-  void start(const Executor& executor);
-  task<void> stop();
-  void pause() { background_.pause(); }
-  void resume() { background_.resume(); }
-  void wake() { background_.wake(); }
+  void start(const Executor& executor) override;
+  task<void> stop() override;
   Progress progress() const;
   void set_share(Share share);
   void add_to(MetricsRegistry& registry) const;
@@ -65,7 +62,7 @@ class Repairer {
   // gone: nothing refers to the block any more; kept: later; lost: too little is left of it.
   enum class Outcome { done, gone, kept, lost };
 
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override;
   // Nothing has changed since the intent had to be left: its homes are dead as they were, or its pause is not over.
   bool hopeless(const metadata::RepairIntent& intent);
   void postpone(const metadata::RepairIntent& intent, const BlockRef& block, bool is_kept);
@@ -106,7 +103,6 @@ class Repairer {
                           std::size_t home, chunkserver::ShardKey key);
 
   Core& core_;
-  Background background_;
   MovingBlocks moving_;
   const std::vector<Executor> threads_;
   std::atomic<std::size_t> next_thread_{0};

@@ -26,7 +26,7 @@ void name_progress(const metadata::Bucket& bucket, const Route& route, Progress&
 }
 
 Overview::Overview(metadata::Metadata& metadata, Clock& clock)
-    : metadata_(metadata), clock_(clock), records_(metadata, std::string(kRecordFolder)) {}
+    : metadata_(metadata), clock_(clock), records_(metadata.follower()) {}
 
 task<Result<std::shared_ptr<const Overview::Known>>> Overview::read(Context ctx, const metadata::Bucket& bucket,
                                                                     std::shared_ptr<const Known> old) {

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "maintenance/health/health_records.h"
 #include "maintenance/remotes/place.h"
 #include "maintenance/replication/rules.h"
+#include "metadata/record_follower.h"
 
 namespace gabion::replication {
 
@@ -54,7 +54,7 @@ class Overview {
 
   metadata::Metadata& metadata_;
   Clock& clock_;
-  gateway::data::HealthRecords records_;
+  metadata::RecordFollower& records_;
   std::mutex mutex_;
   std::map<metadata::BucketId, std::shared_ptr<const Known>> known_;  // guarded by mutex_
 };

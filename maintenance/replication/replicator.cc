@@ -113,6 +113,7 @@ Replicator::Replicator(Needs needs)
       runner_(needs_.cluster.clock, {"replication", [this](Context ctx) { return list_work(ctx); },
                                      [this](const std::string& name) { return std::make_unique<Worker>(*this, name); }}) {
   MetricsRegistry& registry = needs_.registry;
+  runner_.add_status_to(registry);
   registry.add("gabion_replication_sent_objects_total", "Versions and delete markers replicated.", "", totals_.objects);
   registry.add("gabion_replication_sent_bytes_total", "Bytes replicated.", "", totals_.bytes);
   registry.add("gabion_replication_superseded_total", "Versions not replicated because the target had a later one.", "",

@@ -16,27 +16,21 @@ constexpr Duration kLossFullReviewInterval = std::chrono::hours(24);
 }  // namespace
 
 LossWatch::LossWatch(Core& core, ObjectScrubber& objects, Repairer& repairer, std::function<bool()> leads)
-    : core_(core),
+    : Periodic(core.deps.clock, {"lost-objects", "", kLossPoll}),
+      core_(core),
       objects_(objects),
       repairer_(repairer),
       leads_(std::move(leads)),
-      background_(core.deps.clock, kLossPoll),
       next_full_review_(core.deps.clock.now() + kLossFullReviewInterval) {}
-
-void LossWatch::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
 
 void LossWatch::add_to(MetricsRegistry& registry) const {
   registry.add("gabion_lost_objects", "Object versions on the list of unreadable objects. Reported by the leader.", "",
                [this] { return static_cast<double>(lost_.load()); });
 }
 
-task<bool> LossWatch::is_running() { co_return !background_.stopping(); }
+task<bool> LossWatch::is_running() { co_return !stopping(); }
 
-task<void> LossWatch::cycle() {
-  Context ctx;
-  ctx.priority = Priority::background;
+task<Result<void>> LossWatch::step(Context ctx) {
   Clock& clock = core_.deps.clock;
   Result<void> done;
   // Health and the checks before a stop must learn of bad shards even while repair is paused or busy.
@@ -55,7 +49,7 @@ task<void> LossWatch::cycle() {
     if (!reviewed) done = reviewed;
     next_review_ = clock.now() + std::min<Duration>((clock.now() - began) * kLossRestFactor, kLossReviewRestMax);
   }
-  if (!done) LOG(debug, "scrub", "cannot update the list of lost objects, will retry", field("error", done.error().message));
+  co_return done;
 }
 
 task<Result<void>> LossWatch::list_unrepairable(Context ctx) {
@@ -89,7 +83,7 @@ task<Result<void>> LossWatch::review(Context ctx) {
   if (now >= next_full_review_) reread = Reread::all;
   Result<void> outcome;
   for (Entry& entry : entries) {
-    if (background_.stopping() || !leads_()) co_return Result<void>();
+    if (stopping() || !leads_()) co_return Result<void>();
     const auto reviewed = co_await review_entry(ctx, std::move(entry), reread);
     if (!reviewed) outcome = reviewed;  // entries of other groups do not wait for this one
   }

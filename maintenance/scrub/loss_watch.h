@@ -8,23 +8,21 @@
 
 namespace gabion::gateway::data {
 
-class LossWatch {
+class LossWatch final : public Periodic {
  public:
   // `leads`: whether this node leads group 0.
   LossWatch(Core& core, ObjectScrubber& objects, Repairer& repairer, std::function<bool()> leads);
 
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
   // Lost blocks may be back, as they are after a remote was repaired.
   void review_soon() { review_wanted_ = true; }
   void add_to(MetricsRegistry& registry) const;
 
  private:
-  using Entry = HealthRecords::Stored<LostObject>;
+  using Entry = metadata::Stored<LostObject>;
   // Which entries are verified again. Others are only looked up.
   enum class Reread { unavailable, also_in_tiers, also_corrupt, all };
 
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override;
   task<bool> is_running();
   task<Result<void>> list_unrepairable(Context ctx);
   task<Result<void>> review(Context ctx);
@@ -35,10 +33,9 @@ class LossWatch {
   ObjectScrubber& objects_;
   Repairer& repairer_;
   const std::function<bool()> leads_;
-  Background background_;
   std::atomic<std::uint64_t> lost_{0};
   std::atomic<bool> review_wanted_{false};
-  // Used by cycle() alone.
+  // Used by step() alone.
   std::set<metadata::ManifestId> unrepairable_;
   std::shared_ptr<const Placement::View> reviewed_by_;
   TimePoint next_search_ = TimePoint::min(), next_review_ = TimePoint::min(), next_full_review_;

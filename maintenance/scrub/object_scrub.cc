@@ -312,7 +312,7 @@ task<Result<void>> ObjectScrubber::locate_on_disk(Context ctx, LostObject& lost)
   co_return Result<void>();
 }
 
-task<Result<bool>> ObjectScrubber::follow_move(Context ctx, const HealthRecords::Stored<LostObject>& listed) {
+task<Result<bool>> ObjectScrubber::follow_move(Context ctx, const metadata::Stored<LostObject>& listed) {
   LostObject lost = listed.value;
   if (lost.content() == 0) co_return false;
   metadata::TreeRequest request;

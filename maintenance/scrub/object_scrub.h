@@ -38,7 +38,7 @@ class ObjectScrubber {
     bool follows_renames = false;
   };
 
-  ObjectScrubber(Core& core, HealthRecords& records, const OpaqueIds& version_ids, std::size_t lost_max = kLostMax)
+  ObjectScrubber(Core& core, metadata::RecordFollower& records, const OpaqueIds& version_ids, std::size_t lost_max = kLostMax)
       : core_(core), records_(records), version_ids_(version_ids), lost_max_(lost_max) {}
 
   // Adds what it finds to `report`. cancelled when `may_continue` says so.
@@ -46,8 +46,8 @@ class ObjectScrubber {
   // Records that more objects are lost than the list shows.
   task<Result<void>> note_overflow(Context ctx, bool deep);
   // If the listed version of a disk has another path or id by now, lists it under those and returns true.
-  task<Result<bool>> follow_move(Context ctx, const HealthRecords::Stored<LostObject>& listed);
-  HealthRecords& records() { return records_; }
+  task<Result<bool>> follow_move(Context ctx, const metadata::Stored<LostObject>& listed);
+  metadata::RecordFollower& records() { return records_; }
 
  private:
   struct Running {
@@ -73,7 +73,7 @@ class ObjectScrubber {
   task<Result<void>> add_lost(Context ctx, Running& running, ObjectName name, ObjectVerdict verdict);
 
   Core& core_;
-  HealthRecords& records_;
+  metadata::RecordFollower& records_;
   const OpaqueIds& version_ids_;
   const std::size_t lost_max_;
 };

@@ -66,11 +66,8 @@ std::string scope_hash(const AuditScope& scope, Share share) {
 }  // namespace
 
 Scrubber::Scrubber(BlockStore& store, Repairer& repairer, ScrubOptions options)
-    : core_(store.core()), repairer_(repairer), options_(options), background_(store.core().deps.clock, options.retry) {}
-
-void Scrubber::start(const Executor& executor) {
-  background_.start(executor, [this] { return cycle(); });
-}
+    : Periodic(store.core().deps.clock, {"scrub", "scrub interrupted, will resume", options.retry}),
+      core_(store.core()), repairer_(repairer), options_(options) {}
 
 void Scrubber::set_drives(std::vector<LocalDrive> drives) {
   const std::lock_guard lock(mutex_);
@@ -78,7 +75,7 @@ void Scrubber::set_drives(std::vector<LocalDrive> drives) {
 }
 
 void Scrubber::assign(std::optional<Assignment> assignment) {
-  if (work_.assign(std::move(assignment))) background_.wake();
+  if (work_.assign(std::move(assignment))) wake();
 }
 
 Scrubber::Progress Scrubber::progress() const {
@@ -89,7 +86,7 @@ Scrubber::Progress Scrubber::progress() const {
 
 bool Scrubber::goes_on(std::uint64_t job) const {
   const auto now = work_.current();
-  return !background_.stopping() && now && now->job == job;
+  return !stopping() && now && now->job == job;
 }
 
 // False when there is nothing to go on with.
@@ -108,14 +105,11 @@ task<bool> Scrubber::keeps_share(Assignment work) {
   co_return on && now && now->share == work.share;
 }
 
-task<void> Scrubber::cycle() {
+task<Result<void>> Scrubber::step(Context ctx) {
   const auto begun = work_.current();
-  if (!begun || begun->paused || progress().finished) co_return;
-  Context ctx;
-  ctx.priority = Priority::background;
+  if (!begun || begun->paused || progress().finished) co_return skipped();
   const auto done = co_await carry_out(ctx, *begun);
-  if (done || done.error().code == Errc::cancelled || !goes_on(begun->job)) co_return;
-  LOG(warn, "scrub", "scrub interrupted, will resume", field("job", begun->job), field("error", done.error().message));
+  co_return done || goes_on(begun->job) ? done : skipped();
 }
 
 task<Result<void>> Scrubber::carry_out(Context ctx, Assignment work) {

@@ -33,7 +33,7 @@ struct ScrubWork {
   friend bool operator==(const ScrubWork&, const ScrubWork&) = default;
 };
 
-class Scrubber {
+class Scrubber final : public Periodic {
  public:
   struct ScrubOptions {
     std::uint64_t bytes_per_second = 64 * MiB;  // of each drive; 0: no limit
@@ -59,15 +59,13 @@ class Scrubber {
 
   Scrubber(BlockStore& store, Repairer& repairer, ScrubOptions options);
 
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
   // Those of the next job.
   void set_drives(std::vector<LocalDrive> drives);
   void assign(std::optional<Assignment> assignment);
   Progress progress() const;
 
  private:
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override;
   bool goes_on(std::uint64_t job) const;
   task<bool> wait_while_paused(std::uint64_t job);
   task<bool> keeps_share(Assignment work);
@@ -86,9 +84,8 @@ class Scrubber {
   Core& core_;
   Repairer& repairer_;
   const ScrubOptions options_;
-  Background background_;
   AssignedWork<Assignment, Progress> work_;
-  // Used by cycle() alone.
+  // Used by step() alone.
   std::uint64_t job_ = 0;
   std::map<DriveId, chunkserver::DriveCheck> checks_;
   ScrubPosition::Audit audit_;

@@ -206,7 +206,7 @@ task<Result<Verification>> Worker::retry_unchecked(Context ctx, Verification las
 
 // A check of sizes and ETags must not acquit what a read has found damaged.
 task<Result<void>> Worker::suspect_lost_objects(Context ctx, std::set<metadata::ManifestId>& suspects) {
-  data::HealthRecords records(core_.deps.metadata);
+  metadata::RecordFollower& records = core_.deps.metadata.follower();
   CO_TRY(const auto all, co_await records.read<data::LostObject>(ctx, std::string(data::kLostRecords)));
   for (const auto& record : all) {
     const data::LostObject& lost = record.value;

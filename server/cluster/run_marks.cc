@@ -74,13 +74,13 @@ bool RunMarks::is_from_later_run(Disk& disk) const {
   return mark.count() > newest_at_start_ && mark.token() != token_;
 }
 
-task<Result<RunMarks::Stored>> RunMarks::read_record(Context ctx, gateway::data::HealthRecords& records) const {
+task<Result<RunMarks::Stored>> RunMarks::read_record(Context ctx, metadata::RecordFollower& records) const {
   CO_TRY(const auto found, co_await records.read<Mark>(ctx, key_));
   co_return found.empty() ? Stored() : found.front();
 }
 
 task<Result<void>> RunMarks::check_metadata(Context ctx, metadata::Metadata& metadata) {
-  gateway::data::HealthRecords records(metadata, key_);
+  metadata::RecordFollower& records = metadata.follower();
   CO_TRY(const Stored record, co_await read_record(ctx, records));
   CO_TRY(const auto current, co_await metadata.cluster_state(ctx));
   co_return refuse_if_any([&](const Mark& mark) {
@@ -212,7 +212,7 @@ Result<void> RunMarks::refuse_if_any(const std::function<bool(const Mark&)>& is_
 }
 
 task<Result<void>> RunMarks::begin(Context ctx, metadata::Metadata& metadata, bool fresh) {
-  records_ = std::make_unique<gateway::data::HealthRecords>(metadata, std::string(gateway::data::kRunRecords));
+  records_ = &metadata.follower();
   CO_TRY(Stored record, co_await read_record(ctx, *records_));
   CO_TRY(const auto current, co_await metadata.cluster_state(ctx));
   for (const auto& drive : drives_.all()) {

@@ -73,9 +73,9 @@ class RunMarks final : public rpc::Handler {
 
  private:
   using Mark = gateway::data::RunMark;
-  using Stored = gateway::data::HealthRecords::Stored<Mark>;
+  using Stored = metadata::Stored<Mark>;
 
-  task<Result<Stored>> read_record(Context ctx, gateway::data::HealthRecords& records) const;
+  task<Result<Stored>> read_record(Context ctx, metadata::RecordFollower& records) const;
   Result<void> refuse_if_any(const std::function<bool(const Mark&)>& is_newer) const;
   task<Result<void>> set_mark(Context ctx, Stored record, WallMicros recovered_us);
   void witness(const std::string& key, const Mark& mark);
@@ -100,7 +100,7 @@ class RunMarks final : public rpc::Handler {
   std::map<std::string, std::uint64_t> marker_lacks_;  // by drive id: the count at which it was left behind
   bool leads_alone_ = false;
   std::uint64_t written_ = 0;  // as in RunMark
-  std::unique_ptr<gateway::data::HealthRecords> records_;
+  metadata::RecordFollower* records_ = nullptr;
   Mark mark_;  // the last that was committed
   std::atomic<std::uint64_t> count_{0}, heard_count_{0};
   std::mutex mutex_;

@@ -16,7 +16,7 @@
 #include "gateway/data/keys/keys.h"
 #include "gateway/edge/edge.h"
 #include "gateway/edge/opened_contents.h"
-#include "maintenance/health/health_records.h"
+#include "metadata/record_follower.h"
 #include "server/edges/edge.pb.h"
 
 namespace gabion::serve {
@@ -28,7 +28,7 @@ class EdgeStore {
   enum class Which { active, with_removed };
 
   EdgeStore(metadata::Metadata& metadata, gateway::data::KeyStore& keys, Clock& clock)
-      : records_(metadata, "edges/"), keys_(keys), clock_(clock) {}
+      : records_(metadata.follower()), keys_(keys), clock_(clock) {}
 
   // Both on the same executor, which has one thread.
   void start(const Executor& executor);
@@ -51,7 +51,7 @@ class EdgeStore {
   std::shared_ptr<gateway::edge::OpenedContents> opened_contents();
 
  private:
-  using Stored = gateway::data::HealthRecords::Stored<EdgeRecord>;
+  using Stored = metadata::Stored<EdgeRecord>;
   struct Pending {
     std::string name;
     std::shared_ptr<gateway::edge::Counts> counts = std::make_shared<gateway::edge::Counts>();
@@ -63,7 +63,7 @@ class EdgeStore {
   Context bounded_context(Duration timeout) const;
   void expire_view();
 
-  gateway::data::HealthRecords records_;
+  metadata::RecordFollower& records_;
   gateway::data::KeyStore& keys_;
   Clock& clock_;
   StopFlag stopping_;

@@ -4,7 +4,7 @@
 
 #include "common/typed.h"
 #include "gateway/objects/names.h"
-#include "maintenance/health/health_records.h"
+#include "metadata/record_follower.h"
 
 namespace gabion::serve {
 namespace {
@@ -35,7 +35,7 @@ task<Result<void>> check_keys_of(Context ctx, metadata::Metadata& metadata, meta
 
 task<Result<void>> check_leading_slash(bool drops, metadata::Metadata& metadata, Clock& clock) {
   const auto soon = [&clock] { return Context{.deadline = clock.now() + std::chrono::seconds(20)}; };
-  gateway::data::HealthRecords records(metadata, "settings/");
+  metadata::RecordFollower& records = metadata.follower();
   const auto found = co_await records.read<AnyRecord>(soon(), kDropsSlashRecord);
   const bool has_passed = found && !found->empty();
   // Failed writes are repeated at the next start, so that a full store still starts.

@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "common/background.h"
 #include "gateway/console/files.h"
 #include "gateway/iam/passwords.h"
 #include "gateway/links/codes.h"
@@ -64,16 +63,15 @@ struct NodeLinks::Parts {
         links(service),
         handler(service, std::move(needs.names_bucket)),
         sweeper(store, needs.storage.metadata(), needs.clock),
-        keys(needs.storage.keys()),
-        destruction_watch(needs.clock, std::chrono::seconds(2)) {}
+        keys(needs.storage.keys()) {}
 
   // The cache does not know which files an order covers.
-  task<void> forget_destroyed_previews() {
+  task<Result<void>> forget_destroyed_previews() {
     const auto known = keys.known();
     const auto done =
         std::ranges::count_if(known->destructions, [](const auto& order) { return order.second->removed_us() != 0; });
     if (std::exchange(destructions_done, done) != done) previews.clear_cache();
-    co_return;
+    co_return Result<void>();
   }
 
   gateway::usage::Books books;
@@ -88,7 +86,6 @@ struct NodeLinks::Parts {
   gateway::links::Handler handler;
   gateway::links::Sweeper sweeper;
   const gateway::data::KeyStore& keys;
-  gateway::data::Background destruction_watch;
   std::ptrdiff_t destructions_done = 0;
 };
 
@@ -104,14 +101,10 @@ gateway::previews::Previews& NodeLinks::previews() { return parts_->previews; }
 
 void NodeLinks::add_routes(gateway::http::Router& router) { router.add(parts_->handler); }
 
-void NodeLinks::start(const Executor& executor) {
-  parts_->sweeper.start(executor);
-  parts_->destruction_watch.start(executor, [this] { return parts_->forget_destroyed_previews(); });
-}
-
-task<void> NodeLinks::stop() {
-  co_await parts_->destruction_watch.stop();
-  co_await parts_->sweeper.stop();
+void NodeLinks::add_to(Services& services, const Executor& executor) {
+  services.add(Phase::front, executor, parts_->sweeper);
+  services.add(Phase::front, executor, {"destroyed-previews", "", std::chrono::seconds(2)},
+               [this](Context) { return parts_->forget_destroyed_previews(); });
 }
 
 }  // namespace gabion::serve

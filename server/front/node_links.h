@@ -14,6 +14,7 @@
 #include "gateway/objects/layer.h"
 #include "gateway/previews/previews.h"
 #include "server/config/config.h"
+#include "server/process/services.h"
 
 namespace gabion::serve {
 
@@ -39,8 +40,7 @@ class NodeLinks {
   // Also if disk.links is off: as an S3 request, a link would have its token written to the audit log.
   void add_routes(gateway::http::Router& router);
 
-  void start(const Executor& executor);
-  task<void> stop();
+  void add_to(Services& services, const Executor& executor);
 
  private:
   struct Parts;

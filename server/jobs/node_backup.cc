@@ -39,7 +39,7 @@ NodeBackup::NodeBackup(const Config& config, Storage& storage, remotes::Remotes&
                    snapshots_of(storage, remotes, clock), backup::restore::redact_snapshot, versions_, bytes_}),
       api_({backups_, storage.metadata(), storage.keys(), storage.tenancy().accounts(), storage.tenancy().directory(), clock,
             storage.self(), storage.ask_other_node(), std::chrono::seconds(config.backup_interval_seconds), config.drives,
-            [this] { supervisor_.wake(); }}),
+            [this] { supervisor_.runner().wake(); }}),
       thread_("backup", kMovingNiceness) {
   supervisor_.add_to(registry);
   storage.add_admin_part(api_);
@@ -51,11 +51,9 @@ Executor NodeBackup::threads_of(const std::string& directory) {
   return directories_.try_emplace(directory, kBackupThreads).first->second.get_executor();
 }
 
-void NodeBackup::start() { supervisor_.start(thread_.executor()); }
-
-void NodeBackup::stop() {
-  pace_.set_rate(gateway::data::Pace::kFullSpeed);  // nothing waits for its turn any more
-  block_on(thread_.executor(), supervisor_.stop());
+void NodeBackup::add_to(Services& services) {
+  services.add(Phase::front, thread_.executor(), supervisor_.runner());
+  services.at_stop(Phase::front, [this] { pace_.set_rate(gateway::data::Pace::kFullSpeed); });  // nothing waits for its turn
 }
 
 }  // namespace gabion::serve

@@ -10,6 +10,7 @@
 #include "server/admin/backup/backups_api.h"
 #include "server/config/config.h"
 #include "server/config/threads.h"
+#include "server/process/services.h"
 
 namespace gabion::serve {
 
@@ -22,8 +23,7 @@ class NodeBackup {
 
   backup::Backups& backups() { return backups_; }
   Executor blocking() { return blocking_.get_executor(); }
-  void start();
-  void stop();  // blocks
+  void add_to(Services& services);
 
  private:
   Executor threads_of(const std::string& directory);

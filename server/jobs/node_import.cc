@@ -70,7 +70,6 @@ struct NodeImport::Parts {
   const loader::Loader loader;
   importer::Imports imports;
   ImportsApi api;
-  bool started = false;
   IoThread thread{"import", kMovingNiceness};
 };
 
@@ -82,13 +81,6 @@ NodeImport::NodeImport(const ImportNeeds& needs) : parts_(std::make_unique<Parts
 
 NodeImport::~NodeImport() = default;
 
-void NodeImport::start() {
-  parts_->imports.start(parts_->thread.executor());
-  parts_->started = true;
-}
-
-void NodeImport::stop() {
-  if (std::exchange(parts_->started, false)) block_on(parts_->thread.executor(), parts_->imports.stop());
-}
+void NodeImport::add_to(Services& services) { services.add(Phase::front, parts_->thread.executor(), parts_->imports.runner()); }
 
 }  // namespace gabion::serve

@@ -6,6 +6,7 @@
 
 #include "common/clock.h"
 #include "common/rng.h"
+#include "server/process/services.h"
 
 namespace gabion::gateway::objects {
 class Layer;
@@ -34,8 +35,7 @@ class NodeImport {
   explicit NodeImport(const ImportNeeds& needs);
   ~NodeImport();
 
-  void start();
-  void stop();  // blocks
+  void add_to(Services& services);
 
  private:
   struct Parts;

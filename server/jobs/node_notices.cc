@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/background.h"
 #include "maintenance/remotes/places.h"
 #include "server/admin/json_texts.h"
 #include "server/notices/alarms.h"
@@ -57,25 +56,26 @@ struct NodeNotices::Parts {
 
   void follow_settings() { needs.mailbox.set_has_mail(setup.in_force().has_mail()); }
 
-  task<void> check_health() {
-    if (checked && clock.now() - *checked < check_interval()) co_return;
+  task<Result<void>> check_health() {
+    if (checked && clock.now() - *checked < check_interval()) co_return PeriodicCall::skipped();
     checked = clock.now();
-    co_await alarms.check();
+    co_return co_await alarms.check();
   }
 
-  // What fails is repeated in the next cycle.
-  task<void> pass_letters() {
+  task<Result<void>> pass_letters() {
     // Other nodes' changes must arrive before the next request that needs them.
-    (void)co_await setup.read(lagging({.deadline = clock.now() + kAlarmCheckMax}));
+    const auto read = co_await setup.read(lagging({.deadline = clock.now() + kAlarmCheckMax}));
     follow_settings();
     const AlarmSettings settings = setup.in_force();
     co_await outbox.store(delay_of(settings));
     const bool leads = storage.cluster_control().leader() == storage.self();
-    if (!leads || !(std::exchange(had_mail, settings.has_mail()) || settings.has_mail())) co_return;
-    (void)co_await outbox.deliver(settings);
-    if (!settings.has_mail() || clock.now() < next_quota_check) co_return;
+    if (!leads || !(std::exchange(had_mail, settings.has_mail()) || settings.has_mail()))
+      co_return read ? Result<void>() : read.error();
+    const Result<void> delivered = co_await outbox.deliver(settings);
+    if (!settings.has_mail() || clock.now() < next_quota_check) co_return delivered;
     next_quota_check = clock.now() + check_interval();
-    (void)co_await outbox.watch_quotas();
+    CO_CHECK(co_await outbox.watch_quotas());
+    co_return delivered;
   }
 
   const Needs needs;
@@ -85,7 +85,6 @@ struct NodeNotices::Parts {
   Alarms alarms;
   Outbox outbox;
   AlarmsApi api;
-  gateway::data::Background health_watch{clock, kNoticesTick}, letter_watch{clock, 2 * kNoticesTick};
   std::optional<TimePoint> checked;
   TimePoint next_quota_check = TimePoint::min();
   bool had_mail = false;
@@ -98,16 +97,11 @@ NodeNotices::NodeNotices(Needs needs) : parts_(std::make_unique<Parts>(needs)) {
 
 NodeNotices::~NodeNotices() = default;
 
-void NodeNotices::start(const Executor& executor) {
-  parts_->health_watch.start(executor, [this] { return parts_->check_health(); });
-  parts_->letter_watch.start(executor, [this] { return parts_->pass_letters(); });
-}
-
-task<void> NodeNotices::stop() {
-  parts_->needs.outage.courier.stop();
-  co_await parts_->health_watch.stop();
-  co_await parts_->letter_watch.stop();
-  co_await parts_->outbox.store(Duration::zero());
+void NodeNotices::add_to(Services& services, const Executor& executor) {
+  services.add({"unsent letters", Phase::front, executor, {}, [this] { return parts_->outbox.store(Duration::zero()); }});
+  services.add(Phase::front, executor, {"letters", "", 2 * kNoticesTick}, [this](Context) { return parts_->pass_letters(); });
+  services.add(Phase::front, executor, {"alarms", "", kNoticesTick}, [this](Context) { return parts_->check_health(); });
+  services.at_stop(Phase::front, [this] { parts_->needs.outage.courier.stop(); });
 }
 
 task<boost::json::object> NodeNotices::health(Context ctx) {

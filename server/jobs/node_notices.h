@@ -9,6 +9,7 @@
 #include "server/config/config.h"
 #include "server/notices/announcer.h"
 #include "server/notices/mailbox.h"
+#include "server/process/services.h"
 
 namespace gabion::remotes {
 class Places;
@@ -49,9 +50,7 @@ class NodeNotices {
   explicit NodeNotices(Needs needs);
   ~NodeNotices();
 
-  // Both on the same executor, which has one thread.
-  void start(const Executor& executor);
-  task<void> stop();
+  void add_to(Services& services, const Executor& executor);
 
   // For Console::Options::health: {"health": "ok", "warn", "error" or "unknown", "codes": [...]}.
   task<boost::json::object> health(Context ctx);

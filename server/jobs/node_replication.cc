@@ -76,16 +76,13 @@ remotes::Remotes& NodeReplication::remotes() { return parts_->remotes; }
 
 gateway::s3::Replication& NodeReplication::for_s3() { return *parts_; }
 
-void NodeReplication::start() {
-  parts_->replicator.start(parts_->thread.executor());
-  remotes().places().start(parts_->thread.executor(), parts_->maintenance.collector_options().collects_here);
-  started_ = true;
-}
-
-void NodeReplication::stop() {
-  if (!std::exchange(started_, false)) return;
-  block_on(parts_->thread.executor(), remotes().places().stop());
-  block_on(parts_->thread.executor(), parts_->replicator.stop());
+void NodeReplication::add_to(Services& services) {
+  const Executor executor = parts_->thread.executor();
+  services.add("replication", Phase::front, executor, parts_->replicator);
+  remotes::Places& places = remotes().places();
+  for (Periodic* const work : places.tasks(parts_->maintenance.collector_options().collects_here))
+    services.add(Phase::front, executor, *work);
+  services.at_stop(Phase::front, [&places] { places.interrupt(); });
 }
 
 }  // namespace gabion::serve

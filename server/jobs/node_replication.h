@@ -7,6 +7,7 @@
 #include "common/clock.h"
 #include "common/metrics.h"
 #include "common/rng.h"
+#include "server/process/services.h"
 
 namespace gabion::gateway::objects {
 class Layer;
@@ -32,13 +33,11 @@ class NodeReplication {
 
   remotes::Remotes& remotes();
   gateway::s3::Replication& for_s3();
-  void start();
-  void stop();  // blocks
+  void add_to(Services& services);
 
  private:
   struct Parts;
   const std::unique_ptr<Parts> parts_;
-  bool started_ = false;
 };
 
 }  // namespace gabion::serve

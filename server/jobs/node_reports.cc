@@ -44,18 +44,10 @@ void NodeReports::add_to(MetricsRegistry& registry) const {
   inventories_.add_to(registry);
 }
 
-void NodeReports::start() {
-  keeper_.start(thread_.executor());
-  carrier_.start(thread_.executor());
-  inventories_.start(thread_.executor());
-  started_ = true;
-}
-
-void NodeReports::stop() {
-  if (!std::exchange(started_, false)) return;
-  block_on(thread_.executor(), inventories_.stop());
-  block_on(thread_.executor(), carrier_.stop());
-  block_on(thread_.executor(), keeper_.stop());
+void NodeReports::add_to(Services& services) {
+  services.add(Phase::front, thread_.executor(), keeper_);
+  services.add(Phase::front, thread_.executor(), carrier_);
+  services.add(Phase::front, thread_.executor(), inventories_);
 }
 
 }  // namespace gabion::serve

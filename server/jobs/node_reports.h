@@ -8,6 +8,7 @@
 #include "gateway/reports/log_keeper.h"
 #include "server/config/config.h"
 #include "server/config/threads.h"
+#include "server/process/services.h"
 
 namespace gabion::serve {
 
@@ -22,13 +23,12 @@ class NodeReports {
     Rng& rng;
     OpaqueIds version_ids;
   };
-  // `deliver` is called after start() alone.
+  // `deliver` is called after the start alone.
   NodeReports(const ReportsNeeds& needs, gateway::reports::Deliver deliver);
 
   gateway::objects::AccessLog& access_log() { return access_log_; }
   void add_to(MetricsRegistry& registry) const;
-  void start();
-  void stop();  // once no request is under way any more. Blocks
+  void add_to(Services& services);
 
  private:
   gateway::objects::AccessLog access_log_;
@@ -36,7 +36,6 @@ class NodeReports {
   gateway::reports::LogKeeper keeper_;
   gateway::reports::LogCarrier carrier_;
   gateway::reports::Inventories inventories_;
-  bool started_ = false;
   IoThread thread_;
 };
 

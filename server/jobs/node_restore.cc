@@ -67,7 +67,6 @@ struct NodeRestore::Parts {
   backup::restore::Restores restores;
   RestoreApi api;
   IoThread thread{"restore"};
-  bool started = false;
 };
 
 NodeRestore::NodeRestore(const Needs& needs) : parts_(std::make_unique<Parts>(needs)) {
@@ -76,13 +75,6 @@ NodeRestore::NodeRestore(const Needs& needs) : parts_(std::make_unique<Parts>(ne
 
 NodeRestore::~NodeRestore() = default;
 
-void NodeRestore::start() {
-  parts_->restores.start(parts_->thread.executor());
-  parts_->started = true;
-}
-
-void NodeRestore::stop() {
-  if (std::exchange(parts_->started, false)) block_on(parts_->thread.executor(), parts_->restores.stop());
-}
+void NodeRestore::add_to(Services& services) { services.add(Phase::front, parts_->thread.executor(), parts_->restores.runner()); }
 
 }  // namespace gabion::serve

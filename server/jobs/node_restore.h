@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/task.h"
+#include "server/process/services.h"
 
 namespace gabion {
 class Clock;
@@ -38,8 +39,7 @@ class NodeRestore {
   explicit NodeRestore(const Needs& needs);
   ~NodeRestore();
 
-  void start();
-  void stop();
+  void add_to(Services& services);
 
  private:
   struct Parts;

@@ -18,7 +18,7 @@ struct NodeTiering::Parts {
         api({core, remotes, ledger, of.tenancy().directory()}) {}
 
   // Gives each tier a worker.
-  task<void> follow_tiers() {
+  task<Result<void>> follow_tiers() {
     const auto view = core.deps.placement.view();
     NodeMaintenance& maintenance = storage.maintenance();
     for (const metadata::Tier& tier : view->tiers) {
@@ -37,10 +37,10 @@ struct NodeTiering::Parts {
       if (is_gone) co_await worker->second.stop();
       worker = is_gone ? workers.erase(worker) : std::next(worker);
     }
+    co_return Result<void>();
   }
 
-  task<void> stop() {
-    co_await background.stop();
+  task<void> stop_workers() {
     Gate stopping;
     for (auto& [id, worker] : workers) spawn(thread.executor(), stopping, "stop", worker.stop());
     tiers.stop();
@@ -53,7 +53,6 @@ struct NodeTiering::Parts {
   tiering::RemoteTiers tiers;
   tiering::Ledger ledger;
   TiersApi api;
-  gateway::data::Background background{core.deps.clock, std::chrono::seconds(2)};
   std::map<std::uint64_t, tiering::Worker> workers;
 };
 
@@ -65,10 +64,10 @@ NodeTiering::NodeTiering(Storage& storage, remotes::Remotes& remotes) : parts_(s
 
 NodeTiering::~NodeTiering() = default;
 
-void NodeTiering::start() {
-  parts_->background.start(parts_->thread.executor(), [this] { return parts_->follow_tiers(); });
+void NodeTiering::add_to(Services& services) {
+  services.add({"tier workers", Phase::front, parts_->thread.executor(), {}, [this] { return parts_->stop_workers(); }});
+  services.add(Phase::front, parts_->thread.executor(), {"tiers", "", std::chrono::seconds(2)},
+               [this](Context) { return parts_->follow_tiers(); });
 }
-
-void NodeTiering::stop() { block_on(parts_->thread.executor(), parts_->stop()); }
 
 }  // namespace gabion::serve

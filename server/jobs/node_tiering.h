@@ -4,6 +4,8 @@
 
 #include <memory>
 
+#include "server/process/services.h"
+
 namespace gabion::remotes {
 class Remotes;
 }
@@ -18,8 +20,7 @@ class NodeTiering {
   NodeTiering(Storage& storage, remotes::Remotes& remotes);
   ~NodeTiering();
 
-  void start();
-  void stop();  // blocks
+  void add_to(Services& services);
 
  private:
   struct Parts;

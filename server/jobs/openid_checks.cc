@@ -7,12 +7,13 @@
 #include "gateway/iam/people.h"
 #include "gateway/iam/provisioning.h"
 #include "gateway/iam/tenant_secrets.h"
+#include "gateway/upkeep/claims.h"
 #include "server/storage/storage.h"
 
 namespace gabion::serve {
 namespace {
 
-constexpr std::chrono::seconds kOpenIdTick(2), kOpenIdStep(10);
+constexpr std::chrono::seconds kOpenIdStep(10);
 
 bool depends_on_provider(const gateway::iam::Tenant& tenant, const gateway::iam::User& user) {
   return !gateway::iam::openid_of(user).empty() && !gateway::iam::is_directory_user(tenant, user) &&
@@ -23,43 +24,17 @@ bool depends_on_provider(const gateway::iam::Tenant& tenant, const gateway::iam:
 
 OpenIdChecks::OpenIdChecks(Storage& storage, const gateway::iam::api::Backend& backend, const gateway::console::OpenId& openid,
                            Duration interval)
-    : backend_(backend),
-      openid_(openid),
-      interval_(interval),
-      claims_(storage.metadata(), backend.clock, "openid/"),
-      lease_(claims_, backend.clock, static_cast<std::uint32_t>(storage.self()), "check") {}
-
-void OpenIdChecks::start(const Executor& executor) { spawn(executor, gate_, "check users at the OpenID provider", run()); }
-
-task<void> OpenIdChecks::stop() {
-  stopping_.set();
-  co_await gate_.close();
-  co_await lease_.leave();
-}
+    : Periodic(backend.clock, {"openid", "cannot check users at the provider", interval,
+                               gateway::upkeep::under_lease(storage.metadata(), backend.clock,
+                                                            static_cast<std::uint32_t>(storage.self()), "openid/", "check",
+                                                            [&storage] { return storage.level() >= metadata::kLevelPeople; })}),
+      backend_(backend),
+      openid_(openid) {}
 
 Context OpenIdChecks::soon() const {
   Context ctx;
   ctx.deadline = backend_.clock.now() + kOpenIdStep;
   return ctx;
-}
-
-task<bool> OpenIdChecks::holds_lease() {
-  const auto has_level = co_await backend_.accounts.has_people_level(soon());
-  if (stopping_ || !has_level || !*has_level) co_return false;
-  if (const auto current = co_await claims_.catch_up(soon()); !current) co_return false;
-  const auto is_mine = co_await lease_.is_mine(soon());
-  co_return is_mine.has_value() && *is_mine;
-}
-
-task<void> OpenIdChecks::run() {
-  for (TimePoint due = backend_.clock.now(); !stopping_; co_await stopping_.sleep(backend_.clock, kOpenIdTick)) {
-    const bool is_mine = co_await holds_lease();
-    if (!is_mine || backend_.clock.now() < due) continue;
-    due = backend_.clock.now() + interval_;
-    const auto checked = co_await check_all();
-    if (!checked && !stopping_)
-      LOG(warn, "console", "cannot check users at the provider", field("error", checked.error().message));
-  }
 }
 
 task<Result<void>> OpenIdChecks::change(gateway::iam::Accounts::Edit edit) {
@@ -68,7 +43,7 @@ task<Result<void>> OpenIdChecks::change(gateway::iam::Accounts::Edit edit) {
   co_return co_await backend_.accounts.change(soon(), operators, std::move(edit));
 }
 
-task<Result<void>> OpenIdChecks::check_all() {
+task<Result<void>> OpenIdChecks::step(Context) {
   constexpr std::size_t kNamedMax = 5;
   CO_TRY(const gateway::iam::TenantPtr tenant, co_await backend_.accounts.tenant(soon(), openid_.settings().tenant));
   std::vector<std::string> problems, without_token;
@@ -79,7 +54,8 @@ task<Result<void>> OpenIdChecks::check_all() {
       continue;
     }
     // A token may work only once, so two nodes must not use it.
-    if (const bool is_mine = co_await holds_lease(); !is_mine) co_return Result<void>();
+    CO_TRY(const bool holds_lease, co_await is_here(soon()));
+    if (!holds_lease || stopping()) co_return skipped();
     const auto checked = co_await check(*user);
     if (!checked && problems.empty())
       problems.push_back(fmt::format("cannot check {} at the provider: {}", user->name(),

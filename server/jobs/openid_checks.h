@@ -5,39 +5,27 @@
 
 #include <string>
 
-#include "common/stop_flag.h"
+#include "common/periodic.h"
 #include "gateway/console/openid.h"
 #include "gateway/iam_api/call.h"
-#include "gateway/upkeep/claims.h"
 
 namespace gabion::serve {
 
 class Storage;
 
-class OpenIdChecks {
+class OpenIdChecks final : public Periodic {
  public:
   OpenIdChecks(Storage& storage, const gateway::iam::api::Backend& backend, const gateway::console::OpenId& openid,
                Duration interval);
 
-  // Both on the same executor, which has one thread.
-  void start(const Executor& executor);
-  task<void> stop();
-
  private:
-  task<void> run();
-  task<bool> holds_lease();
-  task<Result<void>> check_all();
+  task<Result<void>> step(Context) override;
   task<Result<void>> check(gateway::iam::User user);
   task<Result<void>> change(gateway::iam::Accounts::Edit edit);
   Context soon() const;
 
   const gateway::iam::api::Backend& backend_;
   const gateway::console::OpenId& openid_;
-  const Duration interval_;
-  gateway::upkeep::Claims claims_;
-  gateway::upkeep::Post lease_;
-  StopFlag stopping_;
-  Gate gate_;
 };
 
 }  // namespace gabion::serve

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "common/crypto/master_keys.h"
-#include "maintenance/health/health_records.h"
 #include "maintenance/remotes/holds.h"
+#include "metadata/record_follower.h"
 #include "server/notices/notices.pb.h"
 
 namespace gabion::serve {
@@ -52,7 +52,7 @@ class AlarmSetup {
   task<Result<Record>> read_record(Context ctx);
 
   const Needs needs_;
-  gateway::data::HealthRecords records_{needs_.metadata, kRecord};
+  metadata::RecordFollower& records_ = needs_.metadata.follower();
   mutable std::mutex mutex_;  // guards the rest
   AlarmSettings in_force_;
   std::optional<std::string> kept_;  // the sealed settings in the node's copy

@@ -56,7 +56,7 @@ std::vector<Problem> Alarms::failures() const {
   return failures_;
 }
 
-task<void> Alarms::check() {
+task<Result<void>> Alarms::check() {
   const auto checked = co_await check_with_quorum();
   const AlarmSettings settings = needs_.setup.in_force();
   Observation seen{.problems = {}, .safety = "Data can be read and written again."};
@@ -75,6 +75,7 @@ task<void> Alarms::check() {
   }
   const std::lock_guard lock(mutex_);
   failures_ = std::move(failing);
+  co_return checked;
 }
 
 task<Result<void>> Alarms::check_with_quorum() {

@@ -33,7 +33,7 @@ class Alarms {
   explicit Alarms(Needs needs) : needs_(std::move(needs)) {}
 
   // One observation and its messages. For one task at a time.
-  task<void> check();
+  task<Result<void>> check();
   // Of the deliveries. Thread-safe.
   std::vector<Problem> failures() const;
 
@@ -45,7 +45,7 @@ class Alarms {
   task<void> beat(AlarmSettings settings);
 
   const Needs needs_;
-  gateway::data::HealthRecords records_{needs_.metadata, kRecord};
+  metadata::RecordFollower& records_ = needs_.metadata.follower();
   std::vector<NodeId> nodes_;
   std::optional<Announcer> cluster_;  // while this node leads
   std::string saved_;                 // its state in the record

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "gateway/iam_api/call.h"
-#include "maintenance/health/health_records.h"
+#include "metadata/record_follower.h"
 #include "server/notices/announcer.h"
 #include "server/notices/letters.h"
 #include "server/notices/mailbox.h"
@@ -35,7 +35,7 @@ class Outbox {
   std::vector<Problem> failures() const;
 
  private:
-  using Stored = gateway::data::HealthRecords::Stored<Letter>;
+  using Stored = metadata::Stored<Letter>;
 
   Context soon() const;
   task<Result<void>> add_reset_link(Letter& letter);
@@ -45,7 +45,7 @@ class Outbox {
   task<Result<void>> warn_of_quota(const gateway::iam::TenantView& tenant, Letter::Kind kind, std::string name);
 
   const Needs needs_;
-  gateway::data::HealthRecords records_{needs_.metadata, "notices/"};
+  metadata::RecordFollower& records_ = needs_.metadata.follower();
   std::set<std::string> done_;            // keys of letters that could not be erased yet
   std::map<std::string, Retry> retries_;  // by subject; an empty one stands for the mail server
   std::string tried_with_;                // the settings, encoded

@@ -7,7 +7,7 @@
 #include "common/log.h"
 #include "common/text.h"
 #include "server/keys/kept_text.h"
-#include "server/keys/vault_watch.h"
+#include "server/startup/vault_watch.h"
 
 namespace gabion::serve {
 namespace {

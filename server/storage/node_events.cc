@@ -58,13 +58,9 @@ Result<std::unique_ptr<NodeEvents>> NodeEvents::open(const Config& config, NodeI
   return out;
 }
 
-void NodeEvents::start() {
-  for (const auto& receiver : receivers_) receiver->notifier->start(sender_->executor());
-}
-
-void NodeEvents::stop() {
-  stopping_.set();
-  for (const auto& receiver : receivers_) block_on(sender_->executor(), receiver->notifier->stop());
+void NodeEvents::add_to(Services& services) {
+  for (const auto& receiver : receivers_) services.add(Phase::leading, sender_->executor(), *receiver->notifier);
+  services.at_stop(Phase::leading, [this] { stopping_.set(); });
 }
 
 task<Result<void>> NodeEvents::send(const Receiver& webhook, std::string message) {

@@ -14,6 +14,7 @@
 #include "server/config/config.h"
 #include "server/config/event_targets.h"
 #include "server/config/threads.h"
+#include "server/process/services.h"
 
 namespace gabion::serve {
 
@@ -22,8 +23,7 @@ class NodeEvents {
   // Blocks.
   static Result<std::unique_ptr<NodeEvents>> open(const Config& config, NodeId self, const OpaqueIds& version_ids,
                                                   metadata::Metadata& metadata, Clock& clock, MetricsRegistry& registry);
-  void start();
-  void stop();  // blocks
+  void add_to(Services& services);
   AdminPart& health() { return *health_; }
 
  private:

@@ -40,17 +40,18 @@ task<Result<void>> NodeMaintenance::forget_erased(std::vector<metadata::Manifest
 
 void NodeMaintenance::attach(gateway::data::BlockStore& blocks) {
   blocks_ = &blocks;
-  health_records_ = std::make_unique<gateway::data::HealthRecords>(needs_.metadata);
   gateway::data::CensusTaker::CensusOptions census;
   census.leads = [this] { return needs_.duties().collects_here(); };
   census.destroyed = [this](std::string_view wrapped) { return needs_.keys.is_destroyed(wrapped); };
   indexer_ = std::make_unique<gateway::data::BlockIndexer>(needs_.metadata, needs_.clock, census.leads);
-  census_ = std::make_unique<gateway::data::CensusTaker>(needs_.metadata, *health_records_, needs_.clock, std::move(census));
+  census_ =
+      std::make_unique<gateway::data::CensusTaker>(needs_.metadata, needs_.metadata.follower(), needs_.clock, std::move(census));
   repairer_ =
       std::make_unique<gateway::data::Repairer>(*blocks_, gateway::data::Repairer::RepairOptions{.threads = needs_.moving});
   rebalancer_ = std::make_unique<gateway::data::Rebalancer>(*blocks_, *repairer_, gateway::data::Rebalancer::RebalanceOptions{});
   reencoder_ = std::make_unique<gateway::data::Reencoder>(*blocks_, gateway::data::Reencoder::ReencodeOptions{});
-  object_scrubber_ = std::make_unique<gateway::data::ObjectScrubber>(blocks_->core(), *health_records_, needs_.version_ids);
+  object_scrubber_ =
+      std::make_unique<gateway::data::ObjectScrubber>(blocks_->core(), needs_.metadata.follower(), needs_.version_ids);
   loss_watch_ = std::make_unique<gateway::data::LossWatch>(blocks_->core(), *object_scrubber_, *repairer_,
                                                            [this] { return needs_.duties().collects_here(); });
   scrubber_ = std::make_unique<gateway::data::Scrubber>(
@@ -91,10 +92,6 @@ bool NodeMaintenance::needs_space() const {
   });
 }
 
-void NodeMaintenance::collect_if_full() {
-  if (needs_space()) collector_->wake();
-}
-
 void NodeMaintenance::add_to(MetricsRegistry& registry) {
   repairer_->add_to(registry);
   rebalancer_->add_to(registry);
@@ -109,32 +106,24 @@ void NodeMaintenance::add_to(MetricsRegistry& registry) {
   rewrapper_->add_to(registry);
 }
 
-ClusterDuties::Workers NodeMaintenance::start(bool paused) {
+ClusterDuties::Workers NodeMaintenance::add_workers(Services& services, bool paused) {
   if (paused) repairer_->pause();
-  repairer_->start(needs_.moving.front());
-  rebalancer_->start(needs_.moving.front());
-  reencoder_->start(needs_.moving.front());
-  scrubber_->start(needs_.moving.front());
-  sweeper_->start(needs_.moving.front());
+  const std::initializer_list<Periodic*> workers{&*repairer_, &*rebalancer_, &*reencoder_, &*scrubber_, &*sweeper_};
+  for (Periodic* const worker : workers) services.add(Phase::moving, needs_.moving.front(), *worker);
   return {blocks_->core(), *repairer_, *rebalancer_, *reencoder_, *scrubber_, *sweeper_, *rewrapper_};
 }
 
-void NodeMaintenance::start_timed() {
-  traces_->start(needs_.accounts);
-  rewrapper_->start(needs_.moving.front());
-  destroyer_->start(needs_.moving.front());
-  collector_->start(needs_.background);
-  lifecycle_->start(needs_.moving.front());
-  expirer_->start(needs_.moving.front());
-  census_->start(needs_.moving.front());
-  indexer_->start(needs_.moving.front());
-  loss_watch_->start(needs_.moving.front());
-}
-
-void NodeMaintenance::begin_stop(Gate& needing_the_lead, Gate& moving_data) {
-  const auto stop_all = [this](Gate& gate, auto&... parts) { (spawn(needs_.background, gate, "stop", parts->stop()), ...); };
-  stop_all(needing_the_lead, traces_, destroyer_, rewrapper_, lifecycle_, expirer_, census_, indexer_);
-  stop_all(moving_data, collector_, sweeper_, scrubber_, reencoder_, rebalancer_, repairer_, loss_watch_);
+void NodeMaintenance::add_timed(Services& services) {
+  services.add(Phase::leading, needs_.accounts, *traces_);
+  const std::initializer_list<Periodic*> led{&*rewrapper_, &*destroyer_, &*lifecycle_, &*expirer_, &*census_, &*indexer_};
+  for (Periodic* const work : led) services.add(Phase::leading, needs_.moving.front(), *work);
+  services.add(Phase::moving, needs_.background, *collector_);
+  services.add(Phase::moving, needs_.moving.front(), *loss_watch_);
+  const auto collect_if_full = [this](Context) -> task<Result<void>> {
+    if (needs_space()) collector_->wake();
+    co_return Result<void>();
+  };
+  services.add(Phase::moving, needs_.background, {"free-space", "", std::chrono::seconds(2)}, collect_if_full);
 }
 
 }  // namespace gabion::serve

@@ -20,7 +20,8 @@
 #include "maintenance/scrub/loss_watch.h"
 #include "maintenance/scrub/scrub.h"
 #include "server/cluster/cluster_duties.h"
-#include "server/keys/trace_eraser.h"
+#include "server/process/services.h"
+#include "server/rotation/trace_eraser.h"
 
 namespace gabion::serve {
 
@@ -38,7 +39,7 @@ class NodeMaintenance {
     std::vector<Executor> moving;            // for work that goes through all data. Only rebuilds use more than the first
     Executor background;                     // for the garbage collector
     Executor accounts;                       // for work that must never wait for a drive
-    std::function<ClusterDuties&()> duties;  // not called before start()
+    std::function<ClusterDuties&()> duties;  // not called before the start
     std::function<bool()> is_idle;           // as TimeKeeper has it
   };
   explicit NodeMaintenance(Needs needs);
@@ -48,24 +49,21 @@ class NodeMaintenance {
   void add_to(MetricsRegistry& registry);
 
   // The workers of the cluster's jobs.
-  ClusterDuties::Workers start(bool paused);
+  ClusterDuties::Workers add_workers(Services& services, bool paused);
   // The work that goes by the time, once this node knows the cluster's.
-  void start_timed();
+  void add_timed(Services& services);
   bool is_paused() const { return paused_; }  // thread-safe
   void set_paused(bool paused) {
     paused_ = paused;
     lifecycle_->set_paused(paused);
     expirer_->set_paused(paused);
   }
-  // What enters `needing_the_lead` must end before this node hands over its leaderships.
-  void begin_stop(Gate& needing_the_lead, Gate& moving_data);
 
   gateway::data::Destroyer& destroyer() { return *destroyer_; }
   gateway::data::ObjectScrubber& object_scrubber() { return *object_scrubber_; }
   gateway::data::LossWatch& loss_watch() { return *loss_watch_; }
   gateway::data::Collector::CollectorOptions collector_options() const;
   void wake_repair() { repairer_->wake(); }
-  void collect_if_full();
   // While a restore passes data through the drives, garbage is collected as if they were full. Thread-safe.
   void set_staging(bool is_staging) { is_staging_ = is_staging; }
   // After the believed time has changed at once.
@@ -85,7 +83,6 @@ class NodeMaintenance {
   std::unique_ptr<gateway::data::Rewrapper> rewrapper_;
   std::unique_ptr<gateway::data::Destroyer> destroyer_;
   std::unique_ptr<TraceEraser> traces_;
-  std::unique_ptr<gateway::data::HealthRecords> health_records_;
   std::unique_ptr<gateway::data::CensusTaker> census_;
   std::unique_ptr<gateway::data::BlockIndexer> indexer_;
   std::unique_ptr<gateway::data::Repairer> repairer_;

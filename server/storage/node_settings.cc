@@ -39,10 +39,10 @@ Settings settings_in(const Config& config, const Secrets& secrets) {
 }  // namespace
 
 NodeSettings::NodeSettings(Needs needs)
-    : needs_(std::move(needs)),
+    : Periodic(needs.clock, {"settings", "", kSettingsPoll}),
+      needs_(std::move(needs)),
       own_(settings_in(needs_.config, needs_.secrets)),
-      records_(needs_.metadata, kSharedSettingsRecord),
-      background_(needs_.clock, kSettingsPoll),
+      records_(needs_.metadata.follower()),
       root_(own_.at(kRootSetting).value) {
   apply([this](const std::string& key) { return own_.at(key).value; });
 }
@@ -112,15 +112,11 @@ task<Result<void>> NodeSettings::settle(Context ctx, bool tells) {
   co_return co_await write(ctx, std::move(stored));
 }
 
-task<void> NodeSettings::start() {
-  co_await follow();
-  background_.start(co_await asio::this_coro::executor, [this] { return follow(); });
-}
-
-task<void> NodeSettings::follow() {
-  if (!needs_.is_shared() || !is_due_.exchange(false)) co_return;
+task<Result<void>> NodeSettings::follow() {
+  if (!needs_.is_shared() || !is_due_.exchange(false)) co_return Result<void>();
   const auto settled = co_await settle(Context{.deadline = needs_.clock.now() + kSettingsPatience}, true);
   if (!settled) is_due_ = true;
+  co_return settled;
 }
 
 void NodeSettings::hear(const metadata::Record& record) {

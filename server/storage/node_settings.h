@@ -3,10 +3,10 @@
 // For the background executor, except where it says otherwise. What it is given outlives it; call stop() before destruction.
 #pragma once
 
-#include "common/background.h"
 #include "common/live_value.h"
+#include "common/periodic.h"
 #include "gateway/objects/bucket_access.h"
-#include "maintenance/health/health_records.h"
+#include "metadata/record_follower.h"
 #include "server/admin/admin_part.h"
 #include "server/cluster/shared_settings.h"
 #include "server/config/config.h"
@@ -14,7 +14,7 @@
 
 namespace gabion::serve {
 
-class NodeSettings final : public AdminPart {
+class NodeSettings final : public Periodic, public AdminPart {
  public:
   struct Needs {
     const Config& config;
@@ -38,11 +38,8 @@ class NodeSettings final : public AdminPart {
   const InForce& in_force() const { return in_force_; }
   // Takes the values on, and tells the cluster nothing yet: the start may still reject them.
   task<Result<void>> load(Context ctx) { return settle(ctx, false); }
-  // Tells the cluster, and follows it from then on.
-  task<void> start();
-  // What fails is tried again in the background.
-  task<void> follow();
-  task<void> stop() { return background_.stop(); }
+  // Tells the cluster, and follows it. What fails is tried again at the next step.
+  task<Result<void>> follow();
   void hear(const metadata::Record& record);  // any of group 0 that has changed. Thread-safe
 
   task<Result<void>> report(Context ctx, ClusterView& view) override;
@@ -53,6 +50,7 @@ class NodeSettings final : public AdminPart {
     SharedSettings settings;
     std::uint64_t revision = 0;
   };
+  task<Result<void>> step(Context) override { return follow(); }
   task<Result<Stored>> read(Context ctx);
   task<Result<void>> write(Context ctx, Stored stored);
   task<Result<void>> settle(Context ctx, bool tells);
@@ -60,8 +58,7 @@ class NodeSettings final : public AdminPart {
 
   const Needs needs_;
   const Settings own_;
-  gateway::data::HealthRecords records_;
-  gateway::data::Background background_;
+  metadata::RecordFollower& records_;
   InForce in_force_;
   std::string root_;  // in force
   std::atomic<bool> is_due_{true};

@@ -62,15 +62,4 @@ void Tenancy::open_ledger(gateway::data::DataStore& data, const ClusterId& clust
   bookkeeper_ = std::make_unique<gateway::usage::Bookkeeper>(std::move(options));
 }
 
-void Tenancy::start() {
-  directory_->start();
-  limiter_->start();
-}
-
-void Tenancy::begin_stop(const Executor& executor, Gate& gate) {
-  spawn(executor, gate, "stop", bookkeeper_->stop());
-  spawn(executor, gate, "stop", directory_->stop());
-  spawn(executor, gate, "stop", limiter_->stop());
-}
-
 }  // namespace gabion::serve

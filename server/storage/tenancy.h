@@ -34,9 +34,6 @@ class Tenancy {
   // Divides the limits among the gateways of the cluster, including those that are down for a while.
   void share_limits(const metadata::ClusterState& state);
 
-  void start();
-  void begin_stop(const Executor& executor, Gate& gate);
-
   gateway::iam::Directory& directory() { return *directory_; }
   gateway::iam::Passwords& passwords() { return *passwords_; }
   gateway::iam::Accounts& accounts() { return *accounts_; }

@@ -66,9 +66,9 @@ void Certificates::start() {
   spawn(thread_->executor(), gate_, "certificates", watch());
 }
 
-void Certificates::stop() {
+task<void> Certificates::stop() {
   stopping_.set();
-  if (thread_) block_on(thread_->executor(), gate_.close());
+  return gate_.close();
 }
 
 void Certificates::reload() {

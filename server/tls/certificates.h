@@ -26,7 +26,7 @@ class Certificates {
   const acme::Challenges& challenges() const { return challenges_; }
   // Once challenges can be answered.
   void start();
-  void stop();
+  task<void> stop();
   // Reads the files now, and says so in the log.
   void reload();
 

@@ -10,7 +10,8 @@ CURL = NET + ["common/curl"]
 RPC = NET + ["common/rpc"]
 METADATA = ["metadata/compressed.h", "metadata/level.h", "metadata/lineage.h", "metadata/metadata.h", "metadata/same_bytes.h",
             "metadata/records.pb.h", "metadata/tree.pb.h", "metadata/version_log.pb.h", "metadata/tiering.pb.h",
-            "metadata/block_index.pb.h", "metadata/every_group.h", "metadata/sharing.pb.h", "metadata/tiers.h"]
+            "metadata/block_index.pb.h", "metadata/every_group.h", "metadata/sharing.pb.h", "metadata/tiers.h",
+            "metadata/record_follower.h"]
 DATA_PATH = BASE + METADATA + ["ring/ring.h", "ring/tolerance.h", "erasure", "chunkserver/shard_store.h", "chunkserver/ring_epochs.h",
                                "metadata/loans.h", "metadata/wrapped_keys.h", "gateway/data", "gateway/data/keys"]
 S3_FOLDERS = ["gateway/s3", "gateway/s3/bucket", "gateway/s3/multipart", "gateway/s3/object", "gateway/s3/web"]
@@ -33,7 +34,7 @@ ADMIN_FOLDERS = [f"server/admin/{part}"
                  for part in ("accounts", "backup", "buckets", "cluster", "disks", "front", "health", "keys", "tiers", "traffic")]
 SERVER_FOLDERS = ["server", "server/admin", "server/cluster", "server/config", "server/keys", "server/tls", "server/tls/acme",
                   "server/edges", "server/minio", "server/notices", "server/front", "server/jobs", "server/process",
-                  "server/startup", "server/storage", *ADMIN_FOLDERS]
+                  "server/local", "server/rotation", "server/startup", "server/storage", *ADMIN_FOLDERS]
 
 # Each stage of the sync engine may include those before it.
 SYNC_STAGES = [f"client/sync/engine/{stage}" for stage in ("tree", "git", "rules", "guard", "observe", "plan")]
@@ -181,6 +182,7 @@ LIBRARIES = {
     "metadata/raft/library_impl.h": ["metadata/raft/library"],
 }
 
+ONE_WAY = ("server/", "maintenance/")  # no two of their folders include each other
 NOT_PRODUCT = ("build", "tests")
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
 
@@ -201,6 +203,7 @@ def check(path, bracket, target):
 
 def main(root):
     bad = []
+    includes = {}  # (folder, the folder that it includes) -> one line that does so
     tops = [top for top in sorted(root.iterdir()) if top.is_dir() and top.name[0] != "." and top.name not in NOT_PRODUCT]
     for file in (file for top in tops for file in sorted(top.rglob("*")) if file.suffix in (".h", ".cc")):
         path = file.relative_to(root).as_posix()
@@ -212,6 +215,9 @@ def main(root):
             problem = match and check(path, *match.groups())
             if problem:
                 bad.append(f"{path}:{number}: {problem}")
+            if match and path.startswith(ONE_WAY) and folder_of(match[2]) != folder_of(path):
+                includes.setdefault((folder_of(path), folder_of(match[2])), f"{path}:{number}")
+    bad += [f"{line}: {other}/ includes {folder}/ too" for (folder, other), line in includes.items() if (other, folder) in includes]
     print("\n".join(bad) if bad else "the layers hold")
     return 1 if bad else 0
 

@@ -1,4 +1,4 @@
-// What `destroy` does about copies of the drives from before, and says of them: see server/keys/master_key_history.h.
+// What `destroy` does about copies of the drives from before, and says of them: see server/rotation/master_key_history.h.
 #pragma once
 
 #include <string>

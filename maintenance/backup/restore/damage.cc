@@ -6,7 +6,7 @@ namespace gabion::backup::restore {
 
 task<Result<void>> DamageCheck::load() {
   namespace data = gateway::data;
-  data::HealthRecords records(services_.metadata);
+  metadata::RecordFollower& records = services_.metadata.follower();
   CO_TRY(const auto lost, co_await records.read<data::LostObject>(services_.soon(), std::string(data::kLostRecords)));
   for (const auto& record : lost) {
     if (record.value.bucket_id() != bucket_) continue;
@@ -32,7 +32,7 @@ task<Result<bool>> DamageCheck::is_unreadable(std::string key, metadata::Version
 task<Result<void>> DamageCheck::unlist(std::string key, metadata::Version version) const {
   const auto found = listed_.find({key, version.version_id()});
   if (found == listed_.end()) co_return Result<void>();
-  gateway::data::HealthRecords records(services_.metadata);
+  metadata::RecordFollower& records = services_.metadata.follower();
   co_return co_await records.erase(services_.soon(), found->second.key, found->second.revision);
 }
 

@@ -24,7 +24,7 @@ class DamageCheck {
   task<Result<void>> unlist(std::string key, metadata::Version version) const;
 
  private:
-  using Listed = gateway::data::HealthRecords::Stored<gateway::data::LostObject>;
+  using Listed = metadata::Stored<gateway::data::LostObject>;
 
   task<Result<void>> read(std::string key, std::string version_id) const;
   task<Result<void>> read_range(const metadata::Object& object, std::uint64_t offset, std::uint64_t length) const;

@@ -43,7 +43,7 @@ bool leaves_data_missing(const Job& job) {
 
 Jobs::Jobs(const Services& services)
     : services_(services),
-      records_(services.metadata, std::string(kJobRecords)),
+      records_(services.metadata.follower()),
       pages_(services.metadata, services.data, std::string(kRestoresBucket)) {}
 
 task<Result<std::vector<Job>>> Jobs::list(Context ctx) {

@@ -15,7 +15,7 @@
 #include "gateway/usage/books.h"
 #include "maintenance/backup/restore/job.pb.h"
 #include "maintenance/backup/restore/services.h"
-#include "maintenance/health/health_records.h"
+#include "metadata/record_follower.h"
 
 namespace gabion::backup::restore {
 
@@ -58,7 +58,7 @@ class Jobs {
   task<Result<std::vector<std::string>>> some_pages(Context ctx, std::string prefix);
 
   const Services& services_;
-  gateway::data::HealthRecords records_;
+  metadata::RecordFollower& records_;
   gateway::usage::Books pages_;
 };
 

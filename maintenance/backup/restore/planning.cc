@@ -273,7 +273,7 @@ Result<std::string> prepare_in_place(const metadata::Bucket& saved, const metada
 task<Result<void>> check_no_import(const Services& services, const metadata::Bucket& live) {
   if (live.versioning() == metadata::VERSIONING_ENABLED) co_return Result<void>();
   const std::string folder = "import/order/";
-  gateway::data::HealthRecords records(services.metadata, folder);
+  metadata::RecordFollower& records = services.metadata.follower();
   CO_TRY(const auto orders, co_await records.read<importer::Order>(services.soon(), folder));
   const std::string_view name = gateway::objects::name_in_tenant(live.name());
   for (const auto& record : orders) {

@@ -1,5 +1,5 @@
 // Restores is a node's restore service: it starts jobs for operators and for the weekly drill, and runs those that are its own or
-// whose node is gone. Thread-safe, except for start() and stop(). See docs/design/restore.md.
+// whose node is gone. Thread-safe. See docs/design/restore.md.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +19,7 @@ class Restores {
   // `day` is how long a day is for the drill's schedule.
   Restores(Services services, WallMicros day);
 
-  // `executor` runs one handler at a time, and stop() is called on it.
-  void start(const Executor& executor) { runner_.start(executor); }
-  task<void> stop() { return runner_.stop(); }
+  gabion::jobs::JobRunner& runner() { return runner_; }
 
   const Services& services() const { return services_; }
   Jobs& jobs() { return jobs_; }

@@ -57,7 +57,8 @@ struct ClusterControlOptions {
 
 class NodeClusterControl final : public ClusterControl {
  public:
-  explicit NodeClusterControl(ClusterControlOptions options) : options_(std::move(options)), records_(*options_.metadata) {}
+  explicit NodeClusterControl(ClusterControlOptions options)
+      : options_(std::move(options)), records_(options_.metadata->follower()) {}
 
   NodeId self() const override { return options_.self(); }
   NodeId leader() const override { return options_.leader(); }
@@ -117,7 +118,7 @@ class NodeClusterControl final : public ClusterControl {
 
   const ClusterControlOptions options_;
   const WallMicros started_ = options_.clock->wall();
-  gateway::data::HealthRecords records_;
+  metadata::RecordFollower& records_;
 };
 
 }  // namespace gabion::serve

@@ -36,7 +36,7 @@ doc::LostObject lost_object_json(const LostObject& lost) {
 
 }  // namespace
 
-task<Result<boost::json::object>> lost_objects_page(gateway::data::HealthRecords& records, Context ctx, std::string cursor) {
+task<Result<boost::json::object>> lost_objects_page(metadata::RecordFollower& records, Context ctx, std::string cursor) {
   const auto after = hex_decode(cursor);
   if (!after) co_return Error(Errc::invalid, "the cursor must be \"next\" of the previous page");
   CO_TRY(const auto all, co_await records.read<LostObject>(ctx, std::string(gateway::data::kLostRecords)));

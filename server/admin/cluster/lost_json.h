@@ -10,6 +10,6 @@ namespace gabion::serve {
 inline constexpr std::size_t kLostObjectsPerPage = 1000;
 
 // `cursor` is "next" of the page before, or empty. invalid when it is neither.
-task<Result<boost::json::object>> lost_objects_page(gateway::data::HealthRecords& records, Context ctx, std::string cursor);
+task<Result<boost::json::object>> lost_objects_page(metadata::RecordFollower& records, Context ctx, std::string cursor);
 
 }  // namespace gabion::serve

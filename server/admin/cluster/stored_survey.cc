@@ -125,7 +125,7 @@ task<bool> seek_doubtful_blocks(const SurveySources& sources, Context ctx, Clust
   co_return true;
 }
 
-task<Result<void>> survey_lost(gateway::data::HealthRecords& records, Context ctx, StoredView& stored) {
+task<Result<void>> survey_lost(metadata::RecordFollower& records, Context ctx, StoredView& stored) {
   CO_TRY(const auto lost, co_await records.read<gateway::data::LostObject>(ctx, std::string(gateway::data::kLostRecords)));
   for (const auto& entry : lost) {
     if (entry.value.damage() == gateway::data::DAMAGE_UNAVAILABLE)
@@ -155,7 +155,7 @@ void add_scrub_report(const ClusterView& view, const gateway::data::ScrubReport&
   }
 }
 
-task<Result<void>> survey_scrub(gateway::data::HealthRecords& records, Context ctx, ClusterView& view) {
+task<Result<void>> survey_scrub(metadata::RecordFollower& records, Context ctx, ClusterView& view) {
   CO_TRY(const auto reports, co_await records.read<gateway::data::ScrubReport>(ctx, std::string(gateway::data::kScrubRecords)));
   for (JobView& job : view.jobs) {
     ScrubView sum;
@@ -178,7 +178,7 @@ task<Result<void>> survey_scrub(gateway::data::HealthRecords& records, Context c
   co_return Result<void>();
 }
 
-task<Result<void>> survey_index(gateway::data::HealthRecords& records, Context ctx, ClusterView& view) {
+task<Result<void>> survey_index(metadata::RecordFollower& records, Context ctx, ClusterView& view) {
   CO_TRY(const auto alarms, co_await records.read<gateway::data::IndexAlarm>(ctx, std::string(gateway::data::kIndexAlarmRecord)));
   for (const auto& alarm : alarms) {
     view.reported.push_back({Health::warn, "BLOCK_INDEX_STOPPED", alarm.value.message(),

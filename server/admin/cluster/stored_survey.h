@@ -14,7 +14,7 @@ using FindHolders = std::function<task<Result<gateway::data::BlockHolders>>(Cont
 // All of it outlives the survey.
 struct SurveySources {
   metadata::Metadata& metadata;
-  gateway::data::HealthRecords& records;
+  metadata::RecordFollower& records;
   Clock& clock;
   gateway::data::KeyDestroyed destroyed;
   FindHolders find_holders;  // empty: the drives cannot be asked

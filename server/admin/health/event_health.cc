@@ -10,7 +10,7 @@ namespace {
 
 constexpr const char* kAccessLogStatus = "access_logs/status";
 
-task<Result<bool>> forget_loss(Context ctx, gateway::data::HealthRecords& records, std::string name) {
+task<Result<bool>> forget_loss(Context ctx, metadata::RecordFollower& records, std::string name) {
   CO_TRY(auto stored, co_await records.read<gateway::upkeep::DeliveryStatus>(ctx, std::move(name)));
   if (stored.empty() || stored.front().value.lost_bucket().empty()) co_return false;
   auto& [key, revision, status] = stored.front();
@@ -53,7 +53,7 @@ task<Result<void>> EventHealth::report(Context ctx, ClusterView& view) {
                              fmt::format("the bucket {} subscribes to {}, which this node's settings lack", bucket, target),
                              "configure that target on every node, or remove the subscription; events wait for up to a week"});
   }
-  CO_TRY(const auto logs, co_await log_records_.read<gateway::upkeep::DeliveryStatus>(ctx, kAccessLogStatus));
+  CO_TRY(const auto logs, co_await records_.read<gateway::upkeep::DeliveryStatus>(ctx, kAccessLogStatus));
   if (!logs.empty() && !logs.front().value.lost_bucket().empty()) {
     view.reported.push_back(
         {Health::warn, "EVENTS_LOST",
@@ -86,7 +86,7 @@ task<Result<void>> EventHealth::report(Context ctx, ClusterView& view) {
 
 task<Result<bool>> EventHealth::acknowledge(Context ctx, std::string code) {
   if (code != "EVENTS_LOST") co_return false;
-  CO_TRY(bool any, co_await forget_loss(ctx, log_records_, kAccessLogStatus));
+  CO_TRY(bool any, co_await forget_loss(ctx, records_, kAccessLogStatus));
   for (const std::string& target : targets_) {
     CO_TRY(const bool had_one, co_await forget_loss(ctx, records_, fmt::format("events/{}/status", target)));
     any = any || had_one;

@@ -2,7 +2,7 @@
 // recorded it. It has no routes. Thread-safe; `metadata` outlives it.
 #pragma once
 
-#include "maintenance/health/health_records.h"
+#include "metadata/record_follower.h"
 #include "server/admin/admin_part.h"
 
 namespace gabion::serve {
@@ -10,10 +10,7 @@ namespace gabion::serve {
 class EventHealth final : public AdminPart {
  public:
   EventHealth(metadata::Metadata& metadata, std::vector<std::string> targets)
-      : metadata_(metadata),
-        records_(metadata, "events/"),
-        log_records_(metadata, "access_logs/"),
-        targets_(std::move(targets)) {}
+      : metadata_(metadata), records_(metadata.follower()), targets_(std::move(targets)) {}
 
   task<Result<void>> report(Context ctx, ClusterView& view) override;
   task<Result<bool>> acknowledge(Context ctx, std::string code) override;
@@ -27,7 +24,7 @@ class EventHealth final : public AdminPart {
   task<Result<Unconfigured>> find_unconfigured(Context ctx);
 
   metadata::Metadata& metadata_;
-  gateway::data::HealthRecords records_, log_records_;
+  metadata::RecordFollower& records_;
   const std::vector<std::string> targets_;
   std::mutex mutex_;
   Unconfigured unconfigured_;  // guarded by mutex_

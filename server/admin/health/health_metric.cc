@@ -22,24 +22,25 @@ std::string health_labels(std::string_view code, Health severity) {
 }  // namespace
 
 HealthMetric::HealthMetric(ClusterControl& control, Clock& clock, MetricsRegistry& registry)
-    : control_(control), clock_(clock), registry_(registry), background_(clock, kHealthInterval) {}
+    : Periodic(clock, {"health", "", kHealthInterval, on_leader([&control] { return control.leader() == control.self(); })}),
+      control_(control),
+      clock_(clock),
+      registry_(registry) {}
 
 void HealthMetric::start(const Executor& executor) {
   registry_.add(kHealthMetric, kHealthHelp, health_labels("NO_LEADER", Health::error),
                 [this] { return control_.leader() == NodeId{} ? 1.0 : 0.0; });
   next_ = clock_.now() + kHealthInterval;  // the drives have not been reported yet
-  background_.start(executor, [this] { return cycle(); });
+  Periodic::start(executor);
 }
 
-task<void> HealthMetric::cycle() {
+task<Result<void>> HealthMetric::step(Context) {
   const TimePoint began = clock_.now();
-  if (control_.leader() != control_.self()) co_return publish({});
-  if (began < next_) co_return;
-  Context ctx;
-  ctx.deadline = began + kHealthTime;
-  const auto view = co_await control_.view(ctx);
+  if (began < next_) co_return skipped();
+  const auto view = co_await control_.view({.deadline = began + kHealthTime});
   publish(view ? problems(*view) : std::vector<Problem>{{Health::error, "STATUS_INCOMPLETE", "", ""}});
   next_ = clock_.now() + std::min(kHealthRestMax, (clock_.now() - began) * kHealthRestFactor);
+  co_return view ? Result<void>() : view.error();
 }
 
 void HealthMetric::publish(const std::vector<Problem>& found) {

@@ -4,28 +4,27 @@
 
 #include <map>
 
-#include "common/background.h"
 #include "common/metrics.h"
+#include "common/periodic.h"
 #include "server/admin/admin_api.h"
 
 namespace gabion::serve {
 
-class HealthMetric {
+class HealthMetric final : public Periodic {
  public:
   HealthMetric(ClusterControl& control, Clock& clock, MetricsRegistry& registry);
 
-  void start(const Executor& executor);
-  task<void> stop() { return background_.stop(); }
+  void start(const Executor& executor) override;
 
  private:
-  task<void> cycle();
+  task<Result<void>> step(Context ctx) override;
+  void elsewhere() override { publish({}); }
   void publish(const std::vector<Problem>& found);
 
   ClusterControl& control_;
   Clock& clock_;
   MetricsRegistry& registry_;
-  gateway::data::Background background_;
-  // Used by cycle() alone.
+  // Used by step() alone.
   std::map<std::string, Gauge> series_;  // by labels. A problem that has ended stays, with 0
   TimePoint next_ = TimePoint::min();
 };

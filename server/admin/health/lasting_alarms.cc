@@ -37,33 +37,28 @@ constexpr std::array<std::string_view, 4> kLastingCodes = {"AUDIT_LOST", "EVENTS
 }  // namespace
 
 LastingAlarms::LastingAlarms(Needs needs)
-    : needs_(std::move(needs)), records_(needs_.metadata, kAlarmRecords), background_(needs_.clock, kAlarmPoll) {}
-
-void LastingAlarms::start(const Executor& executor) {
-  background_.start(executor, [this] { return record(); });
-}
+    : Periodic(needs.clock, {"lasting-alarms", "", kAlarmPoll}), needs_(std::move(needs)), records_(needs_.metadata.follower()) {}
 
 task<void> LastingAlarms::stop() {
-  co_await background_.stop();
-  co_await record();
+  co_await Periodic::stop();
+  note_outcome(co_await step({}));
 }
 
 // After a failure the next cycle tries again. A commit of unknown outcome may thus count twice, which hides nothing.
-task<void> LastingAlarms::record() {
+task<Result<void>> LastingAlarms::step(Context) {
   const NodeAlarms now = needs_.counted();
   const std::uint64_t audit = now.audit_lost() - recorded_.audit_lost(), rows = now.foreign_rows() - recorded_.foreign_rows();
-  if ((audit == 0 && rows == 0) || !needs_.has_level()) co_return;
-  Context ctx;
-  ctx.deadline = needs_.clock.now() + kAlarmRecordTime;
+  if ((audit == 0 && rows == 0) || !needs_.has_level()) co_return Result<void>();
+  const Context ctx{.deadline = needs_.clock.now() + kAlarmRecordTime};
   const std::string key = fmt::format("{}{:010}", kAlarmRecords, now.node());
-  const auto stored = co_await records_.read<NodeAlarms>(ctx, key);
-  if (!stored) co_return;
-  NodeAlarms sum = stored->empty() ? NodeAlarms() : stored->front().value;
+  CO_TRY(const auto stored, co_await records_.read<NodeAlarms>(ctx, key));
+  NodeAlarms sum = stored.empty() ? NodeAlarms() : stored.front().value;
   sum.set_node(now.node());
   sum.set_audit_lost(sum.audit_lost() + audit);
   sum.set_foreign_rows(sum.foreign_rows() + rows);
-  if (co_await records_.replace(ctx, key, stored->empty() ? 0 : stored->front().revision, sum.SerializeAsString()))
-    recorded_ = now;
+  CO_CHECK(co_await records_.replace(ctx, key, stored.empty() ? 0 : stored.front().revision, sum.SerializeAsString()));
+  recorded_ = now;
+  co_return Result<void>();
 }
 
 AdminRoutes LastingAlarms::routes() {

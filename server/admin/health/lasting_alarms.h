@@ -3,13 +3,13 @@
 // outlives it; call stop() before destruction.
 #pragma once
 
-#include "common/background.h"
+#include "common/periodic.h"
 #include "maintenance/health/health_records.h"
 #include "server/admin/admin_part.h"
 
 namespace gabion::serve {
 
-class LastingAlarms final : public AdminPart {
+class LastingAlarms final : public Periodic, public AdminPart {
  public:
   struct Needs {
     metadata::Metadata& metadata;
@@ -20,8 +20,7 @@ class LastingAlarms final : public AdminPart {
   };
   explicit LastingAlarms(Needs needs);
 
-  void start(const Executor& executor);
-  task<void> stop();
+  task<void> stop() override;
 
   AdminRoutes routes() override;
   task<Result<void>> report(Context ctx, ClusterView& view) override;
@@ -29,12 +28,11 @@ class LastingAlarms final : public AdminPart {
 
  private:
   AdminResult answer(AdminCall call);
-  task<void> record();
+  task<Result<void>> step(Context ctx) override;
 
   const Needs needs_;
-  gateway::data::HealthRecords records_;
-  gateway::data::Background background_;
-  gateway::data::NodeAlarms recorded_;  // of `counted`; used by record() alone
+  metadata::RecordFollower& records_;
+  gateway::data::NodeAlarms recorded_;  // of `counted`; used by step() alone
 };
 
 }  // namespace gabion::serve

@@ -101,13 +101,9 @@ std::optional<TrafficRates> read_traffic_rates(std::string_view text, TrafficSte
   return rates;
 }
 
-void TrafficApi::start(const Executor& executor, const MetricsRegistry& metrics) {
-  sampling_.start(executor, [this, &metrics] { return sample(metrics); });
-}
-
-task<void> TrafficApi::sample(const MetricsRegistry& metrics) {
+task<Result<void>> TrafficApi::sample(const MetricsRegistry& metrics) {
   history_.record(clock_.now(), clock_.wall(), traffic_totals(metrics.render()));
-  co_return;
+  co_return Result<void>();
 }
 
 AdminRoutes TrafficApi::routes() {

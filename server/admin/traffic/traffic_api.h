@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "common/background.h"
+#include "common/metrics.h"
 #include "metadata/metadata.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/operation.h"
@@ -21,18 +21,16 @@ std::optional<TrafficRates> read_traffic_rates(std::string_view text, TrafficSte
 class TrafficApi {
  public:
   TrafficApi(metadata::Metadata& metadata, const ClusterControl& control, AskNode ask, Clock& clock)
-      : metadata_(metadata), control_(control), ask_(std::move(ask)), clock_(clock), sampling_(clock, kTrafficInterval) {}
+      : metadata_(metadata), control_(control), ask_(std::move(ask)), clock_(clock) {}
 
-  // The registry is rendered on `executor` until stop() has returned.
-  void start(const Executor& executor, const MetricsRegistry& metrics);
-  task<void> stop() { return sampling_.stop(); }
+  // Every kTrafficInterval.
+  task<Result<void>> sample(const MetricsRegistry& metrics);
 
   AdminRoutes routes();
 
  private:
   AdminResult answer(AdminCall call);
   AdminResult answer_node(boost::json::object body) const;
-  task<void> sample(const MetricsRegistry& metrics);
   // Absent if the node does not answer.
   task<std::optional<TrafficRates>> rates_of(Context ctx, NodeId node, TrafficSteps steps);
 
@@ -41,7 +39,6 @@ class TrafficApi {
   const AskNode ask_;
   Clock& clock_;
   TrafficHistory history_;
-  gateway::data::Background sampling_;
 };
 
 }  // namespace gabion::serve

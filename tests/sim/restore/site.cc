@@ -101,14 +101,14 @@ Process::Process(Site& site)
   must(site.world, directory.catch_up(site.soon()));
   must(site.world, keys.tenant_key(site.soon(), "default"));
   must(site.world, keys.ids_secret(site.soon()));
-  supervisor.start(site.world.executor());
-  restores.start(site.world.executor());
+  supervisor.runner().start(site.world.executor());
+  restores.runner().start(site.world.executor());
 }
 
 task<void> Process::stop() {
   wire.dead = true;
-  co_await restores.stop();
-  co_await supervisor.stop();
+  co_await restores.runner().stop();
+  co_await supervisor.runner().stop();
   co_await directory.stop();
   co_await blocks.close();
   co_await memory.close();

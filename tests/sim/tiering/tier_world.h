@@ -98,7 +98,7 @@ class TierNode final : rpc::Handler, s3client::Client {
 
  private:
   OpaqueIds ids_;
-  gateway::data::HealthRecords records_{metadata()};
+  metadata::RecordFollower& records_ = metadata().follower();
   gateway::data::ObjectScrubber objects_{store.core(), records_, ids_};
   std::optional<gateway::data::Collector> collector_;
   std::deque<tiering::Worker> workers_;

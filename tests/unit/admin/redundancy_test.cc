@@ -161,7 +161,7 @@ TEST_CASE("redundancy: a store too large to count on the spot is unknown until t
   CHECK(rig.without({NodeId{6}}) == serve::Readable::unknown);
   const auto census = run(gateway::data::take_census(
       rig.metadata, {}, rig.state().state, [](std::string_view) { return false; }, [](std::size_t) { return true; }));
-  gateway::data::HealthRecords records(rig.metadata);
+  metadata::RecordFollower& records = rig.metadata.follower();
   REQUIRE(run(records.write({}, std::string(gateway::data::kCensusRecord), census->SerializeAsString())));
   CHECK(rig.without({NodeId{6}}) == serve::Readable::yes);
   rig.reports[2].drives.clear();  // as after a leader change
@@ -170,7 +170,7 @@ TEST_CASE("redundancy: a store too large to count on the spot is unknown until t
 
 TEST_CASE("lost objects come in sorted pages, and make the health an error") {
   RedundancyRig rig;
-  gateway::data::HealthRecords records(rig.metadata);
+  metadata::RecordFollower& records = rig.metadata.follower();
   const std::size_t count = serve::kLostObjectsPerPage + 1;
   for (std::size_t i = 0; i < count; ++i) {
     gateway::data::LostObject lost;
@@ -197,7 +197,7 @@ TEST_CASE("objects on nodes that are only off are not reported as lost") {
   gateway::data::LostObject listed;
   listed.set_key("key");
   listed.set_damage(gateway::data::DAMAGE_UNAVAILABLE);
-  gateway::data::HealthRecords records(rig.metadata);
+  metadata::RecordFollower& records = rig.metadata.follower();
   REQUIRE(run(records.write({}, std::string(gateway::data::kLostRecords) + "1", listed.SerializeAsString())));
   rig.reports[5].up = false;
   CHECK(rig.problem("DATA_UNAVAILABLE"));

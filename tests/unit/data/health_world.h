@@ -117,7 +117,7 @@ class HealthWorld {
 
   sim::SimWorld world{1};
   FaultyMetadata metadata{world.clock()};
-  gateway::data::HealthRecords records{metadata};
+  metadata::RecordFollower& records = metadata.follower();
   gateway::data::Placement placement{ring::Ring()};
   std::vector<std::unique_ptr<FakeShardStore>> drives;
   gateway::data::KeyStore keys{SecretKey::random(world.rng()), metadata, world.clock(), world.rng()};

@@ -70,7 +70,7 @@ struct ScrubbedWorld : CopyWorld {
 
   std::deque<gabion::test::FakeCheckableDrive> checks;
   std::vector<ScrubbedDrive> own;
-  HealthRecords health{gateway.metadata()};
+  metadata::RecordFollower& health = gateway.metadata().follower();
   OpaqueIds version_ids;
   ObjectScrubber objects{store.core(), health, version_ids};
   Repairer repairer{store, {}};

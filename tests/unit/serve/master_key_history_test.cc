@@ -1,5 +1,5 @@
 // A receipt says that older copies of the drives are useless only when no master key of theirs is left anywhere.
-#include "server/keys/master_key_history.h"
+#include "server/rotation/master_key_history.h"
 
 #include <catch2/catch_test_macros.hpp>
 #include <map>

@@ -1,5 +1,5 @@
 // A change of the master key that is begun twice names a key that the node has kept, however late the first beginning lands.
-#include "server/keys/master_key_rotation.h"
+#include "server/rotation/master_key_rotation.h"
 
 #include <catch2/catch_test_macros.hpp>
 #include <optional>

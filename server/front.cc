@@ -1,0 +1,190 @@
+#include "server/front.h"
+
+#include "gateway/s3/rehearsal.h"
+#include "maintenance/remotes/remotes.h"
+#include "server/admin/accounts/people_api.h"
+#include "server/admin/buckets/buckets_api.h"
+#include "server/admin/disks/disk_call.h"
+#include "server/admin/health/doctor_api.h"
+#include "server/edges/edges_api.h"
+#include "server/front/console_url.h"
+#include "server/front/default_buckets.h"
+#include "server/front/edge_front.h"
+#include "server/front/leading_slash.h"
+#include "server/front/node_setup.h"
+#include "server/jobs/ldap_sync.h"
+#include "server/local/liveness.h"
+#include "server/tls/redirect.h"
+
+namespace gabion::serve {
+
+Front::Front(Storage& storage, Services& services, IoThreads& threads, gateway::console::Bundle bundle, OutageAlarm& outage)
+    : storage_(storage),
+      services_(services),
+      threads_(threads),
+      bundle_(bundle),
+      body_memory_(storage.memory(), storage.clock(), std::chrono::seconds(config_.memory_wait_seconds)),
+      refusals_(storage.audit() == nullptr ? nullptr
+                                           : std::make_unique<gateway::audit::Refusals>(*storage.audit(), storage.clock())),
+      sessions_(storage.secrets().master_key, storage.tenancy().directory(), storage.rng()),
+      web_(storage.clock()),
+      providers_(web_, storage.clock()),
+      ldap_(storage.tenancy().accounts(), storage.tenancy().directory().secrets(), storage.clock(), storage.rng()),
+      mailbox_(storage.tenancy().directory(), storage.clock(), config_.web_url),
+      people_{
+          storage.tenancy().directory(),
+          storage.tenancy().accounts(),
+          sessions_,
+          providers_,
+          storage.clock(),
+          storage.rng(),
+          &ldap_,
+          [this](std::string_view origin) { return console_url(config_, web_port() != 0 ? web_port() : admin_port(), origin); },
+          [this](Context ctx, auto who, auto& request) { return gateway::s3::rehearse(objects_.layer(), ctx, who, request); },
+          &mailbox_},
+      edges_(storage.metadata(), storage.blocks().core().deps.keys, storage.clock()),
+      objects_(storage, threads, sessions_, people_),
+      admin_(storage.registry(), config_.admin_metrics == "local", health_, storage.administration()),
+      console_admin_(storage.admin_api(), sessions_, config_.region, storage.clock(), storage.audit()) {
+  storage.add_admin_part(services.make<PeopleApi>(people_, storage.metadata(), config_));
+  storage.add_admin_part(
+      services.make<EdgesApi>(EdgesApi::Needs{edges_, storage.metadata(), storage.tenancy().directory(),
+                                              storage.blocks().core().deps.keys, storage.rng(), config_.web_url}));
+  open_jobs(outage);
+  links_.emplace(NodeLinks::Needs{config_, storage, objects_.layer(), storage.clock(), storage.rng(), bundle,
+                                  objects_.names_bucket(), mailbox_},
+                 storage.registry());
+  add_admin_parts();
+  s3_.emplace(objects_.options(), objects_.layer(), s3_metrics_, health_);
+  s3_metrics_.register_in(storage.registry());
+  gateway::s3::AuthConfig auth;
+  auth.region = objects_.options().region;
+  auth.any_region = objects_.options().any_region;
+  auth.max_skew = objects_.options().max_skew;
+  replays_.emplace(2 * auth.max_skew);
+  admin_iam_.emplace(auth, people_, *replays_, admin_, storage.audit(), gateway::iam::api::QueryApi::Port::admin);
+  iam_.emplace(std::move(auth), people_, *replays_, *s3_, storage.audit());
+}
+
+void Front::open_jobs(OutageAlarm& outage) {
+  gateway::objects::Layer& layer = objects_.layer();
+  Clock& clock = storage_.clock();
+  Rng& rng = storage_.rng();
+  objects_.options().replication = &replication_.emplace(config_, storage_, layer, clock, rng, storage_.registry()).for_s3();
+  remotes::Remotes& remotes = replication_->remotes();
+  notices_.emplace(NodeNotices::Needs{config_, storage_, outage, mailbox_, people_, layer, remotes.places()});
+  tiering_.emplace(storage_, remotes);
+  import_.emplace(NodeImport::ImportNeeds{storage_, remotes, objects_.options(), layer, clock, rng});
+  backup_.emplace(config_, storage_, remotes, clock, rng, storage_.registry());
+  restore_.emplace(
+      NodeRestore::Needs{config_, storage_, backup_->backups(), remotes, clock, rng, backup_->blocking(), threads_.executors()});
+}
+
+void Front::add_admin_parts() {
+  storage_.administer_disks(objects_.layer(), links_->links(), people_);
+  storage_.add_admin_part(services_.make<BucketsApi>(BucketsApi::Needs{
+      storage_.metadata(), storage_.tenancy().accounts(), objects_.layer(), storage_.blocks().core().deps.placement}));
+  const auto setup = node_setup_reporter(config_, storage_.secrets(), links_->previews(), storage_.growing_caches());
+  storage_.add_admin_part(
+      services_.make<DoctorApi>(DoctorApi::Needs{storage_.cluster_control(), storage_.ask_other_node(), backup_->backups(),
+                                                 storage_.clock(), setup, storage_.metadata(), storage_.tenancy().directory()}));
+}
+
+const char* Front::failure() const {
+  const char* const reason = storage_.failure();
+  return reason != nullptr ? reason : shortage_failure(config_);
+}
+
+ServedPort::Needs Front::port_needs() {
+  return {config_,        threads_.executors(), storage_.clock(),
+          storage_.rng(), storage_.registry(),  std::bind_front(&BodyMemory::reserve, &body_memory_),
+          refusals_.get()};
+}
+
+Result<void> Front::open(const Certificates& certificates) {
+  if (describe_node(config_).gateway()) {
+    const auto ready = [this] { return serving_ && storage_.ready(); };
+    TRY_OK(
+        client_apis_.emplace(ClientApis::Needs{storage_, objects_, *links_, sessions_, people_, *iam_, bundle_, ready}).open());
+  }
+  TRY_OK(open_console());
+  const auto prepare_buckets = [this] {
+    block_on(threads_.executor(),
+             create_default_buckets(config_, storage_.tenancy().directory(), objects_.options(), objects_.layer()));
+    return block_on(threads_.executor(),
+                    check_leading_slash(objects_.options().drops_leading_slash, storage_.metadata(), storage_.clock()));
+  };
+  services_.add({.name = "buckets", .start = prepare_buckets});
+  storage_.share_settings();
+  add_ports(certificates);
+  add_jobs();
+  return {};
+}
+
+Result<void> Front::open_console() {
+  gateway::console::Console::Options options;
+  options.bundle = bundle_;
+  options.s3_location.port = [this] { return port(); };
+  options.s3_location.names_bucket = objects_.names_bucket();
+  options.s3 = client_apis_ ? &*s3_ : nullptr;
+  options.disk = client_apis_ ? client_apis_->disk_api() : nullptr;
+  options.content = client_apis_ ? &client_apis_->content() : nullptr;
+  options.iam = &*iam_;
+  options.admin = &console_admin_;
+  options.audit = storage_.audit();
+  options.health = [this](Context ctx) { return notices_->health(ctx); };
+  options.rights_level_reached = [this] { return storage_.level() >= metadata::kLevelRights; };
+  // Nodes of the previous release would take the command for that of a flat bucket.
+  const auto create = home_disk_hook(objects_.layer());
+  options.on_sign_in = [this, create](gateway::http::Exchange& exchange, gateway::iam::IdentityPtr user) -> task<void> {
+    if (storage_.level() >= metadata::kLevelDisks) co_await create(exchange, std::move(user));
+  };
+  TRY(console_, NodeConsole::open({config_, people_, web_, std::move(options), *admin_iam_, storage_}));
+  return {};
+}
+
+void Front::add_ports(const Certificates& certificates) {
+  const Duration grace = std::chrono::seconds(config_.shutdown_seconds);
+  const auto add = [&](ServedPort& port, Phase phase, std::function<Result<void>()> start) {
+    const auto stop = [&port, patience = phase == Phase::clients ? grace : Duration::zero()] { return port.stop(patience); };
+    services_.add({port.name(), phase, threads_.executor(), std::move(start), stop});
+  };
+  const std::shared_ptr<net::TlsContext> tls = certificates.tls();
+  services_.add({"body memory", Phase::front, threads_.executor(), {}, [this] { return body_memory_.close(); }});
+  services_.at_stop(Phase::waits, [this] { links_->previews().stop(); });
+  if (client_apis_) {
+    auto& one_address = services_.make<gateway::console::OneAddress>(
+        console_->for_s3_port(), client_apis_->content(),
+        gateway::console::OneAddress::Options{config_.web_url, bundle_, objects_.names_bucket()});
+    auto& first = services_.make<EdgeFront>(one_address, edges_);
+    add(s3_port_, Phase::clients, [this, &first, tls] { return s3_port_.start(first, tls); });
+    objects_.add_to(services_, threads_.executor());
+    services_.add("edges", Phase::front, threads_.executor(), edges_);
+    links_->add_to(services_, threads_.executor());
+    client_apis_->add_to(services_, threads_.executor());
+  }
+  auto& admin_router = services_.make<gateway::http::Router>(*admin_iam_);
+  admin_router.add(console_->for_admin_port());
+  add(admin_port_, Phase::operators, [this, &admin_router, tls] { return admin_port_.start(admin_router, tls); });
+  if (!config_.web_listen.empty())
+    add(web_port_, Phase::clients, [this, tls] { return web_port_.start(console_->for_web_port(), tls); });
+  if (config_.tls_redirect_listen.empty()) return;
+  add(redirect_port_, Phase::operators, [this, &certificates] {
+    return redirect_port_.start(services_.make<RedirectHandler>(certificates.challenges(), port(), refusals_.get()), nullptr);
+  });
+}
+
+void Front::add_jobs() {
+  const Executor executor = threads_.executor();
+  replication_->add_to(services_);
+  import_->add_to(services_);
+  backup_->add_to(services_);
+  restore_->add_to(services_);
+  tiering_->add_to(services_);  // stopped first, as the others may wait for a remote class
+  if (refusals_) services_.add("refusals", Phase::front, executor, *refusals_);
+  notices_->add_to(services_, executor);
+  services_.add(Phase::waits, executor, services_.make<LdapSync>(storage_, ldap_));
+  if (console_->openid_checks() != nullptr) services_.add(Phase::waits, executor, *console_->openid_checks());
+}
+
+}  // namespace gabion::serve

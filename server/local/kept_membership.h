@@ -1,0 +1,43 @@
+// KeptMembership is this node's membership (cluster/membership.h) while it runs. It follows the cluster's state, with which the
+// node finds the others at its next start, and writes each change to the drives. A drive that hangs holds up only that write.
+// For the background executor, and before the start for the main thread.
+#pragma once
+
+#include "common/periodic.h"
+#include "metadata/level.h"
+#include "server/cluster/known_state.h"
+#include "server/cluster/membership.h"
+
+namespace gabion::serve {
+
+class KeptMembership final : public Periodic {
+ public:
+  using Disks = std::function<std::vector<Disk*>()>;
+  // `writes` may block, and runs one handler at a time.
+  KeptMembership(Clock& clock, Executor writes, Disks disks);
+
+  Membership& record() { return record_; }
+  const Membership& record() const { return record_; }
+  std::vector<NodeId> other_nodes() const;
+  KnownState& known_state() { return known_state_; }
+  metadata::Level level() const { return level_; }  // the cluster's feature level, as far as this node knows. Thread-safe
+  void raise_level(metadata::Level level) { level_ = std::max(level_.load(), level); }
+
+  // False if the state is not newer.
+  bool follow(const metadata::Metadata::VersionedClusterState& current);
+  void save_soon();
+  task<Result<void>> save();
+  task<void> stop() override;
+
+ private:
+  task<Result<void>> step(Context) override;
+
+  const Executor writes_;
+  const Disks disks_;
+  Membership record_;
+  KnownState known_state_;
+  std::atomic<metadata::Level> level_{0};
+  bool is_changed_ = false;
+};
+
+}  // namespace gabion::serve
