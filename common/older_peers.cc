@@ -29,6 +29,7 @@ Error error_of_peer(Errc code, std::string message, std::string_view reason) {
 bool refuses_locators(std::string_view message) { return says(message, "'locators'"); }
 bool is_repaired_copy(std::string_view problem) { return says(problem, kCopyRepaired); }
 bool is_mass_departure(std::string_view problem) { return says(problem, kMassDeparture); }
+bool is_content_gone(std::string_view problem) { return says(problem, kContentGone); }
 bool is_undone_replica(std::string_view problem) { return problem.starts_with("ReplicaUndone"); }
 bool names_subject(std::string_view message, std::string_view subject) { return says(message, std::string(subject) + " "); }
 

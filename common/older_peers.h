@@ -29,6 +29,9 @@ bool is_repaired_copy(std::string_view problem);
 // Of Tenant.ldap_problem.
 inline constexpr std::string_view kMassDeparture = "users are gone";
 bool is_mass_departure(std::string_view problem);
+// Of Row.missing in a backup repository.
+inline constexpr std::string_view kContentGone = "it was deleted or destroyed before it was backed up";
+bool is_content_gone(std::string_view problem);
 // Of FailedVersion.reason.
 bool is_undone_replica(std::string_view problem);
 // Of Alarm.message, whose key release 0.5.0 cut at the subject's first space.

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "common/log.h"
-
 namespace gabion {
 namespace {
 
@@ -52,25 +50,26 @@ void Periodic::note_outcome(const Result<void>& outcome) {
   const std::string error = outcome ? std::string() : outcome.error().message;
   const std::lock_guard lock(error_mutex_);
   if (std::exchange(last_error_, error) == error || outcome) return;
-  if (schedule_.failure.empty())
-    LOG(debug, name(), "periodic work has failed, will retry", field("error", error));
-  else
-    LOG(warn, name(), schedule_.failure, field("error", error));
+  const bool is_routine = schedule_.failure.empty();
+  const log::Level level = is_routine ? log::Level::debug : schedule_.level;
+  if (!log::enabled(level)) return;
+  log::write(level, name(), is_routine ? "periodic work has failed, will retry" : schedule_.failure,
+             {log::field("error", error)});
 }
 
 task<void> Periodic::run_steps() {
   const Context ctx{.priority = Priority::background};
   const Duration tick = std::min(schedule_.interval, schedule_.where.renewal), gap = std::min(schedule_.gap, tick);
-  for (TimePoint due = loop_clock_.now(); !stop_;) {
+  while (!stop_) {
     was_woken_ = is_woken_.exchange(false);
     if (!is_paused_) {
       const Result<bool> here = co_await is_here(ctx);
       if (!here && !stopping()) note_outcome(here.error());
       if (here && !*here) elsewhere();
-      if (here && *here && (was_woken_ || loop_clock_.now() >= due)) {
+      if (here && *here && (was_woken_ || loop_clock_.now() >= due_)) {
         const Result<void> outcome = co_await step(ctx);
         if (outcome || !stopping()) note_outcome(outcome);
-        due = loop_clock_.now() + schedule_.interval;
+        due_ = std::max(due_, loop_clock_.now() + schedule_.interval);
       }
     }
     for (const TimePoint ended = loop_clock_.now(); !stop_;) {

@@ -11,6 +11,7 @@
 #include "common/async.h"
 #include "common/clock.h"
 #include "common/context.h"
+#include "common/log.h"
 #include "common/metrics.h"
 #include "common/stop_flag.h"
 
@@ -28,10 +29,11 @@ Where on_leader(std::function<bool()> leads);
 
 struct Schedule {
   std::string name;     // in the log and the metrics
-  std::string failure;  // the warning for a failed step. Empty: failures are routine, and are logged at the level debug
+  std::string failure;  // the log line for a failed step. Empty: failures are routine, and are logged at the level debug
   Duration interval;
   Where where = {};
   Duration gap = std::chrono::seconds(1);  // the shortest pause, so that a step that wakes its own loop does not spin
+  log::Level level = log::Level::warn;     // of `failure`
 };
 
 class Periodic {
@@ -60,6 +62,9 @@ class Periodic {
   // The step is to end early, because of stop() or pause().
   bool stopping() const { return stop_.is_set() || is_paused_; }
   bool was_woken() const { return was_woken_; }
+  // No step runs for so long, unless the loop is woken.
+  void rest(Duration duration) { due_ = loop_clock_.now() + duration; }
+  task<void> sleep_unless_stopped(Duration duration) { return stop_.sleep(loop_clock_, duration); }
   // A long step asks between its parts, which also renews a lease.
   task<Result<bool>> is_here(Context ctx) const;
   // For work that is done outside a step.
@@ -71,6 +76,7 @@ class Periodic {
   Clock& loop_clock_;
   const Schedule schedule_;
   bool was_woken_ = false;
+  TimePoint due_ = TimePoint::min();
   Gate running_;
   StopFlag stop_;
   std::atomic<bool> is_woken_{false}, is_paused_{false};
@@ -85,8 +91,8 @@ class PeriodicCall final : public Periodic {
   using Step = std::function<task<Result<void>>(Context)>;
   PeriodicCall(Clock& clock, Schedule schedule, Step step) : Periodic(clock, std::move(schedule)), step_(std::move(step)) {}
 
+  using Periodic::rest;
   using Periodic::skipped;
-  using Periodic::stopping;
 
  private:
   task<Result<void>> step(Context ctx) override { return step_(ctx); }

@@ -1,7 +1,7 @@
 #include "server/front.h"
 
 #include "gateway/s3/rehearsal.h"
-#include "maintenance/remotes/remotes.h"
+#include "maintenance/remotes/places.h"
 #include "server/admin/accounts/people_api.h"
 #include "server/admin/buckets/buckets_api.h"
 #include "server/admin/disks/disk_call.h"
@@ -50,11 +50,8 @@ Front::Front(Storage& storage, Services& services, IoThreads& threads, gateway::
   storage.add_admin_part(
       services.make<EdgesApi>(EdgesApi::Needs{edges_, storage.metadata(), storage.tenancy().directory(),
                                               storage.blocks().core().deps.keys, storage.rng(), config_.web_url}));
-  open_jobs(outage);
-  links_.emplace(NodeLinks::Needs{config_, storage, objects_.layer(), storage.clock(), storage.rng(), bundle,
-                                  objects_.names_bucket(), mailbox_},
-                 storage.registry());
-  add_admin_parts();
+  links_.emplace(NodeLinks::Needs{storage, objects_.layer(), bundle, objects_.names_bucket(), mailbox_});
+  add_admin_parts(add_jobs(outage));
   s3_.emplace(objects_.options(), objects_.layer(), s3_metrics_, health_);
   s3_metrics_.register_in(storage.registry());
   gateway::s3::AuthConfig auth;
@@ -66,28 +63,27 @@ Front::Front(Storage& storage, Services& services, IoThreads& threads, gateway::
   iam_.emplace(std::move(auth), people_, *replays_, *s3_, storage.audit());
 }
 
-void Front::open_jobs(OutageAlarm& outage) {
-  gateway::objects::Layer& layer = objects_.layer();
-  Clock& clock = storage_.clock();
-  Rng& rng = storage_.rng();
-  objects_.options().replication = &replication_.emplace(config_, storage_, layer, clock, rng, storage_.registry()).for_s3();
-  remotes::Remotes& remotes = replication_->remotes();
-  notices_.emplace(NodeNotices::Needs{config_, storage_, outage, mailbox_, people_, layer, remotes.places()});
-  tiering_.emplace(storage_, remotes);
-  import_.emplace(NodeImport::ImportNeeds{storage_, remotes, objects_.options(), layer, clock, rng});
-  backup_.emplace(config_, storage_, remotes, clock, rng, storage_.registry());
-  restore_.emplace(
-      NodeRestore::Needs{config_, storage_, backup_->backups(), remotes, clock, rng, backup_->blocking(), threads_.executors()});
+backup::Backups& Front::add_jobs(OutageAlarm& outage) {
+  const Executor tiering = services_.make<IoThread>("tiering").executor();
+  remotes::Remotes& remotes = add_replication(storage_, services_, objects_.layer(), objects_.options());
+  notices_ = &services_.make<NodeNotices>(
+      NodeNotices::Needs{config_, storage_, outage, mailbox_, people_, objects_.layer(), remotes.places()});
+  add_import(storage_, services_, remotes, objects_.layer(), objects_.options());
+  const Executor blocking = services_.make<asio::thread_pool>(kBackupThreads).get_executor();
+  backup::Backups& backups = add_backup(storage_, services_, remotes, blocking);
+  add_restore(storage_, services_, remotes, backups, blocking, threads_.executors());
+  add_tiering(storage_, services_, remotes, tiering);
+  return backups;
 }
 
-void Front::add_admin_parts() {
+void Front::add_admin_parts(backup::Backups& backups) {
   storage_.administer_disks(objects_.layer(), links_->links(), people_);
   storage_.add_admin_part(services_.make<BucketsApi>(BucketsApi::Needs{
       storage_.metadata(), storage_.tenancy().accounts(), objects_.layer(), storage_.blocks().core().deps.placement}));
   const auto setup = node_setup_reporter(config_, storage_.secrets(), links_->previews(), storage_.growing_caches());
   storage_.add_admin_part(
-      services_.make<DoctorApi>(DoctorApi::Needs{storage_.cluster_control(), storage_.ask_other_node(), backup_->backups(),
-                                                 storage_.clock(), setup, storage_.metadata(), storage_.tenancy().directory()}));
+      services_.make<DoctorApi>(DoctorApi::Needs{storage_.cluster_control(), storage_.ask_other_node(), backups, storage_.clock(),
+                                                 setup, storage_.metadata(), storage_.tenancy().directory()}));
 }
 
 const char* Front::failure() const {
@@ -104,8 +100,9 @@ ServedPort::Needs Front::port_needs() {
 Result<void> Front::open(const Certificates& certificates) {
   if (describe_node(config_).gateway()) {
     const auto ready = [this] { return serving_ && storage_.ready(); };
-    TRY_OK(
-        client_apis_.emplace(ClientApis::Needs{storage_, objects_, *links_, sessions_, people_, *iam_, bundle_, ready}).open());
+    TRY(client_apis_,
+        add_client_apis({storage_, objects_, *links_, people_, sessions_, *iam_, bundle_, ready, threads_.executor()},
+                        services_));
   }
   TRY_OK(open_console());
   const auto prepare_buckets = [this] {
@@ -117,7 +114,11 @@ Result<void> Front::open(const Certificates& certificates) {
   services_.add({.name = "buckets", .start = prepare_buckets});
   storage_.share_settings();
   add_ports(certificates);
-  add_jobs();
+  const Executor executor = threads_.executor();
+  if (refusals_) services_.add("refusals", Phase::front, executor, *refusals_);
+  notices_->add_to(services_, executor);
+  services_.add(Phase::waits, executor, services_.make<LdapSync>(storage_, ldap_));
+  if (console_->openid_checks() != nullptr) services_.add(Phase::waits, executor, *console_->openid_checks());
   return {};
 }
 
@@ -126,9 +127,9 @@ Result<void> Front::open_console() {
   options.bundle = bundle_;
   options.s3_location.port = [this] { return port(); };
   options.s3_location.names_bucket = objects_.names_bucket();
-  options.s3 = client_apis_ ? &*s3_ : nullptr;
-  options.disk = client_apis_ ? client_apis_->disk_api() : nullptr;
-  options.content = client_apis_ ? &client_apis_->content() : nullptr;
+  options.s3 = client_apis_.content != nullptr ? &*s3_ : nullptr;
+  options.disk = client_apis_.disk;
+  options.content = client_apis_.content;
   options.iam = &*iam_;
   options.admin = &console_admin_;
   options.audit = storage_.audit();
@@ -152,16 +153,15 @@ void Front::add_ports(const Certificates& certificates) {
   const std::shared_ptr<net::TlsContext> tls = certificates.tls();
   services_.add({"body memory", Phase::front, threads_.executor(), {}, [this] { return body_memory_.close(); }});
   services_.at_stop(Phase::waits, [this] { links_->previews().stop(); });
-  if (client_apis_) {
+  if (client_apis_.content != nullptr) {
     auto& one_address = services_.make<gateway::console::OneAddress>(
-        console_->for_s3_port(), client_apis_->content(),
+        console_->for_s3_port(), *client_apis_.content,
         gateway::console::OneAddress::Options{config_.web_url, bundle_, objects_.names_bucket()});
     auto& first = services_.make<EdgeFront>(one_address, edges_);
     add(s3_port_, Phase::clients, [this, &first, tls] { return s3_port_.start(first, tls); });
     objects_.add_to(services_, threads_.executor());
-    services_.add("edges", Phase::front, threads_.executor(), edges_);
+    services_.add(Phase::front, threads_.executor(), edges_);
     links_->add_to(services_, threads_.executor());
-    client_apis_->add_to(services_, threads_.executor());
   }
   auto& admin_router = services_.make<gateway::http::Router>(*admin_iam_);
   admin_router.add(console_->for_admin_port());
@@ -172,19 +172,6 @@ void Front::add_ports(const Certificates& certificates) {
   add(redirect_port_, Phase::operators, [this, &certificates] {
     return redirect_port_.start(services_.make<RedirectHandler>(certificates.challenges(), port(), refusals_.get()), nullptr);
   });
-}
-
-void Front::add_jobs() {
-  const Executor executor = threads_.executor();
-  replication_->add_to(services_);
-  import_->add_to(services_);
-  backup_->add_to(services_);
-  restore_->add_to(services_);
-  tiering_->add_to(services_);  // stopped first, as the others may wait for a remote class
-  if (refusals_) services_.add("refusals", Phase::front, executor, *refusals_);
-  notices_->add_to(services_, executor);
-  services_.add(Phase::waits, executor, services_.make<LdapSync>(storage_, ldap_));
-  if (console_->openid_checks() != nullptr) services_.add(Phase::waits, executor, *console_->openid_checks());
 }
 
 }  // namespace gabion::serve

@@ -13,12 +13,8 @@
 #include "server/front/cluster_probes.h"
 #include "server/front/node_console.h"
 #include "server/front/served_port.h"
-#include "server/jobs/node_backup.h"
-#include "server/jobs/node_import.h"
+#include "server/jobs/jobs.h"
 #include "server/jobs/node_notices.h"
-#include "server/jobs/node_replication.h"
-#include "server/jobs/node_restore.h"
-#include "server/jobs/node_tiering.h"
 #include "server/tls/certificates.h"
 
 namespace gabion::serve {
@@ -34,11 +30,10 @@ class Front {
   std::uint16_t web_port() const { return web_port_.number(); }  // 0: there is none
 
  private:
-  void open_jobs(OutageAlarm& outage);
-  void add_admin_parts();
+  backup::Backups& add_jobs(OutageAlarm& outage);
+  void add_admin_parts(backup::Backups& backups);
   Result<void> open_console();
   void add_ports(const Certificates& certificates);
-  void add_jobs();
   ServedPort::Needs port_needs();
   const char* failure() const;  // why /health/live fails, or nullptr
 
@@ -60,13 +55,7 @@ class Front {
   EdgeStore edges_;
   NodeObjects objects_;
 
-  std::optional<NodeTiering> tiering_;  // its thread outlives the transports of the remotes, which wake it
-  std::optional<NodeReplication> replication_;
-  std::optional<NodeNotices> notices_;
-  std::optional<NodeImport> import_;
-  std::optional<NodeBackup> backup_;
-  std::optional<NodeRestore> restore_;
-
+  NodeNotices* notices_ = nullptr;
   ClusterProbes probes_{storage_, storage_.clock()};
   const gateway::http::Health health_{[this] { return serving_ && storage_.ready(); }, [this] { return failure(); },
                                       std::bind_front(&ClusterProbes::passes, &probes_)};
@@ -75,7 +64,7 @@ class Front {
   std::optional<gateway::s3::S3Handler> s3_;
   std::optional<gateway::s3::Replays> replays_;
   std::optional<gateway::iam::api::QueryApi> iam_, admin_iam_;
-  std::optional<ClientApis> client_apis_;  // of a gateway
+  ClientApis client_apis_;  // empty on a node that is no gateway
   AdminHandler admin_;
   AdminFront console_admin_;  // unlike that of the admin port it knows sessions, and only the console reaches it
   std::unique_ptr<NodeConsole> console_;

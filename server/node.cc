@@ -23,11 +23,10 @@ namespace {
 
 constexpr int kExitUnavailable = 69;  // EX_UNAVAILABLE
 constexpr int kExitRemoved = 77;      // EX_NOPERM
-constexpr int kExitConfig = 78;       // EX_CONFIG
 
 int refuse(const Error& error) {
   LOG(error, "serve", with_permission_advice(error));
-  if (error.is(kRemoved)) return kExitRemoved;
+  if (error.code == Errc::denied && error.is(kRemoved)) return kExitRemoved;
   return error.code == Errc::invalid || error.code == Errc::corrupt ? kExitConfig : kExitUnavailable;
 }
 
@@ -88,17 +87,19 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
   if (!key_place) return refuse(key_place.error());
   notify_status("opening the drives and waiting for a metadata quorum");
   OutageAlarm outage(config, clock, rng);
-  Services services(clock, registry);
-  Storage storage(config, threads.executors(), clock, rng, registry, services);
+  Storage storage(config, threads.executors(), clock, rng, registry);
   std::optional<Front> front;
+  Services services(clock, registry);  // what it owns refers to those two
   const auto start = [&]() -> Result<void> {
     std::optional<QuorumWait> wait(std::in_place, early);
-    TRY_OK(storage.open(getenv, *key_place, [&](const std::string& reason) {
+    TRY_OK(storage.open(services, getenv, *key_place, [&](const std::string& reason) {
       wait->explain({storage.secrets().access_key, storage.secrets().secret_key}, reason);
       outage.report_waiting(threads.executor(), storage, reason);
     }));
     wait.reset();
-    TRY_OK(front.emplace(storage, services, threads, bundle, outage).open(certificates));
+    front.emplace(storage, services, threads, bundle, outage);
+    TRY_OK(services.start());  // so that the drives are closed cleanly if the rest is refused
+    TRY_OK(front->open(certificates));
     services.at_start([&] { front->set_serving(true); });
     services.add("certificates", Phase::waits, {}, certificates);
     return services.start();

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <string>
 
-#include "common/log.h"
 #include "metadata/metadata.h"
 
 namespace gabion::gateway::links {

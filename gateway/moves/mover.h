@@ -24,11 +24,10 @@ struct Order {
   std::string disk, folder;  // the destination's name, and a node of it
 };
 
+// At stop(), moves that are running end at their next step, and are continued later.
 class Mover final : public Periodic {
  public:
   Mover(const objects::Layer& layer, metadata::Metadata& metadata, data::DataStore& data);
-
-  // Moves that are running end at their next step, and are continued later.
 
   task<Outcome<Plan>> preview(const objects::Call& call, const Order& order, Inspector inspect) const;
   // Goes on when the client has gone. After a failure other than kMoveRunning or a transient one, nothing was changed.

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "common/async.h"
-#include "common/log.h"
 #include "gateway/reports/progress.pb.h"
 
 namespace gabion::gateway::reports {

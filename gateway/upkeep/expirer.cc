@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/log.h"
 #include "metadata/level.h"
 
 namespace gabion::gateway::upkeep {

@@ -1,6 +1,5 @@
 #include "gateway/usage/bookkeeper.h"
 
-#include "common/log.h"
 #include "gateway/usage/stock.h"
 
 namespace gabion::gateway::usage {

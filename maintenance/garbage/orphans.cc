@@ -82,7 +82,8 @@ task<Result<void>> OrphanSweeper::step(Context ctx) {
   Result<void> done;
   if (begun->fence == 0 || (planted(Bug::orphans_late_note) && !stands)) done = co_await note(ctx, begun->job);
   if (done && stands) done = co_await sweep(ctx, begun->job);
-  co_return done || goes_on(begun->job) ? done : skipped();
+  if (done || !goes_on(begun->job)) co_return done ? done : skipped();
+  co_return done.error().within(fmt::format("job {}", begun->job));
 }
 
 task<Result<metadata::Job>> OrphanSweeper::open_job(Context ctx, std::uint64_t job) {

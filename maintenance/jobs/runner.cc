@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/log.h"
-
 namespace gabion::jobs {
 namespace {
 
@@ -59,6 +57,7 @@ task<Result<void>> JobRunner::step(Context) {
     listed_[name].job = service_.make(name);
     spawn(executor, gate_, "leased job", run_when_leased(name));
   }
+  for (const auto& [name, listed] : listed_) CO_CHECK(Result<void>(listed.leased));
   co_return Result<void>();
 }
 
@@ -66,7 +65,7 @@ task<void> JobRunner::run_when_leased(std::string name) {
   Listed& listed = listed_.at(name);
   for (; !listed.ended->is_set(); co_await listed.ended->sleep(clock_, kLeaseInterval)) {
     const auto leased = co_await listed.job->acquire(call_context(), listed.ended);
-    if (!leased && !stopping()) note_outcome(leased.error());
+    listed.leased = leased ? Result<void>() : leased.error();
     if (!leased || !*leased) continue;
     if (!listed.ended->is_set()) {
       listed.run = std::make_shared<StopFlag>();

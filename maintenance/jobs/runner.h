@@ -68,6 +68,7 @@ class JobRunner final : public Periodic {
     std::unique_ptr<LeasedJob> job;
     SharedStopFlag ended = std::make_shared<StopFlag>();  // the job is no longer listed, or the runner stops
     SharedStopFlag run;                                   // of the latest run
+    Result<void> leased;                                  // the error of the last attempt, if any
     void end() const;
   };
 

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "common/log.h"
 #include "gateway/data/keys/key_edits.h"
 #include "gateway/upkeep/version_feed.h"
 #include "gateway/data/group_walk.h"

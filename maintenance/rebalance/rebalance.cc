@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <climits>
 
-#include "common/log.h"
 #include "gateway/data/group_walk.h"
 #include "maintenance/blocks/block_indexer.h"
 #include "maintenance/blocks/block_walk.h"
@@ -89,10 +88,11 @@ task<Result<void>> Rebalancer::step(Context ctx) {
   Left left;
   const auto done = co_await carry_out(ctx, *begun, left);
   if (done || !goes_on(*begun)) co_return done ? done : skipped();
-  note_outcome(done);
+  const Error failure = done.error().within(fmt::format("job {}", begun->job));
+  note_outcome(failure);
   const bool on = co_await wait_to_retry(*begun, left.only_unreachable && done.error().code == Errc::unavailable);
   if (on) wake();
-  co_return done;
+  co_return failure;
 }
 
 void Rebalancer::set_waits_for_drives(const Assignment& begun, bool waits) {

@@ -62,7 +62,7 @@ task<Result<void>> Reencoder::step(Context ctx) {
   const TimePoint now = core_.deps.clock.now();
   if (progress().blocks_done != done_before) retry_->backoff.reset();
   if (begun->protects || done.error().code == Errc::exhausted) retry_->at = now + retry_->backoff.next(now);
-  co_return done;
+  co_return done.error().within(fmt::format("job {}", begun->job));
 }
 
 task<Result<void>> Reencoder::count(Context ctx, Assignment begun) {

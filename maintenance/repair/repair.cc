@@ -92,8 +92,9 @@ task<Result<void>> Repairer::step(Context ctx) {
   }
   co_await core_.deps.placement.refresh(ctx);
   const auto flushed = co_await flush(ctx);
+  if (!flushed) LOG(warn, "repair", "bad shards could not be recorded", field("error", flushed.error().message));
   CO_CHECK(co_await run_once(ctx));
-  co_return flushed ? flushed : flushed.error().within("bad shards could not be recorded");
+  co_return flushed ? flushed : skipped();
 }
 
 task<Result<void>> Repairer::flush(Context ctx) {

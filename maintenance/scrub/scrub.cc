@@ -109,7 +109,8 @@ task<Result<void>> Scrubber::step(Context ctx) {
   const auto begun = work_.current();
   if (!begun || begun->paused || progress().finished) co_return skipped();
   const auto done = co_await carry_out(ctx, *begun);
-  co_return done || goes_on(begun->job) ? done : skipped();
+  if (done || !goes_on(begun->job)) co_return done ? done : skipped();
+  co_return done.error().within(fmt::format("job {}", begun->job));
 }
 
 task<Result<void>> Scrubber::carry_out(Context ctx, Assignment work) {

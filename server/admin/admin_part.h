@@ -38,7 +38,7 @@ class AdminPart {
   virtual task<Result<void>> reseal(Context) { co_return Result<void>(); }
 };
 
-// Parts are added before Storage::start(), and live until Storage::stop() has returned. Other nodes may ask before that.
+// Parts are added before the services start, and live until they have stopped. Other nodes may ask before that.
 class AdminParts {
  public:
   void add(AdminPart& part);

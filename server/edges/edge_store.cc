@@ -12,7 +12,7 @@ constexpr const char* kActiveEdges = "edges/active/";
 constexpr const char* kRemovedEdges = "edges/removed/";
 constexpr std::size_t kEdgesMax = 1000;
 constexpr int kEdgeWriteAttempts = 8;
-constexpr std::chrono::seconds kEdgeViewAge(1), kEdgeRecordsTimeout(2), kEdgeCountsInterval(10);
+constexpr std::chrono::seconds kEdgeViewAge(1), kEdgeRecordsTimeout(2);
 
 Error edge_is_busy(std::string_view name) {
   return {Errc::conflict, fmt::format("the edge {} was changed meanwhile; try again", name)};
@@ -20,19 +20,14 @@ Error edge_is_busy(std::string_view name) {
 
 }  // namespace
 
-void EdgeStore::start(const Executor& executor) { spawn(executor, gate_, "store the counts of edges", run()); }
-
 task<void> EdgeStore::stop() {
-  stopping_.set();
-  co_await gate_.close();
+  co_await Periodic::stop();
+  co_await store_counts();
 }
 
-task<void> EdgeStore::run() {
-  while (!stopping_) {
-    co_await store_counts();
-    co_await stopping_.sleep(clock_, kEdgeCountsInterval);
-  }
+task<Result<void>> EdgeStore::step(Context) {
   co_await store_counts();
+  co_return Result<void>();
 }
 
 Context EdgeStore::bounded_context(Duration timeout) const {

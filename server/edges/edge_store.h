@@ -11,8 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/async.h"
-#include "common/stop_flag.h"
+#include "common/periodic.h"
 #include "gateway/data/keys/keys.h"
 #include "gateway/edge/edge.h"
 #include "gateway/edge/opened_contents.h"
@@ -21,18 +20,16 @@
 
 namespace gabion::serve {
 
-class EdgeStore {
+class EdgeStore final : public Periodic {
  public:
   using EdgePtr = std::shared_ptr<const gateway::edge::Edge>;
   using Edit = std::function<Result<void>(EdgeRecord&)>;
   enum class Which { active, with_removed };
 
   EdgeStore(metadata::Metadata& metadata, gateway::data::KeyStore& keys, Clock& clock)
-      : records_(metadata.follower()), keys_(keys), clock_(clock) {}
+      : Periodic(clock, {"edges", "", std::chrono::seconds(10)}), records_(metadata.follower()), keys_(keys), clock_(clock) {}
 
-  // Both on the same executor, which has one thread.
-  void start(const Executor& executor);
-  task<void> stop();
+  task<void> stop() override;
 
   task<Result<std::vector<EdgeRecord>>> list(Context ctx, Which which);
   task<Result<EdgeRecord>> find(Context ctx, std::string name);
@@ -59,15 +56,13 @@ class EdgeStore {
 
   task<Result<Stored>> find_stored(Context ctx, std::string name);
   task<void> store_counts_of(std::string id, Pending pending);
-  task<void> run();
+  task<Result<void>> step(Context) override;
   Context bounded_context(Duration timeout) const;
   void expire_view();
 
   metadata::RecordFollower& records_;
   gateway::data::KeyStore& keys_;
   Clock& clock_;
-  StopFlag stopping_;
-  Gate gate_;
   mutable std::mutex mutex_;                          // guards the rest
   std::map<std::string, EdgePtr, std::less<>> view_;  // by id, as the next
   std::map<std::string, Pending> pending_;

@@ -1,53 +1,58 @@
 #include "server/front/client_apis.h"
 
+#include "gateway/console/files.h"
+#include "gateway/favorites/store.h"
 #include "gateway/favorites/sweeper.h"
 #include "server/front/disk_quotas.h"
+#include "server/front/node_swift.h"
+#include "server/minio/admin_dialect.h"
+#include "server/minio/metrics_route.h"
 
 namespace gabion::serve {
+namespace {
 
-Result<void> ClientApis::open() {
-  const auto names_bucket = needs_.objects.names_bucket();
-  Clock& clock = storage_.clock();
-  router_.add(mc_admin_.emplace(mc::Services{needs_.people, storage_.tenancy().passwords(), storage_.admin_api(),
-                                             storage_.audit(), config_.region, storage_.self(), clock.now(),
-                                             [this] { return storage_.level() >= metadata::kLevelMinio; }, names_bucket,
-                                             needs_.objects.options().event_targets}));
-  router_.add(mc_metrics_.emplace(storage_.registry(), needs_.sessions, clock, config_.s3_metrics == "public", names_bucket));
-  add_disks();
-  if (config_.swift_api == "on") {
-    TRY(swift_,
-        NodeSwift::open({config_, storage_, needs_.objects.layer(), clock, names_bucket, needs_.ready}, storage_.registry()));
-    swift_->add_routes(router_);
-  }
-  content_.emplace(router_, needs_.sessions, config_.region, clock);
-  return {};
+gateway::disk::DiskHandler* add_disk_api(const ClientApis::Needs& needs, Services& services, gateway::http::Router& router) {
+  Storage& storage = needs.storage;
+  auto& favorites = services.make<gateway::favorites::Store>(storage.metadata(), storage.data(), storage.clock(), storage.rng());
+  services.add(
+      Phase::front, needs.executor,
+      services.make<gateway::favorites::Sweeper>(favorites, storage.metadata(), storage.tenancy().directory(), storage.clock()));
+  if (storage.config().disk_api != "on") return nullptr;
+  gateway::disk::DiskHandler::Options options;
+  options.auth.region = needs.objects.options().region;
+  options.auth.max_skew = needs.objects.options().max_skew;
+  options.names_bucket = needs.objects.names_bucket();
+  options.level_reached = [&storage] { return storage.level() >= metadata::kLevelDisks; };
+  options.quota_of = disk_quotas(storage.tenancy().limiter());
+  auto& approvals = services.make<gateway::usage::Books>(storage.metadata(), storage.data(), "$approvals");
+  auto& handler = services.make<gateway::disk::DiskHandler>(needs.objects.layer(), needs.people, needs.links.links(), approvals,
+                                                            favorites, needs.objects.mover(), std::move(options));
+  handler.register_in(storage.registry());
+  router.add(handler);
+  return &handler;
 }
 
-void ClientApis::add_disks() {
-  NodeObjects& objects = needs_.objects;
-  router_.add(link_assets_.emplace(needs_.bundle, objects.names_bucket()));
-  needs_.links.add_routes(router_);
-  if (config_.disk_api == "on") {
-    gateway::disk::DiskHandler::Options options;
-    options.auth.region = objects.options().region;
-    options.auth.max_skew = objects.options().max_skew;
-    options.names_bucket = objects.names_bucket();
-    options.level_reached = [this] { return storage_.level() >= metadata::kLevelDisks; };
-    options.quota_of = disk_quotas(storage_.tenancy().limiter());
-    router_.add(disk_api_.emplace(objects.layer(), needs_.people, needs_.links.links(), approvals_, favorites_, objects.mover(),
-                                  std::move(options)));
-    disk_api_->register_in(storage_.registry());
-  }
-  if (config_.disk_webdav == "on") {
-    const NodeWebDav::Needs needs{storage_, objects.layer(), objects.locks(), objects.mover(), objects.names_bucket()};
-    webdav_.emplace(needs, storage_.registry()).add_routes(router_);
-  }
-}
+}  // namespace
 
-void ClientApis::add_to(Services& services, const Executor& executor) {
-  services.add(Phase::front, executor,
-               services.make<gateway::favorites::Sweeper>(favorites_, storage_.metadata(), storage_.tenancy().directory(),
-                                                          storage_.clock()));
+Result<ClientApis> add_client_apis(const ClientApis::Needs& needs, Services& services) {
+  Storage& storage = needs.storage;
+  NodeObjects& objects = needs.objects;
+  const Config& config = storage.config();
+  const auto names_bucket = objects.names_bucket();
+  auto& router = services.make<gateway::http::Router>(needs.iam_and_s3);
+  router.add(services.make<mc::AdminDialect>(mc::Services{needs.people, storage.tenancy().passwords(), storage.admin_api(),
+                                                          storage.audit(), config.region, storage.self(), storage.clock().now(),
+                                                          [&storage] { return storage.level() >= metadata::kLevelMinio; },
+                                                          names_bucket, objects.options().event_targets}));
+  router.add(services.make<mc::MetricsRoute>(storage.registry(), needs.sessions, storage.clock(), config.s3_metrics == "public",
+                                             names_bucket));
+  router.add(services.make<gateway::console::LinkAssets>(needs.bundle, names_bucket));
+  needs.links.add_routes(router);
+  gateway::disk::DiskHandler* const disk = add_disk_api(needs, services, router);
+  if (config.disk_webdav == "on")
+    add_webdav({storage, objects.layer(), objects.locks(), objects.mover(), names_bucket}, services, router);
+  if (config.swift_api == "on") TRY_OK(add_swift({storage, objects.layer(), names_bucket, needs.ready}, services, router));
+  return ClientApis{&services.make<gateway::console::ContentFront>(router, needs.sessions, config.region, storage.clock()), disk};
 }
 
 }  // namespace gabion::serve

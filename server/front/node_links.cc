@@ -22,7 +22,7 @@ namespace gabion::serve {
 namespace {
 
 gateway::links::Settings link_settings(const NodeLinks::Needs& needs) {
-  const Config& config = needs.config;
+  const Config& config = needs.storage.config();
   const Storage& storage = needs.storage;
   gateway::links::Settings out;
   out.enabled = config.disk_links == "on";
@@ -53,25 +53,27 @@ gateway::previews::Previews::Options preview_options(const Config& config) {
 }  // namespace
 
 struct NodeLinks::Parts {
-  Parts(Needs needs, MetricsRegistry& registry)
+  explicit Parts(Needs needs)
       : books(needs.storage.metadata(), needs.storage.data(), std::string(gateway::links::kLinksBucket)),
-        store(books, needs.clock, needs.rng),
-        passwords(codes_thread.executor(), needs.clock, needs.rng),
-        codes(passwords, store, needs.clock),
-        previews(needs.layer, preview_options(needs.config), registry),
+        store(books, needs.storage.clock(), needs.storage.rng()),
+        passwords(codes_thread.executor(), needs.storage.clock(), needs.storage.rng()),
+        codes(passwords, store, needs.storage.clock()),
+        previews(needs.layer, preview_options(needs.storage.config()), needs.storage.registry()),
         service{needs.layer, needs.storage.tenancy().directory(), store, codes, zips, previews, link_settings(needs)},
         links(service),
         handler(service, std::move(needs.names_bucket)),
-        sweeper(store, needs.storage.metadata(), needs.clock),
-        keys(needs.storage.keys()) {}
+        sweeper(store, needs.storage.metadata(), needs.storage.clock()),
+        keys(needs.storage.keys()) {
+    handler.register_in(needs.storage.registry());
+  }
 
   // The cache does not know which files an order covers.
-  task<Result<void>> forget_destroyed_previews() {
+  task<void> forget_destroyed_previews() {
     const auto known = keys.known();
     const auto done =
         std::ranges::count_if(known->destructions, [](const auto& order) { return order.second->removed_us() != 0; });
     if (std::exchange(destructions_done, done) != done) previews.clear_cache();
-    co_return Result<void>();
+    co_return;
   }
 
   gateway::usage::Books books;
@@ -89,9 +91,7 @@ struct NodeLinks::Parts {
   std::ptrdiff_t destructions_done = 0;
 };
 
-NodeLinks::NodeLinks(Needs needs, MetricsRegistry& registry) : parts_(std::make_unique<Parts>(std::move(needs), registry)) {
-  parts_->handler.register_in(registry);
-}
+NodeLinks::NodeLinks(Needs needs) : parts_(std::make_unique<Parts>(std::move(needs))) {}
 
 NodeLinks::~NodeLinks() = default;
 
@@ -103,8 +103,8 @@ void NodeLinks::add_routes(gateway::http::Router& router) { router.add(parts_->h
 
 void NodeLinks::add_to(Services& services, const Executor& executor) {
   services.add(Phase::front, executor, parts_->sweeper);
-  services.add(Phase::front, executor, {"destroyed-previews", "", std::chrono::seconds(2)},
-               [this](Context) { return parts_->forget_destroyed_previews(); });
+  services.every(std::chrono::seconds(2), "destroyed-previews", Phase::front, executor,
+                 [this] { return parts_->forget_destroyed_previews(); });
 }
 
 }  // namespace gabion::serve

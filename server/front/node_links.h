@@ -6,14 +6,12 @@
 #include <memory>
 #include <string_view>
 
-#include "common/metrics.h"
 #include "gateway/console/bundle.h"
 #include "gateway/http/router.h"
 #include "gateway/iam/notices.h"
 #include "gateway/links/links.h"
 #include "gateway/objects/layer.h"
 #include "gateway/previews/previews.h"
-#include "server/config/config.h"
 #include "server/process/services.h"
 
 namespace gabion::serve {
@@ -23,16 +21,13 @@ class Storage;
 class NodeLinks {
  public:
   struct Needs {
-    const Config& config;
     Storage& storage;
     const gateway::objects::Layer& layer;
-    Clock& clock;
-    Rng& rng;
     gateway::console::Bundle bundle;
     std::function<bool(std::string_view host)> names_bucket;  // true if the host is an S3 bucket or website
     gateway::iam::Notices& notices;
   };
-  NodeLinks(Needs needs, MetricsRegistry& registry);
+  explicit NodeLinks(Needs needs);
   ~NodeLinks();
 
   gateway::links::Links& links();

@@ -8,7 +8,6 @@
 #include "gateway/swift/swift_handler.h"
 #include "gateway/swift/web/front.h"
 #include "server/config/swift_options.h"
-#include "server/storage/storage.h"
 
 namespace gabion::serve {
 namespace {
@@ -16,53 +15,51 @@ namespace {
 constexpr auto kKeystoneTimeout = std::chrono::seconds(10);
 constexpr std::size_t kResolverThreads = 4;
 
-Result<std::unique_ptr<gateway::swift::ExternalKeystone>> open_keystone(const NodeSwift::Needs& needs) {
-  TRY(auto options, keystone_options(needs.config));
+Result<std::unique_ptr<gateway::swift::ExternalKeystone>> open_keystone(const SwiftNeeds& needs) {
+  TRY(auto options, keystone_options(needs.storage.config()));
   if (!options) return std::unique_ptr<gateway::swift::ExternalKeystone>();
   curl::Options web;
-  web.ca_file = needs.config.keystone_ca_file;
+  web.ca_file = needs.storage.config().keystone_ca_file;
   web.time = kKeystoneTimeout;
   if (const auto usable = curl::check(web); !usable) return usable.error().within("keystone.ca_file").as(Errc::invalid);
-  const auto client = std::make_shared<curl::Client>(needs.clock, std::move(web));
+  const auto client = std::make_shared<curl::Client>(needs.storage.clock(), std::move(web));
   const auto send = [client](curl::Request request) { return client->fetch(std::move(request)); };
   return std::make_unique<gateway::swift::ExternalKeystone>(*std::move(options), send, needs.storage.tenancy().directory(),
-                                                            needs.clock);
+                                                            needs.storage.clock());
 }
 
-std::unique_ptr<gateway::swift::front::CnameLookup> make_cname_lookup(const NodeSwift::Needs& needs) {
-  const std::string& setting = needs.config.swift_cname_lookup;
+std::unique_ptr<gateway::swift::front::CnameLookup> make_cname_lookup(const SwiftNeeds& needs) {
+  const std::string& setting = needs.storage.config().swift_cname_lookup;
   if (setting == "off") return nullptr;
   const auto threads = std::make_shared<asio::thread_pool>(kResolverThreads);
   const auto query = [threads, nameserver = setting == "on" ? "" : setting](std::string name) {
     return offload(threads->get_executor(), [name = std::move(name), nameserver] { return net::query_cname(name, nameserver); });
   };
-  return std::make_unique<gateway::swift::front::CnameLookup>(needs.clock, query);
+  return std::make_unique<gateway::swift::front::CnameLookup>(needs.storage.clock(), query);
 }
 
-gateway::swift::front::Site make_site(const NodeSwift::Needs& needs, gateway::swift::front::CnameLookup* cnames) {
-  gateway::swift::front::Site site(needs.clock);
+gateway::swift::front::Site make_site(const SwiftNeeds& needs, gateway::swift::front::CnameLookup* cnames) {
+  gateway::swift::front::Site site(needs.storage.clock());
   site.audit = needs.storage.audit();
   site.cnames = cnames;
-  site.url = needs.config.swift_url.substr(0, needs.config.swift_url.find_last_not_of('/') + 1);
-  site.region = needs.config.region;
-  site.domains = needs.config.swift_domains;
+  site.url = needs.storage.config().swift_url.substr(0, needs.storage.config().swift_url.find_last_not_of('/') + 1);
+  site.region = needs.storage.config().region;
+  site.domains = needs.storage.config().swift_domains;
   site.names_bucket = needs.names_bucket;
   site.ready = needs.ready;
   return site;
 }
 
-}  // namespace
-
-struct NodeSwift::Parts {
-  Parts(const Needs& needs, Storage& storage, std::unique_ptr<gateway::swift::ExternalKeystone> external)
+struct SwiftParts {
+  SwiftParts(const SwiftNeeds& needs, Storage& storage, std::unique_ptr<gateway::swift::ExternalKeystone> external)
       : cnames(make_cname_lookup(needs)),
         site(make_site(needs, cnames.get())),
-        tokens(storage.tenancy().directory(), needs.clock,
-               {storage.secrets().master_key, needs.config.swift_token_seconds * 1'000'000}),
+        tokens(storage.tenancy().directory(), needs.storage.clock(),
+               {storage.secrets().master_key, needs.storage.config().swift_token_seconds * 1'000'000}),
         keystone(std::move(external)),
-        authenticator(tokens, keystone.get(), needs.config.swift_service_users),
-        core({needs.layer, storage.tenancy().accounts(), authenticator, needs.config.swift_keep_expired_seconds != 0}, metrics,
-             [&storage] { return storage.level() >= metadata::kLevelSwift; }),
+        authenticator(tokens, keystone.get(), needs.storage.config().swift_service_users),
+        core({needs.layer, storage.tenancy().accounts(), authenticator, needs.storage.config().swift_keep_expired_seconds != 0},
+             metrics, [&storage] { return storage.level() >= metadata::kLevelSwift; }),
         sign_in(site, tokens),
         front({site, core, authenticator, storage.tenancy().directory()}) {}
 
@@ -77,19 +74,15 @@ struct NodeSwift::Parts {
   gateway::swift::front::Front front;
 };
 
-Result<std::unique_ptr<NodeSwift>> NodeSwift::open(Needs needs, MetricsRegistry& registry) {
+}  // namespace
+
+Result<void> add_swift(const SwiftNeeds& needs, Services& services, gateway::http::Router& router) {
   TRY(auto keystone, open_keystone(needs));
-  auto parts = std::make_unique<Parts>(needs, needs.storage, std::move(keystone));
-  parts->metrics.register_in(registry);
-  return std::unique_ptr<NodeSwift>(new NodeSwift(std::move(parts)));
-}
-
-NodeSwift::NodeSwift(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
-NodeSwift::~NodeSwift() = default;
-
-void NodeSwift::add_routes(gateway::http::Router& router) {
-  router.add(parts_->sign_in);
-  router.add(parts_->front);
+  auto& parts = services.make<SwiftParts>(needs, needs.storage, std::move(keystone));
+  parts.metrics.register_in(needs.storage.registry());
+  router.add(parts.sign_in);
+  router.add(parts.front);
+  return {};
 }
 
 }  // namespace gabion::serve

@@ -32,25 +32,15 @@ class LockBooks final : public gateway::webdav::LockPages {
 
 std::unique_ptr<gateway::webdav::LockPages> open_lock_pages(Storage& storage) { return std::make_unique<LockBooks>(storage); }
 
-struct NodeWebDav::Parts {
-  explicit Parts(Needs needs)
-      : share_names(needs.layer, needs.storage.tenancy().directory()),
-        handler({needs.layer, needs.locks, running, set_aside, needs.mover, share_names}, metrics, std::move(needs.names_bucket),
-                [&storage = needs.storage] { return storage.level() >= metadata::kLevelDisks; }) {}
-
-  gateway::webdav::Running running;
-  gateway::webdav::SetAside set_aside;
-  gateway::webdav::ShareNames share_names;
-  gateway::webdav::WebDavMetrics metrics;
-  gateway::webdav::WebDavHandler handler;
-};
-
-NodeWebDav::NodeWebDav(Needs needs, MetricsRegistry& registry) : parts_(std::make_unique<Parts>(std::move(needs))) {
-  parts_->metrics.register_in(registry);
+void add_webdav(const WebDavNeeds& needs, Services& services, gateway::http::Router& router) {
+  namespace webdav = gateway::webdav;
+  auto& metrics = services.make<webdav::WebDavMetrics>();
+  metrics.register_in(needs.storage.registry());
+  auto& share_names = services.make<webdav::ShareNames>(needs.layer, needs.storage.tenancy().directory());
+  const webdav::Service service{needs.layer, needs.locks, services.make<webdav::Running>(), services.make<webdav::SetAside>(),
+                                needs.mover, share_names};
+  const auto has_level = [&storage = needs.storage] { return storage.level() >= metadata::kLevelDisks; };
+  router.add(services.make<webdav::WebDavHandler>(service, metrics, needs.names_bucket, has_level));
 }
-
-NodeWebDav::~NodeWebDav() = default;
-
-void NodeWebDav::add_routes(gateway::http::Router& router) { router.add(parts_->handler); }
 
 }  // namespace gabion::serve

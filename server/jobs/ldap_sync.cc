@@ -31,16 +31,14 @@ task<void> LdapSync::stop() {
 }
 
 task<Result<void>> LdapSync::step(Context ctx) {
-  Result<void> outcome;
   for (const gateway::iam::TenantPtr& tenant : directory_.tenants()) {
     if (stopping() || !has_ldap(tenant)) continue;
     CO_TRY(const bool holds_lease, co_await is_here(ctx));
     if (!holds_lease) break;
     const auto done = co_await synchronize_if_due(tenant);
-    if (!done) outcome = done.error().within("tenant " + tenant->name());
-    if (!done && !stopping()) note_outcome(outcome);
+    if (!stopping()) note_outcome(done ? done : done.error().within("tenant " + tenant->name()));
   }
-  co_return outcome;
+  co_return skipped();  // each tenant's outcome was noted
 }
 
 // So that a node that takes the lease over begins at once.

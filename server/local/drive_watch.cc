@@ -106,9 +106,8 @@ task<void> DriveWatch::adopt_if_back(std::string path) {
   auto found = co_await offload(node_.readers.get_executor(), std::move(look));
   if (!found && found.error().code == Errc::conflict) {
     if (!has_drive_quorum(node_)) {
-      constexpr int kExitStale = 78;  // EX_CONFIG
       LOG(error, "serve", "stopping: this node serves an old state", field("drive", path), field("why", found.error().message));
-      std::_Exit(kExitStale);
+      std::_Exit(kExitConfig);
     }
     LOG(error, "serve", "cannot take a drive back", field("drive", path), field("error", found.error().message));
   }

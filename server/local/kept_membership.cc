@@ -5,8 +5,12 @@
 namespace gabion::serve {
 
 KeptMembership::KeptMembership(Clock& clock, Executor writes, Disks disks)
-    : Periodic(clock,
-               {"membership", "cannot save the cluster state on any drive", std::chrono::minutes(1), {}, Duration::zero()}),
+    : Periodic(clock, {"membership",
+                       "cannot save the cluster state on any drive",
+                       std::chrono::minutes(1),
+                       {},
+                       Duration::zero(),
+                       log::Level::error}),
       writes_(std::move(writes)),
       disks_(std::move(disks)) {}
 

@@ -9,7 +9,10 @@ namespace gabion::serve {
 class KeyCopies final : public Periodic {
  public:
   explicit KeyCopies(NodeBase& node)
-      : Periodic(node.clock, {"key-copies", "drives have lost the master key, and cannot get it again", std::chrono::seconds(2)}),
+      : Periodic(node.clock, {.name = "key-copies",
+                              .failure = "drives have lost the master key, and cannot get it again",
+                              .interval = std::chrono::seconds(2),
+                              .level = log::Level::error}),
         node_(node) {}
 
   // `erases`: no copy of another key may remain.

@@ -12,7 +12,6 @@ namespace {
 
 constexpr Duration kMarkInterval = std::chrono::seconds(10);
 constexpr Duration kMarkTime = std::chrono::seconds(1);
-constexpr int kExitWentBack = 78;  // EX_CONFIG: a restart does not help
 
 }  // namespace
 
@@ -75,7 +74,7 @@ task<Result<void>> MarkKeeper::advance_mark() {
   }
   if (advanced || advanced.error().code != Errc::denied) co_return advanced;
   LOG(error, "serve", "stopping: " + advanced.error().message);
-  std::_Exit(kExitWentBack);
+  std::_Exit(kExitConfig);
 }
 
 }  // namespace gabion::serve

@@ -19,6 +19,8 @@
 
 namespace gabion::serve {
 
+inline constexpr int kExitConfig = 78;  // EX_CONFIG: a restart does not help
+
 using GetEnv = std::function<const char*(const char*)>;
 
 struct NodeBase {

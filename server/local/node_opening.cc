@@ -27,7 +27,6 @@ namespace {
 constexpr Duration kWaitInterval = std::chrono::seconds(5);  // between two log lines while there is no leader
 constexpr Duration kQuorumAttempt = std::chrono::seconds(3);
 constexpr Duration kProbeTimeout = std::chrono::seconds(2);
-constexpr int kExitFenced = 78;  // EX_CONFIG: a restart does not help
 
 bool is_chunkserver(const Config& config) { return describe_node(config).chunkserver(); }
 
@@ -190,7 +189,7 @@ Result<void> NodeOpening::watch_for_fence() {
       (*known)->set_fenced(true);
       (void)write_membership(disks, **known);  // it logs its failures, and the next start asks again
     }
-    std::_Exit(kExitFenced);
+    std::_Exit(kExitConfig);
   };
   auto& watch = services_.make<FenceWatch>(FenceWatch::Options{node_.port, node_.clock, others, end}, node_.executor());
   return add_running("fence watch", Phase::leading, [&watch] { return watch.stop(); });

@@ -22,6 +22,23 @@ task<Result<boost::json::object>> post_to_admin_api(AdminAnswers& api, Context c
   co_return answered_body(co_await api.answer(ctx, std::move(request)));
 }
 
+// The lost drive whose place a new one takes: the one that was at the same path, else the only one that is lost.
+Result<metadata::DriveInfo> choose_lost(NodeBase& node, const metadata::ClusterState& state, const std::string& path) {
+  std::vector<metadata::DriveInfo> lost, given_up;
+  for (const metadata::DriveInfo& drive : state.drives()) {
+    const bool here = std::any_of(node.drives.all().begin(), node.drives.all().end(),
+                                  [&](const auto& known) { return known->id().raw() == drive.id(); });
+    if (NodeId{drive.node()} != node.self || here || drive.replaced()) continue;
+    if (drive.path() == path) return drive;
+    (drive.out() ? given_up : lost).push_back(drive);
+  }
+  if (lost.empty()) lost = std::move(given_up);
+  if (lost.empty()) return Error(Errc::invalid, path + ": there is no lost drive to replace");
+  if (lost.size() == 1) return lost.front();
+  return Error(Errc::invalid, fmt::format("{}: {} drives are missing, among them {}; mount the new disk where the lost one was",
+                                          path, lost.size(), lost.front().path()));
+}
+
 }  // namespace
 
 Result<void> format_replacements(NodeBase& node, std::vector<OpenDrive> replacements, const GetEnv& getenv) {
@@ -49,22 +66,6 @@ Result<void> format_replacements(NodeBase& node, std::vector<OpenDrive> replacem
   return {};
 }
 
-Result<metadata::DriveInfo> choose_lost(NodeBase& node, const metadata::ClusterState& state, const std::string& path) {
-  std::vector<metadata::DriveInfo> lost, given_up;
-  for (const metadata::DriveInfo& drive : state.drives()) {
-    const bool here = std::any_of(node.drives.all().begin(), node.drives.all().end(),
-                                  [&](const auto& known) { return known->id().raw() == drive.id(); });
-    if (NodeId{drive.node()} != node.self || here || drive.replaced()) continue;
-    if (drive.path() == path) return drive;
-    (drive.out() ? given_up : lost).push_back(drive);
-  }
-  if (lost.empty()) lost = std::move(given_up);
-  if (lost.empty()) return Error(Errc::invalid, path + ": there is no lost drive to replace");
-  if (lost.size() == 1) return lost.front();
-  return Error(Errc::invalid, fmt::format("{}: {} drives are missing, among them {}; mount the new disk where the lost one was",
-                                          path, lost.size(), lost.front().path()));
-}
-
 Replacements::Replacements(NodeBase& node, AdminAnswers& api)
     : Periodic(node.clock, {"replacements",
                             "the lost drive is not replaced yet, will retry; `gabion admin drive replace` can override the check",
@@ -78,14 +79,13 @@ Replacements::Replacements(NodeBase& node, AdminAnswers& api)
 }
 
 task<Result<void>> Replacements::step(Context) {
-  if (node_.clock.now() < retry_at_) co_return skipped();
   Result<void> outcome;
   for (auto each = waiting_.begin(); each != waiting_.end() && !stopping();) {
     const auto placed = co_await place_replacement(each->first, each->second);
     if (!placed) outcome = placed.error().within(each->second);
     each = placed ? waiting_.erase(each) : std::next(each);
   }
-  retry_at_ = node_.clock.now() + backoff_.next(node_.clock.now());
+  rest(backoff_.next(node_.clock.now()));
   co_return outcome;
 }
 

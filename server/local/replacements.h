@@ -11,8 +11,6 @@ namespace gabion::serve {
 
 // Before the metadata is opened, so that a new drive that is to hold a part of it is brought up to date with the others. Blocks.
 Result<void> format_replacements(NodeBase& node, std::vector<OpenDrive> replacements, const GetEnv& getenv);
-// The lost drive whose place a new one takes: the one that was at the same path, else the only one that is lost.
-Result<metadata::DriveInfo> choose_lost(NodeBase& node, const metadata::ClusterState& state, const std::string& path);
 
 // For the background executor.
 class Replacements final : public Periodic {
@@ -27,7 +25,6 @@ class Replacements final : public Periodic {
   AdminAnswers& api_;
   std::map<DriveId, std::string> waiting_;
   Backoff backoff_;
-  TimePoint retry_at_;
 };
 
 }  // namespace gabion::serve

@@ -40,10 +40,9 @@ ShardChecks::ShardChecks(NodeBase& node, Searcher searcher)
       backoff_(kDoubtPoll, std::chrono::seconds(30)) {}
 
 task<Result<void>> ShardChecks::step(Context) {
-  if (node_.clock.now() < retry_at_) co_return skipped();
   const Result<void> done = co_await complete_drives();
   if (done) backoff_.reset();
-  if (!done) retry_at_ = node_.clock.now() + backoff_.next(node_.clock.now());
+  if (!done) rest(backoff_.next(node_.clock.now()));
   co_return done;
 }
 

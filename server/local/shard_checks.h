@@ -29,7 +29,6 @@ class ShardChecks final : public Periodic {
   NodeBase& node_;
   const Searcher searcher_;
   Backoff backoff_;
-  TimePoint retry_at_;
 };
 
 }  // namespace gabion::serve

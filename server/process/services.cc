@@ -30,6 +30,14 @@ void Services::add(Phase phase, const Executor& executor, Schedule schedule, Per
   add(phase, executor, make<PeriodicCall>(clock_, std::move(schedule), std::move(step)));
 }
 
+void Services::every(Duration interval, std::string name, Phase phase, const Executor& executor,
+                     std::function<task<void>()> step) {
+  add(phase, executor, {std::move(name), "", interval}, [step = std::move(step)](Context) -> task<Result<void>> {
+    co_await step();
+    co_return Result<void>();
+  });
+}
+
 void Services::at_start(std::function<void()> action) {
   const auto start = [action = std::move(action)]() -> Result<void> {
     action();

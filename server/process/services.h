@@ -42,10 +42,15 @@ class Services {
   static constexpr Duration kSlowStop = std::chrono::seconds(10);  // after which the log names the service
 
   Services(Clock& clock, MetricsRegistry& registry) : clock_(clock), registry_(registry) {}
+  ~Services() {
+    while (!owned_.empty()) owned_.pop_back();
+  }
 
   void add(Service service) { services_.push_back(std::move(service)); }
   void add(Phase phase, const Executor& executor, Periodic& work);
   void add(Phase phase, const Executor& executor, Schedule schedule, PeriodicCall::Step step);
+  // The same for a step that cannot fail.
+  void every(Duration interval, std::string name, Phase phase, const Executor& executor, std::function<task<void>()> step);
   // For a class with stop() and with start(), which may take the executor.
   template <class T>
   void add(std::string name, Phase phase, const Executor& executor, T& service) {
@@ -61,7 +66,7 @@ class Services {
   void at_start(std::function<void()> action);
   void at_stop(Phase phase, std::function<void()> action);  // which must not block
 
-  // An object that nothing else needs to own.
+  // The object lives as long as the list. Those that were made later are destroyed first.
   template <class T, class... Arguments>
   T& make(Arguments&&... arguments) {
     const auto made = std::make_shared<T>(std::forward<Arguments>(arguments)...);

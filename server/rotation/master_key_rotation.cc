@@ -6,6 +6,7 @@
 
 #include "common/encoding.h"
 #include "common/log.h"
+#include "metadata/record_follower.h"
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/json_texts.h"
 #include "server/admin/keys/key_documents.h"
@@ -45,12 +46,9 @@ Result<VaultTransit*> vault_of(const MasterKeyPlace& place) {
 
 }  // namespace
 
-void MasterKeyRotation::start(const Executor& executor) { spawn(executor, gate_, "follow the master key", follow()); }
-
-task<void> MasterKeyRotation::stop() {
-  stopping_.set();
-  co_await gate_.close();
-}
+MasterKeyRotation::MasterKeyRotation(Options options)
+    : Periodic(*options.clock, {"master-key", "master key rotation is waiting", kRotationInterval}),
+      options_(std::move(options)) {}
 
 void MasterKeyRotation::hear(const metadata::Record& record) {
   if (record.key() != kRecord) return;
@@ -67,15 +65,6 @@ void MasterKeyRotation::hear(const metadata::Record& record) {
 MasterKeyRotation::Heard MasterKeyRotation::heard() const {
   const std::lock_guard lock(mutex_);
   return heard_;
-}
-
-task<void> MasterKeyRotation::follow() {
-  for (std::string said; !stopping_; co_await stopping_.sleep(*options_.clock, kRotationInterval)) {
-    const auto done = co_await go_on(soon());
-    const std::string problem = done ? "" : done.error().message;
-    if (std::exchange(said, problem) == problem || problem.empty()) continue;
-    LOG(warn, "serve", "master key rotation is waiting", field("reason", problem));
-  }
 }
 
 task<Result<void>> MasterKeyRotation::go_on(Context ctx) {
@@ -123,8 +112,8 @@ Context MasterKeyRotation::soon() const {
 
 task<Result<void>> MasterKeyRotation::wrap_everything_anew() {
   for (const auto& wrap_anew : options_.wrap_anew) CO_CHECK(co_await wrap_anew(soon()));
-  co_await stopping_.sleep(*options_.clock, kOnTheWay);
-  if (stopping_) co_return Error(Errc::cancelled, "the node is stopping");
+  co_await sleep_unless_stopped(kOnTheWay);
+  if (stopping()) co_return Error(Errc::cancelled, "the node is stopping");
   for (const auto& wrap_anew : options_.wrap_anew) CO_CHECK(co_await wrap_anew(soon()));
   co_return Result<void>();
 }
@@ -189,14 +178,10 @@ task<Result<bool>> MasterKeyRotation::commit(Context ctx, MasterKeyChange change
   metadata::Record record;
   record.set_key(std::string(kRecord));
   record.set_value(change.SerializeAsString());
-  metadata::Command command;
-  *command.mutable_change_records()->add_records() = record;
-  metadata::RecordCheck& check = *command.mutable_change_records()->add_checks();
-  check.set_key(record.key());
-  check.set_revision(revision);
-  CO_TRY(const auto result, co_await options_.metadata->commit(ctx, std::move(command)));
-  if (result.outcome() != metadata::APPLIED) co_return false;
-  record.set_revision(result.revision());
+  const auto written = co_await options_.metadata->follower().change(ctx, record, revision);
+  if (!written && written.error().code != Errc::conflict) co_return written.error();
+  if (!written) co_return false;
+  record.set_revision(*written);
   hear(record);
   co_return true;
 }

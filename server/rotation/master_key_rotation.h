@@ -18,14 +18,14 @@
 #include "common/async.h"
 #include "common/clock.h"
 #include "common/crypto/master_keys.h"
-#include "common/stop_flag.h"
+#include "common/periodic.h"
 #include "metadata/metadata.h"
 #include "server/admin/admin_api.h"
 #include "server/rotation/master_key_history.h"
 
 namespace gabion::serve {
 
-class MasterKeyRotation {
+class MasterKeyRotation final : public Periodic {
  public:
   struct Options {
     Options() = default;
@@ -41,10 +41,8 @@ class MasterKeyRotation {
     Clock* clock = nullptr;
     Rng* rng = nullptr;
   };
-  explicit MasterKeyRotation(Options options) : options_(std::move(options)) {}
+  explicit MasterKeyRotation(Options options);
 
-  void start(const Executor& executor);
-  task<void> stop();
   // Any record of group 0, in the order of their changes.
   void hear(const metadata::Record& record);
 
@@ -63,7 +61,7 @@ class MasterKeyRotation {
     std::uint64_t revision = 0;
   };
   Heard heard() const;
-  task<void> follow();
+  task<Result<void>> step(Context) override { return go_on(soon()); }
   task<Result<void>> go_on(Context ctx);
   MasterKeyChange with_custody(MasterKeyChange change) const;
   task<Result<void>> look_at_vault(Context ctx, VaultTransit& vault);
@@ -86,9 +84,7 @@ class MasterKeyRotation {
   const Options options_;
   mutable std::mutex mutex_;
   Heard heard_;  // guarded by mutex_
-  StopFlag stopping_;
   std::atomic<bool> beginning_{false};  // one at a time: a second would drop the key that the first has made
-  Gate gate_;
 };
 
 }  // namespace gabion::serve

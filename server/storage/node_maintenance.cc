@@ -119,11 +119,10 @@ void NodeMaintenance::add_timed(Services& services) {
   for (Periodic* const work : led) services.add(Phase::leading, needs_.moving.front(), *work);
   services.add(Phase::moving, needs_.background, *collector_);
   services.add(Phase::moving, needs_.moving.front(), *loss_watch_);
-  const auto collect_if_full = [this](Context) -> task<Result<void>> {
+  services.every(std::chrono::seconds(2), "free-space", Phase::moving, needs_.background, [this]() -> task<void> {
     if (needs_space()) collector_->wake();
-    co_return Result<void>();
-  };
-  services.add(Phase::moving, needs_.background, {"free-space", "", std::chrono::seconds(2)}, collect_if_full);
+    co_return;
+  });
 }
 
 }  // namespace gabion::serve

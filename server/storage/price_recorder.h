@@ -25,7 +25,6 @@ class PriceRecorder final : public Periodic {
   Clock& clock_;
   const std::function<bool()> has_level_;
   WallMicros recorded_until_ = 0;
-  TimePoint retry_at_;
 };
 
 }  // namespace gabion::serve

@@ -1,7 +1,5 @@
 #include "server/storage/storage.h"
 
-#include <fmt/format.h>
-
 #include <cstdlib>
 
 #include "common/log.h"
@@ -18,6 +16,7 @@ namespace {
 
 constexpr std::size_t kMemoryShare = 4;
 constexpr Duration kWatchInterval = std::chrono::seconds(2);
+constexpr Duration kAbsentDriveInterval = std::chrono::seconds(10);
 constexpr Duration kAskInterval = std::chrono::milliseconds(500);
 constexpr const char* kTenant = "default";
 
@@ -28,9 +27,10 @@ std::size_t memory_budget(const Config& config) {
 
 }  // namespace
 
-Result<void> Storage::open(const GetEnv& getenv, const std::shared_ptr<MasterKeyPlace>& key_place,
+Result<void> Storage::open(Services& services, const GetEnv& getenv, const std::shared_ptr<MasterKeyPlace>& key_place,
                            std::function<void(const std::string& reason)> waiting) {
-  NodeOpening opening(node_, services_, getenv, std::move(waiting));
+  services_ = &services;
+  NodeOpening opening(node_, services, getenv, std::move(waiting));
   TRY(const SecretKey audit_key, opening.open_locally(key_place, [this] { return metadata_copies_.left_behind(); }));
   TRY_OK(open_cluster_services(opening.is_fresh(), audit_key));
   TRY(const metadata::ClusterState state, opening.meet_cluster());
@@ -136,57 +136,52 @@ void Storage::add_data_services() {
     LOG(warn, "serve", "a drive is hung and cannot be closed: exiting without a clean shutdown; no data is lost");
     std::_Exit(EXIT_SUCCESS);
   };
-  services_.add({.name = "hung drives", .phase = Phase::front, .stop = exit_if_hung});
-  services_.add({"hand-over", Phase::hand_over, background, {}, [this] { return node_.metadata->hand_over(); }});
-  services_.at_stop(Phase::hand_over, [this] { blocks_->core().pace.set_rate(gateway::data::Pace::kFullSpeed); });
-  services_.add({"closing mark", Phase::drives, background, {}, [this] { return node_.marks->mark_closed(); }});
-  services_.add("drive engines", Phase::drives, background, node_.drives);
-  if (node_.audit) services_.add("audit log", Phase::drives, background, *node_.audit);
-  services_.add("accounts", Phase::leading, background, tenancy_->directory());
-  services_.add("limits", Phase::leading, background, tenancy_->limiter());
-  services_.add({"memory budget", Phase::data, background, {}, [this] { return memory_->close(); }});
-  services_.add("keys", Phase::data, accounts_thread_.executor(), *keys_);
-  services_.add({"data path", Phase::data, background, {}, [this] { return blocks_->close(); }});
-  events_->add_to(services_);
-  services_.add("master key rotation", Phase::leading, background, *rotation_);
+  services_->add({.name = "hung drives", .phase = Phase::front, .stop = exit_if_hung});
+  services_->add({"hand-over", Phase::hand_over, background, {}, [this] { return node_.metadata->hand_over(); }});
+  services_->at_stop(Phase::hand_over, [this] { blocks_->core().pace.set_rate(gateway::data::Pace::kFullSpeed); });
+  services_->add({"closing mark", Phase::drives, background, {}, [this] { return node_.marks->mark_closed(); }});
+  services_->add("drive engines", Phase::drives, background, node_.drives);
+  if (node_.audit) services_->add("audit log", Phase::drives, background, *node_.audit);
+  services_->add("accounts", Phase::leading, background, tenancy_->directory());
+  services_->add("limits", Phase::leading, background, tenancy_->limiter());
+  services_->add({"memory budget", Phase::data, background, {}, [this] { return memory_->close(); }});
+  services_->add(Phase::data, accounts_thread_.executor(), *keys_);
+  services_->add({"data path", Phase::data, background, {}, [this] { return blocks_->close(); }});
+  events_->add_to(*services_);
+  services_->add(Phase::leading, background, *rotation_);
 }
 
 void Storage::add_drive_services() {
   const Executor background = node_.executor();
-  const auto add = [&](Periodic& work) { services_.add(Phase::moving, background, work); };
+  const auto add = [&](Periodic& work) { services_->add(Phase::moving, background, work); };
   add(drive_watch_);
   add(node_.membership);
   add(key_copies_);
-  add(services_.make<SickDrives>(node_, [this] { maintenance_->wake_repair(); }));
+  add(services_->make<SickDrives>(node_, [this] { maintenance_->wake_repair(); }));
   add(metadata_copies_);
-  services_.add(Phase::leading, background, services_.make<MarkKeeper>(node_));
-  services_.add(Phase::moving, background, {"absent-drives", "", std::chrono::seconds(10)},
-                [this, is_first = true](Context) mutable -> task<Result<void>> {
-                  if (std::exchange(is_first, false)) co_return PeriodicCall::skipped();  // the start has just looked
-                  co_return co_await drive_watch_.retry_absent_drives();
-                });
-  services_.add(Phase::moving, background, {"metadata-space", "", kAskInterval}, [this](Context) -> task<Result<void>> {
-    if (node_.member() != nullptr) co_await node_.member()->check_space();
-    co_return Result<void>();
-  });
+  services_->add(Phase::leading, background, services_->make<MarkKeeper>(node_));
+  auto& absent = services_->make<PeriodicCall>(clock(), Schedule{"absent-drives", "", kAbsentDriveInterval},
+                                               [this](Context) { return drive_watch_.retry_absent_drives(); });
+  absent.rest(kAbsentDriveInterval);  // the start has just looked
+  add(absent);
+  if (node_.member() != nullptr) {
+    services_->every(kAskInterval, "metadata-space", Phase::moving, background, [this] { return node_.member()->check_space(); });
+  }
   // Drives on other nodes fail with their node and come back with it.
-  services_.add(Phase::moving, background, {"failed-drives", "", kAskInterval}, [this](Context) -> task<Result<void>> {
+  services_->every(kAskInterval, "failed-drives", Phase::moving, background, [this]() -> task<void> {
     if (co_await node_.layout->placement().refresh_failed({.deadline = clock().now() + kAskInterval}))
       maintenance_->wake_repair();
-    co_return Result<void>();
   });
 }
 
 void Storage::add_cluster_services(bool is_paused) {
   const Executor background = node_.executor();
-  services_.add(Phase::moving, background, {"node-certificate", "", kWatchInterval}, [this](Context) -> task<Result<void>> {
-    renew_own_certificate(node_);
-    co_return Result<void>();
-  });
-  services_.add(Phase::moving, background, {"authority", "", kAskInterval}, [this](Context) { return follow_authority(node_); });
-  auto& checks = services_.make<ShardChecks>(node_, std::bind_front(&Storage::queue_missing_shards, this));
-  services_.add(Phase::moving, background, checks);
-  const ClusterDuties::Workers workers = maintenance_->add_workers(services_, is_paused);
+  services_->every(kWatchInterval, "node-certificate", Phase::moving, background,
+                   [this]() -> task<void> { co_return renew_own_certificate(node_); });
+  services_->add(Phase::moving, background, {"authority", "", kAskInterval}, [this](Context) { return follow_authority(node_); });
+  auto& checks = services_->make<ShardChecks>(node_, std::bind_front(&Storage::queue_missing_shards, this));
+  services_->add(Phase::moving, background, checks);
+  const ClusterDuties::Workers workers = maintenance_->add_workers(*services_, is_paused);
   const auto start_duties = [this, &checks, workers, background]() -> Result<void> {
     block_on(background, checks.wait_for_first_check());
     duties_->start(background, workers, [this](const auto& current) {
@@ -197,24 +192,24 @@ void Storage::add_cluster_services(bool is_paused) {
     block_on(background, time_keeper_->poll(duties_->collects_here()));
     return {};
   };
-  services_.add({"cluster duties", Phase::leading, background, start_duties, [this] { return duties_->stop(); }});
-  services_.add({"feature level", Phase::leading, background, {}, [this] { return keep_last_level(); }});
+  services_->add({"cluster duties", Phase::leading, background, start_duties, [this] { return duties_->stop(); }});
+  services_->add({"feature level", Phase::leading, background, {}, [this] { return keep_last_level(); }});
   // From here on the node knows what time it is. What follows removes what is over, and writes down when.
-  services_.add(Phase::leading, background,
-                services_.make<gateway::data::TimeWatch>(
+  services_->add(Phase::leading, background,
+                services_->make<gateway::data::TimeWatch>(
                     *time_keeper_, [this] { return duties_->collects_here(); }, [this] { maintenance_->wake_timed(); }));
-  maintenance_->add_timed(services_);
-  services_.add(Phase::leading, background, tenancy_->bookkeeper());
-  services_.at_start([this, background] {
+  maintenance_->add_timed(*services_);
+  services_->add(Phase::leading, background, tenancy_->bookkeeper());
+  services_->at_start([this, background] {
     node_.started = true;
     block_on(background, metadata_copies_.review_metadata_copies());
   });
-  if (!config().replace.empty()) services_.add(Phase::leading, background, services_.make<Replacements>(node_, admin_api()));
+  if (!config().replace.empty()) services_->add(Phase::leading, background, services_->make<Replacements>(node_, admin_api()));
 }
 
 void Storage::share_settings() {
-  services_.at_start([this] { (void)block_on(node_.executor(), settings_->follow()); });  // the next step repeats a failure
-  services_.add(Phase::leading, node_.executor(), *settings_);
+  services_->at_start([this] { (void)block_on(node_.executor(), settings_->follow()); });  // the next step repeats a failure
+  services_->add(Phase::leading, node_.executor(), *settings_);
 }
 
 task<Result<void>> Storage::queue_missing_shards(ShardChecks::Search search) {

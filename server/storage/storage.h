@@ -26,14 +26,13 @@ namespace gabion::serve {
 class Storage {
  public:
   // `io` are the threads that serve requests, of clients and of other nodes.
-  Storage(const Config& config, std::vector<Executor> io, SteeredClock& clock, Rng& rng, MetricsRegistry& registry,
-          Services& services)
-      : node_{config, clock, rng, registry, std::move(io)}, services_(services) {}
+  Storage(const Config& config, std::vector<Executor> io, SteeredClock& clock, Rng& rng, MetricsRegistry& registry)
+      : node_{config, clock, rng, registry, std::move(io)} {}
   ~Storage() { node_.readers.join(); }
 
   // `key_place`: as enrol() has it. `waiting`: as NodeOpening has it; only the administration is open by then. Most services are
   // only added: parts of the admin API can be added until they start.
-  Result<void> open(const GetEnv& getenv, const std::shared_ptr<MasterKeyPlace>& key_place,
+  Result<void> open(Services& services, const GetEnv& getenv, const std::shared_ptr<MasterKeyPlace>& key_place,
                     std::function<void(const std::string& reason)> waiting);
 
   const Config& config() const { return node_.config; }
@@ -102,7 +101,7 @@ class Storage {
   task<Result<void>> init(std::string listen);
 
   NodeBase node_;
-  Services& services_;
+  Services* services_ = nullptr;
   const OpaqueIds version_ids_{SecretKey()};
   bool succeeds_node_ = false;
   bool opening_to_others_ = false;

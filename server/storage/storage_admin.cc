@@ -1,9 +1,6 @@
 // The part of Storage that connects the admin API and the rotation of the master key with the rest of the node.
-#include <fmt/format.h>
-
 #include <algorithm>
 
-#include "common/log.h"
 #include "gateway/billing/prices.h"
 #include "maintenance/repair/missing_shards.h"
 #include "metadata/cluster/layout.h"
@@ -131,7 +128,7 @@ Result<void> Storage::open_administration(const SecretKey& audit_key) {
   administration.directory = &tenancy_->directory();
   administration.accounts = &tenancy_->accounts();
   administration.limiter = &tenancy_->limiter();
-  auto& receipts = services_.make<gateway::audit::SigningKey>(gateway::audit::SigningKey::Seed{audit_key}, node_.cluster);
+  auto& receipts = services_->make<gateway::audit::SigningKey>(gateway::audit::SigningKey::Seed{audit_key}, node_.cluster);
   administration.keys = {keys_.get(),
                          &maintenance_->destroyer(),
                          &tenancy_->accounts(),
@@ -150,10 +147,10 @@ Result<void> Storage::open_administration(const SecretKey& audit_key) {
   administration.books = [this] { return node_.started ? &tenancy_->bookkeeper().books() : nullptr; };
   administration_ = std::make_unique<Administration>(std::move(administration));
   admin_parts_.add(*settings_);
-  admin_parts_.add(services_.make<ClockApi>(*time_keeper_));
-  admin_parts_.add(services_.make<RotationJobs>(*keys_, [this] { return rotation_->step_under_way(); }));
+  admin_parts_.add(services_->make<ClockApi>(*time_keeper_));
+  admin_parts_.add(services_->make<RotationJobs>(*keys_, [this] { return rotation_->step_under_way(); }));
   const auto compact_here = [this](bool start) { return run_on(node_.executor(), compact(node_, start)); };
-  admin_parts_.add(services_.make<CompactApi>(CompactApi::Needs{metadata(), self(), administration_->ask_node(), compact_here}));
+  admin_parts_.add(services_->make<CompactApi>(CompactApi::Needs{metadata(), self(), administration_->ask_node(), compact_here}));
   const auto has_level = [this] { return level() >= metadata::kLevelNodeReturn; };
   const auto counted = [this] {
     gateway::data::NodeAlarms now;
@@ -168,14 +165,14 @@ Result<void> Storage::open_administration(const SecretKey& audit_key) {
 }
 
 void Storage::add_admin_services() {
-  services_.add(Phase::leading, node_.executor(), {"traffic", "", kTrafficInterval},
+  services_->add(Phase::leading, node_.executor(), {"traffic", "", kTrafficInterval},
                 [this](Context) { return administration_->traffic().sample(registry()); });
-  services_.add(Phase::leading, node_.executor(), *alarms_);
-  services_.add(Phase::leading, node_.moving.executor(), services_.make<HealthMetric>(cluster_control(), clock(), registry()));
+  services_->add(Phase::leading, node_.executor(), *alarms_);
+  services_->add(Phase::leading, node_.moving.executor(), services_->make<HealthMetric>(cluster_control(), clock(), registry()));
   if (const auto& prices = administration_->usage().prices()) {
     const auto has_level = [this] { return level() >= metadata::kLevelPeople; };
-    services_.add(Phase::moving, node_.executor(),
-                  services_.make<PriceRecorder>(*prices, tenancy_->bookkeeper().books(), clock(), has_level));
+    services_->add(Phase::moving, node_.executor(),
+                  services_->make<PriceRecorder>(*prices, tenancy_->bookkeeper().books(), clock(), has_level));
   }
 }
 

@@ -72,9 +72,13 @@ def body(directory):
     check((foreign[3] / "holiday.jpg").read_bytes() == b"somebody's", "somebody's file")
     refused(Server(directory / "absent", drives=6, arguments=["--no-such-flag"]), "an unknown flag", "no-such-flag")
 
+    keystone = ["--keystone-url", "https://127.0.0.1:1/v3", "--keystone-ca-file", str(directory / "absent.pem")]
+    refused(Server(directory / "late", drives=server.drives, arguments=keystone), "a file that is read last", "ca_file")
+    server.arguments += ["--log-level", "debug"]
     server.start()
     check_sweep(ledger, server.s3(), "the first cluster afterwards")
     server.stop()
+    check("checking drives for missing shards" not in "".join(server.log_lines()), "a refused start has left the drives open")
     other.start()
     check_sweep(other_ledger, other.s3(), "the other cluster afterwards")
     other.stop()

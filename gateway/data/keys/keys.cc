@@ -30,7 +30,8 @@ struct KeyStore::DataKeyRef {
 };
 
 KeyStore::KeyStore(MasterKeys master, metadata::Metadata& metadata, Clock& clock, Rng& rng, std::uint32_t mean_uses)
-    : master_(std::move(master)),
+    : Periodic(clock, {"keys", "cannot refresh the encryption keys", kRefreshInterval}),
+      master_(std::move(master)),
       metadata_(metadata),
       clock_(clock),
       rng_(rng),
@@ -40,23 +41,7 @@ KeyStore::KeyStore(MasterKeys master, metadata::Metadata& metadata, Clock& clock
 
 // --- Following ---
 
-void KeyStore::start(const Executor& executor) { spawn(executor, gate_, "follow the keys", follow()); }
-
-task<void> KeyStore::stop() {
-  stopping_.set();
-  co_await gate_.close();
-}
-
-task<void> KeyStore::follow() {
-  for (std::string said; !stopping_; co_await stopping_.sleep(clock_, kRefreshInterval)) {
-    Context ctx;
-    ctx.deadline = clock_.now() + kReadingMax;
-    const auto followed = co_await catch_up(lagging(ctx));
-    const std::string problem = followed ? "" : followed.error().message;
-    if (std::exchange(said, problem) == problem || problem.empty()) continue;
-    LOG(warn, "keys", "cannot refresh the encryption keys", field("error", problem));
-  }
-}
+task<Result<void>> KeyStore::step(Context) { return catch_up(lagging({.deadline = clock_.now() + kReadingMax})); }
 
 bool KeyStore::is_stale() const {
   return clock_.now() - TimePoint(Duration(heard_.load(std::memory_order_acquire))) >= kLease;

@@ -24,12 +24,12 @@
 #include "common/clock.h"
 #include "common/context.h"
 #include "common/crypto/master_keys.h"
-#include "common/stop_flag.h"
+#include "common/periodic.h"
 #include "gateway/data/keys/known_keys.h"
 
 namespace gabion::gateway::data {
 
-class KeyStore {
+class KeyStore final : public Periodic {
  public:
   static constexpr Duration kLease = std::chrono::seconds(2);
 
@@ -40,8 +40,6 @@ class KeyStore {
   KeyStore(MasterKeys master, metadata::Metadata& metadata, Clock& clock, Rng& rng, std::uint32_t mean_uses = kMeanUses);
 
   // Follows the records from then on, so that no request has to. Without it they are read when the lease is over.
-  void start(const Executor& executor);
-  task<void> stop();
 
   // --- Data keys ---
   struct DataKey {
@@ -127,7 +125,7 @@ class KeyStore {
   bool is_stale() const;
   // Whether there is more to read.
   bool take(const metadata::RecordPosition& since, const metadata::RecordPage& page);
-  task<void> follow();
+  task<Result<void>> step(Context) override;
 
   KeyVersion new_version(const KeyId& id, std::uint32_t number, const SecretKey& key) const;
   // Whether it was committed; false: somebody else was faster.
@@ -151,8 +149,6 @@ class KeyStore {
   metadata::RecordPosition position_;
   bool changed_ = false;
 
-  Gate gate_;
-  StopFlag stopping_;
 };
 
 }  // namespace gabion::gateway::data

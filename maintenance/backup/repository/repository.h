@@ -20,8 +20,6 @@ namespace gabion::repository {
 
 inline constexpr std::uint32_t kFormat = 1;
 inline constexpr std::size_t kConfigMax = 128 * MiB;
-// A Row.missing that is no damage.
-inline constexpr std::string_view kContentGone = "it was deleted or destroyed before it was backed up";
 
 // Sizes that simulations make small. A reader needs none of them.
 struct Tuning {

@@ -6,6 +6,7 @@
 
 #include "common/crypto/crc.h"
 #include "common/encoding.h"
+#include "common/older_peers.h"
 #include "maintenance/backup/repository/catalogue.h"
 #include "maintenance/backup/repository/pack_listing.h"
 #include "maintenance/backup/repository/packs.h"
@@ -193,7 +194,7 @@ class Verifier {
   // Notes the packs that the problem names, or else all of the row. True if the loss is accepted.
   bool note_packs(const Row& row, const std::string& problem) {
     if (!row.missing().empty()) {
-      return row.missing().find(kContentGone) != std::string::npos || row.version().modified_us() <= shelf_->head().accepted_us();
+      return is_content_gone(row.missing()) || row.version().modified_us() <= shelf_->head().accepted_us();
     }
     std::vector<const Piece*> all, named;
     for (const Extent& extent : row.extents()) {

@@ -30,16 +30,15 @@ HealthMetric::HealthMetric(ClusterControl& control, Clock& clock, MetricsRegistr
 void HealthMetric::start(const Executor& executor) {
   registry_.add(kHealthMetric, kHealthHelp, health_labels("NO_LEADER", Health::error),
                 [this] { return control_.leader() == NodeId{} ? 1.0 : 0.0; });
-  next_ = clock_.now() + kHealthInterval;  // the drives have not been reported yet
+  rest(kHealthInterval);  // the drives have not been reported yet
   Periodic::start(executor);
 }
 
 task<Result<void>> HealthMetric::step(Context) {
   const TimePoint began = clock_.now();
-  if (began < next_) co_return skipped();
   const auto view = co_await control_.view({.deadline = began + kHealthTime});
   publish(view ? problems(*view) : std::vector<Problem>{{Health::error, "STATUS_INCOMPLETE", "", ""}});
-  next_ = clock_.now() + std::min(kHealthRestMax, (clock_.now() - began) * kHealthRestFactor);
+  rest(std::min(kHealthRestMax, (clock_.now() - began) * kHealthRestFactor));
   co_return view ? Result<void>() : view.error();
 }
 

@@ -26,7 +26,6 @@ class HealthMetric final : public Periodic {
   MetricsRegistry& registry_;
   // Used by step() alone.
   std::map<std::string, Gauge> series_;  // by labels. A problem that has ended stays, with 0
-  TimePoint next_ = TimePoint::min();
 };
 
 }  // namespace gabion::serve

@@ -1,5 +1,3 @@
-#include "server/jobs/node_import.h"
-
 #include <algorithm>
 #include <boost/json.hpp>
 #include <functional>
@@ -10,12 +8,10 @@
 #include "maintenance/import/imports.h"
 #include "maintenance/import/local_s3.h"
 #include "maintenance/remotes/places.h"
-#include "maintenance/remotes/remotes.h"
 #include "server/admin/backup/imports_api.h"
 #include "server/admin/json_texts.h"
-#include "server/config/threads.h"
+#include "server/jobs/jobs.h"
 #include "server/minio/envelope.h"
-#include "server/storage/storage.h"
 
 namespace gabion::serve {
 namespace {
@@ -56,31 +52,22 @@ task<Result<WallMicros>> ask_key_expiry(remotes::Remotes& remotes, gateway::iam:
 
 }  // namespace
 
-struct NodeImport::Parts {
-  explicit Parts(const ImportNeeds& needs)
-      : local(needs.s3_options, needs.layer),
-        loader(needs.storage.metadata(), needs.storage.data(), needs.storage.tenancy().directory(), needs.clock, needs.rng),
-        imports({needs.storage.metadata(), needs.storage.data(), needs.storage.tenancy().directory(), local, loader, needs.clock,
-                 [&storage = needs.storage](std::uint64_t bytes) { return storage.blocks().core().pace.take(bytes); }},
-                needs.remotes, static_cast<std::uint32_t>(needs.storage.self())),
-        api(imports, needs.storage.tenancy().accounts(),
-            std::bind_front(ask_key_expiry, std::ref(needs.remotes), std::ref(needs.storage.tenancy().passwords()))) {}
-
-  const importer::LocalS3 local;
-  const loader::Loader loader;
-  importer::Imports imports;
-  ImportsApi api;
-  IoThread thread{"import", kMovingNiceness};
-};
-
-NodeImport::NodeImport(const ImportNeeds& needs) : parts_(std::make_unique<Parts>(needs)) {
-  needs.storage.add_admin_part(parts_->api);
-  needs.remotes.places().add_source(remotes::Purpose::import,
-                                    [this](Context ctx) { return import_places(parts_->imports, ctx); });
+void add_import(Storage& storage, Services& services, remotes::Remotes& remotes, const gateway::objects::Layer& layer,
+                const gateway::s3::Options& options) {
+  Tenancy& tenancy = storage.tenancy();
+  const importer::Services needs{
+      storage.metadata(),
+      storage.data(),
+      tenancy.directory(),
+      services.make<importer::LocalS3>(options, layer),
+      services.make<loader::Loader>(storage.metadata(), storage.data(), tenancy.directory(), storage.clock(), storage.rng()),
+      storage.clock(),
+      [&storage](std::uint64_t bytes) { return storage.blocks().core().pace.take(bytes); }};
+  auto& imports = services.make<importer::Imports>(needs, remotes, static_cast<std::uint32_t>(storage.self()));
+  const auto key_expiry = std::bind_front(ask_key_expiry, std::ref(remotes), std::ref(tenancy.passwords()));
+  storage.add_admin_part(services.make<ImportsApi>(imports, tenancy.accounts(), key_expiry));
+  remotes.places().add_source(remotes::Purpose::import, [&imports](Context ctx) { return import_places(imports, ctx); });
+  services.add(Phase::front, services.make<IoThread>("import", kMovingNiceness).executor(), imports.runner());
 }
-
-NodeImport::~NodeImport() = default;
-
-void NodeImport::add_to(Services& services) { services.add(Phase::front, parts_->thread.executor(), parts_->imports.runner()); }
 
 }  // namespace gabion::serve

@@ -1,16 +1,13 @@
-#include "server/jobs/node_tiering.h"
-
 #include "maintenance/remotes/places.h"
-#include "maintenance/remotes/remotes.h"
 #include "maintenance/tiering/worker.h"
 #include "server/admin/tiers/tiers_api.h"
-#include "server/config/threads.h"
-#include "server/storage/storage.h"
+#include "server/jobs/jobs.h"
 
 namespace gabion::serve {
+namespace {
 
-struct NodeTiering::Parts {
-  Parts(Storage& of, remotes::Remotes& remotes)
+struct Tiering {
+  Tiering(Storage& of, remotes::Remotes& remotes)
       : storage(of),
         core(of.blocks().core()),
         tiers(core, [&remotes](Context ctx, std::string name) { return remotes.client(ctx, std::move(name)); }),
@@ -18,7 +15,8 @@ struct NodeTiering::Parts {
         api({core, remotes, ledger, of.tenancy().directory()}) {}
 
   // Gives each tier a worker.
-  task<Result<void>> follow_tiers() {
+  task<void> follow_tiers() {
+    const Executor executor = co_await asio::this_coro::executor;
     const auto view = core.deps.placement.view();
     NodeMaintenance& maintenance = storage.maintenance();
     for (const metadata::Tier& tier : view->tiers) {
@@ -30,24 +28,23 @@ struct NodeTiering::Parts {
                                    maintenance.collector_options(),
                                    [&maintenance] { return maintenance.is_paused(); },
                                    [&maintenance] { maintenance.loss_watch().review_soon(); }};
-      workers.try_emplace(tier.id(), std::move(needs), tier.id()).first->second.start(thread.executor());
+      workers.try_emplace(tier.id(), std::move(needs), tier.id()).first->second.start(executor);
     }
     for (auto worker = workers.begin(); worker != workers.end();) {
       const bool is_gone = view->tier(worker->first) == nullptr;
       if (is_gone) co_await worker->second.stop();
       worker = is_gone ? workers.erase(worker) : std::next(worker);
     }
-    co_return Result<void>();
   }
 
   task<void> stop_workers() {
+    const Executor executor = co_await asio::this_coro::executor;
     Gate stopping;
-    for (auto& [id, worker] : workers) spawn(thread.executor(), stopping, "stop", worker.stop());
+    for (auto& [id, worker] : workers) spawn(executor, stopping, "stop", worker.stop());
     tiers.stop();
     co_await stopping.close();
   }
 
-  IoThread thread{"tiering"};
   Storage& storage;
   gateway::data::Core& core;
   tiering::RemoteTiers tiers;
@@ -56,18 +53,15 @@ struct NodeTiering::Parts {
   std::map<std::uint64_t, tiering::Worker> workers;
 };
 
-NodeTiering::NodeTiering(Storage& storage, remotes::Remotes& remotes) : parts_(std::make_unique<Parts>(storage, remotes)) {
-  parts_->core.tiers = &parts_->tiers;
-  remotes.places().add_source(remotes::Purpose::tier, [this](Context ctx) { return parts_->api.places(ctx); });
-  storage.add_admin_part(parts_->api);
-}
+}  // namespace
 
-NodeTiering::~NodeTiering() = default;
-
-void NodeTiering::add_to(Services& services) {
-  services.add({"tier workers", Phase::front, parts_->thread.executor(), {}, [this] { return parts_->stop_workers(); }});
-  services.add(Phase::front, parts_->thread.executor(), {"tiers", "", std::chrono::seconds(2)},
-               [this](Context) { return parts_->follow_tiers(); });
+void add_tiering(Storage& storage, Services& services, remotes::Remotes& remotes, const Executor& executor) {
+  auto& parts = services.make<Tiering>(storage, remotes);
+  parts.core.tiers = &parts.tiers;
+  remotes.places().add_source(remotes::Purpose::tier, [&parts](Context ctx) { return parts.api.places(ctx); });
+  storage.add_admin_part(parts.api);
+  services.add({"tier workers", Phase::front, executor, {}, [&parts] { return parts.stop_workers(); }});
+  services.every(std::chrono::seconds(2), "tiers", Phase::front, executor, [&parts] { return parts.follow_tiers(); });
 }
 
 }  // namespace gabion::serve

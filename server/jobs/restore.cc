@@ -1,5 +1,3 @@
-#include "server/jobs/node_restore.h"
-
 #include <algorithm>
 #include <utility>
 
@@ -8,7 +6,7 @@
 #include "server/admin/backup/restore_api.h"
 #include "server/admin/cluster/cluster_control.h"
 #include "server/admin/cluster/room_view.h"
-#include "server/storage/storage.h"
+#include "server/jobs/jobs.h"
 
 namespace gabion::serve {
 namespace {
@@ -38,43 +36,28 @@ task<Result<std::uint64_t>> space_for_restore(Storage& storage, Context ctx) {
   co_return room_for(view, {view.data_shards, view.parity_shards}, &DriveView::available);
 }
 
-backup::restore::Services restore_services(const NodeRestore::Needs& needs) {
-  Storage& storage = needs.storage;
-  return {storage.metadata(),
-          storage.data(),
-          storage.keys(),
-          storage.tenancy().directory(),
-          storage.tenancy().accounts(),
-          needs.remotes,
-          needs.backups,
-          storage.secrets().master_key,
-          needs.clock,
-          needs.rng,
-          static_cast<std::uint32_t>(storage.self()),
-          needs.blocking,
-          needs.io,
-          [&storage](Context ctx) { return space_for_restore(storage, ctx); },
-          [&storage](bool is_staging) { storage.maintenance().set_staging(is_staging); }};
-}
-
 }  // namespace
 
-struct NodeRestore::Parts {
-  explicit Parts(const Needs& needs)
-      : restores(restore_services(needs), needs.config.lifecycle_day_seconds * 1'000'000),
-        api(restores, needs.storage.ask_other_node(), needs.storage.version_ids()) {}
-
-  backup::restore::Restores restores;
-  RestoreApi api;
-  IoThread thread{"restore"};
-};
-
-NodeRestore::NodeRestore(const Needs& needs) : parts_(std::make_unique<Parts>(needs)) {
-  needs.storage.add_admin_part(parts_->api);
+void add_restore(Storage& storage, Services& services, remotes::Remotes& remotes, backup::Backups& backups,
+                 const Executor& blocking, std::vector<Executor> io) {
+  const backup::restore::Services needs{storage.metadata(),
+                                        storage.data(),
+                                        storage.keys(),
+                                        storage.tenancy().directory(),
+                                        storage.tenancy().accounts(),
+                                        remotes,
+                                        backups,
+                                        storage.secrets().master_key,
+                                        storage.clock(),
+                                        storage.rng(),
+                                        static_cast<std::uint32_t>(storage.self()),
+                                        blocking,
+                                        std::move(io),
+                                        [&storage](Context ctx) { return space_for_restore(storage, ctx); },
+                                        [&storage](bool is_staging) { storage.maintenance().set_staging(is_staging); }};
+  auto& restores = services.make<backup::restore::Restores>(needs, storage.config().lifecycle_day_seconds * 1'000'000);
+  storage.add_admin_part(services.make<RestoreApi>(restores, storage.ask_other_node(), storage.version_ids()));
+  services.add(Phase::front, services.make<IoThread>("restore").executor(), restores.runner());
 }
-
-NodeRestore::~NodeRestore() = default;
-
-void NodeRestore::add_to(Services& services) { services.add(Phase::front, parts_->thread.executor(), parts_->restores.runner()); }
 
 }  // namespace gabion::serve
