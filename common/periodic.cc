@@ -65,7 +65,10 @@ task<void> Periodic::run_steps() {
     if (!is_paused_) {
       const Result<bool> here = co_await is_here(ctx);
       if (!here && !stopping()) note_outcome(here.error());
-      if (here && !*here) elsewhere();
+      if (here && !*here) {
+        succeeded_ = failed_ = 0;  // an old error must not look current
+        elsewhere();
+      }
       if (here && *here && (was_woken_ || loop_clock_.now() >= due_)) {
         const Result<void> outcome = co_await step(ctx);
         if (outcome || !stopping()) note_outcome(outcome);

@@ -103,7 +103,7 @@ task<void> EdgeStore::store_counts() {
   }
   const TimePoint end = clock_.now() + kEdgeRecordsTimeout;
   for (const auto& [id, pending] : all) {
-    if (stopping_ && clock_.now() >= end) break;
+    if (stopping() && clock_.now() >= end) break;
     if (pending.counts->requests + pending.counts->downloads + pending.counts->fills != 0) co_await store_counts_of(id, pending);
   }
 }

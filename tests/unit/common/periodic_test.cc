@@ -76,6 +76,12 @@ TEST_CASE("the leader's work runs only while this node leads") {
   leads = true;
   w.world.run_for(seconds(60));
   CHECK(w.steps == 1);
+  w.outcome = Error(Errc::unavailable, "no quorum");
+  w.world.run_for(seconds(60));
+  CHECK(w.age_of_last("error") >= 0);
+  leads = false;
+  w.world.run_for(seconds(60));
+  CHECK(w.age_of_last("error") < 0);
 }
 
 }  // namespace gabion

@@ -152,8 +152,7 @@ TEST_CASE("the drive watch gives a wiped drive up, and another drive gets its co
   REQUIRE_FALSE(n.drive(2).open.identity.metadata);
   n.start<DriveWatch>([] {});
   n.start<MetadataCopies>();
-  fs::remove_all(machine.config.drives[1]);
-  machine.mount("d2");
+  REQUIRE(fs::remove(fs::path(machine.config.drives[1]) / "gabion.drive"));
   CHECK(n.comes_true([&] { return n.drive(1).is_lost; }));
   REQUIRE(n.comes_true([&] { return n.drive(2).log != nullptr; }));
   // The log takes a new replica in when it is written.
