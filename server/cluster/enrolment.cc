@@ -183,7 +183,12 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
   out.additions = std::move(set.additions);
   TRY(auto known, read_membership(disks_of(out.drives)));
   if (!known && !out.fresh) TRY_OK(check_readable(disks_of(out.drives), kMembershipFile));
-  if (joined) TRY_OK(keep_secrets(*joined, out.drives, getenv, place));
+  if (joined) {
+    // Before the membership is written, so that the next start joins again after a refusal, and gets the secrets again.
+    TRY_OK(keep_secrets(*joined, out.drives, getenv, place));
+    TRY(out.secrets, load_secrets(metadata_disks_of(out.drives), false, rng, getenv, place));
+    TRY_OK(check_secrets(*joined, out.secrets));
+  }
   if (joined) out.membership = membership_of(*joined, config);
   else if (known) out.membership = *std::move(known);
   else if (out.fresh) out.membership = first_of(out.cluster);
@@ -206,8 +211,8 @@ Result<Enrolled> enrol(const Config& config, erasure::Profile profile, const std
     return Error(Errc::invalid, "none of the metadata drives is present and writable: check that the disks are mounted, and "
                                 "that metadata.drives is set if the node had it");
   }
+  if (joined) return out;
   TRY(out.secrets, load_secrets(metadata_disks_of(out.drives), out.founding, rng, getenv, place));
-  if (joined) TRY_OK(check_secrets(*joined, out.secrets));
   return out;
 }
 

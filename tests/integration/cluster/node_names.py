@@ -25,7 +25,11 @@ def body(directory):
     balancer = Relay(port)
     through, own_address = balancer.endpoint.removeprefix("http://"), f"127.0.0.3:{free_port()}"
     second = node(directory / "n2", f"127.0.0.2:{free_port()}", first, through).start()
-    third = node(directory / "n3", own_address, first, through).start()
+    third = node(directory / "n3", own_address, first, through)
+    third.environment["GABION_MASTER_KEY"] = os.urandom(32).hex()
+    check(third.start(wait=False).wait_exit(60) == 78 and "leave it unset" in third.log_tail(), "a join with a wrong master key")
+    del third.environment["GABION_MASTER_KEY"]
+    third.start()
     wait_status(first, survives_a_node, "three nodes")
     objects = {f"key{number}": os.urandom(100_000) for number in range(12)}
     first.s3().create_bucket("app")
