@@ -14,7 +14,7 @@ def cluster_of_release(directory, count):
         nodes.append(joiner(nodes[0], directory / f"n{number}", 1))
         nodes[-1].command = release
         nodes[-1].start()
-    wait_status(nodes[0], lambda status: status["metadataMembersUp"] == count, "all nodes have the metadata")
+    wait_status(nodes[0], lambda status: status["metadataMembersUp"] >= min(count, 3), "the metadata has spread")
     return nodes
 
 

@@ -5,4 +5,5 @@ gabion_test(unit_serve unit SOURCES acme_test.cc authority_change_test.cc config
     ${PROJECT_SOURCE_DIR}/tests/fuzz/acme/fuzz_acme_client.cc
   LINK serve)
 target_compile_definitions(unit_serve PRIVATE GABION_SOURCE_DIR=".")
-gabion_test(unit_node unit LONG SOURCES local_node_test.cc served_port_test.cc services_test.cc LINK serve)
+gabion_test(unit_node unit LONG SOURCES local_node_test.cc served_port_test.cc services_test.cc timed_work_test.cc
+  LINK serve)

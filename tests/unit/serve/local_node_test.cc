@@ -77,6 +77,8 @@ class OpenedNode {
     services_.add({"closing mark", Phase::drives, node.executor(), {}, [this] { return node.marks->mark_closed(); }});
     services_.add("drives", Phase::drives, node.executor(), node.drives);
     services_.add(Phase::moving, node.executor(), node.membership);
+    services_.every(std::chrono::milliseconds(500), "space", Phase::moving, node.executor(),
+                    [this] { return node.member()->check_space(); });
     node.started = true;
     return services_.start();
   }
@@ -154,11 +156,7 @@ TEST_CASE("the drive watch gives a wiped drive up, and another drive gets its co
   n.start<MetadataCopies>();
   REQUIRE(fs::remove(fs::path(machine.config.drives[1]) / "gabion.drive"));
   CHECK(n.comes_true([&] { return n.drive(1).is_lost; }));
-  REQUIRE(n.comes_true([&] { return n.drive(2).log != nullptr; }));
-  // The log takes a new replica in when it is written.
-  const auto has_log = [&] { return n.holds([&] { return !n.node.lacks_log(n.drive(2).id()); }); };
-  for (int i = 0; i < 5000 && !has_log(); ++i) REQUIRE(n.run(n.node.cluster_metadata().follower().write({}, "test", "")));
-  CHECK(has_log());
+  CHECK(n.comes_true([&] { return !n.node.lacks_log(n.drive(2).id()); }));
 }
 
 TEST_CASE("an absent drive returns at the second look, and is then checked for missing shards") {
