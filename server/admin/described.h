@@ -150,8 +150,8 @@ boost::json::object write(const T& item) {
   return out;
 }
 
-// exact: only optional members may be missing or null. request: any may be missing, and none null. lenient: what does not fit
-// keeps its default, but an enumerator becomes "unknown".
+// exact: only optional members may be missing or null. request: any may be missing, and only a Nullable null. lenient: what does
+// not fit keeps its default, but an enumerator becomes "unknown".
 enum class Reading { exact, request, lenient };
 
 // After a read has returned false, `member` is the innermost one at fault, and `wanted` what it must be.
@@ -184,7 +184,7 @@ struct Reader {
     if constexpr (kIs<T, std::optional>) {
       return (value.is_null() && how != Reading::request) || read(value, out.emplace());
     } else if constexpr (kIs<T, Nullable>) {
-      return read(value, out.value);
+      return value.is_null() || read(value, out.value);
     } else if constexpr (std::is_enum_v<T>) {
       out = static_cast<T>(-1);
       return assign(value.is_string() ? enumerator_named<T>(value.get_string()) : std::nullopt, "a known word");
@@ -208,6 +208,10 @@ struct Reader {
   std::string member;
   const char* wanted = "";
 };
+
+// A response that is one of two documents.
+template <class First, class Second>
+struct Either {};
 
 struct NoBody {};
 BOOST_DESCRIBE_STRUCT(NoBody, (), ())

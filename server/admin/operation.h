@@ -100,18 +100,27 @@ struct RouteTo {
   AdminResult answer(Call call) const { co_return co_await run(call); }
 };
 
+template <class Request>
+Result<Request> read_request(const boost::json::object& body) {
+  Request request;
+  doc::Reader reader(doc::Reading::request);
+  if (!reader.read_members(body, request)) return Error(Errc::invalid, '"' + reader.member + "\" must be " + reader.wanted);
+  return request;
+}
+
 template <auto kHandler, class Response, class Request, class Call>
 AdminResult run_typed(Call& call) {
   if constexpr (std::is_same_v<Request, doc::NoBody>) {
     CO_TRY(const Response response, co_await kHandler(call));
     co_return doc::write(response);
   } else {
-    Request request;
-    doc::Reader reader(doc::Reading::request);
-    if (!reader.read_members(call.body, request))
-      co_return Error(Errc::invalid, '"' + reader.member + "\" must be " + reader.wanted);
-    CO_TRY(const Response response, co_await kHandler(call, std::move(request)));
-    co_return doc::write(response);
+    CO_TRY(Request request, read_request<Request>(call.body));
+    if constexpr (std::is_same_v<decltype(kHandler(call, request)), AdminResult>) {
+      co_return co_await kHandler(call, std::move(request));
+    } else {
+      CO_TRY(const Response response, co_await kHandler(call, std::move(request)));
+      co_return doc::write(response);
+    }
   }
 }
 
@@ -123,7 +132,8 @@ constexpr AdminOperation operation_of(const doc::Operation<Response, Request>& t
   return operation;
 }
 
-// The handler takes the call, and the request if the operation has one. It returns the response.
+// The handler takes the call, and the request if the operation has one. It returns the response, or JSON if that may
+// be another node's answer.
 template <class Call, auto kHandler, class Response, class Request>
 constexpr RouteTo<Call> route_to(const doc::Operation<Response, Request>& typed) {
   return {operation_of(typed), run_typed<kHandler, Response, Request, Call>};

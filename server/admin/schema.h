@@ -9,10 +9,6 @@
 
 namespace gabion::serve::doc {
 
-// A response that is one of two documents.
-template <class First, class Second>
-struct Either {};
-
 boost::json::object type_schema(std::string_view type);
 boost::json::object schema_reference(std::string_view name);
 // The members of the component `name`, with "apiVersion" and "kind".

@@ -147,6 +147,7 @@ LAYERS = {
     "tools/admin": CURL + ["maintenance/backup/repository/target.h", "maintenance/import/minio", "client/s3", "gateway/audit", "gateway/aws/xml.h", "gateway/billing",
                            "server/admin/described.h", "server/edges/edge_documents.h", "server/notices/alarm_documents.h",
                            *(f"server/admin/{name}_documents.h" for name in (
+                               "accounts/account", "accounts/people", "accounts/usage",
                                "backup/backup", "backup/import", "backup/place", "backup/replication", "backup/restore",
                                "cluster/cluster", "cluster/group", "buckets/inspection", "disks/disk",
                                "disks/handover", "keys/key", "tiers/tier"))],

@@ -1,7 +1,6 @@
 // Tenants, users, access keys and policies.
 #include <fmt/format.h>
 
-#include "common/encoding.h"
 #include "common/text.h"
 #include "common/text_file.h"
 #include "common/typed.h"
@@ -11,52 +10,19 @@
 namespace gabion::admin {
 namespace {
 
-std::string account_path(const std::string& tenant, std::string_view rest) {
-  return fmt::format("tenants/{}/{}", percent_encode(tenant, Slash::encode), rest);
-}
-std::string account_path(const std::string& tenant, std::string_view kind, const std::string& name, std::string_view verb = {}) {
-  const std::string path = account_path(tenant, kind) + "/" + percent_encode(name, Slash::encode);
-  return verb.empty() ? path : path + "/" + std::string(verb);
-}
-
-template <class Row>
-Table table_of(const boost::json::object& body, std::vector<std::string> columns, Row row) {
-  Table table(std::move(columns));
-  for (const auto& item : list_of(body, "items")) {
-    if (item.is_object()) table.add(row(item.get_object()));
-  }
-  return table;
-}
-
-int show_lines(Session& session, const Answer& answer) { return session.show(answer, lines_of); }
-
 int show_key(Session& session, const Answer& answer) {
   if (answer.exit == Exit::ok) session.note("the secret key is shown only once\n");
   return show_lines(session, answer);
 }
 
-int show_password_link(Session& session, const Answer& answer) {
-  if (answer.exit != Exit::ok) return session.fail(answer);
-  session.warn_of_notes(answer.body);
-  const std::string address = text_of(answer.body, "mailedTo");
+int show_password_link(Session& session, const Reply<doc::PasswordLink>& reply) {
+  if (reply.exit != Exit::ok) return session.fail(reply);
+  const doc::PasswordLink& link = reply.value;
+  session.warn_of(link.notes);
   session.note(fmt::format("{} {}; it works once, until {}\n",
-                           address.empty() ? "send this link to" : "this link is being mailed to",
-                           address.empty() ? text_of(answer.body, "user") : address, text_of(answer.body, "expires")));
-  return session.show(answer, [](const boost::json::object& body) { return text_of(body, "url") + "\n"; });
-}
-
-boost::json::object contact_of(const UserWish& wish) {
-  boost::json::object body;
-  if (wish.email) body["email"] = *wish.email;
-  if (wish.language) body["language"] = *wish.language;
-  return body;
-}
-
-int remove(Session& session, const std::string& path, const std::string& what) {
-  if (!session.options.yes && !session.terminal.confirm(fmt::format("Delete {}? This cannot be undone.", what))) {
-    return session.fail(Exit::no_change, "nothing was deleted; pass --yes to confirm without a terminal");
-  }
-  return session.show(session.client.post(path, {}), [](const boost::json::object&) { return std::string(); });
+                           link.mailed_to ? "this link is being mailed to" : "send this link to",
+                           link.mailed_to.value_or(link.user), iso_date(link.expires.micros)));
+  return session.show(reply, [&link](const boost::json::object&) { return link.url + "\n"; });
 }
 
 // "{...}" itself, or the file that has it.
@@ -68,114 +34,98 @@ Result<std::string> document_of(const std::string& given) {
 
 }  // namespace
 
+int show_lines(Session& session, const Answer& answer) { return session.show(answer, lines_of); }
+
+int delete_account(Session& session, const doc::Operation<doc::Deleted>& operation, PathNames names, const std::string& what) {
+  if (!session.options.yes && !session.terminal.confirm(fmt::format("Delete {}? This cannot be undone.", what))) {
+    return session.fail(Exit::no_change, "nothing was deleted; pass --yes to confirm without a terminal");
+  }
+  return session.show(answer_to(session, operation, names), [](const boost::json::object&) { return std::string(); });
+}
+
 // --- Tenants ---
 
 int tenant_list(Session& session) {
-  return session.show_table(session.client.get("tenants"), [](const auto& body) {
-    return table_of(body, {"TENANT", "STATE", "USERS", "GROUPS", "ROLES", "POLICIES"}, [](const auto& tenant) {
-      const auto count = [&](std::string_view name) { return std::to_string(number_of(tenant, name)); };
-      return std::vector{text_of(tenant, "name"), text_of(tenant, "state"), count("users"), count("groups"), count("roles"),
-                         count("policies")};
-    });
+  return show(session, call(session, doc::kListTenants), [](const Session&, const doc::TenantList& list) {
+    Table table({"TENANT", "STATE", "USERS", "GROUPS", "ROLES", "POLICIES"});
+    for (const doc::Tenant& tenant : list.items) {
+      table.add({tenant.name, doc::word_of(tenant.state), count_text(tenant.users), count_text(tenant.groups),
+                 count_text(tenant.roles), count_text(tenant.policies)});
+    }
+    return table;
   });
 }
 
 int tenant_create(Session& session, const std::string& name, const TenantWish& wish) {
-  boost::json::object body;
-  body["name"] = name;
-  if (!wish.names_of.empty()) body["shareNamesWith"] = wish.names_of;
-  if (wish.email) body["email"] = *wish.email;
-  return show_key(session, session.client.post("tenants", body));
+  return show_key(session, answer_to(session, doc::kCreateTenant, {}, {name, wish.email, doc::text_if_set(wish.names_of)}));
 }
 
 int tenant_set(Session& session, const std::string& name, const TenantWish& wish) {
-  boost::json::object body;
-  if (wish.email) body["email"] = *wish.email;
-  if (!wish.public_access.empty()) body["blockPublicAccess"] = wish.public_access == "block";
-  return show_lines(session, session.client.post(account_path(name, "change"), body));
+  doc::TenantChange change;
+  change.email = wish.email;
+  if (!wish.public_access.empty()) change.block_public_access = wish.public_access == "block";
+  return show_lines(session, answer_to(session, doc::kChangeTenant, {name}, change));
 }
 
-int tenant_show(Session& session, const std::string& name) {
-  return show_lines(session, session.client.get("tenants/" + percent_encode(name, Slash::encode)));
-}
-
-int tenant_act(Session& session, const std::string& name, const std::string& action) {
-  if (action == "delete")
-    return remove(session, account_path(name, action),
-                  fmt::format("tenant {} with its users and keys", name));
-  return show_lines(session, session.client.post(account_path(name, action), {}));
+int tenant_delete(Session& session, const std::string& name) {
+  return delete_account(session, doc::kDeleteTenant, {name}, fmt::format("tenant {} with its users and keys", name));
 }
 
 // --- Users ---
 
 int user_list(Session& session, const std::string& tenant) {
-  return session.show_table(session.client.get(account_path(tenant, "users")), [](const auto& body) {
-    return table_of(body, {"USER", "STATE", "KEYS", "GROUPS", "ARN", "DISPLAY NAME"}, [](const auto& user) {
-      return std::vector{text_of(user, "name"), text_of(user, "state"), std::to_string(number_of(user, "keys")),
-                         or_dash(joined(list_of(user, "groups"), ",")), text_of(user, "arn"),
-                         or_dash(text_of(user, "displayName"))};
-    });
+  return show(session, call(session, doc::kListUsers, {tenant}), [](const Session&, const doc::UserList& list) {
+    Table table({"USER", "STATE", "KEYS", "GROUPS", "ARN", "DISPLAY NAME"});
+    for (const doc::User& user : list.items) {
+      table.add({user.name, doc::word_of(user.state), std::to_string(user.keys), or_dash(joined(user.groups, ",")), user.arn,
+                 user.display_name.value_or("-")});
+    }
+    return table;
   });
 }
 
-int account_create(Session& session, const std::string& tenant, std::string_view kind, const std::string& name,
-                   const std::string& display_name) {
-  boost::json::object body;
-  body["name"] = name;
-  if (!display_name.empty()) body["displayName"] = display_name;
-  return show_lines(session, session.client.post(account_path(tenant, kind), body));
-}
-
-int account_set(Session& session, const std::string& tenant, std::string_view kind, const std::string& name,
-                const std::string& display_name) {
-  return show_lines(session, session.client.post(account_path(tenant, kind, name, "change"), {{"displayName", display_name}}));
-}
-
 int user_invite(Session& session, const std::string& tenant, const std::string& name, const UserWish& wish) {
-  const Answer link = session.client.post(account_path(tenant, "users", name, "invite"), contact_of(wish));
+  const auto link = call(session, doc::kInviteUser, {tenant, name}, wish);
   if (link.exit == Exit::ok && !wish.display_name.value_or("").empty()) {
-    const Answer named =
-        session.client.post(account_path(tenant, "users", name, "change"), {{"displayName", *wish.display_name}});
+    const Answer named = answer_to(session, doc::kChangeUser, {tenant, name}, {*wish.display_name});
     if (named.exit != Exit::ok) return session.fail(named.exit, named.message + "; the user exists, so invite it again");
   }
   return show_password_link(session, link);
 }
 
 int user_set(Session& session, const std::string& tenant, const std::string& name, const UserWish& wish) {
-  std::vector<std::pair<const char*, boost::json::object>> changes;
-  if (wish.display_name) changes.push_back({"change", {{"displayName", *wish.display_name}}});
-  if (wish.email || wish.language) changes.emplace_back("contact", contact_of(wish));
-  if (wish.is_operator) changes.push_back({"operator", {{"enabled", wish.is_operator == "yes"}}});
-  if (changes.empty())
+  if (!wish.display_name && !wish.email && !wish.language && !wish.is_operator)
     return session.fail(Exit::usage, "nothing to change: give --display-name, --email, --language or --operator");
   Answer answer;
-  for (const auto& [verb, body] : changes) {
-    answer = session.client.post(account_path(tenant, "users", name, verb), body);
-    if (answer.exit != Exit::ok) return session.fail(answer);
-  }
-  if (wish.is_operator == "yes") {
+  if (wish.display_name) answer = answer_to(session, doc::kChangeUser, {tenant, name}, {*wish.display_name});
+  if (answer.exit == Exit::ok && (wish.email || wish.language))
+    answer = answer_to(session, doc::kSetContact, {tenant, name}, wish);
+  if (answer.exit == Exit::ok && wish.is_operator)
+    answer = answer_to(session, doc::kSetOperator, {tenant, name}, {wish.is_operator == "yes"});
+  if (answer.exit == Exit::ok && wish.is_operator == "yes") {
     session.note("a new operator must sign in again, and needs a new link in place of an invitation that was not used yet\n");
   }
   return show_lines(session, answer);
 }
 
-int user_show(Session& session, const std::string& tenant, const std::string& name) {
-  return show_lines(session, session.client.get(account_path(tenant, "users", name)));
+int user_reset(Session& session, const std::string& tenant, const std::string& name) {
+  return show_password_link(session, call(session, doc::kCreateResetLink, {tenant, name}));
 }
 
-int user_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action) {
-  const std::string path = account_path(tenant, "users", name, action);
-  if (action == "delete" && session.client.get(account_path(tenant, "users", name)).body.contains("source"))
-    session.note("if the person stays in the directory, they can sign in as a new user; `user disable` prevents that\n");
-  if (action == "delete") return remove(session, path, fmt::format("user {} with all access keys", name));
-  if (action == "reset") return show_password_link(session, session.client.post(path, {}));
-  const Answer answer = session.client.post(path, {});
-  if (answer.exit == Exit::ok && action == "passwd") session.note("the password is shown only once\n");
+int user_passwd(Session& session, const std::string& tenant, const std::string& name) {
+  const Answer answer = answer_to(session, doc::kResetPassword, {tenant, name});
+  if (answer.exit == Exit::ok) session.note("the password is shown only once\n");
   return show_lines(session, answer);
 }
 
+int user_delete(Session& session, const std::string& tenant, const std::string& name) {
+  if (call(session, doc::kGetUser, {tenant, name}).value.source)
+    session.note("if the person stays in the directory, they can sign in as a new user; `user disable` prevents that\n");
+  return delete_account(session, doc::kDeleteUser, {tenant, name}, fmt::format("user {} with all access keys", name));
+}
+
 int user_rename(Session& session, const std::string& tenant, const std::string& name, const std::string& new_name) {
-  const Answer answer = session.client.post(account_path(tenant, "users", name, "rename"), {{"name", new_name}});
+  const Answer answer = answer_to(session, doc::kRenameUser, {tenant, name}, {new_name});
   if (answer.exit == Exit::ok) session.note("check the policies that have the old name in a condition or a resource\n");
   return show_lines(session, answer);
 }
@@ -183,97 +133,72 @@ int user_rename(Session& session, const std::string& tenant, const std::string& 
 // --- Groups ---
 
 int group_list(Session& session, const std::string& tenant) {
-  return session.show_table(session.client.get(account_path(tenant, "groups")), [](const auto& body) {
-    return table_of(body, {"GROUP", "MEMBERS", "POLICIES", "INLINE", "DISPLAY NAME"}, [](const auto& group) {
-      const auto all = [&](std::string_view list) { return or_dash(joined(list_of(group, list), ",")); };
-      const std::string name = text_of(group, "name") + (flag_of(group, "disabled") ? " (disabled)" : "");
-      return std::vector{name, all("members"), all("policies"), all("inlinePolicies"), or_dash(text_of(group, "displayName"))};
-    });
+  return show(session, call(session, doc::kListGroups, {tenant}), [](const Session&, const doc::GroupList& list) {
+    Table table({"GROUP", "MEMBERS", "POLICIES", "INLINE", "DISPLAY NAME"});
+    for (const doc::Group& group : list.items) {
+      table.add({group.name + (group.disabled.value_or(false) ? " (disabled)" : ""), or_dash(joined(group.members, ",")),
+                 or_dash(joined(group.policies, ",")), or_dash(joined(group.inline_policies, ",")),
+                 group.display_name.value_or("-")});
+    }
+    return table;
   });
-}
-
-int group_delete(Session& session, const std::string& tenant, const std::string& name) {
-  return remove(session, account_path(tenant, "groups", name, "delete"), "group " + name);
-}
-
-int group_member(Session& session, const std::string& tenant, const std::string& name, const std::string& action,
-                 const std::string& user) {
-  const std::string verb = fmt::format("groups/{}/{}", percent_encode(name, Slash::encode), action);
-  return show_lines(session, session.client.post(account_path(tenant, "users", user, verb), {}));
 }
 
 // --- Roles ---
 
 int role_list(Session& session, const std::string& tenant) {
-  return session.show_table(session.client.get(account_path(tenant, "roles")), [](const auto& body) {
-    return table_of(body, {"ROLE", "POLICIES", "ARN"}, [](const auto& role) {
-      return std::vector{text_of(role, "name"), or_dash(joined(list_of(role, "policies"), ",")), text_of(role, "arn")};
-    });
+  return show(session, call(session, doc::kListRoles, {tenant}), [](const Session&, const doc::RoleList& list) {
+    Table table({"ROLE", "POLICIES", "ARN"});
+    for (const doc::Role& role : list.items) table.add({role.name, or_dash(joined(role.policies, ",")), role.arn});
+    return table;
   });
 }
 
 int role_create(Session& session, const std::string& tenant, const std::string& name, const std::string& trust_file) {
   const auto trust = document_of(trust_file);
   if (!trust) return session.fail(Exit::usage, trust.error().message);
-  boost::json::object body;
-  body["name"] = name;
-  body["trust"] = *trust;
-  return show_lines(session, session.client.post(account_path(tenant, "roles"), body));
-}
-
-int role_delete(Session& session, const std::string& tenant, const std::string& name) {
-  return remove(session, account_path(tenant, "roles", name, "delete"), "role " + name);
-}
-
-int role_show(Session& session, const std::string& tenant, const std::string& name) {
-  return show_lines(session, session.client.get(account_path(tenant, "roles", name)));
-}
-
-int role_revoke(Session& session, const std::string& tenant, const std::string& name) {
-  return show_lines(session, session.client.post(account_path(tenant, "roles", name, "revoke"), {}));
+  return show_lines(session, answer_to(session, doc::kCreateRole, {tenant}, {name, *trust}));
 }
 
 // --- Access keys ---
 
 int key_list(Session& session, const std::string& tenant) {
-  return session.show_table(session.client.get(account_path(tenant, "keys")), [&](const auto& body) {
-    return table_of(body, {"ACCESS KEY", "USER", "STATE", "LAST USED", "NARROWED", "DESCRIPTION"}, [&](const auto& key) {
-      return std::vector{text_of(key, "accessKey"), text_of(key, "user"), text_of(key, "state"),
-                         ago(text_of(key, "lastUsed"), session.clock.wall()), std::string(key.contains("policy") ? "yes" : "no"),
-                         or_dash(text_of(key, "description"))};
-    });
+  return show(session, call(session, doc::kListKeys, {tenant}), [](const Session& s, const doc::KeyList& list) {
+    Table table({"ACCESS KEY", "USER", "STATE", "LAST USED", "NARROWED", "DESCRIPTION"});
+    for (const doc::AccessKey& key : list.items) {
+      table.add({key.access_key, key.user, doc::word_of(key.state), ago(key.last_used, s.clock.wall()), key.policy ? "yes" : "no",
+                 key.description.value_or("-")});
+    }
+    return table;
   });
 }
 
 int key_create(Session& session, const std::string& tenant, const KeyWish& wish) {
   const auto policy = document_of(wish.policy);
   if (!policy) return session.fail(Exit::usage, policy.error().message);
-  boost::json::object body;
-  if (wish.user.empty()) body["root"] = true;
-  else body["user"] = wish.user;
-  if (!policy->empty()) body["policy"] = *policy;
-  if (!wish.description.empty()) body["description"] = wish.description;
-  if (wish.access_key.empty()) return show_key(session, session.client.post(account_path(tenant, "keys"), body));
+  doc::KeyRequest request;
+  request.user = doc::text_if_set(wish.user);
+  if (!request.user) request.root = true;
+  request.policy = doc::text_if_set(*policy);
+  request.description = doc::text_if_set(wish.description);
+  if (wish.access_key.empty()) return show_key(session, answer_to(session, doc::kCreateKey, {tenant}, request));
   Result<std::string> secret = wish.secret;
   if (wish.secret.empty()) secret = read_secret_input(session, wish.secret_file.empty() ? "-" : wish.secret_file, "secret key");
   if (!secret) return session.fail(Exit::usage, secret.error().message);
-  body["accessKey"] = strip(wish.access_key);
-  body["secretKey"] = *secret;
-  Answer answer = session.client.post(account_path(tenant, "keys"), body);
-  const std::string made = text_of(answer.body, "accessKey");
+  request.access_key = strip(wish.access_key);
+  request.secret_key = *secret;
+  auto answer = call(session, doc::kCreateKey, {tenant}, request);
+  const std::string& made = answer.value.access_key;
   if (answer.exit == Exit::ok && made != strip(wish.access_key)) {  // release 0.1.0 ignores the members that it does not know
-    (void)session.client.post(account_path(tenant, "keys", made, "delete"), {});
+    (void)answer_to(session, doc::kDeleteKey, {tenant, made});
     return session.fail(Exit::conflict, "this node runs an older version, which cannot take a given key");
   }
   if (!session.options.json) answer.body.erase("secretKey");
   return show_lines(session, answer);
 }
 
-int key_act(Session& session, const std::string& tenant, const std::string& key, const std::string& action) {
-  const std::string path = account_path(tenant, "keys", key, action);
-  if (action == "delete") return remove(session, path, "access key " + key);
-  if (action != "rotate") return show_lines(session, session.client.post(path, {}));
-  const int ended = show_key(session, session.client.post(path, {}));
+int key_rotate(Session& session, const std::string& tenant, const std::string& key) {
+  const int ended = show_key(session, answer_to(session, doc::kRotateKey, {tenant, key}));
   if (ended == static_cast<int>(Exit::ok)) {
     session.note(fmt::format("{} is still valid. When it is no longer in use, run: gabion admin key delete --tenant {} {}\n", key,
                              tenant, key));
@@ -284,56 +209,35 @@ int key_act(Session& session, const std::string& tenant, const std::string& key,
 // --- Policies ---
 
 int policy_list(Session& session, const std::string& tenant) {
-  return session.show_table(session.client.get(account_path(tenant, "policies")), [](const auto& body) {
-    return table_of(body, {"POLICY", "ATTACHED TO", "ARN"}, [](const auto& policy) {
-      return std::vector{text_of(policy, "name"), or_dash(joined(list_of(policy, "attachedTo"), ",")), text_of(policy, "arn")};
-    });
+  return show(session, call(session, doc::kListPolicies, {tenant}), [](const Session&, const doc::PolicyList& list) {
+    Table table({"POLICY", "ATTACHED TO", "ARN"});
+    for (const doc::Policy& policy : list.items) table.add({policy.name, or_dash(joined(policy.attached_to, ",")), policy.arn});
+    return table;
   });
 }
 
 int policy_create(Session& session, const std::string& tenant, const std::string& name, const std::string& file) {
   const auto document = document_of(file);
   if (!document) return session.fail(Exit::usage, document.error().message);
-  boost::json::object body;
-  body["name"] = name;
-  body["document"] = *document;
-  return show_lines(session, session.client.post(account_path(tenant, "policies"), body));
+  return show_lines(session, answer_to(session, doc::kCreatePolicy, {tenant}, {name, *document, std::nullopt}));
 }
 
-int policy_show(Session& session, const std::string& tenant, const std::string& name) {
-  return show_lines(session, session.client.get(account_path(tenant, "policies", name)));
-}
-
-int policy_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action,
-               const PolicyHolder& holder, const std::string& file) {
-  const std::string path = account_path(tenant, "policies", name, action);
-  if (action == "delete") return remove(session, path, "policy " + name);
+int policy_put_inline(Session& session, const std::string& tenant, const std::string& name, const doc::Holder& holder,
+                      const std::string& file) {
   const auto document = document_of(file);
   if (!document) return session.fail(Exit::usage, document.error().message);
-  boost::json::object body;
-  if (!document->empty()) body["document"] = *document;
-  if (!holder.user.empty()) body["user"] = holder.user;
-  if (!holder.group.empty()) body["group"] = holder.group;
-  if (!holder.role.empty()) body["role"] = holder.role;
-  return show_lines(session, session.client.post(path, body));
+  return show_lines(session, answer_to(session, doc::kPutInlinePolicy, {tenant, name}, {holder, *document}));
 }
 
-int policy_test(Session& session, const std::string& tenant, const std::string& user, const std::string& action,
-                const std::string& resource, const std::vector<std::string>& conditions) {
-  boost::json::object body;
-  body["user"] = user;
-  body["action"] = action;
-  body["resource"] = resource;
-  if (!conditions.empty()) body["conditions"] = boost::json::array(conditions.begin(), conditions.end());
-  const Answer answer = session.client.post(account_path(tenant, "policy-test"), body);
-  const int shown = session.show(answer, [](const boost::json::object& test) {
-    return flag_of(test, "allowed") ? std::string("allowed\n") : fmt::format("not allowed: {}\n", text_of(test, "reason"));
+int policy_test(Session& session, const std::string& tenant, const doc::PolicyQuery& query) {
+  const auto reply = call(session, doc::kTestPolicies, {tenant}, query);
+  const int shown = show(session, reply, [](const Session&, const doc::PolicyTest& test) {
+    return test.allowed ? std::string("allowed\n") : fmt::format("not allowed: {}\n", test.reason.value_or(""));
   });
-  if (const std::string keys = joined(list_of(answer.body, "missingConditions"), ", "); !keys.empty()) {
-    session.note(fmt::format("the result may depend on {}: give a value with --condition KEY=VALUE\n", keys));
+  if (const auto& keys = reply.value.missing_conditions) {
+    session.note(fmt::format("the result may depend on {}: give a value with --condition KEY=VALUE\n", joined(*keys, ", ")));
   }
-  if (answer.exit != Exit::ok || flag_of(answer.body, "allowed")) return shown;
-  return static_cast<int>(Exit::no_change);
+  return reply.exit != Exit::ok || reply.value.allowed ? shown : static_cast<int>(Exit::no_change);
 }
 
 }  // namespace gabion::admin

@@ -390,19 +390,18 @@ void Builder::tenant() {
   set->add_option("--email", wish.email, "email address that identifies the tenant in ACLs; '' removes it");
   set->add_option("--public-access", wish.public_access, "whether the tenant's buckets may be made public: allow or block")
       ->transform(typed_word({"allow", "block"}));
-  named(parent, "show", "Show a tenant", "TENANT",
-        [](Session& session, const Given& given) { return tenant_show(session, given.name); });
-  const auto act = [&](const char* action, const char* help) {
-    return named(parent, action, help, "TENANT", [action](Session& session, const Given& given) {
-      return tenant_act(session, given.name, action);
+  const auto act = [&](const char* action, const char* help, doc::Operation<doc::Tenant> operation) {
+    named(parent, action, help, "TENANT", [operation](Session& session, const Given& given) {
+      return show_lines(session, answer_to(session, operation, {given.name}));
     });
   };
-  act("suspend", "Suspend a tenant: deny its users and all access to its buckets");
-  act("resume", "Resume a suspended tenant");
+  act("show", "Show a tenant", doc::kGetTenant);
+  act("suspend", "Suspend a tenant: deny its users and all access to its buckets", doc::kSuspendTenant);
+  act("resume", "Resume a suspended tenant", doc::kResumeTenant);
   CLI::App* remove = named(parent, "delete", "Delete a tenant that has no buckets, with its users, keys and policies", "TENANT",
                            [](Session& session, const Given& given) {
                              return given.with_data ? tenant_delete_with_data(session, given.name, given.confirm, given.backups)
-                                                    : tenant_act(session, given.name, "delete");
+                                                    : tenant_delete(session, given.name);
                            });
   yes_flag(remove);
   remove->add_flag("--with-data", given_->with_data, "also delete its buckets and permanently destroy their data");
@@ -430,7 +429,7 @@ void Builder::limits(const char* name, const char* help, LimitNoun noun) {
   CLI::App* set = of_one("set", "Set limits; omitted limits are unchanged, \"none\" removes a limit", limit_set);
   CLI::Option_group* const fields = set->add_option_group("what");
   for (const LimitField& field : limit_fields(noun)) {
-    fields->add_option(field.option, given_->limits.values[field.name], field.help);
+    fields->add_option(field.option, given_->limits.values[field.option], field.help);
   }
   fields->require_option(1, 0);
   of_one("rm", "Remove limits", limit_remove);

@@ -19,21 +19,37 @@ class AccountNouns {
 
  private:
   struct Words {
-    std::string tenant, name, path, user, action, resource, display_name;
-    std::vector<std::string> conditions;
+    std::string tenant, name, path, user, display_name;
     bool root;
     KeyWish key_wish;
     UserWish user_wish;
-    PolicyHolder holder;
+    doc::Holder holder;
+    doc::PolicyQuery query;
   };
   using NamedCommand = std::function<int(Session&, const Words&)>;
+
+  static NamedCommand calling(int (*run)(Session&, const std::string& tenant, const std::string& name)) {
+    return [run](Session& session, const Words& given) { return run(session, given.tenant, given.name); };
+  }
+  template <class Response>
+  static NamedCommand showing(doc::Operation<Response> operation) {
+    return [operation](Session& session, const Words& given) {
+      return show_lines(session, answer_to(session, operation, {given.tenant, given.name}));
+    };
+  }
+  static NamedCommand deleting(doc::Operation<doc::Deleted> operation, const char* kind) {
+    return [operation, kind](Session& session, const Words& given) {
+      return delete_account(session, operation, {given.tenant, given.name}, kind + (" " + given.name));
+    };
+  }
 
   CLI::App* noun(const char* name, const char* help);
   CLI::App* named(CLI::App* parent, const char* name, const char* help, const char* what, NamedCommand command);
   CLI::Option* display_name_option(CLI::App* command) {
     return command->add_option("--display-name", given_->display_name, "the name that colleagues see, in any script");
   }
-  void create(CLI::App* parent, const char* kind, const char* what, const char* help);
+  template <class Operation>
+  void create(CLI::App* parent, Operation operation, const char* what, const char* help);
   CLI::App* with_user_options(CLI::App* command);
   void handover(CLI::App* parent);
   void yes_flag(CLI::App* command) { command->add_flag("-y,--yes", options_.yes, "do not ask for confirmation"); }
@@ -59,9 +75,13 @@ CLI::App* AccountNouns::named(CLI::App* parent, const char* name, const char* he
   return added;
 }
 
-void AccountNouns::create(CLI::App* parent, const char* kind, const char* what, const char* help) {
-  display_name_option(named(parent, "create", help, what, [kind](Session& session, const Words& given) {
-    return account_create(session, given.tenant, kind, given.name, given.display_name);
+template <class Operation>
+void AccountNouns::create(CLI::App* parent, Operation operation, const char* what, const char* help) {
+  display_name_option(named(parent, "create", help, what, [operation](Session& session, const Words& given) {
+    boost::mp11::mp_second<Operation> request;
+    request.name = given.name;
+    request.display_name = doc::text_if_set(given.display_name);
+    return show_lines(session, answer_to(session, operation, {given.tenant}, request));
   }));
 }
 
@@ -90,54 +110,48 @@ void AccountNouns::handover(CLI::App* parent) {
 void AccountNouns::user() {
   CLI::App* parent = noun("user", "Manage a tenant's users");
   verb_(parent, "ls", "List users", [given = given_](Session& session) { return user_list(session, given->tenant); });
-  create(parent, "users", "USER", "Create a user with no permissions");
+  create(parent, doc::kCreateUser, "USER", "Create a user with no permissions");
   const NamedCommand set = [](Session& session, const Words& given) {
     return user_set(session, given.tenant, given.name, given.user_wish);
   };
   with_user_options(named(parent, "set", "Change a user; an empty name or address removes it", "USER", set))
       ->add_option("--operator", given_->user_wish.is_operator, "whether the user may operate the cluster in the console")
       ->transform(typed_word({"yes", "no"}));
-  named(parent, "show", "Show a user", "USER",
-        [](Session& session, const Words& given) { return user_show(session, given.tenant, given.name); });
-  const auto act = [&](const char* action, const char* help) {
-    return named(parent, action, help, "USER", [action](Session& session, const Words& given) {
-      return user_act(session, given.tenant, given.name, action);
-    });
-  };
+  named(parent, "show", "Show a user", "USER", showing(doc::kGetUser));
   const NamedCommand invite = [](Session& session, const Words& given) {
     return user_invite(session, given.tenant, given.name, given.user_wish);
   };
   with_user_options(
       named(parent, "invite", "Create a user, and print a one-time link at which the user chooses a password", "USER", invite));
-  act("reset", "Print a one-time link at which a user replaces a forgotten password");
+  named(parent, "reset", "Print a one-time link at which a user replaces a forgotten password", "USER", calling(user_reset));
   named(parent, "rename", "Rename a user, who keeps disks, keys and attached policies", "USER",
         [](Session& session, const Words& given) { return user_rename(session, given.tenant, given.name, given.user); })
       ->add_option("NEW", given_->user, "new name")->required();
-  act("enable", "Enable a user");
-  act("disable", "Disable a user and reject the user's access keys");
-  act("passwd", "Reset a user's console password; prints a temporary password once");
+  named(parent, "enable", "Enable a user", "USER", showing(doc::kEnableUser));
+  named(parent, "disable", "Disable a user and reject the user's access keys", "USER", showing(doc::kDisableUser));
+  named(parent, "passwd", "Reset a user's console password; prints a temporary password once", "USER", calling(user_passwd));
   handover(parent);
-  yes_flag(act("delete", "Delete a user and the user's access keys"));
+  yes_flag(named(parent, "delete", "Delete a user and the user's access keys", "USER", calling(user_delete)));
 }
 
 void AccountNouns::group() {
   CLI::App* parent = noun("group", "Manage groups; members inherit a group's policies");
   verb_(parent, "ls", "List groups", [given = given_](Session& session) { return group_list(session, given->tenant); });
-  create(parent, "groups", "GROUP", "Create a group");
+  create(parent, doc::kCreateGroup, "GROUP", "Create a group");
   const NamedCommand set = [](Session& session, const Words& given) {
-    return account_set(session, given.tenant, "groups", given.name, given.display_name);
+    return show_lines(session, answer_to(session, doc::kChangeGroup, {given.tenant, given.name}, {given.display_name}));
   };
   display_name_option(named(parent, "set", "Set the display name; an empty one removes it", "GROUP", set))->required();
-  const auto member = [&](const char* action, const char* help) {
-    CLI::App* command = named(parent, action, help, "GROUP", [action](Session& session, const Words& given) {
-      return group_member(session, given.tenant, given.name, action, given.user);
+  const auto member = [&](const char* action, const char* help, doc::Operation<doc::User> operation) {
+    CLI::App* command = named(parent, action, help, "GROUP", [operation](Session& session, const Words& given) {
+      return show_lines(session, answer_to(session, operation, {given.tenant, given.user, given.name}));
     });
     command->add_option("USER", given_->user)->required();
   };
-  member("add", "Add a user to a group");
-  member("remove", "Remove a user from a group");
+  member("add", "Add a user to a group", doc::kAddToGroup);
+  member("remove", "Remove a user from a group", doc::kRemoveFromGroup);
   yes_flag(named(parent, "delete", "Delete a group that has no members or policies", "GROUP",
-                 [](Session& session, const Words& given) { return group_delete(session, given.tenant, given.name); }));
+                 deleting(doc::kDeleteGroup, "group")));
 }
 
 void AccountNouns::role() {
@@ -147,12 +161,9 @@ void AccountNouns::role() {
     return role_create(session, given.tenant, given.name, given.path);
   });
   create->add_option("FILE", given_->path, "trust policy: a file or a JSON document")->required();
-  named(parent, "show", "Show a role", "ROLE",
-        [](Session& session, const Words& given) { return role_show(session, given.tenant, given.name); });
-  named(parent, "revoke", "Revoke all sessions of a role", "ROLE",
-        [](Session& session, const Words& given) { return role_revoke(session, given.tenant, given.name); });
-  yes_flag(named(parent, "delete", "Delete a role that has no policies", "ROLE",
-                 [](Session& session, const Words& given) { return role_delete(session, given.tenant, given.name); }));
+  named(parent, "show", "Show a role", "ROLE", showing(doc::kGetRole));
+  named(parent, "revoke", "Revoke all sessions of a role", "ROLE", showing(doc::kRevokeSessions));
+  yes_flag(named(parent, "delete", "Delete a role that has no policies", "ROLE", deleting(doc::kDeleteRole, "role")));
 }
 
 void AccountNouns::access_key() {
@@ -172,15 +183,10 @@ void AccountNouns::access_key() {
   auto* file = create->add_option("--secret-key-file", wish.secret_file, "file with its secret; default: prompt for it");
   file->needs(id);
   create->add_option("--secret-key", wish.secret, "its secret, which other local users can see")->needs(id)->excludes(file);
-  const auto act = [&](const char* action, const char* help) {
-    return named(parent, action, help, "KEY", [action](Session& session, const Words& given) {
-      return key_act(session, given.tenant, given.name, action);
-    });
-  };
-  act("rotate", "Create a replacement key; the old key stays valid until it is deleted");
-  act("enable", "Enable an access key");
-  act("disable", "Disable an access key");
-  yes_flag(act("delete", "Delete an access key"));
+  named(parent, "rotate", "Create a replacement key; the old key stays valid until it is deleted", "KEY", calling(key_rotate));
+  named(parent, "enable", "Enable an access key", "KEY", showing(doc::kEnableKey));
+  named(parent, "disable", "Disable an access key", "KEY", showing(doc::kDisableKey));
+  yes_flag(named(parent, "delete", "Delete an access key", "KEY", deleting(doc::kDeleteKey, "access key")));
 }
 
 void AccountNouns::policy() {
@@ -191,32 +197,35 @@ void AccountNouns::policy() {
     return policy_create(session, given.tenant, given.name, given.path);
   });
   create->add_option("FILE", given_->path, "policy: a file or a JSON document")->required();
-  named(parent, "show", "Show a policy and its document", "POLICY",
-        [](Session& session, const Words& given) { return policy_show(session, given.tenant, given.name); });
-  const auto act = [&](const char* action, const char* help) {
-    return named(parent, action, help, "POLICY", [action](Session& session, const Words& given) {
-      return policy_act(session, given.tenant, given.name, action, given.holder, given.path);
+  named(parent, "show", "Show a policy and its document", "POLICY", showing(doc::kGetPolicy));
+  const auto act = [&](const char* action, const char* help, auto operation) {
+    return named(parent, action, help, "POLICY", [operation](Session& session, const Words& given) {
+      return show_lines(session, answer_to(session, operation, {given.tenant, given.name}, given.holder));
     });
   };
-  CLI::App* put = act("put-inline", "Set an inline policy on a user, group or role");
+  CLI::App* put = named(parent, "put-inline", "Set an inline policy on a user, group or role", "POLICY",
+                        [](Session& session, const Words& given) {
+    return policy_put_inline(session, given.tenant, given.name, given.holder, given.path);
+  });
   put->add_option("FILE", given_->path, "policy: a file or a JSON document")->required();
-  for (CLI::App* command : {act("attach", "Attach a policy to a user, group or role"),
-                            act("detach", "Detach a policy from a user, group or role"), put,
-                            act("delete-inline", "Delete an inline policy")}) {
+  for (CLI::App* command : {act("attach", "Attach a policy to a user, group or role", doc::kAttachPolicy),
+                            act("detach", "Detach a policy from a user, group or role", doc::kDetachPolicy), put,
+                            act("delete-inline", "Delete an inline policy", doc::kDeleteInlinePolicy)}) {
     CLI::Option_group* const holder = command->add_option_group("holder");
     holder->add_option("--user", given_->holder.user, "user name");
     holder->add_option("--group", given_->holder.group, "group name");
     holder->add_option("--role", given_->holder.role, "role name");
     holder->require_option(1);
   }
-  yes_flag(act("delete", "Delete a policy that is not attached"));
+  yes_flag(named(parent, "delete", "Delete a policy that is not attached", "POLICY", deleting(doc::kDeletePolicy, "policy")));
   CLI::App* test = verb_(parent, "test", "Test whether a user's request would be allowed", [given = given_](Session& session) {
-    return policy_test(session, given->tenant, given->user, given->action, given->resource, given->conditions);
+    return policy_test(session, given->tenant, given->query);
   });
-  test->add_option("--user", given_->user)->required();
-  test->add_option("--action", given_->action, "action, e.g. s3:GetObject")->required();
-  test->add_option("--resource", given_->resource, "resource ARN, e.g. arn:aws:s3:::bucket/key")->required();
-  test->add_option("--condition", given_->conditions, "a fact of the request, e.g. aws:SourceIp=192.0.2.7; can be repeated");
+  test->add_option("--user", given_->query.user)->required();
+  test->add_option("--action", given_->query.action, "action, e.g. s3:GetObject")->required();
+  test->add_option("--resource", given_->query.resource, "resource ARN, e.g. arn:aws:s3:::bucket/key")->required();
+  test->add_option("--condition", given_->query.conditions.emplace(),
+                   "a fact of the request, e.g. aws:SourceIp=192.0.2.7; can be repeated");
 }
 
 }  // namespace

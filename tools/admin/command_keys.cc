@@ -1,9 +1,11 @@
 // The command line of the key store and of what is destroyed for good.
 #include <memory>
 
+#include "server/admin/keys/key_documents.h"
 #include "tools/admin/backups.h"
 #include "tools/admin/command_line.h"
 #include "tools/admin/key_commands.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
@@ -30,22 +32,23 @@ void add_kms(CLI::App& app, const std::shared_ptr<KeysGiven>& given, const AddVe
     return added;
   };
   CLI::App* create = verb(parent, "create", "Create an encryption key", [given](Session& session) {
-    return kms_create(session, given->tenant, given->name);
+    return kms_show(session, answer_to(session, doc::kCreateEncryptionKey, {}, {given->tenant, given->name}));
   });
   create->add_option("NAME", given->name, "key name; omit to replace the tenant's destroyed default key");
   create->add_option("--tenant", given->tenant, "tenant name")->capture_default_str();
-  for (const auto& [action, help] : {std::pair("rotate", "Rotate a key and rewrap the data keys under its older versions"),
-                                     std::pair("disable", "Disable a key: deny reads and writes of its data"),
-                                     std::pair("enable", "Enable a key"),
-                                     std::pair("cancel-deletion", "Cancel a scheduled deletion; the key stays disabled")}) {
-    named(action, help, [action](Session& session, const KeysGiven& wanted) {
-      return kms_act(session, wanted.name, action);
+  const auto act = [&](const char* action, const char* help, doc::Operation<doc::EncryptionKey> operation) {
+    named(action, help, [operation](Session& session, const KeysGiven& wanted) {
+      return kms_show(session, answer_to(session, operation, {wanted.name}));
     });
-  }
+  };
+  act("rotate", "Rotate a key and rewrap the data keys under its older versions", doc::kRotateEncryptionKey);
+  act("disable", "Disable a key: deny reads and writes of its data", doc::kDisableEncryptionKey);
+  act("enable", "Enable a key", doc::kEnableEncryptionKey);
+  act("cancel-deletion", "Cancel a scheduled deletion; the key stays disabled", doc::kCancelKeyDeletion);
   CLI::App* remove = named("delete", "Disable a key now and destroy it after a waiting period",
                            [](Session& session, const KeysGiven& wanted) {
-                             return kms_delete(session, wanted.name, wanted.days);
-                           });
+    return kms_show(session, answer_to(session, doc::kScheduleKeyDeletion, {wanted.name}, {wanted.days}));
+  });
   remove->add_option("--days", given->days, "waiting period in days, 7 to 30")->transform(typed_days())->capture_default_str();
   CLI::App* destroy = named("destroy", "Destroy a key immediately; prints a receipt",
                             [](Session& session, const KeysGiven& wanted) {

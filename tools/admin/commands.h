@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "server/admin/accounts/people_documents.h"
 #include "tools/admin/change.h"
 
 namespace gabion::admin {
@@ -75,6 +76,10 @@ struct SplitLimits {
 int range_auto(Session& session, const std::string& setting, const SplitLimits& limits);
 int range_move(Session& session, std::uint64_t group, const std::string& from, const std::string& to);
 
+int show_lines(Session& session, const Answer& answer);
+// Asks first, unless --yes is given. `what`: "role admins".
+int delete_account(Session& session, const doc::Operation<doc::Deleted>& operation, PathNames names, const std::string& what);
+
 int tenant_list(Session& session);
 struct TenantWish {
   TenantWish() = default;
@@ -84,36 +89,25 @@ struct TenantWish {
 };
 int tenant_create(Session& session, const std::string& name, const TenantWish& wish);
 int tenant_set(Session& session, const std::string& name, const TenantWish& wish);
-int tenant_show(Session& session, const std::string& name);
-int tenant_act(Session& session, const std::string& name, const std::string& action);  // suspend, resume, delete
+int tenant_delete(Session& session, const std::string& name);
 
 int user_list(Session& session, const std::string& tenant);
-// `kind`: "users" or "groups".
-int account_create(Session& session, const std::string& tenant, std::string_view kind, const std::string& name,
-                   const std::string& display_name);
-int account_set(Session& session, const std::string& tenant, std::string_view kind, const std::string& name,
-                const std::string& display_name);
 // What is absent stays as it is.
-struct UserWish {
-  std::optional<std::string> display_name, email, language, is_operator;
+struct UserWish : doc::ContactRequest {
+  std::optional<std::string> display_name, is_operator;
 };
 int user_invite(Session& session, const std::string& tenant, const std::string& name, const UserWish& wish);
 int user_set(Session& session, const std::string& tenant, const std::string& name, const UserWish& wish);
 int user_handover(Session& session, const std::string& tenant, const std::string& leaver, const std::string& successor);
-int user_show(Session& session, const std::string& tenant, const std::string& name);
 int user_rename(Session& session, const std::string& tenant, const std::string& name, const std::string& new_name);
-int user_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action);  // enable, ...
+int user_reset(Session& session, const std::string& tenant, const std::string& name);
+int user_passwd(Session& session, const std::string& tenant, const std::string& name);
+int user_delete(Session& session, const std::string& tenant, const std::string& name);
 
 int group_list(Session& session, const std::string& tenant);
-int group_delete(Session& session, const std::string& tenant, const std::string& name);
-int group_member(Session& session, const std::string& tenant, const std::string& name, const std::string& action,
-                 const std::string& user);  // add, remove
 
 int role_list(Session& session, const std::string& tenant);
 int role_create(Session& session, const std::string& tenant, const std::string& name, const std::string& trust_file);
-int role_delete(Session& session, const std::string& tenant, const std::string& name);
-int role_show(Session& session, const std::string& tenant, const std::string& name);
-int role_revoke(Session& session, const std::string& tenant, const std::string& name);
 
 struct KeyWish {
   std::string user;    // "": root
@@ -124,30 +118,26 @@ struct KeyWish {
 };
 int key_list(Session& session, const std::string& tenant);
 int key_create(Session& session, const std::string& tenant, const KeyWish& wish);
-int key_act(Session& session, const std::string& tenant, const std::string& key, const std::string& action);  // rotate, ...
+int key_rotate(Session& session, const std::string& tenant, const std::string& key);
 
-struct PolicyHolder {
-  std::string user, group, role;  // one of them
-};
 int policy_list(Session& session, const std::string& tenant);
 int policy_create(Session& session, const std::string& tenant, const std::string& name, const std::string& file);
-int policy_show(Session& session, const std::string& tenant, const std::string& name);
-int policy_act(Session& session, const std::string& tenant, const std::string& name, const std::string& action,
-               const PolicyHolder& holder, const std::string& file);  // attach, detach, delete, put-inline, delete-inline
-int policy_test(Session& session, const std::string& tenant, const std::string& user, const std::string& action,
-                const std::string& resource, const std::vector<std::string>& conditions);
+int policy_put_inline(Session& session, const std::string& tenant, const std::string& name, const doc::Holder& holder,
+                      const std::string& file);
+int policy_test(Session& session, const std::string& tenant, const doc::PolicyQuery& query);
 
 enum class LimitNoun { quota, rate };
 struct LimitField {
   const char* option;
-  const char* name;  // in the API
+  std::optional<std::uint64_t> doc::Limits::*shown;
+  std::optional<doc::Nullable<std::uint64_t>> doc::LimitsRequest::*wanted;
   const char* help;
   bool is_size;
 };
 std::span<const LimitField> limit_fields(LimitNoun noun);
 struct LimitWish {
   std::string user, bucket;  // both empty: the tenant's own
-  std::map<std::string, std::string> values;  // by names of fields; "none" removes one, "" leaves it
+  std::map<std::string, std::string> values;  // by option; "none" removes one, "" leaves it
 };
 int limit_list(Session& session, LimitNoun noun, const std::string& tenant);
 int limit_show(Session& session, LimitNoun noun, const std::string& tenant, const LimitWish& wish);
@@ -160,9 +150,11 @@ struct Saving {
   const char* list;     // of the capacity
   const char* kind;
   const char* column;
+  std::optional<doc::Nullable<bool>> doc::LimitsRequest::*wanted;
 };
-inline constexpr Saving kDeduplication{"deduplicate", "deduplicated", "Deduplication", "DEDUPLICATION"};
-inline constexpr Saving kCompression{"compress", "compressed", "Compression", "COMPRESSION"};
+inline constexpr Saving kDeduplication{"deduplicate", "deduplicated", "Deduplication", "DEDUPLICATION",
+                                       &doc::LimitsRequest::deduplicate};
+inline constexpr Saving kCompression{"compress", "compressed", "Compression", "COMPRESSION", &doc::LimitsRequest::compress};
 int saving_get(Session& session, const Saving& saving, const std::string& tenant);
 // `wish`: on, off or inherit, for the tenant or one of its buckets.
 int saving_set(Session& session, const Saving& saving, const std::string& tenant, const std::string& bucket,

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "common/encoding.h"
 #include "server/admin/disks/handover_documents.h"
 #include "tools/admin/commands.h"
 #include "tools/admin/typed_answer.h"
@@ -15,15 +14,12 @@ std::ptrdiff_t count_in_state(const doc::Handover& handover, doc::HandoverState 
   return std::ranges::count(handover.items, state, &doc::HandoverItem::state);
 }
 
-Table handover_table(const boost::json::object& body) {
+Table handover_table(const Session&, const doc::Handover& handover) {
   Table table({"STATE", "TYPE", "NAME", "DETAIL"});
-  for (const boost::json::value& value : list_of(body, "items")) {
-    const boost::json::object& item = value.get_object();
-    std::string name = text_of(item, "name");
-    if (item.contains("path")) name += "/" + text_of(item, "path");
-    std::string detail = text_of(item, "detail");
-    if (item.contains("link") && text_of(item, "state") == "blocked") detail += fmt::format(" (link {})", text_of(item, "link"));
-    table.add({text_of(item, "state"), text_of(item, "type"), name, detail});
+  for (const doc::HandoverItem& item : handover.items) {
+    std::string detail = item.detail;
+    if (item.link && item.state == doc::HandoverState::blocked) detail += fmt::format(" (link {})", *item.link);
+    table.add({doc::word_of(item.state), doc::word_of(item.type), item.path ? item.name + "/" + *item.path : item.name, detail});
   }
   return table;
 }
@@ -39,29 +35,27 @@ std::string describe_parties(const doc::Handover& handover) {
 }  // namespace
 
 int user_handover(Session& session, const std::string& tenant, const std::string& leaver, const std::string& successor) {
-  const std::string path =
-      fmt::format("tenants/{}/users/{}/handover", percent_encode(tenant, Slash::encode), percent_encode(leaver, Slash::encode));
   std::string plan_id = session.options.plan_id;
   if (plan_id.empty() && !session.options.yes) {
-    Answer planned = session.client.post(path, {{"to", successor}, {"dryRun", true}});
+    auto planned = call(session, doc::kHandOver, {tenant, leaver}, {successor, /*dry_run=*/true, std::nullopt});
     const auto plan = read_answer<doc::Handover>(planned);
     if (!plan) return session.fail(planned);
     plan_id = plan->plan_id;
     session.note(fmt::format("plan {}: handover {}\n", plan_id, describe_parties(*plan)));
-    if (session.options.dry_run) return session.show_table(planned, handover_table);
+    if (session.options.dry_run) return show(session, planned, handover_table);
     if (count_in_state(*plan, doc::HandoverState::planned) != 0) {
-      session.terminal.err(handover_table(planned.body).aligned());
+      session.terminal.err(handover_table(session, *plan).aligned());
       if (!session.terminal.confirm("Hand over?")) {
         return session.fail(Exit::no_change, fmt::format("nothing was changed; to confirm, pass --yes or --plan-id {}", plan_id));
       }
     }
   }
-  Answer answer = session.client.post(path, {{"to", successor}, {"planId", plan_id}});
+  auto answer = call(session, doc::kHandOver, {tenant, leaver}, {successor, std::nullopt, plan_id});
   const auto result = read_answer<doc::Handover>(answer);
   if (answer.exit == Exit::timeout || answer.exit == Exit::unavailable)
     session.note("the handover may be incomplete: repeat it\n");
   if (!result) return session.fail(answer);
-  const int shown = session.show_table(answer, handover_table);
+  const int shown = show(session, answer, handover_table);
   const std::ptrdiff_t blocked = count_in_state(*result, doc::HandoverState::blocked);
   session.note(fmt::format("the handover {} is {}\n", describe_parties(*result),
                            blocked == 0 ? "complete" : fmt::format("incomplete: {} blocked", blocked)));

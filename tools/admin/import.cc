@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "common/encoding.h"
 #include "common/shell_word.h"
 #include "common/typed.h"
 #include "maintenance/import/minio/iam_export.h"
+#include "server/admin/accounts/account_documents.h"
 #include "server/admin/backup/import_documents.h"
 #include "server/admin/backup/replication_documents.h"
 #include "tools/admin/change.h"
@@ -119,27 +119,22 @@ Reply<doc::Import> meant_import(Session& session, const ImportWish& wish) {
 // Names the working keys of imported users that the export lacks. They may have been revoked at the source, or be made here.
 Answer name_leftover_keys(Session& session, const ImportWish& wish, const minio::IamExport& files,
                           const minio::AccountsReport& report) {
-  const std::string tenant = "tenants/" + percent_encode(wish.tenant, Slash::encode);
-  const Answer users = session.client.get(tenant + "/users"), keys = session.client.get(tenant + "/keys");
-  if (users.exit != Exit::ok || keys.exit != Exit::ok) return users.exit != Exit::ok ? users : keys;
-  const auto enabled = [](const Answer& list) {
-    std::vector<boost::json::object> out;
-    for (const boost::json::value& item : list_of(list.body, "items")) {
-      if (item.is_object() && text_of(item.get_object(), "state") == "enabled") out.push_back(item.get_object());
-    }
-    return out;
-  };
+  const auto users = call(session, doc::kListUsers, {wish.tenant});
+  const auto keys = call(session, doc::kListKeys, {wish.tenant});
+  if (users.exit != Exit::ok) return users;
+  if (keys.exit != Exit::ok) return keys;
   std::set<std::string> imported;
-  for (const boost::json::object& user : enabled(users)) {
-    if (text_of(user, "arn").find(":user/imported/") != std::string::npos) imported.insert(text_of(user, "name"));
+  for (const doc::User& user : users.value.items) {
+    if (user.state == doc::Enablement::enabled && user.arn.find(":user/imported/") != std::string::npos)
+      imported.insert(user.name);
   }
   bool any = false;
-  for (const boost::json::object& key : enabled(keys)) {
-    const std::string id = text_of(key, "accessKey");
-    if (flag_of(key, "root") || !imported.contains(text_of(key, "user"))) continue;
+  for (const doc::AccessKey& key : keys.value.items) {
+    const std::string& id = key.access_key;
+    if (key.state != doc::Enablement::enabled || key.root || !imported.contains(key.user)) continue;
     const std::string owner =
         files.at("users.json").contains(id) ? id : text_of(object_of(files.at("svcaccts.json"), id), "parent");
-    if ((report.users.contains(owner) ? report.users.at(owner) : owner) == text_of(key, "user")) {
+    if ((report.users.contains(owner) ? report.users.at(owner) : owner) == key.user) {
       const auto is_rejected = [&id](const minio::AccountNote& note) {
         return note.is_missing && note.type == "key" && note.name == id;
       };
@@ -153,7 +148,7 @@ Answer name_leftover_keys(Session& session, const ImportWish& wish, const minio:
     session.terminal.err(
         fmt::format("note: key {0}: it works here, but the export lacks it for {2}. If it was revoked, run: gabion admin "
                     "key disable {3} --tenant {1}\n",
-                    id, wish.tenant, text_of(key, "user"), shell_word(id)));
+                    id, wish.tenant, key.user, shell_word(id)));
     any = true;
   }
   if (!any || wish.accept_notes) return {};

@@ -8,11 +8,9 @@
 
 namespace gabion::admin {
 
-// `key` is an id, or TENANT or TENANT/NAME.
 int kms_list(Session& session);
-int kms_create(Session& session, const std::string& tenant, const std::string& name);
-int kms_act(Session& session, const std::string& key, const std::string& action);  // rotate, enable, disable, cancel-deletion
-int kms_delete(Session& session, const std::string& key, std::uint64_t days);
+int kms_show(Session& session, Answer answer);  // prints the key in the answer
+// `key` is an id, or TENANT or TENANT/NAME.
 int kms_destroy(Session& session, const std::string& key, const std::string& confirm, BackupsWish backups);
 
 struct DestructionWish {

@@ -1,14 +1,14 @@
 // `gabion admin ldap`: the directory whose users sign in to a tenant; and `user bind`.
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <memory>
 #include <optional>
 
-#include "common/encoding.h"
 #include "common/text_file.h"
+#include "server/admin/accounts/people_documents.h"
 #include "tools/admin/command_line.h"
 #include "tools/admin/secret_input.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
@@ -17,50 +17,40 @@ struct LdapWords {
   std::string tenant = "default", bind_dn, password_file = "-", base, user_filter = "(uid=%s)", ca_file, user;
   std::vector<std::string> urls, groups;
   std::uint64_t interval = 900;
-
-  std::string path(std::string_view verb = "") const {
-    return fmt::format("tenants/{}/ldap{}", percent_encode(tenant, Slash::encode), verb);
-  }
 };
 
 int ldap_set(Session& session, const LdapWords& given) {
   const auto password = read_secret_input(session, given.password_file, "Password of the service account");
   if (!password) return session.fail(Exit::usage, password.error().message);
-  boost::json::object body{{"bindDn", given.bind_dn}, {"password", *password}, {"base", given.base}};
-  body["url"] = fmt::format("{}", fmt::join(given.urls, " "));
-  body["userFilter"] = given.user_filter;
-  body["groups"] = boost::json::array(given.groups.begin(), given.groups.end());
-  body["intervalSeconds"] = given.interval;
+  doc::LdapRequest request{joined(given.urls, " "), given.bind_dn, *password,    given.base,
+                           given.user_filter,       given.groups,  std::nullopt, given.interval};
   if (!given.ca_file.empty()) {
     const auto ca = read_text_file(given.ca_file, 32 * KiB);
     if (!ca) return session.fail(Exit::usage, ca.error().message);
-    body["ca"] = *ca;
+    request.ca = *ca;
   }
   if (!session.client.is_private())
     return session.fail(Exit::usage, "the password needs an https endpoint, or one on this machine");
-  return session.show(session.client.post(given.path(), body), lines_of);
+  return session.show(answer_to(session, doc::kSetLdap, {given.tenant}, request), lines_of);
 }
 
-int ldap_show(Session& session, const LdapWords& given) { return session.show(session.client.get(given.path()), lines_of); }
+int ldap_show(Session& session, const LdapWords& given) {
+  return session.show(answer_to(session, doc::kGetLdap, {given.tenant}), lines_of);
+}
 
 int ldap_check(Session& session, const LdapWords& given) {
-  return session.show(session.client.post(given.path("/check"), {{"user", given.user}}), lines_of);
+  return session.show(answer_to(session, doc::kCheckLdap, {given.tenant}, {given.user}), lines_of);
 }
 
 int ldap_sync(Session& session, const LdapWords& given) {
-  const Answer answer =
-      session.client.post(given.path("/sync"), {{"dryRun", session.options.dry_run}, {"confirm", session.options.yes}});
-  const int shown = session.show_table(answer, [](const boost::json::object& body) {
+  const auto reply = call(session, doc::kSyncLdap, {given.tenant}, {session.options.dry_run, session.options.yes});
+  const int shown = show(session, reply, [](const Session&, const doc::LdapSync& sync) {
     Table table({"USER", "ACTION", "DETAIL"});
-    for (const auto& item : list_of(body, "items")) {
-      if (const auto* change = item.if_object())
-        table.add({text_of(*change, "user"), text_of(*change, "action"), or_dash(text_of(*change, "detail"))});
-    }
+    for (const doc::LdapChange& each : sync.items) table.add({each.user, doc::word_of(each.action), each.detail.value_or("-")});
     return table;
   });
-  const std::string problem = text_of(answer.body, "problem");
-  if (problem.empty()) return shown;
-  session.terminal.err(problem + "\n");
+  if (!reply.value.problem) return shown;
+  session.terminal.err(*reply.value.problem + "\n");
   return static_cast<int>(Exit::partial);
 }
 
@@ -69,7 +59,8 @@ int ldap_remove(Session& session, const LdapWords& given) {
       !session.terminal.confirm("The directory's users will be unable to sign in, and keep their devices and keys. Continue?")) {
     return session.fail(Exit::no_change, "nothing was removed; pass --yes to confirm without a terminal");
   }
-  return session.show(session.client.post(given.path("/delete"), {}), [](const boost::json::object&) { return std::string(); });
+  return session.show(answer_to(session, doc::kDeleteLdap, {given.tenant}),
+                      [](const boost::json::object&) { return std::string(); });
 }
 
 struct BindWords {
@@ -79,22 +70,18 @@ struct BindWords {
 };
 
 int user_bind(Session& session, const std::string& tenant, const BindWords& given) {
-  boost::json::object body{{"source", given.openid ? "openid" : "ldap"}, {"replace", given.replace}};
-  if (given.local) body["source"] = "local";
-  body["name"] = given.openid.value_or(given.ldap.value_or(given.user));
-  const std::string path =
-      fmt::format("tenants/{}/users/{}", percent_encode(tenant, Slash::encode), percent_encode(given.user, Slash::encode));
-  const Answer answer = session.client.post(path + "/bind", body);
+  const char* const source = given.local ? "local" : given.openid ? "openid" : "ldap";
+  const std::string name = given.openid.value_or(given.ldap.value_or(given.user));
+  const auto answer = call(session, doc::kBindUser, {tenant, given.user}, {source, name, given.replace});
   if (answer.exit != Exit::ok) return session.fail(answer);
-  const Answer bound = session.client.get(path);
-  const bool is_disabled = text_of(bound.body, "state") == "disabled";
+  const doc::User bound = call(session, doc::kGetUser, {tenant, given.user}).value;
+  const bool is_disabled = bound.state == doc::Enablement::disabled;
   session.note(is_disabled ? "the user is disabled until you run `gabion admin user enable`\n"
                            : "the user's sessions have ended; devices and access keys continue\n");
-  if (const std::string replaced = text_of(answer.body, "replaced"); !replaced.empty()) {
-    const Answer other = session.client.get(path.substr(0, path.rfind('/') + 1) + percent_encode(replaced, Slash::encode));
+  if (const auto& replaced = answer.value.replaced) {
     session.note(fmt::format(
         "pass on the files of {0} with `gabion admin user handover {1} --to {2} --tenant {3}`, and then rename or delete {0}\n",
-        replaced, text_of(other.body, "id"), text_of(bound.body, "id"), tenant));
+        *replaced, call(session, doc::kGetUser, {tenant, *replaced}).value.id, bound.id, tenant));
   }
   return session.show(answer, lines_of);
 }

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <array>
 
-#include "common/encoding.h"
 #include "common/text.h"
 #include "common/typed.h"
 #include "tools/admin/commands.h"
@@ -13,47 +12,42 @@ namespace gabion::admin {
 namespace {
 
 constexpr std::array kQuotas = {
-    LimitField{"--bytes", "bytes", "maximum bytes stored, e.g. 10GiB", true},
-    LimitField{"--soft-bytes", "softBytes", "soft limit: only warns when exceeded", true},
-    LimitField{"--objects", "objects", "maximum objects stored", false},
-    LimitField{"--soft-objects", "softObjects", "soft limit: only warns when exceeded", false},
-    LimitField{"--buckets", "buckets", "maximum buckets owned by the tenant or created by the user", false},
-    LimitField{"--soft-buckets", "softBuckets", "soft limit: only warns when exceeded", false},
+    LimitField{"--bytes", &doc::Limits::bytes, &doc::LimitsRequest::bytes, "maximum bytes stored, e.g. 10GiB", true},
+    LimitField{"--soft-bytes", &doc::Limits::soft_bytes, &doc::LimitsRequest::soft_bytes,
+               "soft limit: only warns when exceeded", true},
+    LimitField{"--objects", &doc::Limits::objects, &doc::LimitsRequest::objects, "maximum objects stored", false},
+    LimitField{"--soft-objects", &doc::Limits::soft_objects, &doc::LimitsRequest::soft_objects,
+               "soft limit: only warns when exceeded", false},
+    LimitField{"--buckets", &doc::Limits::buckets, &doc::LimitsRequest::buckets,
+               "maximum buckets owned by the tenant or created by the user", false},
+    LimitField{"--soft-buckets", &doc::Limits::soft_buckets, &doc::LimitsRequest::soft_buckets,
+               "soft limit: only warns when exceeded", false},
 };
 constexpr std::array kRates = {
-    LimitField{"--requests", "requestsPerSecond", "requests per second", false},
-    LimitField{"--in", "bytesInPerSecond", "upload bytes per second, e.g. 50MiB", true},
-    LimitField{"--out", "bytesOutPerSecond", "download bytes per second", true},
+    LimitField{"--requests", &doc::Limits::requests_per_second, &doc::LimitsRequest::requests_per_second,
+               "requests per second", false},
+    LimitField{"--in", &doc::Limits::bytes_in_per_second, &doc::LimitsRequest::bytes_in_per_second,
+               "upload bytes per second, e.g. 50MiB", true},
+    LimitField{"--out", &doc::Limits::bytes_out_per_second, &doc::LimitsRequest::bytes_out_per_second,
+               "download bytes per second", true},
 };
 
-std::string limits_path(const std::string& tenant) {
-  return fmt::format("tenants/{}/limits", percent_encode(tenant, Slash::encode));
-}
-
-bool has_any(const boost::json::object& item, LimitNoun noun) {
+bool has_any(const doc::Limits& item, LimitNoun noun) {
   const auto fields = limit_fields(noun);
-  return std::any_of(fields.begin(), fields.end(), [&](const LimitField& field) { return item.contains(field.name); });
-}
-
-std::string shown(const Session& session, const boost::json::object& item, std::string_view name, bool is_size) {
-  if (!item.contains(name)) return "-";
-  return is_size ? session.size_of(item, name) : std::to_string(number_of(item, name));
+  return std::any_of(fields.begin(), fields.end(), [&](const LimitField& field) { return (item.*field.shown).has_value(); });
 }
 
 // Whether what is stored has reached a quota. Who has all his buckets is not full: they still take objects.
-std::string state_of(const boost::json::object& item) {
-  if (!item.contains("storedBytes")) return "-";
-  const auto reached = [&](std::string_view stored, std::string_view quota) {
-    return item.contains(quota) && number_of(item, stored) >= number_of(item, quota);
-  };
-  if (reached("storedBytes", "bytes") || reached("storedObjects", "objects")) return "full";
-  if (reached("storedBytes", "softBytes") || reached("storedObjects", "softObjects") || reached("storedBuckets", "softBuckets")) {
-    return "soft quota reached";
-  }
-  return "ok";
+std::string state_of(const doc::Limits& item) {
+  if (!item.stored_bytes) return "-";
+  const auto reached = [](auto stored, auto quota) { return quota && stored.value_or(0) >= *quota; };
+  if (reached(item.stored_bytes, item.bytes) || reached(item.stored_objects, item.objects)) return "full";
+  const bool is_soft = reached(item.stored_bytes, item.soft_bytes) || reached(item.stored_objects, item.soft_objects) ||
+                       reached(item.stored_buckets, item.soft_buckets);
+  return is_soft ? "soft quota reached" : "ok";
 }
 
-Table table_of(const Session& session, const boost::json::object& body, LimitNoun noun) {
+int show_limits(Session& session, const Reply<doc::LimitList>& reply, LimitNoun noun) {
   std::vector<std::string> columns{"OF", "NAME"};
   if (noun == LimitNoun::quota) {
     columns.insert(columns.end(), {"STORED", "BYTES", "SOFT", "OBJECTS", "MOST", "SOFT", "BUCKETS", "MOST", "SOFT", "STATE"});
@@ -61,29 +55,28 @@ Table table_of(const Session& session, const boost::json::object& body, LimitNou
     columns.insert(columns.end(), {"REQUESTS/S", "IN/S", "OUT/S"});
   }
   Table table(std::move(columns));
-  for (const auto& entry : list_of(body, "items")) {
-    if (!entry.is_object() || !has_any(entry.get_object(), noun)) continue;
-    const auto& item = entry.get_object();
-    const auto size = [&](std::string_view name) { return shown(session, item, name, true); };
-    const auto count = [&](std::string_view name) { return shown(session, item, name, false); };
-    std::vector<std::string> row{text_of(item, "of"), text_of(item, "name")};
+  const auto size = [&](std::optional<std::uint64_t> bytes) { return size_text(session, {bytes}); };
+  for (const doc::Limits& item : reply.value.items) {
+    if (!has_any(item, noun)) continue;
+    std::vector<std::string> row{doc::word_of(item.of), item.name};
     if (noun == LimitNoun::quota) {
-      row.insert(row.end(), {size("storedBytes"), size("bytes"), size("softBytes"), count("storedObjects"), count("objects"),
-                             count("softObjects"), count("storedBuckets"), count("buckets"), count("softBuckets"),
-                             state_of(item)});
+      row.insert(row.end(), {size(item.stored_bytes), size(item.bytes), size(item.soft_bytes), count_text(item.stored_objects),
+                             count_text(item.objects), count_text(item.soft_objects), count_text(item.stored_buckets),
+                             count_text(item.buckets), count_text(item.soft_buckets), state_of(item)});
     } else {
-      row.insert(row.end(), {count("requestsPerSecond"), size("bytesInPerSecond"), size("bytesOutPerSecond")});
+      row.insert(row.end(),
+                 {count_text(item.requests_per_second), size(item.bytes_in_per_second), size(item.bytes_out_per_second)});
     }
     table.add(std::move(row));
   }
-  return table;
+  return session.show_table(reply, [&table](const boost::json::object&) { return table; });
 }
 
-boost::json::object body_for(const LimitWish& wish) {
-  boost::json::object body;
-  if (!wish.user.empty()) body["user"] = wish.user;
-  if (!wish.bucket.empty()) body["bucket"] = wish.bucket;
-  return body;
+doc::LimitsRequest limits_request(const LimitWish& wish) {
+  doc::LimitsRequest request;
+  request.user = doc::text_if_set(wish.user);
+  request.bucket = doc::text_if_set(wish.bucket);
+  return request;
 }
 
 }  // namespace
@@ -94,34 +87,32 @@ std::span<const LimitField> limit_fields(LimitNoun noun) {
 }
 
 int limit_list(Session& session, LimitNoun noun, const std::string& tenant) {
-  return session.show_table(session.client.get(limits_path(tenant)),
-                            [&](const boost::json::object& body) { return table_of(session, body, noun); });
+  return show_limits(session, call(session, doc::kListLimits, {tenant}), noun);
 }
 
 int limit_show(Session& session, LimitNoun noun, const std::string& tenant, const LimitWish& wish) {
-  Answer answer = session.client.get(limits_path(tenant));
+  Answer answer = answer_to(session, doc::kListLimits, {tenant});
   if (answer.exit != Exit::ok) return session.fail(answer);
-  const std::string_view of = !wish.user.empty() ? "user" : !wish.bucket.empty() ? "bucket" : "tenant";
+  const auto of = !wish.user.empty() ? doc::Limited::user : !wish.bucket.empty() ? doc::Limited::bucket : doc::Limited::tenant;
   const std::string& name = !wish.user.empty() ? wish.user : !wish.bucket.empty() ? wish.bucket : tenant;
   boost::json::array chosen;
   for (const auto& entry : list_of(answer.body, "items")) {
-    const auto& item = entry.get_object();
-    const bool is_it = text_of(item, "of") == of && equals_ignoring_case(text_of(item, "name"), name);
-    if (is_it && has_any(item, noun)) chosen.push_back(item);
+    const auto item = read_leniently<doc::Limits>(entry.get_object());
+    if (item.of == of && equals_ignoring_case(item.name, name) && has_any(item, noun)) chosen.push_back(entry);
   }
-  if (chosen.empty()) return session.fail(Exit::not_found, fmt::format("{} {} has none", of, name));
+  if (chosen.empty()) return session.fail(Exit::not_found, fmt::format("{} {} has none", doc::word_of(of), name));
   answer.body["items"] = std::move(chosen);
-  return session.show_table(answer, [&](const boost::json::object& body) { return table_of(session, body, noun); });
+  return show_limits(session, std::move(answer), noun);
 }
 
 int limit_set(Session& session, LimitNoun noun, const std::string& tenant, const LimitWish& wish) {
-  boost::json::object body = body_for(wish);
+  doc::LimitsRequest request = limits_request(wish);
   for (const LimitField& field : limit_fields(noun)) {
-    const auto given = wish.values.find(field.name);
+    const auto given = wish.values.find(field.option);
     if (given == wish.values.end() || given->second.empty()) continue;
     const std::string word = to_lower(strip(given->second));
     if (word == "none" || word == "unlimited" || word == "off") {
-      body[field.name] = nullptr;
+      request.*field.wanted = doc::Nullable<std::uint64_t>();
       continue;
     }
     const std::string_view amount = std::string_view(word).substr(0, word.size() - (word.ends_with("/s") ? 2 : 0));
@@ -130,17 +121,15 @@ int limit_set(Session& session, LimitNoun noun, const std::string& tenant, const
       const char* const expected = field.is_size ? "a size such as 50MiB or 1.5TB" : "a number such as 500 or 1M";
       return session.fail(Exit::usage, fmt::format("{} {}: expected {}, or none", field.option, given->second, expected));
     }
-    body[field.name] = *number;
+    request.*field.wanted = doc::Nullable<std::uint64_t>{*number};
   }
-  return session.show_table(session.client.post(limits_path(tenant), body),
-                            [&](const boost::json::object& now) { return table_of(session, now, noun); });
+  return show_limits(session, call(session, doc::kSetLimits, {tenant}, request), noun);
 }
 
 int limit_remove(Session& session, LimitNoun noun, const std::string& tenant, const LimitWish& wish) {
-  boost::json::object body = body_for(wish);
-  for (const LimitField& field : limit_fields(noun)) body[field.name] = nullptr;
-  return session.show_table(session.client.post(limits_path(tenant), body),
-                            [&](const boost::json::object& now) { return table_of(session, now, noun); });
+  doc::LimitsRequest request = limits_request(wish);
+  for (const LimitField& field : limit_fields(noun)) request.*field.wanted = doc::Nullable<std::uint64_t>();
+  return show_limits(session, call(session, doc::kSetLimits, {tenant}, request), noun);
 }
 
 }  // namespace gabion::admin

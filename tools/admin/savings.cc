@@ -1,15 +1,8 @@
 // Whether a tenant's objects are deduplicated or compressed, and what that saves.
-#include <fmt/format.h>
-
-#include "common/encoding.h"
 #include "tools/admin/commands.h"
 
 namespace gabion::admin {
 namespace {
-
-std::string settings_path(const std::string& tenant) {
-  return fmt::format("tenants/{}/limits", percent_encode(tenant, Slash::encode));
-}
 
 const boost::json::object& saved_by(const boost::json::object& capacity, const Saving& saving, std::string_view tenant) {
   static const boost::json::object kNothing{{"storedBytes", 0}, {"savedBytes", 0}};
@@ -22,9 +15,9 @@ const boost::json::object& saved_by(const boost::json::object& capacity, const S
 }  // namespace
 
 int saving_get(Session& session, const Saving& saving, const std::string& tenant) {
-  Answer settings = session.client.get(settings_path(tenant));
+  Answer settings = answer_to(session, doc::kListLimits, {tenant});
   if (settings.exit != Exit::ok) return session.fail(settings);
-  const Answer capacity = session.client.get("capacity");
+  const Answer capacity = answer_to(session, doc::kGetCapacity);
   // A tenant's root user may change the settings of its buckets, but only operators see the capacity.
   if (capacity.exit != Exit::ok && capacity.exit != Exit::denied) return session.fail(capacity);
   boost::json::object own{{"of", "tenant"}, {"name", tenant}, {saving.setting, false}};
@@ -58,13 +51,10 @@ int saving_get(Session& session, const Saving& saving, const std::string& tenant
 
 int saving_set(Session& session, const Saving& saving, const std::string& tenant, const std::string& bucket,
                const std::string& wish) {
-  boost::json::object body;
-  if (!bucket.empty()) body["bucket"] = bucket;
-  if (wish == "inherit")
-    body[saving.setting] = nullptr;
-  else
-    body[saving.setting] = wish == "on";
-  const Answer answer = session.client.post(settings_path(tenant), body);
+  doc::LimitsRequest request;
+  request.bucket = doc::text_if_set(bucket);
+  request.*saving.wanted = doc::Nullable<bool>{wish == "inherit" ? std::nullopt : std::optional(wish == "on")};
+  const Answer answer = answer_to(session, doc::kSetLimits, {tenant}, request);
   return answer.exit == Exit::ok ? saving_get(session, saving, tenant) : session.fail(answer);
 }
 

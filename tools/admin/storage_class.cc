@@ -3,7 +3,6 @@
 
 #include <set>
 
-#include "common/encoding.h"
 #include "tools/admin/change.h"
 #include "tools/admin/commands.h"
 
@@ -47,11 +46,9 @@ int class_remove(Session& session, const std::string& name) {
 }
 
 int class_default(Session& session, const std::string& tenant, const std::string& name) {
-  const std::string path = "tenants/" + percent_encode(tenant, Slash::encode);
-  boost::json::object body;
-  body["storageClass"] = name;
-  return session.show(name.empty() ? session.client.get(path) : session.client.post(path + "/class", body),
-                      [](const boost::json::object& shown) { return text_of(shown, "storageClass") + "\n"; });
+  const auto reply =
+      name.empty() ? call(session, doc::kGetTenant, {tenant}) : call(session, doc::kSetDefaultClass, {tenant}, {name});
+  return show(session, reply, [](const Session&, const doc::Tenant& shown) { return shown.storage_class + "\n"; });
 }
 
 }  // namespace gabion::admin

@@ -26,11 +26,18 @@ struct Reply : Answer {
   T value;
 };
 
+// For read_answer(), and for a response that is one of two documents.
+template <class Response, class Request>
+Answer answer_to(Session& session, const doc::Operation<Response, Request>& operation, PathNames names = {},
+                 const std::type_identity_t<Request>& request = {}) {
+  const std::string path = filled_path(operation.path, names);
+  return operation.method == "GET" ? session.client.get(path) : session.client.post(path, doc::to_json(request).get_object());
+}
+
 template <class Response, class Request>
 Reply<Response> call(Session& session, const doc::Operation<Response, Request>& operation, PathNames names = {},
                      const std::type_identity_t<Request>& request = {}) {
-  const std::string path = filled_path(operation.path, names);
-  return operation.method == "GET" ? session.client.get(path) : session.client.post(path, doc::to_json(request).get_object());
+  return answer_to(session, operation, names, request);
 }
 
 // One list with the items of all pages.

@@ -4,9 +4,10 @@
 
 #include <vector>
 
-#include "common/encoding.h"
 #include "common/text.h"
 #include "gateway/billing/bill.h"
+#include "server/admin/accounts/usage_documents.h"
+#include "tools/admin/typed_answer.h"
 #include "tools/admin/when.h"
 
 namespace gabion::admin {
@@ -15,121 +16,103 @@ namespace {
 namespace billing = gateway::billing;
 using billing::csv_line;
 
-std::string usage_path(const std::string& tenant) {
-  return tenant.empty() ? "usage" : fmt::format("tenants/{}/usage", percent_encode(tenant, Slash::encode));
-}
-
-template <class Visit>
-void for_each_use(const boost::json::object& report, Visit visit) {
-  for (const auto& item : list_of(report, "items")) {
-    if (item.is_object()) visit(item.get_object());
-  }
+Reply<doc::UsageReport> get_usage(Session& session, const std::string& tenant, const doc::UsageQuery& query) {
+  return tenant.empty() ? call(session, doc::kGetUsage, {}, query) : call(session, doc::kGetTenantUsage, {tenant}, query);
 }
 
 // A line for each number: what it counts, and of which storage class, is told in the line.
-std::string csv_of(const boost::json::object& report) {
+std::string csv_of(const Session&, const doc::UsageReport& report) {
   std::string out = csv_line({"from", "to", "tenant", "bucket", "measure", "storage_class", "quantity", "unit"});
-  for_each_use(report, [&out](const boost::json::object& use) {
+  for (const doc::BucketUse& use : report.items) {
     const auto add = [&](std::string measure, std::string storage_class, std::string quantity, std::string unit) {
-      out += csv_line({text_of(use, "from"), text_of(use, "to"), text_of(use, "tenant"), text_of(use, "bucket"),
+      out += csv_line({iso_date(use.from.micros), iso_date(use.to.micros), use.tenant, use.bucket.value_or(""),
                        std::move(measure), std::move(storage_class), std::move(quantity), std::move(unit)});
     };
-    for (const auto& entry : list_of(use, "storage")) {
-      const auto& used = entry.as_object();
-      const std::string name = text_of(used, "class");
-      add("storage", name, fmt::format("{:.6f}", real_of(used, "byteHours")), "byte-hours");
-      add("stored", name, std::to_string(number_of(used, "bytes")), "bytes");
-      add("objects", name, std::to_string(number_of(used, "objects")), "objects");
+    for (const doc::StoredUse& used : use.storage) {
+      add("storage", used.class_, fmt::format("{:.6f}", used.byte_hours), "byte-hours");
+      add("stored", used.class_, std::to_string(used.bytes), "bytes");
+      add("objects", used.class_, std::to_string(used.objects), "objects");
     }
-    for (const char* requests : {"reads", "writes", "deletes"}) {
-      add(requests, "", std::to_string(number_of(use, requests)), "requests");
-    }
-    add("in", "", std::to_string(number_of(use, "bytesIn")), "bytes");
-    add("out", "", std::to_string(number_of(use, "bytesOut")), "bytes");
-  });
+    add("reads", "", std::to_string(use.reads), "requests");
+    add("writes", "", std::to_string(use.writes), "requests");
+    add("deletes", "", std::to_string(use.deletes), "requests");
+    add("in", "", std::to_string(use.bytes_in), "bytes");
+    add("out", "", std::to_string(use.bytes_out), "bytes");
+  }
   return out;
 }
 
-Table table_of(const Session& session, const boost::json::object& report) {
+Table usage_table(const Session& session, const doc::UsageReport& report) {
   Table table({"FROM", "TENANT", "BUCKET", "STORED", "OBJECTS", "SIZE*HOURS", "READS", "WRITES", "DELETES", "IN", "OUT"});
-  for_each_use(report, [&](const boost::json::object& use) {
+  for (const doc::BucketUse& use : report.items) {
     std::uint64_t bytes = 0, objects = 0;
     double byte_hours = 0;
-    for (const auto& entry : list_of(use, "storage")) {
-      bytes += number_of(entry.as_object(), "bytes");
-      objects += number_of(entry.as_object(), "objects");
-      byte_hours += real_of(entry.as_object(), "byteHours");
+    for (const doc::StoredUse& used : use.storage) {
+      bytes += used.bytes;
+      objects += used.objects;
+      byte_hours += used.byte_hours;
     }
-    const auto count = [&](std::string_view name) { return std::to_string(number_of(use, name)); };
-    table.add({text_of(use, "from").substr(0, 16), text_of(use, "tenant"), or_dash(text_of(use, "bucket")), session.size(bytes),
-               std::to_string(objects), session.size(static_cast<std::uint64_t>(byte_hours)), count("reads"), count("writes"),
-               count("deletes"), session.size(number_of(use, "bytesIn")), session.size(number_of(use, "bytesOut"))});
-  });
+    table.add({iso_date(use.from.micros).substr(0, 16), use.tenant, or_dash(use.bucket.value_or("")), session.size(bytes),
+               std::to_string(objects), session.size(static_cast<std::uint64_t>(byte_hours)), std::to_string(use.reads),
+               std::to_string(use.writes), std::to_string(use.deletes), session.size(use.bytes_in), session.size(use.bytes_out)});
+  }
   return table;
 }
 
-// Of a document of the kind Bill.
-Table bill_table(const boost::json::object& bill) {
+Table bill_table(const Session&, const doc::Bill& bill) {
   Table table({"BUCKET", "ITEM", "QUANTITY", "UNIT", "PRICE", "COST"});
-  for_each_use(bill, [&table](const boost::json::object& item) {
-    table.add({or_dash(text_of(item, "bucket")), text_of(item, "item"), fmt::format("{:.6f}", real_of(item, "quantity")),
-               text_of(item, "unit"), fmt::format("{:.6g}", real_of(item, "price")), text_of(item, "cost")});
-  });
-  table.add({"TOTAL", "", "", "", text_of(bill, "currency"), text_of(bill, "total")});
+  for (const doc::Charge& charge : bill.items) {
+    table.add({or_dash(charge.bucket), charge.item, fmt::format("{:.6f}", charge.quantity), charge.unit,
+               fmt::format("{:.6g}", charge.price), charge.cost});
+  }
+  table.add({"TOTAL", "", "", "", bill.currency, bill.total});
   return table;
 }
 
-std::vector<billing::Use> billed_uses(const boost::json::object& report) {
+std::vector<billing::Use> billed_uses(const doc::UsageReport& report) {
   std::vector<billing::Use> out;
-  for_each_use(report, [&out](const boost::json::object& use) {
-    out.push_back({text_of(use, "bucket"), {}, number_of(use, "reads"), number_of(use, "writes"), number_of(use, "deletes"),
-                   number_of(use, "bytesIn"), number_of(use, "bytesOut")});
-    for (const auto& entry : list_of(use, "storage")) {
-      out.back().byte_hours.emplace_back(text_of(entry.as_object(), "class"), real_of(entry.as_object(), "byteHours"));
-    }
-  });
+  for (const doc::BucketUse& use : report.items) {
+    out.push_back({use.bucket.value_or(""), {}, use.reads, use.writes, use.deletes, use.bytes_in, use.bytes_out});
+    for (const doc::StoredUse& used : use.storage) out.back().byte_hours.emplace_back(used.class_, used.byte_hours);
+  }
   return out;
 }
 
-int print_bill(Session& session, const Answer& bill, const BillChoice& choice, billing::Month month) {
+int print_bill(Session& session, const Reply<doc::Bill>& bill, const BillChoice& choice, billing::Month month) {
   if (bill.exit == Exit::ok && session.clock.wall() < month.ends) session.note("the month is not over yet\n");
-  if (choice.csv) return session.show(bill, [](const auto& body) { return text_of(body, "csv"); });
-  return session.show_table(bill, bill_table);
+  if (choice.csv) return show(session, bill, [](const Session&, const doc::Bill& shown) { return shown.csv.value_or(""); });
+  return show(session, bill, bill_table);
 }
 
 }  // namespace
 
 int show_usage(Session& session, const UsageChoice& choice) {
-  boost::json::object question;
-  for (const auto& [name, given] : {std::pair("from", choice.from), std::pair("to", choice.to)}) {
+  doc::UsageQuery query;
+  for (const auto& [into, given] : {std::pair(&query.from, choice.from), std::pair(&query.to, choice.to)}) {
+    if (given.empty()) continue;
     const auto time = time_of(given, session.clock.wall());
     if (!time) return session.fail(Exit::usage, time.error().message);
-    if (!time->empty()) question[name] = *time;
+    const auto micros = parse_iso_date(*time);
+    if (!micros) return session.fail(Exit::usage, fmt::format("'{}' is out of range", given));
+    *into = doc::Time{*micros};
   }
-  if (!choice.bucket.empty()) question["bucket"] = choice.bucket;
-  question["by"] = choice.by;
-  const Answer answer = session.client.post(usage_path(choice.tenant), question);
-  if (choice.csv) return session.show(answer, csv_of);
-  return session.show_table(answer, [&](const auto& report) { return table_of(session, report); });
+  query.bucket = doc::text_if_set(choice.bucket);
+  query.by = doc::enumerator_named<doc::UsagePeriod>(choice.by);
+  const auto report = get_usage(session, choice.tenant, query);
+  return choice.csv ? show(session, report, csv_of) : show(session, report, usage_table);
 }
 
 int show_bill(Session& session, const BillChoice& choice) {
   const auto month = billing::parse_month(choice.month);
   if (!month) return session.fail(Exit::usage, month.error().message);
-  boost::json::object question;
   if (choice.prices.empty()) {
-    question["month"] = choice.month;
-    question["csv"] = choice.csv;
-    const std::string path = fmt::format("tenants/{}/bill", percent_encode(choice.tenant, Slash::encode));
-    return print_bill(session, session.client.post(path, question), choice, *month);
+    return print_bill(session, call(session, doc::kGetBill, {choice.tenant}, {choice.month, choice.csv}), choice, *month);
   }
   const auto prices = billing::read_prices(choice.prices);
   if (!prices) return session.fail(Exit::usage, prices.error().message);
-  question["from"] = iso_date(month->begins);
-  question["to"] = iso_date(month->ends);
-  const Answer answer = session.client.post(usage_path(choice.tenant), question);
+  const auto answer = get_usage(session, choice.tenant, {{}, doc::Time{month->begins}, doc::Time{month->ends}, {}});
   if (answer.exit != Exit::ok) return session.fail(answer);
-  const auto bill = billing::make_bill(choice.tenant, *month, billed_uses(answer.body), *prices);
+  const auto bill = billing::make_bill(choice.tenant, *month, billed_uses(answer.value), *prices);
   if (!bill) return session.fail(Exit::usage, bill.error().message);
   Answer made;
   made.body = billing::bill_json(*bill);

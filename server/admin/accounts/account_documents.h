@@ -248,4 +248,76 @@ BOOST_DESCRIBE_STRUCT(LimitsRequest, (),
                       (user, bucket, bytes, soft_bytes, objects, soft_objects, buckets, soft_buckets, requests_per_second,
                        bytes_in_per_second, bytes_out_per_second, deduplicate, compress))
 
+inline constexpr Operation<TenantList> kListTenants{"GET", "tenants", "ListTenants", "All tenants."};
+inline constexpr Operation<NewKey, TenantRequest> kCreateTenant{"POST", "tenants", "CreateTenant",
+                                                                "Create a tenant and the access key of its root user."};
+inline constexpr Operation<Tenant> kGetTenant{"GET", "tenants/{tenant}", "GetTenant", "One tenant."};
+inline constexpr Operation<Tenant, TenantChange> kChangeTenant{"POST", "tenants/{tenant}/change", "ChangeTenant",
+                                                               "Change a tenant's settings."};
+inline constexpr Operation<Tenant> kSuspendTenant{"POST", "tenants/{tenant}/suspend", "SuspendTenant",
+                                                  "Deny a tenant's users and all access to its buckets."};
+inline constexpr Operation<Tenant> kResumeTenant{"POST", "tenants/{tenant}/resume", "ResumeTenant", "End a suspension."};
+inline constexpr Operation<Tenant, DefaultClass> kSetDefaultClass{"POST", "tenants/{tenant}/class", "SetDefaultClass",
+                                                                  "Set a tenant's default storage class."};
+inline constexpr Operation<Deleted> kDeleteTenant{"POST", "tenants/{tenant}/delete", "DeleteTenant",
+                                                  "Delete a tenant that has no buckets."};
+inline constexpr Operation<UserList> kListUsers{"GET", "tenants/{tenant}/users", "ListUsers", "A tenant's users."};
+inline constexpr Operation<User, UserRequest> kCreateUser{"POST", "tenants/{tenant}/users", "CreateUser", "Create a user."};
+inline constexpr Operation<User> kGetUser{"GET", "tenants/{tenant}/users/{user}", "GetUser", "One user."};
+inline constexpr Operation<DisplayName, DisplayName> kChangeUser{"POST", "tenants/{tenant}/users/{user}/change", "ChangeUser",
+                                                                 "Set a user's display name."};
+inline constexpr Operation<User> kEnableUser{"POST", "tenants/{tenant}/users/{user}/enable", "EnableUser", "Enable a user."};
+inline constexpr Operation<User> kDisableUser{"POST", "tenants/{tenant}/users/{user}/disable", "DisableUser", "Disable a user."};
+inline constexpr Operation<NewPassword> kResetPassword{"POST", "tenants/{tenant}/users/{user}/passwd", "ResetPassword",
+                                                       "Set a random password that the user must change."};
+inline constexpr Operation<Deleted> kDeleteUser{"POST", "tenants/{tenant}/users/{user}/delete", "DeleteUser",
+                                                "Delete a user with its keys and inline policies."};
+inline constexpr Operation<User> kAddToGroup{"POST", "tenants/{tenant}/users/{user}/groups/{group}/add", "AddToGroup",
+                                             "Add a user to a group."};
+inline constexpr Operation<User> kRemoveFromGroup{"POST", "tenants/{tenant}/users/{user}/groups/{group}/remove",
+                                                  "RemoveFromGroup", "Remove a user from a group."};
+inline constexpr Operation<GroupList> kListGroups{"GET", "tenants/{tenant}/groups", "ListGroups", "A tenant's groups."};
+inline constexpr Operation<Created, GroupRequest> kCreateGroup{"POST", "tenants/{tenant}/groups", "CreateGroup",
+                                                               "Create a group."};
+inline constexpr Operation<DisplayName, DisplayName> kChangeGroup{"POST", "tenants/{tenant}/groups/{group}/change", "ChangeGroup",
+                                                                  "Set a group's display name."};
+inline constexpr Operation<Deleted> kDeleteGroup{"POST", "tenants/{tenant}/groups/{group}/delete", "DeleteGroup",
+                                                 "Delete a group."};
+inline constexpr Operation<RoleList> kListRoles{"GET", "tenants/{tenant}/roles", "ListRoles", "A tenant's roles."};
+inline constexpr Operation<Role, RoleRequest> kCreateRole{"POST", "tenants/{tenant}/roles", "CreateRole", "Create a role."};
+inline constexpr Operation<Role> kGetRole{"GET", "tenants/{tenant}/roles/{role}", "GetRole", "One role."};
+inline constexpr Operation<Role> kRevokeSessions{"POST", "tenants/{tenant}/roles/{role}/revoke", "RevokeSessions",
+                                                 "End all sessions of a role."};
+inline constexpr Operation<Deleted> kDeleteRole{"POST", "tenants/{tenant}/roles/{role}/delete", "DeleteRole", "Delete a role."};
+inline constexpr Operation<KeyList> kListKeys{"GET", "tenants/{tenant}/keys", "ListKeys",
+                                              "A tenant's access keys, without secrets."};
+inline constexpr Operation<NewKey, KeyRequest> kCreateKey{"POST", "tenants/{tenant}/keys", "CreateKey",
+                                                          "Create an access key for a user or the root."};
+inline constexpr Operation<NewKey> kRotateKey{"POST", "tenants/{tenant}/keys/{key}/rotate", "RotateKey",
+                                              "Create a replacement key; the old one stays valid."};
+inline constexpr Operation<Key> kEnableKey{"POST", "tenants/{tenant}/keys/{key}/enable", "EnableKey", "Enable an access key."};
+inline constexpr Operation<Key> kDisableKey{"POST", "tenants/{tenant}/keys/{key}/disable", "DisableKey",
+                                            "Disable an access key."};
+inline constexpr Operation<Deleted> kDeleteKey{"POST", "tenants/{tenant}/keys/{key}/delete", "DeleteKey",
+                                               "Delete an access key."};
+inline constexpr Operation<PolicyList> kListPolicies{"GET", "tenants/{tenant}/policies", "ListPolicies",
+                                                     "A tenant's policies and the built-in ones."};
+inline constexpr Operation<Policy, PolicyRequest> kCreatePolicy{"POST", "tenants/{tenant}/policies", "CreatePolicy",
+                                                                "Create a policy."};
+inline constexpr Operation<Policy> kGetPolicy{"GET", "tenants/{tenant}/policies/{policy}", "GetPolicy",
+                                              "One policy with its document."};
+inline constexpr Operation<Policy, Holder> kAttachPolicy{"POST", "tenants/{tenant}/policies/{policy}/attach", "AttachPolicy",
+                                                         "Attach a policy to a user, group or role."};
+inline constexpr Operation<Policy, Holder> kDetachPolicy{"POST", "tenants/{tenant}/policies/{policy}/detach", "DetachPolicy",
+                                                         "Detach a policy."};
+inline constexpr Operation<Created, InlinePolicy> kPutInlinePolicy{"POST", "tenants/{tenant}/policies/{policy}/put-inline",
+                                                                   "PutInlinePolicy", "Create or replace an inline policy."};
+inline constexpr Operation<Deleted, Holder> kDeleteInlinePolicy{"POST", "tenants/{tenant}/policies/{policy}/delete-inline",
+                                                                "DeleteInlinePolicy", "Delete an inline policy."};
+inline constexpr Operation<Deleted> kDeletePolicy{"POST", "tenants/{tenant}/policies/{policy}/delete", "DeletePolicy",
+                                                  "Delete a policy."};
+inline constexpr Operation<LimitList> kListLimits{"GET", "tenants/{tenant}/limits", "ListLimits", "Quotas and rate limits."};
+inline constexpr Operation<LimitList, LimitsRequest> kSetLimits{"POST", "tenants/{tenant}/limits", "SetLimits",
+                                                                "Change the limits of a tenant, user or bucket."};
+
 }  // namespace gabion::serve::doc

@@ -6,7 +6,6 @@
 #include "common/storage_classes.h"
 #include "gateway/billing/bill.h"
 #include "server/admin/accounts/price_history.h"
-#include "server/admin/json_texts.h"
 
 namespace gabion::serve {
 namespace {
@@ -28,12 +27,9 @@ std::vector<gateway::billing::Use> billed_uses(const gateway::usage::Report& rep
 
 }  // namespace
 
-task<Result<boost::json::object>> answer_bill(BillSources sources, Context ctx, std::string tenant, boost::json::object body) {
+task<Result<boost::json::object>> answer_bill(BillSources sources, Context ctx, std::string tenant, doc::BillQuery given) {
   namespace billing = gateway::billing;
-  CO_TRY(const std::string month_text, text_in(body, "month"));
-  CO_TRY(const billing::Month month, billing::parse_month(month_text));
-  const auto* const csv = body.if_contains("csv");
-  if (csv != nullptr && !csv->is_bool()) co_return Error(Errc::invalid, "\"csv\" must be true or false");
+  CO_TRY(const billing::Month month, billing::parse_month(given.month));
   if (!sources.prices) co_return Error(Errc::not_found, "this node has no price list; set usage.prices");
   gateway::usage::ReportQuestion question;
   question.tenant = tenant;
@@ -46,7 +42,7 @@ task<Result<boost::json::object>> answer_bill(BillSources sources, Context ctx, 
   }
   CO_TRY(const billing::Bill bill, billing::make_bill(tenant, month, billed_uses(report), prices));
   boost::json::object out = billing::bill_json(bill);
-  if (csv != nullptr && csv->get_bool()) out["csv"] = billing::focus_csv(bill);
+  if (given.csv.value_or(false)) out["csv"] = billing::focus_csv(bill);
   co_return out;
 }
 

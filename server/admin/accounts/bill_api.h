@@ -7,6 +7,7 @@
 
 #include "gateway/billing/prices.h"
 #include "gateway/usage/report.h"
+#include "server/admin/accounts/usage_documents.h"
 
 namespace gabion::serve {
 
@@ -18,6 +19,6 @@ struct BillSources {
 };
 
 // not_found: the node has no price list.
-task<Result<boost::json::object>> answer_bill(BillSources sources, Context ctx, std::string tenant, boost::json::object body);
+task<Result<boost::json::object>> answer_bill(BillSources sources, Context ctx, std::string tenant, doc::BillQuery given);
 
 }  // namespace gabion::serve

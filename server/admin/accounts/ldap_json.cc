@@ -6,7 +6,6 @@
 #include "gateway/iam/tenant_secrets.h"
 #include "gateway/ldap/denials.h"
 #include "gateway/ldap/syntax.h"
-#include "server/admin/json_texts.h"
 
 namespace gabion::serve {
 namespace {
@@ -22,9 +21,9 @@ Result<std::string> ldap_text(std::string_view text, std::string_view name) {
   return Error(Errc::invalid, fmt::format("\"{}\" must be a text of 1 to {} bytes", name, kLdapTextMax));
 }
 
-Result<iam::LdapSettings::Mapping> map_ldap_group(const boost::json::value& given, const iam::api::Backend& backend,
+Result<iam::LdapSettings::Mapping> map_ldap_group(std::string_view given, const iam::api::Backend& backend,
                                                   iam::TenantData& data) {
-  TRY(const std::string text, ldap_text(given.is_string() ? std::string_view(given.get_string()) : "", "groups"));
+  TRY(const std::string text, ldap_text(given, "groups"));
   const std::size_t equals = text.rfind('=');
   // In a DN alone, the last sign belongs to its last component.
   const std::string_view dn = trim(std::string_view(text).substr(0, equals));
@@ -61,31 +60,29 @@ doc::LdapAction ldap_action(ldap::Change::Kind kind) {
 
 }  // namespace
 
-Result<void> put_ldap_settings(const boost::json::object& body, const iam::api::Backend& backend, iam::TenantData& data) {
-  const auto required = [&body](std::string_view name) { return ldap_text(trim(text_or_none(body, name)), name); };
+Result<void> put_ldap_settings(const doc::LdapRequest& given, const iam::api::Backend& backend, iam::TenantData& data) {
   iam::LdapSettings settings;
-  TRY(*settings.mutable_url(), required("url"));
+  TRY(*settings.mutable_url(), ldap_text(trim(given.url), "url"));
   TRY_OK(ldap::split_urls(settings.url()));
-  TRY(*settings.mutable_bind_dn(), required("bindDn"));
-  TRY(*settings.mutable_base(), required("base"));
-  TRY(*settings.mutable_user_filter(), required("userFilter"));
+  TRY(*settings.mutable_bind_dn(), ldap_text(trim(given.bind_dn), "bindDn"));
+  TRY(*settings.mutable_base(), ldap_text(trim(given.base), "base"));
+  TRY(*settings.mutable_user_filter(), ldap_text(trim(given.user_filter), "userFilter"));
   TRY_OK(ldap::name_attribute(settings.user_filter()));
-  TRY(const std::string password, ldap_text(text_or_none(body, "password"), "password"));
+  TRY(const std::string password, ldap_text(given.password, "password"));
   settings.set_password(backend.directory.secrets().seal(password, iam::ldap_owner(data.tenant), backend.rng));
-  TRY(*settings.mutable_ca(), text_in(body, "ca"));
-  if (body.contains("ca") &&
-      (settings.ca().size() > kLdapCaMax || settings.ca().find("BEGIN CERTIFICATE") == std::string::npos)) {
+  settings.set_ca(given.ca.value_or(""));
+  if (given.ca && (settings.ca().size() > kLdapCaMax || settings.ca().find("BEGIN CERTIFICATE") == std::string::npos)) {
     return Error(Errc::invalid, "the CA must be certificates in PEM format, of at most 32 KiB");
   }
-  TRY(const std::uint64_t interval, unsigned_in(body, "intervalSeconds", kLdapInterval));
+  const std::uint64_t interval = given.interval_seconds.value_or(kLdapInterval);
   if (interval == 0 || interval > kLdapIntervalMax)
     return Error(Errc::invalid, "the interval must be between a second and a day");
   settings.set_interval_seconds(static_cast<std::uint32_t>(interval));
-  if (const boost::json::value* const groups = body.if_contains("groups")) {
-    if (!groups->is_array() || groups->get_array().size() > kLdapMappingsMax) {
+  if (given.groups) {
+    if (given.groups->size() > kLdapMappingsMax) {
       return Error(Errc::invalid, fmt::format("\"groups\" must be a list of at most {}", kLdapMappingsMax));
     }
-    for (const boost::json::value& group : groups->get_array()) {
+    for (const std::string& group : *given.groups) {
       TRY(*settings.add_groups(), map_ldap_group(group, backend, data));
     }
   }

@@ -7,8 +7,8 @@
 
 namespace gabion::serve {
 
-// Stores an LdapRequest in `data`, and creates the groups that it names.
-Result<void> put_ldap_settings(const boost::json::object& body, const gateway::iam::api::Backend& backend,
+// Stores the settings in `data`, and creates the groups that it names.
+Result<void> put_ldap_settings(const doc::LdapRequest& given, const gateway::iam::api::Backend& backend,
                                gateway::iam::TenantData& data);
 
 doc::Ldap ldap_json(const gateway::iam::TenantData& data);

@@ -1,7 +1,5 @@
 #include "server/admin/accounts/limits_json.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 
@@ -10,11 +8,10 @@ namespace {
 
 namespace iam = gateway::iam;
 namespace limits = gateway::limits;
-using boost::json::object;
 using iam::Limits;
 
 struct Member {
-  std::string_view name;
+  std::optional<doc::Nullable<std::uint64_t>> doc::LimitsRequest::*wanted;
   std::optional<std::uint64_t> doc::Limits::*shown;
   bool (Limits::*has)() const;  // nullptr: 0 is none
   std::uint64_t (Limits::*get)() const;
@@ -24,24 +21,24 @@ struct Member {
 };
 
 constexpr std::array kMembers = {
-    Member{"bytes", &doc::Limits::bytes, &Limits::has_bytes, &Limits::bytes,
-           &Limits::set_bytes, &Limits::clear_bytes},
-    Member{"softBytes", &doc::Limits::soft_bytes, &Limits::has_soft_bytes, &Limits::soft_bytes,
-           &Limits::set_soft_bytes, &Limits::clear_soft_bytes},
-    Member{"objects", &doc::Limits::objects, &Limits::has_objects, &Limits::objects,
-           &Limits::set_objects, &Limits::clear_objects},
-    Member{"softObjects", &doc::Limits::soft_objects, &Limits::has_soft_objects, &Limits::soft_objects,
-           &Limits::set_soft_objects, &Limits::clear_soft_objects},
-    Member{"buckets", &doc::Limits::buckets, &Limits::has_buckets, &Limits::buckets,
-           &Limits::set_buckets, &Limits::clear_buckets},
-    Member{"softBuckets", &doc::Limits::soft_buckets, &Limits::has_soft_buckets, &Limits::soft_buckets,
-           &Limits::set_soft_buckets, &Limits::clear_soft_buckets},
-    Member{"requestsPerSecond", &doc::Limits::requests_per_second, nullptr, &Limits::requests_per_second,
-           &Limits::set_requests_per_second, &Limits::clear_requests_per_second},
-    Member{"bytesInPerSecond", &doc::Limits::bytes_in_per_second, nullptr, &Limits::bytes_in_per_second,
-           &Limits::set_bytes_in_per_second, &Limits::clear_bytes_in_per_second},
-    Member{"bytesOutPerSecond", &doc::Limits::bytes_out_per_second, nullptr, &Limits::bytes_out_per_second,
-           &Limits::set_bytes_out_per_second, &Limits::clear_bytes_out_per_second},
+    Member{&doc::LimitsRequest::bytes, &doc::Limits::bytes, &Limits::has_bytes,
+           &Limits::bytes, &Limits::set_bytes, &Limits::clear_bytes},
+    Member{&doc::LimitsRequest::soft_bytes, &doc::Limits::soft_bytes, &Limits::has_soft_bytes,
+           &Limits::soft_bytes, &Limits::set_soft_bytes, &Limits::clear_soft_bytes},
+    Member{&doc::LimitsRequest::objects, &doc::Limits::objects, &Limits::has_objects,
+           &Limits::objects, &Limits::set_objects, &Limits::clear_objects},
+    Member{&doc::LimitsRequest::soft_objects, &doc::Limits::soft_objects, &Limits::has_soft_objects,
+           &Limits::soft_objects, &Limits::set_soft_objects, &Limits::clear_soft_objects},
+    Member{&doc::LimitsRequest::buckets, &doc::Limits::buckets, &Limits::has_buckets,
+           &Limits::buckets, &Limits::set_buckets, &Limits::clear_buckets},
+    Member{&doc::LimitsRequest::soft_buckets, &doc::Limits::soft_buckets, &Limits::has_soft_buckets,
+           &Limits::soft_buckets, &Limits::set_soft_buckets, &Limits::clear_soft_buckets},
+    Member{&doc::LimitsRequest::requests_per_second, &doc::Limits::requests_per_second, nullptr,
+           &Limits::requests_per_second, &Limits::set_requests_per_second, &Limits::clear_requests_per_second},
+    Member{&doc::LimitsRequest::bytes_in_per_second, &doc::Limits::bytes_in_per_second, nullptr,
+           &Limits::bytes_in_per_second, &Limits::set_bytes_in_per_second, &Limits::clear_bytes_in_per_second},
+    Member{&doc::LimitsRequest::bytes_out_per_second, &doc::Limits::bytes_out_per_second, nullptr,
+           &Limits::bytes_out_per_second, &Limits::set_bytes_out_per_second, &Limits::clear_bytes_out_per_second},
 };
 
 doc::Limited name_of(limits::Subject::Kind kind) {
@@ -85,41 +82,26 @@ std::vector<doc::Limits> limits_json(const iam::TenantView& tenant, const limits
   return out;
 }
 
-Result<LimitsChange> read_limits_change(const object& body) {
-  LimitsChange out;
-  std::vector<std::pair<Member, std::optional<std::uint64_t>>> changes;
-  std::optional<boost::json::value> deduplicate, compress;  // a boolean or null
-  for (const auto& given : body) {
-    const bool is_user = given.key() == "user";
-    if (is_user || given.key() == "bucket") {
-      if (!given.value().is_string() || given.value().get_string().empty() || !out.what.name.empty()) {
-        return Error(Errc::invalid, "specify either \"user\" or \"bucket\", or neither for the tenant");
-      }
-      out.what = {is_user ? iam::Limited::Kind::user : iam::Limited::Kind::bucket, std::string(given.value().get_string())};
-      continue;
-    }
-    const std::string_view name = given.key();
-    if (name == "deduplicate" || name == "compress") {
-      (name == "compress" ? compress : deduplicate) = given.value();
-      if (given.value().is_null() || given.value().is_bool()) continue;
-      return Error(Errc::invalid, fmt::format("\"{}\" must be true, false or null", name));
-    }
-    const auto member = std::find_if(kMembers.begin(), kMembers.end(), [&](const Member& m) { return m.name == name; });
-    if (member == kMembers.end()) return Error(Errc::invalid, fmt::format("there is no limit \"{}\"", name));
-    boost::system::error_code code;
-    const auto number = given.value().is_null() ? 0 : given.value().to_number<std::uint64_t>(code);
-    if (code) return Error(Errc::invalid, fmt::format("\"{}\" must be a whole number or null", member->name));
-    changes.emplace_back(*member, given.value().is_null() ? std::nullopt : std::optional(number));
+Result<LimitsChange> read_limits_change(const doc::LimitsRequest& given) {
+  if (given.user == "" || given.bucket == "" || (given.user && given.bucket)) {
+    return Error(Errc::invalid, "specify either \"user\" or \"bucket\", or neither for the tenant");
   }
-  if (changes.empty() && !deduplicate && !compress) return Error(Errc::invalid, "no limit is specified");
-  out.edit = [changes = std::move(changes), deduplicate, compress](Limits& edited) {
-    if (deduplicate && deduplicate->is_null()) edited.clear_deduplicate();
-    if (deduplicate && deduplicate->is_bool()) edited.set_deduplicate(deduplicate->get_bool());
-    if (compress && compress->is_null()) edited.clear_compress();
-    if (compress && compress->is_bool()) edited.set_compress(compress->get_bool());
-    for (const auto& [member, value] : changes) {
-      if (value) (edited.*member.set)(*value);
-      else (edited.*member.clear)();
+  const auto is_given = [&given](const Member& member) { return (given.*member.wanted).has_value(); };
+  if (std::ranges::none_of(kMembers, is_given) && !given.deduplicate && !given.compress) {
+    return Error(Errc::invalid, "no limit is specified");
+  }
+  LimitsChange out;
+  if (given.user) out.what = {iam::Limited::Kind::user, *given.user};
+  if (given.bucket) out.what = {iam::Limited::Kind::bucket, *given.bucket};
+  out.edit = [given](Limits& edited) {
+    if (given.deduplicate) edited.clear_deduplicate();
+    if (given.deduplicate && given.deduplicate->value) edited.set_deduplicate(*given.deduplicate->value);
+    if (given.compress) edited.clear_compress();
+    if (given.compress && given.compress->value) edited.set_compress(*given.compress->value);
+    for (const Member& member : kMembers) {
+      const auto& wanted = given.*member.wanted;
+      if (wanted) (edited.*member.clear)();
+      if (wanted && wanted->value) (edited.*member.set)(*wanted->value);
     }
   };
   return out;

@@ -1,8 +1,6 @@
 // How the admin API writes and reads limits (gateway/limits). Pure.
 #pragma once
 
-#include <boost/json.hpp>
-
 #include "gateway/iam/accounts.h"
 #include "gateway/limits/subject.h"
 #include "server/admin/accounts/account_documents.h"
@@ -16,8 +14,6 @@ struct LimitsChange {
   gateway::iam::Limited what;
   gateway::iam::Accounts::LimitsEdit edit;
 };
-// {"user": "bob", "bytes": 1000, "objects": null}: a number sets a limit, null removes it, what is absent stays.
-// "deduplicate" and "compress", of tenants and buckets, are booleans and set in the same way.
-Result<LimitsChange> read_limits_change(const boost::json::object& body);
+Result<LimitsChange> read_limits_change(const doc::LimitsRequest& given);
 
 }  // namespace gabion::serve

@@ -30,7 +30,6 @@ namespace {
 
 namespace iam = gateway::iam;
 namespace ldap = gateway::ldap;
-using boost::json::object;
 
 struct PeopleCall : AdminCall {
   const iam::api::Backend& backend;
@@ -46,10 +45,10 @@ struct PeopleCall : AdminCall {
   }
 };
 
-task<Result<object>> make_password_link(PeopleCall& call, iam::api::LinkPurpose purpose) {
+task<Result<doc::PasswordLink>> make_password_link(PeopleCall& call, doc::ContactRequest given, iam::api::LinkPurpose purpose) {
   iam::api::LinkRecipient recipient;
-  CO_TRY(recipient.address, text_in(call.body, "email"));
-  CO_TRY(recipient.language, text_in(call.body, "language"));
+  recipient.address = given.email.value_or("");
+  recipient.language = given.language.value_or("");
   CO_TRY(const auto link,
          co_await iam::api::create_password_link(call.backend, call.ctx, call.actor(), call.user, purpose, recipient));
   const std::string console = call.backend.console_url("");
@@ -59,17 +58,19 @@ task<Result<object>> make_password_link(PeopleCall& call, iam::api::LinkPurpose 
   if (const auto address = gateway::http::Address::parse(console); address && address->is_loopback()) {
     out.notes.emplace_back("this address works only on the server itself; set web.url to the address that users open");
   }
-  co_return doc::write(out);
+  co_return out;
 }
-task<Result<object>> invite_user(PeopleCall& call) { return make_password_link(call, iam::api::LinkPurpose::invite); }
-task<Result<object>> reset_user(PeopleCall& call) {
+task<Result<doc::PasswordLink>> invite_user(PeopleCall& call, doc::ContactRequest given) {
+  return make_password_link(call, std::move(given), iam::api::LinkPurpose::invite);
+}
+task<Result<doc::PasswordLink>> reset_user(PeopleCall& call) {
   CO_TRY(call.user, co_await resolve_user(&call.backend, call.tenant, call.user));
-  co_return co_await make_password_link(call, iam::api::LinkPurpose::reset);
+  co_return co_await make_password_link(call, doc::ContactRequest(), iam::api::LinkPurpose::reset);
 }
 
 // Answers with the changed user.
-task<Result<object>> edit_user(PeopleCall& call, std::string what,
-                               std::function<Result<void>(iam::TenantData&, iam::User&)> edit) {
+task<Result<doc::User>> edit_user(PeopleCall& call, std::string what, bool sets_address,
+                                  std::function<Result<void>(iam::TenantData&, iam::User&)> edit) {
   CO_CHECK(co_await call.backend.accounts.check_web_level(call.ctx, std::move(what)));
   CO_TRY(call.user, co_await resolve_user(&call.backend, call.tenant, call.user, iam::Among::existing));
   iam::User changed;
@@ -81,29 +82,27 @@ task<Result<object>> edit_user(PeopleCall& call, std::string what,
     return {};
   };
   CO_CHECK(co_await call.backend.accounts.change(call.ctx, call.actor(), within));
-  if (call.body.contains("email") || changed.is_operator())
+  if (sets_address || changed.is_operator())
     call.backend.post({iam::Notice::Kind::confirmation, call.tenant->name(), changed.id()});
-  co_return doc::write(user_json(*call.tenant, changed));
+  co_return user_json(*call.tenant, changed);
 }
 
-task<Result<object>> set_contact(PeopleCall& call) {
-  CO_TRY(const std::string address, text_in(call.body, "email"));
-  CO_TRY(const std::string language, text_in(call.body, "language"));
+task<Result<doc::User>> set_contact(PeopleCall& call, doc::ContactRequest given) {
+  const std::string language = given.language.value_or("");
   const auto edit = [&](iam::TenantData&, iam::User& user) -> Result<void> {
-    if (call.body.contains("email")) TRY_OK(iam::set_mail_address(user, address, call.backend.rng));
+    if (given.email) TRY_OK(iam::set_mail_address(user, *given.email, call.backend.rng));
     return language.empty() ? Result<void>() : iam::set_language(user, language);
   };
-  co_return co_await edit_user(call, "a mail address or language", edit);
+  co_return co_await edit_user(call, "a mail address or language", given.email.has_value(), edit);
 }
 
-task<Result<object>> set_operator(PeopleCall& call) {
+task<Result<doc::User>> set_operator(PeopleCall& call, doc::OperatorRequest given) {
   if (!call.body.contains("enabled")) co_return Error(Errc::invalid, R"("enabled" is missing)");
-  CO_TRY(const bool enabled, flag_in(call.body, "enabled"));
   if (call.tenant->name() != iam::kDefaultTenant)
     co_return Error(Errc::invalid, "only users of the tenant default can be operators");
   const auto edit = [&](iam::TenantData& data, iam::User& user) -> Result<void> {
-    const bool is_new = enabled && !user.is_operator();
-    user.set_is_operator(enabled);
+    const bool is_new = given.enabled && !user.is_operator();
+    user.set_is_operator(given.enabled);
     if (!is_new) return {};
     // An administrator of the tenant may have a link, a session or the mailbox of this user.
     user.clear_password_link();
@@ -113,14 +112,13 @@ task<Result<object>> set_operator(PeopleCall& call) {
     who.id = user.id();
     return iam::api::count_sign_out(data, who, nullptr, call.backend.clock.believed());
   };
-  co_return co_await edit_user(call, "an operator", edit);
+  co_return co_await edit_user(call, "an operator", false, edit);
 }
 
-task<Result<object>> rename_tenant_user(PeopleCall& call) {
-  CO_TRY(const std::string name, text_in(call.body, "name"));
-  if (name.empty()) co_return Error(Errc::invalid, R"("name" is missing)");
-  CO_CHECK(co_await call.backend.accounts.rename_user(call.ctx, call.actor(), call.user, name, ""));
-  co_return doc::write(doc::UserName{name});
+task<Result<doc::UserName>> rename_tenant_user(PeopleCall& call, doc::UserName given) {
+  if (given.name.empty()) co_return Error(Errc::invalid, R"("name" is missing)");
+  CO_CHECK(co_await call.backend.accounts.rename_user(call.ctx, call.actor(), call.user, given.name, ""));
+  co_return given;
 }
 
 task<Result<void>> read_bucket_policies(const PeopleCall& call, iam::api::Binding& binding) {
@@ -139,33 +137,31 @@ task<Result<void>> read_bucket_policies(const PeopleCall& call, iam::api::Bindin
   co_return Result<void>();
 }
 
-task<Result<object>> bind_tenant_user(PeopleCall& call) {
+task<Result<doc::BoundUser>> bind_tenant_user(PeopleCall& call, doc::BindRequest given) {
   using Source = iam::api::Binding::Source;
   iam::api::Binding binding;
-  CO_TRY(const std::string source, text_in(call.body, "source"));
-  CO_TRY(const std::string name, text_in(call.body, "name"));
-  CO_TRY(binding.replace, flag_in(call.body, "replace"));
-  binding.name = call.body.contains("name") ? trim(name) : call.user;
+  binding.replace = given.replace.value_or(false);
+  binding.name = given.name ? trim(*given.name) : call.user;
   if (binding.name.empty() || binding.name != iam::clean_display_name(binding.name))
     co_return Error(Errc::invalid, "the person's name must have 1 to 256 bytes, without control characters");
-  if (source == "openid") {
+  if (given.source == "openid") {
     if (call.config.openid_issuer.empty() || call.config.openid_tenant != call.tenant->name())
       co_return Error(Errc::not_found, "the tenant has no OpenID provider; see the settings openid.issuer and openid.tenant");
     binding.source = Source::openid;
-  } else if (source == "local") {
+  } else if (given.source == "local") {
     binding.source = Source::local;
     binding.name.clear();
-  } else if (source != "ldap") {
+  } else if (given.source != "ldap") {
     co_return Error(Errc::invalid, R"("source" must be ldap, openid or local)");
   }
   CO_CHECK(co_await read_bucket_policies(call, binding));
   CO_TRY(const std::string replaced, co_await iam::api::bind_user(call.backend, call.ctx, call.actor(), call.user, binding));
-  co_return doc::write(doc::BoundUser{call.user, source, doc::text_if_set(binding.name), doc::text_if_set(replaced)});
+  co_return doc::BoundUser{call.user, given.source, doc::text_if_set(binding.name), doc::text_if_set(replaced)};
 }
 
-task<Result<object>> show_ldap(PeopleCall& call) {
+task<Result<doc::Ldap>> show_ldap(PeopleCall& call) {
   CO_CHECK(call.require_ldap());
-  co_return doc::write(ldap_json(call.tenant->data()));
+  co_return ldap_json(call.tenant->data());
 }
 
 struct LdapSurvey {
@@ -220,17 +216,17 @@ task<Result<void>> check_new_mappings(const PeopleCall& call, const iam::TenantD
   co_return Result<void>();
 }
 
-task<Result<object>> set_ldap(PeopleCall& call) {
+task<Result<doc::Ldap>> set_ldap(PeopleCall& call, doc::LdapRequest given) {
   CO_CHECK(co_await call.backend.accounts.check_rights_level(call.ctx, "an LDAP directory"));
   CO_TRY(const bool has_level, co_await call.backend.accounts.has_people_level(call.ctx));
   iam::TenantData trial = call.tenant->data();
-  CO_CHECK(put_ldap_settings(call.body, call.backend, trial));
+  CO_CHECK(put_ldap_settings(given, call.backend, trial));
   if (!has_level && !ldap::parse_url(trial.tenant.ldap().url()))
     co_return Error(Errc::conflict, "several URLs need a finished upgrade: run `gabion admin upgrade finish`");
   CO_TRY(const LdapSurvey survey, co_await survey_ldap(*call.backend.ldap, trial));
   CO_CHECK(co_await check_new_mappings(call, trial));
   const iam::Accounts::Edit edit = [&](iam::TenantData& data) -> Result<void> {
-    TRY_OK(put_ldap_settings(call.body, call.backend, data));
+    TRY_OK(put_ldap_settings(given, call.backend, data));
     ldap::Mirror(data, has_level).name_groups(survey.groups);
     return {};
   };
@@ -238,7 +234,7 @@ task<Result<object>> set_ldap(PeopleCall& call) {
   doc::Ldap out = ldap_json(trial);
   const std::vector<std::string> failures = co_await call.backend.ldap->check_servers(trial);
   if (!failures.empty()) out.problem = fmt::format("{}", fmt::join(failures, "; "));
-  co_return doc::write(out);
+  co_return out;
 }
 
 // Goes through a sign-in on a copy of the tenant, without the password.
@@ -255,34 +251,34 @@ Result<doc::LdapCheck> rehearse_ldap_sign_in(const PeopleCall& call, ldap::Reade
   return doc::LdapCheck{std::nullopt, user.name(), person->dn, std::vector(user.groups().begin(), user.groups().end())};
 }
 
-task<Result<object>> check_ldap(PeopleCall& call) {
+task<Result<doc::LdapCheck>> check_ldap(PeopleCall& call, doc::LdapCheckRequest given) {
   CO_CHECK(call.require_ldap());
-  CO_TRY(const std::string name, text_in(call.body, "user"));
+  const std::string name = given.user.value_or("");
   const iam::TenantData& data = call.tenant->data();
   doc::LdapCheck out;
   if (name.empty()) {
     CO_TRY(const LdapSurvey survey, co_await survey_ldap(*call.backend.ldap, data));
     out.entries = survey.entries;
-    co_return doc::write(out);
+    co_return out;
   }
   const ldap::Service::Work rehearse = [&](ldap::Reader& reader) -> Result<void> {
     TRY(out, rehearse_ldap_sign_in(call, reader, name));
     return {};
   };
   CO_CHECK(co_await call.backend.ldap->read(data, ldap::Service::kSignInTime, rehearse));
-  co_return doc::write(out);
+  co_return out;
 }
 
-task<Result<object>> sync_ldap(PeopleCall& call) {
+task<Result<doc::LdapSync>> sync_ldap(PeopleCall& call, doc::LdapSyncRequest given) {
   CO_CHECK(call.require_ldap());
   ldap::SyncOptions options;
-  CO_TRY(options.dry_run, flag_in(call.body, "dryRun"));
-  CO_TRY(options.confirmed, flag_in(call.body, "confirm"));
+  options.dry_run = given.dry_run.value_or(false);
+  options.confirmed = given.confirm.value_or(false);
   CO_TRY(const ldap::SyncReport report, co_await call.backend.ldap->synchronize(call.tenant, options));
-  co_return doc::write(ldap_sync_json(report));
+  co_return ldap_sync_json(report);
 }
 
-task<Result<object>> delete_ldap(PeopleCall& call) {
+task<Result<doc::Deleted>> delete_ldap(PeopleCall& call) {
   CO_CHECK(call.require_ldap());
   const iam::Accounts::Edit edit = [](iam::TenantData& data) -> Result<void> {
     data.tenant.clear_ldap();
@@ -290,54 +286,25 @@ task<Result<object>> delete_ldap(PeopleCall& call) {
     return {};
   };
   CO_CHECK(co_await call.backend.accounts.change(call.ctx, call.actor(), edit));
-  co_return doc::write(doc::Deleted{call.tenant->data().tenant.ldap().url()});
+  co_return doc::Deleted{call.tenant->data().tenant.ldap().url()};
 }
 
-task<Result<object>> test_policies(PeopleCall& call) {
-  CO_TRY(const std::string text, text_in(call.body, "user"));
-  if (!text.empty()) {
-    CO_TRY(const std::string name, co_await resolve_user(&call.backend, call.tenant, text));
-    call.body["user"] = name;
+task<Result<doc::PolicyTest>> test_policies(PeopleCall& call, doc::PolicyQuery given) {
+  if (!given.user.empty()) {
+    CO_TRY(given.user, co_await resolve_user(&call.backend, call.tenant, given.user));
   }
-  co_return co_await answer_policy_test(call.backend, call.ctx, *call.tenant, call.body);
+  co_return co_await answer_policy_test(call.backend, call.ctx, *call.tenant, given);
 }
 
 using PeopleRoute = RouteTo<PeopleCall>;
 
 constexpr std::array kPeopleRoutes = {
-    PeopleRoute{http_post<doc::PolicyTest, doc::PolicyQuery>("tenants/{tenant}/policy-test", "TestPolicies",
-                                                             "Whether a user's request would be allowed."),
-                test_policies},
-    PeopleRoute{http_post<doc::PasswordLink, doc::ContactRequest>(
-                    "tenants/{tenant}/users/{user}/invite", "InviteUser",
-                    "Create a user if necessary, and a one-time link to choose a password."),
-                invite_user},
-    PeopleRoute{http_post<doc::PasswordLink>("tenants/{tenant}/users/{user}/reset", "CreateResetLink",
-                                             "Create a one-time link to replace a password."),
-                reset_user},
-    PeopleRoute{http_post<doc::User, doc::ContactRequest>("tenants/{tenant}/users/{user}/contact", "SetContact",
-                                                          "Set a user's mail address or language."),
-                set_contact},
-    PeopleRoute{http_post<doc::User, doc::OperatorRequest>("tenants/{tenant}/users/{user}/operator", "SetOperator",
-                                                           "Appoint or remove an operator. Only for root."),
-                set_operator},
-    PeopleRoute{http_post<doc::UserName, doc::UserName>("tenants/{tenant}/users/{user}/rename", "RenameUser", "Rename a user."),
-                rename_tenant_user},
-    PeopleRoute{
-        http_post<doc::BoundUser, doc::BindRequest>("tenants/{tenant}/users/{user}/bind", "BindUser",
-                                                    "Bind a user to a person in the directory or at the OpenID provider."),
-        bind_tenant_user},
-    PeopleRoute{http_get<doc::Ldap>("tenants/{tenant}/ldap", "GetLdap", "A tenant's LDAP directory."), show_ldap},
-    PeopleRoute{http_post<doc::Ldap, doc::LdapRequest>("tenants/{tenant}/ldap", "SetLdap",
-                                                       "Test and store the settings of the directory."),
-                set_ldap},
-    PeopleRoute{http_post<doc::LdapCheck, doc::LdapCheckRequest>("tenants/{tenant}/ldap/check", "CheckLdap",
-                                                                 "Test the directory, or one of its users."),
-                check_ldap},
-    PeopleRoute{http_post<doc::LdapSync, doc::LdapSyncRequest>("tenants/{tenant}/ldap/sync", "SyncLdap",
-                                                               "Update users from the directory now."),
-                sync_ldap},
-    PeopleRoute{http_post<doc::Deleted>("tenants/{tenant}/ldap/delete", "DeleteLdap", "Stop using the directory."), delete_ldap},
+    route_to<PeopleCall, test_policies>(doc::kTestPolicies), route_to<PeopleCall, invite_user>(doc::kInviteUser),
+    route_to<PeopleCall, reset_user>(doc::kCreateResetLink), route_to<PeopleCall, set_contact>(doc::kSetContact),
+    route_to<PeopleCall, set_operator>(doc::kSetOperator),   route_to<PeopleCall, rename_tenant_user>(doc::kRenameUser),
+    route_to<PeopleCall, bind_tenant_user>(doc::kBindUser),  route_to<PeopleCall, show_ldap>(doc::kGetLdap),
+    route_to<PeopleCall, set_ldap>(doc::kSetLdap),           route_to<PeopleCall, check_ldap>(doc::kCheckLdap),
+    route_to<PeopleCall, sync_ldap>(doc::kSyncLdap),         route_to<PeopleCall, delete_ldap>(doc::kDeleteLdap),
 };
 
 AdminResult run_people_route(const PeopleRoute& route, PeopleCall call) {

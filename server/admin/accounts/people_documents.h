@@ -1,7 +1,7 @@
 // The documents of PeopleApi: see described.h.
 #pragma once
 
-#include "server/admin/described.h"
+#include "server/admin/accounts/account_documents.h"
 
 namespace gabion::serve::doc {
 
@@ -94,5 +94,31 @@ struct LdapSync {
   std::optional<std::string> problem;
 };
 BOOST_DESCRIBE_STRUCT(LdapSync, (), (items, problem))
+
+inline constexpr Operation<PolicyTest, PolicyQuery> kTestPolicies{"POST", "tenants/{tenant}/policy-test", "TestPolicies",
+                                                                  "Whether a user's request would be allowed."};
+inline constexpr Operation<PasswordLink, ContactRequest> kInviteUser{
+    "POST", "tenants/{tenant}/users/{user}/invite", "InviteUser",
+    "Create a user if necessary, and a one-time link to choose a password."};
+inline constexpr Operation<PasswordLink> kCreateResetLink{"POST", "tenants/{tenant}/users/{user}/reset", "CreateResetLink",
+                                                          "Create a one-time link to replace a password."};
+inline constexpr Operation<User, ContactRequest> kSetContact{"POST", "tenants/{tenant}/users/{user}/contact", "SetContact",
+                                                             "Set a user's mail address or language."};
+inline constexpr Operation<User, OperatorRequest> kSetOperator{"POST", "tenants/{tenant}/users/{user}/operator", "SetOperator",
+                                                               "Appoint or remove an operator. Only for root."};
+inline constexpr Operation<UserName, UserName> kRenameUser{"POST", "tenants/{tenant}/users/{user}/rename", "RenameUser",
+                                                           "Rename a user."};
+inline constexpr Operation<BoundUser, BindRequest> kBindUser{
+    "POST", "tenants/{tenant}/users/{user}/bind", "BindUser",
+    "Bind a user to a person in the directory or at the OpenID provider."};
+inline constexpr Operation<Ldap> kGetLdap{"GET", "tenants/{tenant}/ldap", "GetLdap", "A tenant's LDAP directory."};
+inline constexpr Operation<Ldap, LdapRequest> kSetLdap{"POST", "tenants/{tenant}/ldap", "SetLdap",
+                                                       "Test and store the settings of the directory."};
+inline constexpr Operation<LdapCheck, LdapCheckRequest> kCheckLdap{"POST", "tenants/{tenant}/ldap/check", "CheckLdap",
+                                                                   "Test the directory, or one of its users."};
+inline constexpr Operation<LdapSync, LdapSyncRequest> kSyncLdap{"POST", "tenants/{tenant}/ldap/sync", "SyncLdap",
+                                                                "Update users from the directory now."};
+inline constexpr Operation<Deleted> kDeleteLdap{"POST", "tenants/{tenant}/ldap/delete", "DeleteLdap",
+                                                "Stop using the directory."};
 
 }  // namespace gabion::serve::doc

@@ -4,18 +4,12 @@
 
 #include "gateway/iam_api/policy_tester.h"
 #include "gateway/s3/bucket/policy_actions.h"
-#include "server/admin/accounts/account_documents.h"
-#include "server/admin/json_texts.h"
 
 namespace gabion::serve {
 namespace {
 
-Result<void> read_given_conditions(const boost::json::object& body, gateway::policy::ListedFacts& out) {
-  const boost::json::value* const list = body.if_contains("conditions");
-  if (list == nullptr) return {};
-  if (!list->is_array()) return Error(Errc::invalid, R"("conditions" must be a list)");
-  for (const boost::json::value& item : list->get_array()) {
-    const std::string_view text = item.is_string() ? std::string_view(item.get_string()) : std::string_view();
+Result<void> read_given_conditions(const std::vector<std::string>& conditions, gateway::policy::ListedFacts& out) {
+  for (const std::string_view text : conditions) {
     const std::size_t equals = text.find('=');
     if (equals == std::string_view::npos || text.find(':') > equals) {
       return Error(Errc::invalid, "write a condition as KEY=VALUE, for example aws:SourceIp=192.0.2.7");
@@ -36,29 +30,28 @@ std::string explain_refusal(const std::string& action, gateway::policy::Decision
 
 }  // namespace
 
-task<Result<boost::json::object>> answer_policy_test(const gateway::iam::api::Backend& backend, Context ctx,
-                                                     const gateway::iam::TenantView& tenant, const boost::json::object& body) {
+task<Result<doc::PolicyTest>> answer_policy_test(const gateway::iam::api::Backend& backend, Context ctx,
+                                                 const gateway::iam::TenantView& tenant, const doc::PolicyQuery& given) {
   gateway::policy::Rehearsal request;
-  CO_TRY(const std::string name, text_in(body, "user"));
-  CO_TRY(request.action, text_in(body, "action"));
-  CO_TRY(request.resource, text_in(body, "resource"));
-  CO_CHECK(read_given_conditions(body, request.given));
-  if (name.empty() || request.action.empty() || request.resource.empty()) {
+  request.action = given.action;
+  request.resource = given.resource;
+  if (given.conditions) CO_CHECK(read_given_conditions(*given.conditions, request.given));
+  if (given.user.empty() || request.action.empty() || request.resource.empty()) {
     co_return Error(Errc::invalid, R"("user", "action" or "resource" is missing)");
   }
-  const gateway::iam::User* const user = tenant.data().users.find(name);
-  if (user == nullptr) co_return Error(Errc::not_found, fmt::format("there is no user named '{}'", name));
+  const gateway::iam::User* const user = tenant.data().users.find(given.user);
+  if (user == nullptr) co_return Error(Errc::not_found, fmt::format("there is no user named '{}'", given.user));
   doc::PolicyTest out;
   const gateway::iam::IdentityPtr who = tenant.identity(user->id());
   if (!who) {
     out.reason = "the user or the tenant is disabled";
-    co_return doc::write(out);
+    co_return out;
   }
   CO_TRY(const auto decision, co_await gateway::iam::api::test_request(backend, ctx, tenant, who, request));
   out.allowed = decision == gateway::policy::Decision::allowed;
   if (!out.allowed) out.reason = explain_refusal(request.action, decision);
   if (!request.missing.empty()) out.missing_conditions.emplace(request.missing.begin(), request.missing.end());
-  co_return doc::write(out);
+  co_return out;
 }
 
 }  // namespace gabion::serve

@@ -1,14 +1,12 @@
 #include "server/admin/accounts/usage_api.h"
 
 #include <array>
-#include <fmt/format.h>
 
 #include "common/calendar.h"
 #include "common/text.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/accounts/bill_api.h"
-#include "server/admin/json_texts.h"
 #include "server/admin/paths.h"
 #include "server/admin/accounts/usage_documents.h"
 
@@ -18,28 +16,20 @@ namespace {
 namespace usage = gateway::usage;
 using boost::json::object;
 
-Result<WallMicros> time_in(const object& body, std::string_view name, WallMicros absent) {
-  TRY(const std::string text, text_in(body, name));
-  if (text.empty()) return absent;
-  const auto time = parse_iso_date(text);
-  if (!time) return Error(Errc::invalid, fmt::format("\"{}\" must be a time such as 2026-12-18T21:00:00Z", name));
-  return *time;
-}
-
-Result<usage::Span> span_in(const object& body) {
-  TRY(const std::string text, text_in(body, "by"));
-  if (text.empty() || text == "month") return usage::Span::month;
-  if (text == "day") return usage::Span::day;
-  if (text == "hour") return usage::Span::hour;
-  return Error(Errc::invalid, "\"by\" must be hour, day or month");
-}
-
+// An empty text counts as an absent member.
 Result<usage::ReportQuestion> question_in(const object& body, WallMicros now) {
+  object filled;
+  for (const auto& member : body) {
+    if (member.value() != "") filled[member.key()] = member.value();
+  }
+  TRY(const doc::UsageQuery given, read_request<doc::UsageQuery>(filled));
   usage::ReportQuestion question;
-  TRY(question.bucket, text_in(body, "bucket"));
-  TRY(question.from, time_in(body, "from", beginning_of_month(now)));
-  TRY(question.to, time_in(body, "to", now));
-  TRY(question.by, span_in(body));
+  question.bucket = given.bucket.value_or("");
+  question.from = given.from ? given.from->micros : beginning_of_month(now);
+  question.to = given.to ? given.to->micros : now;
+  question.by = given.by == doc::UsagePeriod::hour  ? usage::Span::hour
+                : given.by == doc::UsagePeriod::day ? usage::Span::day
+                                                    : usage::Span::month;
   return question;
 }
 
@@ -67,11 +57,8 @@ doc::BucketUse use_json(const usage::BucketUse& use) {
   return out;
 }
 
-constexpr std::array kUsageOperations = {
-    http_post<doc::UsageReport, doc::UsageQuery>("usage", "GetUsage", "What all tenants have used; by default in this month."),
-    http_post<doc::UsageReport, doc::UsageQuery>("tenants/{tenant}/usage", "GetTenantUsage", "What one tenant has used."),
-    http_post<doc::Bill, doc::BillQuery>("tenants/{tenant}/bill", "GetBill", "A tenant's bill for one month."),
-};
+constexpr std::array kUsageOperations = {operation_of(doc::kGetUsage), operation_of(doc::kGetTenantUsage),
+                                         operation_of(doc::kGetBill)};
 
 }  // namespace
 
@@ -97,7 +84,8 @@ AdminResult UsageApi::answer(AdminCall call) {
   const WallMicros now = clock_.wall();
   if (call.sent.path.ends_with("/bill")) {
     const BillSources sources{metadata_, *books, prices_, now};
-    co_return co_await answer_bill(sources, call.ctx, call.name, std::move(call.body));
+    CO_TRY(const doc::BillQuery given, read_request<doc::BillQuery>(call.body));
+    co_return co_await answer_bill(sources, call.ctx, call.name, given);
   }
   CO_TRY(usage::ReportQuestion question, question_in(call.body, now));
   question.tenant = call.name;

@@ -68,4 +68,11 @@ struct Bill {
 };
 BOOST_DESCRIBE_STRUCT(Bill, (), (tenant, from, to, currency, issuer, items, total, csv))
 
+inline constexpr Operation<UsageReport, UsageQuery> kGetUsage{"POST", "usage", "GetUsage",
+                                                              "What all tenants have used; by default in this month."};
+inline constexpr Operation<UsageReport, UsageQuery> kGetTenantUsage{"POST", "tenants/{tenant}/usage", "GetTenantUsage",
+                                                                    "What one tenant has used."};
+inline constexpr Operation<Bill, BillQuery> kGetBill{"POST", "tenants/{tenant}/bill", "GetBill",
+                                                     "A tenant's bill for one month."};
+
 }  // namespace gabion::serve::doc

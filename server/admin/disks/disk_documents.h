@@ -163,8 +163,8 @@ BOOST_DESCRIBE_STRUCT(LinkList, (), (items, next))
 
 struct LinkRequest {
   std::string path;
-  std::optional<std::string> access, access_code;
-  std::optional<std::string> expires;  // a time, or "never"
+  std::optional<std::string> access, access_code;  // not "code": the audit log records members of that name
+  std::optional<std::string> expires;              // a time, or "never"
   std::optional<std::uint64_t> max_downloads, max_files, max_bytes;
 };
 BOOST_DESCRIBE_STRUCT(LinkRequest, (), (path, access, access_code, expires, max_downloads, max_files, max_bytes))

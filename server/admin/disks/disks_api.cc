@@ -32,7 +32,6 @@ namespace objects = gateway::objects;
 using boost::json::object;
 
 constexpr std::size_t kDisksSizedAtOnce = 1000;
-constexpr std::string_view kHandoverPath = "tenants/{tenant}/users/{user}/handover";
 
 struct DisksRequest {
   const DisksApi::Parts& parts;
@@ -47,12 +46,12 @@ struct DisksRequest {
 };
 
 template <class List, class Items, class Write>
-object disk_page(const Items& items, const std::string& next, Write write) {
+List disk_page(const Items& items, const std::string& next, Write write) {
   List out;
   out.items.reserve(items.size());
   for (const auto& item : items) out.items.push_back(write(item));
   out.next = doc::text_if_set(next);
-  return doc::write(out);
+  return out;
 }
 
 // --- Disks ---
@@ -67,13 +66,13 @@ task<Result<void>> open_disk(const objects::Layer& layer, objects::Call& call, s
   co_return for_admin(std::move(opened));
 }
 
-object disk_json(const std::string& name, const iam::TenantView& tenant, const objects::Retention& retention) {
+doc::Disk disk_json(const std::string& name, const iam::TenantView& tenant, const objects::Retention& retention) {
   doc::Disk out;
   out.name = name;
   out.tenant = tenant.name();
   out.history_days = retention.history_days;
   out.min_history_days = retention.min_history_days;
-  return doc::write(out);
+  return out;
 }
 
 // Empty if the disk was deleted meanwhile, or its policy keeps the root from reading the rules.
@@ -89,7 +88,7 @@ task<Result<objects::Retention>> listed_retention(DisksRequest& request, std::st
   co_return objects::Retention();
 }
 
-task<Result<object>> list_tenant_disks(DisksRequest& request) {
+task<Result<doc::DiskList>> list_tenant_disks(DisksRequest& request) {
   CO_TRY(const auto disks, for_admin(co_await request.layer.disks.list(request.call)));
   // Not known while a metadata group is being split.
   const auto stock = co_await gateway::usage::take_stock(*request.parts.metadata, request.call.context, 0);
@@ -119,30 +118,28 @@ task<Result<object>> list_tenant_disks(DisksRequest& request) {
       item.created = doc::Time{records[i].created_us()};
     }
   }
-  co_return doc::write(out);
+  co_return out;
 }
 
-task<Result<object>> create_tenant_disk(DisksRequest& request) {
+task<Result<doc::Disk>> create_tenant_disk(DisksRequest& request, doc::DiskRequest given) {
   objects::NewDisk wanted;
-  CO_TRY(const std::string name, text_in(request.body, "name"));
-  wanted.name = trim(name);
-  CO_TRY(wanted.title, text_in(request.body, "title"));
-  CO_TRY(wanted.history_days, read_history_days(request.body));
+  wanted.name = trim(given.name);
+  wanted.title = given.title.value_or("");
+  CO_TRY(wanted.history_days, read_history_days(given.history_days));
   CO_CHECK(for_admin(co_await request.layer.disks.create(request.call, wanted)));
   CO_TRY(objects::Retention retention, co_await listed_retention(request, wanted.name));
   retention.history_days = wanted.history_days.value_or(request.layer.options().disk_history_days);
   co_return disk_json(wanted.name, *request.tenant, retention);
 }
 
-task<Result<object>> change_disk(DisksRequest& request) {
-  if (request.body.contains("title")) {
-    if (request.body.size() > 1) CO_CHECK(read_retention_change(request.body));
-    CO_TRY(std::string title, text_in(request.body, "title"));
-    CO_CHECK(for_admin(co_await request.layer.disks.set_title(request.call, std::move(title))));
+task<Result<doc::Disk>> change_disk(DisksRequest& request, doc::DiskChange given) {
+  if (given.title) {
+    if (request.body.size() > 1) CO_CHECK(read_retention_change(given));
+    CO_CHECK(for_admin(co_await request.layer.disks.set_title(request.call, *given.title)));
     CO_TRY(const objects::Retention retention, co_await listed_retention(request, request.names[1]));
     if (request.body.size() == 1) co_return disk_json(request.names[1], *request.tenant, retention);
   }
-  CO_TRY(const objects::RetentionChange change, read_retention_change(request.body));
+  CO_TRY(const objects::RetentionChange change, read_retention_change(given));
   CO_TRY(const objects::Retention retention, for_admin(co_await request.layer.disks.change_retention(request.call, change)));
   co_return disk_json(request.names[1], *request.tenant, retention);
 }
@@ -177,21 +174,18 @@ task<Result<object>> list_disk_members(DisksRequest& request) {
   co_return member_list(std::move(members));
 }
 
-task<Result<object>> change_disk_member(DisksRequest& request, objects::Role role) {
+task<Result<object>> change_disk_member(DisksRequest& request, doc::MemberName given, objects::Role role) {
   gateway::disk::MemberRef member;
-  CO_TRY(member.user, text_in(request.body, "user"));
+  member.user = given.user.value_or("");
   if (role != objects::ROLE_NONE) {
     CO_TRY(member.user,
            co_await iam::api::enroll_user(*request.parts.people, request.call.context, request.tenant->name(), member.user));
   }
-  CO_TRY(member.group, text_in(request.body, "group"));
-  CO_TRY(member.id, text_in(request.body, "id"));
-  if (request.body.contains("path")) {
-    CO_TRY(member.of.emplace().path, read_disk_path(request.body));
-  }
-  if (request.body.contains("node")) {
-    CO_TRY(const std::string text, text_in(request.body, "node"));
-    const auto node = objects::parse_node(trim(text));
+  member.group = given.group.value_or("");
+  member.id = given.id.value_or("");
+  if (given.path) member.of.emplace().path = read_disk_path(*given.path);
+  if (given.node) {
+    const auto node = objects::parse_node(trim(*given.node));
     if (!node || member.of) co_return Error(Errc::invalid, R"("node" must be 32 hexadecimal digits, and excludes "path")");
     member.of = objects::NodeRef::by_id(*node);
   }
@@ -200,13 +194,17 @@ task<Result<object>> change_disk_member(DisksRequest& request, objects::Role rol
   co_return member_list(std::move(members));
 }
 
+// The role may be in any case, unlike an enumerator.
 task<Result<object>> set_disk_member(DisksRequest& request) {
   CO_TRY(const std::string text, text_in(request.body, "role"));
   CO_TRY(const objects::Role role, for_admin(gateway::disk::parse_role(text)));
-  co_return co_await change_disk_member(request, role);
+  CO_TRY(doc::MemberName given, read_request<doc::MemberName>(request.body));
+  co_return co_await change_disk_member(request, std::move(given), role);
 }
 
-task<Result<object>> remove_disk_member(DisksRequest& request) { return change_disk_member(request, objects::ROLE_NONE); }
+task<Result<object>> remove_disk_member(DisksRequest& request, doc::MemberName given) {
+  return change_disk_member(request, std::move(given), objects::ROLE_NONE);
+}
 
 // --- Trash ---
 
@@ -215,16 +213,16 @@ Error trash_error(const objects::Failure& failure, const std::string& path) {
   return {Errc::not_found, fmt::format("'{}' is not in the trash", path)};
 }
 
-task<Result<object>> list_disk_trash(DisksRequest& request) {
+task<Result<doc::TrashList>> list_disk_trash(DisksRequest& request) {
   const objects::PageQuery query = request.page();
   CO_TRY(const objects::EntryPage page, for_admin(co_await request.layer.trees.trash(request.call, query)));
   co_return disk_page<doc::TrashList>(page.entries, page.next, trash_item_json);
 }
 
-task<Result<object>> restore_from_trash(DisksRequest& request) {
-  CO_TRY(const std::string path, read_disk_path(request.body));
+task<Result<doc::Restored>> restore_from_trash(DisksRequest& request, doc::RestoreRequest given) {
+  const std::string path = read_disk_path(given.path);
   if (path.empty()) co_return Error(Errc::invalid, "\"path\" must name a file or folder");
-  CO_TRY(const std::string hex, text_in(request.body, "deletion"));
+  const std::string hex = given.deletion.value_or("");
   const std::optional<std::string> deletion = hex.empty() ? std::nullopt : hex_decode(trim(hex));
   if (!hex.empty() && !deletion) co_return Error(Errc::invalid, "\"deletion\" must be the hexadecimal id of a deletion");
   auto entry = co_await gateway::files::restore(request.layer, request.call, path, deletion);
@@ -239,50 +237,44 @@ task<Result<object>> restore_from_trash(DisksRequest& request) {
     }
   }
   if (!entry) co_return trash_error(entry.error(), path);
-  doc::Restored out;
-  out.path = entry->path();
-  co_return doc::write(out);
+  co_return doc::Restored{std::string(entry->path())};
 }
 
-task<Result<object>> empty_disk_trash(DisksRequest& request) {
-  CO_TRY(const std::string path, read_disk_path(request.body));
-  CO_TRY(const bool is_all, flag_in(request.body, "all"));
-  if (path.empty() != is_all) co_return Error(Errc::invalid, R"(specify the "path" of a file or folder, or "all": true)");
+task<Result<doc::Erased>> empty_disk_trash(DisksRequest& request, doc::EraseRequest given) {
+  const std::string path = read_disk_path(given.path.value_or(""));
+  if (path.empty() != given.all.value_or(false))
+    co_return Error(Errc::invalid, R"(specify the "path" of a file or folder, or "all": true)");
   const auto erased = co_await gateway::files::purge(request.layer, request.call, path);
   if (!erased) co_return trash_error(erased.error(), path);
-  doc::Erased out;
-  out.versions = *erased;
-  co_return doc::write(out);
+  co_return doc::Erased{*erased};
 }
 
 // --- Links ---
 
-task<Result<object>> list_disk_links(DisksRequest& request) {
+task<Result<doc::LinkList>> list_disk_links(DisksRequest& request) {
   const objects::PageQuery query = request.page();
   CO_TRY(const auto page, for_admin(co_await request.parts.links->list(request.call, query)));
   co_return disk_page<doc::LinkList>(page.links, page.next, share_link_json);
 }
 
-task<Result<object>> create_disk_link(DisksRequest& request) {
-  CO_TRY(const auto wanted, read_new_link(request.body));
+task<Result<doc::NewLink>> create_disk_link(DisksRequest& request, doc::LinkRequest given) {
+  CO_TRY(const auto wanted, read_new_link(given));
   const auto created = co_await request.parts.links->create(request.call, wanted);
   if (!created && created.error().code == &gateway::s3::kNoSuchKey) {
     co_return Error(Errc::not_found, fmt::format("there is no file or folder '{}'", wanted.node.path));
   }
   if (!created) co_return admin_error_of(created.error());
-  co_return doc::write(doc::NewLink{share_link_json(created->link), created->url});
+  co_return doc::NewLink{share_link_json(created->link), created->url};
 }
 
-object revoked_json(const std::string& id) { return doc::write(doc::Deleted{id}); }
-
-task<Result<object>> revoke_disk_link(DisksRequest& request) {
+task<Result<doc::Deleted>> revoke_disk_link(DisksRequest& request) {
   CO_CHECK(for_admin(co_await request.parts.links->revoke(request.call, request.names[2])));
-  co_return revoked_json(request.names[2]);
+  co_return doc::Deleted{request.names[2]};
 }
 
-task<Result<object>> show_link_rules(DisksRequest& request) {
+task<Result<doc::LinkRules>> show_link_rules(DisksRequest& request) {
   CO_TRY(const auto disk, for_admin(request.parts.links->rules(request.call)));
-  co_return doc::write(link_rules_json(disk.rules));
+  co_return link_rules_json(disk.rules);
 }
 
 task<Result<object>> change_link_rules(DisksRequest& request) {
@@ -291,20 +283,19 @@ task<Result<object>> change_link_rules(DisksRequest& request) {
   co_return doc::write(link_rules_json(disk.rules));
 }
 
-task<Result<object>> hand_over_user(DisksRequest& request) {
+task<Result<doc::Handover>> hand_over_user(DisksRequest& request, doc::HandoverRequest given) {
   const Context ctx = request.call.context;
-  CO_TRY(const std::string to, text_in(request.body, "to"));
-  CO_CHECK(co_await check_handover_names(*request.parts.people, request.tenant, request.names[1], to));
-  if (request.tenant->user(to) == nullptr) {
-    CO_TRY(request.body["to"], co_await iam::api::enroll_user(*request.parts.people, ctx, request.tenant->name(), to));
+  CO_CHECK(co_await check_handover_names(*request.parts.people, request.tenant, request.names[1], given.to));
+  if (request.tenant->user(given.to) == nullptr) {
+    CO_TRY(given.to, co_await iam::api::enroll_user(*request.parts.people, ctx, request.tenant->name(), given.to));
   }
   CO_TRY(request.tenant, co_await request.parts.accounts->tenant(ctx, request.tenant->name()));
-  co_return co_await hand_over(request.parts, request.call, *request.tenant, request.names[1], request.body);
+  co_return co_await hand_over(request.parts, request.call, *request.tenant, request.names[1], given);
 }
 
 // --- Devices ---
 
-task<Result<object>> list_tenant_devices(DisksRequest& request) {
+task<Result<doc::DeviceList>> list_tenant_devices(DisksRequest& request) {
   const auto& users = request.tenant->data().users;
   const iam::User* only = nullptr;
   if (request.names.size() > 1) {
@@ -318,48 +309,44 @@ task<Result<object>> list_tenant_devices(DisksRequest& request) {
       if (key.device()) out.items.push_back(device_json(key, *user, request.parts.directory->last_use(key.id()).us));
     }
   }
-  co_return doc::write(out);
+  co_return out;
 }
 
-task<Result<object>> revoke_tenant_device(DisksRequest& request) {
+task<Result<doc::Deleted>> revoke_tenant_device(DisksRequest& request) {
   const iam::Actor root(request.call.identity);
   CO_CHECK(co_await request.parts.accounts->delete_device(request.call.context, root, request.names[1], std::nullopt));
-  co_return revoked_json(request.names[1]);
+  co_return doc::Deleted{request.names[1]};
 }
 
 // --- Which request is which operation ---
 
-struct DisksRoute {
+struct DisksRoute : RouteTo<DisksRequest> {
   enum class About { devices, disks, one_disk };
 
-  AdminOperation operation;
-  task<Result<object>> (*run)(DisksRequest&);
   About about = About::one_disk;
 };
 
 constexpr std::array kDisksRoutes = {
-    DisksRoute{operation_of(doc::kListDisks), list_tenant_disks, DisksRoute::About::disks},
-    DisksRoute{operation_of(doc::kCreateDisk), create_tenant_disk, DisksRoute::About::disks},
-    DisksRoute{operation_of(doc::kChangeDisk), change_disk},
-    DisksRoute{operation_of(doc::kListMembers), list_disk_members},
-    DisksRoute{operation_of(doc::kSetMember), set_disk_member},
-    DisksRoute{operation_of(doc::kRemoveMember), remove_disk_member},
-    DisksRoute{operation_of(doc::kListTrash), list_disk_trash},
-    DisksRoute{operation_of(doc::kListMoreTrash), list_disk_trash},
-    DisksRoute{operation_of(doc::kRestoreFromTrash), restore_from_trash},
-    DisksRoute{operation_of(doc::kEmptyTrash), empty_disk_trash},
-    DisksRoute{operation_of(doc::kListLinks), list_disk_links},
-    DisksRoute{operation_of(doc::kListMoreLinks), list_disk_links},
-    DisksRoute{operation_of(doc::kCreateLink), create_disk_link},
-    DisksRoute{operation_of(doc::kRevokeLink), revoke_disk_link},
-    DisksRoute{operation_of(doc::kGetLinkRules), show_link_rules},
-    DisksRoute{operation_of(doc::kChangeLinkRules), change_link_rules},
-    DisksRoute{http_post<doc::Handover, doc::HandoverRequest>(kHandoverPath, "HandOver",
-                                                              "Disable a user, and pass the user's disks and links to another."),
-               hand_over_user, DisksRoute::About::disks},
-    DisksRoute{operation_of(doc::kListDevices), list_tenant_devices, DisksRoute::About::devices},
-    DisksRoute{operation_of(doc::kListUserDevices), list_tenant_devices, DisksRoute::About::devices},
-    DisksRoute{operation_of(doc::kRevokeDevice), revoke_tenant_device, DisksRoute::About::devices},
+    DisksRoute{route_to<DisksRequest, list_tenant_disks>(doc::kListDisks), DisksRoute::About::disks},
+    DisksRoute{route_to<DisksRequest, create_tenant_disk>(doc::kCreateDisk), DisksRoute::About::disks},
+    DisksRoute{route_to<DisksRequest, change_disk>(doc::kChangeDisk)},
+    DisksRoute{{operation_of(doc::kListMembers), list_disk_members}},
+    DisksRoute{{operation_of(doc::kSetMember), set_disk_member}},
+    DisksRoute{route_to<DisksRequest, remove_disk_member>(doc::kRemoveMember)},
+    DisksRoute{route_to<DisksRequest, list_disk_trash>(doc::kListTrash)},
+    DisksRoute{route_to<DisksRequest, list_disk_trash>(doc::kListMoreTrash)},
+    DisksRoute{route_to<DisksRequest, restore_from_trash>(doc::kRestoreFromTrash)},
+    DisksRoute{route_to<DisksRequest, empty_disk_trash>(doc::kEmptyTrash)},
+    DisksRoute{route_to<DisksRequest, list_disk_links>(doc::kListLinks)},
+    DisksRoute{route_to<DisksRequest, list_disk_links>(doc::kListMoreLinks)},
+    DisksRoute{route_to<DisksRequest, create_disk_link>(doc::kCreateLink)},
+    DisksRoute{route_to<DisksRequest, revoke_disk_link>(doc::kRevokeLink)},
+    DisksRoute{route_to<DisksRequest, show_link_rules>(doc::kGetLinkRules)},
+    DisksRoute{{operation_of(doc::kChangeLinkRules), change_link_rules}},
+    DisksRoute{route_to<DisksRequest, hand_over_user>(doc::kHandOver), DisksRoute::About::disks},
+    DisksRoute{route_to<DisksRequest, list_tenant_devices>(doc::kListDevices), DisksRoute::About::devices},
+    DisksRoute{route_to<DisksRequest, list_tenant_devices>(doc::kListUserDevices), DisksRoute::About::devices},
+    DisksRoute{route_to<DisksRequest, revoke_tenant_device>(doc::kRevokeDevice), DisksRoute::About::devices},
 };
 
 task<Result<void>> check_disks_level(metadata::Metadata& metadata, Context ctx) {
@@ -387,7 +374,7 @@ AdminResult run_disks_route(const DisksApi::Parts& parts, const DisksRoute& rout
 }  // namespace
 
 bool DisksApi::is_handover_in(std::string_view tenant, std::string_view path) {
-  const auto names = match_route(kHandoverPath, path);
+  const auto names = match_route(doc::kHandOver.path, path);
   return names && names->front() == tenant;
 }
 

@@ -10,19 +10,15 @@
 #include "common/text.h"
 #include "gateway/disk/sharing.h"
 #include "gateway/files/trash.h"
-#include "server/admin/json_texts.h"
+#include "server/admin/operation.h"
 
 namespace gabion::serve {
 namespace {
 
-Result<std::optional<std::uint64_t>> bounded_number_in(const boost::json::object& body, std::string_view name, std::int64_t least,
-                                                       std::int64_t most = std::numeric_limits<std::int64_t>::max()) {
-  const auto* const value = body.if_contains(name);
-  if (value == nullptr) return std::optional<std::uint64_t>();
-  if (!value->is_int64() || value->get_int64() < least || value->get_int64() > most) {
-    return Error(Errc::invalid, fmt::format("\"{}\" must be a whole number from {} to {}", name, least, most));
-  }
-  return std::optional(static_cast<std::uint64_t>(value->get_int64()));
+Result<void> check_bounds(std::optional<std::uint64_t> number, std::string_view name, std::uint64_t least,
+                          std::uint64_t most = std::numeric_limits<std::int64_t>::max()) {
+  if (!number || (*number >= least && *number <= most)) return {};
+  return Error(Errc::invalid, fmt::format("\"{}\" must be a whole number from {} to {}", name, least, most));
 }
 
 }  // namespace
@@ -86,61 +82,55 @@ doc::Device device_json(const gateway::iam::AccessKey& key, const gateway::iam::
   return out;
 }
 
-Result<std::optional<std::uint32_t>> read_history_days(const boost::json::object& body) {
-  TRY(const auto days, bounded_number_in(body, "historyDays", gateway::disk::kHistoryDaysMin, gateway::disk::kHistoryDaysMax));
+Result<std::optional<std::uint32_t>> read_history_days(std::optional<std::uint64_t> days) {
+  TRY_OK(check_bounds(days, "historyDays", gateway::disk::kHistoryDaysMin, gateway::disk::kHistoryDaysMax));
   return days ? std::optional(static_cast<std::uint32_t>(*days)) : std::nullopt;
 }
 
-Result<gateway::objects::RetentionChange> read_retention_change(const boost::json::object& body) {
+Result<gateway::objects::RetentionChange> read_retention_change(const doc::DiskChange& given) {
   gateway::objects::RetentionChange change;
-  TRY(change.history_days, read_history_days(body));
-  TRY(const auto least, bounded_number_in(body, "minHistoryDays", 0, gateway::disk::kHistoryDaysMax));
-  const boost::json::value* const keeps_all = body.if_contains("keepAllVersions");
-  if (keeps_all != nullptr && (*keeps_all != true || least)) {
+  TRY(change.history_days, read_history_days(given.history_days));
+  TRY_OK(check_bounds(given.min_history_days, "minHistoryDays", 0, gateway::disk::kHistoryDaysMax));
+  if (given.keep_all_versions && (!*given.keep_all_versions || given.min_history_days)) {
     return Error(Errc::invalid, R"("keepAllVersions" can only be true, and excludes "minHistoryDays")");
   }
-  if (keeps_all != nullptr) change.min_history_days.emplace();
-  if (least) change.min_history_days.emplace(static_cast<std::uint32_t>(*least));
+  if (given.keep_all_versions) change.min_history_days.emplace();
+  if (given.min_history_days) change.min_history_days.emplace(static_cast<std::uint32_t>(*given.min_history_days));
   if (!change.history_days && !change.min_history_days)
     return Error(Errc::invalid, R"("historyDays" or "minHistoryDays" is missing)");
   return change;
 }
 
-Result<std::string> read_disk_path(const boost::json::object& body) {
-  TRY(std::string path, text_in(body, "path"));
+std::string read_disk_path(std::string path) {
   path.erase(0, path.find_first_not_of('/'));
   return path;
 }
 
-Result<gateway::links::NewLink> read_new_link(const boost::json::object& body) {
+Result<gateway::links::NewLink> read_new_link(const doc::LinkRequest& given) {
   gateway::links::NewLink link;
-  TRY(const std::string given, text_in(body, "path"));
-  if (given.empty()) return Error(Errc::invalid, R"("path" is missing or empty; use "/" to share the whole disk)");
-  TRY(std::string path, read_disk_path(body));
-  link.node = gateway::objects::NodeRef::by_path(std::move(path));
-  if (body.contains("access")) {
-    TRY(const std::string text, text_in(body, "access"));
-    const auto access = gateway::links::parse_access(text);
+  if (given.path.empty()) return Error(Errc::invalid, R"("path" is missing or empty; use "/" to share the whole disk)");
+  link.node = gateway::objects::NodeRef::by_path(read_disk_path(given.path));
+  if (given.access) {
+    const auto access = gateway::links::parse_access(*given.access);
     if (!access) return Error(Errc::invalid, access.error().message);
     link.access = *access;
   }
-  // Not "code": the audit log records members of that name.
-  if (body.contains("accessCode")) {
-    TRY(link.code, text_in(body, "accessCode"));
-  }
-  if (body.contains("expires")) {
-    TRY(const std::string text, text_in(body, "expires"));
-    link.never_expires = text == "never";
-    link.expires = parse_iso_date(text);
+  if (given.access_code) link.code = *given.access_code;
+  if (given.expires) {
+    link.never_expires = given.expires == "never";
+    link.expires = parse_iso_date(*given.expires);
     if (!link.never_expires && !link.expires) return Error(Errc::invalid, R"("expires" must be an RFC 3339 time or "never")");
   }
-  TRY(link.max_downloads, bounded_number_in(body, "maxDownloads", 1));
-  TRY(link.max_files, bounded_number_in(body, "maxFiles", 1));
-  TRY(link.max_bytes, bounded_number_in(body, "maxBytes", 1));
+  TRY_OK(check_bounds(given.max_downloads, "maxDownloads", 1));
+  link.max_downloads = given.max_downloads;
+  TRY_OK(check_bounds(given.max_files, "maxFiles", 1));
+  link.max_files = given.max_files;
+  TRY_OK(check_bounds(given.max_bytes, "maxBytes", 1));
+  link.max_bytes = given.max_bytes;
   return link;
 }
 
-Result<gateway::links::RuleChange> read_rule_change(const boost::json::object& body) {
+Result<gateway::links::RuleChange> read_rule_change(boost::json::object body) {
   if (body.empty()) return Error(Errc::invalid, R"(specify "creators", "codeRequired", "maxDays" or "uploads")");
   gateway::links::RuleChange change;
   if (body.contains("creators")) {
@@ -148,15 +138,13 @@ Result<gateway::links::RuleChange> read_rule_change(const boost::json::object& b
     const auto role = gateway::links::parse_creators(text);
     if (!role) return Error(Errc::invalid, role.error().message);
     change.least_role = *role;
+    body.erase("creators");
   }
-  if (body.contains("codeRequired")) {
-    TRY(change.code_required, flag_in(body, "codeRequired"));
-  }
-  if (body.contains("uploads")) {
-    TRY(change.uploads, flag_in(body, "uploads"));
-  }
-  TRY(const auto days, bounded_number_in(body, "maxDays", 0, gateway::links::kLinkDaysMax));
-  if (days) change.max_days = static_cast<std::uint32_t>(*days);
+  TRY(const doc::LinkRulesChange given, read_request<doc::LinkRulesChange>(body));
+  change.code_required = given.code_required;
+  change.uploads = given.uploads;
+  TRY_OK(check_bounds(given.max_days, "maxDays", 0, gateway::links::kLinkDaysMax));
+  if (given.max_days) change.max_days = static_cast<std::uint32_t>(*given.max_days);
   return change;
 }
 

@@ -21,12 +21,12 @@ doc::LinkRules link_rules_json(const gateway::objects::LinkRules& rules);
 // `used`: 0 if it never was.
 doc::Device device_json(const gateway::iam::AccessKey& key, const gateway::iam::User& owner, WallMicros used);
 
-// Absent if the body has no "historyDays".
-Result<std::optional<std::uint32_t>> read_history_days(const boost::json::object& body);
-Result<gateway::objects::RetentionChange> read_retention_change(const boost::json::object& body);
-// "path" without leading slashes; empty for the root, or if there is none.
-Result<std::string> read_disk_path(const boost::json::object& body);
-Result<gateway::links::NewLink> read_new_link(const boost::json::object& body);
-Result<gateway::links::RuleChange> read_rule_change(const boost::json::object& body);
+Result<std::optional<std::uint32_t>> read_history_days(std::optional<std::uint64_t> days);
+Result<gateway::objects::RetentionChange> read_retention_change(const doc::DiskChange& given);
+// Without leading slashes; empty for the root.
+std::string read_disk_path(std::string path);
+Result<gateway::links::NewLink> read_new_link(const doc::LinkRequest& given);
+// Takes the body, because "creators" may be in any case, unlike an enumerator.
+Result<gateway::links::RuleChange> read_rule_change(boost::json::object body);
 
 }  // namespace gabion::serve

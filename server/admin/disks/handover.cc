@@ -115,18 +115,14 @@ task<Result<void>> check_handover_names(const iam::api::Backend& people, iam::Te
   co_return Result<void>();
 }
 
-task<Result<boost::json::object>> hand_over(const DisksApi::Parts& parts, const gateway::objects::Call& call,
-                                            const iam::TenantView& tenant, std::string leaver_name,
-                                            const boost::json::object& body) {
-  CO_TRY(const std::string to, text_in(body, "to"));
-  CO_TRY(const std::string seen_plan, text_in(body, "planId"));
-  CO_TRY(const bool is_dry_run, flag_in(body, "dryRun"));
+task<Result<doc::Handover>> hand_over(const DisksApi::Parts& parts, const gateway::objects::Call& call,
+                                      const iam::TenantView& tenant, std::string leaver_name, const doc::HandoverRequest& given) {
   CO_TRY(const auto cluster, co_await parts.metadata->cluster_state(call.context));
   if (cluster.state.level() < metadata::kLevelPeople) {
     co_return Error(Errc::conflict, "a handover needs a finished upgrade: run `gabion admin upgrade finish`");
   }
   CO_TRY(const iam::User* const leaver, iam::find_user(tenant, leaver_name, iam::Among::all_time));
-  CO_TRY(const iam::User* const successor, find_successor(tenant, trim(to)));
+  CO_TRY(const iam::User* const successor, find_successor(tenant, trim(given.to)));
   const gateway::links::Service& links = parts.links->service();
   const HandoverParties parties{links, call, tenant, *leaver, *successor, {links, tenant, *leaver, successor->id()}};
   doc::Handover out;
@@ -139,15 +135,16 @@ task<Result<boost::json::object>> hand_over(const DisksApi::Parts& parts, const 
   if (parties.is_return() && std::ranges::count(out.items, doc::HandoverKind::link, &doc::HandoverItem::type) == 0)
     co_return Error(Errc::invalid, "the successor must be another user than the leaver, who has no link to take back");
   out.plan_id = handover_plan_id(parties, out.items);
-  if (is_dry_run) co_return doc::write(out);
+  if (given.dry_run.value_or(false)) co_return out;
   const bool has_work = std::ranges::count(out.items, doc::HandoverState::planned, &doc::HandoverItem::state) != 0;
+  const std::string seen_plan = given.plan_id.value_or("");
   if (has_work && !seen_plan.empty() && seen_plan != out.plan_id) {
     co_return Error(Errc::conflict, "the plan has changed, so nothing was done; review it again");
   }
   CO_TRY(out.items, co_await walk_handover(parts, parties, true));
   CO_TRY(const iam::TenantPtr latest, co_await parts.accounts->tenant(call.context, tenant.name()));
   CO_CHECK(check_successor_stays(latest->data(), parties));
-  co_return doc::write(out);
+  co_return out;
 }
 
 }  // namespace gabion::serve

@@ -6,6 +6,7 @@
 #include "gateway/iam/tenant_view.h"
 #include "gateway/objects/call.h"
 #include "server/admin/disks/disks_api.h"
+#include "server/admin/disks/handover_documents.h"
 
 namespace gabion::serve {
 
@@ -13,9 +14,9 @@ namespace gabion::serve {
 task<Result<void>> check_handover_names(const gateway::iam::api::Backend& people, gateway::iam::TenantPtr tenant,
                                         std::string leaver, std::string successor);
 
-// From doc::HandoverRequest to doc::Handover. `leaver_name` may be an id. It acts with the rights of the caller.
-task<Result<boost::json::object>> hand_over(const DisksApi::Parts& parts, const gateway::objects::Call& call,
-                                            const gateway::iam::TenantView& tenant, std::string leaver_name,
-                                            const boost::json::object& body);
+// `leaver_name` may be an id. It acts with the rights of the caller.
+task<Result<doc::Handover>> hand_over(const DisksApi::Parts& parts, const gateway::objects::Call& call,
+                                      const gateway::iam::TenantView& tenant, std::string leaver_name,
+                                      const doc::HandoverRequest& given);
 
 }  // namespace gabion::serve

@@ -37,4 +37,8 @@ struct Handover {
 };
 BOOST_DESCRIBE_STRUCT(Handover, (), (leaver, leaver_id, successor, plan_id, leaver_display_name, successor_display_name, items))
 
+inline constexpr Operation<Handover, HandoverRequest> kHandOver{
+    "POST", "tenants/{tenant}/users/{user}/handover", "HandOver",
+    "Disable a user, and pass the user's disks and links to another."};
+
 }  // namespace gabion::serve::doc

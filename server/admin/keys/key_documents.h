@@ -97,4 +97,32 @@ struct ReceiptKey {
 };
 BOOST_DESCRIBE_STRUCT(ReceiptKey, (), (public_key))
 
+inline constexpr Operation<EncryptionKeyList> kListEncryptionKeys{"GET", "kms/keys", "ListEncryptionKeys",
+                                                                  "All encryption keys."};
+inline constexpr Operation<EncryptionKey, EncryptionKeyRequest> kCreateEncryptionKey{"POST", "kms/keys", "CreateEncryptionKey",
+                                                                                     "Create a named key for a tenant."};
+inline constexpr Operation<EncryptionKey> kGetEncryptionKey{"GET", "kms/keys/{key}", "GetEncryptionKey",
+                                                            "One key, by its id or its percent-encoded name."};
+inline constexpr Operation<EncryptionKey> kRotateEncryptionKey{"POST", "kms/keys/{key}/rotate", "RotateEncryptionKey",
+                                                               "Add a version to a key."};
+inline constexpr Operation<EncryptionKey> kEnableEncryptionKey{"POST", "kms/keys/{key}/enable", "EnableEncryptionKey",
+                                                               "Enable a key."};
+inline constexpr Operation<EncryptionKey> kDisableEncryptionKey{"POST", "kms/keys/{key}/disable", "DisableEncryptionKey",
+                                                                "Disable a key."};
+inline constexpr Operation<EncryptionKey, KeyDeletion> kScheduleKeyDeletion{
+    "POST", "kms/keys/{key}/delete", "ScheduleKeyDeletion", "Destroy a key after a waiting period."};
+inline constexpr Operation<EncryptionKey> kCancelKeyDeletion{"POST", "kms/keys/{key}/cancel-deletion", "CancelKeyDeletion",
+                                                             "Cancel a scheduled deletion."};
+inline constexpr Operation<Destruction> kDestroyEncryptionKey{"POST", "kms/keys/{key}/destroy", "DestroyEncryptionKey",
+                                                              "Destroy a key at once."};
+inline constexpr Operation<Destruction> kGetDestruction{"GET", "kms/destructions/{id}", "GetDestruction",
+                                                        "The progress of a destruction."};
+inline constexpr Operation<SignedReceipt> kGetReceipt{"GET", "kms/receipts/{id}", "GetReceipt",
+                                                      "The signed receipt of a destruction."};
+inline constexpr Operation<ReceiptKey> kGetReceiptKey{"GET", "kms/receipt-key", "GetReceiptKey",
+                                                      "The public key that verifies receipts."};
+
+inline constexpr Operation<Either<Destruction, DestructionPlan>, DestructionRequest> kDestroyData{
+    "POST", "kms/destructions", "DestroyData", "Destroy a tenant's data, a bucket or an object."};
+
 }  // namespace gabion::serve::doc

@@ -61,21 +61,19 @@ doc::EncryptionKey key_json(const data::KnownKey& key) {
   return out;
 }
 
-object shown(const data::KnownKey& key) { return doc::write(key_json(key)); }
-
-object destruction_json(const data::Destruction& what) {
+doc::Destruction destruction_json(const data::Destruction& what) {
   doc::Destruction out;
   out.id = data::KeyId::from_raw(what.id())->to_hex();
   out.objects = what.objects();
   out.bytes = what.bytes();
   out.done = what.removed_us() != 0;
   if (!what.problem().empty()) out.problem = what.problem();
-  return doc::write(out);
+  return out;
 }
 
 // --- Keys ---
 
-task<Result<object>> list_keys(KeysCall& call) {
+task<Result<doc::EncryptionKeyList>> list_keys(KeysCall& call) {
   CO_CHECK(co_await call.options.keys->catch_up(call.ctx));
   const auto known = call.options.keys->known();
   doc::EncryptionKeyList out;
@@ -89,47 +87,43 @@ task<Result<object>> list_keys(KeysCall& call) {
     out.items.back().buckets = buckets[key->record.id()];
   }
   const data::Rewrapping& rewrapping = known->rewrapping;
-  if (rewrapping.begun_us() == 0) co_return doc::write(out);
+  if (rewrapping.begun_us() == 0) co_return out;
   doc::Rewrapping& progress = out.rewrapping.emplace();
   progress.begun = doc::Time{rewrapping.begun_us()};
   progress.seen = rewrapping.seen();
   progress.rewrapped = rewrapping.rewrapped();
   progress.ended = rewrapping.ended();
-  co_return doc::write(out);
+  co_return out;
 }
 
-task<Result<object>> show_key(KeysCall& call) {
+task<Result<doc::EncryptionKey>> show_key(KeysCall& call) {
   CO_TRY(const auto key, co_await call.key());
-  co_return shown(*key);
+  co_return key_json(*key);
 }
 
-task<Result<object>> create_key(KeysCall& call) {
-  CO_TRY(const std::string tenant, text_in(call.body, "tenant"));
-  CO_TRY(const std::string name, text_in(call.body, "name"));
-  CO_CHECK(co_await call.options.accounts->tenant(call.ctx, tenant));
-  CO_TRY(const auto key, co_await call.options.keys->create(call.ctx, tenant, name));
-  co_return shown(*key);
+task<Result<doc::EncryptionKey>> create_key(KeysCall& call, doc::EncryptionKeyRequest given) {
+  CO_CHECK(co_await call.options.accounts->tenant(call.ctx, given.tenant));
+  CO_TRY(const auto key, co_await call.options.keys->create(call.ctx, given.tenant, given.name));
+  co_return key_json(*key);
 }
 
-task<Result<object>> rotate_key(KeysCall& call) {
+task<Result<doc::EncryptionKey>> rotate_key(KeysCall& call) {
   CO_TRY(const auto key, co_await call.key());
   CO_TRY(const auto rotated, co_await call.options.keys->rotate(call.ctx, key->id));
-  co_return shown(*rotated);
+  co_return key_json(*rotated);
 }
 
-task<Result<object>> change_key(KeysCall& call, data::KeyStore::Edit edit) {
+task<Result<doc::EncryptionKey>> change_key(KeysCall& call, data::KeyStore::Edit edit) {
   CO_TRY(const auto key, co_await call.key());
   CO_TRY(const auto changed, co_await call.options.keys->change(call.ctx, key->id, std::move(edit)));
-  co_return shown(*changed);
+  co_return key_json(*changed);
 }
-task<Result<object>> enable_key(KeysCall& call) { return change_key(call, data::enable); }
-task<Result<object>> disable_key(KeysCall& call) { return change_key(call, data::disable); }
-task<Result<object>> cancel_deletion(KeysCall& call) { return change_key(call, data::cancel_deletion); }
+task<Result<doc::EncryptionKey>> enable_key(KeysCall& call) { return change_key(call, data::enable); }
+task<Result<doc::EncryptionKey>> disable_key(KeysCall& call) { return change_key(call, data::disable); }
+task<Result<doc::EncryptionKey>> cancel_deletion(KeysCall& call) { return change_key(call, data::cancel_deletion); }
 
-task<Result<object>> schedule_deletion(KeysCall& call) {
-  const auto* days = call.body.if_contains("days");
-  if (days == nullptr || !days->is_int64()) co_return Error(Errc::invalid, "\"days\" must be a number");
-  const auto wanted = static_cast<std::uint32_t>(std::clamp<std::int64_t>(days->get_int64(), 0, 1000));
+task<Result<doc::EncryptionKey>> schedule_deletion(KeysCall& call, doc::KeyDeletion given) {
+  const auto wanted = static_cast<std::uint32_t>(std::min<std::uint64_t>(given.days, 1000));
   CO_TRY(const auto key, co_await call.key());
   CO_CHECK(co_await data::check_locks(call.ctx, *call.options.metadata, key->record.tenant()));
   CO_TRY(const WallMicros now, start_of_retention(*call.options.clock));
@@ -140,34 +134,32 @@ task<Result<object>> schedule_deletion(KeysCall& call) {
 
 // --- Destruction ---
 
-Result<data::Destruction> order_in(const gateway::iam::CredentialSource& tenants, const object& body) {
+Result<data::Destruction> order_in(const gateway::iam::CredentialSource& tenants, const doc::DestructionRequest& given) {
   data::Destruction what;
-  TRY(const std::string tenant, text_in(body, "tenant"));
-  TRY(const std::string bucket, text_in(body, "bucket"));
-  TRY(const std::string name, text_in(body, "object"));
-  if (tenant.empty() || (bucket.empty() && !name.empty())) {
+  const std::string bucket = given.bucket.value_or(""), name = given.object.value_or("");
+  if (given.tenant.empty() || (bucket.empty() && !name.empty())) {
     return Error(Errc::invalid, "specify \"tenant\", \"tenant\" and \"bucket\", or \"tenant\", \"bucket\" and \"object\"");
   }
   // An unset variable in a script must not widen the order.
-  if ((bucket.empty() && body.contains("bucket")) || (name.empty() && body.contains("object"))) {
+  if (given.bucket == "" || given.object == "") {
     return Error(Errc::invalid, "\"bucket\" and \"object\" must not be empty; leave one out to destroy everything above it");
   }
-  what.set_tenant(tenant);
-  if (!bucket.empty()) what.set_bucket(gateway::objects::bucket_record(tenants, bucket, tenant));
+  what.set_tenant(given.tenant);
+  if (!bucket.empty()) what.set_bucket(gateway::objects::bucket_record(tenants, bucket, given.tenant));
   what.set_object(name);
   what.set_by(gateway::iam::root_of(std::string(gateway::iam::kDefaultTenant))->arn);
   return what;
 }
 
 // What an order would destroy, or why it would be refused.
-task<Result<object>> rehearse(KeysCall& call, data::Destruction what) {
+task<Result<doc::DestructionPlan>> rehearse(KeysCall& call, data::Destruction what) {
   CO_CHECK(co_await call.options.destroyer->check(call.ctx, what));
   doc::DestructionPlan out;
   std::vector<std::string> keys, buckets;
   if (!what.bucket().empty()) {
     buckets.push_back(what.bucket());
     out.buckets = std::move(buckets);
-    co_return doc::write(out);
+    co_return out;
   }
   const auto known = call.options.keys->known();
   for (const auto& [id, key] : known->keys) {
@@ -181,20 +173,22 @@ task<Result<object>> rehearse(KeysCall& call, data::Destruction what) {
   }
   out.keys = std::move(keys);
   out.buckets = std::move(buckets);
-  co_return doc::write(out);
+  co_return out;
 }
 
-task<Result<object>> destroy(KeysCall& call) {
+task<Result<object>> destroy(KeysCall& call, doc::DestructionRequest given) {
   CO_CHECK(check_member_names(call.body, doc::member_names<doc::DestructionRequest>()));
-  CO_TRY(data::Destruction what, order_in(*call.options.tenants, call.body));
+  CO_TRY(data::Destruction what, order_in(*call.options.tenants, given));
   CO_CHECK(co_await call.options.accounts->tenant(call.ctx, what.tenant()));
-  CO_TRY(const bool dry_run, flag_in(call.body, "dryRun"));
-  if (dry_run) co_return co_await rehearse(call, std::move(what));
+  if (given.dry_run.value_or(false)) {
+    CO_TRY(const doc::DestructionPlan plan, co_await rehearse(call, std::move(what)));
+    co_return doc::write(plan);
+  }
   CO_TRY(const data::KeyId id, co_await call.options.destroyer->order(call.ctx, std::move(what)));
-  co_return destruction_json(*call.options.keys->known()->destructions.at(id));
+  co_return doc::write(destruction_json(*call.options.keys->known()->destructions.at(id)));
 }
 
-task<Result<object>> destroy_key(KeysCall& call) {
+task<Result<doc::Destruction>> destroy_key(KeysCall& call) {
   CO_TRY(const auto key, co_await call.key());
   data::Destruction what;
   what.set_by(gateway::iam::root_of(std::string(gateway::iam::kDefaultTenant))->arn);
@@ -214,12 +208,12 @@ task<Result<std::shared_ptr<const data::Destruction>>> find_destruction(KeysCall
   co_return Error(Errc::not_found, fmt::format("there is no destruction order '{}'", call.names[0]));
 }
 
-task<Result<object>> show_destruction(KeysCall& call) {
+task<Result<doc::Destruction>> show_destruction(KeysCall& call) {
   CO_TRY(const auto what, co_await find_destruction(call));
   co_return destruction_json(*what);
 }
 
-task<Result<object>> show_receipt(KeysCall& call) {
+task<Result<doc::SignedReceipt>> show_receipt(KeysCall& call) {
   CO_TRY(const auto what, co_await find_destruction(call));
   CO_TRY(const auto current, co_await call.options.metadata->cluster_state(call.ctx));
   CO_TRY(object backups, co_await call.options.backups(call.ctx, *what));
@@ -234,45 +228,29 @@ task<Result<object>> show_receipt(KeysCall& call) {
   for (const metadata::NodeInfo& node : current.state.nodes()) {
     if (node.metadata() && !node.out()) facts.metadata_nodes.push_back(NodeId{node.id()});
   }
-  doc::SignedReceipt out;
-  out.receipt = make_receipt(*what, facts, *call.options.receipts);
-  co_return doc::write(out);
+  co_return doc::SignedReceipt{make_receipt(*what, facts, *call.options.receipts)};
 }
 
-task<Result<object>> show_receipt_key(KeysCall& call) {
-  doc::ReceiptKey out;
-  out.public_key = call.options.receipts->public_key();
-  co_return doc::write(out);
+task<Result<doc::ReceiptKey>> show_receipt_key(KeysCall& call) {
+  co_return doc::ReceiptKey{std::string(call.options.receipts->public_key())};
 }
 
 // --- Which request is which operation ---
 
-using KeysRoute = RouteTo<KeysCall>;
-
 constexpr std::array kKeysRoutes = {
-    KeysRoute{http_get<doc::EncryptionKeyList>("kms/keys", "ListEncryptionKeys", "All encryption keys."), list_keys},
-    KeysRoute{http_post<doc::EncryptionKey, doc::EncryptionKeyRequest>("kms/keys", "CreateEncryptionKey",
-              "Create a named key for a tenant."), create_key},
-    KeysRoute{http_get<doc::EncryptionKey>("kms/keys/{key}", "GetEncryptionKey",
-              "One key, by its id or its percent-encoded name."), show_key},
-    KeysRoute{http_post<doc::EncryptionKey>("kms/keys/{key}/rotate", "RotateEncryptionKey",
-              "Add a version to a key."), rotate_key},
-    KeysRoute{http_post<doc::EncryptionKey>("kms/keys/{key}/enable", "EnableEncryptionKey", "Enable a key."), enable_key},
-    KeysRoute{http_post<doc::EncryptionKey>("kms/keys/{key}/disable", "DisableEncryptionKey", "Disable a key."), disable_key},
-    KeysRoute{http_post<doc::EncryptionKey, doc::KeyDeletion>("kms/keys/{key}/delete", "ScheduleKeyDeletion",
-              "Destroy a key after a waiting period."), schedule_deletion},
-    KeysRoute{http_post<doc::EncryptionKey>("kms/keys/{key}/cancel-deletion", "CancelKeyDeletion",
-              "Cancel a scheduled deletion."), cancel_deletion},
-    KeysRoute{http_post<doc::Destruction>("kms/keys/{key}/destroy", "DestroyEncryptionKey",
-              "Destroy a key at once."), destroy_key},
-    KeysRoute{http_post<doc::Either<doc::Destruction, doc::DestructionPlan>, doc::DestructionRequest>(
-                  "kms/destructions", "DestroyData", "Destroy a tenant's data, a bucket or an object."), destroy},
-    KeysRoute{http_get<doc::Destruction>("kms/destructions/{id}", "GetDestruction",
-              "The progress of a destruction."), show_destruction},
-    KeysRoute{http_get<doc::SignedReceipt>("kms/receipts/{id}", "GetReceipt",
-              "The signed receipt of a destruction."), show_receipt},
-    KeysRoute{http_get<doc::ReceiptKey>("kms/receipt-key", "GetReceiptKey",
-              "The public key that verifies receipts."), show_receipt_key},
+    route_to<KeysCall, list_keys>(doc::kListEncryptionKeys),
+    route_to<KeysCall, create_key>(doc::kCreateEncryptionKey),
+    route_to<KeysCall, show_key>(doc::kGetEncryptionKey),
+    route_to<KeysCall, rotate_key>(doc::kRotateEncryptionKey),
+    route_to<KeysCall, enable_key>(doc::kEnableEncryptionKey),
+    route_to<KeysCall, disable_key>(doc::kDisableEncryptionKey),
+    route_to<KeysCall, schedule_deletion>(doc::kScheduleKeyDeletion),
+    route_to<KeysCall, cancel_deletion>(doc::kCancelKeyDeletion),
+    route_to<KeysCall, destroy_key>(doc::kDestroyEncryptionKey),
+    route_to<KeysCall, destroy>(doc::kDestroyData),
+    route_to<KeysCall, show_destruction>(doc::kGetDestruction),
+    route_to<KeysCall, show_receipt>(doc::kGetReceipt),
+    route_to<KeysCall, show_receipt_key>(doc::kGetReceiptKey),
 };
 
 }  // namespace
