@@ -31,6 +31,11 @@ struct Time {
   WallMicros micros = 0;
 };
 
+// A time in a request, for a handler that takes more forms than Time, or fractions of a second.
+struct TimeText {
+  std::string text;
+};
+
 inline std::optional<std::string> text_if_set(const std::string& text) {
   return text.empty() ? std::nullopt : std::optional(text);
 }
@@ -114,6 +119,8 @@ boost::json::value to_json(const T& item) {
     return boost::json::string(item);
   } else if constexpr (std::is_same_v<T, Time>) {
     return boost::json::string(iso_date(item.micros));
+  } else if constexpr (std::is_same_v<T, TimeText>) {
+    return to_json(item.text);
   } else if constexpr (kIs<T, Nullable>) {
     return item.value ? to_json(*item.value) : boost::json::value();
   } else if constexpr (kIs<T, std::vector>) {
@@ -190,8 +197,10 @@ struct Reader {
       return assign(value.is_string() ? enumerator_named<T>(value.get_string()) : std::nullopt, "a known word");
     } else if constexpr (std::is_same_v<T, Time>) {
       return assign(value.is_string() ? parse_iso_date(value.get_string()) : std::nullopt, "a time");
-    } else if constexpr (std::is_same_v<T, std::string>) {
-      return assign(boost::json::try_value_to<T>(value), "a string");
+    } else if constexpr (std::is_same_v<T, std::string> || std::is_same_v<T, TimeText>) {
+      return assign(boost::json::try_value_to<std::string>(value), "a string");
+    } else if constexpr (std::is_floating_point_v<T>) {
+      return assign(boost::json::try_value_to<T>(value), "a number");
     } else if constexpr (std::is_arithmetic_v<T>) {
       return assign(boost::json::try_value_to<T>(value), std::is_same_v<T, bool> ? "true or false" : "a whole number");
     } else if constexpr (kIs<T, std::vector>) {

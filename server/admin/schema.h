@@ -56,7 +56,7 @@ boost::json::object schema_of(boost::json::object& components) {
     return type_schema(std::is_integral_v<T> ? "integer" : "number");
   } else if constexpr (std::is_same_v<T, std::string>) {
     return type_schema("string");
-  } else if constexpr (std::is_same_v<T, Time>) {
+  } else if constexpr (std::is_same_v<T, Time> || std::is_same_v<T, TimeText>) {
     boost::json::object schema = type_schema("string");
     schema["format"] = "date-time";
     return schema;

@@ -6,7 +6,7 @@
 
 #include "common/rocks/growing_cache.h"
 #include "gateway/previews/previews.h"
-#include "server/admin/health/doctor_documents.h"
+#include "server/admin/health/health_documents.h"
 #include "server/config/config.h"
 #include "server/keys/secrets.h"
 

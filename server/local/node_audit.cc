@@ -14,7 +14,7 @@
 #include "common/text.h"
 #include "gateway/http/address.h"
 #include "server/admin/cluster/audit_documents.h"
-#include "server/admin/json_texts.h"
+#include "server/admin/operation.h"
 #include "server/config/authorization_file.h"
 
 namespace gabion::serve {
@@ -80,13 +80,12 @@ struct Selection {
   bool all() const { return !since && !until && tenant.empty(); }
 };
 
-Result<Selection> selection_in(const boost::json::object& question) {
+Result<Selection> selection_in(const doc::AuditQuery& query) {
   Selection out;
-  TRY(out.tenant, text_in(question, "tenant"));
-  for (const auto& [name, into] : {std::pair("since", &out.since), std::pair("until", &out.until)}) {
-    TRY(const std::string text, text_in(question, name));
-    if (text.empty()) continue;
-    *into = parse_iso_date(text);
+  out.tenant = query.tenant.value_or("");
+  for (const auto& [name, time, into] : {std::tuple("since", query.since, &out.since), {"until", query.until, &out.until}}) {
+    if (!time || time->text.empty()) continue;
+    *into = parse_iso_date(time->text);
     if (!*into) return Error(Errc::invalid, fmt::format("\"{}\" must be a time such as 2026-12-18T21:15:44Z", name));
   }
   return out;
@@ -246,10 +245,10 @@ boost::json::object NodeAudit::status() const {
 }
 
 task<Result<boost::json::object>> NodeAudit::answer(Context, boost::json::object question) {
-  if (!question.contains("cursor")) co_return status();
-  CO_TRY(const Selection wanted, selection_in(question));
-  CO_TRY(const std::string text, text_in(question, "cursor"));
-  const auto cursor = text.empty() ? log_->find(wanted.since.value_or(0)) : audit::parse_cursor(text);
+  CO_TRY(const auto query, read_request<doc::AuditQuery>(question));
+  if (!query.cursor) co_return status();
+  CO_TRY(const Selection wanted, selection_in(query));
+  const auto cursor = query.cursor->empty() ? log_->find(wanted.since.value_or(0)) : audit::parse_cursor(*query.cursor);
   if (!cursor) co_return Error(Errc::invalid, "\"cursor\" must be the \"next\" value of a previous response");
   auto read = [this, from = *cursor] { return log_->read(from, kPageBytes); };
   CO_TRY(const audit::Page page, co_await offload(options_.readers, std::move(read)));

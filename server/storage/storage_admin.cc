@@ -20,8 +20,8 @@ namespace {
 
 constexpr std::uint64_t kAssumedRate = 64 * MiB;  // of a node without a limit, for estimates alone
 
-task<Result<CompactApi::NodeState>> compact(NodeBase& node, bool start) {
-  CompactApi::NodeState state;
+task<Result<doc::NodeCompaction>> compact(NodeBase& node, bool start) {
+  doc::NodeCompaction state;
   if (!node.started) co_return Error(Errc::unavailable, "this node is still starting");
   for (std::size_t i = 0; i < node.drives.all().size(); ++i) {  // a drive may be added meanwhile
     LocalDrive* const drive = node.drives.all()[i].get();

@@ -149,6 +149,7 @@ LAYERS = {
                            *(f"server/admin/{name}_documents.h" for name in (
                                "accounts/account", "accounts/people", "accounts/usage",
                                "backup/backup", "backup/import", "backup/place", "backup/replication", "backup/restore",
+                               "cluster/audit", "health/health",
                                "cluster/cluster", "cluster/group", "buckets/inspection", "disks/disk",
                                "disks/handover", "keys/key", "tiers/tier"))],
     "tools/portable": ["common/system_cas.h"],

@@ -12,20 +12,15 @@ namespace {
 
 constexpr std::size_t kOutputBytes = 64 * KiB;
 
-Table status_table(const Session& session, const boost::json::object& body) {
+Table status_table(const Session& session, const doc::AuditLogList& list) {
   Table table({"NODE", "STATE", "LAST RECORD", "LOST", "RECEIVERS"});
-  for (const auto& item : list_of(body, "items")) {
-    if (!item.is_object()) continue;
-    const auto& log = item.get_object();
+  for (const doc::AuditLog& log : list.items) {
     std::string receivers;
-    for (const auto& entry : list_of(log, "receivers")) {
-      const auto& receiver = entry.get_object();
-      receivers += fmt::format("{}{} {}, {} unsent", receivers.empty() ? "" : "; ", text_of(receiver, "name"),
-                               text_of(receiver, "state"), session.size(number_of(receiver, "unsentBytes")));
+    for (const doc::AuditReceiver& receiver : log.receivers.value_or(std::vector<doc::AuditReceiver>())) {
+      receivers += fmt::format("{}{} {}, {} unsent", receivers.empty() ? "" : "; ", receiver.name, doc::word_of(receiver.state),
+                               session.size(receiver.unsent_bytes));
     }
-    const bool known = log.contains("last");
-    table.add({text_of(log, "node"), text_of(log, "state"), known ? std::to_string(number_of(log, "last")) : "-",
-               known ? std::to_string(number_of(log, "lost")) : "-", receivers.empty() ? "-" : receivers});
+    table.add({log.node, doc::word_of(log.state), count_text(log.last), count_text(log.lost), or_dash(receivers)});
   }
   return table;
 }
@@ -48,13 +43,12 @@ AuditRecords* earliest(std::vector<AuditRecords>& nodes) {
 
 }  // namespace
 
-AuditRecords::AuditRecords(Client& client, std::string node, const AuditChoice& choice)
-    : client_(client), node_(std::move(node)) {
-  question_["node"] = node_;
-  question_["cursor"] = "";
-  if (!choice.since.empty()) question_["since"] = choice.since;
-  if (!choice.until.empty()) question_["until"] = choice.until;
-  if (!choice.tenant.empty()) question_["tenant"] = choice.tenant;
+AuditRecords::AuditRecords(Session& session, std::string node, const AuditChoice& choice) : session_(session) {
+  question_.node = std::move(node);
+  question_.cursor = "";
+  if (!choice.since.empty()) question_.since = doc::TimeText{choice.since};
+  if (!choice.until.empty()) question_.until = doc::TimeText{choice.until};
+  question_.tenant = doc::text_if_set(choice.tenant);
 }
 
 const std::string* AuditRecords::front() {
@@ -63,35 +57,29 @@ const std::string* AuditRecords::front() {
 }
 
 void AuditRecords::fetch() {
-  const Answer answer = client_.post("audit/records", question_);
+  auto answer = call(session_, doc::kReadAuditLog, {}, question_);
   if (answer.exit != Exit::ok) {
     failure_ = answer;
     return;
   }
-  lines_.clear();
+  lines_ = std::move(answer.value.lines);
   at_ = 0;
-  for (const auto& line : list_of(answer.body, "lines")) {
-    if (line.is_string()) lines_.emplace_back(line.get_string());
-  }
-  more_ = flag_of(answer.body, "more");
-  question_["cursor"] = text_of(answer.body, "next");
+  more_ = answer.value.more;
+  question_.cursor = answer.value.next;
 }
 
-std::vector<boost::json::object> audited_nodes(const Answer& status) {
-  std::vector<boost::json::object> out;
-  for (const auto& item : list_of(status.body, "items")) {
-    if (item.is_object() && text_of(item.get_object(), "state") != "off") out.push_back(item.get_object());
-  }
-  return out;
+std::vector<doc::AuditLog> audited_nodes(doc::AuditLogList status) {
+  std::erase_if(status.items, [](const doc::AuditLog& log) { return log.state == doc::AuditState::off; });
+  return std::move(status.items);
 }
 
 int audit_status(Session& session) {
-  const Answer answer = session.client.get("audit");
-  const int shown = session.show_table(answer, [&](const auto& body) { return status_table(session, body); });
+  const auto answer = call(session, doc::kListAuditLogs);
+  const int shown = show(session, answer, status_table);
   if (!session.terminal.out_is_terminal || session.options.json) return shown;
-  for (const auto& log : audited_nodes(answer)) {
-    if (!log.contains("publicKey")) continue;
-    session.note(fmt::format("public key of all checkpoints: {}\n", text_of(log, "publicKey")));
+  for (const doc::AuditLog& log : answer.value.items) {
+    if (!log.public_key) continue;
+    session.note(fmt::format("public key of all checkpoints: {}\n", *log.public_key));
     break;
   }
   return shown;
@@ -106,11 +94,11 @@ int audit_export(Session& session, const AuditChoice& choice) {
   }
   std::vector<AuditRecords> nodes;
   if (!asked.node.empty()) {
-    nodes.emplace_back(session.client, asked.node, asked);
+    nodes.emplace_back(session, asked.node, asked);
   } else {
-    const Answer status = session.client.get("audit");
+    const auto status = call(session, doc::kListAuditLogs);
     if (status.exit != Exit::ok) return session.fail(status);
-    for (const auto& log : audited_nodes(status)) nodes.emplace_back(session.client, text_of(log, "node"), asked);
+    for (const auto& log : audited_nodes(status.value)) nodes.emplace_back(session, log.node, asked);
     if (nodes.empty()) return session.fail(Exit::no_change, "no node has an audit log; see audit.log in its configuration");
   }
   std::string out;

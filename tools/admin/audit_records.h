@@ -4,14 +4,15 @@
 #include <optional>
 #include <string>
 
+#include "server/admin/cluster/audit_documents.h"
 #include "tools/admin/commands.h"
 
 namespace gabion::admin {
 
 class AuditRecords {
  public:
-  AuditRecords(Client& client, std::string node, const AuditChoice& choice);
-  const std::string& node() const { return node_; }
+  AuditRecords(Session& session, std::string node, const AuditChoice& choice);
+  const std::string& node() const { return question_.node; }
   // The next line; nullptr at the end, and when the node could not be asked: see failure().
   const std::string* front();
   void pop() { ++at_; }
@@ -20,9 +21,8 @@ class AuditRecords {
  private:
   void fetch();
 
-  Client& client_;
-  const std::string node_;
-  boost::json::object question_;
+  Session& session_;
+  doc::AuditQuery question_;
   std::vector<std::string> lines_;
   std::size_t at_ = 0;
   bool more_ = true;
@@ -30,6 +30,6 @@ class AuditRecords {
 };
 
 // The nodes that have a log, or might have one: with their states and keys, as `audit status` shows them.
-std::vector<boost::json::object> audited_nodes(const Answer& status);
+std::vector<doc::AuditLog> audited_nodes(doc::AuditLogList status);
 
 }  // namespace gabion::admin

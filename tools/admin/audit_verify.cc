@@ -115,14 +115,14 @@ int verify_files(Session& session, const std::vector<std::string>& files, const 
 }
 
 int verify_nodes(Session& session, const std::string& key, Checkpoints known) {
-  const Answer status = session.client.get("audit");
+  const auto status = call(session, doc::kListAuditLogs);
   if (status.exit != Exit::ok) return session.fail(status);
   Verdicts verdicts;
   int failed = 0;
-  for (const auto& log : audited_nodes(status)) {
-    const std::string node = text_of(log, "node");
-    AuditRecords records(session.client, node, AuditChoice());
-    Verifier verifier(key.empty() ? text_of(log, "publicKey") : key, known[node], Verifier::Extent::whole);
+  for (const auto& log : audited_nodes(status.value)) {
+    const std::string& node = log.node;
+    AuditRecords records(session, node, AuditChoice());
+    Verifier verifier(key.empty() ? log.public_key.value_or("") : key, known[node], Verifier::Extent::whole);
     for (const std::string* line = records.front(); line != nullptr; line = records.front()) {
       verifier.add(*line);
       records.pop();

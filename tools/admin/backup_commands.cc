@@ -12,6 +12,7 @@
 #include "common/text_file.h"
 #include "common/typed.h"
 #include "server/admin/backup/backup_documents.h"
+#include "server/admin/backup/replication_documents.h"
 #include "tools/admin/backups.h"
 #include "tools/admin/change.h"
 #include "tools/admin/key_commands.h"
@@ -23,217 +24,190 @@ namespace {
 
 constexpr int kBackupOk = static_cast<int>(Exit::ok);
 
-std::string backup_path(const std::string& name, std::string_view verb = {}) {
-  const std::string path = "backups/" + percent_encode(name, Slash::encode);
-  return verb.empty() ? path : fmt::format("{}/{}", path, verb);
-}
+bool is_attached(const doc::Backup& backup) { return backup.state == "attached"; }
 
-// The named backup, or the only one.
-Answer find_backup(Session& session, const std::string& name) {
-  if (!name.empty()) return session.client.get(backup_path(name));
-  Answer all = session.client.get("backups");
+// Checks that the backup exists. An empty name becomes that of the only one.
+Answer find_backup(Session& session, std::string& name) {
+  if (!name.empty()) return answer_to(session, doc::kGetBackup, {name});
+  auto all = call(session, doc::kListBackups);
   if (all.exit != Exit::ok) return all;
-  boost::json::array items = list_of(all.body, "items");
-  const auto is_attached = [](const auto& item) { return item.is_object() && text_of(item.get_object(), "state") == "attached"; };
-  if (items.size() > 1) items.erase(std::remove_if(items.begin(), items.end(), is_attached), items.end());
-  if (items.size() == 1 && items[0].is_object()) return {Exit::ok, "", items[0].get_object()};
-  if (list_of(all.body, "items").empty())
-    return {Exit::not_found, "there is no backup; add one with: gabion admin backup add", {}};
-  return {Exit::usage, "there are several backups; name one (gabion admin backup ls)", {}};
+  std::vector<doc::Backup>& items = all.value.items;
+  if (items.empty()) return {Exit::not_found, "there is no backup; add one with: gabion admin backup add", {}};
+  if (items.size() > 1) std::erase_if(items, is_attached);
+  if (items.size() != 1) return {Exit::usage, "there are several backups; name one (gabion admin backup ls)", {}};
+  name = items.front().name;
+  return {};
 }
 
-Answer request_of_backup(Session& session, const std::string& name, std::string_view verb, const boost::json::object& body) {
-  Answer found = find_backup(session, name);
-  return found.exit == Exit::ok ? session.client.post(backup_path(text_of(found.body, "name"), verb), body) : found;
-}
-
-bool names_remote(const boost::json::object& remotes, std::string_view name) {
-  const auto& items = list_of(remotes, "items");
-  return std::any_of(items.begin(), items.end(),
-                     [&](const auto& item) { return item.is_object() && text_of(item.get_object(), "name") == name; });
+template <class Response, class Request>
+Reply<Response> call_backup(Session& session, const doc::Operation<Response, Request>& operation, std::string name,
+                            const std::type_identity_t<Request>& request = {}) {
+  const Answer found = find_backup(session, name);
+  return found.exit == Exit::ok ? answer_to(session, operation, {name}, request) : found;
 }
 
 // "a/b" is a bucket of a remote or a relative directory. A mistyped remote must not become a directory.
-Result<void> add_backup_target(const std::string& target, const boost::json::object& remotes, boost::json::object& body) {
+Answer resolve_backup_target(Session& session, const std::string& target, std::optional<std::string>& directory,
+                             std::optional<std::string>& remote) {
   namespace fs = std::filesystem;
+  const auto remotes = call(session, doc::kListRemotes);
+  if (remotes.exit != Exit::ok) return remotes;
   if (target.empty() || target.find("://") != std::string::npos) {
-    return Error(Errc::invalid, "the target is a directory or REMOTE/BUCKET; name an S3 server with: gabion admin remote add");
+    return {Exit::usage, "the target is a directory or REMOTE/BUCKET; name an S3 server with: gabion admin remote add", {}};
   }
   const std::string first = target.substr(0, target.find('/'));
-  if (names_remote(remotes, first)) {
-    body["remote"] = target;
+  if (std::ranges::count(remotes.value.items, first, &doc::Remote::name) != 0) {
+    remote = target;
     return {};
   }
   std::error_code code;
   if (!first.empty() && target.size() > first.size() + 1 && !fs::is_directory(first, code)) {
-    return Error(Errc::invalid, fmt::format("'{}' is neither a remote (gabion admin remote ls) nor a directory here", first));
+    return {Exit::usage, fmt::format("'{}' is neither a remote (gabion admin remote ls) nor a directory here", first), {}};
   }
-  const fs::path absolute = fs::absolute(target, code);
-  if (code) return Error(Errc::invalid, fmt::format("{}: {}", target, code.message()));
-  body["directory"] = absolute.lexically_normal().string();
-  return {};
+  directory = fs::absolute(target, code).lexically_normal().string();
+  return code ? Answer{Exit::usage, fmt::format("{}: {}", target, code.message()), {}} : Answer();
 }
 
-std::string backup_scope(const boost::json::object& backup) {
-  if (text_of(backup, "state") == "attached") return "-";
-  if (backup.contains("bucket")) return "bucket " + text_of(backup, "bucket");
-  return backup.contains("tenant") ? "tenant " + text_of(backup, "tenant") : "cluster";
+std::string backup_scope(const doc::Backup& backup) {
+  if (is_attached(backup)) return "-";
+  if (backup.bucket) return "bucket " + *backup.bucket;
+  return backup.tenant ? "tenant " + *backup.tenant : "cluster";
 }
 
-std::string backup_lag(const boost::json::object& backup) {
-  return backup.contains("protectedUntil") ? span_text(number_of(backup, "lagSeconds")) : "-";
+std::string backup_lag(const doc::Backup& backup) { return backup.protected_until ? span_text(backup.lag_seconds) : "-"; }
+
+std::string backup_date(std::optional<doc::Time> time) { return time ? iso_date(time->micros) : ""; }
+
+std::string outcome_line(doc::Time finished, const std::optional<std::string>& error, const std::string& summary = {}) {
+  return fmt::format("{}: {}", iso_date(finished.micros), error ? "FAILED: " + *error : summary);
 }
 
-std::string backup_progress(const Session& session, const boost::json::object& backup) {
-  std::string line = fmt::format("{}  {}  {} versions, {}", text_of(backup, "name"), text_of(backup, "state"),
-                                 number_of(backup, "versions"), session.size(number_of(backup, "bytes")));
-  return backup.contains("error") ? line + "  " + printable(text_of(backup, "error")) : line;
-}
-
-std::string outcome_line(const boost::json::object& outcome) {
-  const bool failed = outcome.contains("error");
-  return fmt::format("{}: {}{}", text_of(outcome, "finished"), failed ? "FAILED: " : "",
-                     text_of(outcome, failed ? "error" : "summary"));
-}
-
-std::string backup_facts(const Session& session, const boost::json::object& backup) {
+std::string backup_facts(const Session& session, const doc::Backup& backup) {
   std::string out;
-  const auto add = [&](std::string_view name, const std::string& value) {
-    if (value.empty()) return;
+  const auto add = [&](std::string_view name, const std::optional<std::string>& value) {
+    if (!value || value->empty()) return;
     const std::string label = session.terminal.out_is_terminal ? fmt::format("{:<16}", name) : fmt::format("{}\t", name);
-    out += label + printable(value) + "\n";
+    out += label + printable(*value) + "\n";
   };
-  for (const char* name : {"name", "state", "target"}) add(name, text_of(backup, name));
-  if (text_of(backup, "state") == "attached") {
-    for (const char* name : {"boundTo", "asOf"}) add(name, text_of(backup, name));
+  add("name", backup.name);
+  add("state", backup.state);
+  add("target", backup.target);
+  if (is_attached(backup)) {
+    add("boundTo", backup.bound_to);
+    add("asOf", backup_date(backup.as_of));
     return out;
   }
   add("scope", backup_scope(backup));
-  for (const char* name : {"keep", "boundTo", "worker", "protectedUntil"}) add(name, text_of(backup, name));
+  add("keep", backup.keep);
+  add("boundTo", backup.bound_to);
+  add("worker", backup.worker);
+  add("protectedUntil", backup_date(backup.protected_until));
   add("lag", backup_lag(backup));
-  add("buckets", std::to_string(number_of(backup, "buckets")));
-  if (const auto scanning = number_of(backup, "bucketsScanning"); scanning != 0) add("scanning", std::to_string(scanning));
-  add("saved", fmt::format("{} versions, {}", number_of(backup, "versions"), session.size(number_of(backup, "bytes"))));
-  for (const char* name : {"error", "failingSince", "gap"}) add(name, text_of(backup, name));
-  const auto& drill = object_of(backup, "drill");
-  add("lastGoodDrill", or_dash(text_of(drill, "lastGood")));
-  if (drill.contains("error")) add("drill", outcome_line(drill));
-  for (const char* name : {"verify", "prune"}) {
-    if (backup.contains(name)) add(name, outcome_line(object_of(backup, name)));
-  }
-  add("allRead", text_of(backup, "allRead"));
-  if (const auto seconds = number_of(backup, "lockSeconds"); seconds != 0) add("lock", span_text(seconds));
-  add("lockedUntil", text_of(backup, "lockedUntil"));
-  if (object_of(backup, "lock").contains("error")) add("locking", outcome_line(object_of(backup, "lock")));
-  if (const auto count = number_of(backup, "unreadableCount"); count != 0) add("unreadableCount", std::to_string(count));
-  for (const auto& item : list_of(backup, "unreadable")) {
-    if (!item.is_object()) continue;
-    const auto& version = item.get_object();
-    add("unreadable", fmt::format("{}/{}: {}", text_of(version, "bucket"), text_of(version, "key"), text_of(version, "reason")));
+  add("buckets", std::to_string(backup.buckets));
+  if (backup.buckets_scanning != 0) add("scanning", std::to_string(backup.buckets_scanning));
+  add("saved", fmt::format("{} versions, {}", backup.versions, session.size(backup.bytes)));
+  add("error", backup.error);
+  add("failingSince", backup_date(backup.failing_since));
+  add("gap", backup_date(backup.gap));
+  const doc::BackupDrill drill = backup.drill.value_or(doc::BackupDrill());
+  add("lastGoodDrill", or_dash(backup_date(drill.last_good)));
+  if (drill.error) add("drill", outcome_line(drill.finished, drill.error));
+  if (backup.verify) add("verify", outcome_line(backup.verify->finished, backup.verify->error, backup.verify->summary));
+  if (backup.prune) add("prune", outcome_line(backup.prune->finished, backup.prune->error, backup.prune->summary));
+  add("allRead", backup_date(backup.all_read));
+  if (backup.lock_seconds != 0) add("lock", span_text(backup.lock_seconds));
+  add("lockedUntil", backup_date(backup.locked_until));
+  if (backup.lock && backup.lock->error) add("locking", outcome_line(backup.lock->finished, backup.lock->error));
+  if (backup.unreadable_count != 0) add("unreadableCount", std::to_string(backup.unreadable_count));
+  for (const auto& version : backup.unreadable) {
+    add("unreadable", fmt::format("{}/{}: {}", version.bucket, version.key, version.reason));
   }
   return out;
 }
 
-using BackupEnd = std::function<std::optional<int>(const boost::json::object& backup)>;
-
-int follow_backup(Session& session, const std::string& name, std::string what, BackupEnd end) {
-  Followed followed;
-  followed.path = backup_path(name);
-  followed.what = std::move(what);
-  followed.command = "gabion admin backup status " + name;
-  followed.line = [&session](const boost::json::object& backup) { return backup_progress(session, backup); };
-  followed.end = std::move(end);
-  return follow(session, followed);
-}
-
-// Waits for the member `kind` of the backup to answer the ticket, and prints it.
-int follow_outcome(Session& session, const Answer& ticket, const std::string& kind) {
+// `end` also gets the ticket's number.
+int follow_ticket(Session& session, const Reply<doc::BackupTicket>& ticket, const std::string& what,
+                  const std::function<std::optional<int>(const Reply<doc::Backup>&, std::uint64_t)>& end) {
   if (ticket.exit != Exit::ok) return session.fail(ticket);
   MemberReader reader;
   const std::uint64_t number = reader.read(ticket.body, &doc::BackupTicket::number);
   if (reader.failure()) return session.fail(*reader.failure());
-  return follow_backup(session, text_of(ticket.body, "name"), kind, [&](const boost::json::object& backup) -> std::optional<int> {
-    const auto& outcome = object_of(backup, kind);
-    if (number_of(outcome, "number") < number) return std::nullopt;
-    session.show({Exit::ok, "", backup}, [&outcome](const auto&) {
-      std::string text;
-      for (const auto& finding : list_of(outcome, "findings")) {
-        if (finding.is_string()) text += printable(finding.get_string()) + "\n";
-      }
-      return text_of(outcome, "summary").empty() ? text : text + printable(text_of(outcome, "summary")) + "\n";
-    });
-    return outcome.contains("error") ? session.fail(Exit::job_failed, text_of(outcome, "error")) : kBackupOk;
+  const auto line = [&session](const doc::Backup& backup) {
+    return fmt::format("{}  {}  {} versions, {}{}", backup.name, backup.state, backup.versions, session.size(backup.bytes),
+                       backup.error ? "  " + printable(*backup.error) : "");
+  };
+  return follow(session, doc::kGetBackup, {ticket.value.name}, what, "gabion admin backup status " + ticket.value.name, line,
+                [&](const Reply<doc::Backup>& backup) { return end(backup, number); });
+}
+
+// Waits for the member `kind` of the backup to answer the ticket, and prints it.
+int follow_outcome(Session& session, const Reply<doc::BackupTicket>& ticket, const std::string& what,
+                   std::optional<doc::BackupOutcome> doc::Backup::* kind) {
+  return follow_ticket(session, ticket, what, [&](const Reply<doc::Backup>& backup, std::uint64_t number) -> std::optional<int> {
+    const std::optional<doc::BackupOutcome>& outcome = backup.value.*kind;
+    if (!outcome || outcome->number < number) return std::nullopt;
+    std::string text;
+    for (const std::string& finding : outcome->findings) text += printable(finding) + "\n";
+    if (!outcome->summary.empty()) text += printable(outcome->summary) + "\n";
+    session.show(backup, [&text](const auto&) { return text; });
+    return outcome->error ? session.fail(Exit::job_failed, *outcome->error) : kBackupOk;
   });
 }
 
 int purge_repository(Session& session, const std::string& name, const std::string& order) {
-  boost::json::object body;
-  body["order"] = order;
-  const Answer ticket = session.client.post(backup_path(name, "purge"), body);
-  if (ticket.exit != Exit::ok) return session.fail(ticket);
-  MemberReader reader;
-  const std::uint64_t number = reader.read(ticket.body, &doc::BackupTicket::number);
-  if (reader.failure()) return session.fail(*reader.failure());
-  return follow_backup(session, name, "the purge", [&](const boost::json::object& backup) -> std::optional<int> {
-    for (const auto& item : list_of(backup, "purges")) {
-      if (!item.is_object()) continue;
-      const auto& purge = item.get_object();
-      if (text_of(purge, "order") != order || number_of(purge, "number") < number) continue;
-      if (!purge.contains("error")) return kBackupOk;
-      return session.fail(Exit::job_failed, fmt::format("backup {} was not purged: {}", name, text_of(purge, "error")));
+  const auto end = [&](const Reply<doc::Backup>& backup, std::uint64_t number) -> std::optional<int> {
+    for (const doc::BackupOutcome& purge : backup.value.purges) {
+      if (purge.order != order || purge.number < number) continue;
+      if (!purge.error) return kBackupOk;
+      return session.fail(Exit::job_failed, fmt::format("backup {} was not purged: {}", name, *purge.error));
     }
     return std::nullopt;
-  });
+  };
+  return follow_ticket(session, call(session, doc::kPurgeBackup, {name}, {order}), "the purge", end);
 }
 
-Result<void> add_backup_settings(const BackupWish& wish, boost::json::object& body) {
-  if (!wish.keep.empty()) body["keep"] = wish.keep;
-  if (wish.read_days) body["readDays"] = *wish.read_days;
+Result<void> add_backup_settings(const BackupWish& wish, doc::BackupSettings& settings) {
+  settings.keep = doc::text_if_set(wish.keep);
+  settings.read_days = wish.read_days;
   if (wish.lock.empty()) return {};
   const auto days = parse_switch(wish.lock) == false ? 0 : parse_days(wish.lock);
   if (!days) return Error(Errc::invalid, fmt::format("--lock takes whole days, such as 30d, or off; not '{}'", wish.lock));
-  body["lockSeconds"] = *days * 86'400;
+  settings.lock_seconds = *days * 86'400;
   return {};
 }
 
-Answer read_passphrase(const Session& session, const BackupWish& wish) {
+Answer read_passphrase(const Session& session, const BackupWish& wish, std::string& passphrase) {
   if (!session.client.is_private()) {
     return {Exit::refused, "the passphrase would be sent unencrypted; use an https:// endpoint, or run this on a node", {}};
   }
-  const auto passphrase = read_secret_file(wish.passphrase_file);
-  if (!passphrase) return {Exit::usage, passphrase.error().message, {}};
-  Answer read;
-  read.body["passphrase"] = *passphrase;
-  return read;
+  const auto read = read_secret_file(wish.passphrase_file);
+  if (!read) return {Exit::usage, read.error().message, {}};
+  passphrase = *read;
+  return {};
 }
 
-int show_changed_backup(Session& session, const Answer& answer) {
-  session.warn_of_notes(answer.body);
-  return session.show(answer, [&session](const auto& backup) { return backup_facts(session, backup); });
+int show_changed_backup(Session& session, const Reply<doc::Backup>& answer) {
+  session.warn_of(answer.value.notes);
+  return show(session, answer, backup_facts);
 }
 
-int define_backup(Session& session, const BackupWish& wish, boost::json::object body) {
-  const Answer read = read_passphrase(session, wish);
-  if (read.exit != Exit::ok) return session.fail(read);
-  const Answer remotes = session.client.get("remotes");
-  if (remotes.exit != Exit::ok) return session.fail(remotes);
-  if (const auto added = add_backup_target(wish.target, remotes.body, body); !added) {
-    return session.fail(Exit::usage, added.error().message);
-  }
-  body["name"] = wish.name;
-  body["passphrase"] = read.body.at("passphrase");
-  if (!wish.node.empty()) body["node"] = wish.node;
-  return show_changed_backup(session, session.client.post("backups", body));
+int define_backup(Session& session, const BackupWish& wish, doc::BackupRequest request) {
+  Answer step = read_passphrase(session, wish, request.passphrase);
+  if (step.exit == Exit::ok) step = resolve_backup_target(session, wish.target, request.directory, request.remote);
+  if (step.exit != Exit::ok) return session.fail(step);
+  request.name = wish.name;
+  request.node = doc::text_if_set(wish.node);
+  return show_changed_backup(session, call(session, doc::kAddBackup, {}, request));
 }
 
 }  // namespace
 
 int backup_add(Session& session, const BackupWish& wish) {
-  boost::json::object body;
-  if (const auto added = add_backup_settings(wish, body); !added) return session.fail(Exit::usage, added.error().message);
-  if (!wish.tenant.empty()) body["tenant"] = wish.tenant;
-  if (!wish.bucket.empty()) body["bucket"] = wish.bucket;
-  const int shown = define_backup(session, wish, std::move(body));
+  doc::BackupRequest request;
+  if (const auto added = add_backup_settings(wish, request); !added) return session.fail(Exit::usage, added.error().message);
+  request.tenant = doc::text_if_set(wish.tenant);
+  request.bucket = doc::text_if_set(wish.bucket);
+  const int shown = define_backup(session, wish, std::move(request));
   if (shown == kBackupOk) session.note("keep the passphrase outside this cluster: nothing can be restored without it\n");
   return shown;
 }
@@ -241,31 +215,28 @@ int backup_add(Session& session, const BackupWish& wish) {
 int backup_attach(Session& session, const BackupWish& wish) {
   const auto as_of = time_of(wish.as_of, session.clock.wall());
   if (!as_of) return session.fail(Exit::usage, as_of.error().message);
-  boost::json::object body;
-  body["readOnly"] = true;
-  if (!as_of->empty()) body["asOf"] = *as_of;
-  return define_backup(session, wish, std::move(body));
+  doc::BackupRequest request;
+  request.read_only = true;
+  if (!as_of->empty()) request.as_of = doc::TimeText{*as_of};
+  return define_backup(session, wish, std::move(request));
 }
 
 int backup_set(Session& session, const BackupWish& wish) {
-  boost::json::object body;
-  if (const auto added = add_backup_settings(wish, body); !added) return session.fail(Exit::usage, added.error().message);
+  doc::BackupChange change;
+  if (const auto added = add_backup_settings(wish, change); !added) return session.fail(Exit::usage, added.error().message);
   if (!wish.target.empty()) {
-    const Answer remotes = session.client.get("remotes");
-    if (remotes.exit != Exit::ok) return session.fail(remotes);
-    const auto added = add_backup_target(wish.target, remotes.body, body);
-    if (!added) return session.fail(Exit::usage, added.error().message);
+    const Answer resolved = resolve_backup_target(session, wish.target, change.directory, change.remote);
+    if (resolved.exit != Exit::ok) return session.fail(resolved);
   }
-  if (body.empty()) return session.fail(Exit::usage, "give --keep, --lock, --read-days or --target");
-  return show_changed_backup(session, request_of_backup(session, wish.name, "settings", body));
+  if (doc::to_json(change).get_object().empty()) return session.fail(Exit::usage, "give --keep, --lock, --read-days or --target");
+  return show_changed_backup(session, call_backup(session, doc::kChangeBackup, wish.name, change));
 }
 
 int backup_passphrase(Session& session, const BackupWish& wish) {
-  Answer read = read_passphrase(session, wish);
-  if (read.exit != Exit::ok) return session.fail(read);
-  read.body["keepOthers"] = wish.keep_others;
-  const int shown =
-      session.show(request_of_backup(session, wish.name, "passphrase", read.body), [](const auto&) { return std::string(); });
+  doc::BackupPassphrase request{"", wish.keep_others};
+  if (const Answer read = read_passphrase(session, wish, request.passphrase); read.exit != Exit::ok) return session.fail(read);
+  const int shown = session.show(call_backup(session, doc::kSetBackupPassphrase, wish.name, request),
+                                 [](const auto&) { return std::string(); });
   if (shown == kBackupOk) {
     session.note(
         "the passphrase opens the repository. A copy of it, such as a disk in rotation, has the earlier passphrases until "
@@ -275,99 +246,83 @@ int backup_passphrase(Session& session, const BackupWish& wish) {
 }
 
 int backup_list(Session& session, const BackupWish&) {
-  return session.show_table(session.client.get("backups"), [&session](const auto& body) {
+  return show(session, call(session, doc::kListBackups), [](const Session& s, const doc::BackupList& list) {
     Table table({"BACKUP", "STATE", "LAG", "LAST GOOD DRILL", "SCOPE", "KEEP", "TARGET"});
-    for (const auto& item : list_of(body, "items")) {
-      if (!item.is_object()) continue;
-      const auto& backup = item.get_object();
-      table.add({text_of(backup, "name"), text_of(backup, "state"), backup_lag(backup),
-                 ago(text_of(object_of(backup, "drill"), "lastGood"), session.clock.wall()), backup_scope(backup),
-                 or_dash(text_of(backup, "keep")), text_of(backup, "target")});
+    for (const doc::Backup& backup : list.items) {
+      table.add({backup.name, backup.state, backup_lag(backup), backup.drill ? ago(backup.drill->last_good, s.clock.wall()) : "-",
+                 backup_scope(backup), or_dash(backup.keep), backup.target});
     }
     return table;
   });
 }
 
 int backup_remove(Session& session, const BackupWish& wish) {
-  const Answer found = session.client.get(backup_path(wish.name));
+  const auto found = call(session, doc::kGetBackup, {wish.name});
   if (found.exit != Exit::ok) return session.fail(found);
-  const std::string question = fmt::format("Stop backing up to {}?", printable(text_of(found.body, "target")));
-  if (text_of(found.body, "state") != "attached" && !session.options.yes && !session.terminal.confirm(question)) {
+  const std::string question = fmt::format("Stop backing up to {}?", printable(found.value.target));
+  if (!is_attached(found.value) && !session.options.yes && !session.terminal.confirm(question)) {
     return session.fail(Exit::refused, "the backup was not removed; confirm with --yes");
   }
-  const int shown =
-      session.show(session.client.post(backup_path(wish.name, "remove"), {}), [](const auto&) { return std::string(); });
-  if (shown == kBackupOk) session.note("the repository stays as it is: " + printable(text_of(found.body, "target")) + "\n");
+  const int shown = session.show(call(session, doc::kRemoveBackup, {wish.name}), [](const auto&) { return std::string(); });
+  if (shown == kBackupOk) session.note("the repository stays as it is: " + printable(found.value.target) + "\n");
   return shown;
 }
 
 int backup_status(Session& session, const BackupWish& wish) {
-  const auto facts = [&session](const boost::json::object& backup) { return backup_facts(session, backup); };
-  if (!wish.name.empty()) return session.show(session.client.get(backup_path(wish.name)), facts);
-  return session.show(session.client.get("backups"), [&](const auto& body) {
+  if (!wish.name.empty()) return show(session, call(session, doc::kGetBackup, {wish.name}), backup_facts);
+  return show(session, call(session, doc::kListBackups), [](Session& s, const doc::BackupList& list) {
     std::string out;
-    for (const auto& item : list_of(body, "items")) {
-      if (item.is_object()) out += (out.empty() ? "" : "\n") + facts(item.get_object());
-    }
-    if (out.empty()) session.note("there is no backup; add one with: gabion admin backup add\n");
+    for (const doc::Backup& backup : list.items) out += (out.empty() ? "" : "\n") + backup_facts(s, backup);
+    if (out.empty()) s.note("there is no backup; add one with: gabion admin backup add\n");
     return out;
   });
 }
 
 int backup_now(Session& session, const BackupWish& wish) {
-  const Answer ticket = request_of_backup(session, wish.name, "now", {});
-  if (ticket.exit != Exit::ok || !session.options.wait) return session.show(ticket, [](const auto&) { return std::string(); });
-  MemberReader reader;
-  const std::uint64_t number = reader.read(ticket.body, &doc::BackupTicket::number);
-  if (reader.failure()) return session.fail(*reader.failure());
-  const BackupEnd end = [&](const boost::json::object& backup) -> std::optional<int> {
-    if (number_of(backup, "flushesDone") < number) {
-      if (number_of(backup, "flushesFailed") < number || !backup.contains("error")) return std::nullopt;
-      return session.fail(Exit::job_failed, "the backup waits and keeps trying: " + text_of(backup, "error"));
+  const auto ticket = call_backup(session, doc::kFlushBackup, wish.name);
+  if (!session.options.wait) return session.show(ticket, [](const auto&) { return std::string(); });
+  const auto end = [&](const Reply<doc::Backup>& backup, std::uint64_t number) -> std::optional<int> {
+    if (backup.value.flushes_done < number) {
+      if (backup.value.flushes_failed < number || !backup.value.error) return std::nullopt;
+      return session.fail(Exit::job_failed, "the backup waits and keeps trying: " + *backup.value.error);
     }
-    session.show({Exit::ok, "", backup}, [&session](const auto& body) { return backup_facts(session, body); });
-    const std::uint64_t unreadable = reader.read(backup, &doc::Backup::unreadable_count);
+    show(session, backup, backup_facts);
+    MemberReader reader;
+    const std::uint64_t unreadable = reader.read(backup.body, &doc::Backup::unreadable_count);
     if (reader.failure()) return session.fail(*reader.failure());
     if (unreadable == 0) return kBackupOk;
     return session.fail(Exit::job_failed, fmt::format("all is backed up except unreadable versions: {}", unreadable));
   };
-  return follow_backup(session, text_of(ticket.body, "name"), "the backup", end);
+  return follow_ticket(session, ticket, "the backup", end);
 }
 
 int backup_eject(Session& session, const BackupWish& wish) {
-  const Answer ticket = request_of_backup(session, wish.name, "eject", {});
-  if (ticket.exit != Exit::ok) return session.fail(ticket);
-  const std::uint64_t number = number_of(ticket.body, "number");
-  const BackupEnd end = [&](const boost::json::object& backup) -> std::optional<int> {
-    if (number_of(backup, "ejectionsDone") < number) return std::nullopt;
-    session.show({Exit::ok, "", backup}, [&session](const auto& body) { return backup_facts(session, body); });
+  const auto end = [&](const Reply<doc::Backup>& backup, std::uint64_t number) -> std::optional<int> {
+    if (backup.value.ejections_done.value_or(0) < number) return std::nullopt;
+    show(session, backup, backup_facts);
     session.note("You can unmount and unplug the drive. The backup goes on when a drive with this repository is mounted.\n");
-    if (number_of(backup, "flushesDone") < number) {
-      return session.fail(Exit::job_failed, "the drive lacks the latest changes: " + text_of(backup, "error"));
+    if (backup.value.flushes_done < number) {
+      return session.fail(Exit::job_failed, "the drive lacks the latest changes: " + backup.value.error.value_or(""));
     }
-    if (number_of(backup, "unreadableCount") == 0) return kBackupOk;
+    if (backup.value.unreadable_count == 0) return kBackupOk;
     return session.fail(Exit::job_failed, "the drive lacks versions that the cluster cannot read");
   };
-  return follow_backup(session, text_of(ticket.body, "name"), "the backup", end);
+  return follow_ticket(session, call_backup(session, doc::kEjectBackup, wish.name), "the backup", end);
 }
 
 int backup_points(Session& session, const BackupWish& wish) {
-  const Answer found = find_backup(session, wish.name);
-  if (found.exit != Exit::ok) return session.fail(found);
-  return session.show_table(session.client.get(backup_path(text_of(found.body, "name"), "points")), [](const auto& body) {
+  const auto points = call_backup(session, doc::kListRestorePoints, wish.name);
+  return show(session, points, [](const Session&, const doc::RestorePointList& list) {
     Table table({"TENANT", "BUCKET", "FROM", "UNTIL", "NOTE"});
-    for (const auto& item : list_of(body, "items")) {
-      if (!item.is_object()) continue;
-      const auto& point = item.get_object();
-      table.add({text_of(point, "tenant"), text_of(point, "bucket"), text_of(point, "from"), text_of(point, "until"),
-                 flag_of(point, "deleted") ? "deleted" : "-"});
+    for (const doc::RestorePoint& point : list.items) {
+      table.add({point.tenant, point.bucket, point.from, point.until, point.deleted ? "deleted" : "-"});
     }
     return table;
   });
 }
 
 int backup_verify(Session& session, const BackupWish& wish) {
-  boost::json::object body;
+  doc::BackupVerifyRequest request;
   if (!wish.read.empty()) {
     const std::string text = to_lower(trim(wish.read));
     char* end = nullptr;
@@ -377,7 +332,7 @@ int backup_verify(Session& session, const BackupWish& wish) {
     if (!is_percent || !(part >= 0 && part <= 100)) {
       return session.fail(Exit::usage, fmt::format("--read takes a percentage from 0% to 100%, not '{}'", wish.read));
     }
-    body["readPercent"] = part;
+    request.read_percent = part;
   }
   if (wish.accept_loss) {
     constexpr std::string_view kQuestion =
@@ -386,13 +341,13 @@ int backup_verify(Session& session, const BackupWish& wish) {
     if (!session.options.yes && !session.terminal.confirm(kQuestion)) {
       return session.fail(Exit::refused, "no loss was accepted; confirm with --yes");
     }
-    body["acceptLoss"] = true;
+    request.accept_loss = true;
   }
-  return follow_outcome(session, request_of_backup(session, wish.name, "verify", body), "verify");
+  return follow_outcome(session, call_backup(session, doc::kVerifyBackup, wish.name, request), "verify", &doc::Backup::verify);
 }
 
 int backup_prune(Session& session, const BackupWish& wish) {
-  return follow_outcome(session, request_of_backup(session, wish.name, "prune", {}), "prune");
+  return follow_outcome(session, call_backup(session, doc::kPruneBackup, wish.name), "prune", &doc::Backup::prune);
 }
 
 int purge_repositories(Session& session, const std::string& order) {
@@ -414,13 +369,6 @@ int backup_purge(Session& session, const BackupWish& wish) {
   if (purged != kBackupOk && purged != static_cast<int>(Exit::job_failed)) return purged;
   const int shown = receipt_show(session, wish.order);
   return purged != kBackupOk ? purged : shown;
-}
-
-std::string backup_line(const Session& session, const boost::json::object& summary) {
-  const std::string drill = text_of(summary, "lastGoodDrill");
-  return fmt::format("{}   {}   {}   {}", text_of(summary, "name"), text_of(summary, "state"),
-                     summary.contains("protectedUntil") ? "lag " + backup_lag(summary) : "first pass not complete",
-                     drill.empty() ? "no good drill yet" : "last good drill " + ago(drill, session.clock.wall()));
 }
 
 }  // namespace gabion::admin

@@ -35,7 +35,5 @@ int backup_purge(Session& session, const BackupWish& wish);
 
 // Purges every repository that the order's receipt lists and a backup manages. Writes nothing to standard output.
 int purge_repositories(Session& session, const std::string& order);
-// The line of `cluster status` for one backup, after its first column.
-std::string backup_line(const Session& session, const boost::json::object& summary);
 
 }  // namespace gabion::admin

@@ -13,18 +13,16 @@
 namespace gabion::admin {
 namespace {
 
-constexpr const char* kMasterKeyPath = "cluster/master-key";
-
 // nullopt: it is under way. A change that began too early to count is waited for, and then another one is begun.
 std::optional<int> have_master_key_replaced(Session& session, const std::string& name, std::string& progress) {
-  Answer key = session.client.get(kMasterKeyPath);
-  if (key.exit == Exit::ok && !flag_of(key.body, "changing") && text_of(key.body, "name") == name) {
-    if (flag_of(key.body, "byHand")) return session.fail(Exit::job_failed, "an operator must supply the next master key");
-    key = session.client.post(kMasterKeyPath, {});
+  auto key = call(session, doc::kGetMasterKey);
+  if (key.exit == Exit::ok && !key.value.changing && key.value.name == name) {
+    if (key.value.by_hand) return session.fail(Exit::job_failed, "an operator must supply the next master key");
+    key = call(session, doc::kRotateMasterKey);
   }
   if (key.exit == Exit::conflict || key.exit == Exit::unavailable) return std::nullopt;
   if (key.exit != Exit::ok) return session.fail(key);
-  progress = master_key_line(key.body);
+  progress = master_key_line(key.value);
   return std::nullopt;
 }
 
@@ -87,7 +85,7 @@ boost::json::object receipt_in(const boost::json::object& body) {
 
 int check_backups(Session& session, BackupsWish wish) {
   if (!wish.revoke) return static_cast<int>(Exit::ok);
-  const Answer key = session.client.get(kMasterKeyPath);
+  const Answer key = answer_to(session, doc::kGetMasterKey);
   if (key.exit != Exit::ok) return session.fail(key);
   MemberReader reader;
   const bool is_on_drives = reader.read(key.body, &doc::MasterKey::on_drives);
@@ -102,21 +100,16 @@ int check_backups(Session& session, BackupsWish wish) {
 }
 
 int trim_vault(Session& session) {
-  for (const char* path : {"cluster/vault-key/rotate", kMasterKeyPath}) {
-    const Answer answer = session.client.post(path, {});
-    if (answer.exit != Exit::ok) return session.fail(answer);
-  }
-  Followed followed;
-  followed.path = kMasterKeyPath;
-  followed.what = "Vault's key is not trimmed: the master key rotation";
-  followed.command = "gabion admin cluster master-key";
-  followed.line = master_key_line;
-  followed.end = [&session](const boost::json::object& body) -> std::optional<int> {
-    if (flag_of(body, "changing")) return std::nullopt;
-    const Answer trimmed = session.client.post("cluster/vault-key/trim", {});
+  Answer answer = answer_to(session, doc::kRotateVaultKey);
+  if (answer.exit == Exit::ok) answer = answer_to(session, doc::kRotateMasterKey);
+  if (answer.exit != Exit::ok) return session.fail(answer);
+  const auto end = [&session](const Reply<doc::MasterKey>& key) -> std::optional<int> {
+    if (key.value.changing) return std::nullopt;
+    const Answer trimmed = answer_to(session, doc::kTrimVaultKey);
     return trimmed.exit == Exit::ok ? static_cast<int>(Exit::ok) : session.fail(trimmed);
   };
-  return follow(session, followed);
+  return follow(session, doc::kGetMasterKey, {}, "Vault's key is not trimmed: the master key rotation",
+                "gabion admin cluster master-key", master_key_line, end);
 }
 
 int revoke_backups(Session& session, const std::string& order, BackupsWish wish) {

@@ -1,8 +1,9 @@
 #include <fmt/format.h>
 
+#include "common/span_text.h"
 #include "common/bytes.h"
 #include "common/typed.h"
-#include "tools/admin/backup_commands.h"
+#include "server/admin/health/health_documents.h"
 #include "tools/admin/change.h"
 #include "tools/admin/commands.h"
 
@@ -66,7 +67,10 @@ std::string status_text(const Session& session, const doc::ClusterStatus& status
   }
   out += safety_lines(status);
   for (const doc::BackupSummary& backup : status.backups.value_or(std::vector<doc::BackupSummary>())) {
-    out += fmt::format("backup    {}\n", backup_line(session, doc::to_json(backup).get_object()));
+    const auto& drill = backup.last_good_drill;
+    out += fmt::format("backup    {}   {}   {}   {}\n", backup.name, backup.state,
+                       backup.protected_until ? "lag " + span_text(backup.lag_seconds) : "first pass not complete",
+                       drill ? "last good drill " + ago(drill, session.clock.wall()) : "no good drill yet");
   }
   out += problems_text(status);
   for (const doc::Notice& notice : status.notices) out += fmt::format("notice    {}  {}\n", notice.code, notice.message);
@@ -128,10 +132,10 @@ int cluster_health(Session& session) {
 }
 
 int health_acknowledge(Session& session, const std::string& code) {
-  const Answer answer = session.client.post("health/acknowledge", {{"code", code}});
+  const auto answer = call(session, doc::kAcknowledgeProblem, {}, {code});
   const int shown = session.show(answer, [](const boost::json::object&) { return std::string(); });
   if (answer.exit != Exit::ok) return shown;
-  const bool ended = flag_of(answer.body, "ended");
+  const bool ended = answer.value.ended;
   session.note(ended ? "done\n" : fmt::format("nothing to do: health does not report {}\n", code));
   return ended ? shown : static_cast<int>(Exit::no_change);
 }

@@ -59,14 +59,14 @@ void add_trace_command(CLI::App& app, const AddVerb& verb) {
   const auto given = std::make_shared<TraceWish>();
   CLI::App* trace = verb(&app, "trace", "Show the requests of all nodes as they end",
                          [given](Session& session) { return trace_requests(session, *given); });
-  trace->add_option("--tenant", given->filters["tenant"], "only requests by this tenant or to its buckets");
-  trace->add_option("--bucket", given->filters["bucket"], "only this bucket or disk");
-  trace->add_option("--prefix", given->filters["prefix"], "only keys that begin with this text");
-  trace->add_option("--api", given->filters["api"], "only this API, e.g. s3, swift, webdav or disk");
-  trace->add_option("--operation", given->filters["operation"], "only this operation, e.g. PutObject");
-  trace->add_option("--user", given->filters["user"], "only this user name or access key");
-  trace->add_option("--source", given->filters["source"], "only this client address");
-  trace->add_option("--node", given->filters["node"], "only this node, e.g. n3");
+  trace->add_option("--tenant", given->filters.tenant, "only requests by this tenant or to its buckets");
+  trace->add_option("--bucket", given->filters.bucket, "only this bucket or disk");
+  trace->add_option("--prefix", given->filters.prefix, "only keys that begin with this text");
+  trace->add_option("--api", given->filters.api, "only this API, e.g. s3, swift, webdav or disk");
+  trace->add_option("--operation", given->filters.operation, "only this operation, e.g. PutObject");
+  trace->add_option("--user", given->filters.user, "only this user name or access key");
+  trace->add_option("--source", given->filters.source, "only this client address");
+  trace->add_option("--node", given->filters.node, "only this node, e.g. n3");
   auto* status = trace->add_option("--status", given->status, "only these HTTP statuses: 404, 5xx, 400-499 or '>=500'");
   trace->add_flag("--errors", given->errors, "only statuses from 400 on")->excludes(status);
   trace->add_option("--slower-than", given->slower_than, "only requests that took this long, e.g. 200ms");

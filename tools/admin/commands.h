@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "server/admin/accounts/people_documents.h"
+#include "server/admin/keys/key_documents.h"
 #include "tools/admin/change.h"
 
 namespace gabion::admin {
@@ -20,7 +21,7 @@ int cluster_init(Session& session, const std::string& listen);
 int cluster_rotate_authority(Session& session);
 // `key_file`: "-" asks for the key; "", where that may be, has a new one made.
 int cluster_rotate_master_key(Session& session, const std::string& key_file);
-std::string master_key_line(const boost::json::object& body);  // which one it is, or how far its change is
+std::string master_key_line(const doc::MasterKey& key);  // which one it is, or how far its change is
 int cluster_master_key(Session& session);
 int unseal(Session& session, const std::string& key_file);
 int cluster_survive(Session& session, const std::string& level);  // empty: only shows the rule

@@ -9,44 +9,31 @@
 namespace gabion::admin {
 namespace {
 
-bool any_compaction(const boost::json::object& body, const std::function<bool(const boost::json::object&)>& condition) {
-  return std::ranges::any_of(list_of(body, "items"),
-                             [&](const auto& item) { return item.is_object() && condition(item.get_object()); });
+bool is_partial(const doc::Compaction& compaction) {
+  return std::ranges::any_of(compaction.items, [](const auto& node) { return node.error || !node.skipped_drives.empty(); });
 }
 
-std::string compaction_line(const Session& session, const boost::json::object& body) {
+std::string compaction_line(const Session& session, const doc::Compaction& compaction) {
   std::uint64_t left = 0;
   std::string errors;
-  for (const auto& item : list_of(body, "items")) {
-    if (!item.is_object()) continue;
-    const boost::json::object& node = item.get_object();
-    left += number_of(node, "reclaimableBytes");
-    if (node.contains("error")) errors += fmt::format("; {} was not reached: {}", text_of(node, "node"), text_of(node, "error"));
-    for (const auto& drive : list_of(node, "skippedDrives")) {
-      if (drive.is_string()) errors += fmt::format("; {} is down", std::string_view(drive.get_string()));
-    }
+  for (const doc::NodeCompaction& node : compaction.items) {
+    left += node.reclaimable_bytes;
+    if (node.error) errors += fmt::format("; {} was not reached: {}", node.node, *node.error);
+    for (const std::string& drive : node.skipped_drives) errors += fmt::format("; {} is down", drive);
   }
   return fmt::format("{} of garbage is left{}", session.size(left), errors);
 }
 
 int run_compaction(Session& session) {
-  const Answer started = session.client.post("compact", {});
+  const auto started = call(session, doc::kStartCompaction);
   if (started.exit != Exit::ok) return session.fail(started);
-  const auto has_error = [](const boost::json::object& node) {
-    return node.contains("error") || !list_of(node, "skippedDrives").empty();
+  const auto line = [&session](const doc::Compaction& now) { return compaction_line(session, now); };
+  const auto end = [&](const Reply<doc::Compaction>& now) -> std::optional<int> {
+    if (std::ranges::any_of(now.value.items, &doc::NodeCompaction::running)) return std::nullopt;
+    session.show(now, [&](const auto&) { return line(now.value) + "\n"; });
+    return static_cast<int>(is_partial(started.value) || is_partial(now.value) ? Exit::partial : Exit::ok);
   };
-  Followed followed;
-  followed.path = "compact";
-  followed.what = "the compaction";
-  followed.command = "gabion admin capacity";
-  followed.line = [&session](const boost::json::object& body) { return compaction_line(session, body); };
-  followed.end = [&](const boost::json::object& body) -> std::optional<int> {
-    if (any_compaction(body, [](const boost::json::object& node) { return flag_of(node, "running"); })) return std::nullopt;
-    session.show({Exit::ok, "", body}, [&](const boost::json::object& last) { return compaction_line(session, last) + "\n"; });
-    return static_cast<int>(any_compaction(started.body, has_error) || any_compaction(body, has_error) ? Exit::partial
-                                                                                                       : Exit::ok);
-  };
-  return follow(session, followed);
+  return follow(session, doc::kGetCompaction, {}, "the compaction", "gabion admin capacity", line, end);
 }
 
 }  // namespace

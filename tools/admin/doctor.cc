@@ -6,7 +6,9 @@
 
 #include "common/span_text.h"
 #include "common/typed.h"
+#include "server/admin/health/health_documents.h"
 #include "tools/admin/command_line.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
@@ -14,54 +16,36 @@ namespace {
 constexpr WallMicros kLocalClockTolerance = 5'000'000;
 
 // The only reference that a single node has, and the only one for nodes whose clocks are all wrong alike.
-void add_local_clock_finding(boost::json::object& check, WallMicros cluster, WallMicros sent, WallMicros received) {
+bool add_local_clock_finding(doc::Check& check, WallMicros cluster, WallMicros sent, WallMicros received) {
   const WallMicros nearest = std::clamp(cluster, sent, std::max(sent, received));
   const WallMicros difference = std::max(cluster, nearest) - std::min(cluster, nearest);
-  if (difference <= kLocalClockTolerance) return;
-  boost::json::object finding;
-  finding["state"] = "warn";
-  finding["code"] = "CLOCKS_DIFFER";
-  finding["message"] = fmt::format("the cluster's time is {} {} that of this machine", span_text(difference / 1'000'000),
-                                   cluster > nearest ? "ahead of" : "behind");
-  finding["action"] = "enable time synchronization on both: systemctl enable --now systemd-timesyncd";
-  boost::json::array findings = list_of(check, "findings");
-  findings.push_back(std::move(finding));
-  check["findings"] = std::move(findings);
-  check.erase("summary");
-  if (text_of(check, "state") == "ok") check["state"] = "warn";
+  if (difference <= kLocalClockTolerance) return false;
+  doc::CheckFinding& finding = check.findings.emplace_back();
+  finding.code = "CLOCKS_DIFFER";
+  finding.message = fmt::format("the cluster's time is {} {} that of this machine", span_text(difference / 1'000'000),
+                                cluster > nearest ? "ahead of" : "behind");
+  finding.action = "enable time synchronization on both: systemctl enable --now systemd-timesyncd";
+  check.summary.reset();
+  if (check.state == doc::CheckState::ok) check.state = doc::CheckState::warn;
+  return true;
 }
 
-std::string check_line(const Session& session, const boost::json::object& check, const boost::json::object& finding) {
-  const bool passed = finding.empty();
-  const std::string name = printable(text_of(check, "name"));
-  const std::string state = flag_of(check, "ignored") ? "ignored" : printable(text_of(passed ? check : finding, "state"));
-  const std::string message = printable(passed ? text_of(check, "summary") : text_of(finding, "message"));
-  const std::string code = printable(text_of(finding, "code")), action = printable(text_of(finding, "action"));
+// A check that has passed is shown as a finding without a code.
+std::string check_line(const Session& session, const std::string& name, const doc::CheckFinding& finding, bool is_ignored) {
+  const std::string state = is_ignored ? "ignored" : doc::word_of(finding.state);
+  const std::string code = printable(finding.code), message = printable(finding.message), action = printable(finding.action);
   if (!session.terminal.out_is_terminal) {
     return fmt::format("{}\t{}\t{}\t{}\t{}\n", state, name, or_dash(code), message, or_dash(action));
   }
-  if (passed) return fmt::format("{:<9} {:<11} {}\n", state, name, message);
+  if (code.empty()) return fmt::format("{:<9} {:<11} {}\n", state, name, message);
   return fmt::format("{:<9} {:<11} {}  {}\n{:<21} → {}\n", state, name, code, message, "", action);
-}
-
-std::string checklist_text(const Session& session, const boost::json::object& body) {
-  std::string out;
-  for (const auto& item : list_of(body, "items")) {
-    if (!item.is_object()) continue;
-    const boost::json::array& findings = list_of(item.get_object(), "findings");
-    if (findings.empty()) out += check_line(session, item.get_object(), {});
-    for (const auto& finding : findings) {
-      if (finding.is_object()) out += check_line(session, item.get_object(), finding.get_object());
-    }
-  }
-  return out;
 }
 
 int run_doctor(Session& session, const std::vector<std::string>& ignored) {
   const WallMicros sent = session.clock.wall();
-  Answer answer = session.client.get("doctor");
+  auto answer = call(session, doc::kCheckCluster);
   const WallMicros received = session.clock.wall();
-  if (answer.exit == Exit::not_found || (answer.exit == Exit::ok && list_of(answer.body, "items").empty())) {
+  if (answer.exit == Exit::not_found || (answer.exit == Exit::ok && answer.value.items.empty())) {
     answer.exit = Exit::unavailable;
     answer.message = "this node runs an older program; upgrade it";
   }
@@ -70,20 +54,20 @@ int run_doctor(Session& session, const std::vector<std::string>& ignored) {
     return session.fail(answer);
   }
   std::size_t warned = 0, unchecked = 0;
+  std::string text;
   for (boost::json::value& item : answer.body["items"].get_array()) {
     if (!item.is_object()) continue;
-    boost::json::object& check = item.get_object();
-    const std::string name = text_of(check, "name");
-    if (name == "clocks") add_local_clock_finding(check, number_of(answer.body, "timeMicros"), sent, received);
-    const std::string state = text_of(check, "state");
-    if (state == "ok") continue;
-    if (std::ranges::find(ignored, name) != ignored.end()) {
-      check["ignored"] = true;
-    } else {
-      ++(state == "warn" ? warned : unchecked);
+    auto check = read_leniently<doc::Check>(item.get_object());
+    if (check.name == "clocks" && add_local_clock_finding(check, answer.value.time_micros, sent, received)) {
+      item = doc::to_json(check);
     }
+    const bool is_ignored = check.state != doc::CheckState::ok && std::ranges::count(ignored, check.name) != 0;
+    if (is_ignored) item.get_object()["ignored"] = true;
+    if (!is_ignored && check.state != doc::CheckState::ok) ++(check.state == doc::CheckState::warn ? warned : unchecked);
+    if (check.findings.empty()) check.findings.push_back({check.state, "", check.summary.value_or(""), ""});
+    for (const auto& finding : check.findings) text += check_line(session, printable(check.name), finding, is_ignored);
   }
-  session.show(answer, [&](const boost::json::object& body) { return checklist_text(session, body); });
+  session.show(answer, [&text](const auto&) { return text; });
   if (warned + unchecked == 0) return static_cast<int>(Exit::ok);
   session.note(fmt::format("checks with warnings: {}; not fully checked: {}\n", warned, unchecked));
   return static_cast<int>(unchecked != 0 ? Exit::partial : Exit::health_warn);

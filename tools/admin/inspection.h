@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <string>
 
+#include "server/admin/buckets/inspection_documents.h"
 #include "tools/admin/session.h"
 
 namespace gabion::admin {
@@ -24,8 +24,8 @@ int object_stat(Session& session, const BucketWish& wish);
 int object_locate(Session& session, const BucketWish& wish);
 
 struct TraceWish {
-  std::map<std::string, std::string> filters;  // by the API's names; empty values are not sent
-  std::string status;                          // "404", "5xx", "400-499", ">=500"
+  serve::doc::TraceRequest filters;
+  std::string status;  // "404", "5xx", "400-499", ">=500"
   bool errors = false;
   std::string slower_than;               // "200ms", "2s"
   std::uint64_t count = 0, seconds = 0;  // after which it ends; 0: no limit

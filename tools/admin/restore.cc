@@ -7,7 +7,6 @@
 #include <optional>
 #include <utility>
 
-#include "common/encoding.h"
 #include "common/system_cas.h"
 #include "common/text.h"
 #include "common/text_file.h"
@@ -25,8 +24,6 @@ using boost::json::object;
 
 constexpr int kRestoreOk = static_cast<int>(Exit::ok);
 constexpr std::size_t kRestoreBarCells = 20;
-
-std::string restore_path(std::string_view name) { return "restores/" + percent_encode(name, Slash::encode); }
 
 bool is_running(const doc::Restore& job) { return job.state == "running"; }
 bool holds_rules(const doc::Restore& job) { return job.held_buckets != 0; }
@@ -101,7 +98,7 @@ int print_restore(Session& session, const doc::Restore& job, object body) {
   if (!session.options.json) session.terminal.out(restore_facts(session, job));
   boost::json::array all;
   for (std::uint64_t page = 0; page < job.finding_pages; ++page) {
-    Answer answer = session.client.get(fmt::format("{}/findings/{}", restore_path(job.name), page));
+    Answer answer = answer_to(session, doc::kListRestoreFindings, {job.name, std::to_string(page)});
     const auto findings = read_answer<doc::RestoreFindingList>(answer);
     if (!findings) return session.fail(answer);
     if (session.options.json) {
@@ -146,7 +143,7 @@ int end_of_enabling(Session& session, const doc::Restore& job, const object& bod
 
 int follow_restore(Session& session, const std::string& name, decltype(&end_of_restore) end = end_of_restore) {
   Followed followed;
-  followed.path = restore_path(name);
+  followed.path = filled_path(doc::kGetRestore.path, {name});
   followed.what = name;
   followed.command = fmt::format("gabion admin backup restore status {} --wait", name);
   followed.line = [&session](const object& body) {
@@ -174,14 +171,14 @@ int report_start(Session& session, Answer answer, bool waits) {
 
 int show_restore(Session& session, const std::string& name) {
   if (session.options.wait) return follow_restore(session, name);
-  Answer answer = session.client.get(restore_path(name));
+  Answer answer = answer_to(session, doc::kGetRestore, {name});
   const auto job = read_answer<doc::Restore>(answer);
   return job ? print_restore(session, *job, answer.body) : session.fail(answer);
 }
 
 // `follows`: it waits for the latest restore instead, or an earlier one that still runs.
 int list_restores(Session& session, bool follows) {
-  Answer answer = session.client.get("restores");
+  Answer answer = answer_to(session, doc::kListRestores);
   const auto list = read_answer<doc::RestoreList>(answer);
   if (!list) return session.fail(answer);
   const doc::Restore* latest = nullptr;
@@ -198,7 +195,7 @@ int list_restores(Session& session, bool follows) {
 // Without a name, it acts on the only restore that it can apply to.
 int act_on_restore(Session& session, std::string name, bool cancels) {
   if (name.empty()) {
-    Answer all = session.client.get("restores");
+    Answer all = answer_to(session, doc::kListRestores);
     auto list = read_answer<doc::RestoreList>(all);
     if (!list) return session.fail(all);
     const bool have_ended = !list->items.empty() && std::ranges::none_of(list->items, is_running);
@@ -215,7 +212,7 @@ int act_on_restore(Session& session, std::string name, bool cancels) {
     }
     name = list->items.front().name;
   }
-  Answer answer = session.client.post(restore_path(name) + (cancels ? "/cancel" : "/resume"), {});
+  Answer answer = answer_to(session, cancels ? doc::kCancelRestore : doc::kResumeRules, {name});
   const auto job = read_answer<doc::Restore>(answer);
   if (!job) return session.fail(answer);
   if (cancels) return session.show(answer, [&](const object&) { return restore_facts(session, *job); });
@@ -235,69 +232,68 @@ std::string without_system_authorities(std::string_view bundle) {
   return rest;
 }
 
-Result<void> add_repository(const RestoreWish& wish, object& body) {
+Result<void> add_repository(const RestoreWish& wish, doc::BackupRestoreRequest& request) {
   if (wish.from.empty() || wish.passphrase_file.empty())
     return Error(Errc::invalid, "--cluster needs --from and --passphrase-file");
-  TRY(body["passphrase"], read_secret_file(wish.passphrase_file));
+  TRY(request.passphrase, read_secret_file(wish.passphrase_file));
   TRY(repository::Location location, repository::parse_location(wish.from));
   std::error_code code;
   if (!location.directory.empty()) location.directory = std::filesystem::absolute(location.directory, code).lexically_normal();
   if (code) return Error(Errc::invalid, fmt::format("{}: {}", wish.from, code.message()));
-  location.ca_text = without_system_authorities(location.ca_text);
-  const std::pair<const char*, const std::string*> members[] = {
-      {"directory", &location.directory},     {"endpoint", &location.endpoint},
-      {"repositoryBucket", &location.bucket}, {"repositoryPrefix", &location.prefix},
-      {"region", &location.region},           {"accessKey", &location.access_key},
-      {"secretKey", &location.secret_key},    {"sessionToken", &location.session_token},
-      {"caCertificates", &location.ca_text}};
-  for (const auto& [name, text] : members) {
-    if (!text->empty()) body[name] = *text;
-  }
+  request.directory = doc::text_if_set(location.directory);
+  request.endpoint = doc::text_if_set(location.endpoint);
+  request.repository_bucket = doc::text_if_set(location.bucket);
+  request.repository_prefix = doc::text_if_set(location.prefix);
+  request.region = doc::text_if_set(location.region);
+  request.access_key = doc::text_if_set(location.access_key);
+  request.secret_key = doc::text_if_set(location.secret_key);
+  request.session_token = doc::text_if_set(location.session_token);
+  request.ca_certificates = doc::text_if_set(without_system_authorities(location.ca_text));
   return {};
 }
 
-Result<object> restore_request(const Session& session, const RestoreWish& wish) {
-  object body;
-  body["dryRun"] = session.options.dry_run;
-  body["confirmed"] = session.options.yes;
+Result<doc::BackupRestoreRequest> restore_request(const Session& session, const RestoreWish& wish) {
+  doc::BackupRestoreRequest request;
+  request.dry_run = session.options.dry_run;
+  request.confirmed = session.options.yes;
   if (!wish.at.empty() && to_lower(trim(wish.at)) != "latest") {
-    TRY(body["at"], time_of(wish.at, session.clock.wall()));
-    body["atAsGiven"] = wish.at;
+    TRY(request.at.emplace().text, time_of(wish.at, session.clock.wall()));
+    request.at_as_given = wish.at;
   }
   if (wish.cluster) {
     if (!wish.name.empty()) return Error(Errc::invalid, "--cluster takes the repository from --from, not the name of a backup");
-    TRY_OK(add_repository(wish, body));
-    if (wish.rehearsal) body["rehearsal"] = true;
+    TRY_OK(add_repository(wish, request));
+    if (wish.rehearsal) request.rehearsal = true;
     TRY(const std::string as_of, time_of(wish.as_of, session.clock.wall()));
-    if (!as_of.empty()) body["asOf"] = as_of;
-    if (!as_of.empty() && !wish.at.empty() && !body.contains("at")) body["atAsGiven"] = "latest";
-    return body;
+    if (!as_of.empty()) request.as_of = doc::TimeText{as_of};
+    if (!as_of.empty() && !wish.at.empty() && !request.at) request.at_as_given = "latest";
+    return request;
   }
   if (wish.name.empty() || (wish.bucket.empty() && wish.tenant.empty())) {
     return Error(Errc::invalid, "name a backup and --bucket or --tenant, or give --cluster, status, cancel or enable-rules");
   }
-  body["backup"] = wish.name;
-  if (!wish.tenant.empty()) body["tenant"] = wish.tenant;
-  if (wish.bucket.empty()) return body;
+  request.backup = wish.name;
+  request.tenant = doc::text_if_set(wish.tenant);
+  if (wish.bucket.empty()) return request;
   if (wish.to.empty() && !wish.in_place) return Error(Errc::invalid, "give --to NEW for a new bucket, or --in-place");
   if (wish.in_place && wish.at.empty()) return Error(Errc::invalid, "--in-place needs --at: a time, or latest");
-  body["bucket"] = wish.bucket;
-  body["inPlace"] = wish.in_place;
-  if (wish.key) body["key"] = *wish.key;
-  if (!wish.prefix.empty()) body["prefix"] = wish.prefix;
-  if (!wish.to.empty()) body["to"] = wish.to;
-  return body;
+  request.bucket = wish.bucket;
+  request.in_place = wish.in_place;
+  request.key = wish.key;
+  request.prefix = doc::text_if_set(wish.prefix);
+  request.to = doc::text_if_set(wish.to);
+  return request;
 }
 
 // Finds out by a dry run what a restore in place deletes, and asks if it does. Returns an exit code if it ends here.
-std::optional<int> confirm_deletions(Session& session, const std::string& path, object body) {
-  body["dryRun"] = true;
-  Answer answer = session.client.post(path, body);
+std::optional<int> confirm_deletions(Session& session, decltype(doc::kStartRestore)& start, doc::BackupRestoreRequest request) {
+  request.dry_run = true;
+  Answer answer = answer_to(session, start, {}, request);
   auto job = read_answer<doc::Restore>(answer);
   if (job && is_running(*job)) session.note("Comparing the backup with what is there now.\n");
   while (job && is_running(*job)) {
     if (!session.client.pause(std::chrono::milliseconds(200))) return static_cast<int>(Exit::interrupted);
-    answer = session.client.get(restore_path(job->name));
+    answer = answer_to(session, doc::kGetRestore, {job->name});
     job = read_answer<doc::Restore>(answer);
   }
   if (!job) return session.fail(answer);
@@ -327,32 +323,30 @@ int backup_restore(Session& session, RestoreWish wish) {
   }
   if (wish.cancel || wish.resume || !wish.verb.empty())
     return act_on_restore(session, wish.name, wish.cancel || wish.verb == "cancel");
-  auto body = restore_request(session, wish);
-  if (!body) return session.fail(Exit::usage, body.error().message);
+  auto request = restore_request(session, wish);
+  if (!request) return session.fail(Exit::usage, request.error().message);
   if (wish.cluster && !session.client.is_private()) {
     return session.fail(Exit::refused,
                         "the passphrase would be sent unencrypted; use an https:// endpoint, or run this on a node");
   }
-  const std::string path = wish.undelete ? "restores/undeletions" : "restores";
+  const auto& start = wish.undelete ? doc::kStartUndeletion : doc::kStartRestore;
   if (wish.in_place && session.terminal.can_ask && !session.options.yes && !session.options.dry_run) {
-    if (const auto ended = confirm_deletions(session, path, *body)) return *ended;
+    if (const auto ended = confirm_deletions(session, start, *request)) return *ended;
   }
-  Answer answer = session.client.post(path, *body);
-  if (answer.exit == Exit::ok && answer.body.contains("question")) {
-    const std::string question = printable(text_of(answer.body, "question"));
+  Answer answer = answer_to(session, start, {}, *request);
+  const std::string question = printable(read_leniently<doc::RestoreQuestion>(answer.body).question);
+  if (answer.exit == Exit::ok && !question.empty()) {
     if (!session.terminal.confirm(question + " Continue?")) {
       return session.fail(Exit::no_change, question + " Nothing was restored; pass --yes to confirm without a terminal");
     }
-    (*body)["confirmed"] = true;
-    answer = session.client.post(path, *body);
+    request->confirmed = true;
+    answer = answer_to(session, start, {}, *request);
   }
   return report_start(session, answer, session.options.wait || session.options.dry_run);
 }
 
 int backup_drill(Session& session, const RestoreWish& wish) {
-  object body;
-  body["backup"] = wish.name;
-  return report_start(session, session.client.post("restores/drills", body), session.options.wait);
+  return report_start(session, answer_to(session, doc::kStartDrill, {}, {wish.name}), session.options.wait);
 }
 
 }  // namespace gabion::admin

@@ -9,6 +9,7 @@
 #include "common/text.h"
 #include "common/typed.h"
 #include "tools/admin/inspection.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
@@ -33,46 +34,40 @@ std::optional<std::pair<std::uint64_t, std::uint64_t>> status_range(const std::s
   return std::pair(*least, *most);
 }
 
-Result<boost::json::object> trace_question(const TraceWish& wish) {
-  boost::json::object body;
+Result<doc::TraceRequest> trace_question(const TraceWish& wish) {
+  doc::TraceRequest request = wish.filters;
   SystemRng rng;
-  body["listener"] = fmt::format("{:x}", rng.below(~std::uint64_t{0}));
-  for (const auto& [name, value] : wish.filters) {
-    if (!value.empty()) body[name] = value;
-  }
+  request.listener = fmt::format("{:x}", rng.below(~std::uint64_t{0}));
   if (wish.errors || !wish.status.empty()) {
     const auto range = status_range(wish.errors ? ">=400" : wish.status);
     if (!range) return Error(Errc::invalid, fmt::format("--status: '{}' is not like 404, 5xx, 400-499 or >=500", wish.status));
-    body["statusMin"] = range->first;
-    body["statusMax"] = range->second;
+    request.status_min = range->first;
+    request.status_max = range->second;
   }
   if (!wish.slower_than.empty()) {
     const auto millis = parse_milliseconds(wish.slower_than);
     if (!millis) return Error(Errc::invalid, fmt::format("--slower-than: '{}' is not a time like 200ms or 2s", wish.slower_than));
-    body["slowerThanMicros"] = std::min(*millis, ~std::uint64_t{0} / 1000) * 1000;
+    request.slower_than_micros = std::min(*millis, ~std::uint64_t{0} / 1000) * 1000;
   }
-  return body;
+  return request;
 }
 
-std::string trace_line(const Session& session, const boost::json::object& request) {
-  if (session.options.json) return printable_json(boost::json::serialize(request)) + "\n";
-  const auto text = [&](std::string_view name) { return or_dash(printable(text_of(request, name))); };
-  const WallMicros start = number_of(request, "startMicros");
+std::string trace_line(const Session& session, const doc::TracedRequest& request) {
+  const auto text = [](const std::optional<std::string>& value) { return or_dash(printable(value.value_or(""))); };
+  const WallMicros start = request.start_micros;
   const std::string time = fmt::format("{}.{:03}Z", iso_date(start).substr(0, 19), start / 1000 % 1000);
-  const std::string path = request.contains("key") ? text("bucket") + "/" + text("key") : text("bucket");
-  const std::string principal = text("principal");
-  const std::string user =
-      request.contains("tenant") ? text("tenant") + "/" + principal.substr(principal.find_last_of(":/") + 1) : "-";
-  const double millis = static_cast<double>(number_of(request, "durationMicros")) / 1000;
-  const std::uint64_t status = number_of(request, "status"), in = number_of(request, "bytesIn"),
-                      out = number_of(request, "bytesOut");
+  const std::string path = request.key ? text(request.bucket) + "/" + text(request.key) : text(request.bucket);
+  const std::string principal = text(request.principal);
+  const std::string user = request.tenant ? text(request.tenant) + "/" + principal.substr(principal.find_last_of(":/") + 1) : "-";
+  const double millis = static_cast<double>(request.duration_micros) / 1000;
   if (!session.terminal.out_is_terminal) {
-    return fmt::format("{}\t{}\t{}\t{}\t{}\t{}\t{:.1f}\t{}\t{}\t{}\t{}\t{}\t{}\n", time, text("node"), status, text("api"),
-                       text("operation"), path, millis, in, out, user, text("source"), text("requestId"), text("error"));
+    return fmt::format("{}\t{}\t{}\t{}\t{}\t{}\t{:.1f}\t{}\t{}\t{}\t{}\t{}\t{}\n", time, text(request.node), request.status,
+                       text(request.api), text(request.operation), path, millis, request.bytes_in, request.bytes_out, user,
+                       text(request.source), text(request.request_id), text(request.error));
   }
-  return fmt::format("{}  {:<3} {:3} {:>9.1f} ms {:>10}  {:<6} {:<22} {}  {} {}{}\n", time.substr(11), text("node"), status,
-                     millis, session.size(in + out), text("api"), text("operation"), path, user, text("source"),
-                     request.contains("error") ? "  " + text("error") : "");
+  return fmt::format("{}  {:<3} {:3} {:>9.1f} ms {:>10}  {:<6} {:<22} {}  {} {}{}\n", time.substr(11), text(request.node),
+                     request.status, millis, session.size(request.bytes_in + request.bytes_out), text(request.api),
+                     text(request.operation), path, user, text(request.source), request.error ? "  " + text(request.error) : "");
 }
 
 }  // namespace
@@ -84,19 +79,20 @@ int trace_requests(Session& session, const TraceWish& wish) {
   std::uint64_t shown = 0;
   std::string silent;
   for (bool first = true;; first = false) {
-    const Answer answer = session.client.post("trace", *question);
+    const auto answer = call(session, doc::kTrace, {}, *question);
     if (answer.exit == Exit::interrupted) break;
     if (answer.exit != Exit::ok) return session.fail(answer);
     if (first) session.note("tracing; Ctrl-C ends it\n");
     std::string lines;
-    for (const auto& item : list_of(answer.body, "items")) {
-      if (item.is_object() && (wish.count == 0 || shown++ < wish.count)) lines += trace_line(session, item.get_object());
+    for (std::size_t i = 0; i < answer.value.items.size() && (wish.count == 0 || shown++ < wish.count); ++i) {
+      lines += session.options.json ? printable_json(boost::json::serialize(answer.body.at("items").at(i))) + "\n"
+                                    : trace_line(session, answer.value.items[i]);
     }
     session.terminal.out(lines);
-    if (const std::uint64_t dropped = number_of(answer.body, "dropped")) {
+    if (const std::uint64_t dropped = answer.value.dropped) {
       session.terminal.err(fmt::format("gabion admin: {} more requests were not shown; use a filter\n", dropped));
     }
-    const std::string before = std::exchange(silent, joined(list_of(answer.body, "silentNodes"), ", "));
+    const std::string before = std::exchange(silent, joined(answer.value.silent_nodes, ", "));
     if (!silent.empty() && silent != before) session.terminal.err(fmt::format("gabion admin: no trace from {}\n", silent));
     if (silent.empty() && !before.empty()) session.terminal.err("gabion admin: the trace covers all nodes from now on\n");
     const auto seconds = static_cast<std::uint64_t>((session.clock.now() - start) / std::chrono::seconds(1));

@@ -1,71 +1,56 @@
 // `gabion admin upgrade`: the state of a rolling upgrade, and its last step.
 #include <fmt/format.h>
 
+#include "server/admin/cluster/cluster_documents.h"
 #include "tools/admin/command_line.h"
+#include "tools/admin/typed_answer.h"
 
 namespace gabion::admin {
 namespace {
 
-std::string upgrade_summary(const boost::json::object& status) {
-  const std::uint64_t level = number_of(status, "level"), newest = number_of(status, "newestLevel");
+std::string upgrade_summary(const doc::Upgrade& status) {
+  const std::uint64_t level = status.level, newest = status.newest_level;
   if (level >= newest) return fmt::format("Feature level {}: there is no upgrade to finish.\n", level);
-  if (flag_of(status, "canFinish")) {
+  if (status.can_finish) {
     return fmt::format("Feature level {}. All nodes support level {}; run: gabion admin upgrade finish\n", level, newest);
   }
-  return fmt::format("Feature level {}. Level {} has to wait: {}\n", level, newest, text_of(status, "blockedBy"));
+  return fmt::format("Feature level {}. Level {} has to wait: {}\n", level, newest, status.blocked_by);
 }
 
-// Null for a node that is down, and while the leader runs a program that cannot tell.
-void add_stop_checks(Session& session, boost::json::object& status) {
-  boost::json::value* const nodes = status.if_contains("nodes");
-  if (nodes == nullptr || !nodes->is_array()) return;
-  for (boost::json::value& item : nodes->get_array()) {
-    if (!item.is_object()) continue;
-    boost::json::object& node = item.get_object();
-    node["canStop"] = nullptr;
-    if (!flag_of(node, "up")) continue;
-    boost::json::object request;
-    request["nodes"].emplace_array().emplace_back(text_of(node, "name"));
-    const Answer check = session.client.post("nodes/ok-to-stop", request);
-    if (check.exit == Exit::ok) node["canStop"] = flag_of(check.body, "ok");
-  }
-}
-
-std::string can_stop_text(const boost::json::object& node) {
-  if (!is_told(node, "canStop")) return "-";
-  return flag_of(node, "canStop") ? "yes" : "no";
+// Absent for a node that is down, and while the leader runs a program that cannot tell.
+std::optional<bool> can_stop(Session& session, const doc::NodeProgram& node) {
+  if (!node.up) return std::nullopt;
+  const auto check = call(session, doc::kCheckStop, {}, doc::StopQuery{{node.name}});
+  return check.exit == Exit::ok ? std::optional(check.value.ok) : std::nullopt;
 }
 
 int upgrade_status(Session& session) {
-  Answer answer = session.client.get("upgrade");
-  add_stop_checks(session, answer.body);
-  const int exit = session.show_table(answer, [](const boost::json::object& status) {
-    Table table({"NODE", "STATE", "PROGRAM", "LEVEL MAX", "CAN STOP"});
-    for (const auto& item : list_of(status, "nodes")) {
-      if (!item.is_object()) continue;
-      const auto& node = item.get_object();
-      const bool up = flag_of(node, "up");
-      table.add({text_of(node, "name"), up ? "up" : "down", or_dash(text_of(node, "program")),
-                 up ? std::to_string(number_of(node, "levelMax")) : "-", can_stop_text(node)});
-    }
-    return table;
-  });
-  if (answer.exit == Exit::ok && !session.options.json) session.note(upgrade_summary(answer.body));
+  auto answer = call(session, doc::kGetUpgrade);
+  Table table({"NODE", "STATE", "PROGRAM", "LEVEL MAX", "CAN STOP"});
+  for (std::size_t i = 0; i < answer.value.nodes.size(); ++i) {
+    const doc::NodeProgram& node = answer.value.nodes[i];
+    const std::optional<bool> stops = can_stop(session, node);
+    if (auto* const sent = answer.body["nodes"].at(i).if_object()) (*sent)["canStop"] = doc::to_json(doc::Nullable<bool>{stops});
+    table.add({node.name, node.up ? "up" : "down", or_dash(node.program.value.value_or("")), count_text(node.level_max.value),
+               stops ? (*stops ? "yes" : "no") : "-"});
+  }
+  const int exit = session.show_table(answer, [&table](const auto&) { return table; });
+  if (answer.exit == Exit::ok && !session.options.json) session.note(upgrade_summary(answer.value));
   return exit;
 }
 
 int upgrade_finish(Session& session) {
-  const Answer status = session.client.get("upgrade");
+  const auto status = call(session, doc::kGetUpgrade);
   if (status.exit != Exit::ok) return session.fail(status);
-  const bool needs_consent = flag_of(status.body, "canFinish") && !session.options.yes;
+  const bool needs_consent = status.value.can_finish && !session.options.yes;
   if (needs_consent && !session.terminal.confirm("The previous release will no longer open this cluster. Finish the upgrade?")) {
     return session.fail(Exit::no_change, "the upgrade was not finished; pass --yes to confirm without a terminal");
   }
-  if (!flag_of(status.body, "canFinish") && !text_of(status.body, "blockedBy").empty()) {
-    return session.fail(Exit::refused, "the upgrade cannot be finished: " + text_of(status.body, "blockedBy"));
+  if (!status.value.can_finish && !status.value.blocked_by.empty()) {
+    return session.fail(Exit::refused, "the upgrade cannot be finished: " + status.value.blocked_by);
   }
-  return session.show(session.client.post("upgrade/finish", {}),
-                      [](const boost::json::object& done) { return fmt::format("level\t{}\n", number_of(done, "level")); });
+  return show(session, call(session, doc::kFinishUpgrade),
+              [](const Session&, const doc::Upgrade& done) { return fmt::format("level\t{}\n", done.level); });
 }
 
 }  // namespace

@@ -17,7 +17,6 @@ struct BackupCall : AdminCall {
   // The named backup. denied: it is only attached.
   task<Result<backup::Backup>> own();
   task<Result<backup::Definition>> change(backup::Backups::Edit edit);
-  boost::json::object ticket(std::uint64_t number) const { return doc::write(doc::BackupTicket{name, number}); }
 };
 
 std::optional<doc::BackupOutcome> outcome_json(const backup::Outcome& outcome);

@@ -14,12 +14,9 @@
 #include "maintenance/backup/repository/care.h"
 #include "metadata/level.h"
 #include "server/admin/cluster/admin_json.h"
-#include "server/admin/json_texts.h"
 
 namespace gabion::serve {
 namespace {
-
-using boost::json::object;
 
 constexpr std::string_view kDefaultKeep = "14d,8w,12m";
 constexpr std::size_t kBackupNameMax = 63, kBackupTargetMax = 900, kPassphraseMin = 8;
@@ -36,9 +33,7 @@ Result<void> check_backup_name(std::string_view name) {
   return Error(Errc::invalid, "a backup's name has 1 to 63 letters, digits, '-', '_' and '.', and begins with a letter or digit");
 }
 
-Result<void> take_backup_target(const object& body, backup::Definition& definition) {
-  TRY(const std::string directory, text_in(body, "directory"));
-  TRY(const std::string remote, text_in(body, "remote"));
+Result<void> take_backup_target(const std::string& directory, const std::string& remote, backup::Definition& definition) {
   if (directory.empty() == remote.empty()) return Error(Errc::invalid, "specify either \"directory\" or \"remote\"");
   definition.clear_directory();
   definition.clear_remote();
@@ -62,42 +57,39 @@ Result<void> take_backup_target(const object& body, backup::Definition& definiti
   return {};
 }
 
-Result<void> take_backup_settings(const object& body, backup::Definition& definition) {
-  TRY(const std::string keep, text_in(body, "keep"));
-  if (!keep.empty()) definition.set_keep(std::string(trim(keep)));
+Result<void> take_backup_settings(const doc::BackupSettings& given, backup::Definition& definition) {
+  if (given.keep && !given.keep->empty()) definition.set_keep(std::string(trim(*given.keep)));
   TRY_OK(repository::parse_keep(definition.keep()));
-  TRY(const std::uint64_t lock, unsigned_in(body, "lockSeconds", definition.lock_seconds()));
+  const std::uint64_t lock = given.lock_seconds.value_or(definition.lock_seconds());
   if (lock != 0 && definition.remote().empty())
     return Error(Errc::invalid, "a lock needs a bucket with Object Lock as the target");
   if (lock != 0 && (lock < kLockSecondsMin || lock > kLockSecondsMax)) {
     return Error(Errc::invalid, "a lock lasts from one day to ten years");
   }
   definition.set_lock_seconds(lock);
-  TRY(const std::uint64_t days, unsigned_in(body, "readDays", 0));
-  if (days > kReadDaysMax) return Error(Errc::invalid, "all contents are read within 1 to 365 days, or never (0)");
-  if (body.contains("readDays")) definition.set_read_days(static_cast<std::uint32_t>(days));
+  if (given.read_days > kReadDaysMax) return Error(Errc::invalid, "all contents are read within 1 to 365 days, or never (0)");
+  if (given.read_days) definition.set_read_days(static_cast<std::uint32_t>(*given.read_days));
   return {};
 }
 
-Result<void> take_attachment(const object& body, backup::Definition& definition) {
-  TRY(const bool read_only, flag_in(body, "readOnly"));
-  TRY(const std::string as_of, text_in(body, "asOf"));
+Result<void> take_attachment(const doc::BackupRequest& given, backup::Definition& definition) {
+  const bool read_only = given.read_only == true;
+  const std::string as_of = given.as_of ? given.as_of->text : "";
   definition.set_read_only(read_only);
   definition.set_as_of_us(parse_exact_date(as_of).value_or(0));
   if (!as_of.empty() && (definition.as_of_us() == 0 || !read_only || definition.remote().empty())) {
     return Error(Errc::invalid,
                  "reading a repository as of a time needs a time of RFC 3339, and a versioned bucket attached read-only");
   }
-  for (const char* name : {"keep", "lockSeconds", "readDays", "tenant", "bucket"}) {
-    if (read_only && body.contains(name)) return Error(Errc::invalid, fmt::format("an attached repository has no \"{}\"", name));
+  if (read_only && (given.keep || given.lock_seconds || given.read_days || given.tenant || given.bucket)) {
+    return Error(Errc::invalid, R"(an attached repository has no "keep", "lockSeconds", "readDays", "tenant" or "bucket")");
   }
   if (read_only) definition.clear_keep();
   return {};
 }
 
-Result<std::string> passphrase_in(const object& body) {
-  TRY(std::string passphrase, text_in(body, "passphrase"));
-  if (passphrase.size() >= kPassphraseMin) return passphrase;
+Result<void> check_backup_passphrase(std::string_view passphrase) {
+  if (passphrase.size() >= kPassphraseMin) return {};
   return Error(Errc::invalid, fmt::format("the passphrase must have at least {} bytes", kPassphraseMin));
 }
 
@@ -108,24 +100,21 @@ Result<void> check_backup_level(const metadata::ClusterState& state, const backu
 }
 
 // Everything but the scope.
-Result<backup::Definition> definition_in(const object& body) {
+Result<backup::Definition> definition_in(const doc::BackupRequest& given) {
   backup::Definition definition;
-  TRY(*definition.mutable_name(), text_in(body, "name"));
+  definition.set_name(given.name);
   TRY_OK(check_backup_name(definition.name()));
-  TRY_OK(take_backup_target(body, definition));
+  TRY_OK(take_backup_target(given.directory.value_or(""), given.remote.value_or(""), definition));
   definition.set_keep(std::string(kDefaultKeep));
-  TRY_OK(take_backup_settings(body, definition));
-  TRY_OK(take_attachment(body, definition));
-  TRY(const std::string node, text_in(body, "node"));
-  if (node.empty()) return definition;
-  TRY(const NodeId bound, node_of(node));
+  TRY_OK(take_backup_settings(given, definition));
+  TRY_OK(take_attachment(given, definition));
+  if (!given.node || given.node->empty()) return definition;
+  TRY(const NodeId bound, node_of(*given.node));
   definition.set_node(static_cast<std::uint32_t>(bound));
   return definition;
 }
 
-task<Result<void>> take_backup_scope(BackupCall& call, backup::Definition& definition) {
-  CO_TRY(const std::string tenant, text_in(call.body, "tenant"));
-  CO_TRY(const std::string name, text_in(call.body, "bucket"));
+task<Result<void>> take_backup_scope(BackupCall& call, std::string tenant, std::string name, backup::Definition& definition) {
   if (!tenant.empty()) CO_CHECK(co_await call.needs.accounts.tenant(call.ctx, tenant));
   definition.set_tenant(tenant);
   if (name.empty()) co_return Result<void>();
@@ -173,9 +162,9 @@ task<bool> is_only_here(BackupCall& call, const metadata::ClusterState& state, s
 
 }  // namespace
 
-task<Result<object>> add_backup(BackupCall& call) {
-  CO_TRY(backup::Definition definition, definition_in(call.body));
-  CO_TRY(std::string passphrase, passphrase_in(call.body));
+AdminResult add_backup(BackupCall& call, doc::BackupRequest given) {
+  CO_TRY(backup::Definition definition, definition_in(given));
+  CO_CHECK(check_backup_passphrase(given.passphrase));
   CO_TRY(const auto current, co_await call.needs.metadata.cluster_state(call.ctx));
   CO_CHECK(check_backup_level(current.state, definition));
   if (const NodeId bound{definition.node()}; bound != NodeId{} && bound != call.needs.self) {
@@ -186,10 +175,10 @@ task<Result<object>> add_backup(BackupCall& call) {
   }
   if (definition.remote().empty() && !definition.read_only())
     CO_CHECK(check_outside_drives(definition.directory(), call.needs.drives));
-  CO_CHECK(co_await take_backup_scope(call, definition));
+  CO_CHECK(co_await take_backup_scope(call, given.tenant.value_or(""), given.bucket.value_or(""), definition));
   CO_TRY(std::vector<std::string> notes, co_await call.needs.backups.probe(call.ctx, definition));
   backup::Backup added;
-  CO_TRY(added.definition, co_await call.needs.backups.add(call.ctx, std::move(definition), std::move(passphrase)));
+  CO_TRY(added.definition, co_await call.needs.backups.add(call.ctx, std::move(definition), std::move(given.passphrase)));
   const std::string name = added.definition.name();
   bool binds = added.definition.remote().empty() && added.definition.node() == 0;
   if (binds) binds = co_await is_only_here(call, current.state, name);
@@ -207,22 +196,22 @@ task<Result<object>> add_backup(BackupCall& call) {
   co_return doc::write(out);
 }
 
-task<Result<object>> reach_backup(BackupCall& call) {
+task<Result<doc::Backup>> reach_backup(BackupCall& call) {
   CO_TRY(const backup::Backup found, co_await call.needs.backups.find(call.ctx, call.name));
   const auto opened = co_await call.needs.backups.open(call.ctx, found.definition);
   if (!opened) co_return opened.error().as(Errc::conflict);
-  co_return doc::write(backup_json(found, call.needs.clock.wall()));
+  co_return backup_json(found, call.needs.clock.wall());
 }
 
-task<Result<object>> set_backup(BackupCall& call) {
+AdminResult set_backup(BackupCall& call, doc::BackupChange given) {
   CO_TRY(backup::Backup found, co_await call.own());
-  const bool moves = call.body.contains("directory") || call.body.contains("remote");
+  const bool moves = given.directory || given.remote;
   const NodeId bound{found.definition.node()};
   if (moves && bound != NodeId{} && bound != call.needs.self) co_return co_await call.send_to(bound);
-  const auto take = [&call, moves](backup::Definition& one) -> Result<void> {
-    if (moves) TRY_OK(take_backup_target(call.body, one));
+  const auto take = [&given, moves](backup::Definition& one) -> Result<void> {
+    if (moves) TRY_OK(take_backup_target(given.directory.value_or(""), given.remote.value_or(""), one));
     if (moves) one.set_flushes_wanted(one.flushes_wanted() + 1);  // which ends an ejection
-    return take_backup_settings(call.body, one);
+    return take_backup_settings(given, one);
   };
   backup::Definition wanted = found.definition;
   CO_CHECK(take(wanted));
@@ -244,27 +233,26 @@ task<Result<object>> set_backup(BackupCall& call) {
   co_return doc::write(out);
 }
 
-task<Result<object>> set_backup_passphrase(BackupCall& call) {
-  CO_TRY(std::string passphrase, passphrase_in(call.body));
-  CO_TRY(const bool keeps, flag_in(call.body, "keepOthers"));
+AdminResult set_backup_passphrase(BackupCall& call, doc::BackupPassphrase given) {
+  CO_CHECK(check_backup_passphrase(given.passphrase));
   CO_TRY(backup::Backup found, co_await call.own());
   const NodeId bound{found.definition.node()};
   if (bound != NodeId{} && bound != call.needs.self) co_return co_await call.send_to(bound);
-  const auto old = keeps ? backup::OldPassphrases::keep : backup::OldPassphrases::retire;
+  const auto old = given.keep_others == true ? backup::OldPassphrases::keep : backup::OldPassphrases::retire;
   CO_TRY(found.definition,
-         co_await backup::set_passphrase(call.ctx, call.needs.backups, found.definition, std::move(passphrase), old));
+         co_await backup::set_passphrase(call.ctx, call.needs.backups, found.definition, std::move(given.passphrase), old));
   call.needs.changed();
   co_return doc::write(backup_json(found, call.needs.clock.wall()));
 }
 
 // It waits a little for the worker, so that the name and the target are usually free afterwards.
-task<Result<object>> remove_backup(BackupCall& call) {
+task<Result<doc::Backup>> remove_backup(BackupCall& call) {
   Clock& clock = call.needs.clock;
   const backup::Backups::Edit mark = [&clock](backup::Definition& definition) { definition.set_removed_us(clock.wall()); };
   CO_TRY(backup::Backup removed, co_await call.needs.backups.find(call.ctx, call.name));
   if (removed.definition.read_only()) {
     CO_CHECK(co_await call.needs.backups.erase(call.ctx, removed.definition));
-    co_return doc::write(backup_json(removed, clock.wall()));
+    co_return backup_json(removed, clock.wall());
   }
   removed.status.Clear();
   removed.drill.Clear();
@@ -274,7 +262,7 @@ task<Result<object>> remove_backup(BackupCall& call) {
     const auto all = co_await call.needs.backups.list(call.ctx);
     if (!all || std::none_of(all->begin(), all->end(), is_it)) break;
   }
-  co_return doc::write(backup_json(removed, clock.wall()));
+  co_return backup_json(removed, clock.wall());
 }
 
 }  // namespace gabion::serve

@@ -5,11 +5,11 @@
 
 namespace gabion::serve {
 
-task<Result<boost::json::object>> add_backup(BackupCall& call);
-task<Result<boost::json::object>> set_backup(BackupCall& call);
-task<Result<boost::json::object>> set_backup_passphrase(BackupCall& call);
+AdminResult add_backup(BackupCall& call, doc::BackupRequest given);
+AdminResult set_backup(BackupCall& call, doc::BackupChange given);
+AdminResult set_backup_passphrase(BackupCall& call, doc::BackupPassphrase given);
 // Fails unless this node can open the repository.
-task<Result<boost::json::object>> reach_backup(BackupCall& call);
-task<Result<boost::json::object>> remove_backup(BackupCall& call);
+task<Result<doc::Backup>> reach_backup(BackupCall& call);
+task<Result<doc::Backup>> remove_backup(BackupCall& call);
 
 }  // namespace gabion::serve

@@ -29,7 +29,7 @@ struct BackupRequest : BackupSettings {
   std::optional<std::string> remote;     // REMOTE/BUCKET or REMOTE/BUCKET/PREFIX
   std::optional<std::string> tenant, bucket, node;
   std::optional<bool> read_only;  // attaches a repository, to restore from it
-  std::optional<Time> as_of;      // of that, at a versioned remote: it is read as it was then
+  std::optional<TimeText> as_of;  // of that, at a versioned remote: it is read as it was then
 };
 BOOST_DESCRIBE_STRUCT(BackupRequest, (BackupSettings),
                       (name, passphrase, directory, remote, tenant, bucket, node, read_only, as_of))
@@ -125,5 +125,30 @@ struct RestorePointList {
   std::vector<RestorePoint> items;
 };
 BOOST_DESCRIBE_STRUCT(RestorePointList, (), (items))
+
+inline constexpr Operation<BackupList> kListBackups{"GET", "backups", "ListBackups", "All backups."};
+inline constexpr Operation<Backup, BackupRequest> kAddBackup{"POST", "backups", "AddBackup",
+                                                             "Start a continuous backup, or attach a repository read-only."};
+inline constexpr Operation<Backup> kGetBackup{"GET", "backups/{name}", "GetBackup", "The status of a backup."};
+inline constexpr Operation<RestorePointList> kListRestorePoints{"GET", "backups/{name}/points", "ListRestorePoints",
+                                                                "The times that can be restored."};
+inline constexpr Operation<Backup> kReachBackup{"GET", "backups/{name}/reach", "ReachBackup",
+                                                "Open the repository from this node."};
+inline constexpr Operation<Backup, BackupChange> kChangeBackup{"POST", "backups/{name}/settings", "ChangeBackup",
+                                                               "Change the retention, the lock or the repository's path."};
+inline constexpr Operation<Backup, BackupPassphrase> kSetBackupPassphrase{"POST", "backups/{name}/passphrase",
+                                                                          "SetBackupPassphrase", "Change or add a passphrase."};
+inline constexpr Operation<Backup> kRemoveBackup{"POST", "backups/{name}/remove", "RemoveBackup",
+                                                 "Stop a backup. Its repository stays."};
+inline constexpr Operation<BackupTicket> kFlushBackup{"POST", "backups/{name}/now", "FlushBackup", "Back up all changes so far."};
+inline constexpr Operation<BackupTicket> kEjectBackup{
+    "POST", "backups/{name}/eject", "EjectBackup",
+    "Back up all changes so far, and then leave the drive alone until one comes back."};
+inline constexpr Operation<BackupTicket, BackupVerifyRequest> kVerifyBackup{"POST", "backups/{name}/verify", "VerifyBackup",
+                                                                            "Check the repository."};
+inline constexpr Operation<BackupTicket> kPruneBackup{"POST", "backups/{name}/prune", "PruneBackup",
+                                                      "Remove what need not be kept."};
+inline constexpr Operation<BackupTicket, BackupPurgeRequest> kPurgeBackup{"POST", "backups/{name}/purge", "PurgeBackup",
+                                                                          "Remove destroyed data from the repository."};
 
 }  // namespace gabion::serve::doc

@@ -19,7 +19,6 @@
 #include "server/admin/backup/backup_documents.h"
 #include "server/admin/backup/backup_health.h"
 #include "server/admin/cluster/admin_json.h"
-#include "server/admin/json_texts.h"
 
 namespace gabion::serve {
 namespace {
@@ -42,20 +41,19 @@ task<Result<doc::Backup>> backup_with_purges(BackupCall& call, const backup::Bac
   co_return out;
 }
 
-task<Result<object>> list_backups(BackupCall& call) {
+task<Result<doc::BackupList>> list_backups(BackupCall& call) {
   CO_TRY(const auto all, co_await call.needs.backups.list(call.ctx));
   doc::BackupList out;
   for (const backup::Backup& backup : all) {
     CO_TRY(doc::Backup item, co_await backup_with_purges(call, backup));
     out.items.push_back(std::move(item));
   }
-  co_return doc::write(out);
+  co_return out;
 }
 
-task<Result<object>> show_backup(BackupCall& call) {
+task<Result<doc::Backup>> show_backup(BackupCall& call) {
   CO_TRY(const backup::Backup backup, co_await call.needs.backups.find(call.ctx, call.name));
-  CO_TRY(const doc::Backup out, co_await backup_with_purges(call, backup));
-  co_return doc::write(out);
+  co_return co_await backup_with_purges(call, backup);
 }
 
 doc::RestorePointList points_json(const backup::Backup& backup, std::vector<repository::SavedBucket> saved) {
@@ -92,13 +90,13 @@ task<Result<object>> show_points(BackupCall& call) {
 
 // --- Requests to the worker ---
 
-task<Result<object>> flush_backup(BackupCall& call) {
+task<Result<doc::BackupTicket>> flush_backup(BackupCall& call) {
   const backup::Backups::Edit ask = [](backup::Definition& one) { one.set_flushes_wanted(one.flushes_wanted() + 1); };
   CO_TRY(const backup::Definition changed, co_await call.change(ask));
-  co_return call.ticket(changed.flushes_wanted());
+  co_return doc::BackupTicket{call.name, changed.flushes_wanted()};
 }
 
-task<Result<object>> eject_backup(BackupCall& call) {
+task<Result<doc::BackupTicket>> eject_backup(BackupCall& call) {
   CO_TRY(const backup::Backup found, co_await call.own());
   if (!found.definition.remote().empty()) co_return Error(Errc::invalid, "only a backup to a directory has a drive to eject");
   CO_TRY(const auto current, co_await call.needs.metadata.cluster_state(call.ctx));
@@ -110,32 +108,27 @@ task<Result<object>> eject_backup(BackupCall& call) {
     one.set_ejecting_flush(one.flushes_wanted());
   };
   CO_TRY(const backup::Definition changed, co_await call.change(ask));
-  co_return call.ticket(changed.flushes_wanted());
+  co_return doc::BackupTicket{call.name, changed.flushes_wanted()};
 }
 
-task<Result<object>> verify_backup(BackupCall& call) {
-  double percent = 0;
-  if (const auto* given = call.body.if_contains("readPercent")) {
-    boost::system::error_code code;
-    percent = given->to_number<double>(code);
-    if (code || percent < 0 || percent > 100) co_return Error(Errc::invalid, "\"readPercent\" must be a number from 0 to 100");
-  }
-  CO_TRY(const bool accepts, flag_in(call.body, "acceptLoss"));
+task<Result<doc::BackupTicket>> verify_backup(BackupCall& call, doc::BackupVerifyRequest given) {
+  const double percent = given.read_percent.value_or(0);
+  if (percent < 0 || percent > 100) co_return Error(Errc::invalid, "\"readPercent\" must be a number from 0 to 100");
+  const bool accepts = given.accept_loss == true;
   CO_CHECK(co_await call.own());
   CO_TRY(const std::uint64_t number, co_await call.needs.backups.ask_to_verify(call.ctx, call.name, percent / 100, accepts));
   call.needs.changed();
-  co_return call.ticket(number);
+  co_return doc::BackupTicket{call.name, number};
 }
 
-task<Result<object>> prune_backup(BackupCall& call) {
+task<Result<doc::BackupTicket>> prune_backup(BackupCall& call) {
   const backup::Backups::Edit ask = [](backup::Definition& one) { one.set_prunes_wanted(one.prunes_wanted() + 1); };
   CO_TRY(const backup::Definition changed, co_await call.change(ask));
-  co_return call.ticket(changed.prunes_wanted());
+  co_return doc::BackupTicket{call.name, changed.prunes_wanted()};
 }
 
-task<Result<object>> purge_backup(BackupCall& call) {
-  CO_TRY(const std::string order, text_in(call.body, "order"));
-  CO_TRY(const gateway::data::Destruction what, co_await backup::find_order(call.ctx, call.needs.keys, order));
+task<Result<doc::BackupTicket>> purge_backup(BackupCall& call, doc::BackupPurgeRequest given) {
+  CO_TRY(const gateway::data::Destruction what, co_await backup::find_order(call.ctx, call.needs.keys, given.order));
   if (what.removed_us() == 0) co_return Error(Errc::conflict, "the destruction is still under way; purge when it is done");
   CO_TRY(const backup::Backup found, co_await call.own());
   backup::Outcome wanted;
@@ -148,7 +141,7 @@ task<Result<object>> purge_backup(BackupCall& call) {
   CO_CHECK(co_await call.needs.backups.write_purge(call.ctx, found.definition.repository(), wanted));
   const backup::Backups::Edit ask = [](backup::Definition& one) { one.set_purges_wanted(one.purges_wanted() + 1); };
   CO_CHECK(co_await call.change(ask));
-  co_return call.ticket(wanted.number());
+  co_return doc::BackupTicket{call.name, wanted.number()};
 }
 
 task<Result<object>> repository_in_receipt(const BackupsApi::Needs& needs, Context ctx, const backup::Definition& definition,
@@ -180,39 +173,19 @@ task<Result<object>> repository_in_receipt(const BackupsApi::Needs& needs, Conte
 
 // --- Which request is which operation ---
 
-using BackupRoute = RouteTo<BackupCall>;
-
-constexpr std::array kBackupRoutes = {
-    BackupRoute{http_get<doc::BackupList>("backups", "ListBackups", "All backups."), list_backups},
-    BackupRoute{http_post<doc::Backup, doc::BackupRequest>("backups", "AddBackup",
-                                                           "Start a continuous backup, or attach a repository read-only."),
-                add_backup},
-    BackupRoute{http_get<doc::Backup>("backups/{name}", "GetBackup", "The status of a backup."), show_backup},
-    BackupRoute{http_get<doc::RestorePointList>("backups/{name}/points", "ListRestorePoints", "The times that can be restored."),
-                show_points},
-    BackupRoute{http_get<doc::Backup>("backups/{name}/reach", "ReachBackup", "Open the repository from this node."),
-                reach_backup},
-    BackupRoute{http_post<doc::Backup, doc::BackupChange>("backups/{name}/settings", "ChangeBackup",
-                                                          "Change the retention, the lock or the repository's path."),
-                set_backup},
-    BackupRoute{http_post<doc::Backup, doc::BackupPassphrase>("backups/{name}/passphrase", "SetBackupPassphrase",
-                                                              "Change or add a passphrase."),
-                set_backup_passphrase},
-    BackupRoute{http_post<doc::Backup>("backups/{name}/remove", "RemoveBackup", "Stop a backup. Its repository stays."),
-                remove_backup},
-    BackupRoute{http_post<doc::BackupTicket>("backups/{name}/now", "FlushBackup", "Back up all changes so far."), flush_backup},
-    BackupRoute{http_post<doc::BackupTicket>("backups/{name}/eject", "EjectBackup",
-                                             "Back up all changes so far, and then leave the drive alone until one comes back."),
-                eject_backup},
-    BackupRoute{
-        http_post<doc::BackupTicket, doc::BackupVerifyRequest>("backups/{name}/verify", "VerifyBackup", "Check the repository."),
-        verify_backup},
-    BackupRoute{http_post<doc::BackupTicket>("backups/{name}/prune", "PruneBackup", "Remove what need not be kept."),
-                prune_backup},
-    BackupRoute{http_post<doc::BackupTicket, doc::BackupPurgeRequest>("backups/{name}/purge", "PurgeBackup",
-                                                                      "Remove destroyed data from the repository."),
-                purge_backup},
-};
+constexpr std::array kBackupRoutes = {route_to<BackupCall, list_backups>(doc::kListBackups),
+                                      route_to<BackupCall, add_backup>(doc::kAddBackup),
+                                      route_to<BackupCall, show_backup>(doc::kGetBackup),
+                                      RouteTo<BackupCall>{operation_of(doc::kListRestorePoints), show_points},
+                                      route_to<BackupCall, reach_backup>(doc::kReachBackup),
+                                      route_to<BackupCall, set_backup>(doc::kChangeBackup),
+                                      route_to<BackupCall, set_backup_passphrase>(doc::kSetBackupPassphrase),
+                                      route_to<BackupCall, remove_backup>(doc::kRemoveBackup),
+                                      route_to<BackupCall, flush_backup>(doc::kFlushBackup),
+                                      route_to<BackupCall, eject_backup>(doc::kEjectBackup),
+                                      route_to<BackupCall, verify_backup>(doc::kVerifyBackup),
+                                      route_to<BackupCall, prune_backup>(doc::kPruneBackup),
+                                      route_to<BackupCall, purge_backup>(doc::kPurgeBackup)};
 
 }  // namespace
 

@@ -10,7 +10,6 @@
 #include "maintenance/replication/overview.h"
 #include "server/admin/backup/replication_documents.h"
 #include "server/admin/cluster_view.h"
-#include "server/admin/json_texts.h"
 
 namespace gabion::serve {
 namespace {
@@ -120,19 +119,19 @@ AdminRoutes ReplicationApi::routes() {
 }
 
 AdminResult ReplicationApi::answer(Does does, AdminCall call) {
-  CO_TRY(const std::string destination, text_in(call.body, "destination"));
-  CO_TRY(const bool replicas, flag_in(call.body, "replicas"));
+  CO_TRY(const auto given, read_request<doc::ReplicationOrder>(call.body));
+  const std::string destination = given.destination.value_or("");
   replication::Order order;
   order.set_resync(does == Does::resync);
-  order.set_replicas(replicas);
-  if (replicas && !order.resync()) co_return Error(Errc::invalid, "only a resync sends replicas");
+  order.set_replicas(given.replicas == true);
+  if (order.replicas() && !order.resync()) co_return Error(Errc::invalid, "only a resync sends replicas");
   CO_TRY(auto standings, co_await overview_.standings(call.ctx));
   CO_CHECK(select_standings(call.names, destination, standings));
   if (does == Does::compare) {
     if (destination.empty()) co_return Error(Errc::invalid, "give the destination, as REMOTE:BUCKET");
-    CO_TRY(std::string after, text_in(call.body, "after"));
+    CO_TRY(const auto asked, read_request<doc::ReplicaComparisonRequest>(call.body));
     const auto page =
-        co_await replication::compare_page(call.ctx, metadata_, remotes_, ids_, standings.front(), std::move(after));
+        co_await replication::compare_page(call.ctx, metadata_, remotes_, ids_, standings.front(), asked.after.value_or(""));
     if (!page) co_return page.error().within(fmt::format("cannot compare with {}", destination)).as(Errc::conflict);
     co_return doc::write(doc::ReplicaComparison{page->listed, page->missing, page->lacks_own, doc::text_if_set(page->next),
                                                 doc::text_if_set(page->refusal), page->undone, page->newer, page->undone_there});

@@ -13,15 +13,11 @@
 #include "maintenance/backup/restore/restores.h"
 #include "maintenance/backup/restore/source.h"
 #include "server/admin/backup/restore_documents.h"
-#include "server/admin/json_texts.h"
 
 namespace gabion::serve {
 namespace {
 
 namespace restoring = backup::restore;
-using boost::json::object;
-
-constexpr std::string_view kRestoresPath = "/admin/v1/restores";
 
 struct RestoreCall : AdminCall {
   restoring::Restores& restores;
@@ -106,28 +102,24 @@ ServiceJobView restore_job_view(const restoring::Job& job) {
           shown.failed};
 }
 
-Result<object> restore_json(const Result<restoring::Job>& job) {
-  if (!job) return job.error();
-  return doc::write(restore_document(*job));
-}
-
-Result<void> read_restore_location(const object& body, restoring::Wish& wish) {
+Result<void> read_restore_location(const doc::BackupRestoreRequest& given, restoring::Wish& wish) {
   repository::Location& location = wish.location;
-  const std::pair<std::string_view, std::string*> texts[] = {
-      {"directory", &location.directory},     {"endpoint", &location.endpoint},
-      {"repositoryBucket", &location.bucket}, {"repositoryPrefix", &location.prefix},
-      {"region", &location.region},           {"accessKey", &location.access_key},
-      {"secretKey", &location.secret_key},    {"sessionToken", &location.session_token},
-      {"caCertificates", &location.ca_text},  {"passphrase", &wish.passphrase}};
-  for (const auto& [name, text] : texts) {
-    TRY(*text, text_in(body, name));
-  }
+  location.directory = given.directory.value_or("");
+  location.endpoint = given.endpoint.value_or("");
+  location.bucket = given.repository_bucket.value_or("");
+  location.prefix = given.repository_prefix.value_or("");
+  location.region = given.region.value_or("");
+  location.access_key = given.access_key.value_or("");
+  location.secret_key = given.secret_key.value_or("");
+  location.session_token = given.session_token.value_or("");
+  location.ca_text = given.ca_certificates.value_or("");
+  wish.passphrase = given.passphrase.value_or("");
   const bool is_directory = location.directory.starts_with('/') && location.endpoint.empty();
   const bool is_bucket = location.directory.empty() && !location.endpoint.empty() && !location.bucket.empty();
   if (!is_directory && !is_bucket) {
     return Error(Errc::invalid, "give backup, or an absolute directory, or endpoint and repositoryBucket");
   }
-  TRY(const std::string as_of, text_in(body, "asOf"));
+  const std::string as_of = given.as_of ? given.as_of->text : "";
   location.as_of = parse_exact_date(as_of).value_or(0);
   if (!as_of.empty() && location.as_of == 0) return Error(Errc::invalid, fmt::format("'{}' is not a time of RFC 3339", as_of));
   if (!wish.bucket.empty() || !wish.tenant.empty() || !wish.prefix.empty() || !wish.to.empty()) {
@@ -136,39 +128,30 @@ Result<void> read_restore_location(const object& body, restoring::Wish& wish) {
   return {};
 }
 
-Result<restoring::Wish> restore_wish(const object& body) {
+Result<restoring::Wish> restore_wish(const doc::BackupRestoreRequest& given) {
   restoring::Wish wish;
-  std::string at;
-  const std::pair<std::string_view, std::string*> texts[] = {
-      {"backup", &wish.backup},    {"tenant", &wish.tenant}, {"bucket", &wish.bucket},
-      {"prefix", &wish.prefix},    {"to", &wish.to},         {"at", &at},
-      {"atAsGiven", &wish.at_text}};
-  for (const auto& [name, text] : texts) {
-    TRY(*text, text_in(body, name));
-  }
-  // A mistyped dryRun or prefix must not be ignored.
-  const std::vector<std::string> known = doc::member_names<doc::BackupRestoreRequest>();
-  for (const auto& member : body) {
-    if (std::ranges::find(known, member.key()) == known.end()) {
-      return Error(Errc::invalid, fmt::format("unknown member '{}'", std::string_view(member.key())));
-    }
-  }
-  TRY(std::string key, text_in(body, "key"));
-  if (key.empty() && body.contains("key")) return Error(Errc::invalid, "the key is empty");
-  if (!key.empty() && !wish.prefix.empty()) return Error(Errc::invalid, "give either key or prefix");
-  wish.exact = !key.empty();
-  if (wish.exact) wish.prefix = std::move(key);
-  TRY(wish.dry_run, flag_in(body, "dryRun"));
-  TRY(wish.rehearsal, flag_in(body, "rehearsal"));
+  wish.backup = given.backup.value_or("");
+  wish.tenant = given.tenant.value_or("");
+  wish.bucket = given.bucket.value_or("");
+  wish.prefix = given.prefix.value_or("");
+  wish.to = given.to.value_or("");
+  wish.at_text = given.at_as_given.value_or("");
+  if (given.key && given.key->empty()) return Error(Errc::invalid, "the key is empty");
+  if (given.key && !wish.prefix.empty()) return Error(Errc::invalid, "give either key or prefix");
+  wish.exact = given.key.has_value();
+  if (given.key) wish.prefix = *given.key;
+  wish.dry_run = given.dry_run == true;
+  wish.rehearsal = given.rehearsal == true;
   if (wish.rehearsal && !wish.backup.empty()) return Error(Errc::invalid, "a rehearsal restores a whole repository");
-  TRY(const bool in_place, flag_in(body, "inPlace"));
+  const bool in_place = given.in_place == true;
+  const std::string at = given.at ? given.at->text : "";
   wish.at = parse_exact_date(at);
   if (!at.empty() && !wish.at) return Error(Errc::invalid, fmt::format("'{}' is not a time of RFC 3339", at));
   if (wish.backup.empty()) {
-    TRY_OK(read_restore_location(body, wish));
+    TRY_OK(read_restore_location(given, wish));
     return wish;
   }
-  if (body.contains("asOf")) return Error(Errc::invalid, "asOf needs an S3 location; or attach the repository with it");
+  if (given.as_of) return Error(Errc::invalid, "asOf needs an S3 location; or attach the repository with it");
   const bool is_tenant = wish.bucket.empty() && !wish.tenant.empty() && wish.prefix.empty() && wish.to.empty() && !in_place;
   if (!is_tenant && (wish.bucket.empty() || in_place != wish.to.empty())) {
     return Error(Errc::invalid, "give tenant alone, or bucket and either to or inPlace");
@@ -176,61 +159,61 @@ Result<restoring::Wish> restore_wish(const object& body) {
   return wish;
 }
 
-task<Result<object>> start_job(RestoreCall& call, bool undeletes) {
-  CO_TRY(restoring::Wish wish, restore_wish(call.body));
-  wish.undeletes = undeletes;
-  CO_TRY(const bool confirmed, flag_in(call.body, "confirmed"));
+// An undeletion has a path of its own, so that the audit log shows it.
+AdminResult start_restore(RestoreCall& call, doc::BackupRestoreRequest given) {
+  // A mistyped dryRun or prefix must not be ignored.
+  CO_CHECK(check_body(operation_of(doc::kStartRestore), call.body));
+  CO_TRY(restoring::Wish wish, restore_wish(given));
+  wish.undeletes = match_route(doc::kStartUndeletion.path, call.sent.path).has_value();
   const restoring::Services& services = call.restores.services();
   if (!wish.backup.empty()) {
     CO_TRY(const backup::Backup found, co_await services.backups.find(call.ctx, wish.backup));
     if (const std::uint32_t node = found.definition.node(); node != 0 && node != services.self) {
       AdminRequest request;
       request.method = "POST";
-      request.path = std::string(kRestoresPath) + (undeletes ? "/undeletions" : "");
+      request.path = call.sent.path;
       request.body = boost::json::serialize(call.body);
       CO_TRY(const AdminAnswer answer, co_await call.ask(call.ctx, NodeId{node}, std::move(request)));
       co_return answered_body(answer);
     }
   }
-  CO_TRY(restoring::Plan plan, co_await call.restores.restore(std::move(wish), confirmed));
+  CO_TRY(restoring::Plan plan, co_await call.restores.restore(std::move(wish), given.confirmed == true));
   if (plan.question.empty()) co_return doc::write(restore_document(plan.job));
   co_return doc::write(doc::RestoreQuestion{std::move(plan.question)});
 }
 
-task<Result<object>> start_restore(RestoreCall& call) { return start_job(call, false); }
-
-// It has a path of its own, so that the audit log shows it.
-task<Result<object>> start_undeletion(RestoreCall& call) { return start_job(call, true); }
-
-task<Result<object>> start_drill(RestoreCall& call) {
-  CO_TRY(std::string name, text_in(call.body, "backup"));
-  co_return restore_json(co_await call.restores.drill(std::move(name)));
+task<Result<doc::Restore>> start_drill(RestoreCall& call, doc::DrillRequest given) {
+  CO_TRY(const restoring::Job job, co_await call.restores.drill(std::move(given.backup)));
+  co_return restore_document(job);
 }
 
-task<Result<object>> list_restores(RestoreCall& call) {
+task<Result<doc::RestoreList>> list_restores(RestoreCall& call) {
   CO_TRY(const auto jobs, co_await call.restores.jobs().list(call.ctx));
   doc::RestoreList out;
   out.items.reserve(jobs.size());
   for (const restoring::Job& job : jobs) out.items.push_back(restore_document(job));
-  co_return doc::write(out);
+  co_return out;
 }
 
-task<Result<object>> show_restore(RestoreCall& call) {
+task<Result<doc::Restore>> show_restore(RestoreCall& call) {
   CO_TRY(const std::uint64_t id, restoring::parse_job_name(call.names[0]));
-  co_return restore_json(co_await call.restores.jobs().find(call.ctx, id));
+  CO_TRY(const restoring::Job job, co_await call.restores.jobs().find(call.ctx, id));
+  co_return restore_document(job);
 }
 
-task<Result<object>> cancel_restore(RestoreCall& call) {
+task<Result<doc::Restore>> cancel_restore(RestoreCall& call) {
   CO_TRY(const std::uint64_t id, restoring::parse_job_name(call.names[0]));
-  co_return restore_json(co_await call.restores.cancel(id));
+  CO_TRY(const restoring::Job job, co_await call.restores.cancel(id));
+  co_return restore_document(job);
 }
 
-task<Result<object>> resume_rules(RestoreCall& call) {
+task<Result<doc::Restore>> resume_rules(RestoreCall& call) {
   CO_TRY(const std::uint64_t id, restoring::parse_job_name(call.names[0]));
-  co_return restore_json(co_await call.restores.turn_rules_on(id));
+  CO_TRY(const restoring::Job job, co_await call.restores.turn_rules_on(id));
+  co_return restore_document(job);
 }
 
-task<Result<object>> list_restore_findings(RestoreCall& call) {
+task<Result<doc::RestoreFindingList>> list_restore_findings(RestoreCall& call) {
   CO_TRY(const std::uint64_t id, restoring::parse_job_name(call.names[0]));
   CO_TRY(const restoring::Job job, co_await call.restores.jobs().find(call.ctx, id));
   const auto page = parse_u64(call.names[1]);
@@ -245,32 +228,19 @@ task<Result<object>> list_restore_findings(RestoreCall& call) {
     if (finding.has_version_id()) item.version_id = call.version_ids.text(finding.version_id());
     item.reason = doc::text_if_set(finding.reason());
   }
-  co_return doc::write(out);
+  co_return out;
 }
 
 using RestoreRoute = RouteTo<RestoreCall>;
 
-constexpr std::array kRestoreRoutes = {
-    RestoreRoute{http_get<doc::RestoreList>("restores", "ListRestores", "Running and recent restores and drills."),
-                 list_restores},
-    RestoreRoute{
-        http_post<doc::Either<doc::Restore, doc::RestoreQuestion>, doc::BackupRestoreRequest>(
-            "restores", "StartRestore", "Restore a bucket, a tenant or the cluster, or continue an interrupted restore."),
-        start_restore},
-    RestoreRoute{http_post<doc::Either<doc::Restore, doc::RestoreQuestion>, doc::BackupRestoreRequest>(
-                     "restores/undeletions", "StartUndeletion", "The same, against a deletion or an order to destroy."),
-                 start_undeletion},
-    RestoreRoute{
-        http_post<doc::Restore, doc::DrillRequest>("restores/drills", "StartDrill", "Restore a sample of a backup as a test."),
-        start_drill},
-    RestoreRoute{http_get<doc::Restore>("restores/{name}", "GetRestore", "The progress of a restore."), show_restore},
-    RestoreRoute{http_get<doc::RestoreFindingList>("restores/{name}/findings/{page}", "ListRestoreFindings",
-                                                   "What a restore could not restore, or would change. Pages count from 0."),
-                 list_restore_findings},
-    RestoreRoute{http_post<doc::Restore>("restores/{name}/cancel", "CancelRestore", "Stop a restore."), cancel_restore},
-    RestoreRoute{http_post<doc::Restore>("restores/{name}/resume", "ResumeRules", "Turn on the rules of the restored buckets."),
-                 resume_rules},
-};
+constexpr std::array kRestoreRoutes = {route_to<RestoreCall, list_restores>(doc::kListRestores),
+                                       route_to<RestoreCall, start_restore>(doc::kStartRestore),
+                                       route_to<RestoreCall, start_restore>(doc::kStartUndeletion),
+                                       route_to<RestoreCall, start_drill>(doc::kStartDrill),
+                                       route_to<RestoreCall, show_restore>(doc::kGetRestore),
+                                       route_to<RestoreCall, list_restore_findings>(doc::kListRestoreFindings),
+                                       route_to<RestoreCall, cancel_restore>(doc::kCancelRestore),
+                                       route_to<RestoreCall, resume_rules>(doc::kResumeRules)};
 
 AdminResult run_restore_route(const RestoreRoute& route, RestoreCall call) {
   auto answered = co_await route.run(call);

@@ -18,9 +18,9 @@ struct BackupRestoreRequest {
   std::optional<std::string> directory, passphrase;
   std::optional<std::string> endpoint, repository_bucket, repository_prefix, access_key, secret_key, session_token, region,
       ca_certificates;
-  std::optional<Time> at;                  // absent: the latest
+  std::optional<TimeText> at;              // absent: the latest
   std::optional<std::string> at_as_given;  // a request that repeats it continues the earlier restore
-  std::optional<Time> as_of;               // a versioned S3 location is read as it was then
+  std::optional<TimeText> as_of;           // a versioned S3 location is read as it was then
   std::optional<bool> dry_run, confirmed;
 };
 BOOST_DESCRIBE_STRUCT(BackupRestoreRequest, (),
@@ -86,5 +86,21 @@ struct RestoreFindingList {
   std::vector<RestoreFinding> items;
 };
 BOOST_DESCRIBE_STRUCT(RestoreFindingList, (), (items))
+
+inline constexpr Operation<RestoreList> kListRestores{"GET", "restores", "ListRestores",
+                                                      "Running and recent restores and drills."};
+inline constexpr Operation<Either<Restore, RestoreQuestion>, BackupRestoreRequest> kStartRestore{
+    "POST", "restores", "StartRestore", "Restore a bucket, a tenant or the cluster, or continue an interrupted restore."};
+inline constexpr Operation<Either<Restore, RestoreQuestion>, BackupRestoreRequest> kStartUndeletion{
+    "POST", "restores/undeletions", "StartUndeletion", "The same, against a deletion or an order to destroy."};
+inline constexpr Operation<Restore, DrillRequest> kStartDrill{"POST", "restores/drills", "StartDrill",
+                                                              "Restore a sample of a backup as a test."};
+inline constexpr Operation<Restore> kGetRestore{"GET", "restores/{name}", "GetRestore", "The progress of a restore."};
+inline constexpr Operation<RestoreFindingList> kListRestoreFindings{
+    "GET", "restores/{name}/findings/{page}", "ListRestoreFindings",
+    "What a restore could not restore, or would change. Pages count from 0."};
+inline constexpr Operation<Restore> kCancelRestore{"POST", "restores/{name}/cancel", "CancelRestore", "Stop a restore."};
+inline constexpr Operation<Restore> kResumeRules{"POST", "restores/{name}/resume", "ResumeRules",
+                                                 "Turn on the rules of the restored buckets."};
 
 }  // namespace gabion::serve::doc

@@ -138,4 +138,7 @@ struct Trace {
 };
 BOOST_DESCRIBE_STRUCT(Trace, (), (items, dropped, silent_nodes))
 
+inline constexpr Operation<Trace, TraceRequest> kTrace{
+    "POST", "trace", "Trace", "The matching requests that have ended since the listener's last call, which is at most 10 s ago."};
+
 }  // namespace gabion::serve::doc

@@ -39,7 +39,7 @@ BOOST_DESCRIBE_STRUCT(AuditLogList, (), (items))
 
 struct AuditQuery {
   std::string node;
-  std::optional<Time> since, until;
+  std::optional<TimeText> since, until;
   std::optional<std::string> tenant, cursor;
 };
 BOOST_DESCRIBE_STRUCT(AuditQuery, (), (node, since, until, tenant, cursor))
@@ -50,5 +50,9 @@ struct AuditRecords {
   bool more = false;
 };
 BOOST_DESCRIBE_STRUCT(AuditRecords, (), (lines, next, more))
+
+inline constexpr Operation<AuditLogList> kListAuditLogs{"GET", "audit", "ListAuditLogs", "The state of each node's audit log."};
+inline constexpr Operation<AuditRecords, AuditQuery> kReadAuditLog{"POST", "audit/records", "ReadAuditLog",
+                                                                   "One page of a node's audit log, oldest first."};
 
 }  // namespace gabion::serve::doc

@@ -458,6 +458,22 @@ struct Upgrade {
 };
 BOOST_DESCRIBE_STRUCT(Upgrade, (), (level, newest_level, can_finish, blocked_by, nodes))
 
+// --- Compaction ---
+
+struct NodeCompaction {
+  std::string node = {};
+  bool running = false;
+  std::uint64_t reclaimable_bytes = 0;
+  std::optional<std::string> error = {};         // why the node could not be asked
+  std::vector<std::string> skipped_drives = {};  // that are down
+};
+BOOST_DESCRIBE_STRUCT(NodeCompaction, (), (node, running, reclaimable_bytes, error, skipped_drives))
+
+struct Compaction {
+  std::vector<NodeCompaction> items;
+};
+BOOST_DESCRIBE_STRUCT(Compaction, (), (items))
+
 // --- Operations ---
 
 inline constexpr Operation<ClusterStatus> kGetCluster{"GET", "cluster", "GetCluster", "Health and summary."};
@@ -503,5 +519,12 @@ inline constexpr Operation<Job> kRemoveOrphans{"POST", "orphans", "RemoveOrphans
                                                "Remove shards that failed uploads have left."};
 inline constexpr Operation<LifecycleStatus> kGetLifecycle{"GET", "lifecycle", "GetLifecycle",
                                                           "The progress of lifecycle rules by bucket."};
+inline constexpr Operation<Compaction> kGetCompaction{"GET", "compact", "GetCompaction",
+                                                      "Whether each node still compacts, and its garbage."};
+inline constexpr Operation<Compaction> kStartCompaction{"POST", "compact", "StartCompaction",
+                                                        "Rewrite all segments that have garbage."};
+inline constexpr Operation<Upgrade> kGetUpgrade{"GET", "upgrade", "GetUpgrade",
+                                                "The feature level and the program of each node."};
+inline constexpr Operation<Upgrade> kFinishUpgrade{"POST", "upgrade/finish", "FinishUpgrade", "Raise the feature level."};
 
 }  // namespace gabion::serve::doc

@@ -48,10 +48,8 @@ void describe_program(boost::json::object& self) {
 
 AdminRoutes UpgradeApi::routes() {
   const auto run = [this](AdminCall call) { return answer(std::move(call)); };
-  return {{http_get<doc::Upgrade>("upgrade", "GetUpgrade", "The feature level and the program of each node."),
-           run,
-           {Callers::clients}},
-          {http_post<doc::Upgrade>("upgrade/finish", "FinishUpgrade", "Raise the feature level."), run, {Callers::clients}}};
+  return {{operation_of(doc::kGetUpgrade), run, {Callers::clients}},
+          {operation_of(doc::kFinishUpgrade), run, {Callers::clients}}};
 }
 
 AdminResult UpgradeApi::answer(AdminCall call) {

@@ -61,7 +61,7 @@ boost::json::object describe_operation(const AdminOperation& operation, boost::j
 
 AdminResult describe_admin_api(std::vector<AdminOperation> all) {
   // A sealed node has this operation alone: see server/startup/sealed.cc.
-  all.insert(all.begin(), http_post<doc::Unsealed, doc::UnsealRequest>("unseal", "Unseal", "Give a sealed node its master key."));
+  all.insert(all.begin(), operation_of(doc::kUnseal));
   boost::json::object out = boost::json::parse(kDescriptionHead).get_object();
   boost::json::object schemas;
   for (const AdminOperation& operation : all) {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "server/admin/cluster_view.h"
-#include "server/admin/health/doctor_documents.h"
+#include "server/admin/health/health_documents.h"
 
 namespace gabion::serve {
 

@@ -9,24 +9,14 @@
 #include "maintenance/health/time_keeper.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/cluster_view.h"
+#include "server/admin/health/health_documents.h"
 #include "server/admin/operation.h"
 
 namespace gabion::serve {
-namespace doc {
-
-struct ClockStatus {
-  Time wall, believed;
-  bool jumped = false;
-  std::uint64_t behind_seconds = 0;
-};
-BOOST_DESCRIBE_STRUCT(ClockStatus, (), (wall, believed, jumped, behind_seconds))
-
-}  // namespace doc
 
 AdminRoutes ClockApi::routes() {
   const auto run = [this](AdminCall call) { return answer(std::move(call)); };
-  return {{http_get<doc::ClockStatus>("clock", "GetClock", "The wall clock, and the time by which things expire."), run},
-          {http_post<doc::ClockStatus>("clock/accept", "AcceptClock", "Believe the wall clock after a jump."), run}};
+  return {{operation_of(doc::kGetClock), run}, {operation_of(doc::kAcceptClock), run}};
 }
 
 AdminResult ClockApi::answer(AdminCall call) {

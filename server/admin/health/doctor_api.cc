@@ -3,13 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json/value_to.hpp>
 
 #include "common/async.h"
 #include "maintenance/backup/backups.h"
 #include "maintenance/remotes/places.h"
 #include "server/admin/backup/places_api.h"
-#include "server/admin/json_texts.h"
 
 namespace gabion::serve {
 namespace {
@@ -18,39 +16,6 @@ constexpr std::string_view kDoctorPath = "/admin/v1/doctor";
 constexpr std::string_view kNodeSetupPath = "/admin/v1/doctor/node";
 constexpr Duration kPlaceProbeTime = std::chrono::seconds(5);
 constexpr Duration kNodeSetupTime = std::chrono::seconds(5);
-
-// A missing member is an error: its default could pass a check.
-Result<doc::NodeSetup> read_node_setup(const boost::json::object& body) {
-  for (const char* name : {"masterKeyOnDrives", "tls", "trustsProxies", "openFileLimit", "openFilesNeeded", "timeMicros"}) {
-    if (!body.contains(name)) return Error(Errc::invalid, fmt::format("\"{}\" is missing", name));
-  }
-  doc::NodeSetup setup;
-  TRY(setup.master_key_on_drives, flag_in(body, "masterKeyOnDrives"));
-  setup.master_key_machine = doc::text_if_set(text_or_none(body, "masterKeyMachine"));
-  setup.master_key_device = doc::text_if_set(text_or_none(body, "masterKeyDevice"));
-  TRY(setup.tls, flag_in(body, "tls"));
-  TRY(setup.trusts_proxies, flag_in(body, "trustsProxies"));
-  TRY(setup.open_file_limit, unsigned_in(body, "openFileLimit", 0));
-  TRY(setup.open_files_needed, unsigned_in(body, "openFilesNeeded", 0));
-  TRY(setup.time_micros, unsigned_in(body, "timeMicros", 0));
-  setup.web_url = doc::text_if_set(text_or_none(body, "webUrl"));
-  setup.previews_problem = doc::text_if_set(text_or_none(body, "previewsProblem"));
-  if (body.contains("couldCreateCluster")) {
-    TRY(setup.could_create_cluster, flag_in(body, "couldCreateCluster"));
-  }
-  if (body.contains("memoryBytes")) {
-    TRY(setup.memory_bytes, unsigned_in(body, "memoryBytes", 0));
-  }
-  if (body.contains("memoryNeededBytes")) {
-    TRY(setup.memory_needed_bytes, unsigned_in(body, "memoryNeededBytes", 0));
-  }
-  if (const auto* const directories = body.if_contains("temporaryBackupDirectories")) {
-    const auto texts = boost::json::try_value_to<std::vector<std::string>>(*directories);
-    if (!texts) return Error(Errc::invalid, "\"temporaryBackupDirectories\" must be a list of strings");
-    setup.temporary_backup_directories = *texts;
-  }
-  return setup;
-}
 
 }  // namespace
 
@@ -78,11 +43,12 @@ task<SurveyedNode> DoctorApi::survey_node(Context ctx, NodeId node) {
   out.lacks_route = answered->status == 404;
   const auto body = answered_body(*answered);
   if (!body) co_return out;
-  const auto setup = read_node_setup(*body);
-  if (!setup) co_return out;
-  out.setup = *setup;
+  doc::NodeSetup setup;
+  // A missing member is an error: its default could pass a check.
+  if (!doc::Reader(doc::Reading::exact).read_members(*body, setup)) co_return out;
+  out.setup = setup;
   // The node read its clock at some moment between the two readings here.
-  out.clock_offset = static_cast<std::int64_t>(setup->time_micros - std::clamp<WallMicros>(setup->time_micros, sent, received));
+  out.clock_offset = static_cast<std::int64_t>(setup.time_micros - std::clamp<WallMicros>(setup.time_micros, sent, received));
   co_return out;
 }
 
@@ -131,8 +97,7 @@ task<Result<boost::json::object>> DoctorApi::check_cluster(Context ctx) {
 
 AdminRoutes DoctorApi::routes() {
   const auto run = [this](AdminCall call) { return answer(std::move(call)); };
-  return {{http_get<doc::Checklist>("doctor", "CheckCluster", "Evaluate the production checklist on every node."), run},
-          {http_get<doc::NodeSetup>("doctor/node", "GetNodeSetup", "What the checklist needs of the node that is asked."), run}};
+  return {{operation_of(doc::kCheckCluster), run}, {operation_of(doc::kGetNodeSetup), run}};
 }
 
 AdminResult DoctorApi::answer(AdminCall call) {

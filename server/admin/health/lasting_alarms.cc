@@ -6,24 +6,10 @@
 #include <array>
 
 #include "server/admin/cluster_view.h"
-#include "server/admin/json_texts.h"
+#include "server/admin/health/health_documents.h"
 #include "server/admin/operation.h"
 
 namespace gabion::serve {
-namespace doc {
-
-struct AcknowledgeRequest {
-  std::string code;
-};
-BOOST_DESCRIBE_STRUCT(AcknowledgeRequest, (), (code))
-
-struct Acknowledged {
-  bool ended = false;  // false: health did not report it
-};
-BOOST_DESCRIBE_STRUCT(Acknowledged, (), (ended))
-
-}  // namespace doc
-
 namespace {
 
 using gateway::data::NodeAlarms;
@@ -63,19 +49,16 @@ task<Result<void>> LastingAlarms::step(Context) {
 
 AdminRoutes LastingAlarms::routes() {
   const auto run = [this](AdminCall call) { return answer(std::move(call)); };
-  return {{http_post<doc::Acknowledged, doc::AcknowledgeRequest>("health/acknowledge", "AcknowledgeProblem",
-                                                                 "End a health problem that reports a past loss."),
-           run,
-           {.is_strict = true}}};
+  return {{operation_of(doc::kAcknowledgeProblem), run, {.is_strict = true}}};
 }
 
 AdminResult LastingAlarms::answer(AdminCall call) {
-  CO_TRY(const std::string code, text_in(call.body, "code"));
-  if (std::ranges::count(kLastingCodes, code) == 0) {
+  CO_TRY(const auto given, read_request<doc::AcknowledgeRequest>(call.body));
+  if (std::ranges::count(kLastingCodes, given.code) == 0) {
     co_return Error(Errc::invalid, fmt::format("only {} can be acknowledged; every other problem ends with its cause",
                                                fmt::join(kLastingCodes, ", ")));
   }
-  CO_TRY(const bool ended, co_await needs_.parts.acknowledge(call.ctx, code));
+  CO_TRY(const bool ended, co_await needs_.parts.acknowledge(call.ctx, given.code));
   co_return doc::write(doc::Acknowledged{ended});
 }
 

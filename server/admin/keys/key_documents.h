@@ -30,6 +30,15 @@ BOOST_DESCRIBE_STRUCT(UnsealRequest, (), (master_key))
 struct Unsealed {};
 BOOST_DESCRIBE_STRUCT(Unsealed, (), ())
 
+inline constexpr Operation<MasterKey> kGetMasterKey{"GET", "cluster/master-key", "GetMasterKey", "The state of the master key."};
+inline constexpr Operation<MasterKey, MasterKeyRequest> kRotateMasterKey{"POST", "cluster/master-key", "RotateMasterKey",
+                                                                         "Start a rotation of the master key."};
+inline constexpr Operation<MasterKey> kRotateVaultKey{"POST", "cluster/vault-key/rotate", "RotateVaultKey",
+                                                      "Rotate the Vault transit key."};
+inline constexpr Operation<MasterKey> kTrimVaultKey{"POST", "cluster/vault-key/trim", "TrimVaultKey",
+                                                    "Delete old versions of the Vault transit key."};
+inline constexpr Operation<Unsealed, UnsealRequest> kUnseal{"POST", "unseal", "Unseal", "Give a sealed node its master key."};
+
 struct EncryptionKey {
   std::string id, name, tenant;
   std::string state;  // enabled, disabled, pending deletion or destroyed

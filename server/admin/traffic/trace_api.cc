@@ -9,7 +9,6 @@
 #include "common/async.h"
 #include "common/encoding.h"
 #include "common/typed.h"
-#include "server/admin/buckets/inspection_documents.h"
 #include "server/admin/disks/disks_json.h"
 #include "server/admin/json_texts.h"
 
@@ -19,21 +18,18 @@ namespace {
 constexpr Duration kTraceAnswerTime = std::chrono::seconds(2);
 constexpr std::uint64_t kTraceMicrosMax = 86'400'000'000;
 
-Result<gateway::objects::TraceFilter> read_trace_filter(const boost::json::object& body) {
-  TRY_OK(check_member_names(body, doc::member_names<doc::TraceRequest>()));
-  TRY(const std::string listener, text_in(body, "listener"));
-  if (listener.empty()) return Error(Errc::invalid, "\"listener\" is missing");
+gateway::objects::TraceFilter trace_filter(const doc::TraceRequest& given) {
   gateway::objects::TraceFilter filter;
-  for (const auto& [name, into] :
-       {std::pair("api", &filter.api), std::pair("operation", &filter.operation), std::pair("tenant", &filter.tenant),
-        std::pair("bucket", &filter.bucket), std::pair("prefix", &filter.prefix), std::pair("user", &filter.user),
-        std::pair("source", &filter.source)}) {
-    TRY(*into, text_in(body, name));
-  }
-  TRY(filter.status_min, unsigned_in(body, "statusMin", filter.status_min));
-  TRY(filter.status_max, unsigned_in(body, "statusMax", filter.status_max));
-  TRY(const std::uint64_t micros, unsigned_in(body, "slowerThanMicros", 0));
-  filter.slower_than = std::chrono::microseconds(std::min(micros, kTraceMicrosMax));
+  filter.api = given.api.value_or("");
+  filter.operation = given.operation.value_or("");
+  filter.tenant = given.tenant.value_or("");
+  filter.bucket = given.bucket.value_or("");
+  filter.prefix = given.prefix.value_or("");
+  filter.user = given.user.value_or("");
+  filter.source = given.source.value_or("");
+  filter.status_min = given.status_min.value_or(filter.status_min);
+  filter.status_max = given.status_max.value_or(filter.status_max);
+  filter.slower_than = std::chrono::microseconds(std::min(given.slower_than_micros.value_or(0), kTraceMicrosMax));
   return filter;
 }
 
@@ -90,9 +86,8 @@ Result<boost::json::object> merge_traces(const std::vector<NodeId>& nodes, std::
 
 }  // namespace
 
-Result<boost::json::object> TraceApi::take_own(const boost::json::object& body) {
-  TRY(auto filter, read_trace_filter(body));
-  TRY(const auto batch, trace_.take(text_or_none(body, "listener"), std::move(filter)));
+Result<boost::json::object> TraceApi::take_own(const doc::TraceRequest& given) {
+  TRY(const auto batch, trace_.take(given.listener, trace_filter(given)));
   doc::Trace out;
   out.dropped = batch.dropped;
   out.items.reserve(batch.requests.size());
@@ -100,29 +95,27 @@ Result<boost::json::object> TraceApi::take_own(const boost::json::object& body) 
   return doc::write(out);
 }
 
-task<Result<boost::json::object>> TraceApi::ask_one(Context ctx, NodeId node, boost::json::object body) {
-  if (node == self_) co_return take_own(body);
-  body["node"] = gabion::to_string(node);
+task<Result<boost::json::object>> TraceApi::ask_one(Context ctx, NodeId node, doc::TraceRequest given) {
+  if (node == self_) co_return take_own(given);
+  given.node = gabion::to_string(node);
   AdminRequest request;
   request.method = "POST";
   request.path = kPath;
-  request.body = boost::json::serialize(body);
+  request.body = boost::json::serialize(doc::to_json(given));
   CO_TRY(const AdminAnswer answered, co_await ask_(ctx, node, std::move(request)));
   co_return answered_body(answered);
 }
 
 AdminRoutes TraceApi::routes() {
   const auto run = [this](AdminCall call) { return answer(std::move(call)); };
-  return {
-      {http_post<doc::Trace, doc::TraceRequest>(
-           "trace", "Trace", "The matching requests that have ended since the listener's last call, which is at most 10 s ago."),
-       run}};
+  return {{operation_of(doc::kTrace), run, {.is_strict = true}}};
 }
 
 AdminResult TraceApi::answer(AdminCall call) {
-  CO_CHECK(read_trace_filter(call.body));
-  CO_TRY(const std::string only, text_in(call.body, "node"));
-  if (only == gabion::to_string(self_)) co_return take_own(call.body);
+  CO_TRY(const auto given, read_request<doc::TraceRequest>(call.body));
+  if (given.listener.empty()) co_return Error(Errc::invalid, "\"listener\" is missing");
+  const std::string only = given.node.value_or("");
+  if (only == gabion::to_string(self_)) co_return take_own(given);
   CO_TRY(const auto current, co_await metadata_.cluster_state(call.ctx));
   std::vector<NodeId> nodes;
   for (const metadata::NodeInfo& node : current.state.nodes()) {
@@ -133,7 +126,7 @@ AdminResult TraceApi::answer(AdminCall call) {
   call.ctx.deadline = std::min(call.ctx.deadline, clock_.now() + kTraceAnswerTime);
   std::vector<task<Result<boost::json::object>>> asked;
   asked.reserve(nodes.size());
-  for (const NodeId node : nodes) asked.push_back(ask_one(call.ctx, node, call.body));
+  for (const NodeId node : nodes) asked.push_back(ask_one(call.ctx, node, given));
   auto answers = co_await gather(std::move(asked));
   co_return merge_traces(nodes, std::move(answers));
 }

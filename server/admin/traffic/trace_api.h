@@ -6,6 +6,7 @@
 #include "metadata/metadata.h"
 #include "server/admin/admin_api.h"
 #include "server/admin/admin_part.h"
+#include "server/admin/buckets/inspection_documents.h"
 
 namespace gabion::serve {
 
@@ -22,8 +23,8 @@ class TraceApi final : public AdminPart {
 
  private:
   AdminResult answer(AdminCall call);
-  task<Result<boost::json::object>> ask_one(Context ctx, NodeId node, boost::json::object body);
-  Result<boost::json::object> take_own(const boost::json::object& body);
+  task<Result<boost::json::object>> ask_one(Context ctx, NodeId node, doc::TraceRequest given);
+  Result<boost::json::object> take_own(const doc::TraceRequest& given);
 
   metadata::Metadata& metadata_;
   const NodeId self_;

@@ -108,13 +108,8 @@ task<Result<void>> TrafficApi::sample(const MetricsRegistry& metrics) {
 
 AdminRoutes TrafficApi::routes() {
   const auto run = [this](AdminCall call) { return answer(std::move(call)); };
-  return {{http_get<doc::Traffic>("traffic/{seconds}", "GetTraffic",
-                                  "Requests, latency and throughput of all nodes in the last 10 to 86400 seconds."),
-           run,
-           {Callers::clients}},
-          {http_get<doc::Traffic>("nodes/{node}/traffic/{seconds}", "GetNodeTraffic", "The same for one node."),
-           run,
-           {Callers::clients}},
+  return {{operation_of(doc::kGetTraffic), run, {Callers::clients}},
+          {operation_of(doc::kGetNodeTraffic), run, {Callers::clients}},
           {{"POST", "self/traffic"}, [this](AdminCall call) { return answer_node(std::move(call.body)); }, {Callers::nodes}}};
 }
 

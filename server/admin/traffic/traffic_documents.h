@@ -29,4 +29,9 @@ struct Traffic {
 };
 BOOST_DESCRIBE_STRUCT(Traffic, (), (from, to, step_seconds, points, silent_nodes))
 
+inline constexpr Operation<Traffic> kGetTraffic{"GET", "traffic/{seconds}", "GetTraffic",
+                                                "Requests, latency and throughput of all nodes in the last 10 to 86400 seconds."};
+inline constexpr Operation<Traffic> kGetNodeTraffic{"GET", "nodes/{node}/traffic/{seconds}", "GetNodeTraffic",
+                                                    "The same for one node."};
+
 }  // namespace gabion::serve::doc

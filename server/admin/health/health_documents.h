@@ -1,4 +1,4 @@
-// The documents of `gabion admin doctor`. Plain values; described.h writes them.
+// The documents of `gabion admin doctor`, `clock` and `health acknowledge`. Plain values; described.h writes them.
 #pragma once
 
 #include <cstdint>
@@ -52,5 +52,33 @@ struct Checklist {
   std::vector<Check> items;
 };
 BOOST_DESCRIBE_STRUCT(Checklist, (), (time_micros, items))
+
+struct ClockStatus {
+  Time wall, believed;
+  bool jumped = false;
+  std::uint64_t behind_seconds = 0;
+};
+BOOST_DESCRIBE_STRUCT(ClockStatus, (), (wall, believed, jumped, behind_seconds))
+
+struct AcknowledgeRequest {
+  std::string code;
+};
+BOOST_DESCRIBE_STRUCT(AcknowledgeRequest, (), (code))
+
+struct Acknowledged {
+  bool ended = false;  // false: health did not report it
+};
+BOOST_DESCRIBE_STRUCT(Acknowledged, (), (ended))
+
+inline constexpr Operation<ClockStatus> kGetClock{"GET", "clock", "GetClock",
+                                                  "The wall clock, and the time by which things expire."};
+inline constexpr Operation<ClockStatus> kAcceptClock{"POST", "clock/accept", "AcceptClock",
+                                                     "Believe the wall clock after a jump."};
+inline constexpr Operation<Acknowledged, AcknowledgeRequest> kAcknowledgeProblem{
+    "POST", "health/acknowledge", "AcknowledgeProblem", "End a health problem that reports a past loss."};
+inline constexpr Operation<Checklist> kCheckCluster{"GET", "doctor", "CheckCluster",
+                                                    "Evaluate the production checklist on every node."};
+inline constexpr Operation<NodeSetup> kGetNodeSetup{"GET", "doctor/node", "GetNodeSetup",
+                                                    "What the checklist needs of the node that is asked."};
 
 }  // namespace gabion::serve::doc
