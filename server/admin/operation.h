@@ -33,20 +33,6 @@ inline Result<void> check_body(const AdminOperation& operation, const boost::jso
   return check_member_names(body, operation.body_members == nullptr ? std::vector<std::string>() : operation.body_members());
 }
 
-template <class Response>
-constexpr AdminOperation http_get(std::string_view path, std::string_view id, std::string_view summary) {
-  return {"GET", path, id, summary, doc::response_schema<Response>};
-}
-
-template <class Response, class Body = void>
-constexpr AdminOperation http_post(std::string_view path, std::string_view id, std::string_view summary) {
-  if constexpr (std::is_void_v<Body>) {
-    return {"POST", path, id, summary, doc::response_schema<Response>};
-  } else {
-    return {"POST", path, id, summary, doc::response_schema<Response>, doc::schema_of<Body>, doc::member_names<Body>};
-  }
-}
-
 // match_path() for the whole path of a request.
 inline std::optional<std::vector<std::string>> match_route(std::string_view pattern, std::string_view path) {
   return path.starts_with(kAdminPrefix) ? match_path(pattern, path.substr(kAdminPrefix.size())) : std::nullopt;
@@ -126,9 +112,11 @@ AdminResult run_typed(Call& call) {
 
 template <class Response, class Request>
 constexpr AdminOperation operation_of(const doc::Operation<Response, Request>& typed) {
-  using Body = std::conditional_t<std::is_same_v<Request, doc::NoBody>, void, Request>;
-  AdminOperation operation = http_post<Response, Body>(typed.path, typed.id, typed.summary);
-  operation.method = typed.method;
+  AdminOperation operation{typed.method, typed.path, typed.id, typed.summary, doc::response_schema<Response>};
+  if constexpr (!std::is_same_v<Request, doc::NoBody>) {
+    operation.body = doc::schema_of<Request>;
+    operation.body_members = doc::member_names<Request>;
+  }
   return operation;
 }
 

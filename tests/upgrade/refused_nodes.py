@@ -1,8 +1,8 @@
 """A node that was removed or fenced off ends with its exit code when one side runs the last release, which says and understands
 the cause only in words."""
 
-from operator_cli import admin, joiner, recover, wait_status
-from outcome import check, check_equal, run_test, say
+from operator_cli import admin, admin_json, joiner, recover, wait_status
+from outcome import check, check_equal, run_test, say, wait_until
 from released import LAST, released_program
 from server import Server, binary, free_port
 
@@ -14,7 +14,12 @@ def cluster_of_release(directory, count):
         nodes.append(joiner(nodes[0], directory / f"n{number}", 1))
         nodes[-1].command = release
         nodes[-1].start()
-    wait_status(nodes[0], lambda status: status["metadataMembersUp"] >= min(count, 3), "the metadata has spread")
+
+    def has_spread():
+        group = admin_json(nodes[0], "raft", "status")["items"][0]
+        return sum(member["matched"] >= group["committed"] for member in group["members"]) >= min(count, 3)
+
+    wait_until(has_spread, 60, "the metadata has spread")
     return nodes
 
 

@@ -351,7 +351,7 @@ int backup_prune(Session& session, const BackupWish& wish) {
 }
 
 int purge_repositories(Session& session, const std::string& order) {
-  const Answer answer = session.client.get("kms/receipts/" + percent_encode(order, Slash::encode));
+  const Answer answer = session.client.get(filled_path(doc::kGetReceipt.path, {order}));
   if (answer.exit != Exit::ok) return session.fail(answer);
   const boost::json::object receipt = receipt_in(answer.body);
   int worst = kBackupOk;

@@ -115,7 +115,7 @@ int trim_vault(Session& session) {
 int revoke_backups(Session& session, const std::string& order, BackupsWish wish) {
   std::string progress = "rewrapping other data under the same keys before they are destroyed";
   Followed followed;
-  followed.path = "kms/receipts/" + order;
+  followed.path = filled_path(doc::kGetReceipt.path, {order});
   followed.what = "the destruction";
   followed.command = "gabion admin receipt show " + order;
   followed.line = [&progress](const boost::json::object&) { return progress; };

@@ -29,12 +29,6 @@ void Session::warn_of(const std::vector<std::string>& notes) {
   for (const std::string& one : notes) terminal.err("warning: " + printable(one) + "\n");
 }
 
-void Session::warn_of_notes(const boost::json::object& object) {
-  for (const auto& one : list_of(object, "notes")) {
-    if (one.is_string()) terminal.err("warning: " + printable(one.get_string()) + "\n");
-  }
-}
-
 int Session::show_table(const Answer& answer, const std::function<Table(const boost::json::object&)>& table) {
   return answer.exit != Exit::ok || options.json ? show(answer, nullptr) : print(table(answer.body));
 }
@@ -97,13 +91,6 @@ std::uint64_t number_of(const boost::json::object& object, std::string_view name
   const auto* value = object.if_contains(name);
   boost::system::error_code code;
   const auto number = value == nullptr ? 0 : value->to_number<std::uint64_t>(code);
-  return code ? 0 : number;
-}
-
-double real_of(const boost::json::object& object, std::string_view name) {
-  const auto* value = object.if_contains(name);
-  boost::system::error_code code;
-  const auto number = value == nullptr ? 0 : value->to_number<double>(code);
   return code ? 0 : number;
 }
 

@@ -44,7 +44,6 @@ class Session {
   int fail(Exit exit, std::string_view message);
   void note(std::string_view text);  // for people: to standard error unless --quiet
   void warn_of(const std::vector<std::string>& notes);    // to standard error
-  void warn_of_notes(const boost::json::object& object);  // its "notes", to standard error
   std::string size(std::uint64_t bytes) const;
   std::string size_of(const boost::json::object& object, std::string_view name) const;  // "-": nobody has told it yet
 
@@ -66,7 +65,6 @@ std::string text_of(const boost::json::object& object, std::string_view name);
 std::string or_dash(std::string text);
 std::uint64_t number_of(const boost::json::object& object, std::string_view name);
 bool is_told(const boost::json::object& object, std::string_view name);  // false: null, nobody has told it yet
-double real_of(const boost::json::object& object, std::string_view name);
 bool flag_of(const boost::json::object& object, std::string_view name);
 const boost::json::object& object_of(const boost::json::object& object, std::string_view name);
 const boost::json::array& list_of(const boost::json::object& object, std::string_view name);
