@@ -20,7 +20,7 @@ def admin_json(server, *arguments):
 
 def recover(server, lost):
     """The finished process of `gabion recover-metadata` on the drives of a stopped server."""
-    command = [binary(), "recover-metadata", "--lost", lost, "--yes", *map(str, server.drives)]
+    command = [*server.command, "recover-metadata", "--lost", lost, "--yes", *map(str, server.drives)]
     environment = clean_environment(server.directory) | server.credentials_environment
     return subprocess.run(command, env=environment, capture_output=True, text=True, timeout=120, check=False)
 

@@ -42,8 +42,8 @@ def fenced(directory, staying, leaving):
     first, second = cluster_of_release(directory, 2)
     second.stop()
     first.stop()
+    check_equal(recover(second, "n1").returncode, 0, "the recovery")  # by the release, as this program would finish the upgrade
     second.command, first.command = [staying], [leaving]
-    check_equal(recover(second, "n1").returncode, 0, "the recovery")
     second.start()
     check_equal(first.start(wait=False).wait_exit(60), 78, "the exit code of the fenced node")
     check("stopping: this node was fenced off" in first.log_tail(), "it has not heard of the fence")
