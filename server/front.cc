@@ -150,7 +150,7 @@ void Front::add_ports(const Certificates& certificates) {
     const auto stop = [&port, patience = phase == Phase::clients ? grace : Duration::zero()] { return port.stop(patience); };
     services_.add({port.name(), phase, threads_.executor(), std::move(start), stop});
   };
-  const std::shared_ptr<net::TlsContext> tls = certificates.tls();
+  const std::shared_ptr<net::TlsContext>& tls = certificates.tls();
   services_.add({"body memory", Phase::front, threads_.executor(), {}, [this] { return body_memory_.close(); }});
   services_.at_stop(Phase::waits, [this] { links_->previews().stop(); });
   if (client_apis_.content != nullptr) {

@@ -73,7 +73,7 @@ Result<SecretKey> NodeOpening::open_locally(const std::shared_ptr<MasterKeyPlace
     if (membership.metadata()) TRY_OK(choose_metadata_drives(node, getenv_));
   }
   node.drives.adopt(std::move(unwritable));  // the checks above must not rely on them
-  TRY(const SecretKey audit_key, load_audit_key(node.drives.metadata_disks(), node.secrets.master_key, node.cluster, node.rng));
+  TRY(SecretKey audit_key, load_audit_key(node.drives.metadata_disks(), node.secrets.master_key, node.cluster, node.rng));
   TRY(node.audit, NodeAudit::open({node.config, node.self, node.cluster, audit_key, node.drives.disks(),
                                    node.readers.get_executor(), node.clock, node.registry}));
   TRY_OK(open_metadata(std::move(left_behind)));
@@ -202,7 +202,7 @@ Result<void> NodeOpening::listen() {
     if (node != nullptr) address = node->address();
   }
   TRY(const net::ListenAddress at, cluster_listen_address(address));
-  const auto listens = node_.port.listen(at);
+  auto listens = node_.port.listen(at);
   if (listens || listens.error().cause().error_number != EADDRNOTAVAIL) return listens;
   const Error& error = listens.error();
   return error.followed_by(". If this machine's address has changed, set cluster.listen to HOSTNAME:PORT");

@@ -13,6 +13,7 @@
 #include "common/typed.h"
 #include "server/admin/backup/backup_documents.h"
 #include "server/admin/backup/replication_documents.h"
+#include "server/admin/keys/key_documents.h"
 #include "tools/admin/backups.h"
 #include "tools/admin/change.h"
 #include "tools/admin/key_commands.h"
@@ -50,8 +51,8 @@ Reply<Response> call_backup(Session& session, const doc::Operation<Response, Req
 Answer resolve_backup_target(Session& session, const std::string& target, std::optional<std::string>& directory,
                              std::optional<std::string>& remote) {
   namespace fs = std::filesystem;
-  const auto remotes = call(session, doc::kListRemotes);
-  if (remotes.exit != Exit::ok) return remotes;
+  auto remotes = call(session, doc::kListRemotes);
+  if (remotes.exit != Exit::ok) return std::move(remotes);
   if (target.empty() || target.find("://") != std::string::npos) {
     return {Exit::usage, "the target is a directory or REMOTE/BUCKET; name an S3 server with: gabion admin remote add", {}};
   }

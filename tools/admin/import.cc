@@ -119,10 +119,10 @@ Reply<doc::Import> meant_import(Session& session, const ImportWish& wish) {
 // Names the working keys of imported users that the export lacks. They may have been revoked at the source, or be made here.
 Answer name_leftover_keys(Session& session, const ImportWish& wish, const minio::IamExport& files,
                           const minio::AccountsReport& report) {
-  const auto users = call(session, doc::kListUsers, {wish.tenant});
-  const auto keys = call(session, doc::kListKeys, {wish.tenant});
-  if (users.exit != Exit::ok) return users;
-  if (keys.exit != Exit::ok) return keys;
+  auto users = call(session, doc::kListUsers, {wish.tenant});
+  auto keys = call(session, doc::kListKeys, {wish.tenant});
+  if (users.exit != Exit::ok) return std::move(users);
+  if (keys.exit != Exit::ok) return std::move(keys);
   std::set<std::string> imported;
   for (const doc::User& user : users.value.items) {
     if (user.state == doc::Enablement::enabled && user.arn.find(":user/imported/") != std::string::npos)
