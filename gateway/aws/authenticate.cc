@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "common/crypto/digest.h"
 #include "common/text.h"
 #include "gateway/aws/mechanisms.h"
 #include "gateway/aws/signing.h"
@@ -118,6 +119,7 @@ S3Result<void> accept(const SignedRequest& request, const Credential& credential
   out.access_key = credential.access_key;
   out.session_token = session_token(request);
   out.identity = credential.identity;
+  if (request.service == iam::Service::sts) out.secret_digest = sha256(as_bytes(credential.secret_key));
   if (credential.last_use) credential.last_use->note(request.now, request.service);
   return {};
 }

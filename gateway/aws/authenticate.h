@@ -34,6 +34,7 @@ struct Authentication {
   std::string access_key;
   std::string session_token;   // of temporary credentials
   iam::IdentityPtr identity;   // nullptr: anonymous
+  std::string secret_digest;   // only for STS: SHA-256 of the secret key that has signed
   bool presigned = false;
   PayloadMode payload = PayloadMode::unsigned_payload;
   std::string payload_hash;    // 64 lower-case hex digits; signed_hash only

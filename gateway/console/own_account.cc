@@ -29,7 +29,7 @@ task<Result<json::object>> list_sessions(const OwnCall& call, const iam::User& u
   json::array& sessions = out["sessions"].emplace_array();
   const iam::TenantPtr tenant = call.backend.directory.tenant(call.visitor.identity->tenant);
   for (const iam::SessionNote& note : user.sessions()) {
-    const WallMicros end = tenant ? session_end(tenant->data().tenant, note.created_us(), note.expires_us()) : 0;
+    const WallMicros end = tenant ? iam::api::session_end(tenant->data().tenant, note.created_us(), note.expires_us()) : 0;
     if (end <= call.backend.clock.wall()) continue;
     json::object session;
     session["id"] = note.id();

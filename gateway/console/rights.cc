@@ -58,7 +58,7 @@ json::object describe_session(const iam::api::Backend& backend, const http::Requ
   out["method"] = to_lower(iam::api::SessionClaims::Proof_Name(visitor.claims.proof()));
   out["second_factor"] = who.mfa_us.has_value();
   out["must_change_password"] = visitor.must_change_password;
-  out["expires"] = iso_date(session_end(tenant ? tenant->data().tenant : iam::Tenant::default_instance(),
+  out["expires"] = iso_date(iam::api::session_end(tenant ? tenant->data().tenant : iam::Tenant::default_instance(),
                                         visitor.claims.issued_us(), visitor.claims.expires_us()));
   out["may"] = std::move(may);
   return out;

@@ -12,10 +12,10 @@
 namespace gabion::gateway::console {
 namespace {
 
+using iam::api::kSignInTime;
 using iam::api::SessionClaims;
 using iam::api::sign_in_failed;
 
-constexpr WallMicros kSessionTime = WallMicros{12} * 3600 * 1'000'000;
 constexpr WallMicros kStayTime = WallMicros{30} * 86'400 * 1'000'000;
 
 std::string derived_from(const SessionClaims& claims, std::string_view purpose) {
@@ -24,18 +24,13 @@ std::string derived_from(const SessionClaims& claims, std::string_view purpose) 
 
 }  // namespace
 
-WallMicros session_end(const iam::Tenant& tenant, WallMicros issued, WallMicros expires) {
-  const bool is_short = tenant.web().short_sessions() || issued < tenant.web().forbidden_us();
-  return is_short ? std::min(expires, issued + kSessionTime) : expires;
-}
-
 // The token alone is in every presigned URL, so it must not be enough.
 std::string Visitor::cookie() const { return fmt::format("{}.{}", derived_from(claims, "gabion console cookie"), token); }
 
 std::string Visitor::key() const { return derived_from(claims, "gabion console key"); }
 
 std::uint64_t Visitor::stay_seconds() const {
-  return claims.expires_us() - claims.issued_us() > kSessionTime ? kStayTime / 1'000'000 : 0;
+  return claims.expires_us() - claims.issued_us() > kSignInTime ? kStayTime / 1'000'000 : 0;
 }
 
 task<Result<Visitor>> SignIn::with_password(Context ctx, iam::api::SignInForm form, bool stays) const {
@@ -83,7 +78,7 @@ Result<Visitor> SignIn::issue(const iam::TenantPtr& tenant, const iam::Identity&
   const iam::User* const user = tenant->user(who.id);
   if (admits_operators_ && user != nullptr && user->is_operator()) stays = false;
   claims.set_issued_us(backend_.clock.wall());
-  claims.set_expires_us(claims.issued_us() + (stays && !tenant->data().tenant.web().short_sessions() ? kStayTime : kSessionTime));
+  claims.set_expires_us(claims.issued_us() + (stays && !tenant->data().tenant.web().short_sessions() ? kStayTime : kSignInTime));
   if (claims.proof() == SessionClaims::PASSWORD) {
     if (user == nullptr) return sign_in_failed();
     claims.set_parent_key(std::to_string(user->password().changed_us()));
@@ -101,11 +96,11 @@ Result<Visitor> SignIn::open(std::string_view token) const {
   const SessionClaims& claims = visitor.claims;
   const WallMicros now = backend_.clock.wall();
   // Sessions of other kinds are lent to programs, which know their secrets.
-  if (claims.kind() != SessionClaims::SIGNED_IN || now >= claims.expires_us()) return sign_in_failed();
+  if (claims.kind() != SessionClaims::SIGNED_IN) return sign_in_failed();
   const auto session = backend_.sessions.find(claims.access_key(), token);
   const iam::TenantPtr tenant = backend_.directory.tenant(claims.tenant());
   if (!session || !tenant || (session->identity->operates && !admits_operators_)) return sign_in_failed();
-  if (now >= session_end(tenant->data().tenant, claims.issued_us(), claims.expires_us())) return sign_in_failed();
+  if (now >= session->expires_us.value_or(0)) return sign_in_failed();
   visitor.identity = session->identity;
   visitor.token = token;
   const iam::User* const user = claims.proof() == SessionClaims::PASSWORD ? tenant->user(claims.principal()) : nullptr;

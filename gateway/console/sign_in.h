@@ -25,9 +25,6 @@ struct Visitor {
   bool must_change_password = false;  // before anything else is allowed
 };
 
-// Forbidding "Stay signed in" also shortens the sessions that exist.
-WallMicros session_end(const iam::Tenant& tenant, WallMicros issued, WallMicros expires);
-
 // The ways to sign in fail with denied, which does not tell what was wrong, or with exhausted after too many attempts.
 class SignIn {
  public:

@@ -116,7 +116,8 @@ task<Result<void>> Accounts::delete_user(Context ctx, Actor actor, std::string n
   co_return co_await change(ctx, actor, [&](TenantData& data) -> Result<void> {
     TRY(const User* const user, find(data.users, "user", name));
     if (belongings == Belongings::refuse) TRY_OK(check_unused(*user));
-    TRY_OK(remove_devices(data, *user, belongings));
+    // An administrator may delete an operator, but may not remove the second factor first.
+    TRY_OK(remove_devices(data, *user, user->is_operator() ? Belongings::remove : belongings));
     data.users.erase(name);
     return {};
   });

@@ -134,7 +134,7 @@ std::string guarded_part(User user) {
   return user.SerializeAsString();
 }
 
-// Disabling is allowed, with all that it ends, and so is taking a disabled user's credentials away, which deleting needs.
+// Disabling is allowed, with all that it ends, and so is taking a disabled user's password away, which deleting needs.
 bool could_take_over(const User* old, User now) {
   if (old == nullptr) return true;
   User was = *old;
@@ -163,8 +163,7 @@ Result<void> check_operators(const Identity& by, const TenantData& before, const
   return for_each_changed(before.devices, after.devices, [&](const MfaDevice* old, const MfaDevice* now) {
     const auto has_device = [&](const auto& named) {
       const User& user = *named.second;
-      const bool had = old != nullptr && old->user() == user.id(), has = now != nullptr && now->user() == user.id();
-      return is_guarded(user) && (has || (had && !user.disabled()));
+      return is_guarded(user) && ((old != nullptr && old->user() == user.id()) || (now != nullptr && now->user() == user.id()));
     };
     return std::ranges::any_of(after.users.all(), has_device) ? Result<void>(reason) : Result<void>();
   });

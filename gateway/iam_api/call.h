@@ -60,6 +60,11 @@ enum class About : std::uint8_t {
   itself,      // the action decides: what STS grants depends on more than the caller's policies
 };
 
+// The access key with which a session ends: the one that signed the request, or that began the session which signed it.
+struct ParentKey {
+  std::string access_key, secret_digest;  // both empty: there is none, as with a web identity
+};
+
 struct Call {
   Context context;
   About about = About::everything;
@@ -70,6 +75,7 @@ struct Call {
   bool temporary = false;      // signed with the credentials of a session
   const policy::Facts& facts;  // for the conditions of policies
   s3::XmlWriter& out;          // inside <...Result>
+  ParentKey parent = {};       // of the sessions that this call is granted
 
   Actor actor() const { return Actor(caller); }
   std::string get(std::string_view parameter) const { return parameters.get(parameter); }

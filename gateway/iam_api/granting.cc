@@ -67,6 +67,8 @@ ApiResult<> refuse_tags(const Call& call) {
 }
 
 ApiResult<Sessions::Issued> grant(const Backend& backend, Call& call, SessionClaims claims, std::uint64_t seconds) {
+  claims.set_parent_key(call.parent.access_key);
+  claims.set_parent_digest(call.parent.secret_digest);
   claims.set_issued_us(backend.clock.wall());
   claims.set_expires_us(claims.issued_us() + seconds * kMicrosPerSecond);
   auto issued = backend.sessions.issue(std::move(claims));

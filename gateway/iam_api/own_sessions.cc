@@ -16,7 +16,6 @@ ApiResult<SessionClaims> own_claims(const Call& call, SessionClaims::Kind kind) 
   claims.set_tenant(call.caller->tenant);
   claims.set_account(call.caller->account);
   claims.set_principal(call.caller->id);
-  claims.set_parent_key(call.access_key);
   return claims;
 }
 

@@ -46,6 +46,12 @@ bool is_console_session(const Sessions& sessions, const http::RequestHead& head,
   return session && session->signed_in;
 }
 
+ParentKey parent_key_of(const Sessions& sessions, const s3::Authentication& caller) {
+  if (caller.session_token.empty()) return {caller.access_key, caller.secret_digest};
+  const auto claims = sessions.claims_of(caller.session_token);
+  return claims && !claims->parent_digest().empty() ? ParentKey{claims->parent_key(), claims->parent_digest()} : ParentKey();
+}
+
 std::string error_document(const Action* action, const ApiError& error, std::string_view request_id) {
   s3::XmlWriter xml("ErrorResponse", space_of(action));
   xml.open("Error");
@@ -109,6 +115,7 @@ task<ApiResult<std::string>> QueryApi::run(http::Exchange& exchange, const Actio
   const RequestFacts facts(exchange.head(), caller.identity.get(), caller.access_key, backend_.clock.wall());
   s3::XmlWriter xml(fmt::format("{}Response", action.name), space_of(&action));
   Call call{exchange.context(), action.about, parameters, caller.identity, nullptr, caller.access_key, temporary, facts, xml};
+  if (action.service == Service::sts && action.signing == Signing::required) call.parent = parent_key_of(backend_.sessions, caller);
   if (caller.identity) {
     if (temporary && action.service == Service::iam && !is_console_session(backend_.sessions, exchange.head(), caller)) {
       CO_CHECK(check_session(*caller.identity));

@@ -73,7 +73,23 @@ bool is_asker_let_in(const Directory& directory, const SessionClaims& claims) {
   return tenant && tenant->identity(claims.asker());
 }
 
+IdentityPtr parent_of(const Directory& directory, const SessionClaims& claims) {
+  const auto parent = directory.find(claims.parent_key(), {});
+  return parent && parent->identity->id == claims.principal() ? parent->identity : nullptr;
+}
+
+bool has_same_secret(const Directory& directory, const SessionClaims& claims) {
+  if (claims.parent_digest().empty()) return true;
+  const auto parent = directory.find(claims.parent_key(), {});
+  return parent && equal_in_constant_time(sha256(as_bytes(parent->secret_key)), claims.parent_digest());
+}
+
 }  // namespace
+
+WallMicros session_end(const Tenant& tenant, WallMicros issued, WallMicros expires) {
+  const bool is_short = tenant.web().short_sessions() || issued < tenant.web().forbidden_us();
+  return is_short ? std::min(expires, issued + kSignInTime) : expires;
+}
 
 // The user or root, until a sign-out, or a change of the password or key that began the session.
 IdentityPtr Sessions::signed_in_as(const SessionClaims& claims, const TenantView& tenant) const {
@@ -87,19 +103,13 @@ IdentityPtr Sessions::signed_in_as(const SessionClaims& claims, const TenantView
   if (claims.sign_outs() != sign_outs_of(tenant, claims.principal())) return nullptr;
   if (claims.proof() == SessionClaims::OPENID || claims.proof() == SessionClaims::LDAP)
     return tenant.identity(claims.principal());
-  const auto parent = directory_.find(claims.parent_key(), {});
-  const bool holds = parent && parent->identity->id == claims.principal() &&
-                     equal_in_constant_time(sha256(as_bytes(parent->secret_key)), claims.parent_digest());
-  return holds ? parent->identity : nullptr;
+  return parent_of(directory_, claims);
 }
 
 // Of a role's session, the role; otherwise the caller that asked for the session, with all that narrows its key.
 IdentityPtr Sessions::owner_of(const SessionClaims& claims, const TenantView& tenant) const {
   if (claims.kind() == SessionClaims::SIGNED_IN) return signed_in_as(claims, tenant);
-  if (claims.kind() != SessionClaims::ROLE) {
-    const auto parent = directory_.find(claims.parent_key(), {});
-    return parent && parent->identity->id == claims.principal() ? parent->identity : nullptr;
-  }
+  if (claims.kind() != SessionClaims::ROLE) return parent_of(directory_, claims);
   const Role* const role = tenant.data().roles.find(claims.role());
   if (role == nullptr || role->id() != claims.principal() || claims.issued_us() <= role->revoked_us()) return nullptr;
   return tenant.identity(role->id());
@@ -132,8 +142,9 @@ Result<Credential> Sessions::make_credential(const SessionClaims& claims, const 
   credential.access_key = claims.access_key();
   credential.secret_key = claims.secret_key();
   credential.identity = std::move(identity);
-  credential.expires_us = claims.expires_us();
   credential.signed_in = claims.kind() == SessionClaims::SIGNED_IN;
+  credential.expires_us =
+      credential.signed_in ? session_end(tenant.data().tenant, claims.issued_us(), claims.expires_us()) : claims.expires_us();
   return credential;
 }
 
@@ -161,7 +172,8 @@ std::optional<Credential> Sessions::find(std::string_view access_key, std::strin
   Known& session = known->second;
   const TenantPtr tenant = directory_.tenant(session.claims.tenant());
   if (!tenant || session.claims.access_key() != access_key) return std::nullopt;
-  if (!is_asker_let_in(directory_, session.claims)) return std::nullopt;  // each time: he may be of another tenant
+  // Checked each time, because the user and the key may be of another tenant.
+  if (!is_asker_let_in(directory_, session.claims) || !has_same_secret(directory_, session.claims)) return std::nullopt;
   if (session.tenant != tenant) {
     auto credential = make_credential(session.claims, *tenant);
     if (!credential) return std::nullopt;

@@ -1,7 +1,7 @@
 // Sessions knows the temporary credentials that STS hands out, beside the lasting ones of the directory: whoever verifies
 // signatures asks here for both. A session is its token and nothing else (session_token.h); it is over when its user, role or
-// tenant is not let in any more, when the key that asked for it is not, or when the sessions of its role are revoked.
-// Thread-safe. All that is given outlives it.
+// tenant is not let in any more, when the key that asked for it is not or has another secret, or when the sessions of its role
+// are revoked. Thread-safe. All that is given outlives it.
 #pragma once
 
 #include <array>
@@ -17,6 +17,11 @@
 #include "gateway/iam_api/session_token.h"
 
 namespace gabion::gateway::iam::api {
+
+inline constexpr WallMicros kSignInTime = WallMicros{12} * 3600 * 1'000'000;  // of a console session without "Stay signed in"
+
+// Of a console session. Forbidding "Stay signed in" also shortens the sessions that exist.
+WallMicros session_end(const Tenant& tenant, WallMicros issued, WallMicros expires);
 
 class Sessions final : public CredentialSource {
  public:

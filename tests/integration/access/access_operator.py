@@ -95,5 +95,10 @@ def play(server, rng):
     admin(server, "user", "set", OPERATOR, "--operator", "yes")
     check(other.iam("UpdateUser", UserName=OPERATOR, Status="Inactive").ok, "an administrator cannot lock out a leaver")
     check_equal(other.iam("UpdateUser", UserName=OPERATOR, Status="Active").status, 403, "letting her in again")
-    for action, fields in (TAKEOVERS[2], TAKEOVERS[-1]):
+    check(other.iam("DeleteLoginProfile", UserName=OPERATOR).ok, "deleting the password of a leaver")
+    answer = other.iam(TAKEOVERS[-1][0], UserName=OPERATOR, **TAKEOVERS[-1][1])
+    check(answer.status == 403 and b"is an operator" in answer.body, f"removing her second factor while she is disabled: {answer}")
+    for action, fields in (("DeleteAccessKey", {"AccessKeyId": her_key.access_key}), ("DeleteUserPolicy", {"PolicyName": "no"}),
+                           ("DetachUserPolicy", {"PolicyArn": "arn:aws:iam::aws:policy/AdministratorAccess"}), ("DeleteUser", {})):
         check(other.iam(action, UserName=OPERATOR, **fields).ok, f"{action}, which deleting a leaver needs")
+    check(b"SerialNumber" not in other.iam("ListVirtualMFADevices").body, "her second factor has outlived her")

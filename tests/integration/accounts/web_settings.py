@@ -1,14 +1,18 @@
 """Staying signed in, and a tenant's name and logo."""
 
 import base64
+from urllib.parse import urlsplit
 
 from browser import PASSWORD, key_of
 from console_api import Console
 from disk_tenant import Tenant
 from outcome import check, check_equal, run_test
 from pictures import RED, png
+from s3 import S3
 from server import Server
 from shifted import DAY, SharedShift
+
+HOUR = 3600
 
 
 def signed_in(tenant, **fields):
@@ -42,10 +46,15 @@ def sessions(acme, strict, clock):
     short, long, forbidden = signed_in(acme), signed_in(acme, stay=True), signed_in(strict, stay=True)
     root = signed_in(strict, stay=True, **key_of(strict.root))
     short.must("POST", "sessions/end", {"id": own})
+    clock.set(11 * HOUR)
+    urls = [urlsplit(each.presign("download", "bucket", "key", seconds=12 * HOUR)) for each in (long, forbidden)]
     root.must("PUT", "organization", {"stay_signed_in": False})
     consoles = [long, revoked, forbidden, short, root, signed_in(strict, stay=True)]
     check_equal([each.stays for each in consoles], [True] * 3 + [False] * 3, "the cookies that outlive the browser")
     root.must("PUT", "organization", {"stay_signed_in": True})  # what was ended stays ended
+    clock.set(13 * HOUR)
+    answers = [S3(url.hostname, url.port, None).send("GET", f"{url.path}?{url.query}", {"host": url.netloc}) for url in urls]
+    check_equal([each.error_code() for each in answers], ["AccessDenied", "ExpiredToken"], "the URLs that the sessions signed")
     clock.set(29 * DAY)
     check_equal([bool(each.session()) for each in consoles], [True] + [False] * 5, "the sessions after 29 days")
     long.must("GET", "disk/disks")

@@ -159,7 +159,8 @@ export async function deleteHolder(holder: Holder): Promise<void> {
     await orElse(iam("DeleteLoginProfile", who), "NoSuchEntity", undefined);
     for (const key of await iamList("ListAccessKeys", "AccessKeyMetadata", who))
       await iam("DeleteAccessKey", { ...who, AccessKeyId: xmlText(key, "AccessKeyId") });
-    await removeSecondFactors(name);
+    // The second factor of an operator goes only with the user.
+    await orElse(removeSecondFactors(name), "AccessDenied", undefined);
   }
   if (kind !== "Role")
     for (const other of await membershipsOf(holder)) await iam("RemoveUserFromGroup", membership(holder, other.name));
