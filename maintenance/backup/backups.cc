@@ -62,6 +62,15 @@ task<Result<std::string>> read_repository_token(repository::Repository repositor
   co_return stored ? std::string(stored->text()) : std::string();
 }
 
+// Whether a request to add a backup asks for exactly the one that exists.
+bool is_repeated(const Definition& wanted, const Definition& existing) {
+  const auto settings = [](const Definition& of) {
+    return std::tuple(target_text(of), of.node(), of.tenant(), of.bucket(), of.keep(), of.lock_seconds(), of.has_read_days(),
+                      of.read_days());
+  };
+  return !wanted.read_only() && !existing.read_only() && existing.removed_us() == 0 && settings(wanted) == settings(existing);
+}
+
 }  // namespace
 
 bool covers(const Definition& definition, const metadata::Bucket& bucket) {
@@ -296,6 +305,14 @@ task<Result<void>> Backups::adopt(Context ctx, Definition& definition, const rep
 }
 
 task<Result<Definition>> Backups::add(Context ctx, Definition definition, std::string passphrase) {
+  const repository::Environment environment(needs_.clock, needs_.rng, needs_.blocking);
+  if (const auto existing = co_await find(ctx, definition.name()); existing && is_repeated(definition, existing->definition)) {
+    CO_TRY(auto target, co_await target_of(ctx, definition, nullptr));
+    const auto opened = co_await repository::Repository::open(environment, std::move(target), std::move(passphrase));
+    if (opened && opened->id() == existing->definition.repository()) co_return existing->definition;
+    const std::string why = opened ? "its target holds another repository" : opened.error().message;
+    co_return Error(Errc::already_exists, fmt::format("a backup '{}' exists; {}", definition.name(), why));
+  }
   CO_CHECK(co_await check_unused(ctx, definition));
   const bool writes = !definition.read_only();
   if (definition.remote().empty() && writes) {
@@ -303,7 +320,6 @@ task<Result<Definition>> Backups::add(Context ctx, Definition definition, std::s
     CO_CHECK(co_await offload(needs_.threads_of_directory(definition.directory()), std::move(make)));
   }
   CO_TRY(auto target, co_await target_of(ctx, definition, nullptr));
-  const repository::Environment environment(needs_.clock, needs_.rng, needs_.blocking);
   const auto begin = writes ? &repository::Repository::create : &repository::Repository::open;
   CO_TRY(const auto repository, co_await begin(environment, std::move(target), std::move(passphrase)));
   definition.set_id(Id<struct BackupTag>::random(needs_.rng).to_hex());

@@ -72,6 +72,7 @@ class Backups {
   task<Result<repository::Repository>> open_as_owner(Context ctx, Definition definition, std::function<bool()> stopping = {});
 
   // Creates the repository, or continues one of this cluster that the passphrase opens. Fills in ids, times and the key.
+  // A repeated request changes nothing, and succeeds if its passphrase opens the repository.
   // With `read_only`, it opens any repository and writes nothing to it.
   task<Result<Definition>> add(Context ctx, Definition definition, std::string passphrase);
   // Whether the definition's new target has its repository, and is not that of another backup.

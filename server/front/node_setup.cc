@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 
 #include "server/cluster/devices.h"
 #include "server/cluster/node_marker.h"
@@ -48,7 +49,12 @@ std::function<doc::NodeSetup()> node_setup_reporter(const Config& config, const 
   at_start.open_file_limit = open_file_limit();
   at_start.open_files_needed = open_files_needed(config);
   at_start.memory_bytes = total_memory(config);
+  at_start.master_key_from_drives = secrets.place->where() == MasterKeyPlace::Where::drives;
   if (const char* const file = std::getenv("GABION_MASTER_KEY_FILE")) {
+    std::error_code ignored;
+    if (secrets.place->where() == MasterKeyPlace::Where::environment) {
+      at_start.master_key_file = std::filesystem::absolute(file, ignored).string();
+    }
     const DeviceLocation location = locate_directory(file);
     at_start.master_key_machine = doc::text_if_set(location.machine);
     at_start.master_key_device = doc::text_if_set(location.device);

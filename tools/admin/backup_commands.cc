@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "common/encoding.h"
+#include "common/rng.h"
 #include "common/span_text.h"
 #include "common/text.h"
 #include "common/text_file.h"
@@ -17,6 +18,7 @@
 #include "tools/admin/backups.h"
 #include "tools/admin/change.h"
 #include "tools/admin/key_commands.h"
+#include "tools/admin/secret_file.h"
 #include "tools/admin/typed_answer.h"
 #include "tools/admin/when.h"
 
@@ -177,9 +179,25 @@ Result<void> add_backup_settings(const BackupWish& wish, doc::BackupSettings& se
   return {};
 }
 
+bool generates_passphrase(const BackupWish& wish) {
+  std::error_code ignored;
+  return wish.generates && !std::filesystem::exists(wish.passphrase_file, ignored);
+}
+
+Result<void> generate_passphrase(const std::string& file) {
+  constexpr int kWords = 3;  // of 64 bits
+  SystemRng rng;
+  std::string text;
+  for (int word = 0; word < kWords; ++word) text += fmt::format("{:016x}", rng.next());
+  return create_secret_file(file, text + "\n");
+}
+
 Answer read_passphrase(const Session& session, const BackupWish& wish, std::string& passphrase) {
   if (!session.client.is_private()) {
     return {Exit::refused, "the passphrase would be sent unencrypted; use an https:// endpoint, or run this on a node", {}};
+  }
+  if (generates_passphrase(wish)) {
+    if (const auto made = generate_passphrase(wish.passphrase_file); !made) return {Exit::usage, made.error().message, {}};
   }
   const auto read = read_secret_file(wish.passphrase_file);
   if (!read) return {Exit::usage, read.error().message, {}};
@@ -208,8 +226,17 @@ int backup_add(Session& session, const BackupWish& wish) {
   if (const auto added = add_backup_settings(wish, request); !added) return session.fail(Exit::usage, added.error().message);
   request.tenant = doc::text_if_set(wish.tenant);
   request.bucket = doc::text_if_set(wish.bucket);
+  if (generates_passphrase(wish)) {  // a new file could be mistaken for the passphrase of the existing backup
+    const auto known = call(session, doc::kListBackups);
+    if (known.exit != Exit::ok) return session.fail(known);
+    if (std::ranges::count(known.value.items, wish.name, &doc::Backup::name) != 0) {
+      return session.fail(Exit::conflict, fmt::format("a backup '{}' exists and keeps its passphrase, so none was generated", wish.name));
+    }
+  }
   const int shown = define_backup(session, wish, std::move(request));
-  if (shown == kBackupOk) session.note("keep the passphrase outside this cluster: nothing can be restored without it\n");
+  if (shown == kBackupOk) {
+    session.note("the passphrase opens the repository. Keep it outside this cluster: nothing can be restored without it\n");
+  }
   return shown;
 }
 

@@ -14,6 +14,7 @@ struct BackupWish {
   std::string lock, as_of;
   std::optional<std::uint64_t> read_days;
   bool keep_others = false;  // of passphrase
+  bool generates = false;    // a missing passphrase file is created
   bool accept_loss = false;  // of verify, as the next
   std::string read;          // "5%"
   std::string order;         // of purge

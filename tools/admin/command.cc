@@ -27,6 +27,7 @@ struct Given {
   std::uint64_t window_seconds = 0;
   std::uint64_t group = 0;
   std::string name, path;
+  bool finishes_move = false;
   std::string bucket, key;
   std::string from;
   SplitLimits split_limits;
@@ -163,6 +164,12 @@ void Builder::cluster() {
   wait_flag(verb(parent, "rotate-authority", "Rotate the cluster CA and reissue all node certificates",
                  cluster_rotate_authority));
   verb(parent, "master-key", "Show the current master key and the progress of its rotation", cluster_master_key);
+  auto* move = verb(parent, "move-master-key", "Move the master key from this node's drives into a file; run it on the node",
+                    [given = given_](Session& session) {
+                      return cluster_move_master_key(session, given->path, given->target.config, given->finishes_move);
+                    });
+  move->add_option("FILE", given_->path, "a new file on another disk; with --config, the node is set to use it")->required();
+  move->add_flag("--finish", given_->finishes_move, "after the node's restart: delete the key from its drives");
   auto* rotate = verb(parent, "rotate-master-key", "Rotate the master key, which wraps all other keys",
                       [given = given_](Session& session) {
                         return given->backups.trim_vault ? trim_vault(session) : cluster_rotate_master_key(session, given->path);

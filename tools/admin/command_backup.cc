@@ -8,6 +8,7 @@
 namespace gabion::admin {
 namespace {
 
+constexpr const char* kGenerateHelp = "create the file with a random passphrase, unless it exists";
 constexpr const char* kAsOfHelp = "read a versioned bucket as it was at this time, e.g. before an attack";
 
 class BackupNoun {
@@ -67,6 +68,7 @@ void BackupNoun::definitions() {
   CLI::App* add = with_target("add", "Start a continuous backup of the cluster, a tenant or a bucket", backup_add);
   add->add_option("--tenant", given_->tenant, "only this tenant; with --bucket, the bucket's tenant");
   add->add_option("--bucket", given_->bucket, "only this bucket or disk");
+  add->add_flag("--generate", given_->generates, kGenerateHelp);
   add_settings(add);
   with_target("attach", "Open any repository read-only, to restore from it", backup_attach)
       ->add_option("--as-of", given_->as_of, kAsOfHelp);
@@ -75,6 +77,7 @@ void BackupNoun::definitions() {
   set->add_option("--target", given_->target, "where the repository is now, after you have moved it");
   CLI::App* passphrase = of_backup("passphrase", "Replace the repository's passphrases by a new one", backup_passphrase);
   passphrase->add_option("--passphrase-file", given_->passphrase_file, "file with the new passphrase")->required();
+  passphrase->add_flag("--generate", given_->generates, kGenerateHelp);
   passphrase->add_flag("--add", given_->keep_others, "keep the other passphrases");
   command("ls", "List backups", backup_list);
   CLI::App* remove = command("rm", "Stop a backup, or detach a repository; the repository stays", backup_remove);

@@ -23,6 +23,8 @@ int cluster_rotate_authority(Session& session);
 int cluster_rotate_master_key(Session& session, const std::string& key_file);
 std::string master_key_line(const doc::MasterKey& key);  // which one it is, or how far its change is
 int cluster_master_key(Session& session);
+// `config` is the node's configuration file, beside which the variable is set; it may be empty.
+int cluster_move_master_key(Session& session, const std::string& file, const std::string& config, bool finishes);
 int unseal(Session& session, const std::string& key_file);
 int cluster_survive(Session& session, const std::string& level);  // empty: only shows the rule
 int cluster_token(Session& session, std::uint64_t valid_seconds);

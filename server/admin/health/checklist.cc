@@ -92,8 +92,7 @@ std::string check_master_key(const ClusterSurvey& survey, doc::Check& check) {
   if (!exposed.empty()) {
     add_warning(check, "MASTER_KEY_ON_DRIVES",
                 fmt::format("the master key is on the drives of {}: anyone who has them can decrypt the data", exposed),
-                "on each node, save the first line of a drive's master.key in a file on another device, set "
-                "GABION_MASTER_KEY_FILE and restart; once it serves, delete master.key from every drive and restart again; "
+                "on each node, run gabion admin cluster move-master-key FILE with a file on another disk, and follow its steps; "
                 "then run gabion admin cluster rotate-master-key, and keep a copy of the new key");
   }
   std::string summary = "no node keeps the master key on its drives";

@@ -21,6 +21,7 @@ constexpr Duration kNodeSetupTime = std::chrono::seconds(5);
 
 doc::NodeSetup DoctorApi::own_setup() const {
   doc::NodeSetup setup = needs_.setup();
+  setup.node = to_string(needs_.control.self());
   setup.time_micros = needs_.clock.wall();
   setup.temporary_backup_directories = needs_.backups.temporary_directories();
   return setup;

@@ -23,11 +23,15 @@ struct NodeSetup {
   std::optional<std::vector<std::string>> temporary_backup_directories;
   std::optional<std::uint64_t> memory_bytes;         // that the node sizes itself for
   std::optional<std::uint64_t> memory_needed_bytes;  // only if that is too little for its caches
+  std::optional<std::string> node;
+  std::optional<bool> master_key_from_drives;
+  std::optional<std::string> master_key_file;  // from which the node gets the key
 };
 BOOST_DESCRIBE_STRUCT(NodeSetup, (),
                       (master_key_on_drives, master_key_machine, master_key_device, tls, trusts_proxies, open_file_limit,
                        open_files_needed, time_micros, web_url, previews_problem, could_create_cluster,
-                       temporary_backup_directories, memory_bytes, memory_needed_bytes))
+                       temporary_backup_directories, memory_bytes, memory_needed_bytes, node, master_key_from_drives,
+                       master_key_file))
 
 // From best to worst.
 enum class CheckState { ok, warn, unchecked };
