@@ -87,7 +87,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
   if (!key_place) return refuse(key_place.error());
   notify_status("opening the drives and waiting for a metadata quorum");
   OutageAlarm outage(config, clock, rng);
-  Storage storage(config, threads.executors(), clock, rng, registry);
+  Storage storage(config, threads.executors(), clock, rng, registry, certificates);
   std::optional<Front> front;
   Services services(clock, registry);  // what it owns refers to those two
   const auto start = [&]() -> Result<void> {

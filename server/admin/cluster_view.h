@@ -49,6 +49,7 @@ struct NodeView {
   std::vector<std::string> unused_metadata_drives = {};  // paths
   bool unreachable = false;           // it runs, but is not `up` because of its broken links
   std::vector<NodeId> cut_from = {};  // peers with which its link is broken, if either end may be at fault
+  std::vector<Problem> certificate_problems = {};
 };
 
 struct DriveView {

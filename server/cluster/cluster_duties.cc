@@ -6,6 +6,7 @@
 #include "metadata/cluster/range_policy.h"
 #include "metadata/state/bound_rows.h"
 #include "server/cluster/joining.h"
+#include "server/tls/certificates.h"
 
 namespace gabion::serve {
 namespace {
@@ -185,6 +186,9 @@ task<Heartbeat> ClusterDuties::report() {
   heartbeat.set_audit_lost(options_.audit == nullptr ? 0 : options_.audit->lost().value());
   heartbeat.set_vault_failing(options_.key_place != nullptr && options_.key_place->vault_failing());
   heartbeat.set_key_missing(options_.key_place != nullptr && options_.key_place->file_lacks_key());
+  if (options_.certificates != nullptr) {
+    for (auto& fault : options_.certificates->faults()) *heartbeat.add_certificate_faults() = std::move(fault);
+  }
   heartbeat.set_foreign_rows(metadata::foreign_rows().value());
   const auto pinned = workers_->core.pins.all();
   heartbeat.set_more_pinned(pinned.size() > kPinnedMax);

@@ -35,6 +35,8 @@
 
 namespace gabion::serve {
 
+class Certificates;
+
 class ClusterDuties {
  public:
   struct Options {
@@ -48,6 +50,7 @@ class ClusterDuties {
     Rng& rng;
     const gateway::audit::Log* audit = nullptr;  // nullptr: there is none
     const MasterKeyPlace* key_place = nullptr;
+    const Certificates* certificates = nullptr;
   };
   struct Workers {
     gateway::data::Core& core;

@@ -164,6 +164,7 @@ void leave_out_effects_of_outages(const ClusterView& view, Observation& seen) {
   }
   if (std::ranges::any_of(view.nodes, &NodeView::awaited)) seen.unknown.emplace_back("PROTECTION_BELOW_RULE");
   if (std::ranges::none_of(view.nodes, is_off)) return;
+  seen.unknown.emplace_back("CERTIFICATE_");
   leave_out_problems(seen, [](const Problem& problem) {
     return !needs_person(problem) && (problem.code == "REPAIR_WAITING" || problem.code == "DATA_POORLY_SPREAD");
   });

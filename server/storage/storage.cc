@@ -86,7 +86,7 @@ Result<void> Storage::open_cluster_services(bool is_fresh, const SecretKey& audi
   TRY_OK(open_administration(audit_key));
   duties_ = std::make_unique<ClusterDuties>(
       ClusterDuties::Options{self(), config(), *node_.metadata, node_.port, *node_.layout, node_.drives, node_.clock, rng(),
-                             node_.audit ? &node_.audit->log() : nullptr, secrets().place.get()});
+                             node_.audit ? &node_.audit->log() : nullptr, secrets().place.get(), &certificates_});
   return {};
 }
 

@@ -26,8 +26,9 @@ namespace gabion::serve {
 class Storage {
  public:
   // `io` are the threads that serve requests, of clients and of other nodes.
-  Storage(const Config& config, std::vector<Executor> io, SteeredClock& clock, Rng& rng, MetricsRegistry& registry)
-      : node_{config, clock, rng, registry, std::move(io)} {}
+  Storage(const Config& config, std::vector<Executor> io, SteeredClock& clock, Rng& rng, MetricsRegistry& registry,
+          const Certificates& certificates)
+      : node_{config, clock, rng, registry, std::move(io)}, certificates_(certificates) {}
   ~Storage() { node_.readers.join(); }
 
   // `key_place`: as enrol() has it. `waiting`: as NodeOpening has it; only the administration is open by then. Most services are
@@ -101,6 +102,7 @@ class Storage {
   task<Result<void>> init(std::string listen);
 
   NodeBase node_;
+  const Certificates& certificates_;
   Services* services_ = nullptr;
   const OpaqueIds version_ids_{SecretKey()};
   bool succeeds_node_ = false;

@@ -1,5 +1,7 @@
 #include "server/tls/certificates.h"
 
+#include <algorithm>
+
 #include "common/log.h"
 #include "common/pki/server_certificate.h"
 #include "common/text.h"
@@ -11,6 +13,14 @@ namespace {
 
 constexpr Duration kFilesInterval = std::chrono::seconds(5);
 constexpr Duration kSlice = std::chrono::milliseconds(50);  // stopping waits no longer
+constexpr WallMicros kCertificateDay = 86'400'000'000;
+
+// Programs renew a certificate when a third of its lifetime is left, or earlier. One that is signed by its own key is renewed by
+// a person, who needs a day.
+WallMicros warning_time(const std::string& chain, const pki::Validity& validity) {
+  const WallMicros life = validity.not_after - std::min(validity.not_before, validity.not_after);
+  return std::clamp<WallMicros>(life / 4, pki::is_issued_for(chain, {}) ? 0 : kCertificateDay, 14 * kCertificateDay);
+}
 
 }  // namespace
 
@@ -24,6 +34,8 @@ Result<void> Certificates::open(MetricsRegistry& registry) {
   auto loaded = net::TlsContext::load(files);
   if (!loaded) return loaded.error().as(Errc::invalid);
   tls_ = std::move(*loaded);
+  for (const net::CertificateFiles& each : files) served_.push_back({each.chain});
+  note_loaded({});
   for (std::size_t i = 0; i < files.size(); ++i) {
     registry.add("gabion_tls_certificate_expires_seconds", "Expiry time of the certificate served to clients, in Unix seconds.",
                  "file=\"" + label_value(files[i].chain) + "\"", [tls = tls_, i] {
@@ -53,6 +65,7 @@ Result<void> Certificates::open_renewal(std::vector<net::CertificateFiles>& file
   TRY(renewal_, acme::Renewal::open(std::move(wish), config_.acme_state, clock_, rng_));
   TRY(transport_, acme::HttpsTransport::make(config_.acme_ca_file, clock_, [this] { return stopping_.is_set(); }));
   files.push_back({renewal_->file(), renewal_->file()});
+  if (renewal_->next_attempt() != 0) set_acme_error("the last attempt before the node's start failed; see its log");
   if (renewal_->next_attempt() > clock_.wall()) {
     LOG(warn, "serve", "the last attempt to obtain a certificate failed",
         field("next_attempt", iso_date(renewal_->next_attempt())));
@@ -73,7 +86,9 @@ task<void> Certificates::stop() {
 
 void Certificates::reload() {
   if (!tls_) return;
-  if (auto done = tls_->reload(); done) LOG(info, "serve", "certificates reloaded");
+  const auto done = tls_->reload();
+  note_loaded(done);
+  if (done) LOG(info, "serve", "certificates reloaded");
   else LOG(error, "serve", "cannot reload certificates, keeping the old ones", field("error", done.error().message));
 }
 
@@ -90,6 +105,7 @@ void Certificates::look() {
   }
   if (renewal_ && renewal_->is_due()) renew();
   const auto changed = tls_->refresh();
+  if (!changed || *changed) note_loaded(changed ? Result<void>() : changed.error());
   if (!changed) {
     LOG(error, "serve", "cannot use the new certificates, keeping the old ones", field("error", changed.error().message));
   } else if (*changed) {
@@ -99,11 +115,48 @@ void Certificates::look() {
 
 void Certificates::renew() {
   const auto done = renewal_->renew(*transport_, challenges_, [this](Duration duration) { return pause(duration); });
+  if (!stopping_) set_acme_error(done ? "" : done.error().message);
   if (done) LOG(info, "serve", "obtained a certificate", field("from", config_.acme_directory));
   else if (!stopping_) {
     LOG(error, "serve", "cannot obtain a certificate, keeping the old one", field("from", config_.acme_directory),
         field("error", done.error().message), field("next_attempt", iso_date(renewal_->next_attempt())));
   }
+}
+
+void Certificates::set_acme_error(std::string error) {
+  const std::lock_guard lock(mutex_);
+  acme_error_ = std::move(error);
+}
+
+void Certificates::note_loaded(const Result<void>& loaded) {
+  const std::lock_guard lock(mutex_);
+  load_error_ = loaded ? "" : loaded.error().message;
+  const std::vector<std::string> chains = tls_->chains();
+  for (std::size_t i = 0; i < served_.size(); ++i) {
+    const auto validity = pki::read_validity(chains[i]);
+    served_[i].not_after = validity ? validity->not_after : 0;
+    served_[i].warn_from = validity ? validity->not_after - std::min(validity->not_after, warning_time(chains[i], *validity)) : 0;
+  }
+}
+
+std::vector<metadata::cluster::CertificateFault> Certificates::faults() const {
+  using Fault = metadata::cluster::CertificateFault;
+  std::vector<Fault> out;
+  const auto add = [&out](Fault::Kind kind) -> Fault& {
+    out.emplace_back().set_kind(kind);
+    return out.back();
+  };
+  const WallMicros now = clock_.wall();
+  const std::lock_guard lock(mutex_);
+  for (const Served& served : served_) {
+    if (now < served.warn_from) continue;
+    Fault& fault = add(now > served.not_after ? Fault::EXPIRED : Fault::EXPIRES);
+    fault.set_file(served.file);
+    fault.set_not_after_us(served.not_after);
+  }
+  if (!acme_error_.empty()) add(Fault::ACME_FAILS).set_error(acme_error_);
+  if (!load_error_.empty()) add(Fault::LOAD_FAILS).set_error(load_error_);
+  return out;
 }
 
 bool Certificates::pause(Duration duration) {

@@ -3,12 +3,14 @@
 #pragma once
 
 #include <memory>
+#include <mutex>
 
 #include "common/async.h"
 #include "common/metrics.h"
 #include "common/net/tls_context.h"
 #include "common/rng.h"
 #include "common/stop_flag.h"
+#include "metadata/cluster/heartbeat.pb.h"
 #include "server/config/config.h"
 #include "server/config/threads.h"
 #include "server/tls/acme/renewal.h"
@@ -29,6 +31,8 @@ class Certificates {
   task<void> stop();
   // Reads the files now, and says so in the log.
   void reload();
+  // For health. Thread-safe.
+  std::vector<metadata::cluster::CertificateFault> faults() const;
 
  private:
   Result<void> open_renewal(std::vector<net::CertificateFiles>& files);
@@ -36,11 +40,20 @@ class Certificates {
   void look();
   void renew();
   bool pause(Duration duration);
+  void note_loaded(const Result<void>& loaded);
+  void set_acme_error(std::string error);
 
   const Config& config_;
   Clock& clock_;
   Rng& rng_;
   std::shared_ptr<net::TlsContext> tls_;
+  struct Served {
+    std::string file;
+    WallMicros not_after = 0, warn_from = 0;
+  };
+  mutable std::mutex mutex_;             // guards the next three
+  std::vector<Served> served_;           // as the files are ordered
+  std::string acme_error_, load_error_;  // empty: the last attempt succeeded
   acme::Challenges challenges_;
   std::unique_ptr<acme::Renewal> renewal_;
   std::unique_ptr<acme::Transport> transport_;

@@ -352,6 +352,7 @@ std::string check_health(const ClusterSurvey& survey, doc::Check& check) {
 std::string_view check_of_problem(HealthCode code) {
   if (code.name().starts_with("BACKUP_")) return "backup";
   if (code.name().starts_with("MAIL_") || code == "WEBHOOK_FAILING" || code == "HEARTBEAT_FAILING") return "alarms";
+  if (code.name().starts_with("CERTIFICATE_")) return "tls";
   if (code.name().starts_with("CLOCK_")) return "clocks";
   if (code == "METADATA_TOO_FEW_VOTERS" || code == "METADATA_TWO_MEMBERS" || code == "METADATA_DEGRADED") return "voters";
   if (code == "PROTECTION_BELOW_RULE") return "redundancy";

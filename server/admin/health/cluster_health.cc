@@ -340,6 +340,9 @@ std::vector<Problem> problems(const ClusterView& view) {
   drive_problems(view, out);
   audit_problems(view, out);
   master_key_problems(view, out);
+  for (const NodeView& node : view.nodes) {
+    out.insert(out.end(), node.certificate_problems.begin(), node.certificate_problems.end());
+  }
   clock_problems(view, out);
   job_problems(view, out);
   authority_problems(view, out);

@@ -5,6 +5,7 @@
 
 #include "common/bytes.h"
 #include "metadata/cluster/controller.h"
+#include "server/admin/health/certificate_health.h"
 
 namespace gabion::serve {
 namespace {
@@ -107,6 +108,9 @@ std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStat
     report.audit_lost = status.last.audit_lost();
     report.vault_failing = status.last.vault_failing();
     report.key_missing = status.last.key_missing();
+    for (const auto& fault : status.last.certificate_faults()) {
+      report.certificate_problems.push_back(certificate_problem(status.node, fault));
+    }
     report.metadata_copies = status.last.metadata_copies();
     report.metadata_failed = status.last.metadata_failed();
     report.lacks_sound_copy = metadata::cluster::lacks_sound_copy(status.last);

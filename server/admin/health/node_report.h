@@ -65,6 +65,7 @@ struct NodeReport {
   std::vector<std::string> unused_metadata_drives = {};
   metadata::cluster::LinkFault link_fault = {};
   bool is_doubted = false;  // as in NodeStatus
+  std::vector<Problem> certificate_problems = {};
 };
 
 std::vector<NodeReport> reports_of(const std::vector<metadata::cluster::NodeStatus>& nodes);

@@ -7,6 +7,7 @@ import ssl
 import stat
 import subprocess
 
+from operator_cli import admin_json, problems
 from outcome import check_equal, need, run_test, say, wait_until
 from server import Server, free_port
 
@@ -75,6 +76,10 @@ def is_issued(text):
     return "Pebble" in text and f"DNS:{HOST}" in text
 
 
+def wait_problem(server, code, is_there, what):
+    wait_until(lambda: (code in problems(admin_json(server, "--insecure", "cluster", "status"))) == is_there, 30, what, step=0.3)
+
+
 def body(directory):
     http_port = free_port()
     state = directory / "acme"
@@ -95,10 +100,15 @@ def body(directory):
             wait_until(lambda: is_issued(served(server.port)) and served(server.port) != first, 40, "it is renewed", step=0.5)
             second = served(server.port)
             check_equal(served(server.admin_port), second, "the admin port has it too")
+            wait_problem(server, "CERTIFICATE_EXPIRES", False, "a short-lived certificate that is renewed is no problem")
     with server:  # and no authority
         check_equal(served(server.port), second, "the certificate after a restart")
         server.wait_log("cannot obtain a certificate", 30)
         check_equal(served(server.port), second, "the certificate while the authority is away")
+        wait_problem(server, "CERTIFICATE_NOT_RENEWED", True, "health reports the failure")
+    with pebble, server:
+        wait_until(lambda: served(server.port) != second, 30, "it is renewed once the authority is back", step=0.2)
+        wait_problem(server, "CERTIFICATE_NOT_RENEWED", False, "the failure ends")
     say("certificates by ACME")
 
 

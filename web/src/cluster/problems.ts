@@ -59,6 +59,9 @@ const TITLES = {
   MAIL_FAILING: ["Mail cannot be delivered", "邮件无法送达"],
   WEBHOOK_FAILING: ["Alarms do not reach the webhook", "告警无法送达 Webhook"],
   HEARTBEAT_FAILING: ["The heartbeat does not arrive", "心跳无法送达"],
+  CERTIFICATE_EXPIRES: ["A TLS certificate expires soon", "TLS 证书即将过期"],
+  CERTIFICATE_EXPIRED: ["A TLS certificate has expired", "TLS 证书已过期"],
+  CERTIFICATE_NOT_RENEWED: ["A TLS certificate cannot be renewed", "TLS 证书无法续期"],
   AUTHORITY_EXPIRES: ["The cluster's CA is due for rotation", "集群 CA 需要轮换"],
   RESTORE_WAITING: ["A restore is waiting", "恢复任务正在等待"],
   RESTORE_INCOMPLETE: ["A restore has left data out", "恢复任务遗漏了部分数据"],
@@ -86,6 +89,10 @@ const FREE_METADATA = ["Free at least 128 MiB on that drive.", "请在该硬盘�
 const MEND_CHANNEL = [
   "Remove the cause, or correct the address. Delivery then continues by itself.",
   "请排除原因或更正地址，之后会自动继续发送。",
+] as const;
+const REPLACE_CERTIFICATE = [
+  "Replace the certificate and its key. With ACME, see why the renewal fails.",
+  "请更换证书及其私钥。如使用 ACME，请查明续期失败的原因。",
 ] as const;
 const ADD_SPACE = ["Add drives or nodes, or delete data.", "请添加硬盘或节点，或删除数据。"] as const;
 
@@ -189,6 +196,9 @@ const REMEDIES = {
   BACKUP_CHECK_FAILED: ["Verify the repository to see what is damaged.", "请校验备份仓库，查看损坏的内容。"],
   BACKUP_DRILL_FAILED: ["Remove the cause, and run the drill again.", "请排除原因后重新演练。"],
   BACKUP_UNTESTED: ["Run a drill.", "请执行一次恢复演练。"],
+  CERTIFICATE_EXPIRES: REPLACE_CERTIFICATE,
+  CERTIFICATE_EXPIRED: REPLACE_CERTIFICATE,
+  CERTIFICATE_NOT_RENEWED: ["Remove the cause before the certificate expires.", "请在证书过期之前排除原因。"],
   AUTHORITY_EXPIRES: ["Rotate it. The nodes keep running.", "请轮换 CA，节点无需停机。"],
   RESTORE_WAITING: ["Remove the cause. The restore then continues by itself.", "请排除原因，之后恢复会自动继续。"],
   RESTORE_INCOMPLETE: ["Remove the cause and repeat it, or acknowledge the loss.", "请排除原因后重新恢复，或确认该告警。"],
