@@ -86,7 +86,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
   auto key_place = guarded_place(config, plain_place(getenv, config.drives), seal, threads.executors().front(), clock, registry);
   if (!key_place) return refuse(key_place.error());
   notify_status("opening the drives and waiting for a metadata quorum");
-  OutageAlarm outage(config, clock, rng);
+  OutageAlarm outage(config, threads.executor(), clock, rng);
   Storage storage(config, threads.executors(), clock, rng, registry, certificates);
   std::optional<Front> front;
   Services services(clock, registry);  // what it owns refers to those two
@@ -94,7 +94,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
     std::optional<QuorumWait> wait(std::in_place, early);
     TRY_OK(storage.open(services, getenv, *key_place, [&](const std::string& reason) {
       wait->explain({storage.secrets().access_key, storage.secrets().secret_key}, reason);
-      outage.report_waiting(threads.executor(), storage, reason);
+      outage.report_waiting(storage, reason);
     }));
     wait.reset();
     front.emplace(storage, services, threads, bundle, outage);

@@ -12,13 +12,32 @@
 namespace gabion::curl {
 namespace {
 
-constexpr long kMailConnectSeconds = 15, kMailSeconds = 45;
+// RFC 5321, section 4.5.3.2: five minutes for the greeting, which libcurl counts as connecting, and ten for the slowest reply.
+constexpr long kMailConnectSeconds = 300, kMailReplySeconds = 600;
 constexpr std::size_t kMailReplyMax = 200;
 
+// libcurl tries only the strongest mechanism that the server offers, which may need a Kerberos ticket or a password that the
+// server stores in the clear. The connection has TLS, so the simple ones are safe. A later group is for servers without them.
+constexpr std::array kMailMechanisms = {"AUTH=PLAIN;AUTH=LOGIN", "AUTH=CRAM-MD5;AUTH=NTLM", "AUTH=DIGEST-MD5", "AUTH=*"};
+constexpr const char* kNoMailMechanism = "no_mechanism";
+
+// Follows the commands and replies of one connection.
 struct MailDialogue {
   std::string_view unsent;
   const std::function<bool()>& stopping;
-  std::string reply = {};  // the server's last line, if that is a refusal
+  std::string reply = {};      // the last line that answered the last command before QUIT
+  std::size_t recipients = 0;  // that have been named
+  bool has_authenticated = false, has_begun_data = false, has_quit = false;  // or has tried to
+
+  bool is_accepted() const { return has_begun_data && reply.starts_with("250"); }
+  void note_command(std::string_view line) {
+    has_quit |= line == "QUIT\r\n";
+    if (has_quit) return;
+    reply.clear();
+    has_authenticated |= line.starts_with("AUTH ");
+    has_begun_data |= recipients != 0 && line == "DATA\r\n";
+    if (line.starts_with("RCPT TO:")) ++recipients;
+  }
 
   static std::size_t give(char* data, std::size_t, std::size_t size, void* self) {
     std::string_view& rest = static_cast<MailDialogue*>(self)->unsent;
@@ -26,21 +45,29 @@ struct MailDialogue {
     rest.remove_prefix(given);
     return given;
   }
-  static std::size_t take_reply(char* data, std::size_t, std::size_t size, void* self) {
-    std::string& reply = static_cast<MailDialogue*>(self)->reply;
-    if (size != 0 && (data[0] == '4' || data[0] == '5')) reply.assign(data, std::min(size, kMailReplyMax));
-    std::erase_if(reply, [](char c) { return c < ' ' || c > '~'; });
-    return size;
+  static int trace(CURL*, curl_infotype type, char* data, std::size_t size, void* self) {
+    MailDialogue& dialogue = *static_cast<MailDialogue*>(self);
+    if (type == CURLINFO_HEADER_OUT) dialogue.note_command({data, size});
+    if (type != CURLINFO_HEADER_IN || dialogue.has_quit) return 0;
+    dialogue.reply.assign(data, std::min(size, kMailReplyMax));
+    std::erase_if(dialogue.reply, [](char c) { return c < ' ' || c > '~'; });
+    return 0;
   }
+  // The reply to QUIT changes nothing, so it is awaited only until the next poll.
   static int poll(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-    return static_cast<MailDialogue*>(self)->stopping() ? 1 : 0;
+    const MailDialogue& dialogue = *static_cast<MailDialogue*>(self);
+    return dialogue.has_quit || dialogue.stopping() ? 1 : 0;
   }
 };
 
-Error mail_failure(CURLcode code, const std::string& url, std::string_view detail, const MailDialogue& dialogue) {
-  const std::string cause = dialogue.reply.empty() ? std::string(detail) : dialogue.reply;
-  if (detail.starts_with("RCPT failed") || (dialogue.unsent.empty() && !dialogue.reply.empty())) {
-    return {Errc::denied, fmt::format("{} refuses the message: {}", url, cause)};
+Error mail_failure(CURLcode code, const std::string& url, const Envelope& envelope, std::string_view detail,
+                   const MailDialogue& dialogue) {
+  const bool is_permanent = dialogue.reply.starts_with('5');
+  const std::string cause = is_permanent || dialogue.reply.starts_with('4') ? dialogue.reply : std::string(detail);
+  if (dialogue.recipients != 0) {
+    const std::string what = dialogue.has_begun_data ? "the message" : envelope.to.at(dialogue.recipients - 1);
+    if (is_permanent) return {Errc::denied, fmt::format("{} refuses {}: {}", url, what, cause)};
+    return {Errc::exhausted, fmt::format("{} does not take {} at present: {}", url, what, cause)};
   }
   switch (code) {
     case CURLE_LOGIN_DENIED: return {Errc::unavailable, fmt::format("{} refuses the user or password: {}", url, cause)};
@@ -56,17 +83,19 @@ Error mail_failure(CURLcode code, const std::string& url, std::string_view detai
   }
 }
 
-}  // namespace
-
-Result<void> send_mail(const MailServer& server, const Envelope& envelope, const std::function<bool()>& stopping) {
+Result<void> try_mail(const MailServer& server, const Envelope& envelope, Duration limit, const char* mechanisms,
+                      MailDialogue& dialogue) {
   TRY(const Library* const lib, library());
   TRY(const auto trust, net::make_web_context("", server.ca_text));
-  MailDialogue dialogue{envelope.message, stopping};
   std::array<char, CURL_ERROR_SIZE> detail{};
-  const std::unique_ptr<curl_slist, decltype(lib->slist_free_all)> to(lib->slist_append(nullptr, envelope.to.c_str()),
-                                                                      lib->slist_free_all);
+  std::unique_ptr<curl_slist, decltype(lib->slist_free_all)> to(nullptr, lib->slist_free_all);
+  for (const std::string& address : envelope.to) {
+    curl_slist* const head = lib->slist_append(to.get(), address.c_str());
+    if (head == nullptr) return Error(Errc::unavailable, "out of memory for a message");
+    if (!to) to.reset(head);
+  }
   const std::unique_ptr<CURL, decltype(lib->easy_cleanup)> easy(lib->easy_init(), lib->easy_cleanup);
-  if (!to || !easy) return Error(Errc::exhausted, "out of memory for a message");
+  if (!easy) return Error(Errc::unavailable, "out of memory for a message");
   CURLcode code = CURLE_OK;
   const auto set = [&](CURLoption option, auto value) {
     if (code == CURLE_OK) code = lib->easy_setopt(easy.get(), option, value);
@@ -80,7 +109,11 @@ Result<void> send_mail(const MailServer& server, const Envelope& envelope, const
   set(CURLOPT_QUICK_EXIT, 1L);
   set(CURLOPT_ERRORBUFFER, detail.data());
   set(CURLOPT_CONNECTTIMEOUT, kMailConnectSeconds);
-  set(CURLOPT_TIMEOUT, kMailSeconds);
+  set(CURLOPT_SERVER_RESPONSE_TIMEOUT, kMailReplySeconds);
+  set(CURLOPT_LOW_SPEED_LIMIT, 1L);
+  set(CURLOPT_LOW_SPEED_TIME, kMailReplySeconds);
+  set(CURLOPT_TIMEOUT, static_cast<long>(limit / std::chrono::seconds(1)));
+  set(CURLOPT_FORBID_REUSE, 1L);  // so that QUIT is sent while the callbacks apply
   set(CURLOPT_USE_SSL, static_cast<long>(server.no_tls ? CURLUSESSL_NONE : CURLUSESSL_ALL));
   set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
   set(CURLOPT_CAINFO, kNoFile);
@@ -94,20 +127,38 @@ Result<void> send_mail(const MailServer& server, const Envelope& envelope, const
   if (!server.user.empty()) {
     set(CURLOPT_USERNAME, server.user.c_str());
     set(CURLOPT_PASSWORD, server.password.c_str());
+    set(CURLOPT_LOGIN_OPTIONS, mechanisms);
   }
   set(CURLOPT_MAIL_FROM, envelope.from.c_str());
   set(CURLOPT_MAIL_RCPT, to.get());
   set(CURLOPT_UPLOAD, 1L);
   set(CURLOPT_READDATA, &dialogue);
   set(CURLOPT_READFUNCTION, &MailDialogue::give);
-  set(CURLOPT_HEADERDATA, &dialogue);
-  set(CURLOPT_HEADERFUNCTION, &MailDialogue::take_reply);
+  set(CURLOPT_DEBUGDATA, &dialogue);
+  set(CURLOPT_DEBUGFUNCTION, &MailDialogue::trace);
+  set(CURLOPT_VERBOSE, 1L);
   set(CURLOPT_NOPROGRESS, 0L);
   set(CURLOPT_XFERINFODATA, &dialogue);
   set(CURLOPT_XFERINFOFUNCTION, &MailDialogue::poll);
   if (code == CURLE_OK) code = lib->easy_perform(easy.get());
-  if (code == CURLE_OK) return {};
-  return mail_failure(code, server.url, detail[0] != '\0' ? detail.data() : lib->easy_strerror(code), dialogue);
+  if (code == CURLE_OK || dialogue.is_accepted()) return {};
+  if (code == CURLE_LOGIN_DENIED && !dialogue.has_authenticated) {
+    return Error(Errc::unavailable, server.url + " offers no way to sign in with a password", {.reason = kNoMailMechanism});
+  }
+  return mail_failure(code, server.url, envelope, detail[0] != '\0' ? detail.data() : lib->easy_strerror(code), dialogue);
+}
+
+}  // namespace
+
+Result<void> send_mail(const MailServer& server, const Envelope& envelope, Duration limit,
+                       const std::function<bool()>& stopping) {
+  Result<void> sent;
+  for (const char* const mechanisms : kMailMechanisms) {
+    MailDialogue dialogue{envelope.message, stopping};
+    sent = try_mail(server, envelope, limit, mechanisms, dialogue);
+    if (sent || !sent.error().is(kNoMailMechanism)) break;
+  }
+  return sent;
 }
 
 }  // namespace gabion::curl

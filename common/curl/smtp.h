@@ -3,7 +3,9 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
+#include "common/clock.h"
 #include "common/result.h"
 
 namespace gabion::curl {
@@ -16,12 +18,14 @@ struct MailServer {
 };
 
 struct Envelope {
-  std::string from, to;
+  std::string from;
+  std::vector<std::string> to;
   std::string message;  // with CRLF
 };
 
-// Blocks, for at most 45 seconds. `stopping` is polled about once a second.
-// denied: the server has refused this recipient or message, and may take others.
-Result<void> send_mail(const MailServer& server, const Envelope& envelope, const std::function<bool()>& stopping);
+// Blocks, for as long as RFC 5321 asks a client to wait, or for `limit` if that is not zero. `stopping` is polled about once a
+// second. Errors: denied if the server has refused a recipient or the message for good, and exhausted if it has failed on one of
+// them for now. In both cases it may take others. unavailable if it has failed before that.
+Result<void> send_mail(const MailServer& server, const Envelope& envelope, Duration limit, const std::function<bool()>& stopping);
 
 }  // namespace gabion::curl

@@ -8,6 +8,7 @@
 #include "gateway/iam/accounts.h"
 #include "gateway/iam/authority.h"
 #include "gateway/iam/caller_facts.h"
+#include "gateway/iam/notices.h"
 #include "gateway/iam/record_names.h"
 
 namespace gabion::gateway::iam {
@@ -109,6 +110,7 @@ task<Result<NewKey>> Accounts::import_key(Context ctx, Actor actor, GivenKey giv
     }
     CO_TRY(const bool won, co_await commit(ctx, std::move(change)));
     if (!won) continue;
+    if (Notices* const notices = notices_) notices->note_change(now->data(), data);
     CO_CHECK(co_await directory.catch_up(ctx));
     co_return NewKey{given.id, given.secret, given.user, key.created_us()};
   }

@@ -9,6 +9,7 @@
 #include "gateway/iam/departures.h"
 #include "gateway/iam/group_history.h"
 #include "gateway/iam/names.h"
+#include "gateway/iam/notices.h"
 #include "gateway/iam/record_names.h"
 #include "metadata/level.h"
 
@@ -125,6 +126,7 @@ task<Result<void>> Accounts::change(Context ctx, Actor actor, Edit edit) {
     if (change.records_size() == 0) co_return Result<void>();
     CO_TRY(const bool won, co_await commit(ctx, std::move(change)));
     if (!won) continue;
+    if (Notices* const notices = notices_) notices->note_change(now->data(), data);
     // It has happened. Should it not be known here in time, then a little later.
     const auto known = co_await options_.directory->catch_up(ctx);
     if (!known) LOG(warn, "iam", "an account change has not reached this node yet", field("error", known.error().message));

@@ -10,6 +10,7 @@
 // Thread-safe. Everything in the options outlives it.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <optional>
 #include <string>
@@ -19,6 +20,7 @@
 
 namespace gabion::gateway::iam {
 
+class Notices;
 class Passwords;
 
 // Who changes something, and in which tenant: his own, but for those who operate the cluster.
@@ -110,6 +112,9 @@ class Accounts {
     Passwords* passwords = nullptr;  // nullptr: there are none, and setting one is refused
   };
   explicit Accounts(Options options) : options_(std::move(options)) {}
+
+  // It gets every later change of a user. It must live for as long as changes are made.
+  void set_notices(Notices& notices) { notices_ = &notices; }
 
   // As it is now, whoever changed it last.
   task<Result<TenantPtr>> tenant(Context ctx, std::string name);
@@ -229,6 +234,7 @@ class Accounts {
   AccessKey make_key(const std::string& secret) const;
 
   const Options options_;
+  std::atomic<Notices*> notices_{nullptr};
 };
 
 // Of a policy of the tenant, by its ARN. nullptr: it is none, or there is no such one.

@@ -83,7 +83,10 @@ task<Result<PasswordLink>> create_password_link(const Backend& backend, Context 
     TRY_OK(check_link_purpose(data.tenant, *owner, purpose));
     if (!recipient.address.empty()) TRY_OK(set_mail_address(*owner, recipient.address, backend.rng));
     if (!recipient.language.empty()) TRY_OK(set_language(*owner, recipient.language));
-    if (!is_reset(purpose) && backend.sends_notices()) link.mailed_to = owner->contact().address();
+    if (!is_reset(purpose) && backend.sends_notices() && !owner->contact().address().empty()) {
+      if (link.mailed_to.empty()) TRY_OK(backend.notices->admit_invitation(actor.tenant));  // once, if the edit is repeated
+      link.mailed_to = owner->contact().address();
+    }
     id = owner->id();
     const Identity& by = *actor.by;
     std::string creator = by.kind == Identity::Kind::root ? data.tenant.id() : by.id.substr(0, by.id.find(':'));

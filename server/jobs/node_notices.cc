@@ -14,34 +14,43 @@ namespace {
 
 constexpr Duration kNoticesTick = std::chrono::milliseconds(500), kAlarmCheckMax = std::chrono::seconds(15);
 constexpr int kAlarmChecksInDelay = 12;
+constexpr metadata::Level kLevelChangeNotices = 5;
 
 }  // namespace
 
-void OutageAlarm::report_waiting(const Executor& executor, Storage& storage, const std::string& reason) {
+void OutageAlarm::report_waiting(Storage& storage, const std::string& reason) {
   const AlarmSettings settings = open_kept_settings(storage.kept_alarm_settings(), storage.secrets().master_key, config_);
   if (destinations_of(settings).empty()) return;
-  const bool reports = block_on(
-      executor, reports_outage(announcer, storage.cluster_control(), storage.ask_other_node(), clock_, storage.other_nodes()));
+  if (!std::exchange(is_configured_, true)) queue.configure(settings);
+  const bool reports = block_on(executor_, reports_outage(announcer.state(), storage.cluster_control(), storage.ask_other_node(),
+                                                          clock_, storage.other_nodes()));
   announcer.observe(settings, reports ? observe_outage("a starting node waits for a quorum, so reads and writes fail: " + reason)
                                       : Observation{});
-  block_on(executor, announcer.deliver(settings));
+  announcer.submit();
+}
+
+task<void> OutageAlarm::stop() {
+  courier.stop();
+  return queue.stop();
 }
 
 struct NodeNotices::Parts {
   explicit Parts(const Needs& given)
       : needs(given),
         setup({needs.config, storage.metadata(), storage.secrets().master_key, needs.people.rng, holds(),
-               [this](std::string copy) { return storage.keep_alarm_settings(std::move(copy)); }},
+               [this](std::string copy) { return apply_settings(std::move(copy)); }},
               open_kept_settings(storage.kept_alarm_settings(), storage.secrets().master_key, needs.config)),
-        alarms({setup, needs.outage.courier, needs.outage.announcer, storage.cluster_control(), storage.ask_other_node(),
+        alarms({setup, needs.outage.courier, queue, needs.outage.announcer, storage.cluster_control(), storage.ask_other_node(),
                 storage.metadata(), clock}),
         outbox({needs.mailbox,
                 needs.outage.courier,
+                queue,
                 needs.people,
                 {needs.people.directory, needs.layer, storage.tenancy().limiter()},
                 storage.metadata()}),
         api({setup, needs.outage.courier, storage.metadata(), holds(), clock, !needs.config.web_url.empty(),
              [this] { return failures(); }, [this] { follow_settings(); }}) {
+    queue.configure(setup.in_force());
     follow_settings();
   }
 
@@ -49,17 +58,32 @@ struct NodeNotices::Parts {
   Duration check_interval() const { return std::min(delay_of(setup.in_force()) / kAlarmChecksInDelay, kAlarmCheckMax); }
 
   std::vector<Problem> failures() const {
-    std::vector<Problem> out = alarms.failures();
-    std::ranges::move(outbox.failures(), std::back_inserter(out));
+    std::vector<Problem> out = queue.failures();
+    std::ranges::move(alarms.failures(), std::back_inserter(out));
     return out;
   }
 
-  void follow_settings() { needs.mailbox.set_has_mail(setup.in_force().has_mail()); }
+  // Whenever the settings have been stored.
+  task<void> apply_settings(std::string copy) {
+    queue.configure(setup.in_force());
+    return storage.keep_alarm_settings(std::move(copy));
+  }
+
+  void follow_settings() {
+    needs.mailbox.set_has_mail(setup.in_force().has_mail());
+    needs.mailbox.set_tells_of_changes(storage.level() >= kLevelChangeNotices);
+  }
+
+  bool leads() const { return storage.cluster_control().leader() == storage.self(); }
 
   task<Result<void>> check_health() {
-    if (checked && clock.now() - *checked < check_interval()) co_return PeriodicCall::skipped();
-    checked = clock.now();
-    co_return co_await alarms.check();
+    Result<void> outcome = PeriodicCall::skipped();
+    if (!checked || clock.now() - *checked >= check_interval()) {
+      checked = clock.now();
+      outcome = co_await alarms.check();
+    }
+    co_await alarms.submit();
+    co_return outcome;
   }
 
   task<Result<void>> pass_letters() {
@@ -68,19 +92,29 @@ struct NodeNotices::Parts {
     follow_settings();
     const AlarmSettings settings = setup.in_force();
     co_await outbox.store(delay_of(settings));
-    const bool leads = storage.cluster_control().leader() == storage.self();
-    if (!leads || !(std::exchange(had_mail, settings.has_mail()) || settings.has_mail()))
+    if (!leads() || !(std::exchange(had_mail, settings.has_mail()) || settings.has_mail())) {
+      queue.update(SendQueue::Source::letters, {});
       co_return read ? Result<void>() : read.error();
-    const Result<void> delivered = co_await outbox.deliver(settings);
-    if (!settings.has_mail() || clock.now() < next_quota_check) co_return delivered;
+    }
+    const Result<void> submitted = co_await outbox.submit(settings);
+    if (!settings.has_mail() || clock.now() < next_quota_check) co_return submitted;
     next_quota_check = clock.now() + check_interval();
     CO_CHECK(co_await outbox.watch_quotas());
-    co_return delivered;
+    co_return submitted;
+  }
+
+  // Stores what waits, and records what has been delivered so that it is not sent again.
+  task<void> finish() {
+    co_await needs.outage.stop();
+    co_await alarms.submit();
+    co_await outbox.store(Duration::zero());
+    if (leads() && setup.in_force().has_mail()) (void)co_await outbox.submit(setup.in_force());
   }
 
   const Needs needs;
   Storage& storage = needs.storage;
   Clock& clock = needs.people.clock;
+  SendQueue& queue = needs.outage.queue;
   AlarmSetup setup;
   Alarms alarms;
   Outbox outbox;
@@ -93,12 +127,13 @@ struct NodeNotices::Parts {
 NodeNotices::NodeNotices(Needs needs) : parts_(std::make_unique<Parts>(needs)) {
   needs.places.add_source(remotes::Purpose::alarms, [this](Context ctx) { return parts_->setup.places(ctx); });
   needs.storage.add_admin_part(parts_->api);
+  needs.people.accounts.set_notices(needs.mailbox);
 }
 
 NodeNotices::~NodeNotices() = default;
 
 void NodeNotices::add_to(Services& services, const Executor& executor) {
-  services.add({"unsent letters", Phase::front, executor, {}, [this] { return parts_->outbox.store(Duration::zero()); }});
+  services.add({"unsent letters", Phase::front, executor, {}, [this] { return parts_->finish(); }});
   services.add(Phase::front, executor, {"letters", "", 2 * kNoticesTick}, [this](Context) { return parts_->pass_letters(); });
   services.add(Phase::front, executor, {"alarms", "", kNoticesTick}, [this](Context) { return parts_->check_health(); });
   services.at_stop(Phase::front, [this] { parts_->needs.outage.courier.stop(); });

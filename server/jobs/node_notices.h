@@ -19,21 +19,32 @@ namespace gabion::serve {
 
 class Storage;
 
-// Reports that the node has no quorum. It exists before the storage, because the node may have none at its start.
+// The node's queue, and its report that it has no quorum. It exists before the storage, because the node may have none at its
+// start. The executor outlives it.
 class OutageAlarm {
  public:
-  OutageAlarm(const Config& config, Clock& clock, Rng& rng)
-      : courier(clock, rng, config.web_url), announcer(courier, clock), config_(config), clock_(clock) {}
+  OutageAlarm(const Config& config, const Executor& executor, Clock& clock, Rng& rng)
+      : courier(clock, rng, config),
+        queue(executor, clock),
+        announcer(courier, queue, SendQueue::Source::outage, clock),
+        config_(config),
+        executor_(executor),
+        clock_(clock) {}
+  ~OutageAlarm() { block_on(executor_, stop()); }
 
   // For QuorumWaiting. Blocks.
-  void report_waiting(const Executor& executor, Storage& storage, const std::string& reason);
+  void report_waiting(Storage& storage, const std::string& reason);
+  task<void> stop();
 
   Courier courier;
+  SendQueue queue;
   Announcer announcer;
 
  private:
   const Config& config_;
+  const Executor executor_;
   Clock& clock_;
+  bool is_configured_ = false;
 };
 
 class NodeNotices {

@@ -25,10 +25,10 @@ Observation observe_outage(std::string reason) {
           .safety = "Data cannot be read or written through this node. It returns with the nodes, if their drives are intact."};
 }
 
-task<bool> reports_outage(const Announcer& outage, const ClusterControl& control, AskNode ask, Clock& clock,
+task<bool> reports_outage(const AlarmState& outage, const ClusterControl& control, AskNode ask, Clock& clock,
                           std::vector<NodeId> nodes) {
   const auto is_open = [](const Alarm& alarm) { return alarm.count() != 0; };
-  if (std::ranges::any_of(outage.state().alarms(), is_open)) co_return true;
+  if (std::ranges::any_of(outage.alarms(), is_open)) co_return true;
   std::erase(nodes, control.self());
   AdminRequest request;
   request.method = "GET";
@@ -53,7 +53,21 @@ Context Alarms::soon() const { return {.deadline = needs_.clock.now() + kAlarmSt
 
 std::vector<Problem> Alarms::failures() const {
   const std::lock_guard lock(mutex_);
-  return failures_;
+  if (beat_error_.empty()) return {};
+  return {{Health::warn, "HEARTBEAT_FAILING", "the heartbeat does not arrive: " + beat_error_,
+           "remove the cause, or correct the URL: gabion admin alarm heartbeat"}};
+}
+
+void Alarms::set_beat_error(std::string error) {
+  const std::lock_guard lock(mutex_);
+  beat_error_ = std::move(error);
+}
+
+task<void> Alarms::submit() {
+  needs_.outage.submit();
+  if (!cluster_) co_return;
+  cluster_->submit();
+  if (needs_.control.leader() == needs_.control.self()) co_await save();
 }
 
 task<Result<void>> Alarms::check() {
@@ -61,20 +75,12 @@ task<Result<void>> Alarms::check() {
   const AlarmSettings settings = needs_.setup.in_force();
   Observation seen{.problems = {}, .safety = "Data can be read and written again."};
   if (!checked && !destinations_of(settings).empty() &&
-      co_await reports_outage(needs_.outage, needs_.control, needs_.ask, needs_.clock, nodes_)) {
+      co_await reports_outage(needs_.outage.state(), needs_.control, needs_.ask, needs_.clock, nodes_)) {
     std::string reason = "the cluster's metadata cannot be read: " + checked.error().message;
     if (needs_.control.leader() == NodeId{}) reason = co_await needs_.control.why_no_leader(soon());
     seen = observe_outage(std::move(reason));
   }
   needs_.outage.observe(settings, seen);
-  co_await needs_.outage.deliver(settings);
-  std::vector<Problem> failing = cluster_ ? cluster_->failures() : std::vector<Problem>();
-  if (!beat_error_.empty()) {
-    failing.push_back({Health::warn, "HEARTBEAT_FAILING", "the heartbeat does not arrive: " + beat_error_,
-                       "remove the cause, or correct the URL: gabion admin alarm heartbeat"});
-  }
-  const std::lock_guard lock(mutex_);
-  failures_ = std::move(failing);
   co_return checked;
 }
 
@@ -83,7 +89,7 @@ task<Result<void>> Alarms::check_with_quorum() {
   if (!leads) cluster_.reset();
   CO_CHECK(co_await needs_.setup.read(soon()));
   const AlarmSettings settings = needs_.setup.in_force();
-  if (settings.heartbeat_url().empty() || !leads) beat_error_.clear();
+  if (settings.heartbeat_url().empty() || !leads) set_beat_error("");
   if (settings.ByteSizeLong() == 0 && !cluster_) co_return Result<void>();
   CO_TRY(const auto current, co_await needs_.metadata.cluster_state(soon()));
   nodes_.clear();
@@ -95,18 +101,15 @@ task<Result<void>> Alarms::check_with_quorum() {
 task<Result<void>> Alarms::report_health(AlarmSettings settings) {
   if (!cluster_) {
     CO_TRY(const auto found, co_await records_.read<AlarmState>(soon(), kRecord));
-    saved_ = cluster_.emplace(needs_.courier, needs_.clock, found.empty() ? AlarmState() : found.front().value)
-                 .state()
-                 .SerializeAsString();
+    const AlarmState state = found.empty() ? AlarmState() : found.front().value;
+    saved_ = state.SerializeAsString();
+    cluster_.emplace(needs_.courier, needs_.queue, SendQueue::Source::health, needs_.clock, state);
   }
   const auto view = co_await needs_.control.view(soon());
   cluster_->observe(settings, view ? observe_health(*view) : observe_without_view(view.error()));
   co_await save();
-  std::vector<task<void>> both;
-  both.push_back(cluster_->deliver(settings));
-  both.push_back(beat(settings));
-  co_await run_together(std::move(both));
-  co_await save();
+  cluster_->submit();
+  co_await beat(settings);
   if (settings.ByteSizeLong() == 0) cluster_.reset();
   co_return Result<void>();
 }
@@ -121,7 +124,7 @@ task<void> Alarms::beat(AlarmSettings settings) {
   if (settings.heartbeat_url().empty() || needs_.clock.now() < next_beat_) co_return;
   next_beat_ = needs_.clock.now() + std::min<Duration>(delay_of(settings) / 4, std::chrono::seconds(45));
   const auto sent = co_await needs_.courier.send_heartbeat(settings.heartbeat_url());
-  beat_error_ = sent ? "" : sent.error().message;
+  set_beat_error(sent ? "" : sent.error().message);
 }
 
 }  // namespace gabion::serve

@@ -16,7 +16,7 @@ namespace gabion::serve {
 Observation observe_outage(std::string reason);
 // Whether such a node is the one to report it. Not if another node has a quorum: the leader then reports this one. Otherwise
 // it is the one that has run the longest, which stays the same while the others start.
-task<bool> reports_outage(const Announcer& outage, const ClusterControl& control, AskNode ask, Clock& clock,
+task<bool> reports_outage(const AlarmState& outage, const ClusterControl& control, AskNode ask, Clock& clock,
                           std::vector<NodeId> nodes);
 
 class Alarms {
@@ -24,6 +24,7 @@ class Alarms {
   struct Needs {
     AlarmSetup& setup;
     Courier& courier;
+    SendQueue& queue;
     Announcer& outage;  // may have reported during the node's start
     ClusterControl& control;
     AskNode ask;
@@ -32,9 +33,11 @@ class Alarms {
   };
   explicit Alarms(Needs needs) : needs_(std::move(needs)) {}
 
-  // One observation and its messages. For one task at a time.
+  // One observation, and the heartbeat. For one task at a time, together with submit().
   task<Result<void>> check();
-  // Of the deliveries. Thread-safe.
+  // Hands the messages to the queue, and records which have been delivered.
+  task<void> submit();
+  // HEARTBEAT_FAILING. Thread-safe.
   std::vector<Problem> failures() const;
 
  private:
@@ -42,6 +45,7 @@ class Alarms {
   task<Result<void>> check_with_quorum();
   task<Result<void>> report_health(AlarmSettings settings);
   task<void> save();
+  void set_beat_error(std::string error);
   task<void> beat(AlarmSettings settings);
 
   const Needs needs_;
@@ -50,9 +54,8 @@ class Alarms {
   std::optional<Announcer> cluster_;  // while this node leads
   std::string saved_;                 // its state in the record
   TimePoint next_beat_ = TimePoint::min();
-  std::string beat_error_;
   mutable std::mutex mutex_;
-  std::vector<Problem> failures_;  // guarded by mutex_
+  std::string beat_error_;  // guarded by mutex_
 
   static constexpr const char* kRecord = "notices/alarms";
 };

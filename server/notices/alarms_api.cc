@@ -21,6 +21,7 @@ namespace {
 
 constexpr std::size_t kAlarmRecipientsMax = 10;
 constexpr std::uint64_t kAlarmDelayMax = 3600;
+constexpr Duration kTestMailTime = std::chrono::seconds(45);  // the caller waits for it
 
 struct AlarmCall : AdminCall, AlarmsApi::Needs {
   // A test may have used up the request's time.
@@ -93,11 +94,16 @@ task<Result<void>> send_tests(AlarmCall& call, AlarmSettings settings) {
   message.mutable_items(0)->set_message("alarms of this cluster arrive here");
   message.set_origin(call.courier.origin());
   message.set_time_us(call.clock.wall());
-  std::vector<std::string> names = destinations_of(settings), failures;
+  std::vector<std::string> names, failures;
   std::vector<task<Result<void>>> sends;
-  for (std::string& name : names) {
-    sends.push_back(call.courier.send_alarm(settings, name, message));
-    if (name.empty()) name = "the webhook";
+  if (settings.has_mail()) {
+    const std::vector<std::string> to(settings.mail().to().begin(), settings.mail().to().end());
+    sends.push_back(call.courier.send_alarm(settings, to, message, kTestMailTime));
+    names.push_back(fmt::format("{}", fmt::join(to, ", ")));
+  }
+  if (settings.has_webhook()) {
+    sends.push_back(call.courier.send_alarm(settings, {}, message));
+    names.emplace_back("the webhook");
   }
   if (!settings.heartbeat_url().empty()) {
     sends.push_back(call.courier.send_heartbeat(settings.heartbeat_url()));
@@ -180,6 +186,9 @@ task<Result<doc::AlarmChannels>> set_alarm_delay(AlarmCall& call, doc::AlarmDela
 task<Result<doc::AlarmChannels>> test_alarms(AlarmCall& call) {
   CO_TRY(AlarmSettings settings, co_await admit_sending(call));
   CO_CHECK(co_await send_tests(call, std::move(settings)));
+  // Storing the settings makes the leader try again what has failed. A test must also work while nothing can be written.
+  const AlarmSetup::Edit keep = [](AlarmSettings&) { return Result<void>(); };
+  (void)co_await call.setup.change(call.renewed(), keep);
   co_return co_await show_alarms(call);
 }
 

@@ -1,7 +1,11 @@
-// Courier makes one attempt to deliver a message, of at most 45 seconds. Thread-safe; what it is given outlives it.
+// Courier makes one attempt to deliver a message. Thread-safe; what it is given outlives it.
+//
+// Errors: denied if this message is refused for good, and exhausted if it should be repeated later. With any other code, the
+// server takes no messages at present.
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "common/curl/transport.h"
 #include "common/rng.h"
@@ -10,28 +14,29 @@
 
 namespace gabion::serve {
 
+struct Config;
+
 class Courier {
  public:
-  // `web_url` may be empty.
-  Courier(Clock& clock, Rng& rng, const std::string& web_url);
+  Courier(Clock& clock, Rng& rng, const Config& config);
 
   // How alarms name this cluster: by the host of web.url, or else by that of the node.
   const std::string& origin() const { return origin_; }
   // Ends all attempts within about a second.
   void stop() { stopping_.set(); }
 
-  // denied: the server works, and refuses this mail.
-  task<Result<void>> send_mail(AlarmSettings::Mail server, std::string to, Mail mail);
-  // An empty `to` is the webhook.
-  task<Result<void>> send_alarm(AlarmSettings settings, std::string to, AlarmMessage message);
+  // With a `limit` of zero, it waits for as long as RFC 5321 asks.
+  task<Result<void>> send_mail(AlarmSettings::Mail server, std::vector<std::string> to, Mail mail, Duration limit = {});
+  // Without recipients, it goes to the webhook.
+  task<Result<void>> send_alarm(AlarmSettings settings, std::vector<std::string> to, AlarmMessage message, Duration limit = {});
   task<Result<void>> send_heartbeat(std::string url);
 
  private:
-  task<Result<void>> call(curl::Request request, std::string format);
+  task<Result<curl::Response>> call(curl::Request request);
 
   Clock& clock_;
   Rng& rng_;
-  const std::string origin_;
+  const std::string origin_, console_;
   StopFlag stopping_;
 };
 

@@ -15,6 +15,11 @@ namespace {
 
 using Written = Result<std::optional<Mail>>;
 
+// These are sent to the address that the user had before the change, whatever has happened to the account since.
+bool tells_of_change(Letter::Kind kind) { return kind == Letter::PASSWORD_CHANGED || kind == Letter::ADDRESS_CHANGED; }
+
+std::string minute_text(WallMicros time) { return iso_date(time).substr(0, 16).replace(10, 1, " ") + " UTC"; }
+
 // What a reader may see of a disk, a share or a file in it.
 struct Sight {
   std::string title, path, link;
@@ -32,6 +37,7 @@ class LetterWriter {
   }
   std::optional<Mail> password_link() const;
   Mail confirmation() const;
+  Mail change() const;
   task<Written> shares() const;
   task<Written> uploads() const;
   task<Written> quota() const;
@@ -61,7 +67,7 @@ std::optional<Mail> LetterWriter::password_link() const {
       gateway::iam::has_expired(secret, sources_.layer.clock())) {
     return std::nullopt;
   }
-  const std::string until = iso_date(secret.expires_us()).substr(0, 16).replace(10, 1, " ") + " UTC";
+  const std::string until = minute_text(secret.expires_us());
   if (letter_.kind() == Letter::INVITATION) {
     return Mail{say("Your invitation to {}", "{} 邀请你加入", organization()),
                 say("An account named {} is waiting for you. Choose your password at this link. It works once, until {}.",
@@ -82,6 +88,20 @@ Mail LetterWriter::confirmation() const {
               "请打开下面的链接，并以 {} 的身份登录。之后通知会发送到此地址。", user_.name()),
           link("account/confirm/" + user_.contact().code()),
           say("If this is not your account, ignore this message.", "如果这不是你的账户，请忽略此邮件。")};
+}
+
+Mail LetterWriter::change() const {
+  const std::string when = minute_text(letter_.posted_us());
+  const std::string advice = say("If you did not do this or ask for it, tell your administrator at once.",
+                                 "如果这不是你本人的操作或请求，请立即联系管理员。");
+  if (letter_.kind() == Letter::PASSWORD_CHANGED) {
+    return {say("Your password at {} was changed", "你在 {} 的密码已更改", organization()),
+            say("The password of the account {} was changed or removed at {}.\n{}", "账户 {} 的密码已于 {} 被更改或删除。\n{}",
+                user_.name(), when, advice)};
+  }
+  return {say("Your mail address at {} was changed", "你在 {} 的邮箱地址已更改", organization()),
+          say("The mail address of the account {} was changed at {}. Notices and reset links no longer come here.\n{}",
+              "账户 {} 的邮箱地址已于 {} 更改，通知和密码重置链接不再发送到此地址。\n{}", user_.name(), when, advice)};
 }
 
 Mail LetterWriter::notice(std::string subject, std::string text, std::string url) const {
@@ -197,6 +217,11 @@ bool is_wanted(Letter::Kind kind, const gateway::iam::Contact& contact) {
   }
 }
 
+bool has_reader(const gateway::iam::TenantView* tenant, const Letter& letter) {
+  const gateway::iam::User* const user = tenant != nullptr ? tenant->user(letter.user()) : nullptr;
+  return user != nullptr && (tells_of_change(letter.kind()) || user->contact().address() == letter.address());
+}
+
 std::optional<gateway::limits::ByteQuota> find_quota(const gateway::limits::Limiter& limiter, Letter::Kind kind,
                                                      const std::string& tenant, const std::string& name) {
   namespace limits = gateway::limits;
@@ -215,12 +240,14 @@ bool is_filled_to(const gateway::limits::ByteQuota& quota, unsigned percent) {
 
 task<Written> write_letter(const LetterSources& sources, Context ctx, Letter letter) {
   const gateway::iam::TenantPtr tenant = sources.directory.tenant(letter.tenant());
-  const gateway::iam::User* const user = tenant && tenant->identity(letter.user()) ? tenant->user(letter.user()) : nullptr;
   std::optional<Mail> out;
-  if (user == nullptr || user->contact().address() != letter.address() || !is_wanted(letter.kind(), user->contact()))
-    co_return out;
+  if (!has_reader(tenant.get(), letter)) co_return out;
   const LetterWriter writer(sources, ctx, letter, *tenant);
-  if (letter.kind() == Letter::INVITATION || letter.kind() == Letter::RESET) {
+  if (tells_of_change(letter.kind())) {
+    out = writer.change();
+  } else if (!tenant->identity(letter.user()) || !is_wanted(letter.kind(), tenant->user(letter.user())->contact())) {
+    co_return out;
+  } else if (letter.kind() == Letter::INVITATION || letter.kind() == Letter::RESET) {
     out = writer.password_link();
   } else if (letter.kind() == Letter::CONFIRMATION) {
     out = writer.confirmation();

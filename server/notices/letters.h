@@ -18,6 +18,8 @@ struct LetterSources {
 };
 
 bool is_wanted(Letter::Kind kind, const gateway::iam::Contact& contact);
+// False once the tenant (nullptr) or the user is gone, or the address has changed.
+bool has_reader(const gateway::iam::TenantView* tenant, const Letter& letter);
 
 // The quota on bytes that a letter is about. `name` is a user's id or a bucket's name.
 std::optional<gateway::limits::ByteQuota> find_quota(const gateway::limits::Limiter& limiter, Letter::Kind kind,

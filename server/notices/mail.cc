@@ -1,6 +1,7 @@
 #include "server/notices/mail.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -103,14 +104,15 @@ std::string header_text(std::string_view text, std::string_view fold) {
   return is_plain ? line : encoded_words(line, fold);
 }
 
-std::string format_mail(const Mail& mail, std::string_view from, std::string_view to, std::string_view id, WallMicros now) {
+std::string format_mail(const Mail& mail, std::string_view from, const std::vector<std::string>& to, std::string_view id,
+                        WallMicros now) {
   std::string date = http_date(now);
   date.replace(date.rfind(' ') + 1, date.npos, "+0000");
   return fmt::format(
       "From: {} <{}>\r\nTo: <{}>\r\nSubject: {}\r\nDate: {}\r\nMessage-ID: <{}{}>\r\nAuto-Submitted: auto-generated\r\n"
       "MIME-Version: 1.0\r\n{}",
-      encoded_words(one_line(mail.sender, kSubjectMax), "\r\n "), from, to, header_text(mail.subject, "\r\n "), date, id,
-      from.substr(from.find('@')), mail_body(mail));
+      encoded_words(one_line(mail.sender, kSubjectMax), "\r\n "), from, fmt::join(to, ">,\r\n <"),
+      header_text(mail.subject, "\r\n "), date, id, from.substr(from.find('@')), mail_body(mail));
 }
 
 std::string_view severity_of(const AlarmMessage& message) {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/clock.h"
 #include "server/notices/notices.pb.h"
@@ -19,7 +20,8 @@ struct Mail {
 };
 
 // As RFC 5322 and MIME. The addresses have passed parse_mail_address(), and `id` is unique.
-std::string format_mail(const Mail& mail, std::string_view from, std::string_view to, std::string_view id, WallMicros now);
+std::string format_mail(const Mail& mail, std::string_view from, const std::vector<std::string>& to, std::string_view id,
+                        WallMicros now);
 
 // One line of UTF-8 without control characters, of at most `bytes`.
 std::string one_line(std::string_view text, std::size_t bytes = 1000);

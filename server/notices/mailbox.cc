@@ -5,12 +5,16 @@
 #include <algorithm>
 
 #include "common/log.h"
+#include "gateway/iam/changed_entities.h"
+#include "gateway/links/codes.h"
 #include "server/notices/letters.h"
+#include "server/notices/send_queue.h"
 
 namespace gabion::serve {
 namespace {
 
 constexpr int kLetterItemsMax = 20;
+constexpr int kAdmittedInvitationsMax = 2000;
 
 Letter::Kind letter_kind(gateway::iam::Notice::Kind kind) {
   using enum gateway::iam::Notice::Kind;
@@ -23,7 +27,28 @@ Letter::Kind letter_kind(gateway::iam::Notice::Kind kind) {
   }
 }
 
+// For a user from `mc admin user add`, the password is the secret of the access key that has the user's name. Empty: there is
+// none.
+std::string sealed_key_secret(const gateway::iam::User& user) {
+  const auto key = std::ranges::find(user.keys(), user.name(), &gateway::iam::AccessKey::id);
+  return key == user.keys().end() ? "" : key->secret();
+}
+
+// A secret that is sealed again, or set to what it was, has not changed.
+bool has_other_password(const gateway::iam::User& before, const gateway::iam::User& after, const gateway::iam::SecretBox& box) {
+  if (before.password().changed_us() != after.password().changed_us()) return true;
+  const std::string sealed = sealed_key_secret(after);
+  if (sealed.empty() || sealed == sealed_key_secret(before)) return false;
+  const auto former = box.open(sealed_key_secret(before), before.name()), present = box.open(sealed, after.name());
+  return !former || !present || *former != *present;
+}
+
 }  // namespace
+
+std::size_t letters_max(Letter::Kind kind) {
+  const bool is_about_account = kind == Letter::RESET || kind == Letter::PASSWORD_CHANGED || kind == Letter::ADDRESS_CHANGED;
+  return is_about_account ? 7000 : kind == Letter::INVITATION ? 5000 : 6000;
+}
 
 std::string subject_of(const Letter& letter) {
   return fmt::format("{} {} {} {}", static_cast<int>(letter.kind()), letter.tenant(), letter.user(), letter.address());
@@ -85,10 +110,35 @@ void Mailbox::post(const gateway::iam::Notice& notice) {
   }
 }
 
+void Mailbox::note_change(const gateway::iam::TenantData& before, const gateway::iam::TenantData& after) {
+  if (!are_sent() || !tells_of_changes_) return;
+  for (const auto& [name, old, user] : gateway::iam::changed_entities(before.users, after.users)) {
+    if (old == nullptr || user == nullptr || old->id() != user->id() || old->contact().address().empty()) continue;
+    // An account that is in use is told even at an unconfirmed address, as an administrator's reset ends the confirmation.
+    if (!old->contact().confirmed() && !old->has_password() && sealed_key_secret(*old).empty()) continue;
+    if (old->contact().address() != user->contact().address()) add(address(Letter::ADDRESS_CHANGED, after.tenant.name(), *old));
+    if (has_other_password(*old, *user, directory_.secrets())) add(address(Letter::PASSWORD_CHANGED, after.tenant.name(), *old));
+  }
+}
+
 bool Mailbox::is_within_rate(std::string_view asker) {
-  if (throttle_.is_blocked(asker, "")) return false;
-  throttle_.note_failure(asker, "", std::to_string(++requests_));
+  const std::string network = gateway::links::client_network(asker);
+  if (throttle_.is_blocked(network, "")) return false;
+  throttle_.note_failure(network, "", std::to_string(++requests_));
   return true;
+}
+
+Result<void> Mailbox::admit_invitation(const std::string& tenant) {
+  const std::lock_guard lock(mutex_);
+  const TimePoint now = clock_.now();
+  std::erase_if(invited_until_, [now](const auto& each) { return each.second <= now; });
+  TimePoint& until = invited_until_.try_emplace(tenant, now).first->second;
+  if (until - now > (kAdmittedInvitationsMax - 1) * kInvitationInterval) {
+    return Error(Errc::too_large, fmt::format("a tenant can mail {} invitations at a time, and then {} an hour; try again later",
+                                              kAdmittedInvitationsMax, std::chrono::hours(1) / kInvitationInterval));
+  }
+  until += kInvitationInterval;
+  return {};
 }
 
 void Mailbox::add(Letter letter) {
@@ -96,7 +146,7 @@ void Mailbox::add(Letter letter) {
   std::string subject = subject_of(letter);
   if (const auto found = waiting_.find(subject); found != waiting_.end())
     return merge_letter(found->second.letter, std::move(letter));
-  if (waiting_.size() < kLettersMax)
+  if (waiting_.size() < letters_max(letter.kind()))
     waiting_.emplace(std::move(subject), Waiting{std::move(letter), clock_.now()});
   else
     LOG(warn, "notices", "too many notices are waiting; one is dropped", field("to", letter.address()));

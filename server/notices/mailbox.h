@@ -15,7 +15,8 @@
 
 namespace gabion::serve {
 
-inline constexpr std::size_t kLettersMax = 5000;  // in a node's mailbox, and in the cluster's outbox
+// A node's mailbox, and the cluster's outbox, take a letter while they hold fewer. Invitations leave room for the others.
+std::size_t letters_max(Letter::Kind kind);
 
 // What letters have in common that become one message.
 std::string subject_of(const Letter& letter);
@@ -28,9 +29,12 @@ class Mailbox final : public gateway::iam::Notices {
   Mailbox(const gateway::iam::Directory& directory, Clock& clock, const std::string& web_url);
 
   void set_has_mail(bool has_mail) { has_mail_ = has_mail; }
+  void set_tells_of_changes(bool tells) { tells_of_changes_ = tells; }
   bool are_sent() const override { return has_mail_ && !console_.empty(); }
   void post(const gateway::iam::Notice& notice) override;
   bool is_within_rate(std::string_view asker) override;
+  Result<void> admit_invitation(const std::string& tenant) override;
+  void note_change(const gateway::iam::TenantData& before, const gateway::iam::TenantData& after) override;
 
   // A letter to the user's present address.
   Letter address(Letter::Kind kind, const std::string& tenant, const gateway::iam::User& user) const;
@@ -47,11 +51,12 @@ class Mailbox final : public gateway::iam::Notices {
   const gateway::iam::Directory& directory_;
   Clock& clock_;
   const std::string console_;
-  std::atomic<bool> has_mail_{false};
+  std::atomic<bool> has_mail_{false}, tells_of_changes_{false};
   gateway::iam::SignInThrottle throttle_{clock_};
   std::atomic<std::uint64_t> requests_{0};
-  std::mutex mutex_;
-  std::map<std::string, Waiting> waiting_;  // by subject; guarded by mutex_
+  std::mutex mutex_;                                // guards the rest
+  std::map<std::string, Waiting> waiting_;          // by subject
+  std::map<std::string, TimePoint> invited_until_;  // by tenant: each invitation adds an interval
 };
 
 }  // namespace gabion::serve

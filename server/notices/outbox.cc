@@ -3,8 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
 
-#include "common/log.h"
 #include "gateway/iam_api/password_links.h"
 
 namespace gabion::serve {
@@ -14,10 +15,9 @@ constexpr const char* kOutboxRecords = "notices/outbox/";
 constexpr const char* kFullQuotasRecord = "notices/quotas";
 constexpr const char* kLetterTokenPurpose = "notice";
 constexpr Duration kOutboxStepTime = std::chrono::seconds(10);
-constexpr std::chrono::hours kLetterLifetime(24);
+constexpr std::chrono::hours kUnstoredLifetime(24);
 constexpr std::chrono::minutes kResetInterval(15);
-constexpr int kGatheringMax = 10, kRefusedLifetime = 10;  // in delays. The latter outlasts greylisting
-constexpr std::size_t kLettersAtOnce = 50;
+constexpr int kGatheringMax = 10;  // in quiet times
 
 // For how long no further letter of the kind must come before the message is sent.
 Duration quiet_time(Letter::Kind kind, Duration delay) {
@@ -30,11 +30,6 @@ Duration distance(WallMicros a, WallMicros b) { return std::chrono::microseconds
 }  // namespace
 
 Context Outbox::soon() const { return {.deadline = needs_.people.clock.now() + kOutboxStepTime}; }
-
-std::vector<Problem> Outbox::failures() const {
-  const std::lock_guard lock(mutex_);
-  return failures_;
-}
 
 // The token stays empty if the user has a recent link.
 task<Result<void>> Outbox::add_reset_link(Letter& letter) {
@@ -56,8 +51,6 @@ task<Result<void>> Outbox::add_reset_link(Letter& letter) {
 }
 
 task<Result<void>> Outbox::store_letter(Letter& letter) {
-  CO_TRY(const std::size_t count, co_await records_.count(soon(), kOutboxRecords));
-  if (count >= kLettersMax) co_return Error(Errc::exhausted, "the outbox is full");
   if (letter.kind() == Letter::RESET && letter.token().empty()) {
     CO_CHECK(co_await add_reset_link(letter));
     if (letter.token().empty()) co_return Result<void>();
@@ -72,97 +65,60 @@ task<Result<void>> Outbox::store_letter(Letter& letter) {
 }
 
 task<void> Outbox::store(Duration delay) {
-  bool has_failed = false;
-  for (Letter& letter : needs_.mailbox.take([delay](Letter::Kind kind) { return quiet_time(kind, delay) / 3; })) {
-    if (!has_failed) {
+  auto letters = needs_.mailbox.take([delay](Letter::Kind kind) { return quiet_time(kind, delay) / 3; });
+  if (letters.empty()) co_return;
+  Result<std::size_t> count = co_await records_.count(soon(), kOutboxRecords);
+  for (Letter& letter : letters) {
+    if (count && *count < letters_max(letter.kind())) {
       const auto stored = co_await store_letter(letter);
-      has_failed = !stored && stored.error().code != Errc::not_found && stored.error().code != Errc::invalid;
+      ++*count;
+      if (stored || stored.error().code == Errc::not_found || stored.error().code == Errc::invalid) continue;
+      count = stored.error();  // the rest waits too
     }
-    if (has_failed && distance(letter.posted_us(), needs_.people.clock.wall()) < kLetterLifetime)
-      needs_.mailbox.add(std::move(letter));
+    if (distance(letter.posted_us(), needs_.people.clock.wall()) < kUnstoredLifetime) needs_.mailbox.add(std::move(letter));
   }
 }
 
-bool Outbox::is_due(const std::vector<Stored>& letters, Duration delay) const {
-  const Letter& first = letters.front().value;
-  for (const std::string& subject : {std::string(), subject_of(first)}) {
-    if (const auto retry = retries_.find(subject); retry != retries_.end() && needs_.people.clock.now() < retry->second.at)
-      return false;
-  }
-  const WallMicros now = needs_.people.clock.wall();
-  const Duration quiet = quiet_time(first.kind(), delay);
-  return distance(letters.back().value.posted_us(), now) >= quiet || distance(first.posted_us(), now) >= quiet * kGatheringMax;
-}
-
-task<Result<void>> Outbox::send(const AlarmSettings& settings, const std::vector<Stored>& letters) {
-  Letter letter = letters.front().value;
-  for (std::size_t i = 1; i < letters.size(); ++i) merge_letter(letter, letters[i].value);
-  CO_CHECK(co_await needs_.people.directory.catch_up(soon()));
+task<Result<void>> Outbox::send(Letter letter, AlarmSettings settings) const {
   if (!letter.token().empty()) {
     const auto token = needs_.people.directory.open_secret(letter.tenant(), letter.token(), kLetterTokenPurpose);
     letter.set_token(token ? *token : "");
   }
   const auto mail = co_await write_letter(needs_.sources, soon(), letter);
-  if (!mail) co_return mail.error().as(Errc::denied);  // other letters may not need what has failed
+  if (!mail) co_return mail.error().as(Errc::exhausted);  // other letters may not need what has failed
   if (!*mail) co_return Result<void>();
-  co_return co_await needs_.courier.send_mail(settings.mail(), letter.address(), **mail);
+  std::vector<std::string> to(1, letter.address());
+  co_return co_await needs_.courier.send_mail(settings.mail(), std::move(to), **mail);
 }
 
-task<Result<void>> Outbox::deliver(AlarmSettings settings) {
-  if (const std::string encoded = settings.SerializeAsString(); std::exchange(tried_with_, encoded) != encoded) retries_.clear();
+task<Result<void>> Outbox::submit(AlarmSettings settings) {
   CO_TRY(auto all, co_await records_.read<Letter>(soon(), kOutboxRecords));
-  std::ranges::sort(all, {}, [](const Stored& stored) { return stored.value.posted_us(); });
-  const auto done = std::exchange(done_, {});
-  std::map<std::string, std::vector<Stored>> waiting;
-  for (Stored& stored : all) {
-    const Letter& letter = stored.value;
-    const gateway::iam::TenantPtr tenant = needs_.people.directory.tenant(letter.tenant());
-    const gateway::iam::User* const user = tenant ? tenant->user(letter.user()) : nullptr;
-    // Only a letter that has failed expires, and it does so at once when its address is corrected.
-    const bool is_refused = retries_.contains(subject_of(letter));
-    const Duration lifetime = is_refused ? delay_of(settings) * kRefusedLifetime : kLetterLifetime;
-    const bool has_expired =
-        (is_refused || retries_.contains("")) && (user == nullptr || user->contact().address() != letter.address() ||
-                                                  distance(letter.posted_us(), needs_.people.clock.believed()) > lifetime);
-    if (done.contains(stored.key) || has_expired || !settings.has_mail()) {
-      if (!co_await records_.erase(soon(), stored.key, stored.revision)) done_.insert(stored.key);
-    } else {
-      waiting[subject_of(letter)].push_back(std::move(stored));
-    }
-  }
-  std::erase_if(retries_,
-                [&](const auto& retry) { return retry.first.empty() ? waiting.empty() : !waiting.contains(retry.first); });
-  std::size_t attempts = 0;
-  for (const auto& [subject, letters] : waiting) {
-    if (!is_due(letters, delay_of(settings)) || ++attempts > kLettersAtOnce) continue;
-    const auto sent = co_await send(settings, letters);
-    const bool server_works = sent || sent.error().code == Errc::denied;
-    if (server_works) retries_.erase("");
-    if (!sent) {
-      const std::string why = fmt::format("mail to {} of the tenant {} waits: {}", letters.front().value.address(),
-                                          letters.front().value.tenant(), sent.error().message);
-      LOG(warn, "notices", "cannot deliver a notice, will retry", field("error", why));
-      retries_.try_emplace(server_works ? subject : "", delay_of(settings)).first->second.fail(why, needs_.people.clock.now());
+  if (!all.empty()) CO_CHECK(co_await needs_.people.directory.catch_up(soon()));
+  std::ranges::sort(all, {}, [](const auto& stored) { return stored.value.posted_us(); });
+  std::set<std::string> obsolete;
+  std::map<std::string, std::pair<Letter, SendQueue::Message>> merged;  // by subject
+  for (const auto& [key, revision, letter] : all) {
+    if (!settings.has_mail() || !has_reader(needs_.people.directory.tenant(letter.tenant()).get(), letter)) {
+      obsolete.insert(key);
       continue;
     }
-    retries_.erase(subject);
-    for (const Stored& stored : letters) {
-      if (!co_await records_.erase(soon(), stored.key, stored.revision)) done_.insert(stored.key);
-    }
+    const SendQueue::Message first{{}, letter.address(), letter.posted_us(), {}, letter.kind(), letter.tenant()};
+    const auto [found, is_first] = merged.try_emplace(subject_of(letter), letter, first);
+    if (!is_first) merge_letter(found->second.first, letter);
+    found->second.second.keys.push_back(key);
   }
-  const std::lock_guard lock(mutex_);
-  failures_.clear();
-  if (retries_.empty()) co_return Result<void>();
-  const auto& [subject, retry] = *retries_.begin();  // the server's failure, or else an invitation's first
-  if (subject.empty()) {
-    failures_.push_back(
-        {Health::warn, "MAIL_FAILING", retry.error, "remove the cause, or correct the settings: gabion admin alarm mail"});
-  } else {
-    const bool invites = waiting.at(subject).front().value.kind() == Letter::INVITATION;
-    failures_.push_back({Health::warn, "MAIL_REFUSED", retry.error,
-                         invites ? "invite the user again: gabion admin user invite USER --email ADDRESS"
-                                 : "wait until it is dropped, or correct the address: gabion admin user set USER --email ADDRESS",
-                         "", invites ? Ends::by_action : Ends::by_itself});
+  std::vector<SendQueue::Message> messages;
+  for (auto& [subject, both] : merged) {
+    auto& [letter, message] = both;
+    const WallMicros now = needs_.people.clock.wall();
+    const Duration quiet = quiet_time(letter.kind(), delay_of(settings));
+    message.is_ready = distance(letter.posted_us(), now) >= quiet || distance(message.posted_us, now) >= quiet * kGatheringMax;
+    message.send = std::bind_front(&Outbox::send, this, std::move(letter));
+    messages.push_back(std::move(message));
+  }
+  obsolete.merge(needs_.queue.update(SendQueue::Source::letters, std::move(messages)));
+  for (const auto& stored : all) {
+    if (obsolete.contains(stored.key)) CO_CHECK(co_await records_.erase(soon(), stored.key, stored.revision));
   }
   co_return Result<void>();
 }

@@ -61,12 +61,26 @@ boost::json::object chat_json(const AlarmSettings::Webhook& webhook, std::string
   return {{"msgtype", "text"}, {"text", boost::json::object{{"content", text}}}};
 }
 
+// Null if the body is no JSON, or lacks it.
+boost::json::value member_of_response(const curl::Response& response, std::string_view pointer) {
+  boost::system::error_code ignored;
+  const boost::json::value body = boost::json::parse(response.body, ignored);
+  const boost::json::value* const found = body.find_pointer(pointer, ignored);
+  return found != nullptr ? *found : boost::json::value();
+}
+
+Result<void> check_accepted(const curl::Response& response, bool is_body_right) {
+  if (response.status >= 200 && response.status < 300 && is_body_right) return {};
+  const std::string body = one_line(replace_all(response.body.substr(0, 2 * kQuotedResponseMax), '\n', " "), kQuotedResponseMax);
+  return Error(Errc::exhausted, fmt::format("the answer has status {}: {}", response.status, body.empty() ? "no text" : body));
+}
+
 }  // namespace
 
 std::string_view webhook_format_at(std::string_view host) {
   if (host == "hooks.slack.com") return "slack";
   if (host.starts_with("ntfy.")) return "ntfy";
-  if (host == "oapi.dingtalk.com") return "dingtalk";
+  if (host == "oapi.dingtalk.com" || host == "oapi.dingtalk.io") return "dingtalk";
   if (host == "qyapi.weixin.qq.com") return "wecom";
   return host == "open.feishu.cn" || host == "open.larksuite.com" ? "feishu" : "json";
 }
@@ -94,16 +108,13 @@ curl::Request webhook_request(const AlarmSettings::Webhook& webhook, const Alarm
 }
 
 Result<void> check_webhook_response(std::string_view format, const curl::Response& response) {
-  bool is_accepted = response.status >= 200 && response.status < 300;
-  if (format == "dingtalk" || format == "wecom" || format == "feishu") {
-    boost::system::error_code ignored;
-    const boost::json::value body = boost::json::parse(response.body, ignored);
-    const boost::json::value* const code = body.find_pointer(format == "feishu" ? "/code" : "/errcode", ignored);
-    is_accepted = is_accepted && code != nullptr && *code == 0;
-  }
-  if (is_accepted) return {};
-  const std::string body = one_line(replace_all(response.body.substr(0, 2 * kQuotedResponseMax), '\n', " "), kQuotedResponseMax);
-  return Error(Errc::unavailable, fmt::format("the answer has status {}: {}", response.status, body.empty() ? "no text" : body));
+  const bool has_code = format == "dingtalk" || format == "wecom" || format == "feishu";
+  return check_accepted(response, !has_code || member_of_response(response, format == "feishu" ? "/code" : "/errcode") == 0);
+}
+
+Result<void> check_heartbeat_response(const curl::Response& response) {
+  const bool is_ignored = response.body.starts_with("OK (not found)") || response.body.starts_with("OK (rate limited)");
+  return check_accepted(response, !is_ignored && member_of_response(response, "/ok") != boost::json::value(false));
 }
 
 }  // namespace gabion::serve

@@ -61,7 +61,8 @@ class Inbox:
 
 
 class MailServer(Inbox):
-    """`tls` is "starttls", "implicit" or "none". It refuses the addresses in `unknown`."""
+    """`tls` is "starttls", "implicit" or "none". It refuses the addresses in `unknown`. `on_recipient` and `on_mail` return the
+    reply to an address and to a Mail, or None to accept it."""
 
     def __init__(self, directory, tls="starttls"):
         super().__init__()
@@ -75,6 +76,7 @@ class MailServer(Inbox):
         self.options = {"starttls": {"tls_context": context, "require_starttls": True, "auth_required": True},
                         "implicit": {"ssl_context": context, "auth_require_tls": False}, "none": {}}[tls]
         self.port, self.unknown, self.controller = free_port(), set(), None
+        self.on_recipient = self.on_mail = lambda _: None
         self.url = f"{'smtps' if tls == 'implicit' else 'smtp'}://127.0.0.1:{self.port}"
         self.start()
         at_end.append(self.stop)
@@ -95,11 +97,15 @@ class MailServer(Inbox):
     async def handle_RCPT(self, _server, _session, envelope, address, _options):
         if address in self.unknown:
             return "550 5.1.1 no such mailbox"
+        if reply := self.on_recipient(address):
+            return reply
         envelope.rcpt_tos.append(address)
         return "250 OK"
 
     async def handle_DATA(self, _server, _session, envelope):
         message = email.message_from_bytes(envelope.content, policy=email.policy.default)
+        if reply := self.on_mail(Mail(envelope.rcpt_tos[0], message)):
+            return reply
         self.received += [Mail(to, message) for to in envelope.rcpt_tos]
         return "250 OK"
 

@@ -83,6 +83,7 @@ async function ownAddress() {
   await fill(page, { "Mail address": "anna@firm.test", "Your password": PASSWORD });
   await submit(page, "Save");
   await see(page, "Open the link in the mail");
+  await nextMail("to ann@firm.test: Your mail address");
   await page.goto(await nextMail("anna@firm.test"));
   await see(page, "Your address is confirmed");
   await page.getByLabel("When storage is nearly full").click();

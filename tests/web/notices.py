@@ -13,7 +13,7 @@ def body(directory):
     inbox.mkdir()
 
     def hand_over():
-        for number in range(4):
+        for number in range(5):
             message = mail.take(seconds=600)[0]
             (directory / "next").write_text(repr(message))
             (directory / "next").rename(inbox / str(number))

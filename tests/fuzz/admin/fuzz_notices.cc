@@ -19,7 +19,7 @@ void check_notice_texts(const std::string& text) {
   const std::string address = parsed ? *parsed : "ann@example.com";
   const auto again = gateway::iam::parse_mail_address(address);
   GABION_CHECK(again && *again == address, "an address stays as it is");
-  const std::string mail = serve::format_mail({text, text, text, text, text, text}, address, address, "id", 0);
+  const std::string mail = serve::format_mail({text, text, text, text, text, text}, address, {address, address}, "id", 0);
   const auto lines = split(std::string_view(mail).substr(0, mail.find("\r\n\r\n")), '\n');
   const auto headers = std::ranges::count_if(lines, [](std::string_view line) { return !line.starts_with(' '); });
   GABION_CHECK(headers == (text.empty() ? 9 : 8), "the head has only its own fields");
@@ -35,6 +35,8 @@ void check_notice_texts(const std::string& text) {
     GABION_CHECK(checked || (is_valid_utf8(checked.error().message) && checked.error().message.find('\n') == std::string::npos),
                  "an answer is quoted as one line");
   }
+  const auto beat = serve::check_heartbeat_response(response);
+  GABION_CHECK(beat || is_valid_utf8(beat.error().message), "a heartbeat's answer is quoted as text");
 }
 
 }  // namespace

@@ -101,6 +101,7 @@ def one_problem(server, mail, hook):
     began, call = mail.next(), hook.next().json
     check("New warning" in began.subject and "paused" in began.subject, f"the subject: {began}")
     check("gabion admin repair resume" in began.text and "safe for now" in began.text, f"the advice and the risk: {began}")
+    check_equal(began.link, f"{server.admin_endpoint}/console/#/cluster", "the link to the console")
     check_equal((call["severity"], call["dataAtRisk"], [(each["code"], each["state"]) for each in call["problems"]]),
                 ("warning", False, [("REPAIR_PAUSED", "began")]), "the JSON")
     server.restart()

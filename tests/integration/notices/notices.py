@@ -8,12 +8,13 @@ from console_api import Console
 from disk_api import DiskApi, failure
 from link_visitor import new_link
 from mail import OPERATORS, MailServer
+from minio_admin import MinioAdmin
 from operator_cli import admin, problems, wait_code, wait_code_gone
 from outcome import check, check_equal, run_test, say
 from people import ACCEPTED, Office, home
 from pictures import png
 from s3 import S3, Credentials
-from server import Server
+from server import ROOT, Server
 from totp import one_time_code
 
 PASSWORD, NEW_PASSWORD = "Correct horse 1", "Battery staple 2"
@@ -25,7 +26,7 @@ DELAY = 1
 class Site:
     def __init__(self, server, mail):
         self.server, self.mail, self.office = server, mail, Office(server, "acme")
-        self.consoles, self.clients, self.askers = {}, {}, 0
+        self.consoles, self.clients, self.askers, self.requests = {}, {}, 0, 0
 
     def join(self, name, *more):
         printed = self.office.command("user", "invite", name, "--email", f"{name}@firm.test", *more).stdout.strip()
@@ -39,10 +40,16 @@ class Site:
         return invitation
 
     def forget(self, user, host="127.0.0.1", is_same_asker=False):
+        """Each request has another address, and each asker another /64."""
         self.askers += not is_same_asker
+        self.requests += 1
         connection = S3("127.0.0.1", self.server.admin_port, None)
-        headers = {"x-forwarded-for": f"192.0.2.{self.askers}", "x-forwarded-proto": "https"}
+        headers = {"x-forwarded-for": f"2001:db8:0:{self.askers}::{self.requests}", "x-forwarded-proto": "https"}
         return Console(self.server.admin_port, connection, host).send("POST", "forgot-password", {"tenant": "acme", "user": user}, headers)
+
+    def check_told(self, address, what):
+        told = self.mail.next()
+        check(told.to == address and f"Your {what} at" in told.subject and "was changed" in told.text, f"the {what}: {told}")
 
     def check_silence(self, when):
         time.sleep(4 * DELAY)
@@ -126,6 +133,7 @@ def addresses(site):
     check_equal(bob.send("POST", "contact", {"address": "thief@else.test"}).status, 403, "a new address without the password")
     site.mail.unknown.add("bbo@firm.test")
     bob.must("POST", "contact", {"address": "bbo@firm.test", "password": PASSWORD})
+    site.check_told("bob@firm.test", "mail address")
     check("no such mailbox" in problems(wait_code(site.server, "MAIL_REFUSED"))["MAIL_REFUSED"], "health does not name the cause")
     site.office.command("user", "set", "bob", "--email", "robert@firm.test")
     code = site.mail.next().link.rpartition("/")[2]
@@ -138,6 +146,7 @@ def refused_invitation(site):
     site.office.command("user", "invite", "ivy", "--email", "bbo@firm.test")
     told = site.mail.next()
     check(told.to == OPERATORS and "MAIL_REFUSED" in told.text and "user invite" in told.text, f"the alarm: {told}")
+    check_equal(told.link, f"{WEB}/console/", "the alarm's link")
     check("Resolved" in site.mail.next().subject, "the end of the alarm")
 
 
@@ -157,10 +166,11 @@ def forgotten_passwords(site):
     told = site.mail.next()
     check(told.to == "ann@firm.test" and told.link.startswith(f"{WEB}/console/#/welcome/"), f"the reset: {told}")
     statuses = [site.forget("ann", is_same_asker=True).status for _ in range(5)]
-    check_equal(statuses, [200] * 4 + [403], "repeated requests from one address")
+    check_equal(statuses, [200] * 4 + [403], "repeated requests from one network")
     site.check_silence("for an unconfirmed address, a Deny, and repeated requests")
     reset = {"token": told.link.rpartition("/")[2], "password": NEW_PASSWORD}
     Console(site.server.admin_port).must("POST", "password-link/redeem", reset)
+    site.check_told("ann@firm.test", "password")
     check(site.office.attempt("ann", NEW_PASSWORD) != ACCEPTED, "the reset has replaced the second factor")
     check_equal(site.office.attempt("ann", NEW_PASSWORD, code), ACCEPTED, "the sign-in")
     check_equal(failure(Console(site.server.admin_port).send("POST", "password-link/redeem", reset))[0], 403, "a second use")
@@ -169,8 +179,32 @@ def forgotten_passwords(site):
     say("an intruder may have set the address")
     reset["token"] = site.office.command("user", "reset", "ann").stdout.strip().rpartition("/")[2]
     Console(site.server.admin_port).must("POST", "password-link/redeem", reset)
+    site.check_told("ann@firm.test", "password")
     check("confirm" in site.mail.next().subject.lower(), "the address is not confirmed again")
     check(not site.office.json("user", "show", "ann")["emailConfirmed"], "the address can undo an administrator's reset")
+
+
+def changes(site):
+    site.join("cleo")
+    site.consoles["cleo"].must("POST", "password", {"old_password": PASSWORD, "new_password": NEW_PASSWORD})
+    site.check_told("cleo@firm.test", "password")
+    root = Console(site.server.admin_port)
+    root.must("POST", "session", {"access_key": site.office.root.access_key, "secret_key": site.office.root.secret_key})
+    for password in (PASSWORD, NEW_PASSWORD):  # the first ends the confirmation of the address
+        check(root.iam("UpdateLoginProfile", UserName="cleo", Password=password).ok, "the administrator's change failed")
+        site.check_told("cleo@firm.test", "password")
+    site.office.command("user", "set", "cleo", "--email", "")
+    site.check_told("cleo@firm.test", "mail address")
+
+    minio = MinioAdmin(site.server, ROOT)
+    minio.add_user(Credentials("dora", PASSWORD))
+    admin(site.server, "user", "set", "dora", "--email", "dora@firm.test")
+    check("confirm" in site.mail.next().subject.lower(), "the first address is not confirmed")
+    minio.add_user(Credentials("dora", NEW_PASSWORD))
+    site.check_told("dora@firm.test", "password")
+    minio.add_user(Credentials("dora", NEW_PASSWORD))
+    admin(site.server, "cluster", "rotate-master-key", "--wait")
+    site.check_silence("for a secret that is set to what it was, and a new master key")
 
 
 def body(directory):
@@ -180,7 +214,7 @@ def body(directory):
         check("web.url" in admin(server, "user", "invite", "early", "--email", "a@b.test").stderr, "why nothing is mailed")
         server.arguments += ["--web-url", WEB]
         site = Site(server.restart(), mail)
-        for case in (invitations, shares, uploads, quotas, addresses, forgotten_passwords, refused_invitation):
+        for case in (invitations, shares, uploads, quotas, addresses, forgotten_passwords, changes, refused_invitation):
             say(case.__name__)
             case(site)
 

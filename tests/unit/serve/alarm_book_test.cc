@@ -275,8 +275,6 @@ TEST_CASE("what release 0.5.0 has reported is neither resolved nor repeated") {
 
 TEST_CASE("a lost quorum is reported by the node that has run the longest, unless another has a quorum") {
   RealClock clock;
-  SystemRng rng;
-  Courier courier(clock, rng, "");
   test::FakeControl control;
   control.self_node = NodeId{2};
   asio::thread_pool thread(1);
@@ -284,12 +282,17 @@ TEST_CASE("a lost quorum is reported by the node that has run the longest, unles
     AdminAnswer answer;
     answer.body = fmt::format(R"({{"hasQuorum":{},"startedMicros":{}}})", has_quorum, control.started() + started_later);
     const AskNode ask = [&answer](Context, NodeId, AdminRequest) -> task<Result<AdminAnswer>> { co_return answer; };
-    return block_on(thread.get_executor(), reports_outage(Announcer(courier, clock), control, ask, clock, {NodeId{peer}}));
+    return block_on(thread.get_executor(), reports_outage(AlarmState(), control, ask, clock, {NodeId{peer}}));
   };
   CHECK(reports(1, 1, false));
   CHECK(!reports(3, -1, false));
   CHECK(reports(1, 0, false) != reports(3, 0, false));
   CHECK(!reports(3, 1, true));
+}
+
+TEST_CASE("both of DingTalk's hosts are recognized") {
+  CHECK(webhook_format_at("oapi.dingtalk.com") == "dingtalk");
+  CHECK(webhook_format_at("oapi.dingtalk.io") == "dingtalk");
 }
 
 TEST_CASE("names stay text in chat messages, which fit the service") {

@@ -87,8 +87,8 @@ const ADD_VOTERS = [
 ] as const;
 const FREE_METADATA = ["Free at least 128 MiB on that drive.", "请在该硬盘上释放至少 128 MiB 空间。"] as const;
 const MEND_CHANNEL = [
-  "Remove the cause, or correct the address. Delivery then continues by itself.",
-  "请排除原因或更正地址，之后会自动继续发送。",
+  "Remove the cause, or correct the address. Then send a test from the Alarms page.",
+  "请排除原因或更正地址，然后在“告警”页面发送测试。",
 ] as const;
 const REPLACE_CERTIFICATE = [
   "Replace the certificate and its key. With ACME, see why the renewal fails.",
