@@ -118,7 +118,8 @@ Result<Change> set_class(ClusterState state, const std::string& name, erasure::P
   defined.set_parity_shards(profile.parity);
   std::sort(classes.pointer_begin(), classes.pointer_end(),
             [](const StorageClass* one, const StorageClass* other) { return one->name() < other->name(); });
-  return with_classes(before, std::move(state), fmt::format("storage class {} is {}", name, erasure::to_string(profile)), facts);
+  std::string summary = fmt::format("set storage class {} to {}", name, erasure::to_string(profile));
+  return with_classes(before, std::move(state), std::move(summary), facts);
 }
 
 Result<Change> set_standard(ClusterState state, std::optional<erasure::Profile> profile, const Facts& facts) {
@@ -128,8 +129,8 @@ Result<Change> set_standard(ClusterState state, std::optional<erasure::Profile> 
   state.clear_codes_held();
   set_profile(state, profile ? *profile : chosen_code(state, facts));
   state.set_automatic_class(!profile);
-  std::string summary = fmt::format("storage class STANDARD is {}{}", erasure::to_string(profile_of(state)),
-                                    profile ? "" : ", and follows the cluster");
+  std::string summary = fmt::format("set storage class STANDARD to {}{}", erasure::to_string(profile_of(state)),
+                                    profile ? "" : ", and let it follow the cluster");
   return with_classes(before, std::move(state), std::move(summary), facts);
 }
 
@@ -191,14 +192,14 @@ Result<Change> remove_class(ClusterState state, const std::string& name, const F
     if (tier.removed() || tier.storage_class() != name) continue;
     tier.set_removed(true);
     tier.set_recalled(true);
-    return with_classes(before, std::move(state), fmt::format("storage class {} removed", name), facts);
+    return with_classes(before, std::move(state), fmt::format("remove storage class {}", name), facts);
   }
   const auto at = find_class(state, name);
   if (at == state.mutable_classes()->end()) {
     return Error(Errc::not_found, fmt::format("no storage class {} was defined; see: gabion admin class ls", name));
   }
   state.mutable_classes()->erase(at);
-  return with_classes(before, std::move(state), fmt::format("storage class {} removed", name), facts);
+  return with_classes(before, std::move(state), fmt::format("remove storage class {}", name), facts);
 }
 
 }  // namespace gabion::metadata::cluster

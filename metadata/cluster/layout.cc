@@ -123,6 +123,18 @@ void erase_if(google::protobuf::RepeatedPtrField<Message>& list, Gone gone) {
 
 std::string nodes_named(const NodeList& nodes) { return (nodes.size() == 1 ? "node " : "nodes ") + names_of(nodes); }
 
+std::string short_id(const DriveInfo& drive) { return DriveId::from_raw(drive.id()).value_or(DriveId{}).to_hex().substr(0, 8); }
+
+// For a plan. A replacement takes the name of the old drive, and nested paths can end alike.
+std::string drive_title(const ClusterState& state, const DriveId& id) {
+  const DriveInfo& drive = *find_drive(state, id);
+  const std::string name = drive_name(drive);
+  if (drive.replaced()) return fmt::format("the replaced drive {} (formerly {})", short_id(drive), name);
+  const bool is_unique = std::ranges::count_if(state.drives(), [&](const DriveInfo& d) { return drive_name(d) == name; }) == 1;
+  if (is_unique) return "drive " + name;
+  return fmt::format("{} {} (ID {})", drive.out() ? "the old drive" : "drive", name, short_id(drive));
+}
+
 Result<void> erase_node(ClusterState& state, NodeId id) {
   TRY(const NodeInfo* const node, need_node(state, id));
   if (!node->draining() && !node->out()) {
@@ -247,7 +259,7 @@ Result<Change> add_node(ClusterState state, NodeInfo node, std::vector<DriveInfo
   }
   TRY_OK(check_domain(state, node));
   const NodeId id = id_of(node);
-  std::string summary = fmt::format("node {} added with {}", to_string(id), plural(drives.size(), "drive"));
+  std::string summary = fmt::format("add node {} with {}", to_string(id), plural(drives.size(), "drive"));
   state.set_last_node(node.id());
   node.set_draining(false);
   node.set_out(false);
@@ -259,7 +271,8 @@ Result<Change> add_node(ClusterState state, NodeInfo node, std::vector<DriveInfo
 Result<Change> add_drives(ClusterState state, NodeId node, std::vector<DriveInfo> drives, const Facts& facts) {
   const ClusterState before = state;
   TRY_OK(need_node(state, node));
-  std::string summary = fmt::format("{} added to node {}", plural(drives.size(), "drive"), to_string(node));
+  std::string summary = fmt::format("add {} to node {}", drives.size() == 1 ? "drive " + drives.front().path()
+                                                                            : plural(drives.size(), "drive"), to_string(node));
   TRY_OK(append_drives(state, node, std::move(drives)));
   return with_ring(before, std::move(state), std::move(summary), facts);
 }
@@ -274,7 +287,7 @@ Result<Change> drain_node(ClusterState state, const NodeList& nodes, const Facts
     node->set_draining(true);
     drives += drives_of(state, id);
   }
-  std::string summary = fmt::format("{} drained: {}", nodes_named(nodes), plural(drives, "drive"));
+  std::string summary = fmt::format("drain {}: {}", nodes_named(nodes), plural(drives, "drive"));
   return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways, rebuild_for_drain(before));
 }
 
@@ -287,7 +300,7 @@ Result<Change> undrain_node(ClusterState state, const NodeList& nodes, const Fac
     node->set_out(false);
     forget_drain(state, id, facts);
   }
-  std::string summary = fmt::format("{} accept{} new data again", nodes_named(nodes), nodes.size() == 1 ? "s" : "");
+  std::string summary = fmt::format("place data on {} again", nodes_named(nodes));
   return with_ring(before, std::move(state), std::move(summary), facts);
 }
 
@@ -300,14 +313,14 @@ Result<Change> mark_node_out(ClusterState state, const NodeList& nodes, const Fa
     is_half_drained |= node->draining() && !node->out() && !state.previous_rings().empty();
     node->set_out(true);
   }
-  return with_ring(before, std::move(state), nodes_named(nodes) + " lost", facts, FollowClass::wider_only,
-                   is_half_drained ? Rebuild::always : Rebuild::on_change);
+  return with_ring(before, std::move(state), "rebuild the data of the lost " + nodes_named(nodes), facts,
+                   FollowClass::wider_only, is_half_drained ? Rebuild::always : Rebuild::on_change);
 }
 
 Result<Change> remove_node(ClusterState state, const NodeList& nodes, const Facts& facts) {
   const ClusterState before = state;
   for (const NodeId id : nodes) TRY_OK(erase_node(state, id));
-  return with_ring(before, std::move(state), nodes_named(nodes) + " removed", facts);
+  return with_ring(before, std::move(state), "remove " + nodes_named(nodes), facts);
 }
 
 Result<Change> describe_anew(ClusterState state, NodeInfo now, const Facts& facts) {
@@ -333,7 +346,7 @@ Result<Change> drain_drive(ClusterState state, const DriveId& id, const Facts& f
   TRY(DriveInfo* const drive, need_drive(state, id));
   if (drive->out()) return Error(Errc::denied, fmt::format("drive {} is out and cannot be drained", drive_name(*drive)));
   drive->set_draining(true);
-  std::string summary = fmt::format("drive {} drained", drive_name(*drive));
+  std::string summary = fmt::format("drain {}", drive_title(before, id));
   return with_ring(before, std::move(state), std::move(summary), facts, FollowClass::both_ways, rebuild_for_drain(before));
 }
 
@@ -344,7 +357,7 @@ Result<Change> undrain_drive(ClusterState state, const DriveId& id, const Facts&
   drive->set_out(false);
   drive->set_replaced(false);
   forget_drain(state, id, facts);
-  std::string summary = fmt::format("drive {} accepts new data again", drive_name(*drive));
+  std::string summary = fmt::format("place data on {} again", drive_title(before, id));
   return with_ring(before, std::move(state), std::move(summary), facts);
 }
 
@@ -352,7 +365,7 @@ Result<Change> mark_drive_out(ClusterState state, const DriveId& id, const Facts
   const ClusterState before = state;
   TRY(DriveInfo* const drive, need_drive(state, id));
   drive->set_out(true);
-  std::string summary = fmt::format("drive {} lost", drive_name(*drive));
+  std::string summary = fmt::format("rebuild the data of {}", drive_title(before, id));
   return with_ring(before, std::move(state), std::move(summary), facts);
 }
 
@@ -361,7 +374,10 @@ Result<Change> remove_drive(ClusterState state, const DriveId& id, const Facts& 
   TRY(const DriveInfo* const drive, need_drive(state, id));
   std::string name = drive_name(*drive);
   if (in_use(state, *drive) || (drive->metadata_only() && !drive->draining() && !drive->out())) {
-    return Error(Errc::denied, fmt::format("drive {} is in use: drain it first", name));
+    const auto old = std::ranges::find_if(state.drives(), [&](const DriveInfo& d) { return d.out() && drive_name(d) == name; });
+    if (old == state.drives().end()) return Error(Errc::denied, fmt::format("drive {} is in use: drain it first", name));
+    return Error(Errc::denied, fmt::format("{} is the new drive, which is in use; to remove the old one: gabion admin drive "
+                                           "remove {}", name, short_id(*old)));
   }
   TRY(const bool empty, drained(state, id));
   if (!empty) {
@@ -370,7 +386,7 @@ Result<Change> remove_drive(ClusterState state, const DriveId& id, const Facts& 
                                            "with: gabion admin ring rebalance", name));
   }
   erase_if(*state.mutable_drives(), [&](const DriveInfo& info) { return info.id() == id.raw(); });
-  return with_ring(before, std::move(state), fmt::format("drive {} removed", name), facts);
+  return with_ring(before, std::move(state), "remove " + drive_title(before, id), facts);
 }
 
 Result<Change> replace_drive(ClusterState state, const DriveId& id, DriveInfo fresh, const Facts& facts) {
@@ -379,7 +395,7 @@ Result<Change> replace_drive(ClusterState state, const DriveId& id, DriveInfo fr
   const NodeId node{drive->node()};
   fresh.set_node(drive->node());
   fresh.set_metadata_only(drive->metadata_only());
-  std::string summary = fmt::format("drive {} replaced by {}", drive_name(*drive), drive_name(fresh));
+  std::string summary = fmt::format("replace {} with the new drive at {}", drive_title(before, id), fresh.path());
   drive->set_out(true);
   drive->set_replaced(true);
   std::vector<DriveInfo> drives;
@@ -392,7 +408,7 @@ Result<Change> exchange_drive(ClusterState state, const DriveId& id, DriveInfo f
   const ClusterState before = state;
   TRY(DriveInfo* const drive, need_drive(state, id));
   const NodeId node{drive->node()};
-  std::string summary = fmt::format("drive {} drained and replaced by {}", drive_name(*drive), drive_name(node, fresh.path()));
+  std::string summary = fmt::format("drain {} and replace it with the new drive at {}", drive_title(before, id), fresh.path());
   drive->set_draining(true);
   TRY_OK(append_drives(state, node, {std::move(fresh)}));
   return with_ring(before, std::move(state), std::move(summary), facts);

@@ -14,9 +14,10 @@ namespace {
 // Without an amount: Facts::stored_bytes lags behind writes, and includes classes that are not re-encoded.
 std::string summary_of(const Plan& plan, const ClusterState& state) {
   if (plan.profile_before == profile_of(state)) {
-    return fmt::format("blocks that are wider than their storage class are re-encoded; {}", plan.summary);
+    return fmt::format("re-encode the blocks that are wider than their storage class; {}", plan.summary);
   }
-  return fmt::format("storage class becomes {}, its data is re-encoded; {}", erasure::to_string(profile_of(state)), plan.summary);
+  return fmt::format("storage class becomes {}, and its data will be re-encoded; {}", erasure::to_string(profile_of(state)),
+                     plan.summary);
 }
 
 // `change` has the ring by whose epoch the job is fenced off from what was coded before.

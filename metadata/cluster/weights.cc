@@ -75,8 +75,8 @@ Result<Change> set_weight(ClusterState state, const DriveId& id, std::uint64_t b
   }
   drive->set_fixed_weight(bytes != 0);
   drive->set_weight(weight_of_size(bytes != 0 ? bytes : size->second));
-  std::string summary = bytes != 0 ? fmt::format("drive {} has the weight of {}", name, format_size(bytes))
-                                   : fmt::format("the weight of {} follows its size", name);
+  std::string summary = bytes != 0 ? fmt::format("give drive {} the weight of {}", name, format_size(bytes))
+                                   : fmt::format("let the weight of {} follow its size", name);
   return with_ring(before, std::move(state), std::move(summary), facts);
 }
 

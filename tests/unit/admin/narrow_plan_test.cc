@@ -72,7 +72,7 @@ TEST_CASE("a drain that narrows the class says what becomes of it, and counts wh
   const auto planned = cluster.drain(6);
   REQUIRE(planned.has_value());
   const serve::Plan& plan = planned->plan;
-  CHECK(plan.summary == "storage class becomes 2+2, its data is re-encoded; node n6 drained: 1 drive");
+  CHECK(plan.summary == "storage class becomes 2+2, and its data will be re-encoded; drain node n6: 1 drive");
   CHECK(plan.before.drives == 6);
   CHECK(plan.after.drives == 5);
   CHECK(plan.after.capacity == 5 * kPlannedDriveBytes);

@@ -53,7 +53,7 @@ TEST_CASE("the ring is as wide as the widest class, and becomes narrower when dr
   REQUIRE(ring_of(state).width() == 6);
   const auto defined = set_class(state, "STANDARD_IA", {8, 3}, {});
   REQUIRE(defined.has_value());
-  CHECK(defined->plan.summary == "storage class STANDARD_IA is 8+3");
+  CHECK(defined->plan.summary == "set storage class STANDARD_IA to 8+3");
   CHECK(ring_of(defined->state).width() == 11);
   state = defined->state;
   settle(state);
@@ -71,7 +71,7 @@ TEST_CASE("the ring is as wide as the widest class, and becomes narrower when dr
   const auto drained = drain_drive(state, drive_id(2), {});
   REQUIRE(drained.has_value());
   CHECK(drained->state.has_narrowing());
-  CHECK(drained->plan.summary.starts_with("blocks that are wider than their storage class are re-encoded"));
+  CHECK(drained->plan.summary.starts_with("re-encode the blocks that are wider than their storage class"));
   state = drained->state;
   // What is 6+2 would be left in a ring that is narrower.
   CHECK(set_class(state, "STANDARD_IA", {4, 2}, {}).error().code == Errc::conflict);

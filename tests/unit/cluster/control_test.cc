@@ -119,7 +119,7 @@ TEST_CASE("a node that stays down is given up, and what it had is made anew by t
   CHECK(ring_of(state).drives().size() == 12);
   const Job& job = state.jobs(state.jobs_size() - 1);
   CHECK(job.state() == JOB_RUNNING);
-  CHECK(job.reason() == "node n3 lost");
+  CHECK(job.reason() == "rebuild the data of the lost node n3");
   CHECK(job.workers_size() == 3);
   REQUIRE(world.node(4).orders.rebalance.has_value());
   CHECK(world.node(4).orders.rebalance->index == 2);

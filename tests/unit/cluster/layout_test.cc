@@ -211,7 +211,7 @@ TEST_CASE("what is lost leaves the ring at once, and can be removed when its dat
   finish_jobs(state);
   auto lost = mark_node_out(state, NodeId{2}, {});
   REQUIRE(lost.has_value());
-  CHECK(lost->plan.summary == "node n2 lost");
+  CHECK(lost->plan.summary == "rebuild the data of the lost node n2");
   CHECK(ring_of(lost->state).drives().size() == 6);
   CHECK(lost->plan.job != 0);
   state = lost->state;
@@ -227,7 +227,7 @@ TEST_CASE("a drive replaces another on the same node") {
   finish_jobs(state);
   const auto change = replace_drive(state, drive_id(3), drive_info(9), {});
   REQUIRE(change.has_value());
-  CHECK(change->plan.summary == "drive n2/disk3 replaced by n2/disk9");
+  CHECK(change->plan.summary == "replace drive n2/disk3 with the new drive at /mnt/disk9");
   CHECK_FALSE(has_places(change->state, 3));
   CHECK(has_places(change->state, 9));
   check_refused(replace_drive(state, drive_id(3), drive_info(4), {}), Errc::already_exists, "part of the cluster");

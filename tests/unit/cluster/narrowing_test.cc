@@ -49,7 +49,7 @@ TEST_CASE("a cluster of more nodes than the class is wide shrinks below it: nine
     const bool narrows = node == 6;
     CHECK(state.has_narrowing() == narrows);
     if (narrows) {
-      CHECK(change->plan.summary == "storage class becomes 2+2, its data is re-encoded; node n6 drained: 1 drive");
+      CHECK(change->plan.summary == "storage class becomes 2+2, and its data will be re-encoded; drain node n6: 1 drive");
       CHECK(change->plan.profile_before == erasure::Profile{4, 2});
       CHECK(change->plan.profile_after == erasure::Profile{2, 2});
       CHECK(change->plan.drives_after == 5);
