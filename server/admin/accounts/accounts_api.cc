@@ -7,6 +7,7 @@
 #include "common/encoding.h"
 #include "common/storage_classes.h"
 #include "common/text.h"
+#include "common/typed.h"
 #include "gateway/iam/builtin_policies.h"
 #include "gateway/iam/names.h"
 #include "gateway/iam_api/directory_people.h"
@@ -275,13 +276,26 @@ task<Result<doc::Deleted>> delete_key(AccountsCall& call) {
 
 // --- Policies ---
 
+// For a name of MinIO, or a mistyped one. Empty: none is close.
+std::string policy_meant_by(const iam::TenantView& tenant, const std::string& name) {
+  if (name == "readwrite") return "AmazonS3FullAccess";
+  if (name == "readonly") return "AmazonS3ReadOnlyAccess";
+  if (name == "consoleAdmin") return "AdministratorAccess";
+  std::vector<std::string> names;
+  for (const auto& policy : tenant.data().policies.all()) names.push_back(policy.second->name());
+  for (const iam::BuiltinPolicy& policy : iam::builtin_policies()) names.emplace_back(policy.name);
+  return nearest_word(name, names);
+}
+
 // By the name of the tenant's own or, if it has none, of one that all tenants have.
 Result<std::string> arn_of(const iam::TenantView& tenant, const std::string& name) {
   const iam::ManagedPolicy* const own = tenant.data().policies.find(name);
   if (own != nullptr) return iam::make_arn(tenant.name(), "policy", own->path(), own->name());
   std::string builtin = std::string(iam::kBuiltinPrefix) + name;
   if (iam::find_builtin(builtin) != nullptr) return builtin;
-  return Error(Errc::not_found, fmt::format("there is no policy named '{}'", name));
+  const std::string meant = policy_meant_by(tenant, name);
+  return Error(Errc::not_found, fmt::format("there is no policy named '{}'; {}see: gabion admin policy ls", name,
+                                            meant.empty() ? "" : "did you mean '" + meant + "'? For all, "));
 }
 
 task<Result<doc::PolicyList>> list_policies(AccountsCall& call) {

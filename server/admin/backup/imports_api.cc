@@ -23,6 +23,7 @@ struct ImportCall : AdminCall {
   importer::Imports& imports;
   gateway::iam::Accounts& accounts;
   const ImportsApi::KeyExpiry& key_expiry;
+  const bool& has_minio_defaults;
 };
 
 // The source's names and messages need not be UTF-8.
@@ -51,7 +52,7 @@ doc::ImportState state_of_import(const importer::Import& import) {
   return import.has_work() ? State::following : State::copied;
 }
 
-doc::Import shown_import(const importer::Import& import) {
+doc::Import shown_import(const importer::Import& import, bool has_minio_defaults) {
   const importer::Order& order = import.order;
   const importer::Progress& progress = import.progress;
   doc::Import out;
@@ -72,7 +73,11 @@ doc::Import shown_import(const importer::Import& import) {
   if (progress.from_minio()) {
     out.warning =
         "MinIO does not list a key such as p/q while it has the key p. If your applications write such keys, they were neither "
-        "copied nor verified: copy them by name before you retire the source. Applications may also rely on five defaults of "
+        "copied nor verified: copy them by name before you retire the source.";
+  }
+  if (out.warning && !has_minio_defaults) {
+    *out.warning +=
+        " Applications may also rely on five defaults of "
         "MinIO, which `gabion server` has and `gabion serve` has not: a key's leading slash is dropped (s3.leading_slash), "
         "x-amz-acl publishes nothing (s3.object_acls), every origin passes CORS (s3.cors_origins), any region is accepted "
         "(s3.any_region), and the actions of policies also cover versions and the tags of uploads (s3.policy_rules).";
@@ -107,13 +112,13 @@ task<Result<doc::ImportList>> list_imports(ImportCall& call) {
   CO_TRY(const auto imports, co_await call.imports.list(call.ctx));
   doc::ImportList out;
   out.items.reserve(imports.size());
-  for (const importer::Import& import : imports) out.items.push_back(shown_import(import));
+  for (const importer::Import& import : imports) out.items.push_back(shown_import(import, call.has_minio_defaults));
   co_return out;
 }
 
 task<Result<doc::Import>> get_import(ImportCall& call) {
   CO_TRY(const auto import, co_await call.imports.find(call.ctx, call.name));
-  co_return shown_import(import);
+  co_return shown_import(import, call.has_minio_defaults);
 }
 
 task<Result<doc::Import>> start_import(ImportCall& call, doc::ImportRequest given) {
@@ -126,7 +131,7 @@ task<Result<doc::Import>> start_import(ImportCall& call, doc::ImportRequest give
   if (given.buckets) order.mutable_buckets()->Assign(given.buckets->begin(), given.buckets->end());
   order.set_follow_seconds(static_cast<std::uint32_t>(seconds));
   CO_TRY(const auto import, co_await call.imports.begin(call.ctx, std::move(order)));
-  co_return shown_import(import);
+  co_return shown_import(import, call.has_minio_defaults);
 }
 
 task<Result<doc::Import>> order_import_step(ImportCall& call, importer::Step step, doc::ImportVerifyRequest given) {
@@ -136,7 +141,7 @@ task<Result<doc::Import>> order_import_step(ImportCall& call, importer::Step ste
   order.set_reads_content(given.read == true);
   order.set_skips_attributes(given.skip_attributes == true);
   CO_TRY(const auto import, co_await call.imports.order_step(call.ctx, std::move(order)));
-  co_return shown_import(import);
+  co_return shown_import(import, call.has_minio_defaults);
 }
 
 task<Result<doc::Import>> verify_import(ImportCall& call, doc::ImportVerifyRequest given) {
@@ -148,7 +153,7 @@ task<Result<doc::Import>> finish_import(ImportCall& call, doc::ImportFinishReque
 
 task<Result<doc::Import>> cancel_import(ImportCall& call) {
   CO_TRY(const auto import, co_await call.imports.cancel(call.ctx, call.name));
-  doc::Import out = shown_import(import);
+  doc::Import out = shown_import(import, call.has_minio_defaults);
   out.state = doc::ImportState::cancelled;
   out.busy = false;
   co_return out;
@@ -194,12 +199,14 @@ constexpr std::array kImportRoutes = {
 
 }  // namespace
 
-AdminRoutes ImportsApi::routes() { return routes_with(kImportRoutes, {.is_strict = true}, imports_, accounts_, key_expiry_); }
+AdminRoutes ImportsApi::routes() {
+  return routes_with(kImportRoutes, {.is_strict = true}, imports_, accounts_, key_expiry_, has_minio_defaults_);
+}
 
 task<Result<void>> ImportsApi::report(Context ctx, ClusterView& view) {
   CO_TRY(const auto imports, co_await imports_.list(ctx));
   for (const importer::Import& import : imports) {
-    const doc::Import shown = shown_import(import);
+    const doc::Import shown = shown_import(import, has_minio_defaults_);
     view.service_jobs.push_back(import_job_view(shown));
     if (!shown.error) continue;
     view.reported.push_back(
