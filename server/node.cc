@@ -1,15 +1,16 @@
 #include "server/node.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <cstdlib>
 
 #include "common/async.h"
 #include "common/crypto/aead.h"
 #include "common/log.h"
+#include "server/config/admin_port_note.h"
 #include "server/config/descriptors.h"
 #include "server/config/local_server.h"
+#include "server/config/permission_advice.h"
 #include "server/config/variables.h"
 #include "server/front.h"
 #include "server/process/process.h"
@@ -56,14 +57,6 @@ void announce(const Config& config, const Storage& storage, const Front& front) 
 
 }  // namespace
 
-std::string with_permission_advice(const Error& error) {
-  if (error.cause().error_number != EACCES) return error.message;
-  return fmt::format(
-      "{0}. The server runs as user {1} and group {2}. Give it the path (chown -R {1}:{2}), or run it as the path's owner "
-      "(`user:` in a Compose file)",
-      error.message, ::geteuid(), ::getegid());
-}
-
 int run_node(const Config& config, std::function<Result<Loaded>()> reload, gateway::console::Bundle bundle) {
   end_at_once_when_told();
   apply_log_settings(config);
@@ -90,6 +83,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
   Storage storage(config, threads.executors(), clock, rng, registry, certificates);
   std::optional<Front> front;
   Services services(clock, registry);  // what it owns refers to those two
+  std::optional<AdminPortNote> port_note;
   const auto start = [&]() -> Result<void> {
     std::optional<QuorumWait> wait(std::in_place, early);
     TRY_OK(storage.open(services, getenv, *key_place, [&](const std::string& reason) {
@@ -100,6 +94,7 @@ int run_node(const Config& config, std::function<Result<Loaded>()> reload, gatew
     front.emplace(storage, services, threads, bundle, outage);
     TRY_OK(services.start());  // so that the drives are closed cleanly if the rest is refused
     TRY_OK(front->open(certificates));
+    services.at_start([&] { port_note.emplace(config, front->admin_port(), certificates.tls(), clock); });
     services.at_start([&] { front->set_serving(true); });
     services.add("certificates", Phase::waits, {}, certificates);
     return services.start();

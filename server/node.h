@@ -12,7 +12,4 @@ namespace gabion::serve {
 // drives that cannot be used, 69 when a port or drive is not available. `reload` is called at SIGHUP.
 int run_node(const Config& config, std::function<Result<Loaded>()> reload, gateway::console::Bundle bundle);
 
-// Adds the process's user and the remedy to the message of a denied permission.
-std::string with_permission_advice(const Error& error);
-
 }  // namespace gabion::serve

@@ -53,6 +53,7 @@ constexpr std::string_view kAdminExamples[] = {
     "backup restore main --bucket photos --at '2h ago' --to photos-earlier --wait",
     "backup restore main --bucket photos --key 2026/cat.jpg --at '1 day ago' --in-place --wait",
     "backup restore --cluster --from /mnt/backup/gabion --passphrase-file passphrase --dry-run",
+    "bucket create photos --key",
     "class set STANDARD_IA 5+1",
     "class set GLACIER_IR --remote far/cold",
     "cluster init --listen 192.0.2.1:9002",
@@ -90,7 +91,55 @@ std::string title_of(std::span<const Group> groups, std::string_view name, std::
 
 constexpr std::string_view kOtherOptions = "Options for other tasks";
 
-class SettingsFormatter final : public CLI::Formatter {
+// CLI11 shows how it parses: its types, its groups of options, and which option needs or excludes which.
+class PlainFormatter : public CLI::Formatter {
+ public:
+  std::string make_help(const CLI::App* app, std::string name, CLI::AppFormatMode mode) const override {
+    std::vector<const CLI::Option*> positionals, flags;
+    for (const CLI::Option* option : shown_options(*app)) {
+      if (option->get_positional()) positionals.push_back(option);
+      if (option->nonpositional()) flags.push_back(option);
+    }
+    return make_description(app) + make_usage(app, std::move(name)) +
+           (positionals.empty() ? "" : make_group("Positionals", true, positionals)) + make_group("Options", false, flags) +
+           make_subcommands(app, mode) + "\n" + make_footer(app);
+  }
+
+  std::string make_expanded(const CLI::App*) const override { return {}; }
+
+  // CLI11 leaves out the positionals of option groups.
+  std::string make_usage(const CLI::App* app, std::string name) const override {
+    std::string out = CLI::Formatter::make_usage(app, std::move(name));
+    std::erase(out, '\n');
+    for (const CLI::App* group : app->get_subcommands([](const CLI::App* each) { return each->get_name().empty(); })) {
+      for (const CLI::Option* option : group->get_options()) {
+        if (option->get_positional()) out += fmt::format(" {}", make_option_usage(option));
+      }
+    }
+    return out + "\n";
+  }
+
+  // CLI11 appends the value that a bare flag stands for, as in --wait{0}.
+  std::string make_option_name(const CLI::Option* option, bool is_positional) const override {
+    const std::string name = CLI::Formatter::make_option_name(option, is_positional);
+    return name.ends_with("{0}") ? name.substr(0, name.rfind('{')) : name;
+  }
+
+  std::string make_option_opts(const CLI::Option* option) const override {
+    std::string out;
+    if (option->get_items_expected_min() > 0) {
+      const std::string whole = option->get_type_name(), type = whole.substr(0, whole.find(':'));
+      const std::string usual = option->get_default_str();
+      if (option->nonpositional() || !usual.empty()) out += " " + (has_name("TEXT INT UINT FLOAT", type) ? "VALUE" : type);
+      if (!usual.empty()) out += "=" + usual;
+      if (option->get_expected_max() > 1) out += " ...";
+      if (option->get_required()) out += " REQUIRED";
+    }
+    return option->get_envname().empty() ? out : fmt::format("{} (Env:{})", out, option->get_envname());
+  }
+};
+
+class SettingsFormatter final : public PlainFormatter {
  public:
   std::string make_help(const CLI::App* app, std::string name, CLI::AppFormatMode mode) const override {
     std::string out = make_description(app) + make_usage(app, std::move(name)) + make_positionals(app);
@@ -108,7 +157,7 @@ class SettingsFormatter final : public CLI::Formatter {
   }
 };
 
-class AdminFormatter final : public CLI::Formatter {
+class AdminFormatter final : public PlainFormatter {
  public:
   std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode) const override {
     std::string out, others;
@@ -120,27 +169,6 @@ class AdminFormatter final : public CLI::Formatter {
       if (title_of(kAdminGroups, command->get_name(), "").empty()) others += make_subcommand(command);
     }
     return others.empty() ? out : fmt::format("{}\nCommands for other tasks:\n{}", out, others);
-  }
-};
-
-class CommandFormatter final : public CLI::Formatter {
- public:
-  // CLI11 leaves out the positionals of option groups.
-  std::string make_usage(const CLI::App* app, std::string name) const override {
-    std::string out = CLI::Formatter::make_usage(app, std::move(name));
-    std::erase(out, '\n');
-    for (const CLI::App* group : app->get_subcommands([](const CLI::App* each) { return each->get_name().empty(); })) {
-      for (const CLI::Option* option : group->get_options()) {
-        if (option->get_positional()) out += fmt::format(" {}", make_option_usage(option));
-      }
-    }
-    return out + "\n";
-  }
-
-  // CLI11 appends the value that a bare flag stands for, as in --wait{0}.
-  std::string make_option_name(const CLI::Option* option, bool is_positional) const override {
-    const std::string name = CLI::Formatter::make_option_name(option, is_positional);
-    return name.ends_with("{0}") ? name.substr(0, name.rfind('{')) : name;
   }
 };
 
@@ -162,12 +190,24 @@ void describe_commands(CLI::App& parent, const std::string& path, const std::str
     if (const std::string own = command->get_footer(); own != inherited) footer += (footer.empty() ? "" : "\n") + own;
     if (inherits_tenant(*command)) footer += fmt::format("{}For another tenant, add --tenant NAME.", footer.empty() ? "" : "\n");
     command->footer(footer);
-    command->formatter(std::make_shared<CommandFormatter>());
     describe_commands(*command, words, inherited);
   }
 }
 
 }  // namespace
+
+std::vector<const CLI::Option*> shown_options(const CLI::App& command) {
+  std::vector<const CLI::Option*> options = command.get_options();
+  for (const CLI::App* group : command.get_subcommands([](const CLI::App* each) { return each->get_name().empty(); })) {
+    for (const CLI::Option* option : group->get_options()) {
+      if (option != group->get_help_ptr()) options.push_back(option);
+    }
+  }
+  std::erase_if(options, [](const CLI::Option* option) { return option->get_group().empty(); });
+  return options;
+}
+
+void use_plain_help(CLI::App& program) { program.formatter(std::make_shared<PlainFormatter>()); }
 
 void group_setting_flags(CLI::App& command) {
   command.set_help_all_flag("--help-all", "Print all options, by task, and exit");

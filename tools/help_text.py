@@ -3,7 +3,6 @@
 import re
 import subprocess
 from dataclasses import dataclass, field
-from itertools import dropwhile
 from pathlib import Path
 
 # No GABION_ variable of the caller may change the defaults or the temporary server.
@@ -73,15 +72,8 @@ def parse_entries(lines: list[str]) -> list[Entry]:
     return entries
 
 
-def flatten_group(group: re.Match[str]) -> str:
-    """The indented sections of an option group, as ordinary sections. What precedes them describes the group."""
-    lines = [line[2:] for line in group[1].splitlines()]
-    sections = dropwhile(lambda line: line not in HELP_SECTIONS, lines)
-    return "".join(f"\n{line}\n" if line in HELP_SECTIONS else f"{line}\n" for line in sections)
-
-
 def parse_help(text: str, program: str) -> Help:
-    summary, found, rest = re.sub(r"\[Option Group: .*\n((?:  .*\n)*)", flatten_group, text).partition("Usage: ")
+    summary, found, rest = text.partition("Usage: ")
     if not found:
         raise GenerationError(f"cannot parse this help text:\n{text}")
     usage, *paragraphs = rest.strip().split("\n\n")

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
 #include <functional>
 #include <optional>
@@ -11,11 +12,13 @@
 
 #include "common/typed.h"
 #include "gateway/console/bundle.h"
+#include "server/admin/health/checklist.h"
 #include "server/cluster/metadata_recovery.h"
 #include "server/cluster/node_marker.h"
 #include "server/config/config.h"
 #include "server/config/image_variables.h"
 #include "server/config/local_server.h"
+#include "server/config/permission_advice.h"
 #include "server/config/variables.h"
 #include "server/startup/minio_command.h"
 #include "server/config/minio_variables.h"
@@ -24,6 +27,7 @@
 #include "tools/backup/backup.h"
 #include "tools/bench/bench.h"
 #include "tools/command_words.h"
+#include "tools/completion.h"
 #include "tools/help.h"
 
 namespace {
@@ -65,6 +69,12 @@ struct ConfigFlags {
 };
 
 void print_problem(const std::string& text) { fmt::print(stderr, "gabion: {}\n", gabion::printable(text)); }
+
+// For a command that reads the server's files. Not plain sudo: what root creates on the drives, the server cannot open.
+std::string with_sudo_advice(const gabion::Error& error) {
+  if (error.cause().error_number != EACCES) return error.message;
+  return error.message + ". Run this command as the server's user, e.g. with: sudo -u gabion";
+}
 
 void warn_of_variables() {
   for (const auto& unknown : gabion::serve::unknown_variables(environ)) print_problem("warning: " + unknown.warning());
@@ -162,12 +172,13 @@ CLI::App* add_server_command(CLI::App& app, gabion::serve::MinioFlags& minio, Co
 int recover(ConfigFlags& flags, const std::vector<std::string>& lost, bool confirmed) {
   const auto loaded = flags.load();
   if (!loaded || loaded->config.drives.empty()) {
-    print_problem(loaded ? "no drives: give the same --config or directories as to `gabion serve`" : loaded.error().message);
+    print_problem(loaded ? "no drives: give the same --config or directories as to `gabion serve`"
+                         : with_sudo_advice(loaded.error()));
     return kExitConfig;
   }
   const auto report = gabion::serve::recover_metadata(loaded->config, lost, confirmed);
   if (!report) {
-    print_problem(report.error().message);
+    print_problem(with_sudo_advice(report.error()));
     return EXIT_FAILURE;
   }
   fmt::print("{}", *report);
@@ -178,7 +189,7 @@ int show_config(ConfigFlags& flags) {
   warn_of_variables();
   const auto loaded = flags.load();
   if (!loaded) {
-    print_problem(loaded.error().message);
+    print_problem(with_sudo_advice(loaded.error()));
     return kExitConfig;
   }
   fmt::print("{}", gabion::serve::show(*loaded));
@@ -189,7 +200,8 @@ int show_config(ConfigFlags& flags) {
 
 int main(int argc, char** argv) {
   CLI::App app("Gabion, an S3-compatible distributed object store with erasure coding and encryption", "gabion");
-  app.set_version_flag("--version", GABION_VERSION);
+  gabion::tools::use_plain_help(app);
+  app.set_version_flag("-v,--version", GABION_VERSION);
   app.require_subcommand(1);
   std::function<int()> run;
 
@@ -234,10 +246,19 @@ int main(int argc, char** argv) {
   show_command->callback([&] { run = [&] { return show_config(config_flags); }; });
 
   gabion::admin::add_admin_command(
-      app, run, {gabion::serve::local_admin_endpoint, gabion::serve::local_credentials, admin_variable_warnings});
+      app, run,
+      {gabion::serve::local_admin_endpoint, gabion::serve::local_pins, gabion::serve::local_credentials, admin_variable_warnings},
+      gabion::serve::checklist_names());
   gabion::tools::group_admin_commands(*app.get_subcommand("admin"));
   gabion::offline::add_backup_command(app, run);
   gabion::bench::add_bench_command(app, run);
+  gabion::tools::add_completion_command(app, run);
+  app.add_subcommand("version", "Print the version")->callback([&] {
+    run = [] {
+      fmt::print("{}\n", GABION_VERSION);
+      return 0;
+    };
+  });
   // Set last, or the commands would inherit it.
   app.footer("To try it, run `mkdir data && gabion serve data`, and open http://127.0.0.1:9001/.");
 

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "common/clock.h"
 #include "common/curl/transport.h"
@@ -19,6 +20,9 @@ struct Options {
   std::string ca_file;
   std::string ca_text;    // the same, from memory
   bool insecure = false;  // any certificate is accepted
+  // If there are any, only a certificate with one of these keys is accepted, whatever its issuer, names and dates. See
+  // pki::public_key_pin().
+  std::vector<std::string> pins;
   // PEM, for servers that ask for a client certificate. Read for each connection, so they can be renewed in place.
   std::string certificate_file;
   std::string key_file;  // empty: the key is in certificate_file

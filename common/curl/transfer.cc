@@ -133,8 +133,11 @@ void Transfer::set_tls() {
   set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
   set(CURLOPT_CAINFO, kNoFile);
   set(CURLOPT_CAPATH, kNoFile);
-  set(CURLOPT_SSL_VERIFYPEER, options_.insecure ? 0L : 1L);
-  set(CURLOPT_SSL_VERIFYHOST, options_.insecure ? 0L : 2L);
+  set(CURLOPT_SSL_VERIFYPEER, verifies_certificate() ? 1L : 0L);
+  set(CURLOPT_SSL_VERIFYHOST, verifies_certificate() ? 2L : 0L);
+  std::string pins;
+  for (const std::string& pin : options_.pins) pins += (pins.empty() ? "sha256//" : ";sha256//") + pin;
+  if (!pins.empty()) set(CURLOPT_PINNEDPUBLICKEY, pins.c_str());
   // A resumed session would go on with a client certificate that has been replaced.
   set(CURLOPT_SSL_SESSIONID_CACHE, static_cast<long>(options_.certificate_file.empty()));
   set(CURLOPT_SSL_CTX_DATA, this);
@@ -310,6 +313,7 @@ Result<void> Transfer::outcome_of(CURLcode code) const {
       const std::string_view kind = detail.find("subject name") != std::string::npos ? "host name mismatch: " : "";
       return Error(Errc::denied, fmt::format("the certificate is not valid for {}: {}{}", peer(), kind, detail));
     }
+    case CURLE_SSL_PINNEDPUBKEYNOTMATCH: return Error(Errc::denied, peer() + " shows another certificate than the expected one");
     case CURLE_SSL_CONNECT_ERROR:
       return Error(Errc::unavailable, fmt::format("the TLS handshake with {} failed: {}", peer(), detail));
     case CURLE_GOT_NOTHING:

@@ -26,7 +26,7 @@ class Transfer {
   Transfer(const Transfer&) = delete;
   Transfer& operator=(const Transfer&) = delete;
 
-  bool verifies_certificate() const { return url_.secure && !options_.insecure; }
+  bool verifies_certificate() const { return url_.secure && !options_.insecure && options_.pins.empty(); }
   // `trust` is nullptr unless verifies_certificate().
   Result<CURL*> prepare(ssl_ctx_st* trust);
   // Resumes what waited for the task. An error: the transfer is to be ended with it.

@@ -26,9 +26,17 @@ std::string to_text(const ListenAddress& address) {
   return address.host + ":" + std::to_string(address.port);
 }
 
+// Without the errno for a denied port, so that it does not get the advice for a file.
+Error port_error(int error_number, std::string_view what, const ListenAddress& address) {
+  Error error = errno_error(error_number, what, to_text(address));
+  if (error_number != EACCES) return error;
+  return {Errc::denied, error.message + ". A port below 1024 needs CAP_NET_BIND_SERVICE, or a lower value of the sysctl "
+                                        "net.ipv4.ip_unprivileged_port_start"};
+}
+
 Error listen_error(const boost::system::error_code& error, std::string_view what,
                    const ListenAddress& address) {
-  return errno_error(error.value(), what, to_text(address));
+  return port_error(error.value(), what, address);
 }
 
 Result<tcp::endpoint> resolve(const ListenAddress& address) {
@@ -92,7 +100,7 @@ Result<std::uint16_t> claim_port(const ListenAddress& address) {
   const int on = 1;  // past connections in TIME_WAIT must not be in the way; sockets that listen still are
   ::setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   if (::bind(descriptor, endpoint.data(), static_cast<socklen_t>(endpoint.size())) != 0) {
-    return errno_error(errno, "cannot listen on", to_text(address));
+    return port_error(errno, "cannot listen on", address);
   }
   if (::listen(descriptor, 1) != 0) return errno_error(errno, "cannot listen on", to_text(address));
   tcp::endpoint bound;

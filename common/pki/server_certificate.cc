@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "common/check.h"
+#include "common/crypto/digest.h"
+#include "common/encoding.h"
 #include "common/pki/building.h"
 
 namespace gabion::pki {
@@ -54,6 +56,17 @@ bool belongs_to(std::string_view chain, const std::string& key) {
   const auto certificate = certificate_from_pem(chain);
   const auto parsed = key_from_pem(key);
   return certificate && parsed && X509_check_private_key(certificate->get(), parsed->get()) == 1;
+}
+
+Result<std::string> public_key_pin(std::string_view chain) {
+  TRY(const auto certificate, certificate_from_pem(chain));
+  const X509_PUBKEY* const key = X509_get_X509_PUBKEY(certificate.get());
+  const int size = i2d_X509_PUBKEY(key, nullptr);
+  if (size <= 0) return openssl_error("the certificate has no public key");
+  std::string der(static_cast<std::size_t>(size), '\0');
+  auto* end = reinterpret_cast<unsigned char*>(der.data());
+  i2d_X509_PUBKEY(key, &end);
+  return base64_encode(as_bytes(sha256(as_bytes(der))));
 }
 
 Result<std::string> make_server_request(const std::string& key, const std::vector<std::string>& hosts) {

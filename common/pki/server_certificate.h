@@ -31,6 +31,9 @@ bool is_issued_for(std::string_view chain, const std::vector<std::string>& hosts
 // Whether the first certificate of the chain is for this key.
 bool belongs_to(std::string_view chain, const std::string& key);
 
+// The SHA-256 of the first certificate's SubjectPublicKeyInfo, in base64 (RFC 7469).
+Result<std::string> public_key_pin(std::string_view chain);
+
 // A request for a certificate for these hosts, signed by `key`: DER.
 Result<std::string> make_server_request(const std::string& key, const std::vector<std::string>& hosts);
 

@@ -10,6 +10,7 @@
 #include "common/text.h"
 #include "server/admin/admin_part.h"
 #include "server/admin/json_texts.h"
+#include "server/config/permission_advice.h"
 
 namespace gabion::serve {
 namespace {
@@ -70,7 +71,7 @@ Named named(Errc code) {
 
 AdminAnswer admin_error(const Error& error) {
   const Named name = named(error.code);
-  const doc::ErrorDetail detail{std::string(name.code), error.message, doc::text_if_set(error.cause().reason)};
+  const doc::ErrorDetail detail{std::string(name.code), with_permission_advice(error), doc::text_if_set(error.cause().reason)};
   AdminAnswer answer = answer_with(doc::write(doc::Error{detail}));
   answer.status = name.status;
   return answer;

@@ -215,6 +215,7 @@ struct ClusterView {
   std::vector<BackupView> backups;
   std::vector<ServiceJobView> service_jobs;
   bool sends_alarms = false;
+  bool upgrade_unfinished = false;  // this program has a newer feature level than the cluster
   std::vector<Problem> reported;  // by the services of admin_part.h
 };
 

@@ -42,8 +42,7 @@ Result<void> lock_new_drive(OpenDrive& drive) {
   TRY_OK(check_outlasts_service(drive.path));
   const auto locked = drive.disk->lock(kLockFile);
   if (locked) return {};
-  const Error error = about(drive.path, locked.error());
-  return error.cause().error_number == EROFS ? error.followed_by(". A systemd service needs it in ReadWritePaths=") : error;
+  return about(drive.path, locked.error());
 }
 
 // What file systems, a NAS or a desktop add to any folder, and what people leave in an empty one.

@@ -5,19 +5,24 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <vector>
 
+#include "chunkserver/identity.h"
 #include "common/bytes.h"
 #include "common/disk/disk.h"
 #include "common/log.h"
+#include "common/pki/server_certificate.h"
 #include "common/text.h"
 #include "common/text_file.h"
 #include "common/typed.h"
+#include "gateway/http/address.h"
 #include "server/config/addresses.h"
+#include "server/config/admin_port_note.h"
 #include "server/config/minio_variables.h"
 #include "server/keys/environment.h"
 #include "server/keys/kept_text.h"
@@ -67,6 +72,45 @@ Result<Loaded> load_local(const std::string& config_file, const FileVariables& v
   });
 }
 
+Result<Loaded> load_named_or_installed(const std::string& config_file) {
+  const std::string file = config_file.empty() ? installed_config() : config_file;
+  const auto variables = variables_beside(file);
+  return load_local(file, variables ? *variables : FileVariables());
+}
+
+// Whose word about the admin port counts: this user's, and that of whoever has the server's data anyway.
+std::vector<uid_t> server_users(const std::vector<std::string>& drives) {
+  std::vector<uid_t> users{::geteuid()};
+  for (const std::string& drive : drives) {
+    struct stat status{};
+    if (::stat(drive.c_str(), &status) == 0 && std::ranges::count(users, status.st_uid) == 0) users.push_back(status.st_uid);
+  }
+  return users;
+}
+
+// A configuration that the user has named means that node, and not whichever has its port now.
+std::optional<std::vector<std::string>> pins_of_running(const std::string& config_file, const Config& config,
+                                                        const std::string& host, std::uint16_t port) {
+  return noted_pins(host, port, server_users(config.drives), config_file.empty() ? std::vector<std::string>() : config.drives);
+}
+
+// For a server that has left no note, such as one of an earlier release.
+std::vector<std::string> configured_pins(const Config& config) {
+  std::vector<std::string> files = config.tls_certificates, pins;
+  if (const auto directory = gateway::http::Address::parse(config.acme_directory)) {
+    files.push_back(fmt::format("{}/{}.certificate.pem", config.acme_state, directory->host));
+  }
+  for (const std::string& file : files) {
+    const auto chain = read_text_file(file, kEnvironmentFileMax);
+    if (auto pin = pki::public_key_pin(chain ? *chain : "")) pins.push_back(*std::move(pin));
+  }
+  return pins;
+}
+
+bool was_formatted(const std::string& drive) {
+  return ::access(fmt::format("{}/{}", drive, chunkserver::kIdentityFile).c_str(), F_OK) == 0 || errno != ENOENT;
+}
+
 Result<KeyPair> find_credentials(const FileVariables& variables, const std::vector<std::string>& drives) {
   TRY(const auto access, secret_from_environment("GABION_ROOT_ACCESS_KEY", lookup_in(variables)));
   TRY(const auto secret, secret_from_environment("GABION_ROOT_SECRET_KEY", lookup_in(variables)));
@@ -79,6 +123,11 @@ Result<KeyPair> find_credentials(const FileVariables& variables, const std::vect
     const std::string kept = readable ? read_kept({drive->get()}, kCredentialsFile).value_or("") : "";
     const std::size_t colon = kept.find(':');
     if (colon != std::string::npos) return KeyPair(kept.substr(0, colon), kept.substr(colon + 1));
+  }
+  if (!drives.empty() && std::ranges::none_of(drives, was_formatted)) {
+    return Error(Errc::conflict, fmt::format("the server has never run, or its drives are not mounted: {} is no drive yet. "
+                                             "Start the server, e.g. with: sudo systemctl start gabion",
+                                             drives.front()));
   }
   return failure;
 }
@@ -115,14 +164,23 @@ FileVariables parse_environment_file(std::string_view text) {
 }
 
 std::string local_admin_endpoint(const std::string& config_file) {
-  const std::string file = config_file.empty() ? installed_config() : config_file;
-  const auto variables = variables_beside(file);
-  const auto loaded = load_local(file, variables ? *variables : FileVariables());
+  const auto loaded = load_named_or_installed(config_file);
   const auto address = listen_address(loaded ? loaded->config.admin_listen : "");
   if (!loaded || !address || address->port == 0) return {};
   std::string host = address->host.empty() || address->host == "0.0.0.0" ? "127.0.0.1" : address->host;
   if (host.find(':') != std::string::npos) host = host == "::" ? "[::1]" : "[" + host + "]";
-  return fmt::format("{}://{}:{}", loaded->config.speaks_tls() ? "https" : "http", host, address->port);
+  const auto noted = pins_of_running(config_file, loaded->config, address->host, address->port);
+  const bool speaks_tls = noted ? !noted->empty() : loaded->config.speaks_tls();
+  return fmt::format("{}://{}:{}", speaks_tls ? "https" : "http", host, address->port);
+}
+
+std::vector<std::string> local_pins(const std::string& config_file, const std::string& host, std::uint16_t admin_port) {
+  const auto loaded = load_named_or_installed(config_file);
+  const Config config = loaded ? loaded->config : Config();
+  if (auto noted = pins_of_running(config_file, config, host, admin_port)) return *std::move(noted);
+  const auto address = listen_address(config.admin_listen);
+  const bool is_its_port = address && address->port == admin_port && local_host_word(address->host) == local_host_word(host);
+  return is_its_port ? configured_pins(config) : std::vector<std::string>();
 }
 
 std::optional<std::string> unset_variable_in(std::string_view text) {

@@ -1,5 +1,5 @@
-// How `gabion admin` finds the server on its own machine and that server's root credentials. It reads only files that its user
-// may read anyway. Blocks.
+// How `gabion admin` finds the server on its own machine, that server's certificate and its root credentials. It reads only files
+// that its user may read anyway. Blocks.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "server/config/config.h"
 
@@ -21,7 +22,9 @@ std::optional<std::string> unset_variable_in(std::string_view text);
 // `config_file` is a server's configuration, beside which may be the file `environment`; empty: that of the installed service.
 // The URL of its admin port; empty if the configuration cannot be read.
 std::string local_admin_endpoint(const std::string& config_file);
-// Access key and secret key of the server with this admin port. not_found if none is known.
+// The pins of the certificates that the server with this admin address shows. Empty if none is known.
+std::vector<std::string> local_pins(const std::string& config_file, const std::string& host, std::uint16_t admin_port);
+// Access key and secret key of the server with this admin port. not_found if none is known, and conflict if it has never run.
 Result<std::pair<std::string, std::string>> local_credentials(const std::string& config_file, std::uint16_t admin_port);
 
 // While it lives, a private file in /dev/shm tells other programs of the same user which files have the server's root

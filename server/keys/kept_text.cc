@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <cerrno>
 #include <charconv>
 #include <cstring>
 
@@ -57,9 +56,7 @@ std::optional<std::string> read_kept(const std::vector<Disk*>& drives, const cha
 Result<void> check_readable(const std::vector<Disk*>& drives, const char* file) {
   for (Disk* drive : drives) {
     const auto opened = drive->open(file, OpenMode::read);
-    if (opened || opened.error().code == Errc::not_found) continue;
-    if (opened.error().cause().error_number != EACCES) return opened.error();
-    return opened.error().followed_by(". Give the drives to the server's user with chown -R");
+    if (!opened && opened.error().code != Errc::not_found) return opened.error();
   }
   return {};
 }

@@ -30,6 +30,7 @@ Result<void> EarlyPorts::open(gateway::http::Handler* s3) {
   if (s3 != nullptr && describe_node(config).gateway()) TRY_OK(listen(HttpPort::s3, config.listen, *s3));
   TRY(const std::uint16_t port, listen(HttpPort::admin, config.admin_listen, admin_));
   note_.emplace(config, port);
+  port_note_.emplace(config, port, options_.tls, options_.clock);
   return {};
 }
 

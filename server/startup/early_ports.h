@@ -12,6 +12,7 @@
 #include "gateway/http/server.h"
 #include "server/admin/front/admin_front.h"
 #include "server/admin/front/admin_handler.h"
+#include "server/config/admin_port_note.h"
 #include "server/config/http_options.h"
 #include "server/config/local_server.h"
 #include "server/keys/master_key.h"
@@ -54,6 +55,7 @@ class EarlyPorts {
   gateway::http::HttpMetrics metrics_;
   std::vector<std::unique_ptr<gateway::http::HttpServer>> servers_;
   std::optional<CredentialsNote> note_;
+  std::optional<AdminPortNote> port_note_;
   Result<void> opened_;
 };
 

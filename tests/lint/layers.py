@@ -143,7 +143,7 @@ LAYERS = {
     "gateway/webdav": DIALECT + ["gateway/files", "gateway/moves"],
     "tools": BASE + ["gateway/console/bundle.h", "server/node.h", "server/startup/minio_command.h",
                      "server/cluster/metadata_recovery.h", "server/cluster/node_marker.h", "server/config", "tools/admin",
-                     "tools/backup", "tools/bench"],
+                     "server/admin/health/checklist.h", "tools/backup", "tools/bench"],
     "tools/admin": CURL + ["maintenance/backup/repository/target.h", "maintenance/import/minio", "client/s3", "gateway/audit", "gateway/aws/xml.h", "gateway/billing",
                            "server/admin/described.h", "server/edges/edge_documents.h", "server/notices/alarm_documents.h",
                            *(f"server/admin/{name}_documents.h" for name in (

@@ -1,6 +1,8 @@
 """Runs `gabion admin` against a Server, and joins further Servers to it."""
 
 import json
+import os
+import pty
 import subprocess
 
 from outcome import at_end, check, check_equal, wait_until
@@ -16,6 +18,30 @@ def admin(server, *arguments, code=0):
 
 def admin_json(server, *arguments):
     return json.loads(admin(server, "--json", *arguments).stdout)
+
+
+def local_admin(server, *arguments, **variables):
+    """The finished process of a command that has to find the server by itself."""
+    environment = clean_environment(server.directory) | {"GABION_ADMIN_LISTEN": f"127.0.0.1:{server.admin_port}"} | variables
+    return subprocess.run([binary(), "admin", *arguments], env=environment, stdin=subprocess.DEVNULL, capture_output=True,
+                          text=True, timeout=120, check=False)  # fmt: skip
+
+
+def on_terminal(server, *words, typed=""):
+    """All that a terminal shows."""
+    ours, theirs = pty.openpty()
+    keys = clean_environment(server.directory) | server.credentials_environment
+    command = [binary(), "admin", "--endpoint", server.admin_endpoint, *words]
+    with subprocess.Popen(command, env=keys, stdin=theirs if typed else subprocess.DEVNULL, stdout=theirs, stderr=theirs):
+        os.write(ours, typed.encode())
+        os.close(theirs)
+        shown = b""
+        try:
+            while piece := os.read(ours, 65536):
+                shown += piece
+        except OSError:  # the program has closed the terminal
+            os.close(ours)
+    return shown.decode().replace("\r\n", "\n")
 
 
 def recover(server, lost):

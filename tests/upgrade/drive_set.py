@@ -121,11 +121,16 @@ class DriveSet:
         check_equal(done.returncode, 0, f"gabion admin {' '.join(arguments)}: {done.stdout}{done.stderr}")
         return json.loads(done.stdout)
 
+    def mentions_upgrade(self):
+        return ["UPGRADE_UNFINISHED" in self.run(command).stdout for command in ("status", "doctor")]
+
     def finish_upgrade(self):
         status = self.admin("upgrade", "status")
         if status["level"] < status["newestLevel"]:
             wait_until(lambda: self.admin("upgrade", "status")["canFinish"], SECONDS, "the upgrade can be finished", step=0.2)
+            wait_until(lambda: self.mentions_upgrade() == [True, True], SECONDS, "the upgrade is mentioned", step=0.2)
             self.admin("upgrade", "finish", "--yes")
+            wait_until(lambda: self.mentions_upgrade() == [False, False], SECONDS, "the upgrade is no longer mentioned", step=0.2)
         check_equal(self.admin("upgrade", "status")["level"], status["newestLevel"], "the feature level after upgrade finish")
 
     def client(self, keys, node=0):

@@ -38,7 +38,7 @@ int show_lines(Session& session, const Answer& answer) { return session.show(ans
 
 int delete_account(Session& session, const doc::Operation<doc::Deleted>& operation, PathNames names, const std::string& what) {
   if (!session.options.yes && !session.terminal.confirm(fmt::format("Delete {}? This cannot be undone.", what))) {
-    return session.fail(Exit::no_change, "nothing was deleted; pass --yes to confirm without a terminal");
+    return session.not_confirmed("nothing was deleted");
   }
   return session.show(answer_to(session, operation, names), [](const boost::json::object&) { return std::string(); });
 }
@@ -76,6 +76,7 @@ int tenant_delete(Session& session, const std::string& name) {
 int user_list(Session& session, const std::string& tenant) {
   return show(session, call(session, doc::kListUsers, {tenant}), [](const Session&, const doc::UserList& list) {
     Table table({"USER", "STATE", "KEYS", "GROUPS", "ARN", "DISPLAY NAME"});
+    table.spare({"ARN"});
     for (const doc::User& user : list.items) {
       table.add({user.name, doc::word_of(user.state), std::to_string(user.keys), or_dash(joined(user.groups, ",")), user.arn,
                  user.display_name.value_or("-")});
@@ -149,6 +150,7 @@ int group_list(Session& session, const std::string& tenant) {
 int role_list(Session& session, const std::string& tenant) {
   return show(session, call(session, doc::kListRoles, {tenant}), [](const Session&, const doc::RoleList& list) {
     Table table({"ROLE", "POLICIES", "ARN"});
+    table.spare({"ARN"});
     for (const doc::Role& role : list.items) table.add({role.name, or_dash(joined(role.policies, ",")), role.arn});
     return table;
   });
@@ -211,6 +213,7 @@ int key_rotate(Session& session, const std::string& tenant, const std::string& k
 int policy_list(Session& session, const std::string& tenant) {
   return show(session, call(session, doc::kListPolicies, {tenant}), [](const Session&, const doc::PolicyList& list) {
     Table table({"POLICY", "ATTACHED TO", "ARN"});
+    table.spare({"ARN"});
     for (const doc::Policy& policy : list.items) table.add({policy.name, or_dash(joined(policy.attached_to, ",")), policy.arn});
     return table;
   });

@@ -3,7 +3,9 @@
 
 #include <memory>
 
+#include "common/text.h"
 #include "common/text_file.h"
+#include "common/typed.h"
 #include "server/notices/alarm_documents.h"
 #include "tools/admin/command_line.h"
 #include "tools/admin/secret_input.h"
@@ -100,7 +102,7 @@ void add_alarm_commands(CLI::App& app, const AddVerb& verb) {
   CLI::App* const webhook = add("webhook", "Test and store the webhook", alarm_webhook);
   webhook->add_option("URL", given->url, "as the service shows it")->required();
   webhook->add_option("--format", given->format, "default: by the URL's host, or else json")
-      ->transform(typed_word({"json", "slack", "ntfy", "dingtalk", "wecom", "feishu"}));
+      ->transform([](const std::string& typed) { return to_lower(strip(typed)); });
   webhook->add_option("--secret-file", given->secret_file, "file with the access token or signing secret; - is standard input");
   add("heartbeat", "Test and store a URL that is requested every minute while the cluster runs", alarm_heartbeat)
       ->add_option("URL", given->url, "of a service that raises an alarm when the requests stop")

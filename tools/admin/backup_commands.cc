@@ -276,6 +276,7 @@ int backup_passphrase(Session& session, const BackupWish& wish) {
 int backup_list(Session& session, const BackupWish&) {
   return show(session, call(session, doc::kListBackups), [](const Session& s, const doc::BackupList& list) {
     Table table({"BACKUP", "STATE", "LAG", "LAST GOOD DRILL", "SCOPE", "KEEP", "TARGET"});
+    table.spare({"KEEP"});
     for (const doc::Backup& backup : list.items) {
       table.add({backup.name, backup.state, backup_lag(backup), backup.drill ? ago(backup.drill->last_good, s.clock.wall()) : "-",
                  backup_scope(backup), or_dash(backup.keep), backup.target});

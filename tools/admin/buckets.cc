@@ -55,6 +55,7 @@ std::string object_lines(const boost::json::object& body) {
 
 Table shard_table(const Session& session, const doc::ObjectLocation& location) {
   Table table({"OFFSET", "SIZE", "CODE", "BLOCK", "SHARD", "DRIVE", "STATE"});
+  table.spare({"BLOCK"});
   for (const doc::LocatedBlock& block : location.items) {
     const auto add = [&](const std::string& shard, const std::string& drive, const std::string& state) {
       table.add(
@@ -88,6 +89,7 @@ int bucket_show(Session& session, const BucketWish& given) {
 int bucket_create(Session& session, const BucketWish& given) {
   const BucketWish wish = split_bucket_name(given);
   if (!wish.key.empty()) return not_a_bucket(session, given);
+  if (wish.with_key) return bucket_create_with_key(session, wish);
   return session.show(call(session, doc::kCreateBucket, {wish.tenant}, {wish.name, wish.versioning, wish.object_lock}), lines_of);
 }
 

@@ -21,7 +21,7 @@ std::string plan_text(const Session& session, const doc::Plan& plan) {
   row("imbalance", [](const auto& layout) { return percent(layout.imbalance); });
   row("crowded rows", [](const auto& layout) { return std::to_string(layout.crowded_rows); });
   const double total = static_cast<double>(std::max<std::uint64_t>(1, plan.places_total));
-  std::string out = plan.summary + "\n" + table.aligned();
+  std::string out = plan.summary + "\n" + session.aligned(table);
   const auto share = [&](std::uint64_t places) { return percent(static_cast<double>(places) / total); };
   out += fmt::format("to move       {} ({} of all places; at least {})   about {}\n", session.size(plan.bytes_to_move),
                      share(plan.places_moved), share(plan.places_minimum), span_text(plan.seconds));

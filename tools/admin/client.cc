@@ -16,6 +16,10 @@ namespace {
 
 constexpr Duration kAnswerTime = std::chrono::seconds(60);
 constexpr std::size_t kBodyBytesMax = 64 * MiB;
+// A server names a new certificate up to a second after it has begun to show it.
+constexpr int kPinAttempts = 10;
+constexpr Duration kPinPause = std::chrono::milliseconds(500);
+constexpr std::string_view kNotOwnServer = "not_own_server";
 
 Exit exit_of(unsigned status, std::string_view code) {
   if (code == "refused") return Exit::refused;
@@ -36,7 +40,11 @@ std::string text_at(const boost::json::object& object, std::string_view outer, s
 }
 
 std::string_view advice(const Error& error) {
-  if (error.code == Errc::denied) return "use a host that the certificate names, and pass a private CA with --ca-file";
+  if (error.is(kNotOwnServer)) return "that is not the server of this configuration: see which program has the port";
+  if (error.code == Errc::denied) {
+    return "use a host that the certificate names, and pass a private CA with --ca-file; on the server itself, run the command "
+           "with sudo and without --endpoint";
+  }
   return "set --endpoint to the admin port of a running node, with https:// if the node has a TLS certificate";
 }
 
@@ -50,10 +58,11 @@ curl::Options without_proxy(curl::Options options) {
 
 }  // namespace
 
-Client::Client(bench::Endpoint endpoint, bench::Credentials credentials, Clock& clock, curl::Options trust)
+Client::Client(bench::Endpoint endpoint, bench::Credentials credentials, Clock& clock, curl::Options trust, OwnCertificate own)
     : endpoint_(std::move(endpoint)),
       clock_(clock),
       credentials_(std::move(credentials)),
+      own_(std::move(own)),
       transport_(clock, without_proxy(std::move(trust))) {}
 
 std::string Client::url() const { return (endpoint_.secure ? "https://" : "http://") + endpoint_.authority; }
@@ -87,6 +96,10 @@ task<void> Client::sleep(Duration duration, bool& done) {
 
 bool Client::pause(Duration duration) {
   watch_for_interrupt();
+  return wait(duration);
+}
+
+bool Client::wait(Duration duration) {
   Gate gate;
   bool done = false;
   spawn(io_.get_executor(), gate, "admin pause", sleep(duration, done));
@@ -97,19 +110,39 @@ bool Client::pause(Duration duration) {
   return whole;
 }
 
-task<void> Client::send_into(Result<curl::Response>& received, bool& done, curl::Request request) {
-  received = co_await transport_.fetch(std::move(request));
+task<void> Client::send_into(Result<curl::Response>& received, bool& done, curl::Client& transport, curl::Request request) {
+  received = co_await transport.fetch(std::move(request));
   done = true;
 }
 
+// A certificate is rejected before anything is sent, so even a change can be tried again.
 Result<curl::Response> Client::send(curl::Request request) {
+  const auto is_rejected = [](const Result<curl::Response>& got) { return !got && got.error().code == Errc::denied; };
+  curl::Options pinned = without_proxy(curl::Options());
+  if (own_.pins) pinned.pins = own_.pins();
+  if (pinned.pins.empty() || !own_.is_required) {
+    auto received = send_by(transport_, request);
+    if (pinned.pins.empty() || !is_rejected(received)) return received;
+  }
+  for (int attempt = 1;; ++attempt) {
+    curl::Client transport(clock_, pinned);
+    auto received = send_by(transport, request);
+    if (!is_rejected(received)) return received;
+    if (attempt == kPinAttempts || !wait(kPinPause)) {
+      return Error(Errc::denied, received.error().message, {.reason = std::string(kNotOwnServer)});
+    }
+    if (auto pins = own_.pins(); !pins.empty()) pinned.pins = std::move(pins);
+  }
+}
+
+Result<curl::Response> Client::send_by(curl::Client& transport, curl::Request request) {
   request.response_max = kBodyBytesMax;
   request.time = kAnswerTime;
   request.stopping = [this] { return interrupted_.load(); };
   Result<curl::Response> received = Error(Errc::internal, "not asked");
   Gate gate;
   bool done = false;
-  spawn(io_.get_executor(), gate, "admin request", send_into(received, done, std::move(request)));
+  spawn(io_.get_executor(), gate, "admin request", send_into(received, done, transport, std::move(request)));
   while (!done) {
     io_.restart();
     io_.run_one();

@@ -6,9 +6,11 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/json.hpp>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "client/s3/endpoint.h"
 #include "client/s3/signer.h"
@@ -33,10 +35,17 @@ struct Answer {
 
 using QueryParameters = std::map<std::string, std::string>;  // empty values are not sent
 
+// The certificate of the server on this machine, which is trusted whatever its issuer, names and dates.
+struct OwnCertificate {
+  std::function<std::vector<std::string>()> pins = {};  // asked for each request, as it may be renewed; none: it is not known
+  bool is_required = false;                             // where it is known, no other is accepted
+};
+
 class Client {
  public:
   // `trust` says which certificates an endpoint with https may show. No proxy is used.
-  Client(bench::Endpoint endpoint, bench::Credentials credentials, Clock& clock, curl::Options trust = curl::Options());
+  Client(bench::Endpoint endpoint, bench::Credentials credentials, Clock& clock, curl::Options trust = curl::Options(),
+         OwnCertificate own = OwnCertificate());
 
   bool is_private() const;  // nobody on the way can read what is sent
   Answer get(std::string_view path);  // "nodes": below /admin/v1/
@@ -52,7 +61,9 @@ class Client {
   // Signed for `service`. `path` is percent-encoded, and below the endpoint's.
   curl::Request signed_request(std::string_view service, std::string_view method, std::string_view path, std::string body) const;
   Result<curl::Response> send(curl::Request request);
-  task<void> send_into(Result<curl::Response>& received, bool& done, curl::Request request);
+  Result<curl::Response> send_by(curl::Client& transport, curl::Request request);
+  task<void> send_into(Result<curl::Response>& received, bool& done, curl::Client& transport, curl::Request request);
+  bool wait(Duration duration);  // as pause(), but Ctrl-C keeps its effect
   task<void> sleep(Duration duration, bool& done);
   void watch_for_interrupt();
   // Runs the loop until `done`; false when `limit` has passed or Ctrl-C came first.
@@ -63,6 +74,7 @@ class Client {
   const bench::Endpoint endpoint_;
   Clock& clock_;
   const bench::Credentials credentials_;
+  const OwnCertificate own_;
   asio::io_context io_{1};
   asio::signal_set signals_{io_};
   bool watching_ = false;

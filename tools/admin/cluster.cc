@@ -1,5 +1,7 @@
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "common/span_text.h"
 #include "common/bytes.h"
 #include "common/typed.h"
@@ -46,8 +48,22 @@ std::string rule_line(const doc::Redundancy& redundancy) {
   return redundancy.rule ? fmt::format("rule      {}\n", redundancy.rule->summary) : "";
 }
 
+std::string number_and_noun(std::uint64_t count, std::string_view noun) {
+  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+}
+
+std::string notice_line(const doc::Notice& notice) { return fmt::format("notice    {}  {}\n", notice.code, notice.message); }
+
+std::string upgrade_line(const doc::ClusterStatus& status) {
+  const auto notice = std::ranges::find(status.notices, std::string_view(doc::kUpgradeUnfinished), &doc::Notice::code);
+  return notice == status.notices.end() ? "" : notice_line(*notice);
+}
+
 std::string safety_lines(const doc::ClusterStatus& status) {
   if (status.redundancy.summary.empty()) return {};
+  if (status.drives == 1 && status.redundancy.known && status.redundancy.readable) {
+    return "safety    no object survives the loss of the only drive\n";
+  }
   return fmt::format("safety    {}\n{}", status.redundancy.summary, status.nodes > 1 ? rule_line(status.redundancy) : "");
 }
 
@@ -57,13 +73,13 @@ std::string status_text(const Session& session, const doc::ClusterStatus& status
                                 health_word(status.health), status.nodes_up, status.nodes, status.drives_up, status.drives,
                                 status.leader.empty() ? "no leader" : "leader " + status.leader);
   const std::string groups = status.groups < 2 ? "" : fmt::format("{}/{} groups led   ", status.groups_led, status.groups);
-  out += fmt::format("metadata  {}/{} members   {}{} buckets   about {} objects\n", status.metadata_members_up,
-                     status.metadata_members, groups, status.buckets, status.objects);
+  out += fmt::format("metadata  {}/{} members   {}{}   about {}\n", status.metadata_members_up, status.metadata_members, groups,
+                     number_and_noun(status.buckets, "bucket"), number_and_noun(status.objects, "object"));
   out += fmt::format("data      {} used of {} raw ({})   {}   ring epoch {}\n", size_text(session, space.used_bytes),
                      size_text(session, space.raw_bytes), used_percent(space), status.storage_class, status.ring_epoch);
   if (status.deleted_objects != 0 || space.reclaimable_bytes.value.value_or(0) >= MiB) {
-    out += fmt::format("deleted   {} objects wait for garbage collection   {} wait for compaction\n", status.deleted_objects,
-                       size_text(session, space.reclaimable_bytes));
+    out += fmt::format("deleted   {} waiting for garbage collection   {} waiting for compaction\n",
+                       number_and_noun(status.deleted_objects, "object"), size_text(session, space.reclaimable_bytes));
   }
   out += safety_lines(status);
   for (const doc::BackupSummary& backup : status.backups.value_or(std::vector<doc::BackupSummary>())) {
@@ -73,7 +89,7 @@ std::string status_text(const Session& session, const doc::ClusterStatus& status
                        drill ? "last good drill " + ago(drill, session.clock.wall()) : "no good drill yet");
   }
   out += problems_text(status);
-  for (const doc::Notice& notice : status.notices) out += fmt::format("notice    {}  {}\n", notice.code, notice.message);
+  for (const doc::Notice& notice : status.notices) out += notice_line(notice);
   if (is_rotating(status)) out += fmt::format("authority {}\n", authority_line(status));
   for (const doc::Job& job : status.jobs) out += fmt::format("job       {}   {}\n", job_line(session, job), job.reason);
   return out;
@@ -124,7 +140,9 @@ int cluster_health(Session& session) {
   const auto answer = call(session, doc::kGetCluster);
   const Health health = answer.value.health;
   const int shown = show(session, answer, [&](const Session& s, const doc::ClusterStatus& status) {
-    if (s.terminal.out_is_terminal) return health_word(health) + "\n" + problems_text(status) + safety_lines(status);
+    if (s.terminal.out_is_terminal) {
+      return health_word(health) + "\n" + problems_text(status) + safety_lines(status) + upgrade_line(status);
+    }
     return fmt::format("health\t{}\n{}", doc::word_of(health), problem_lines(status));
   });
   if (answer.exit != Exit::ok || health == Health::ok) return shown;

@@ -1,10 +1,13 @@
 // The command line of `gabion admin`. The only file here that sees CLI11, which takes seconds to compile.
+#include <fmt/ranges.h>
+
 #include <CLI/CLI.hpp>
 #include <cctype>
 #include <memory>
 
 #include "common/text.h"
 #include "common/typed.h"
+#include "server/admin/health/health_documents.h"
 #include "tools/admin/admin.h"
 #include "tools/admin/command_line.h"
 #include "tools/admin/commands.h"
@@ -16,6 +19,7 @@ namespace gabion::admin {
 namespace {
 
 constexpr std::uint64_t kTokenSeconds = 3600;
+constexpr const char* kDriveHelp = "drive name, e.g. n3/disk1, or drive ID, of which the first 4 digits may be enough";
 constexpr const char* kNodeOrDomainHelp = "node name, e.g. n3, or a whole failure domain, e.g. zone-a or zone-a/rack-7";
 
 // What is given on the command line: one for the whole of `gabion admin`.
@@ -69,10 +73,11 @@ int run_command(Given& given, const Command& command, bool needs_server) {
     if (target->trust.insecure) terminal.err("gabion admin: warning: --insecure: the server's certificate is not verified\n");
   }
   RealClock clock;
-  Client client(target->endpoint, target->credentials, clock, target->trust);
+  Client client(target->endpoint, target->credentials, clock, target->trust, target->own);
   Session session(client, terminal, given.options, clock);
   const int code = command(session);
   if (code == static_cast<int>(Exit::denied)) session.note("the credentials came from " + target->source + "\n");
+  if (code == static_cast<int>(Exit::ok) && given.options.dry_run) session.note("this was a dry run: nothing was changed\n");
   return code;
 }
 
@@ -82,7 +87,7 @@ class Builder {
     given_->machine = std::move(machine);
   }
 
-  void build();
+  void build(std::vector<std::string> checks);
 
  private:
   CLI::App* noun(const char* name, const char* help);
@@ -150,7 +155,7 @@ void Builder::cluster() {
                           return given->name.empty() ? cluster_health(session) : health_acknowledge(session, given->name);
                         });
     health->add_subcommand("acknowledge", "End a problem that reports a past loss, once you have dealt with it")
-        ->add_option("CODE", given_->name, "AUDIT_LOST, EVENTS_LOST, METADATA_MISMATCH or RESTORE_INCOMPLETE")
+        ->add_option("CODE", given_->name, fmt::format("one of {}", fmt::join(doc::kLastingCodes, ", ")))
         ->required();
   }
   auto* init = verb(parent, "init", "Turn a standalone node into a cluster that other nodes can join",
@@ -231,7 +236,7 @@ void Builder::drive() {
   const auto change = [&](const char* name, Verb what, const char* help) {
     auto* command = verb(parent, name, help,
                          [given = given_, what](Session& session) { return drive_change(session, what, given->name); });
-    command->add_option("DRIVE", given_->name, "drive name, e.g. n3/disk1, or drive ID")->required();
+    command->add_option("DRIVE", given_->name, kDriveHelp)->required();
     plan_flags(command);
     return command;
   };
@@ -241,13 +246,13 @@ void Builder::drive() {
   change("remove", Verb::remove, "Remove a drained drive from the cluster");
   auto* replace = verb(parent, "replace", "Replace a failed or working drive with an empty one",
                        [given = given_](Session& session) { return drive_replace(session, given->name, given->path); });
-  replace->add_option("DRIVE", given_->name, "drive name, e.g. n3/disk1, or drive ID")->required();
+  replace->add_option("DRIVE", given_->name, kDriveHelp)->required();
   replace->add_option("--with", given_->path, "an empty directory on the same node")->required();
   replace->add_flag("--accept-data-loss", given_->options.accept_data_loss, "replace it even if objects cannot be rebuilt");
   plan_flags(replace);
   auto* weight = verb(parent, "weight", "Set a drive's share of the data",
                       [given = given_](Session& session) { return drive_weight(session, given->name, given->path); });
-  weight->add_option("DRIVE", given_->name, "drive name, e.g. n3/disk1, or drive ID")->required();
+  weight->add_option("DRIVE", given_->name, kDriveHelp)->required();
   weight->add_option("SIZE", given_->path, "treat it as a drive of this size, e.g. 4TiB; auto: follow its real size")->required();
   plan_flags(weight);
 }
@@ -506,7 +511,7 @@ void accept_any_case(CLI::App& command) {
   for (CLI::App* child : command.get_subcommands([](CLI::App*) { return true; })) accept_any_case(*child);
 }
 
-void Builder::build() {
+void Builder::build(std::vector<std::string> checks) {
   app_.require_subcommand(1);
   app_.fallthrough();
   app_.add_option("--endpoint", given_->target.endpoint,
@@ -521,6 +526,7 @@ void Builder::build() {
   app_.add_flag("--insecure", given_->target.trust.insecure, "do not verify the server's TLS certificate");
   app_.add_flag("--json", given_->options.json, "print JSON");
   app_.add_flag("--bytes", given_->options.bytes, "print sizes in bytes");
+  app_.add_flag("--wide", given_->options.wide, kWideHelp);
   app_.add_flag("--quiet", given_->options.quiet, "suppress notes and progress output");
   app_.footer(
       "The root credentials come from --context, GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY or their _FILE forms,\n"
@@ -543,7 +549,7 @@ void Builder::build() {
   };
   add_clock_commands(app_, given_->options.yes, add_verb);
   add_compact_command(app_, add_verb);
-  add_doctor_command(app_, add_verb);
+  add_doctor_command(app_, std::move(checks), add_verb);
   add_inspection_commands(app_, add_verb);
   add_context_commands(app_, given_->target, [this](CLI::App* parent, const char* name, const char* help, Command command) {
     return verb(parent, name, help, std::move(command), false);
@@ -571,8 +577,8 @@ void Builder::build() {
 
 }  // namespace
 
-void add_admin_command(CLI::App& app, std::function<int()>& run, Machine machine) {
-  Builder(*app.add_subcommand("admin", "Operate a cluster"), run, std::move(machine)).build();
+void add_admin_command(CLI::App& app, std::function<int()>& run, Machine machine, std::vector<std::string> checks) {
+  Builder(*app.add_subcommand("admin", "Operate a cluster"), run, std::move(machine)).build(std::move(checks));
 }
 
 }  // namespace gabion::admin

@@ -44,6 +44,7 @@ void add_bucket_nouns(CLI::App& app, const AddVerb& verb) {
   CLI::App* create = named(bucket, "create", "Create a bucket", bucket_create);
   create->add_flag("--versioning", given->versioning, "keep old versions");
   create->add_flag("--object-lock", given->object_lock, "allow retention and legal holds; this enables versioning");
+  create->add_flag("--key", given->with_key, "also create a key that reaches only this bucket; what exists already is kept");
   named(bucket, "rm", "Delete an empty bucket", bucket_remove)
       ->add_flag("-y,--yes")
       ->description("has no effect, as the command never asks");

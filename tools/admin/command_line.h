@@ -29,7 +29,7 @@ void add_tier_commands(CLI::App& noun, const AddVerb& verb);
 // compact.
 void add_compact_command(CLI::App& app, const AddVerb& verb);
 // doctor.
-void add_doctor_command(CLI::App& app, const AddVerb& verb);
+void add_doctor_command(CLI::App& app, std::vector<std::string> checks, const AddVerb& verb);
 // context. Its commands need no server. `target` lives as long as they do.
 struct TargetWish;
 void add_context_commands(CLI::App& app, const TargetWish& target, const AddVerb& verb);

@@ -21,7 +21,7 @@ int tell_result(Session& session, Query query) { return session.show(query.ask(s
 
 int delete_by_query(Session& session, Query query) {
   if (!session.options.yes && !session.terminal.confirm("Delete it? This cannot be undone.")) {
-    return session.fail(Exit::no_change, "nothing was deleted; pass --yes to confirm without a terminal");
+    return session.not_confirmed("nothing was deleted");
   }
   return tell_result(session, std::move(query));
 }

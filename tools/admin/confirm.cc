@@ -19,8 +19,9 @@ bool is_meant(const std::string& name, const std::string& confirm, std::string_v
 }
 
 int not_meant(Session& session, const std::string& name) {
-  return session.fail(Exit::no_change,
-                      fmt::format("nothing was destroyed; pass --confirm {} to confirm without a terminal", name));
+  return session.not_confirmed(
+      session.terminal.can_ask ? fmt::format("nothing was destroyed, as the name is {}", name) : "nothing was destroyed",
+      "--confirm " + name);
 }
 
 }  // namespace gabion::admin

@@ -33,6 +33,7 @@ Reply<Response> call_disk(Session& session, const DiskWish& wish, const doc::Ope
 
 Table disk_table(const Session& session, const doc::DiskList& list) {
   Table table({"DISK", "SIZE", "OBJECTS", "HOME OF", "HISTORY", "STORED", "MINIMUM", "TITLE"});
+  table.spare({"MINIMUM", "STORED"});
   const auto days = [](std::optional<std::uint64_t> count) { return count ? fmt::format("{}d", *count) : "-"; };
   for (const doc::ListedDisk& disk : list.items) {
     table.add({disk.name, session.size(disk.bytes), std::to_string(disk.objects),
@@ -66,6 +67,7 @@ std::string expiry_text(const doc::Link& link) { return link.expires ? iso_date(
 
 Table link_table(const Session&, const doc::LinkList& list) {
   Table table({"ID", "ACCESS", "CREATOR", "CODE", "EXPIRES", "USES", "PATH", "STATE"});
+  table.spare({"CODE", "CREATOR", "USES"});
   for (const doc::Link& link : list.items) {
     const auto [used, limit] =
         link.access == "upload" ? std::pair(link.uploaded_files, link.max_files) : std::pair(link.downloads, link.max_downloads);
@@ -190,6 +192,7 @@ int device_list(Session& session, const DiskWish& wish) {
                                         : call(session, doc::kListUserDevices, {trim(wish.tenant), trim(wish.user)});
   return show_disk_answer(session, answer, [now = session.clock.wall()](const Session&, const doc::DeviceList& list) {
     Table table({"ID", "USER", "STATE", "CREATED", "LAST USED", "NAME"});
+    table.spare({"CREATED"});
     for (const doc::Device& device : list.items) {
       table.add({device.id, device.user, doc::word_of(device.state), ago(device.created, now), ago(device.last_used, now),
                  escaped_text(device.name)});

@@ -75,14 +75,13 @@ int run_doctor(Session& session, const std::vector<std::string>& ignored) {
 
 }  // namespace
 
-void add_doctor_command(CLI::App& app, const AddVerb& verb) {
+void add_doctor_command(CLI::App& app, std::vector<std::string> checks, const AddVerb& verb) {
   const auto ignored = std::make_shared<std::vector<std::string>>();
   verb(&app, "doctor", "Check the setup for production; exits with 11 for warnings and 8 if something could not be checked",
        [ignored](Session& session) { return run_doctor(session, *ignored); })
       ->add_option("--ignore", *ignored, "checks that do not count for the exit code, e.g. tls,devices")
       ->delimiter(',')
-      ->transform(typed_word({"master-key", "backup", "tls", "web-url", "devices", "mounts", "redundancy", "voters", "clocks",
-                              "open-files", "memory", "previews", "health"}));
+      ->transform(typed_word(std::move(checks)));
 }
 
 }  // namespace gabion::admin

@@ -10,15 +10,19 @@ namespace {
 
 using serve::ChangeKind;
 
+constexpr std::size_t kIdDigits = 32, kShownIdDigits = 8, kLeastIdDigits = 4;
+
 Table drive_table(const Session& session, const doc::DriveList& list) {
   Table table({"DRIVE", "STATE", "CAPACITY", "USED", "FREE", "SHARDS", "OLDEST REMOVED", "ERASED BY", "PLACES", "WEIGHT", "PATH",
                "ID", "DEVICE"});
+  table.spare({"ERASED BY", "OLDEST REMOVED", "PLACES", "WEIGHT", "SHARDS", "FREE", "DEVICE"});
+  const std::size_t id_digits = session.terminal.out_is_terminal && !session.options.wide ? kShownIdDigits : kIdDigits;
   for (const doc::Drive& drive : list.items) {
     table.add({drive.name, doc::word_of(drive.state), size_text(session, drive.capacity_bytes),
                size_text(session, drive.used_bytes), size_text(session, drive.available_bytes), count_text(drive.shards.value),
                ago(drive.oldest_removed, session.clock.wall()), drive.erased_by ? iso_date(drive.erased_by->micros) : "-",
                std::to_string(drive.places), drive.metadata_only == true ? "metadata" : fmt::format("{:.1f}", drive.weight),
-               drive.path, drive.id, or_dash(drive.device) + (drive.shared_device ? " (shared)" : "")});
+               drive.path, drive.id.substr(0, id_digits), or_dash(drive.device) + (drive.shared_device ? " (shared)" : "")});
   }
   return table;
 }
@@ -31,6 +35,20 @@ doc::Drive drive_named(const doc::DriveList& list, const std::string& name) {
     if (is_meant && (found.id.empty() || drive.state != doc::Presence::out)) found = drive;
   }
   return found;
+}
+
+// The whole id for its first digits. Anything else stays as it is: a name has a slash or a colon.
+Result<std::string> unabbreviated(Session& session, const std::string& typed) {
+  const std::string digits = to_lower(typed);
+  const bool is_hex = digits.find_first_not_of("0123456789abcdef") == std::string::npos;
+  if (!is_hex || digits.size() < kLeastIdDigits || digits.size() >= kIdDigits) return typed;
+  std::vector<std::string> ids;
+  const auto drives = call(session, doc::kListDrives);
+  for (const doc::Drive& drive : drives.value.items) {
+    if (drive.id.starts_with(digits)) ids.push_back(drive.id);
+  }
+  if (ids.size() > 1) return Error(Errc::invalid, fmt::format("{} matches the drives {}", typed, joined(ids, " and ")));
+  return ids.empty() ? typed : ids.front();
 }
 
 using FindDrive = std::function<doc::Drive(const doc::DriveList& body)>;
@@ -68,7 +86,10 @@ int remove_if_drained(Session& session, const std::string& id) {
 
 int drive_list(Session& session) { return show(session, call(session, doc::kListDrives), drive_table); }
 
-int drive_change(Session& session, Verb verb, const std::string& drive) {
+int drive_change(Session& session, Verb verb, const std::string& typed) {
+  const auto named = unabbreviated(session, typed);
+  if (!named) return session.fail(Exit::usage, named.error().message);
+  const std::string& drive = *named;
   const std::string word = verb == Verb::drain ? "drain" : verb == Verb::undrain ? "undrain" : "remove";
   doc::Change change{.kind = *doc::enumerator_named<ChangeKind>(word + "-drive"), .drive = drive};
   std::function<int()> wait_also;
@@ -84,7 +105,10 @@ int drive_add(Session& session, const std::string& node, const std::string& path
                      [&] { return wait_for_metadata_copies(session, find, true); });
 }
 
-int drive_weight(Session& session, const std::string& drive, const std::string& size) {
+int drive_weight(Session& session, const std::string& typed, const std::string& size) {
+  const auto named = unabbreviated(session, typed);
+  if (!named) return session.fail(Exit::usage, named.error().message);
+  const std::string& drive = *named;
   const bool is_automatic = to_lower(trim(size)) == "auto";
   const std::uint64_t bytes = is_automatic ? 0 : parse_size(size).value_or(0);
   if (!is_automatic && bytes < MiB) {
@@ -95,7 +119,10 @@ int drive_weight(Session& session, const std::string& drive, const std::string& 
                      fmt::format("gabion admin drive weight {} {}", drive, is_automatic ? "auto" : std::to_string(bytes)));
 }
 
-int drive_replace(Session& session, const std::string& drive, const std::string& path) {
+int drive_replace(Session& session, const std::string& typed, const std::string& path) {
+  const auto named = unabbreviated(session, typed);
+  if (!named) return session.fail(Exit::usage, named.error().message);
+  const std::string& drive = *named;
   doc::Change change{.kind = ChangeKind::replace_drive, .drive = drive, .path = path};
   const auto find = [&](const doc::DriveList& body) {
     const std::size_t end = drive.find_first_of("/:");  // an id does not name its node

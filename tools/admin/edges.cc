@@ -42,6 +42,7 @@ int edge_remove(Session& session, doc::NewEdge given) {
 
 Table edge_table(const Session& session, const doc::EdgeList& list) {
   Table table({"NAME", "SCOPE", "ADDRESSES", "KEEP", "SEEN", "HITS", "MISSES", "FETCHED", "SAVED"});
+  table.spare({"FETCHED", "MISSES", "KEEP"});
   for (const doc::Edge& edge : list.items) {
     const std::string scope = edge.tenant + (edge.bucket ? ":" + *edge.bucket : "") + (edge.scope_deleted ? " (deleted)" : "");
     table.add({edge.name, scope, joined(edge.addresses, ","), span_text(edge.keep_seconds),

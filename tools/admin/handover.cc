@@ -44,7 +44,7 @@ int user_handover(Session& session, const std::string& tenant, const std::string
     session.note(fmt::format("plan {}: handover {}\n", plan_id, describe_parties(*plan)));
     if (session.options.dry_run) return show(session, planned, handover_table);
     if (count_in_state(*plan, doc::HandoverState::planned) != 0) {
-      session.terminal.err(handover_table(session, *plan).aligned());
+      session.terminal.err(handover_table(session, *plan).aligned(session.options.wide || !session.terminal.err_is_terminal));
       if (!session.terminal.confirm("Hand over?")) {
         return session.fail(Exit::no_change, fmt::format("nothing was changed; to confirm, pass --yes or --plan-id {}", plan_id));
       }

@@ -259,7 +259,7 @@ int import_finish(Session& session, const ImportWish& wish) {
   constexpr std::string_view kQuestion =
       "Imported versions that the source no longer has are deleted, and lifecycle rules take effect. Have all writers stopped?";
   if (!session.options.yes && !session.terminal.confirm(kQuestion)) {
-    return session.fail(Exit::no_change, "the import was not finished; pass --yes to confirm without a terminal");
+    return session.not_confirmed("the import was not finished");
   }
   return show_or_await(session, wish, post_import_step(session, wish, doc::kFinishImport, {wish.skip_attributes}),
                        &doc::Import::last_copy);

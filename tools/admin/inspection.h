@@ -13,12 +13,13 @@ struct BucketWish {
   std::string tenant = "default";
   std::string name;  // "photos", "acme:photos", "s3://photos"; for an object also with "/KEY"
   std::string key, version;
-  bool versioning = false, object_lock = false;
+  bool versioning = false, object_lock = false, with_key = false;
 };
 
 int bucket_list(Session& session, const BucketWish& wish);
 int bucket_show(Session& session, const BucketWish& wish);
 int bucket_create(Session& session, const BucketWish& wish);
+int bucket_create_with_key(Session& session, const BucketWish& wish);  // `name` is the bucket's alone
 int bucket_remove(Session& session, const BucketWish& wish);
 int object_stat(Session& session, const BucketWish& wish);
 int object_locate(Session& session, const BucketWish& wish);

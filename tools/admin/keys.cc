@@ -63,6 +63,7 @@ int kms_list(Session& session) {
   const auto reply = call(session, doc::kListEncryptionKeys);
   const int shown = show(session, reply, [](const Session& s, const doc::EncryptionKeyList& list) {
     Table table({"KEY", "STATE", "VERSION", "OLDER IN USE", "BUCKETS", "CREATED", "ID"});
+    table.spare({"CREATED", "ID"});
     for (const doc::EncryptionKey& key : list.items) {
       table.add({key.name, key.state, std::to_string(key.version), std::to_string(key.older_versions.size()),
                  std::to_string(key.buckets.value_or(0)), ago(key.created, s.clock.wall()), key.id});

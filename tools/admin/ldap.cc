@@ -57,7 +57,7 @@ int ldap_sync(Session& session, const LdapWords& given) {
 int ldap_remove(Session& session, const LdapWords& given) {
   if (!session.options.yes &&
       !session.terminal.confirm("The directory's users will be unable to sign in, and keep their devices and keys. Continue?")) {
-    return session.fail(Exit::no_change, "nothing was removed; pass --yes to confirm without a terminal");
+    return session.not_confirmed("nothing was removed");
   }
   return session.show(answer_to(session, doc::kDeleteLdap, {given.tenant}),
                       [](const boost::json::object&) { return std::string(); });

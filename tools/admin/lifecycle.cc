@@ -5,6 +5,7 @@ namespace gabion::admin {
 int lifecycle_status(Session& session) {
   return show(session, call(session, doc::kGetLifecycle), [](const Session& s, const doc::LifecycleStatus& status) {
     Table table({"BUCKET", "STATE", "NODE", "STARTED", "SEEN", "EXPIRED", "VERSIONS", "UPLOADS", "LOCKED", "MOVED", "NOT MOVED"});
+    table.spare({"NODE", "SEEN", "STARTED"});
     using std::to_string;
     for (const doc::LifecycleScan& scan : status.items) {
       table.add({scan.bucket, doc::word_of(scan.state), scan.node, ago(scan.started, s.clock.wall()), to_string(scan.seen),

@@ -55,6 +55,7 @@ int show_limits(Session& session, const Reply<doc::LimitList>& reply, LimitNoun 
     columns.insert(columns.end(), {"REQUESTS/S", "IN/S", "OUT/S"});
   }
   Table table(std::move(columns));
+  table.spare({"SOFT"});
   const auto size = [&](std::optional<std::uint64_t> bytes) { return size_text(session, {bytes}); };
   for (const doc::Limits& item : reply.value.items) {
     if (!has_any(item, noun)) continue;

@@ -18,6 +18,7 @@ using NodeNames = std::vector<std::string>;
 
 Table node_table(const Session& session, const doc::NodeList& list) {
   Table table({"NODE", "STATE", "ROLES", "DOMAIN", "DRIVES", "CAPACITY", "USED", "CLUSTER", "S3", "ADMIN"});
+  table.spare({"ADMIN", "S3", "ROLES"});
   for (const doc::Node& node : list.items) {
     std::string state = doc::word_of(node.state);
     if (node.state == doc::Presence::down) state += " " + span_text(node.down_seconds);

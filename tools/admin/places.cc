@@ -65,7 +65,7 @@ int take_places_over(Session& session, const std::optional<std::string>& name) {
   // The server refuses a rehearsal, so there is nothing to ask.
   const bool asks = !names.empty() && !session.options.yes && !answer.value.rehearsal;
   if (asks && !session.terminal.confirm(question + " Continue?")) {
-    return session.fail(Exit::no_change, question + " Nothing was taken over; pass --yes to confirm without a terminal");
+    return session.not_confirmed(question + " Nothing was taken over");
   }
   std::vector<std::string> notes;
   for (const std::string& each : names) {

@@ -41,6 +41,7 @@ std::string policy_text(const Session& session, const doc::RangePolicy& policy) 
 
 Table range_table(const Session& session, const doc::RangeList& list) {
   Table table({"START", "END", "GROUP", "LEADER", "MEMBERS", "OBJECTS", "STATE", "SIZE", "WRITES/S"});
+  table.spare({"WRITES/S", "OBJECTS"});
   for (const doc::Range& range : list.items) {
     table.add({bound(range.start), bound(range.end), std::to_string(range.group), or_dash(range.leader),
                or_dash(joined(range.members, ",")), count_text(range.objects), state_text(list, range),
@@ -49,14 +50,14 @@ Table range_table(const Session& session, const doc::RangeList& list) {
   return table;
 }
 
-std::string split_text(const doc::SplitPlan& plan) {
+std::string split_text(const Session& session, const doc::SplitPlan& plan) {
   const std::string at = bound(plan.at), start = bound(plan.range.start), end = bound(plan.range.end);
   std::string out = fmt::format("split the range of group {} at {}\n", plan.from, at);
   Table table({"PLAN " + plan.id, "start", "end"});
   table.add({fmt::format("now    group {}", plan.from), start, end});
   table.add({fmt::format("after  group {}", plan.from), start, at});
   table.add({fmt::format("after  group {}, new", plan.group), at, end});
-  out += table.aligned();
+  out += session.aligned(table);
   out += fmt::format("objects       about {} in the range; no data moves\n", count_text(plan.range.objects));
   return out + fmt::format("groups        {} of at most {} afterwards; only small, idle ranges merge again\n",
                            plan.groups_after, plan.groups_max);
@@ -146,7 +147,7 @@ int range_split(Session& session, const std::string& bucket, const std::string& 
   planned.changes = doc::kStartSplit.path;
   planned.request = doc::to_json(doc::SplitPlanRequest{bucket, key}).get_object();
   planned.command = "gabion admin range split --bucket '" + bucket + "'" + (key.empty() ? "" : " --key '" + key + "'");
-  planned.text = [](const boost::json::object& plan) { return split_text(read_leniently<doc::SplitPlan>(plan)); };
+  planned.text = [&](const boost::json::object& plan) { return split_text(session, read_leniently<doc::SplitPlan>(plan)); };
   planned.done = [&session](const Answer& answer) { return begun(session, answer); };
   return plan_and_apply(session, planned);
 }

@@ -29,6 +29,7 @@ std::string repair_text(const Session& session, const doc::RepairStatus& status)
 
 Table lost_table(const Session&, const doc::LostObjectList& list) {
   Table table({"TENANT", "BUCKET", "KEY", "VERSION", "STATE", "REASON"});
+  table.spare({"VERSION"});
   for (const doc::LostObject& lost : list.items) {
     table.add({or_dash(lost.tenant), lost.bucket, escaped_text(lost.key), lost.version, doc::word_of(lost.state), lost.reason});
   }

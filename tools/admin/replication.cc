@@ -157,6 +157,7 @@ Reply<doc::ReplicationList> get_replication(Session& session, const ReplicationW
 
 Table replication_table(const Session& session, const doc::ReplicationList& list) {
   Table table({"TENANT", "BUCKET", "DESTINATION", "STATE", "LAG", "PENDING", "PENDING SIZE", "SENT", "FAILED", "PROBLEM"});
+  table.spare({"SENT", "PENDING SIZE", "TENANT"});
   for (const doc::Replication& one : list.items) {
     table.add({one.tenant, one.bucket, one.destination, doc::word_of(one.state), span_text(one.lag_seconds),
                std::to_string(one.pending_objects), session.size(one.pending_bytes), std::to_string(one.sent_objects),
@@ -282,6 +283,7 @@ int show_replication(Session& session, const ReplicationWish& wish, Answer answe
 
 Table replication_failures(const Session&, const doc::ReplicationList& list) {
   Table table({"TENANT", "BUCKET", "DESTINATION", "KEY", "VERSION", "REASON"});
+  table.spare({"DESTINATION", "VERSION"});
   for (const doc::Replication& one : list.items) {
     for (const doc::ReplicationFailure& failure : one.failures) {
       table.add({one.tenant, one.bucket, one.destination, failure.key, failure.version_id, failure.reason});

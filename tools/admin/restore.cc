@@ -337,7 +337,7 @@ int backup_restore(Session& session, RestoreWish wish) {
   const std::string question = printable(read_leniently<doc::RestoreQuestion>(answer.body).question);
   if (answer.exit == Exit::ok && !question.empty()) {
     if (!session.terminal.confirm(question + " Continue?")) {
-      return session.fail(Exit::no_change, question + " Nothing was restored; pass --yes to confirm without a terminal");
+      return session.not_confirmed(question + " Nothing was restored");
     }
     request->confirmed = true;
     answer = answer_to(session, start, {}, *request);

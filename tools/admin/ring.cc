@@ -21,7 +21,7 @@ std::string ring_text(const Session& session, const doc::Ring& ring) {
   std::string previous;
   for (const std::uint64_t epoch : ring.previous_epochs) previous += " " + std::to_string(epoch);
   if (!previous.empty()) out += fmt::format("blocks of epoch{} are still being moved\n", previous);
-  return out + table.aligned();
+  return out + session.aligned(table);
 }
 
 // A rebalance may widen the class, and nodes then keep more copies of the metadata on their data drives.

@@ -21,7 +21,7 @@ int Session::show(const Answer& answer, const std::function<std::string(const bo
 }
 
 int Session::print(const std::string& text) {
-  terminal.out(printable_lines(text));
+  terminal.out(printable_lines(terminal.out_is_terminal ? aligned_fields(text) : text));
   return static_cast<int>(Exit::ok);
 }
 
@@ -42,6 +42,11 @@ int Session::fail(Exit exit, std::string_view message) {
   const std::string_view prefix = exit == Exit::refused ? "REFUSED " : "";
   terminal.err(fmt::format("gabion admin: {}{}\n", prefix, message));
   return static_cast<int>(exit);
+}
+
+int Session::not_confirmed(std::string_view outcome, std::string_view flag) {
+  if (terminal.can_ask) return fail(Exit::no_change, outcome);
+  return fail(Exit::no_change, fmt::format("{}; pass {} to confirm without a terminal", outcome, flag));
 }
 
 void Session::note(std::string_view text) {

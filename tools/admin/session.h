@@ -16,6 +16,7 @@ namespace gabion::admin {
 struct Options {
   bool json = false;
   bool bytes = false;  // sizes as plain numbers
+  bool wide = false;   // tables are not fitted to the terminal
   bool quiet = false;
   bool yes = false;
   bool dry_run = false;
@@ -37,11 +38,14 @@ class Session {
   // Prints the document, or in its place what `text` makes of it. Control characters but tabs and line ends are escaped.
   int show(const Answer& answer, const std::function<std::string(const boost::json::object&)>& text);
   int show_table(const Answer& answer, const std::function<Table(const boost::json::object&)>& table);
-  int print(const std::string& text);
-  int print(const Table& table) { return print(terminal.out_is_terminal ? table.aligned() : table.tab_separated()); }
+  int print(const std::string& text);  // a terminal gets aligned_fields()
+  int print(const Table& table) { return print(terminal.out_is_terminal ? aligned(table) : table.tab_separated()); }
+  std::string aligned(const Table& table) const { return table.aligned(options.wide || !terminal.out_is_terminal); }
   // Prints why it did not work and gives the exit code.
   int fail(const Answer& answer);
   int fail(Exit exit, std::string_view message);
+  // After a question that was answered with no, or that nobody could be asked. `outcome`: "nothing was deleted".
+  int not_confirmed(std::string_view outcome, std::string_view flag = "--yes");
   void note(std::string_view text);  // for people: to standard error unless --quiet
   void warn_of(const std::vector<std::string>& notes);    // to standard error
   std::string size(std::uint64_t bytes) const;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <cerrno>
 #include <cstdlib>
 #include <optional>
 #include <tuple>
@@ -17,7 +18,7 @@ namespace {
 
 constexpr const char* kCredentialsAdvice =
     "set GABION_ROOT_ACCESS_KEY and GABION_ROOT_SECRET_KEY or their _FILE forms, use a context (gabion admin context add), or "
-    "run this on the server as its user, or as root with --config if its configuration is not /etc/gabion/gabion.toml";
+    "run this on the server with sudo or as its user, with --config if its configuration is not /etc/gabion/gabion.toml";
 
 std::string variable_text(const std::string& name) {
   const char* value = std::getenv(name.c_str());
@@ -47,10 +48,32 @@ bool is_this_machine(const bench::Endpoint& endpoint) {
   return is_loopback || endpoint.host == "localhost" || endpoint.host == "::1";
 }
 
+std::uint16_t port_of(const bench::Endpoint& endpoint) {
+  return static_cast<std::uint16_t>(parse_u64(endpoint.port).value_or(0));
+}
+
+// With an address or a CA that the user has named, what a CA vouches for is accepted too.
+void trust_own_certificate(Target& target, const TargetWish& wish, const Machine& machine, bool is_named) {
+  if (!target.endpoint.secure || target.trust.insecure) return;
+  if (is_named && !target.has_local_credentials) {
+    const auto local = admin_endpoint(machine.endpoint(wish.config));
+    if (!local || local->authority != target.endpoint.authority) return;
+  }
+  target.own.pins = [pins = machine.pins, config = wish.config, host = target.endpoint.host, port = port_of(target.endpoint)] {
+    return pins(config, host, port);
+  };
+  target.own.is_required = !is_named && target.trust.ca_file.empty();
+}
+
 Result<void> use_local_credentials(Target& target, const TargetWish& wish, const Machine& machine) {
   Result<std::pair<std::string, std::string>> keys = Error(Errc::not_found, "");
   if (wish.endpoint.empty() || !wish.config.empty() || is_this_machine(target.endpoint)) {
-    keys = machine.credentials(wish.config, static_cast<std::uint16_t>(parse_u64(target.endpoint.port).value_or(0)));
+    keys = machine.credentials(wish.config, port_of(target.endpoint));
+  }
+  if (!keys && keys.error().code == Errc::conflict) return keys.error().as(Errc::denied);
+  if (!keys && keys.error().cause().error_number == EACCES) {
+    return Error(Errc::denied,
+                 fmt::format("no credentials ({}); run this command with sudo, or as the server's user", keys.error().message));
   }
   if (!keys) {
     const std::string cause = keys.error().code == Errc::not_found ? "" : fmt::format(" ({})", keys.error().message);
@@ -59,6 +82,7 @@ Result<void> use_local_credentials(Target& target, const TargetWish& wish, const
   std::tie(target.credentials.access_key, target.credentials.secret_key) = *keys;
   target.credentials.session_token.clear();
   target.source = "the local server's files";
+  target.has_local_credentials = true;
   return {};
 }
 
@@ -111,6 +135,7 @@ Result<Target> find_target(const TargetWish& wish, const Machine& machine) {
       target.source += fmt::format(", which hold the repository's key; for this cluster, {}", kCredentialsAdvice);
     }
   }
+  trust_own_certificate(target, wish, machine, !wish.endpoint.empty() || context.has_value());
   target.credentials.region = "us-east-1";
   return target;
 }

@@ -8,6 +8,7 @@
 #include "client/s3/signer.h"
 #include "common/curl/client.h"
 #include "tools/admin/admin.h"
+#include "tools/admin/client.h"
 
 namespace gabion::admin {
 
@@ -24,7 +25,9 @@ struct Target {
   bench::Endpoint endpoint;
   bench::Credentials credentials;
   curl::Options trust;
+  OwnCertificate own;
   std::string source;  // of the credentials: "the context prod"
+  bool has_local_credentials = false;
 };
 
 // "node1:9001" is "http://node1:9001".

@@ -4,13 +4,50 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstdio>
 
 #include "common/check.h"
+#include "common/text.h"
 #include "common/typed.h"
 
 namespace gabion::admin {
 namespace {
+
+constexpr std::size_t kColumnGap = 2;
+constexpr std::size_t kShortenedWidthMin = 24;  // a time or an access key stays whole
+
+std::size_t line_width(const std::vector<std::size_t>& widths, std::size_t each_at_most = std::string::npos) {
+  std::size_t sum = 0;
+  for (const std::size_t width : widths) sum += width == 0 ? 0 : std::min(width, each_at_most) + kColumnGap;
+  return sum - std::min(sum, kColumnGap);
+}
+
+bool continues_character(char byte) { return (static_cast<unsigned char>(byte) & 0xC0) == 0x80; }
+
+// Of the character that `text` begins with. East Asian scripts and emoji take two columns.
+std::size_t character_width(std::string_view text) {
+  constexpr std::pair<std::string_view, std::string_view> kWide[] = {{"\u1100", "\u1160"}, {"\u2E80", "\uA4D0"},
+                                                                     {"\uAC00", "\uD7A4"}, {"\uF900", "\uFB00"},
+                                                                     {"\uFF01", "\uFF61"}, {"\U0001F300", "\U00040000"}};
+  return std::ranges::any_of(kWide, [text](const auto& range) { return text >= range.first && text < range.second; }) ? 2 : 1;
+}
+
+// Paths and names differ at either end, so the middle goes.
+std::string shortened(std::string_view text, std::size_t width) {
+  if (width_of(text) <= width) return std::string(text);
+  std::size_t head = 0, tail = text.size(), used = 1;
+  for (; continues_character(text[head]) || used + character_width(text.substr(head)) <= width / 2 + 1; ++head) {
+    if (!continues_character(text[head])) used += character_width(text.substr(head));
+  }
+  for (std::size_t at = tail; at-- > head;) {
+    if (continues_character(text[at])) continue;
+    used += character_width(text.substr(at));
+    if (used > width) break;
+    tail = at;
+  }
+  return fmt::format("{}…{}", text.substr(0, head), text.substr(tail));
+}
 
 bool has_person() { return isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0; }
 
@@ -40,8 +77,33 @@ Terminal standard_terminal() {
 }
 
 std::size_t width_of(std::string_view text) {
-  return static_cast<std::size_t>(
-      std::count_if(text.begin(), text.end(), [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; }));
+  std::size_t width = 0;
+  for (std::size_t at = 0; at < text.size(); ++at) width += continues_character(text[at]) ? 0 : character_width(text.substr(at));
+  return width;
+}
+
+std::string aligned_fields(const std::string& text) {
+  if (!text.ends_with('\n')) return text;
+  std::vector<std::pair<std::string, std::string_view>> fields;
+  std::size_t widest = 0;
+  for (const std::string_view line : split(std::string_view(text).substr(0, text.size() - 1), '\n')) {
+    const std::size_t tab = line.find('\t');
+    if (tab == 0 || tab == std::string_view::npos) return text;
+    std::string name;
+    for (const char c : line.substr(0, tab)) {
+      const auto letter = static_cast<unsigned char>(c);
+      if (std::isalnum(letter) == 0) return text;
+      if (std::isupper(letter) != 0) name += ' ';
+      name += static_cast<char>(std::tolower(letter));
+    }
+    widest = std::max(widest, name.size());
+    fields.emplace_back(std::move(name), line.substr(tab + 1));
+  }
+  std::string out;
+  for (const auto& [name, value] : fields) {
+    out += fmt::format("{:<{}}{}\n", name, widest + kColumnGap, value.empty() ? "-" : value);
+  }
+  return out;
 }
 
 std::string printable_lines(std::string_view text) {
@@ -65,25 +127,44 @@ void Table::add(std::vector<std::string> row) {
   rows_.push_back(std::move(row));
 }
 
-std::string Table::aligned() const {
+std::vector<std::size_t> Table::fitted(std::vector<std::size_t> widths) const {
+  for (std::size_t i = widths.size(); i-- > 1 && line_width(widths) > kTableWidth;) {
+    if (std::ranges::all_of(rows_, [i](const auto& row) { return row[i].empty() || row[i] == "-"; })) widths[i] = 0;
+  }
+  for (const std::string& name : spare_) {
+    if (line_width(widths) <= kTableWidth) break;
+    for (std::size_t i = 0; i < widths.size(); ++i) {
+      if (columns_[i] == name) widths[i] = 0;
+    }
+  }
+  for (std::size_t i = widths.size(); line_width(widths, kShortenedWidthMin) > kTableWidth;) widths[--i] = 0;
+  while (line_width(widths) > kTableWidth) --*std::ranges::max_element(widths);
+  return widths;
+}
+
+std::string Table::aligned(bool is_wide) const {
   std::vector<std::size_t> widths;
   for (const std::string& column : columns_) widths.push_back(width_of(column));
   for (const auto& row : rows_) {
     for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], width_of(row[i]));
   }
+  const std::vector<std::size_t> whole = widths;
+  if (!is_wide) widths = fitted(whole);
   std::string out;
   const auto line = [&](const std::vector<std::string>& cells) {
     std::string text;
     for (std::size_t i = 0; i < cells.size(); ++i) {
-      text += cells[i];
-      text.append(widths[i] - width_of(cells[i]) + 2, ' ');
+      if (widths[i] == 0) continue;
+      const std::string cell = shortened(cells[i], widths[i]);
+      text += cell;
+      text.append(widths[i] - width_of(cell) + kColumnGap, ' ');
     }
     text.erase(text.find_last_not_of(' ') + 1);
     out += text + "\n";
   };
   line(columns_);
   for (const auto& row : rows_) line(row);
-  return out;
+  return widths == whole ? out : out + "(--wide shows the whole table)\n";
 }
 
 std::string Table::tab_separated() const {

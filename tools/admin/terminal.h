@@ -24,21 +24,32 @@ inline constexpr std::string_view kEraseLine = "\r\033[K";
 // Control characters are escaped on standard error, except for kEraseLine alone, and on standard output if it is a terminal.
 Terminal standard_terminal();
 
+inline constexpr std::size_t kTableWidth = 100;
+inline constexpr const char* kWideHelp = "show tables whole; otherwise they fit 100 columns at a terminal";
+
 // Control characters in cells are escaped.
 class Table {
  public:
   explicit Table(std::vector<std::string> columns) : columns_(std::move(columns)) {}
   void add(std::vector<std::string> row);
+  // The columns that give way if the table is too wide, the least important first.
+  void spare(std::vector<std::string> columns) { spare_ = std::move(columns); }
   std::size_t rows() const { return rows_.size(); }
-  std::string aligned() const;
+  // Unless `is_wide`, no line exceeds kTableWidth: empty and spare columns are left out, then long values are shortened, and then
+  // the last columns are left out. A last line says so.
+  std::string aligned(bool is_wide) const;
   std::string tab_separated() const;
 
  private:
-  std::vector<std::string> columns_;
+  std::vector<std::size_t> fitted(std::vector<std::size_t> widths) const;  // 0: the column is left out
+
+  std::vector<std::string> columns_, spare_;
   std::vector<std::vector<std::string>> rows_;
 };
 
-// Columns that a terminal needs for UTF-8 text of single-width characters.
+// Lines of "camelCase<TAB>value" with their names as words and their values aligned. Any other text stays as it is.
+std::string aligned_fields(const std::string& text);
+// Columns that a terminal needs for UTF-8 text.
 std::size_t width_of(std::string_view text);
 // As printable() of common/typed.h, keeping tabs and the ends of lines.
 std::string printable_lines(std::string_view text);

@@ -44,7 +44,7 @@ int upgrade_finish(Session& session) {
   if (status.exit != Exit::ok) return session.fail(status);
   const bool needs_consent = status.value.can_finish && !session.options.yes;
   if (needs_consent && !session.terminal.confirm("The previous release will no longer open this cluster. Finish the upgrade?")) {
-    return session.fail(Exit::no_change, "the upgrade was not finished; pass --yes to confirm without a terminal");
+    return session.not_confirmed("the upgrade was not finished");
   }
   if (!status.value.can_finish && !status.value.blocked_by.empty()) {
     return session.fail(Exit::refused, "the upgrade cannot be finished: " + status.value.blocked_by);

@@ -56,6 +56,7 @@ Table usage_table(const Session& session, const doc::UsageReport& report) {
                std::to_string(objects), session.size(static_cast<std::uint64_t>(byte_hours)), std::to_string(use.reads),
                std::to_string(use.writes), std::to_string(use.deletes), session.size(use.bytes_in), session.size(use.bytes_out)});
   }
+  table.spare({"SIZE*HOURS", "DELETES", "WRITES", "READS"});
   return table;
 }
 

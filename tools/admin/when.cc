@@ -26,10 +26,11 @@ Result<std::string> time_of(const std::string& text, WallMicros now) {
   if (text.empty()) return text;
   if (const auto time = parse_exact_date(text)) return exact_date(*time);
   std::string span = to_lower(trim(text));
+  if (span == "yesterday") span = "1d";
   if (span.ends_with("ago")) span.resize(span.size() - std::string_view("ago").size());
   if (const auto back = span_of(span, now)) return exact_date(now - *back);
   return Error(Errc::invalid,
-               fmt::format("'{}' is not a time; use 2026-12-18T21:15:44Z, 2026-12-18, or 2h for two hours ago", text));
+               fmt::format("'{}' is not a time; use 2026-12-18T21:15:44Z, 2026-12-18, yesterday, or 2h for two hours ago", text));
 }
 
 Result<std::string> future_time_of(const std::string& text, WallMicros now) {

@@ -8,6 +8,7 @@
 #include "common/async.h"
 #include "common/exact_date.h"
 #include "common/text_file.h"
+#include "tools/admin/terminal.h"
 #include "tools/admin/when.h"
 #include "tools/backup/backup.h"
 #include "tools/backup/commands.h"
@@ -81,6 +82,7 @@ void add_backup_command(CLI::App& app, std::function<int()>& run) {
   add_selection(*ls, ls_bucket);
   ls->add_flag("--versions", options->versions, "older versions and delete markers too")->needs(ls_bucket);
   ls->add_flag("--json", options->json, "one JSON object per line");
+  ls->add_flag("--wide", options->wide, admin::kWideHelp);
 
   const auto [extract, get_bucket] = add("get", "Write one object to a file, or many to a folder", get);
   get_bucket->required();

@@ -18,7 +18,7 @@ struct Options {
   std::optional<std::uint64_t> version;
   std::string output;
   std::string read = "100%";
-  bool versions = false, json = false;
+  bool versions = false, json = false, wide = false;
 };
 
 class Session {

@@ -62,7 +62,9 @@ task<Result<void>> list_buckets(Session& session) {
   }
   if (table.rows() == 0) tell("the repository has no such buckets");
   if (session.options.json || table.rows() == 0) co_return Result<void>();
-  std::fputs((admin::standard_terminal().out_is_terminal ? table.aligned() : table.tab_separated()).c_str(), stdout);
+  table.spare({"ID", "KIND"});
+  const bool is_terminal = admin::standard_terminal().out_is_terminal;
+  std::fputs((is_terminal ? table.aligned(session.options.wide) : table.tab_separated()).c_str(), stdout);
   co_return Result<void>();
 }
 

@@ -158,6 +158,11 @@ std::vector<doc::Notice> notices_json(const ClusterView& view) {
         to_string(node.id), fmt::join(node.unused_metadata_drives, ", "));
     out.push_back(std::move(item));
   }
+  if (view.upgrade_unfinished) {
+    doc::Notice& item = out.emplace_back();
+    item.code = doc::kUpgradeUnfinished;
+    item.message = "the new release's features are off. Once every node runs it, run: gabion admin upgrade finish";
+  }
   return out;
 }
 

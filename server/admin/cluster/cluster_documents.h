@@ -193,6 +193,9 @@ struct Problem {
 };
 BOOST_DESCRIBE_STRUCT(Problem, (), (severity, code, message, action, subject, ends_by_itself))
 
+// A notice and no problem, because scripts wait for good health between the nodes of a rolling upgrade.
+inline constexpr const char* kUpgradeUnfinished = "UPGRADE_UNFINISHED";
+
 struct Notice {
   std::string code, message;
   std::vector<std::string> drives;

@@ -346,6 +346,7 @@ Result<ClusterView> view_of_state(const metadata::Metadata::VersionedClusterStat
   ClusterView out;
   out.id = ClusterId::from_raw(state.cluster_id()).value_or(ClusterId{});
   out.version = versioned.version;
+  out.upgrade_unfinished = state.level() < metadata::kNewestLevel;
   out.clustered = !state.authority_certificate().empty();
   out.leader = leader;
   out.data_shards = state.data_shards();

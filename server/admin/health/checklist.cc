@@ -13,6 +13,7 @@
 #include "common/span_text.h"
 #include "common/text.h"
 #include "metadata/cluster/clocks.h"
+#include "metadata/level.h"
 #include "server/admin/health/node_health.h"
 #include "server/admin/health/redundancy.h"
 #include "server/admin/health/voters.h"
@@ -336,6 +337,20 @@ std::string check_alarms(const ClusterSurvey& survey, doc::Check& check) {
   return "problems are reported by mail or webhook";
 }
 
+// While nodes are still to be upgraded, the operator is at work and nothing has been forgotten.
+std::string check_upgrade(const ClusterSurvey& survey, doc::Check& check) {
+  if (!survey.view.upgrade_unfinished) return "there is no upgrade to finish";
+  const auto holds_back = [&](const SurveyedNode& node) {
+    const auto seen = std::ranges::find(survey.view.nodes, node.id, &NodeView::id);
+    if (seen != survey.view.nodes.end() && seen->out) return false;
+    return !node.setup || node.setup->level_max.value_or(0) < metadata::kNewestLevel;
+  };
+  if (std::ranges::any_of(survey.nodes, holds_back)) return "an upgrade is in progress; see: gabion admin upgrade status";
+  add_warning(check, "UPGRADE_UNFINISHED", "every node runs the new release, but its features and safeguards are still off",
+              "once you are sure that you will not go back: gabion admin upgrade finish");
+  return {};
+}
+
 std::string check_health(const ClusterSurvey& survey, doc::Check& check) {
   std::vector<std::string> silent;
   for (const NodeView& node : survey.view.nodes) {
@@ -372,9 +387,17 @@ constexpr std::array kChecklist = {ChecklistEntry{"master-key", check_master_key
                                    ChecklistEntry{"mounts", check_mounts},         ChecklistEntry{"redundancy", check_redundancy},
                                    ChecklistEntry{"voters", check_voter_count},    ChecklistEntry{"clocks", check_clocks},
                                    ChecklistEntry{"open-files", check_open_files}, ChecklistEntry{"memory", check_memory},
-                                   ChecklistEntry{"previews", check_previews},     ChecklistEntry{"health", check_health}};
+                                   ChecklistEntry{"previews", check_previews},     ChecklistEntry{"upgrade", check_upgrade},
+                                   ChecklistEntry{"health", check_health}};
 
 }  // namespace
+
+std::vector<std::string> checklist_names() {
+  std::vector<std::string> names;
+  names.reserve(kChecklist.size());
+  for (const ChecklistEntry& entry : kChecklist) names.emplace_back(entry.name);
+  return names;
+}
 
 std::vector<doc::Check> evaluate_checklist(const ClusterSurvey& survey) {
   const std::vector<Problem> known = problems(survey.view);

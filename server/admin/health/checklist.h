@@ -33,6 +33,7 @@ struct ClusterSurvey {
   std::optional<std::vector<SurveyedBackup>> backups;  // nullopt: they could not be read
 };
 
+std::vector<std::string> checklist_names();
 std::vector<doc::Check> evaluate_checklist(const ClusterSurvey& survey);
 
 }  // namespace gabion::serve

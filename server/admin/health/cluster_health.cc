@@ -261,7 +261,7 @@ void drive_problems(const ClusterView& view, std::vector<Problem>& out) {
       const std::string reason = drive.reason.empty() ? "" : " (" + drive.reason + ")";
       out.push_back({severity_of_outage(view), "DRIVE_DOWN",
                      fmt::format("{} ({}) is down{}{}", drive.name, drive.path, effect_on_writes(view), reason),
-                     fmt::format("if it is read-only or not mounted, mend that, and restart the node if it stays down; "
+                     fmt::format("if it is read-only or not mounted, correct that, and restart the node if it stays down; "
                                  "otherwise replace it: gabion admin drive replace {} --with PATH{}",
                                  drive.name, way_back_to_writes(view, drive)),
                      drive.name});
@@ -309,7 +309,9 @@ void job_problems(const ClusterView& view, std::vector<Problem>& out) {
                    fmt::format("resume it: gabion admin job resume J-{}", moving->id)});
   }
   if (view.repair.waiting_blocks != 0) {
-    out.push_back({Health::warn, "REPAIR_WAITING", fmt::format("{} blocks wait for repair", view.repair.waiting_blocks), "", "",
+    out.push_back({Health::warn, "REPAIR_WAITING",
+                   fmt::format("{} {} for repair", view.repair.waiting_blocks,
+                               view.repair.waiting_blocks == 1 ? "block waits" : "blocks wait"), "", "",
                    Ends::by_itself});
   }
 }

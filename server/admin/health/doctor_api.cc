@@ -7,6 +7,7 @@
 #include "common/async.h"
 #include "maintenance/backup/backups.h"
 #include "maintenance/remotes/places.h"
+#include "metadata/level.h"
 #include "server/admin/backup/places_api.h"
 
 namespace gabion::serve {
@@ -23,6 +24,7 @@ doc::NodeSetup DoctorApi::own_setup() const {
   doc::NodeSetup setup = needs_.setup();
   setup.node = to_string(needs_.control.self());
   setup.time_micros = needs_.clock.wall();
+  setup.level_max = metadata::kNewestLevel;
   setup.temporary_backup_directories = needs_.backups.temporary_directories();
   return setup;
 }

@@ -1,9 +1,11 @@
 // The documents of `gabion admin doctor`, `clock` and `health acknowledge`. Plain values; described.h writes them.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/admin/described.h"
@@ -26,12 +28,13 @@ struct NodeSetup {
   std::optional<std::string> node;
   std::optional<bool> master_key_from_drives;
   std::optional<std::string> master_key_file;  // from which the node gets the key
+  std::optional<std::uint64_t> level_max;            // the newest feature level of its program
 };
 BOOST_DESCRIBE_STRUCT(NodeSetup, (),
                       (master_key_on_drives, master_key_machine, master_key_device, tls, trusts_proxies, open_file_limit,
                        open_files_needed, time_micros, web_url, previews_problem, could_create_cluster,
                        temporary_backup_directories, memory_bytes, memory_needed_bytes, node, master_key_from_drives,
-                       master_key_file))
+                       master_key_file, level_max))
 
 // From best to worst.
 enum class CheckState { ok, warn, unchecked };
@@ -63,6 +66,10 @@ struct ClockStatus {
   std::uint64_t behind_seconds = 0;
 };
 BOOST_DESCRIBE_STRUCT(ClockStatus, (), (wall, believed, jumped, behind_seconds))
+
+// The problems that stay until they are acknowledged.
+inline constexpr std::array<std::string_view, 4> kLastingCodes = {"AUDIT_LOST", "EVENTS_LOST", "METADATA_MISMATCH",
+                                                                  "RESTORE_INCOMPLETE"};
 
 struct AcknowledgeRequest {
   std::string code;

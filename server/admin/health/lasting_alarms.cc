@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <array>
+#include <algorithm>
 
 #include "server/admin/cluster_view.h"
 #include "server/admin/health/health_documents.h"
@@ -17,8 +17,6 @@ using gateway::data::NodeAlarms;
 constexpr const char* kAlarmRecords = "health/alarms/";
 constexpr Duration kAlarmPoll = std::chrono::seconds(1);
 constexpr Duration kAlarmRecordTime = std::chrono::seconds(3);
-constexpr std::array<std::string_view, 4> kLastingCodes = {"AUDIT_LOST", "EVENTS_LOST", "METADATA_MISMATCH",
-                                                           "RESTORE_INCOMPLETE"};
 
 }  // namespace
 
@@ -54,9 +52,9 @@ AdminRoutes LastingAlarms::routes() {
 
 AdminResult LastingAlarms::answer(AdminCall call) {
   CO_TRY(const auto given, read_request<doc::AcknowledgeRequest>(call.body));
-  if (std::ranges::count(kLastingCodes, given.code) == 0) {
+  if (std::ranges::count(doc::kLastingCodes, given.code) == 0) {
     co_return Error(Errc::invalid, fmt::format("only {} can be acknowledged; every other problem ends with its cause",
-                                               fmt::join(kLastingCodes, ", ")));
+                                               fmt::join(doc::kLastingCodes, ", ")));
   }
   CO_TRY(const bool ended, co_await needs_.parts.acknowledge(call.ctx, given.code));
   co_return doc::write(doc::Acknowledged{ended});

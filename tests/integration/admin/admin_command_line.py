@@ -3,13 +3,12 @@ files as they are typed and saved, errors with their real cause, and users' text
 
 import json
 import os
-import pty
 import shutil
 import subprocess
 import urllib.parse
 import xml.dom.minidom
 
-from operator_cli import admin, admin_json, wait_status
+from operator_cli import admin, admin_json, on_terminal, wait_status
 from outcome import check, check_equal, run_test, say, wait_until
 from s3 import Credentials, sign
 from server import ROOT, Server, binary, clean_environment
@@ -33,22 +32,6 @@ def gabion(home, *words, code=0, stdin="", user=None, **variables):
 
 def says(text, output):
     check(text in output, f"{text!r} is not in: {output}")
-
-
-def on_terminal(server, *words):
-    ours, theirs = pty.openpty()
-    keys = clean_environment(server.directory) | server.credentials_environment
-    with subprocess.Popen(
-        [binary(), "admin", "--endpoint", server.admin_endpoint, *words], env=keys, stdout=theirs, stderr=theirs
-    ):
-        os.close(theirs)
-        shown = b""
-        try:
-            while piece := os.read(ours, 65536):
-                shown += piece
-        except OSError:  # the program has closed the terminal
-            os.close(ours)
-    return shown.decode().replace("\r\n", "\n")
 
 
 def own_credentials(directory):
@@ -91,14 +74,16 @@ def real_causes(directory):
     closed = directory / "closed"
     closed.mkdir(mode=0)
     ports = ("--listen", "127.0.0.1:0", "--admin-listen", "127.0.0.1:0")
-    for words, code, variables in (
-        (("serve", *ports, closed), CONFIG, {}),
-        (("config", "show", "--config", closed / "gabion.toml"), CONFIG, {}),
-        (("admin", "status"), DENIED, {"GABION_ROOT_ACCESS_KEY_FILE": closed / "key"}),
-        (("admin", "status"), DENIED, {"GABION_DRIVES": closed}),
+    for words, code, variables, remedy in (
+        (("serve", *ports, closed), CONFIG, {}, "chown"),
+        (("config", "show", "--config", closed / "gabion.toml"), CONFIG, {}, "sudo"),
+        (("admin", "status"), DENIED, {"GABION_ROOT_ACCESS_KEY_FILE": closed / "key"}, None),
+        (("admin", "status"), DENIED, {"GABION_DRIVES": closed}, "sudo"),
+        (("admin", "status"), DENIED, {"GABION_CONFIG": closed / "gabion.toml"}, "sudo"),
     ):
         output = gabion(directory, *words, code=code, user=user, **variables)
         check("Permission denied" in output and "create it" not in output, f"{words}: {output}")
+        check_equal([each for each in ("chown", "sudo") if each in output], [remedy] if remedy else [], f"the remedy in {output}")
     closed.chmod(0o700)
 
 

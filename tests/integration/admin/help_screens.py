@@ -29,6 +29,23 @@ def commands():
     check("\n  --wait " in wait and "--tenant" not in wait, f"the flags of drive add: {wait}")
 
 
+def internals():
+    for path in re.findall(r"^ +'gabion ?(.*?)'\)", help_of("completion", "bash"), re.M):
+        found = re.search(r"Excludes:|Needs:|Option Group|\b(TEXT|U?INT)\b", help_of(*path.split(), "--help"))
+        check(not found, f"gabion {path} --help shows the parser's {found}")
+
+
+def version_and_completion(directory):
+    """install.py has what the installed completions offer."""
+    check(help_of("version") == help_of("-v") == help_of("--version") != "", "the versions differ")
+    script = 'source <("$0" completion bash); COMP_WORDS=(gabion admin drive ls --wi) COMP_CWORD=4; '
+    script += '_gabion; echo "${COMPREPLY[@]}"'
+    offered = subprocess.run(["bash", "-c", script, binary()], cwd=directory, capture_output=True, text=True, check=True).stdout
+    check(offered == "--wide\n", f"bash completes with {offered}")
+    unknown = subprocess.run([binary(), "completion", "csh"], capture_output=True, text=True, check=False)
+    check(unknown.returncode == 64 and "bash, fish, zsh" in unknown.stderr, f"another shell: {unknown}")
+
+
 def examples(directory):
     """Nothing listens at the endpoint, so a command that was understood fails only when it connects."""
     text = help_of("admin", "--help")
@@ -49,6 +66,8 @@ def examples(directory):
 def body(directory):
     settings()
     commands()
+    internals()
+    version_and_completion(directory)
     examples(directory)
 
 

@@ -91,11 +91,11 @@ class Release:
         wait_until(lambda: len(self.kubernetes.ready) == len(self.kubernetes.running) == replicas, 300, f"{replicas} pods", step=1)
 
     def admin(self, *arguments, pod="store-0"):
-        return self.engine.admin(pod, "--insecure", *arguments)
+        return self.engine.admin(pod, *arguments)
 
     def check_health(self, nodes):
         def is_healthy():
-            status = self.engine.status("store-0", "--insecure")
+            status = self.engine.status("store-0")
             return (status.get("health"), status.get("nodes")) == ("ok", nodes)
 
         wait_until(is_healthy, 180, f"{nodes} healthy nodes", step=1)
@@ -160,7 +160,7 @@ def body(directory, engine):
     release.check_health(3)
     check_equal(engine.podman("exec", "store-1", "printenv", "GABION_DOMAINS"), "s3.example.com\n", "a variable from a Secret")
     check("unknown variable" not in engine.log("store-0"), "the chart sets a variable that is ignored")
-    doctor = engine.attempt("exec", "store-0", "gabion", "admin", "--insecure", "doctor").stdout
+    doctor = engine.attempt("exec", "store-0", "gabion", "admin", "doctor").stdout
     check("ok\tmounts" in doctor, f"doctor: {doctor}")
     for step in (check_update_after_lost_volume, check_scaling, check_no_second_cluster):
         say(step.__name__)

@@ -85,6 +85,8 @@ def completions(share):
         for command in (["bash", "-c", bash, "-", *words], ["zsh", "-fc", zsh, "-", *words], ["fish", "--no-config", "-c", fish]):
             offered = run(*command, HOME=str(share)).split()
             check(wanted in offered and unwanted not in offered, f"{command[0]} completes {line!r} with {offered}")
+    sourced = f"autoload compinit; compinit -uD; source {share}/zsh/vendor-completions/_gabion; print $_comps[gabion]"
+    check_equal(run("zsh", "-fc", sourced, HOME=str(share)).strip(), "_gabion_complete", "zsh's function after `source`")
 
 
 def manual_pages(directory):

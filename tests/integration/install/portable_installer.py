@@ -34,6 +34,8 @@ CASES = r"""
     rm /usr/local/lib/gabion/*/lib/libssl*
     /archive/install-service
     gabion --version
+    gabion completion bash | cmp - /usr/local/share/bash-completion/completions/gabion
+    grep -q 'object locate' /usr/local/share/man/man1/gabion-admin.1
 
     library=$(realpath /usr/local/lib/gabion/*/lib/librdkafka.so.1)
     before=$(stat -c %a:%u "$library")

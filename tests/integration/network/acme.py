@@ -7,7 +7,7 @@ import ssl
 import stat
 import subprocess
 
-from operator_cli import admin_json, problems
+from operator_cli import admin_json, local_admin, problems
 from outcome import check_equal, need, run_test, say, wait_until
 from server import Server, free_port
 
@@ -80,6 +80,16 @@ def wait_problem(server, code, is_there, what):
     wait_until(lambda: (code in problems(admin_json(server, "--insecure", "cluster", "status"))) == is_there, 30, what, step=0.3)
 
 
+def check_admin(server, when):
+    done = local_admin(server, "status", **server.credentials_environment)
+    check_equal((done.returncode, done.stderr), (0, ""), f"gabion admin {when}")
+
+
+def is_renewed(server, first):
+    check_admin(server, "around a renewal")
+    return is_issued(served(server.port)) and served(server.port) != first
+
+
 def body(directory):
     http_port = free_port()
     state = directory / "acme"
@@ -90,6 +100,8 @@ def body(directory):
         "--acme-terms-agreed", "yes", "--acme-ca-file", str(directory / "pebble.pem"), "--acme-state", str(state),
         "--acme-eab-key-id", "customer-7", "--acme-eab-key-file", str(directory / "binding"),
         "--redirect-listen", f"127.0.0.1:{http_port}"])
+    with server:
+        check_admin(server, "before the first certificate")
     with pebble:
         with server:
             wait_until(lambda: is_issued(served(server.port)), 30, "a certificate of the authority is served", step=0.2)
@@ -97,7 +109,8 @@ def body(directory):
             for file in state.iterdir():
                 check_equal(stat.S_IMODE(file.stat().st_mode), 0o600, f"the mode of {file.name}")
             check_equal(len(list(state.iterdir())), 2, "files: the account's key, and the certificate with its key")
-            wait_until(lambda: is_issued(served(server.port)) and served(server.port) != first, 40, "it is renewed", step=0.5)
+            wait_until(lambda: is_renewed(server, first), 40, "it is renewed", step=0.5)
+            check_admin(server, "after a renewal")
             second = served(server.port)
             check_equal(served(server.admin_port), second, "the admin port has it too")
             wait_problem(server, "CERTIFICATE_EXPIRES", False, "a short-lived certificate that is renewed is no problem")

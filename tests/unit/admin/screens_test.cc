@@ -125,9 +125,35 @@ TEST_CASE("the status of a cluster for scripts") {
         "problem\twarn\tREPAIR_WAITING\t12 blocks wait for repair\t\n");
 }
 
+TEST_CASE("an unfinished upgrade is a notice, and leaves the health as it is") {
+  ScreensRig rig;
+  const Exit before = rig.admin(admin::cluster_health);
+  const std::string finished = rig.out;
+  rig.control.cluster.upgrade_unfinished = true;
+  CHECK(rig.admin(admin::cluster_health) == before);
+  CHECK(rig.out.starts_with(finished + "notice    UPGRADE_UNFINISHED  "));
+  CHECK(rig.out.ends_with("gabion admin upgrade finish\n"));
+}
+
+TEST_CASE("an abbreviated drive ID that matches two drives changes nothing") {
+  ScreensRig rig;
+  rig.control.cluster.drives[0].id = *DriveId::from_raw(std::string(15, '\xab') + "1");
+  rig.control.cluster.drives[1].id = *DriveId::from_raw(std::string(15, '\xab') + "2");
+  rig.options.yes = true;
+  CHECK(rig.admin(admin::drive_change, admin::Verb::drain, "ABAB") == Exit::usage);
+  CHECK(rig.err.starts_with("gabion admin: ABAB matches the drives abab"));
+}
+
 TEST_CASE("nodes as a table and as lines") {
   ScreensRig rig;
   rig.control.cluster.nodes.resize(2);
+  CHECK(rig.admin(admin::node_list) == Exit::ok);
+  CHECK(rig.out ==
+        "NODE  STATE       ROLES                         DOMAIN  DRIVES  CAPACITY   USED      CLUSTER\n"
+        "n1    up          gateway,metadata,chunkserver  east    1/1     100.0 GiB  10.0 GiB  10.0.0.1:9002\n"
+        "n2    up, leader  gateway,metadata,chunkserver  east    1/1     100.0 GiB  10.0 GiB  10.0.0.2:9002\n"
+        "(--wide shows the whole table)\n");
+  rig.options.wide = true;
   CHECK(rig.admin(admin::node_list) == Exit::ok);
   CHECK(rig.out ==
         "NODE  STATE       ROLES                         DOMAIN  DRIVES  CAPACITY   USED      CLUSTER        S3             "
@@ -152,6 +178,12 @@ TEST_CASE("nodes as a table and as lines") {
 TEST_CASE("drives, ring, capacity, raft") {
   ScreensRig rig;
   rig.control.cluster.drives.resize(1);
+  CHECK(rig.admin(admin::drive_list) == Exit::ok);
+  CHECK(rig.out ==
+        "DRIVE     STATE  CAPACITY   USED      FREE      SHARDS  PLACES  WEIGHT  PATH        ID\n"
+        "n1/disk1  up     100.0 GiB  10.0 GiB  90.0 GiB  5000    1024    100.0   /mnt/disk1  01000000\n"
+        "(--wide shows the whole table)\n");
+  rig.options.wide = true;
   CHECK(rig.admin(admin::drive_list) == Exit::ok);
   CHECK(rig.out ==
         "DRIVE     STATE  CAPACITY   USED      FREE      SHARDS  OLDEST REMOVED  ERASED BY  PLACES  WEIGHT  PATH        "
@@ -194,7 +226,7 @@ TEST_CASE("drives, ring, capacity, raft") {
         "0      5     998        997      n3      standby  900      100\n"
         "0      5     998        997      n4      spare    -        -\n");
   CHECK(rig.admin(admin::raft_transfer, std::uint64_t{0}, "n3") == Exit::ok);
-  CHECK(rig.out == "leader\tn3\n");
+  CHECK(rig.out == "leader  n3\n");
 }
 
 TEST_CASE("a plan is shown and nothing done without a yes") {
@@ -320,6 +352,7 @@ TEST_CASE("a drain that is waited for ends when the node can be removed: it has 
 
 TEST_CASE("ranges as a table and as lines") {
   ScreensRig rig;
+  rig.options.wide = true;
   CHECK(rig.admin(admin::range_list) == Exit::ok);
   CHECK(rig.out ==
         "START          END            GROUP  LEADER  MEMBERS   OBJECTS  STATE                                       "

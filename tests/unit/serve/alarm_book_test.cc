@@ -6,6 +6,7 @@
 
 #include "common/async.h"
 #include "common/encoding.h"
+#include "metadata/level.h"
 #include "server/admin/cluster/admin_json.h"
 #include "server/admin/health/checklist.h"
 #include "server/admin/health/cluster_health.h"
@@ -177,6 +178,24 @@ TEST_CASE("the doctor has one finding for the nodes that share it") {
   CHECK(messages["tls NODE_SILENT"] == "n2, n5 do not answer");
   CHECK(messages["open-files OPEN_FILE_LIMIT"].starts_with("n1, n3, n4, n6 may open"));
   CHECK(messages["health NODE_DOWN"].find("; n5 is down") != std::string::npos);
+}
+
+TEST_CASE("the doctor warns of an unfinished upgrade only once every node has the new program") {
+  ClusterSurvey survey{zoned_view({}, {2}), {}, {}};
+  survey.view.upgrade_unfinished = true;
+  for (const NodeView& node : survey.view.nodes) {
+    survey.nodes.push_back({.id = node.id, .setup = {}});
+    if (!node.out) survey.nodes.back().setup.emplace().level_max = metadata::kNewestLevel;
+  }
+  const auto state = [&] {
+    const std::vector<doc::Check> checks = evaluate_checklist(survey);
+    return std::ranges::find(checks, "upgrade", &doc::Check::name)->state;
+  };
+  CHECK(state() == doc::CheckState::warn);
+  survey.nodes.back().setup->level_max.reset();
+  CHECK(state() == doc::CheckState::ok);
+  survey.nodes.back().setup.reset();
+  CHECK(state() == doc::CheckState::ok);
 }
 
 TEST_CASE("the outage of a zone makes one message when it begins and one when it ends") {

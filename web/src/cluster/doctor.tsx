@@ -23,6 +23,7 @@ const TITLES = {
   "open-files": ["Open file limit", "打开文件数上限"],
   memory: ["Memory", "内存"],
   previews: ["Previews", "预览"],
+  upgrade: ["Upgrade", "升级"],
   health: ["Health", "健康状况"],
 } as const;
 
