@@ -81,9 +81,9 @@ void Front::add_admin_parts(backup::Backups& backups) {
   storage_.add_admin_part(services_.make<BucketsApi>(BucketsApi::Needs{
       storage_.metadata(), storage_.tenancy().accounts(), objects_.layer(), storage_.blocks().core().deps.placement}));
   const auto setup = node_setup_reporter(config_, storage_.secrets(), links_->previews(), storage_.growing_caches());
-  storage_.add_admin_part(
-      services_.make<DoctorApi>(DoctorApi::Needs{storage_.cluster_control(), storage_.ask_other_node(), backups, storage_.clock(),
-                                                 setup, storage_.metadata(), storage_.tenancy().directory()}));
+  storage_.add_admin_part(services_.make<DoctorApi>(
+      DoctorApi::Needs{storage_.cluster_control(), storage_.ask_other_node(), backups, storage_.clock(), setup,
+                       storage_.metadata(), storage_.tenancy().directory(), config_.lifecycle_day_seconds}));
 }
 
 const char* Front::failure() const {

@@ -103,14 +103,28 @@ Source source_of(Bytes bytes) {
 
 }  // namespace
 
+std::string bucket_of_url(std::string_view url) {
+  const auto endpoint = bench::parse_endpoint(url);
+  const std::size_t equals = endpoint ? endpoint->authority.find('=') : std::string::npos;
+  return equals == std::string::npos ? std::string() : endpoint->authority.substr(0, equals);
+}
+
+std::string url_of_bucket(std::string_view url, std::string_view bucket) {
+  const std::size_t host = url.find("//") + 2;
+  return fmt::format("{}{}={}", url.substr(0, host), bucket, url.substr(host));
+}
+
 Result<std::shared_ptr<Client>> HttpClient::make(Clock& clock, Settings settings, std::shared_ptr<curl::Transport> transport) {
   TRY(bench::Endpoint endpoint, bench::parse_endpoint(settings.url));
   const bool in_host = endpoint.authority.starts_with(kBucketInHost);
   if (in_host) endpoint.authority.erase(0, kBucketInHost.size());
-  if (endpoint.path.size() > 1 || endpoint.authority.empty() ||
-      endpoint.authority.find_first_of("{}@?# \t\r\n") != std::string::npos) {
+  const std::string only_bucket = in_host ? std::string() : bucket_of_url(settings.url);
+  if (!only_bucket.empty()) endpoint.authority.erase(0, only_bucket.size() + 1);
+  if (endpoint.path.size() > 1 || endpoint.authority.empty() || !fits_host(only_bucket) ||
+      endpoint.authority.find_first_of("{}@?#= \t\r\n") != std::string::npos) {
     return Error(Errc::invalid,
-                 "the URL of an S3 server is http[s]://HOST[:PORT] or http[s]://{bucket}.HOST[:PORT], without a user or a path");
+                 "the URL of an S3 server is http[s]://HOST[:PORT] or http[s]://{bucket}.HOST[:PORT], without a user or a path. "
+                 "That of a bucket behind its own domain is http[s]://BUCKET=HOST[:PORT]");
   }
   if (settings.region.empty()) settings.region = "us-east-1";
   if (!is_region(settings.region)) return Error(Errc::invalid, "a region has at most 64 letters, digits and hyphens");
@@ -126,7 +140,8 @@ Result<std::shared_ptr<Client>> HttpClient::make(Clock& clock, Settings settings
   const std::shared_ptr<HttpClient> out(new HttpClient(clock, std::move(settings), std::move(transport)));
   out->authority_ = endpoint.authority;
   out->scheme_ = endpoint.secure ? "https://" : "http://";
-  out->bucket_in_host_ = in_host;
+  out->only_bucket_ = only_bucket;
+  out->bucket_in_host_ = in_host || !only_bucket.empty();
   return std::shared_ptr<Client>(out);
 }
 
@@ -140,7 +155,7 @@ std::string HttpClient::region_of(const std::string& bucket) const {
 }
 
 curl::Request HttpClient::sign(const Request& request, const std::string& region, bool in_host, bool takes_gzip) const {
-  const std::string host = in_host ? request.object.bucket + "." + authority_ : authority_;
+  const std::string host = in_host && only_bucket_.empty() ? request.object.bucket + "." + authority_ : authority_;
   std::string path = in_host ? "/" : "/" + percent_encode(request.object.bucket, Slash::encode);
   if (!request.object.key.empty()) path += (in_host ? "" : "/") + percent_encode(request.object.key, Slash::keep);
   const std::string query = canonical_query(request);
@@ -170,6 +185,11 @@ curl::Request HttpClient::sign(const Request& request, const std::string& region
 
 task<Result<std::unique_ptr<Download>>> HttpClient::send(Request request) {
   const ObjectName& object = request.object;
+  if (!only_bucket_.empty() && object.bucket != only_bucket_) {
+    // As a server refuses a key that is limited to one bucket.
+    co_return Error(Errc::denied, fmt::format("{} stands for the bucket {}, and reaches no other", authority_, only_bucket_),
+                    Cause{.status = 403, .reason = "AccessDenied"});
+  }
   for (const auto& [name, value] : request.headers) {
     if (!has_line_break(name) && !has_line_break(value)) continue;
     co_return Error(Errc::invalid, fmt::format("the header {} has a line break", percent_encode(name, Slash::keep)));

@@ -18,6 +18,11 @@ namespace gabion::s3client {
 
 inline constexpr std::string_view kBucketInHost = "{bucket}.";
 
+// "https://cold=backup.example.com" is the address of the one bucket `cold`: the host stands for it, and a path is a key.
+// Gives the bucket of such a URL, and "" for others.
+std::string bucket_of_url(std::string_view url);
+std::string url_of_bucket(std::string_view url, std::string_view bucket);
+
 struct Settings {
   Settings() = default;
   friend bool operator==(const Settings&, const Settings&) = default;
@@ -45,6 +50,7 @@ class HttpClient final : public Client {
   const Settings settings_;
   const std::shared_ptr<curl::Transport> transport_;
   std::string scheme_, authority_;
+  std::string only_bucket_;                  // of bucket_of_url()
   std::atomic<bool> bucket_in_host_{false};  // by the URL, or because the server has asked for it
   std::atomic<bool> has_succeeded_{false};   // with a bucket, so the addressing is right
   mutable std::mutex mutex_;

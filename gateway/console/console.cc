@@ -18,6 +18,7 @@
 #include "gateway/console/rights.h"
 #include "gateway/console/vouched_user.h"
 #include "gateway/console/web_settings.h"
+#include "gateway/http/localhost.h"
 #include "gateway/http/parsed_body.h"
 #include "gateway/iam/provisioning.h"
 #include "gateway/iam_api/password_links.h"
@@ -274,6 +275,7 @@ task<Outcome<>> Console::pass_on(Visit& visit) const {
   // The host also goes into the URLs of share links.
   Relay to{*handler, signer, visit.location ? visit.location->content.authority : std::string(visit.head.get("host")),
            std::move(target)};
+  if (handler == options_.s3 && http::is_below_localhost(to.host)) to.host = "localhost";  // its first label may be a bucket
   co_return co_await relay(visit.exchange, std::move(to), std::move(body));
 }
 

@@ -10,13 +10,14 @@
 #include "gateway/aws/uri.h"
 #include "gateway/console/inert_exchange.h"
 #include "gateway/console/sandboxed_exchange.h"
+#include "gateway/http/localhost.h"
 #include "gateway/links/names.h"
 #include "gateway/links/tokens.h"
 
 namespace gabion::gateway::console {
 namespace {
 
-constexpr std::string_view kOriginParameter = "X-Amz-Gabion-Origin";
+constexpr std::string_view kOriginParameter = http::kConsoleOriginParameter;
 constexpr std::string_view kProbePath = "/_s/";  // no link has it
 constexpr std::size_t kUrlsMax = 200;
 constexpr std::int64_t kUrlSeconds = 900, kUrlSecondsMax = 43'200;

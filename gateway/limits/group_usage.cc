@@ -14,7 +14,9 @@ constexpr std::size_t kRowsPerBucket = 16;  // a guess at the number of its writ
 
 void add_row(GroupUsage::Buckets& buckets, const metadata::BucketUsage& row) {
   Amount amount;
-  for (const metadata::ClassUsage& stored : row.classes()) amount += Amount{stored.bytes(), stored.objects()};
+  for (const metadata::ClassUsage& stored : row.classes()) {
+    amount += Amount{stored.bytes(), stored.objects(), 0, stored.upload_bytes()};
+  }
   buckets[row.bucket()].push_back({row.writer(), amount, row.dividing()});
 }
 

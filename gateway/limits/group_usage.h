@@ -33,11 +33,11 @@ class GroupUsage {
   const Buckets& buckets() const { return buckets_; }
   // Takes its rows out of the tallies.
   void clear();
+  // Reads past the copy. `wanted` is ascending.
+  task<Result<Buckets>> read_some(Context ctx, metadata::Metadata& metadata, std::vector<metadata::BucketId> wanted) const;
 
  private:
   task<Result<Buckets>> read_all(Context ctx, metadata::Metadata& metadata) const;
-  // `wanted` is ascending.
-  task<Result<Buckets>> read_some(Context ctx, metadata::Metadata& metadata, std::vector<metadata::BucketId> wanted) const;
 
   void drop(metadata::BucketId bucket);
   void take(Buckets fresh);

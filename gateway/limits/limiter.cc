@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "common/text.h"
+
 namespace gabion::gateway::limits {
 namespace {
 
@@ -174,7 +176,14 @@ task<Result<std::vector<Permit::Held>>> Permit::without_replaced(Context ctx) {
 
 Error Permit::refuse(const Subject& subject) {
   count_refusal();
-  return {Errc::too_large, fmt::format("The quota of {} is used up.", subject.name)};
+  std::string message = fmt::format("The quota of {} is used up.", subject.name);
+  const std::uint64_t upload_bytes = subject.counters->stored.told().value_or(Amount()).upload_bytes;
+  if (upload_bytes != 0 && subject.limits.has_bytes()) {
+    message += fmt::format(" Unfinished uploads take {} of it. Abort those that are no longer needed, or ask the operator to run "
+                           "`gabion admin bucket abort-uploads`.",
+                           format_size(upload_bytes));
+  }
+  return {Errc::too_large, std::move(message)};
 }
 
 task<Result<void>> Permit::confirm() {

@@ -19,16 +19,19 @@ struct Amount {
   std::uint64_t bytes = 0;
   std::uint64_t objects = 0;
   std::uint64_t buckets = 0;
+  std::uint64_t upload_bytes = 0;  // of `bytes`, the parts of unfinished uploads; known only from readings
   Amount& operator+=(const Amount& other) {
     bytes += other.bytes;
     objects += other.objects;
     buckets += other.buckets;
+    upload_bytes += other.upload_bytes;
     return *this;
   }
   Amount& operator-=(const Amount& other) {
     bytes -= std::min(bytes, other.bytes);
     objects -= std::min(objects, other.objects);
     buckets -= std::min(buckets, other.buckets);
+    upload_bytes -= std::min(upload_bytes, other.upload_bytes);
     return *this;
   }
   friend Amount operator+(Amount a, const Amount& b) { return a += b; }

@@ -1,5 +1,6 @@
 // The operations of Buckets that admit calls, and that create, remove and list buckets.
 #include "gateway/objects/buckets.h"
+#include "gateway/limits/group_usage.h"
 
 #include "common/encoding.h"
 #include "common/storage_classes.h"
@@ -252,14 +253,15 @@ task<Outcome<std::vector<metadata::Bucket>>> Buckets::list_usable(const Call& ca
     more = page.size() == request.limit;
     for (const metadata::Bucket& bucket : page) {
       request.after = bucket.name();
-      const StatedFact top(call, "s3:prefix", ""), folders(call, "s3:delimiter", "/");
-      const auto may = [&](std::string_view action) {
-        return authorize_in_tenant(backend_, call, request.owner, action, name_in_tenant(bucket.name())).has_value();
-      };
-      if (usable.size() < query.limit && (may("s3:ListBucket") || may("s3:GetBucketLocation"))) usable.push_back(bucket);
+      if (usable.size() == query.limit) break;
+      if (is_usable_bucket(backend_, call, name_in_tenant(bucket.name()))) usable.push_back(bucket);
     }
   }
-  if (usable.empty() && query.prefix.empty() && query.after.empty()) co_return co_await list(call, query);  // which refuses
+  if (!usable.empty()) co_return usable;
+  if (query.prefix.empty() && query.after.empty()) co_return co_await list(call, query);  // which refuses
+  BucketQuery any;
+  any.limit = 1;
+  CO_CHECK(co_await list_usable(call, any));
   co_return usable;
 }
 
@@ -269,6 +271,23 @@ task<Outcome<std::vector<BucketSize>>> Buckets::sizes(const Call& call, const st
   CO_TRY(const auto counts, co_await count_current(backend_, call, std::move(ids)));
   std::vector<BucketSize> out;
   for (const metadata::BucketCount& count : counts) out.push_back({count.objects, count.bytes});
+  co_return out;
+}
+
+task<Outcome<std::vector<std::uint64_t>>> Buckets::upload_bytes(const Call& call,
+                                                                const std::vector<metadata::Bucket>& buckets) const {
+  std::vector<metadata::BucketId> ids(buckets.size());
+  std::ranges::transform(buckets, ids.begin(), &metadata::Bucket::id);
+  std::ranges::sort(ids);
+  std::vector<std::uint64_t> out(buckets.size());
+  CO_TRY(const auto groups, answered(call, co_await backend_.metadata.groups_of(call.context, ids)));
+  for (const metadata::GroupId group : groups) {
+    const limits::GroupUsage usage(group);
+    CO_TRY(auto rows, answered(call, co_await usage.read_some(call.context, backend_.metadata, ids)));
+    for (std::size_t i = 0; i < buckets.size(); ++i) {
+      for (const limits::GroupUsage::Written& row : rows[buckets[i].id()]) out[i] += row.amount.upload_bytes;
+    }
+  }
   co_return out;
 }
 

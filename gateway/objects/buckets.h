@@ -93,12 +93,14 @@ class Buckets {
   task<Outcome<>> remove(const Call& call) const;
   // Ordered by the names of the records. name_in_tenant() gives the names that callers know.
   task<Outcome<std::vector<metadata::Bucket>>> list(const Call& call, const BucketQuery& query) const;
-  // Under MinIO's rules, a caller that is neither allowed nor denied that list sees the buckets of its tenant that its own
-  // policies let it list or locate.
+  // As in MinIO, a caller that is not allowed that list sees the buckets of its tenant that its own policies let it list or
+  // locate, unless they deny s3:ListAllMyBuckets for these buckets too. AccessDenied if none is left.
   bool lists_only_usable(const Call& call) const;
   task<Outcome<std::vector<metadata::Bucket>>> list_usable(const Call& call, const BucketQuery& query) const;
   // Exact, in the order of `buckets`, which come from list() or open().
   task<Outcome<std::vector<BucketSize>>> sizes(const Call& call, const std::vector<metadata::Bucket>& buckets) const;
+  // The same for the parts of their unfinished uploads. They may be counted twice while a key range is split.
+  task<Outcome<std::vector<std::uint64_t>>> upload_bytes(const Call& call, const std::vector<metadata::Bucket>& buckets) const;
   // Swift's settings of such a bucket; nullptr if it has none.
   task<Outcome<std::shared_ptr<const Container>>> container_of(const Call& call, const metadata::Bucket& bucket) const;
 

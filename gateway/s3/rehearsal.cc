@@ -33,10 +33,7 @@ task<objects::Outcome<>> authorize_rehearsed(const objects::Buckets& buckets, ob
   const std::string_view name = path.substr(0, path.find('/')), action = spelled_action(request.action);
   const objects::BucketRef bucket = objects::BucketRef::parse(name), no_bucket;
   if (action == "s3:CreateBucket") co_return co_await buckets.open_tenant(call, bucket, action);
-  if (action == "s3:ListAllMyBuckets") {
-    if (buckets.lists_only_usable(call)) co_return objects::Outcome<>();
-    co_return co_await buckets.open_tenant(call, no_bucket, action);
-  }
+  if (action == "s3:ListAllMyBuckets") co_return co_await buckets.open_tenant(call, no_bucket, action);
   objects::Intent intent(action, path.substr(std::min(path.size(), name.size() + 1)));
   if (action.starts_with("s3:ListBucket") && !intent.key.empty())
     request.given.add("s3:prefix", std::string(std::exchange(intent.key, {})));

@@ -1,7 +1,9 @@
 #include "gateway/s3/s3_handler.h"
 
 #include "common/log.h"
+#include "gateway/http/localhost.h"
 #include "gateway/s3/access.h"
+#include "gateway/s3/addressing.h"
 #include "gateway/s3/control.h"
 #include "gateway/s3/header_rules.h"
 #include "gateway/s3/health.h"
@@ -53,7 +55,7 @@ S3Handler::S3Handler(Options options, const objects::Layer& layer, S3Metrics& me
       auth_(auth_config(options_)),
       metrics_(metrics) {}
 
-S3Result<> S3Handler::locate(Request& request) const {
+S3Result<> S3Handler::locate(Request& request, const std::vector<std::string>& domains) const {
   TRY(request.uri, RequestTarget::parse(request.head.target));
   if (options_.minio_policies) {
     std::erase_if(request.uri.query, [](const QueryParameter& each) { return each.name == "versionId" && each.value.empty(); });
@@ -62,16 +64,16 @@ S3Result<> S3Handler::locate(Request& request) const {
     TRY(request.target, find_control_target(request.uri.path));
     return {};
   }
-  TRY(request.target, find_target(request.uri.path, request.head.get("host"), options_.domains));
+  TRY(request.target, find_target(request.uri.path, request.head.get("host"), domains));
   request.drops_leading_slash = options_.drops_leading_slash;
   request.target.key = request.stored_key(std::move(request.target.key));
   return {};
 }
 
-S3Result<> S3Handler::identify(Request& request, FormUpload* form, PresignedExchange* presigned) const {
+S3Result<> S3Handler::identify(Request& request, const AuthConfig& auth, FormUpload* form, PresignedExchange* presigned) const {
   if (form) {
     request.route = &route_of(&post_object);
-    TRY(request.authentication, form->authenticate(service_.credentials, auth_, service_.clock.wall()));
+    TRY(request.authentication, form->authenticate(service_.credentials, auth, service_.clock.wall()));
     set_caller(request);
     return check_headers(request, options_.minio_policies);
   }
@@ -87,7 +89,7 @@ S3Result<> S3Handler::identify(Request& request, FormUpload* form, PresignedExch
     std::erase_if(without_token->headers, [](const http::Header& each) { return each.name == "authorization"; });
   }
   const http::RequestHead& head = without_token ? *without_token : request.head;
-  TRY(request.authentication, authenticate(head, service_.credentials, auth_, service_.clock.wall()));
+  TRY(request.authentication, authenticate(head, service_.credentials, auth, service_.clock.wall()));
   set_caller(request);
   if (request.identity) request.exchange.set_tenant(request.identity->tenant);
   if (request.authentication.presigned) TRY_OK(presigned->hoist_headers(request.uri, request.authentication));
@@ -107,12 +109,22 @@ task<S3Result<>> S3Handler::serve(Request& request, FormUpload* form, PresignedE
   if (is_probe && !may_name_object(request.head)) co_return co_await answer_health_check(request, service_);
   if (!service_.credentials.current()) CO_CHECK(co_await service_.layer.catch_up(request.context));
   if (form) {
-    CO_CHECK(co_await form->open(options_.domains));
+    CO_CHECK(co_await form->read_fields());
     request.received = service_.clock.now();
   }
-  CO_CHECK(locate(request));
+  std::unique_ptr<AuthConfig> implied;
+  if (http::is_below_localhost(request.head.get("host"))) {
+    CO_TRY(const std::string domain, co_await find_implied_domain(service_, request, form ? &form->sent_fields() : nullptr));
+    if (!domain.empty()) {
+      implied = std::make_unique<AuthConfig>(auth_);
+      implied->domains.assign(1, domain);
+    }
+  }
+  const AuthConfig& auth = implied ? *implied : auth_;
+  if (form) CO_CHECK(form->take_fields(auth.domains));
+  CO_CHECK(locate(request, auth.domains));
   if (request.head.method == "OPTIONS") co_return co_await answer_preflight(service_, request);
-  auto admitted = identify(request, form, presigned);
+  auto admitted = identify(request, auth, form, presigned);
   if (admitted) admitted = co_await admit(service_, request);
   if (is_probe && !admitted && admitted.error().code == &kNoSuchBucket) co_return co_await answer_health_check(request, service_);
   if (request.head.find("origin")) co_await allow_cross_origin(service_, request);
@@ -132,6 +144,7 @@ task<void> S3Handler::handle(http::Exchange& exchange) {
   envelope.attach(request);
   auto result = co_await serve(request, form.get(), presigned.get());
   if (!result && form && form->failure()) result = *form->failure();
+  if (!result) result = co_await explain_addressing(service_, request, result.error());
   const Duration latency = co_await envelope.finish(result);
   account(request, latency);
 }

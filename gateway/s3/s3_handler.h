@@ -24,8 +24,8 @@ class S3Handler final : public http::Handler {
   // for a request that may be presigned.
   task<S3Result<>> serve(Request& request, FormUpload* form, PresignedExchange* presigned);
   // What it is about; who sent it and what it asks for: into `request`.
-  S3Result<> locate(Request& request) const;
-  S3Result<> identify(Request& request, FormUpload* form, PresignedExchange* presigned) const;
+  S3Result<> locate(Request& request, const std::vector<std::string>& domains) const;
+  S3Result<> identify(Request& request, const AuthConfig& auth, FormUpload* form, PresignedExchange* presigned) const;
   void account(const Request& request, Duration latency) const;
 
   // Fixed after construction.

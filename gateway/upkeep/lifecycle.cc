@@ -10,6 +10,8 @@ namespace {
 constexpr std::string_view kRecords = "lifecycle/";
 // Between two looks for buckets that nobody works on, which read the whole directory of buckets.
 constexpr Duration kLookMost = std::chrono::minutes(5);
+// Between two looks for changed buckets, which send no message while there are none.
+constexpr Duration kChangePoll = std::chrono::seconds(1);
 
 Duration look_interval(WallMicros interval) {
   return std::clamp<Duration>(std::chrono::microseconds(interval / 4), std::chrono::milliseconds(250), kLookMost);
@@ -37,7 +39,8 @@ void drop_unknown_classes(Rules& rules, const data::DataStore& store) {
 }  // namespace
 
 Lifecycle::Lifecycle(metadata::Metadata& metadata, Clock& clock, Rng& rng, data::Pace& pace, LifecycleOptions options)
-    : Periodic(clock, {"lifecycle", "lifecycle processing failed, will retry", look_interval(options.interval)}),
+    : Periodic(clock,
+               {"lifecycle", "lifecycle processing failed, will retry", std::min(kChangePoll, look_interval(options.interval))}),
       metadata_(metadata),
       clock_(clock),
       rng_(rng),
@@ -64,6 +67,26 @@ void Lifecycle::add_to(MetricsRegistry& registry) const {
                metrics_.locked);
 }
 
+task<Result<void>> Lifecycle::step(Context ctx) {
+  if (was_woken()) next_look_ = TimePoint::min();
+  CO_CHECK(co_await walk_changed(ctx));
+  if (clock_.now() < next_look_) co_return skipped();
+  next_look_ = clock_.now() + look_interval(options_.interval);
+  co_return co_await look_for_work(ctx);
+}
+
+task<Result<void>> Lifecycle::walk_changed(Context ctx) {
+  auto changes = co_await metadata_.directory_changes(lagging(ctx), directory_);
+  // The next look at all buckets finds the changes, or reports the outage.
+  if (!changes) co_return Result<void>();
+  if (!changes->known) next_look_ = TimePoint::min();
+  for (metadata::Bucket& bucket : changes->changed) {
+    if (rules_revision(bucket) != 0) CO_CHECK(co_await walk_if_free(ctx, std::move(bucket)));
+  }
+  directory_ = changes->position;
+  co_return Result<void>();
+}
+
 task<Result<void>> Lifecycle::look_for_work(Context ctx) {
   CO_CHECK(co_await claims_.catch_up(ctx));
   CO_TRY(auto buckets, co_await metadata_.buckets(ctx));
@@ -72,16 +95,22 @@ task<Result<void>> Lifecycle::look_for_work(Context ctx) {
   // Nodes that look at the same moment begin with different ones.
   if (!buckets.empty()) std::rotate(buckets.begin(), buckets.begin() + rng_.below(buckets.size()), buckets.end());
   for (metadata::Bucket& bucket : buckets) {
-    CO_CHECK(co_await claims_.catch_up(ctx));
     if (stopping()) break;
-    if (!is_free(bucket)) continue;
-    const std::string name = bucket.name();
-    const auto walked = co_await walk_through(ctx, std::move(bucket));
-    // conflict: another node was faster, or there are new rules.
-    if (walked || walked.error().code == Errc::conflict || stopping()) continue;
-    LOG(warn, "lifecycle", "lifecycle processing of a bucket failed, will retry", field("bucket", name),
-        field("error", walked.error().message));
+    CO_CHECK(co_await walk_changed(ctx));  // new rules do not wait for all daily walks
+    CO_CHECK(co_await walk_if_free(ctx, std::move(bucket)));
   }
+  co_return Result<void>();
+}
+
+task<Result<void>> Lifecycle::walk_if_free(Context ctx, metadata::Bucket bucket) {
+  CO_CHECK(co_await claims_.catch_up(ctx));
+  if (stopping() || !is_free(bucket)) co_return Result<void>();
+  const std::string name = bucket.name();
+  const auto walked = co_await walk_through(ctx, std::move(bucket));
+  // conflict: another node was faster, or there are new rules.
+  if (walked || walked.error().code == Errc::conflict || stopping()) co_return Result<void>();
+  LOG(warn, "lifecycle", "lifecycle processing of a bucket failed, will retry", field("bucket", name),
+      field("error", walked.error().message));
   co_return Result<void>();
 }
 
@@ -154,8 +183,16 @@ task<Result<void>> Lifecycle::forget_others(Context ctx, const std::vector<metad
 task<Result<std::vector<Walk>>> list_walks(Context ctx, metadata::Metadata& metadata, Clock& clock) {
   Claims claims(metadata, clock, std::string(kRecords));
   CO_CHECK(co_await claims.catch_up(ctx));
+  CO_TRY(const auto buckets, co_await metadata.buckets(ctx));
   std::vector<Walk> walks;
-  for (const auto& [name, claim] : claims.all()) walks.push_back(walk_in(claim));
+  for (const metadata::Bucket& bucket : buckets) {
+    if (rules_revision(bucket) == 0) continue;
+    Walk& walk = walks.emplace_back(walk_in(claims.find(progress_name(bucket.id()))));
+    if (walk.rules() == rules_revision(bucket)) continue;
+    walk.Clear();
+    walk.set_bucket_name(bucket.name());
+    walk.set_left(true);
+  }
   std::sort(walks.begin(), walks.end(), [](const Walk& a, const Walk& b) { return a.bucket_name() < b.bucket_name(); });
   co_return walks;
 }

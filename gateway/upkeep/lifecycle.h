@@ -28,8 +28,10 @@ class Lifecycle final : public Periodic {
   void add_to(MetricsRegistry& registry) const;
 
  private:
-  task<Result<void>> step(Context ctx) override { return look_for_work(ctx); }
+  task<Result<void>> step(Context ctx) override;
+  task<Result<void>> walk_changed(Context ctx);
   task<Result<void>> look_for_work(Context ctx);
+  task<Result<void>> walk_if_free(Context ctx, metadata::Bucket bucket);
   bool is_free(const metadata::Bucket& bucket) const;
   Walk next_walk(const metadata::Bucket& bucket) const;
   task<Result<void>> walk_through(Context ctx, metadata::Bucket bucket);
@@ -43,10 +45,13 @@ class Lifecycle final : public Periodic {
   const LifecycleOptions options_;
   // On the executor of start().
   Claims claims_;
+  metadata::ChangePosition directory_;
+  TimePoint next_look_ = TimePoint::min();  // at all buckets
   LifecycleMetrics metrics_;
 };
 
-// The last walk through each bucket that has rules, or the one under way, by name.
+// The last walk through each bucket that has rules, or the one under way, by name. For rules that no walk has begun with,
+// one that is `left` and has no start.
 task<Result<std::vector<Walk>>> list_walks(Context ctx, metadata::Metadata& metadata, Clock& clock);
 
 }  // namespace gabion::gateway::upkeep

@@ -75,6 +75,9 @@ task<Result<void>> Bookkeeper::take_stock_once(Context ctx) {
   CO_TRY(const std::uint64_t taken, co_await books_.sequence_of(ctx, stock_page(hour)));
   if (taken == 0) {
     CO_TRY(StockPage page, co_await take_stock(*options_.metadata, ctx, hour * kHour));
+    for (StoredBucket& bucket : *page.mutable_buckets()) {
+      for (StoredClass& stored : *bucket.mutable_classes()) stored.clear_upload_bytes();
+    }
     page.set_holds_until_hour(hour - hour % kHoursPerStockPage + kHoursPerStockPage - 1);
     const bool follows = last_stock_.time_us() + kHour == page.time_us() &&
                          carried_forward(last_stock_, page.time_us()).SerializeAsString() == page.SerializeAsString();

@@ -118,6 +118,7 @@ class Making {
       added.byte_us = used;
       added.bytes = stored.bytes();
       added.objects = stored.objects();
+      if (stored.has_upload_bytes()) added.upload_bytes = stored.upload_bytes();
     }
   }
 

@@ -5,6 +5,7 @@
 // period. Traffic lacks what gateways have not written down yet: see bookkeeper.h.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,7 @@ struct UsedClass {
   std::string name;                 // of the storage class; empty: STANDARD
   unsigned __int128 byte_us = 0;    // bytes times microseconds
   std::uint64_t bytes = 0, objects = 0;  // at the end of the period
+  std::optional<std::uint64_t> upload_bytes;  // of `bytes`, those of unfinished uploads; only while the period lasts
 };
 
 struct BucketUse {

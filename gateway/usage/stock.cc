@@ -11,7 +11,7 @@ using metadata::ClassUsage;
 constexpr std::size_t kRowsAtOnce = 1000;
 
 struct Sum {
-  std::uint64_t bytes = 0, objects = 0;
+  std::uint64_t bytes = 0, objects = 0, upload_bytes = 0;
   __int128 byte_us = 0;  // what came later than the moment counts against it until the next one
 };
 struct Bucket {
@@ -23,6 +23,7 @@ using Buckets = std::map<metadata::BucketId, Bucket>;
 void add(Sum& sum, const ClassUsage& usage, WallMicros since, WallMicros at) {
   sum.bytes += usage.bytes();
   sum.objects += usage.objects();
+  sum.upload_bytes += usage.upload_bytes();
   const __int128 until_since = static_cast<__int128>(usage.byte_us_high()) << 64 | usage.byte_us_low();
   sum.byte_us += until_since + static_cast<__int128>(usage.bytes()) * (static_cast<__int128>(at) - since);
 }
@@ -74,6 +75,7 @@ StockPage page_of(const Buckets& buckets, const std::map<metadata::BucketId, met
       in.set_name(name);
       in.set_bytes(sum.bytes);
       in.set_objects(sum.objects);
+      in.set_upload_bytes(sum.upload_bytes);
       in.set_byte_us_high(static_cast<std::uint64_t>(byte_us >> 64));
       in.set_byte_us_low(static_cast<std::uint64_t>(byte_us));
     }

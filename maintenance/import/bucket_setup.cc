@@ -286,7 +286,7 @@ task<void> BucketSetup::name_quota() const {
   s3client::Request request("GET", s3client::ObjectName("minio", "admin/v3/get-bucket-quota"));
   request.query.emplace("bucket", pair_.name);
   const auto answer = co_await job_.source->call(std::move(request));
-  if (answer && has_minio_quota(answer->body)) note("quota", "set it again here, with `mc quota set`");
+  if (answer && has_minio_quota(answer->body)) note("quota", "set it again here, with `gabion admin quota set`");
 }
 
 task<Result<void>> BucketSetup::name_uncopied() const {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "client/s3/answers.h"
 #include "client/s3/retry.h"
 #include "common/encoding.h"
 #include "common/for_each_index.h"
@@ -35,6 +36,20 @@ task<Result<std::string>> read_replica_token(s3client::Client& client, s3client:
 task<Result<void>> write_replica_token(s3client::Client& client, s3client::ObjectName object, std::string token) {
   CO_CHECK(co_await client.put(std::move(object), s3client::Body(Bytes::copy_of(token)), {}));
   co_return Result<void>();
+}
+
+// The server lists its buckets at "/", and a bucket's own domain lists its objects there. Gives the name of that bucket, and
+// otherwise `claimed`, which is empty unless the URL names one.
+task<Result<std::string>> find_bucket_at_root(s3client::Client& client, std::string claimed) {
+  const auto answer = co_await client.call(s3client::Request("GET", s3client::ObjectName(claimed, {})));
+  if (!answer && s3client::error_code(answer.error()) == "AccessDenied") co_return claimed;
+  if (!answer) co_return answer.error();
+  const auto name = s3client::parse_field(answer->body, "ListBucketResult", "Name");
+  if (name && (claimed.empty() || *name == claimed)) co_return *name;
+  if (!claimed.empty()) co_return Error(Errc::conflict, fmt::format("the host does not stand for the bucket {}", claimed));
+  std::vector<s3client::ListedBucket> buckets;
+  CO_CHECK(s3client::parse_buckets(answer->body, buckets));
+  co_return claimed;
 }
 
 }  // namespace
@@ -168,15 +183,23 @@ task<Result<Places::Notes>> Places::admit(Context ctx, Place place, s3client::Pr
   co_return co_await admit_at(ctx, std::move(place), std::move(connection), std::move(trial));
 }
 
-task<Result<Places::Notes>> Places::admit_remote(Context ctx, Remote remote, std::string bucket) {
+task<Result<Places::AdmittedRemote>> Places::admit_remote(Context ctx, Remote remote, std::string bucket) {
   CO_TRY(auto made, s3client::HttpClient::make(clock_, remote.settings));
   const Connection connection{remote.settings, with_time_limit(s3client::with_retries(std::move(made), clock_))};
   const auto unusable = [&remote](const Error& error) {
-    return explain_timeout(error).within(fmt::format("{} cannot be used", remote.settings.url)).as(Errc::conflict);
+    const Error out = explain_timeout(error).within(fmt::format("{} cannot be used", remote.settings.url)).as(Errc::conflict);
+    const bool needs_own_domain = s3client::error_code(error) == "PublicEndpointForbidden";  // Alibaba OSS
+    return needs_own_domain ? out.followed_by("; bind a domain of your own to the bucket, and give that as the URL") : out;
   };
-  const auto listed = co_await connection.client->list_buckets();
-  if (!listed && s3client::error_code(listed.error()) != "AccessDenied") co_return unusable(listed.error());
-  if (bucket.empty() && remote.tenant.empty()) co_return Notes();
+  const std::string claimed = s3client::bucket_of_url(remote.settings.url);
+  const auto at_root = co_await find_bucket_at_root(*connection.client, claimed);
+  if (!at_root) co_return unusable(at_root.error());
+  if (*at_root != claimed) {
+    remote.settings.url = s3client::url_of_bucket(remote.settings.url, *at_root);
+    co_return co_await admit_remote(ctx, std::move(remote), std::move(bucket));
+  }
+  AdmittedRemote out{remote.settings.url, Notes()};
+  if (bucket.empty() && remote.tenant.empty()) co_return out;
   Place place = replica_place(remote.name, bucket);
   if (remote.tenant.empty()) place.needs_owner = place.is_active = false;
   s3client::Probe trial;
@@ -184,7 +207,8 @@ task<Result<Places::Notes>> Places::admit_remote(Context ctx, Remote remote, std
   trial.replicates = true;
   auto notes = co_await admit_at(ctx, std::move(place), connection, std::move(trial));
   if (!notes) co_return unusable(notes.error());
-  co_return notes;
+  out.notes = *std::move(notes);
+  co_return out;
 }
 
 task<Result<void>> Places::probe(Place place, Duration limit) {

@@ -32,8 +32,12 @@ class Places {
 
   // The probe at set-up. conflict: the place is unsafe. Unless `trial` names no object, it also tries to write there.
   task<Result<Notes>> admit(Context ctx, Place place, s3client::Probe trial);
+  struct AdmittedRemote {
+    std::string url;  // names the bucket if the address has turned out to be that of one
+    Notes notes;
+  };
   // The same for a remote that need not be stored yet. With a bucket, it tries there what replication needs.
-  task<Result<Notes>> admit_remote(Context ctx, Remote remote, std::string bucket);
+  task<Result<AdmittedRemote>> admit_remote(Context ctx, Remote remote, std::string bucket);
   // Probes an active place at a remote, and records the findings. The earlier ones stay if it does not answer.
   task<Result<void>> probe(Place place, Duration limit = kProbeTime);
   task<Result<Findings>> findings(Context ctx, Place place);

@@ -89,6 +89,7 @@ bool is_same_server(const s3client::Settings& one, const s3client::Settings& oth
     if (!endpoint) return url;
     std::string host = to_lower(endpoint->host);
     if (host.starts_with(s3client::kBucketInHost)) host.erase(0, s3client::kBucketInHost.size());
+    host.erase(0, host.find('=') + 1);  // see bucket_of_url()
     return fmt::format("{}:{}", host == "localhost" || host == "::1" ? "127.0.0.1" : host,
                        endpoint->port == "80" ? "443" : endpoint->port);
   };

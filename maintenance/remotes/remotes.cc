@@ -17,6 +17,7 @@ namespace {
 constexpr std::string_view kRemoteRecords = "remotes/";
 constexpr std::size_t kRemoteNameMax = 63;
 constexpr std::size_t kRemotesMax = 1000;
+constexpr metadata::Level kLevelBucketUrls = 5;  // older nodes cannot use a URL that names its bucket
 
 using Record = metadata::Stored<StoredRemote>;
 
@@ -128,6 +129,12 @@ task<Result<void>> Remotes::update(Context ctx, Remote remote) {
 task<Result<void>> Remotes::write(Context ctx, Remote remote, std::uint64_t revision) {
   const s3client::Settings& settings = remote.settings;
   CO_CHECK(s3client::HttpClient::make(clock_, settings));
+  if (!s3client::bucket_of_url(settings.url).empty()) {
+    CO_TRY(const auto cluster, co_await metadata_.cluster_state(ctx));
+    if (cluster.state.level() < kLevelBucketUrls) {
+      co_return Error(Errc::denied, "a bucket behind its own domain needs a finished upgrade: run `gabion admin upgrade finish`");
+    }
+  }
   const std::string key = record_key(remote.name);
   RemoteSecrets secrets;
   secrets.set_secret_key(settings.secret_key);

@@ -125,6 +125,7 @@ struct ClassView {
   std::uint64_t remote_bytes = 0;
   std::string room_limit = {};  // see room_view.h
   std::string below_rule = {};  // the level whose loss it cannot survive, such as "zone"
+  std::uint64_t upload_bytes = 0;  // of `bytes`, those of unfinished uploads
 };
 
 struct RingView {

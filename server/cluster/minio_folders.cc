@@ -22,7 +22,7 @@ constexpr std::string_view kClusterCommands = R"(each node lists only its own fo
 constexpr std::string_view kImportCommands = R"(holds MinIO's data, which Gabion cannot open and has not changed.
 Start Gabion on an empty folder. To copy the data, also start MinIO on this one, put its password into secret.txt, and run:
   gabion admin remote add old MINIO_URL --access-key MINIO_USER --secret-key-file secret.txt
-  mc admin cluster iam export ALIAS
+  mc admin cluster iam export ALIAS   # in MinIO's container or with MinIO's own mc; then copy the ZIP file here
   gabion admin import start old --tenant default --iam ALIAS-iam-info.zip --wait
   gabion admin import finish --wait --yes)";
 

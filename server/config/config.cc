@@ -67,7 +67,7 @@ const std::array kOptions = {
            "buckets to create at the start if they are missing; NAME:download, NAME:upload and NAME:public are open to anybody",
            &Config::default_buckets},
     Option{"s3.metrics", "--s3-metrics", "GABION_S3_METRICS",
-           "who may read metrics at MinIO's paths of the S3 port: token (from `mc admin prometheus generate`) or public",
+           "who may read metrics at MinIO's paths of the S3 port: token (MinIO's `mc admin prometheus generate`) or public",
            &Config::s3_metrics},
     Option{"s3.website_domains", "--website-domain", "GABION_WEBSITE_DOMAINS",
            "domains that serve buckets as websites (bucket.DOMAIN); use TENANT:DOMAIN for a tenant's buckets",

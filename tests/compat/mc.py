@@ -3,14 +3,16 @@
 import json
 import subprocess
 import sys
+from pathlib import Path
 
 from client import Client, check_same_tree, client_test, write_tree
 from minio_server import installed, mc_settings
 from outcome import at_end, check, check_equal, wait_until
 from score import passed
-from server import ROOT
+from server import ROOT, clean_environment
 
 PROGRAM = installed(sys.argv[1]) / "mc"
+IMAGE_MC = Path(__file__).resolve().parents[2] / "conf/container/mc"
 
 
 class Mc(Client):
@@ -73,6 +75,32 @@ def watch(mc, work):
     passed("settings", "watch")
 
 
+def copies_of_the_image(mc, server, work):
+    """The script that stands in for mc in the image writes the same keys, or fails and writes none."""
+    for name in ("seed/deep/é [1]+%.png", "seed/.notes", "seed/a.part.minio", "seed/lost+found", "seed2/other", "seed.txt", "one"):
+        (work / "from" / name).parent.mkdir(parents=True, exist_ok=True)
+        (work / "from" / name).write_text(name)
+    for link, target in (("seed/to-file", "../one"), ("seed/to-folder", "../seed2"), ("seed/broken", "gone"), ("linked", "seed")):
+        (work / "from" / link).symlink_to(target)
+    same = ["-r . B", "-r ./ B", "-r .. B/up", "-r ../seed B", "-r ../seed/ B/new", "-r deep/. B/", "-r deep/.. B/folder",
+            "-r ./deep// B", "-r ../linked/ B", "-r ../one B/new", "-r deep .notes B/folder", "../one B", "../one B/new",
+            "../one B/new/", "../one B/folder", "../one B/object", "to-file B", "../one .notes B/folder"]  # fmt: skip
+    refused = ["../one .notes B/new", "-r deep B/object", "deep B", "-r ../linked B", "../one B/a/../b", "../one B//a", "gone B"]
+    host = server.endpoint.replace("//", f"//{ROOT.access_key}:{ROOT.secret_key}@")
+    environment = clean_environment(work) | mc_settings(work / "apart") | {"MC_HOST_g": host}
+    s3, before = server.s3(), {"folder/a": 0, "object": 0}
+    for number, line in enumerate(same + refused):
+        results = []
+        for bucket, program in ((f"real{number}", PROGRAM), (f"image{number}", IMAGE_MC)):
+            check(s3.create_bucket(bucket).ok and all(s3.put(bucket, key, b"").ok for key in before), "the target")
+            done = subprocess.run([program, "cp", *line.replace("B", f"g/{bucket}").split()], cwd=work / "from/seed",
+                                  env=environment, capture_output=True, check=False, timeout=90)  # fmt: skip
+            results.append((done.returncode == 0, s3.list(bucket)))
+            mc("rb", "--force", f"g/{bucket}")
+        check_equal(results[1], results[0] if line in same else (False, before), f"mc cp {line}")
+    passed("files", "the image's mc copies as the real one does")
+
+
 def body(server, work):
     mc = Mc(server, work, mc_settings(work))
     mc("alias", "set", "g", server.endpoint, ROOT.access_key, ROOT.secret_key)
@@ -81,6 +109,7 @@ def body(server, work):
     versions(mc)
     settings(mc)
     watch(mc, work)
+    copies_of_the_image(mc, server, work)
     mc("rb", "--force", "g/box")
     check_equal(mc.keys("ls", "g"), [], "the buckets")
     passed("objects", "removal of a full bucket")

@@ -1,6 +1,8 @@
 """The accounts that public test suites expect, made by the very commands of docs/reference/s3.md, as boto3 sees them; and what
 RenameObject and appends do for clients."""
 
+import base64
+import hmac
 import json
 import re
 import shlex
@@ -12,6 +14,7 @@ from outcome import check, check_equal
 from s3 import S3, Credentials
 from score import passed
 from server import ROOT, binary
+from swift_api import send
 
 import boto3
 from botocore.config import Config
@@ -89,6 +92,32 @@ def grants(main, alt):
     passed("access", "grants to the second account")
 
 
+def named_differences(server, main):
+    """What the reference says of single tests of ceph/s3-tests."""
+
+    def post(bucket, **fields):
+        parts = [*fields.items(), ("file", "x")]
+        body = "".join(f'--b\r\nContent-Disposition: form-data; name="{name}"\r\n\r\n{value}\r\n' for name, value in parts)
+        return send(server, "POST", f"/{bucket}", {"Content-Type": "multipart/form-data; boundary=b"}, f"{body}--b--\r\n").status
+
+    main.create_bucket(Bucket="enforced", ObjectOwnership="BucketOwnerEnforced")
+    check_equal([outcome(main.put_object, Bucket="enforced", Key="key", ACL=acl) for acl in ("private", "public-read")],
+                ["ok", "AccessControlListNotSupported"], "ACLs where they are disabled")
+    main.create_bucket(Bucket="open", ACL="public-read-write")
+    tagged = {"key": "a", "acl": "public-read", "tagging": "<Tagging><TagSet><Tag><Key>k</Key><Value>v</Value></Tag></TagSet></Tagging>"}
+    check_equal(post("open", **tagged), 204, "an anonymous form with tags")
+    check_equal(main.get_object_tagging(Bucket="open", Key="a")["TagSet"], [{"Key": "k", "Value": "v"}], "its tags")
+    for bucket, effect, action in (("open", "Deny", "s3:PutObjectTagging"), ("enforced", "Allow", "s3:PutObject")):
+        statement = {"Effect": effect, "Principal": "*", "Action": action, "Resource": f"arn:aws:s3:::{bucket}/*"}
+        main.put_bucket_policy(Bucket=bucket, Policy=json.dumps({"Statement": statement}))
+        check_equal([post(bucket, key="b"), post(bucket, key="b", tagging=tagged["tagging"])], [204, 403], f"with {statement}")
+    policy = base64.b64encode(b'{"expiration": "2099-01-01 12:00:00.5+00:00", "conditions": [{"bucket": "photos"}, {"key": "c"}]}')
+    signature = base64.b64encode(hmac.digest(ROOT.secret_key.encode(), policy, "sha1")).decode()
+    check_equal(post("photos", key="c", AWSAccessKeyId=ROOT.access_key, policy=policy.decode(), signature=signature), 204,
+                "an expiration with a space")
+    passed("access", "the named differences from ceph/s3-tests")
+
+
 def renames_and_appends(server, main):
     """This boto3 may be older than both."""
     raw = S3("127.0.0.1", server.port, ROOT)
@@ -115,6 +144,7 @@ def body(server, _):
     main, alt, apart, iam = (client(server, accounts[name]) for name in ("main", "alt", "apart", "iam-user"))
     names(main, alt, apart, iam)
     grants(main, alt)
+    named_differences(server, main)
     renames_and_appends(server, main)
 
 

@@ -207,6 +207,28 @@ async function quotaEditsKeepOtherLimits() {
   assert.deepEqual([bytes, softBytes, objects, deduplicate], [1.5e9, 1234567, undefined, true]);
 }
 
+async function unfinishedUploadsAreShownAndDiscarded() {
+  await s3("PUT", "dumps");
+  const path = `dumps/${encodeURIComponent("night 1+é.sql")}`;
+  const [upload] = between(await (await s3("POST", `${path}?uploads`)).text(), "UploadId");
+  await s3("PUT", `${path}?partNumber=1&uploadId=${upload}`, "x".repeat(2048));
+  const page = await open(given.boss, "/tenant/buckets");
+  await shows(page, "KiB of unfinished uploads");
+  await go(page, "/tenant/buckets/dumps");
+  await shows(page, "Unfinished uploads");
+  await inspect(page, "tenant-unfinished-uploads");
+  await press(page, "Discard");
+  await submit(page);
+  await shows(page, "1 active upload was kept");
+  await press(page, "Discard");
+  await dialog(page).getByLabel("Also those that were active").check();
+  await inspect(page, "tenant-discard-uploads");
+  await submit(page);
+  await page.getByRole("button", { name: "Discard", exact: true }).waitFor({ state: "detached" });
+  assert.deepEqual(between(await read("dumps?uploads"), "Upload"), []);
+  await s3("DELETE", "dumps");
+}
+
 async function usersAreCreatedAndDeleted() {
   const page = await open(given.manager, "/tenant/users");
   await press(page, "New user");
@@ -394,6 +416,7 @@ await run(
   lifecycleEditsKeepEverythingElse,
   corsAndPolicyEditsKeepEverythingElse,
   quotaEditsKeepOtherLimits,
+  unfinishedUploadsAreShownAndDiscarded,
   usersAreCreatedAndDeleted,
   policiesReachUsersThroughGroups,
   rolesAreCreatedAndEdited,

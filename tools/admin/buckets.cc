@@ -3,10 +3,12 @@
 
 #include <vector>
 
+#include "common/span_text.h"
 #include "common/typed.h"
 #include "server/admin/buckets/inspection_documents.h"
 #include "tools/admin/inspection.h"
 #include "tools/admin/typed_answer.h"
+#include "tools/admin/unfinished.h"
 
 namespace gabion::admin {
 namespace {
@@ -67,10 +69,85 @@ Table shard_table(const Session& session, const doc::ObjectLocation& location) {
   return table;
 }
 
+struct ListedUpload {
+  std::string bucket;
+  doc::UnfinishedUpload upload;
+};
+
+std::string uploads_text(const Session& session, const std::vector<ListedUpload>& uploads) {
+  std::uint64_t bytes = 0;
+  for (const ListedUpload& each : uploads) bytes += each.upload.bytes;
+  return fmt::format("{} unfinished {} of {}", uploads.size(), uploads.size() == 1 ? "upload" : "uploads", session.size(bytes));
+}
+
+// The last answer, or the first that failed.
+Answer list_uploads(Session& session, const BucketWish& wish, std::vector<ListedUpload>& out) {
+  std::vector<std::string> names;
+  Answer last;
+  if (wish.name.empty()) {
+    const auto buckets = call_pages(session, doc::kListBuckets, {wish.tenant});
+    last = buckets;
+    for (const doc::BucketInfo& bucket : buckets.value.items) {
+      if (bucket.upload_bytes != 0U) names.push_back(bucket.name);
+    }
+  } else {
+    names.push_back(wish.name);
+  }
+  for (const std::string& name : names) {
+    const auto uploads = call_pages(session, doc::kListUploads, {wish.tenant, name});
+    last = uploads;
+    if (last.exit != Exit::ok) break;
+    for (const doc::UnfinishedUpload& upload : uploads.value.items) out.push_back({name, upload});
+  }
+  return last;
+}
+
+int show_uploads(Session& session, Answer answer, const std::vector<ListedUpload>& uploads) {
+  Table table({"BUCKET", "SIZE", "IDLE", "KEY"});
+  answer.body["kind"] = "UploadList";
+  boost::json::array& items = answer.body["items"].emplace_array();
+  for (const auto& [bucket, upload] : uploads) {
+    table.add({bucket, session.size(upload.bytes), span_text(upload.idle_seconds), escaped_text(upload.key)});
+    items.emplace_back(doc::to_json(upload)).get_object()["bucket"] = bucket;
+  }
+  return session.show_table(answer, [&table](const boost::json::object&) { return table; });
+}
+
 }  // namespace
 
+// Only the uploads that were listed are aborted, not those that begin meanwhile.
+int bucket_abort_uploads(Session& session, const BucketWish& given, const AbortWish& choice) {
+  const BucketWish wish = split_bucket_name(given);
+  if (!wish.key.empty() || wish.name.empty() != given.name.empty()) return not_a_bucket(session, given);
+  std::vector<ListedUpload> all, idle, active;
+  const Answer listed = list_uploads(session, wish, all);
+  if (listed.exit != Exit::ok) return session.fail(listed);
+  for (const ListedUpload& each : all) (each.upload.idle_seconds >= choice.idle_seconds ? idle : active).push_back(each);
+  const int shown = show_uploads(session, listed, idle);
+  if (all.empty()) session.note("there are no unfinished uploads\n");
+  if (!active.empty()) {
+    session.note(fmt::format("left out, as they were active in the last {}: {}; --idle 0 includes them\n",
+                             span_text(choice.idle_seconds), uploads_text(session, active)));
+  }
+  if (idle.empty() || choice.dry_run) return shown;
+  if (!choice.yes && !session.terminal.confirm(fmt::format("Abort {}? They cannot be resumed.", uploads_text(session, idle)))) {
+    return session.fail(Exit::no_change, "nothing was aborted; pass --yes to confirm without a terminal");
+  }
+  std::vector<ListedUpload> aborted;
+  for (const ListedUpload& each : idle) {
+    const doc::UploadName name{each.upload.key, each.upload.upload_id};
+    const Answer done = answer_to(session, doc::kAbortUpload, {wish.tenant, each.bucket}, name);
+    if (done.exit == Exit::not_found) continue;  // it has ended meanwhile
+    if (done.exit != Exit::ok) return session.fail(done);
+    aborted.push_back(each);
+  }
+  session.note(fmt::format("aborted {}\n", uploads_text(session, aborted)));
+  return shown;
+}
+
 int bucket_list(Session& session, const BucketWish& wish) {
-  return show(session, call_pages(session, doc::kListBuckets, {wish.tenant}), [](const Session& s, const doc::BucketList& list) {
+  const auto answer = call_pages(session, doc::kListBuckets, {wish.tenant});
+  const int shown = show(session, answer, [](const Session& s, const doc::BucketList& list) {
     Table table({"BUCKET", "TYPE", "OBJECTS", "SIZE", "VERSIONING", "CREATED"});
     for (const doc::BucketInfo& bucket : list.items) {
       table.add({bucket.name, bucket.type, count_text(bucket.objects), size_text(s, {bucket.bytes}), bucket.versioning,
@@ -78,6 +155,8 @@ int bucket_list(Session& session, const BucketWish& wish) {
     }
     return table;
   });
+  note_unfinished_in(session, answer.value.items);
+  return shown;
 }
 
 int bucket_show(Session& session, const BucketWish& given) {

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "tools/admin/commands.h"
+#include "tools/admin/unfinished.h"
 
 namespace gabion::admin {
 namespace {
@@ -33,6 +34,7 @@ int capacity(Session& session) {
   const auto answer = call(session, doc::kGetCapacity);
   const int shown = show(session, answer, capacity_table);
   if (!session.options.json && answer.value.room_limit) session.note(fmt::format("The room is {}.\n", *answer.value.room_limit));
+  note_unfinished(session, {{"all buckets", answer.value.upload_bytes}});
   return shown;
 }
 

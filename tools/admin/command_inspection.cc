@@ -48,6 +48,14 @@ void add_bucket_nouns(CLI::App& app, const AddVerb& verb) {
   named(bucket, "rm", "Delete an empty bucket", bucket_remove)
       ->add_flag("-y,--yes")
       ->description("has no effect, as the command never asks");
+  const auto choice = std::make_shared<AbortWish>();
+  CLI::App* abort = verb(bucket, "abort-uploads", "List idle unfinished uploads, and abort them to free their space",
+                         [given, choice](Session& session) { return bucket_abort_uploads(session, *given, *choice); });
+  abort->add_option("BUCKET", given->name, "bucket name, or TENANT:BUCKET; default: all buckets and disks of the tenant");
+  abort->add_option("--idle", choice->idle_seconds, "only those without a new part for this long, e.g. 7d; 0: all; default: 1h")
+      ->transform(typed_seconds());
+  abort->add_flag("--dry-run", choice->dry_run, "only list them")
+      ->excludes(abort->add_flag("-y,--yes", choice->yes, "do not ask for confirmation"));
   CLI::App* object = noun("object", "Inspect objects");
   for (CLI::App* command : {named(object, "stat", "Show an object's size, ETag, metadata, tags and lock", object_stat),
                             named(object, "locate", "Show the drive and state of each shard of an object", object_locate)}) {

@@ -6,6 +6,7 @@
 #include "tools/admin/confirm.h"
 #include "tools/admin/disk_commands.h"
 #include "tools/admin/typed_answer.h"
+#include "tools/admin/unfinished.h"
 #include "tools/admin/when.h"
 
 namespace gabion::admin {
@@ -99,7 +100,10 @@ Result<doc::LinkRequest> new_link_body(const DiskWish& wish, WallMicros now) {
 }  // namespace
 
 int disk_list(Session& session, const DiskWish& wish) {
-  return show_disk_answer(session, call(session, doc::kListDisks, {trim(wish.tenant)}), disk_table);
+  const auto answer = call(session, doc::kListDisks, {trim(wish.tenant)});
+  const int shown = show_disk_answer(session, answer, disk_table);
+  note_unfinished_in(session, answer.value.items);
+  return shown;
 }
 
 int disk_create(Session& session, const DiskWish& wish) {

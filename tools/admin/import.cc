@@ -295,7 +295,7 @@ void add_import_commands(CLI::App& app, Options& options, const AddVerb& verb) {
       ->transform(typed_seconds())
       ->capture_default_str()
       ->needs(follow_flag);
-  start->add_option("--iam", wish->iam, "ZIP file or directory from `mc admin cluster iam export`, to take accounts from");
+  start->add_option("--iam", wish->iam, "accounts: a ZIP file or directory from MinIO's own `mc admin cluster iam export`");
   command("status", "Show the progress, and what was not carried over", import_status);
   CLI::App* const verify = command("verify", "Compare both sides without changing anything", import_verify);
   verify->add_flag("--read", wish->read, "also read and compare all contents");

@@ -24,6 +24,13 @@ int bucket_remove(Session& session, const BucketWish& wish);
 int object_stat(Session& session, const BucketWish& wish);
 int object_locate(Session& session, const BucketWish& wish);
 
+struct AbortWish {
+  std::uint64_t idle_seconds = 3600;
+  bool dry_run = false, yes = false;
+};
+// Without a name, in all buckets of the tenant.
+int bucket_abort_uploads(Session& session, const BucketWish& wish, const AbortWish& choice);
+
 struct TraceWish {
   serve::doc::TraceRequest filters;
   std::string status;  // "404", "5xx", "400-499", ">=500"

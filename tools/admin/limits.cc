@@ -7,6 +7,7 @@
 #include "common/text.h"
 #include "common/typed.h"
 #include "tools/admin/commands.h"
+#include "tools/admin/unfinished.h"
 
 namespace gabion::admin {
 namespace {
@@ -70,7 +71,9 @@ int show_limits(Session& session, const Reply<doc::LimitList>& reply, LimitNoun 
     }
     table.add(std::move(row));
   }
-  return session.show_table(reply, [&table](const boost::json::object&) { return table; });
+  const int shown = session.show_table(reply, [&table](const boost::json::object&) { return table; });
+  if (noun == LimitNoun::quota) note_unfinished_in(session, reply.value.items);
+  return shown;
 }
 
 doc::LimitsRequest limits_request(const LimitWish& wish) {

@@ -5,6 +5,7 @@
 
 #include "tools/admin/change.h"
 #include "tools/admin/commands.h"
+#include "tools/admin/unfinished.h"
 
 namespace gabion::admin {
 
@@ -25,6 +26,7 @@ int class_list(Session& session) {
     return table;
   });
   if (session.options.json) return shown;
+  note_unfinished_in(session, answer.value.items);
   std::set<std::string> told;
   for (const doc::StorageClass& known : answer.value.items) {
     if (known.below_rule) {

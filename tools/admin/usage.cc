@@ -8,6 +8,7 @@
 #include "gateway/billing/bill.h"
 #include "server/admin/accounts/usage_documents.h"
 #include "tools/admin/typed_answer.h"
+#include "tools/admin/unfinished.h"
 #include "tools/admin/when.h"
 
 namespace gabion::admin {
@@ -100,7 +101,15 @@ int show_usage(Session& session, const UsageChoice& choice) {
   query.bucket = doc::text_if_set(choice.bucket);
   query.by = doc::enumerator_named<doc::UsagePeriod>(choice.by);
   const auto report = get_usage(session, choice.tenant, query);
-  return choice.csv ? show(session, report, csv_of) : show(session, report, usage_table);
+  const int shown = choice.csv ? show(session, report, csv_of) : show(session, report, usage_table);
+  std::vector<UnfinishedBytes> unfinished;
+  for (const doc::BucketUse& use : report.value.items) {
+    std::uint64_t bytes = 0;
+    for (const doc::StoredUse& used : use.storage) bytes += used.upload_bytes.value_or(0);
+    unfinished.push_back({use.tenant + ":" + use.bucket.value_or(""), bytes});
+  }
+  note_unfinished(session, std::move(unfinished));
+  return shown;
 }
 
 int show_bill(Session& session, const BillChoice& choice) {

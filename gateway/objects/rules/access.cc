@@ -342,14 +342,27 @@ Outcome<> authorize_tagged(const Backend& backend, const Call& call, const Known
 
 Outcome<> authorize_carried_tags(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
                                  std::string_view key) {
-  if (backend.options.minio_policies && !is_explicitly_denied(backend, call, bucket, action, key)) return {};
+  // An ACL has no permission for tags.
+  const bool everybody_writes =
+      action == "s3:PutObjectTagging" && bucket.acl &&
+      bucket.acl->answer(Permission::write, policy::Caller(), bucket.block.ignore_public_acls) == policy::Answer::allow;
+  const bool needs_allow = !backend.options.minio_policies && !everybody_writes;
+  if (!needs_allow && !is_explicitly_denied(backend, call, bucket, action, key)) return {};
   return authorize(backend, call, bucket, action, key);
 }
 
 bool lists_only_usable_buckets(const Backend& backend, const Call& call) {
-  if (!backend.options.minio_policies || !call.identity) return false;
-  const auto decision = decide(backend, call, Asked{"s3:ListAllMyBuckets", arn("*", {}), call.identity->tenant});
-  return decision != policy::Decision::allowed && decision != policy::Decision::denied;
+  if (!call.identity || call.scope) return false;
+  return decide(backend, call, Asked{"s3:ListAllMyBuckets", arn("*", {}), call.identity->tenant}) != policy::Decision::allowed;
+}
+
+// A Deny of everything but this bucket, as the console's keys have it, does not hide the bucket.
+bool is_usable_bucket(const Backend& backend, const Call& call, std::string_view name) {
+  const std::string& tenant = call.identity->tenant;
+  if (decide(backend, call, Asked{"s3:ListAllMyBuckets", arn(name, {}), tenant}) == policy::Decision::denied) return false;
+  const StatedFact top(call, "s3:prefix", ""), folders(call, "s3:delimiter", "/");
+  return authorize_in_tenant(backend, call, tenant, "s3:ListBucket", name) ||
+         authorize_in_tenant(backend, call, tenant, "s3:GetBucketLocation", name);
 }
 
 Outcome<> authorize_below(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,

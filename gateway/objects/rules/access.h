@@ -92,10 +92,12 @@ bool could_change_policy(const Backend& backend, const Call& call, iam::PolicyPt
 // Whether a role or a policy may allow the signed-in caller the action on some key of the disk Call::bucket.
 bool may_be_granted(const Call& call, std::string_view action);
 
-// For the tags that an upload or a copy brings along. Under MinIO's rules they need no Allow of their own.
+// For the tags that an upload or a copy brings along. They need no Allow of their own under MinIO's rules, or
+// where the bucket's ACL lets everybody write.
 Outcome<> authorize_carried_tags(const Backend& backend, const Call& call, const KnownBucket& bucket, std::string_view action,
                                  std::string_view key);
 // See Buckets::lists_only_usable().
 bool lists_only_usable_buckets(const Backend& backend, const Call& call);
+bool is_usable_bucket(const Backend& backend, const Call& call, std::string_view name);
 
 }  // namespace gabion::gateway::objects

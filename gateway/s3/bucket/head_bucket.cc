@@ -32,6 +32,8 @@ task<S3Result<>> head_bucket(const Service& service, Request& request) {
     CO_TRY(const auto sizes, co_await service.buckets.sizes(request, bucket));
     request.exchange.set_header("x-gabion-bytes", std::to_string(sizes.front().bytes));
     request.exchange.set_header("x-gabion-objects", std::to_string(sizes.front().objects));
+    CO_TRY(const auto upload_bytes, co_await service.buckets.upload_bytes(request, bucket));
+    request.exchange.set_header("x-gabion-upload-bytes", std::to_string(upload_bytes.front()));
   }
   if (request.head.find(objects::kAskStampHeader) != nullptr) {
     const objects::Stamp stamp = objects::stamp_of(request.version_ids, request.bucket.record.id(), metadata::Version());

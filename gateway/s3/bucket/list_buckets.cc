@@ -74,16 +74,14 @@ std::string to_xml(const Service& service, std::string_view owner, const BucketQ
 task<S3Result<>> list_buckets(const Service& service, Request& request) {
   CO_TRY(const BucketQuery query, read_buckets_query(request));
   const std::string& tenant = request.identity->tenant;
-  std::vector<metadata::Bucket> page;
-  if (query.region.empty() || query.region == service.options.region) {
-    objects::BucketQuery asked;
-    asked.prefix = query.prefix;
-    asked.after = query.after;
-    asked.limit = query.limit + 1;  // one more, to know whether there are more
-    const objects::Buckets& buckets = service.buckets;
-    auto listing = buckets.lists_only_usable(request) ? buckets.list_usable(request, asked) : buckets.list(request, asked);
-    CO_TRY(page, co_await std::move(listing));
-  }
+  objects::BucketQuery asked;
+  asked.prefix = query.prefix;
+  asked.after = query.after;
+  asked.limit = query.limit + 1;  // one more, to know whether there are more
+  const objects::Buckets& buckets = service.buckets;
+  auto listing = buckets.lists_only_usable(request) ? buckets.list_usable(request, asked) : buckets.list(request, asked);
+  CO_TRY(std::vector<metadata::Bucket> page, co_await std::move(listing));
+  if (!query.region.empty() && query.region != service.options.region) page.clear();
   const bool truncated = page.size() > query.limit;
   if (truncated) page.resize(query.limit);
   identify_cluster(service, request);

@@ -4,8 +4,8 @@
 
 #include "common/log.h"
 #include "common/text.h"
-#include "gateway/aws/claimed_key.h"
 #include "gateway/aws/xml.h"
+#include "gateway/s3/addressing.h"
 #include "gateway/s3/routes.h"
 #include "gateway/s3/web/cors.h"
 
@@ -26,13 +26,6 @@ CorsRulesPtr read_rules(std::string_view text) {
   if (rules) return std::make_shared<const CorsRules>(*std::move(rules));
   LOG(warn, "s3", "the CORS rules of a bucket cannot be read, so they allow nothing", field("error", rules.error().message));
   return std::make_shared<const CorsRules>();
-}
-
-// Whose buckets the request means. A preflight request is not signed, but that of a presigned URL has its key in the query.
-std::string tenant_of(const Service& service, const Request& request) {
-  if (request.identity) return request.identity->tenant;
-  const auto claimed = service.credentials.find(claimed_access_key(request.head), request.parameter("X-Amz-Security-Token"));
-  return claimed && claimed->identity ? claimed->identity->tenant : std::string(iam::kDefaultTenant);
 }
 
 // The rule names the request's own origin, because browsers reject a wildcard for requests with credentials.
@@ -57,7 +50,7 @@ task<CorsRulesPtr> find_cors_rules(const Service& service, const Request& reques
   if (request.target.bucket.empty()) co_return server_cors_rules(service, request);
   if (bucket.id() == 0) {
     objects::BucketRef named = objects::BucketRef::parse(request.target.bucket);
-    if (named.tenant.empty()) named.tenant = tenant_of(service, request);
+    if (named.tenant.empty()) named.tenant = request.identity ? request.identity->tenant : claimed_tenant(service, request);
     auto found = co_await service.buckets.peek(request, named);
     if (!found) co_return CorsRulesPtr();
     if (!*found) co_return server_cors_rules(service, request);

@@ -68,7 +68,7 @@ bool FormUpload::is_one(const http::RequestHead& head) {
 FormUpload::FormUpload(http::Exchange& inner)
     : RelayedExchange(inner), parser_(form_boundary(inner.head().get("content-type")).value_or("")), head_(inner.head()) {}
 
-task<S3Result<>> FormUpload::open(const std::vector<std::string>& domains) {
+task<S3Result<>> FormUpload::read_fields() {
   while (true) {
     CO_TRY(const bool complete, parser_.read_fields(input_));
     if (complete) break;
@@ -85,7 +85,7 @@ task<S3Result<>> FormUpload::open(const std::vector<std::string>& domains) {
     const auto reserved = co_await inner_.reserve_memory(http::BodyMemoryUse::text, kFieldCopies * bytes);
     if (!reserved) co_return to_s3(reserved.error());
   }
-  co_return take_fields(domains);
+  co_return S3Result<>();
 }
 
 S3Result<> FormUpload::take_fields(const std::vector<std::string>& domains) {

@@ -1,5 +1,5 @@
 // FormUpload is an upload from an HTML form in the shape of a PutObject, so that the same code stores both. It stands between the
-// connection and the operation: open() reads the fields, which become headers, and the key; the body is the file, as it comes;
+// connection and the operation: the fields, which are read first, become headers and the key; the body is the file, as it comes;
 // and a success is answered as the form asks for. For one request, on its task; `inner` must outlive it.
 // Source: https://docs.aws.amazon.com/AmazonS3/latest/API/RESTObjectPOST.html
 #pragma once
@@ -23,8 +23,11 @@ class FormUpload final : public http::RelayedExchange {
 
   explicit FormUpload(http::Exchange& inner);
 
-  // Reads up to the file. After it head() is that of the upload, with the key in its target. `domains` as in Options.
-  task<S3Result<>> open(const std::vector<std::string>& domains);
+  // Reads up to the file.
+  task<S3Result<>> read_fields();
+  const http::RequestHead& sent_fields() const { return parser_.fields(); }
+  // After it head() is that of the upload, with the key in its target. `domains` as in Options.
+  S3Result<> take_fields(const std::vector<std::string>& domains);
   // Who sent the form, and whether the policy that he signed allows it. Nobody, when there is no policy.
   S3Result<Authentication> authenticate(const CredentialSource& credentials, const AuthConfig& config, WallMicros now);
   // Why the file was refused while it was read; what reads it learns only that it ended.
@@ -36,7 +39,6 @@ class FormUpload final : public http::RelayedExchange {
   task<Result<void>> respond(int status, std::string body) override;
 
  private:
-  S3Result<> take_fields(const std::vector<std::string>& domains);
   S3Result<> add_headers();
   Error refuse(S3Error error);
   task<Result<void>> respond_stored();

@@ -26,6 +26,10 @@ struct ListedContainer {
   std::string policy;
 };
 
+bool sees_only_usable(const Service& service, const Request& request) {
+  return request.identity && request.identity->tenant == request.tenant && service.layer.buckets.lists_only_usable(request);
+}
+
 // The settings, which give `modified` and `policy`, may cost a read for each container.
 task<Outcome<std::vector<ListedContainer>>> read_containers(const Service& service, const Request& request, bool with_settings) {
   const objects::Buckets& buckets = service.layer.buckets;
@@ -33,7 +37,8 @@ task<Outcome<std::vector<ListedContainer>>> read_containers(const Service& servi
   objects::BucketQuery query;
   query.tenant = request.tenant;
   while (true) {
-    CO_TRY(const auto page, co_await buckets.list(request, query));
+    auto listing = sees_only_usable(service, request) ? buckets.list_usable(request, query) : buckets.list(request, query);
+    CO_TRY(const auto page, co_await std::move(listing));
     CO_TRY(const auto sizes, co_await buckets.sizes(request, page));
     for (std::size_t i = 0; i < page.size(); ++i) {
       std::shared_ptr<const objects::Container> settings;
@@ -110,7 +115,12 @@ void write_containers(ListingWriter& writer, std::vector<ListedContainer> contai
 }  // namespace
 
 task<Outcome<>> get_account(const Service& service, Request& request) {
-  CO_CHECK(co_await open_account(service, request, "s3:ListAllMyBuckets"));
+  if (sees_only_usable(service, request)) {
+    request.bucket.record.set_owner(request.tenant);  // whose limits apply
+    CO_CHECK(co_await service.layer.buckets.admit(request));
+  } else {
+    CO_CHECK(co_await open_account(service, request, "s3:ListAllMyBuckets"));
+  }
   CO_TRY(const ListingQuery query, read_listing_query(request, false));
   // This also waits for changes that were made through other nodes.
   const auto tenant = co_await service.accounts.tenant(request.context, request.tenant);
@@ -119,9 +129,11 @@ task<Outcome<>> get_account(const Service& service, Request& request) {
   const bool lists = request.head.method == "GET";
   const bool with_settings = (lists && query.type != kPlainType) || storage_policies(service).size() > 1;
   CO_TRY(auto containers, co_await read_containers(service, request, with_settings));
-  CO_CHECK(co_await set_account_headers(service, request, std::move(settings)));
   set_account_totals(request, containers);
-  set_quota_headers(request, (*tenant)->data().tenant.limits());
+  if (!sees_only_usable(service, request)) {
+    CO_CHECK(co_await set_account_headers(service, request, std::move(settings)));
+    set_quota_headers(request, (*tenant)->data().tenant.limits());
+  }
   ListingWriter writer(query.type, "account", request.target.account);
   if (lists) write_containers(writer, std::move(containers), query);
   co_return co_await writer.respond(request);

@@ -4,6 +4,7 @@
 #include "gateway/http/parsed_body.h"
 #include "gateway/swift/auth/authenticator.h"
 #include "gateway/swift/auth/keystone_documents.h"
+#include "gateway/swift/web/front.h"
 #include "gateway/swift/web/target.h"
 
 namespace gabion::gateway::swift {
@@ -56,7 +57,7 @@ http::Route::Match SignIn::match(const http::RequestHead& head) const {
   const bool is_v1 = has_v1_path && head.find("authorization") == nullptr &&
                      (head.find("x-auth-user") != nullptr || head.find("x-storage-user") != nullptr ||
                       head.find("x-auth-key") != nullptr || head.find("x-storage-pass") != nullptr);
-  if (!is_v1 && !is_at_or_below(path, "/v3")) return Match::no;
+  if ((!is_v1 && !is_at_or_below(path, "/v3")) || front::may_be_s3_key(head)) return Match::no;
   return site_.names_bucket(head.get("host")) || site_.remap(head.get("host")) ? Match::no : Match::yes;
 }
 

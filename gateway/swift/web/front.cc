@@ -1,6 +1,7 @@
 #include "gateway/swift/web/front.h"
 
 #include "gateway/http/form_reader.h"
+#include "gateway/http/localhost.h"
 #include "gateway/swift/auth/tokens.h"
 #include "gateway/swift/bulk/bulk.h"
 #include "gateway/swift/web/cors.h"
@@ -49,6 +50,8 @@ task<void> dispatch(const Request& request) {
 
 }  // namespace
 
+bool may_be_s3_key(const http::RequestHead& head) { return http::is_below_localhost(head.get("host")) && is_signed_for_s3(head); }
+
 bool Front::needs_cname_lookup(const http::RequestHead& head) const {
   const Site& site = services_.site;
   if (site.cnames == nullptr || is_signed_for_s3(head)) return false;
@@ -67,6 +70,7 @@ http::Route::Match Front::match_known_host(const http::RequestHead& head) const 
     const std::string_view host = head.get("host");
     if (is_signed_for_s3(head) ? site.remap_name(host) : site.remap(host)) return Match::yes;
   }
+  if (may_be_s3_key(head)) return Match::no;
   const std::string_view path = head.path();
   Match match = Match::no;
   if (path.starts_with("/v1/") || path == "/v1" || (token_of(head).starts_with(kTokenPrefix) && !is_signed_for_s3(head))) {

@@ -25,4 +25,7 @@ class Front final : public http::Route {
   const Services services_;
 };
 
+// Whether a path such as /v1/data may be a key in the S3 bucket that the Host names, as in BUCKET.localhost.
+bool may_be_s3_key(const http::RequestHead& head);
+
 }  // namespace gabion::gateway::swift::front

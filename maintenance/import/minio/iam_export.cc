@@ -48,7 +48,7 @@ Result<IamExport> parse_iam_export(const std::function<Result<std::string>(std::
   for (const std::string_view name : kExportFiles) {
     const auto bytes = read(name);
     if (!bytes && bytes.error().code == Errc::not_found) {
-      return Error(Errc::invalid, fmt::format("it has no {}; make one with `mc admin cluster iam export`", name));
+      return Error(Errc::invalid, fmt::format("it has no {}; make one with MinIO's own `mc admin cluster iam export`", name));
     }
     TRY_OK(bytes);
     TRY(files[std::string(name)], parse_file(name, *bytes));

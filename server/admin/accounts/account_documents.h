@@ -226,11 +226,12 @@ struct Limits {
       bytes_in_per_second, bytes_out_per_second;
   std::optional<bool> deduplicate, compress;
   std::optional<std::uint64_t> stored_bytes, stored_objects, stored_buckets;
+  std::optional<std::uint64_t> upload_bytes;  // of stored_bytes, those of unfinished uploads
 };
 BOOST_DESCRIBE_STRUCT(Limits, (),
                       (of, name, bytes, soft_bytes, objects, soft_objects, buckets, soft_buckets, requests_per_second,
                        bytes_in_per_second, bytes_out_per_second, deduplicate, compress, stored_bytes, stored_objects,
-                       stored_buckets))
+                       stored_buckets, upload_bytes))
 
 struct LimitList {
   std::vector<Limits> items;

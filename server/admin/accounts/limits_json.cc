@@ -61,6 +61,7 @@ doc::Limits subject_json(const limits::Subject& subject, std::string_view name) 
   const auto stored = subject.has_any_quota() ? subject.counters->stored.told() : std::nullopt;
   if (stored) {
     out.stored_bytes = stored->bytes;
+    out.upload_bytes = stored->upload_bytes;
     out.stored_objects = stored->objects;
     if (subject.kind != limits::Subject::Kind::bucket) out.stored_buckets = stored->buckets;
   }

@@ -48,6 +48,7 @@ doc::BucketUse use_json(const usage::BucketUse& use) {
     in.byte_hours = static_cast<double>(used.byte_us) / static_cast<double>(usage::kHour);
     in.bytes = used.bytes;
     in.objects = used.objects;
+    in.upload_bytes = used.upload_bytes;
   }
   out.reads = use.traffic.reads();
   out.writes = use.traffic.writes();

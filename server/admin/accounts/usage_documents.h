@@ -23,8 +23,9 @@ struct StoredUse {
   std::string class_;
   double byte_hours = 0;
   std::uint64_t bytes = 0, objects = 0;
+  std::optional<std::uint64_t> upload_bytes;  // of `bytes`, those of unfinished uploads; only while the period lasts
 };
-BOOST_DESCRIBE_STRUCT(StoredUse, (), (class_, byte_hours, bytes, objects))
+BOOST_DESCRIBE_STRUCT(StoredUse, (), (class_, byte_hours, bytes, objects, upload_bytes))
 
 struct BucketUse {
   Time from, to;

@@ -30,8 +30,18 @@ doc::Remote remote_document(const remotes::Remote& remote) {
   return out;
 }
 
-task<Result<void>> try_remote(RemoteCall& call, const remotes::Remote& remote, std::optional<std::string> bucket) {
-  CO_TRY(call.notes, co_await call.remotes.places().admit_remote(call.ctx, remote, bucket.value_or("")));
+// With `has_new_url`, the URL is completed if it turns out to be the address of one bucket.
+task<Result<void>> try_remote(RemoteCall& call, remotes::Remote& remote, std::optional<std::string> bucket, bool has_new_url) {
+  CO_TRY(auto admitted, co_await call.remotes.places().admit_remote(call.ctx, remote, bucket.value_or("")));
+  call.notes = std::move(admitted.notes);
+  if (admitted.url == remote.settings.url) co_return Result<void>();
+  const std::string finding =
+      remote.settings.url + " is the address of the bucket " + s3client::bucket_of_url(admitted.url) + " alone";
+  if (!has_new_url) {
+    co_return Error(Errc::conflict, finding + "; run: gabion admin remote set " + remote.name + " --url " + admitted.url);
+  }
+  call.notes.push_back(finding + ", so the remote's URL is " + admitted.url);
+  remote.settings.url = admitted.url;
   co_return Result<void>();
 }
 
@@ -57,7 +67,7 @@ task<Result<void>> apply_remote_settings(RemoteCall& call, const doc::RemoteSett
     }
   }
   if (given.no_check == true) co_return Result<void>();
-  co_return co_await try_remote(call, remote, given.try_bucket);
+  co_return co_await try_remote(call, remote, given.try_bucket, given.url.has_value());
 }
 
 task<Result<doc::RemoteList>> list_remotes(RemoteCall& call) {
@@ -90,8 +100,8 @@ task<Result<doc::Remote>> change_remote(RemoteCall& call, doc::RemoteSettings gi
 }
 
 task<Result<doc::Remote>> check_remote(RemoteCall& call, doc::RemoteCheck given) {
-  CO_TRY(const remotes::Remote remote, co_await call.remotes.find(call.ctx, call.name));
-  CO_CHECK(co_await try_remote(call, remote, given.try_bucket));
+  CO_TRY(remotes::Remote remote, co_await call.remotes.find(call.ctx, call.name));
+  CO_CHECK(co_await try_remote(call, remote, given.try_bucket, false));
   co_return co_await show_remote(call);
 }
 

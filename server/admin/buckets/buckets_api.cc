@@ -11,6 +11,7 @@
 #include "gateway/objects/versions.h"
 #include "server/admin/buckets/inspection_documents.h"
 #include "server/admin/buckets/locate.h"
+#include "server/admin/buckets/unfinished_uploads.h"
 #include "server/admin/disks/disk_call.h"
 #include "server/admin/disks/disks_json.h"
 
@@ -53,10 +54,12 @@ doc::BucketInfo bucket_info(const metadata::Bucket& record) {
 
 task<std::vector<doc::BucketInfo>> describe_buckets(BucketsCall& request, std::vector<metadata::Bucket> records) {
   const auto sizes = co_await request.needs.layer.buckets.sizes(request.call, records);
+  const auto upload_bytes = co_await request.needs.layer.buckets.upload_bytes(request.call, records);
   std::vector<doc::BucketInfo> out;
   out.reserve(records.size());
   for (std::size_t i = 0; i < records.size(); ++i) {
     out.push_back(bucket_info(records[i]));
+    if (upload_bytes) out.back().upload_bytes = (*upload_bytes)[i];
     if (!sizes) continue;
     out.back().objects = (*sizes)[i].objects;
     out.back().bytes = (*sizes)[i].bytes;
@@ -135,6 +138,45 @@ task<Result<doc::Deleted>> delete_tenant_bucket(BucketsCall& request) {
   co_return doc::Deleted{name};
 }
 
+// A page is named by the last upload of the previous one: "ID-KEY", with the key in hexadecimal.
+task<Result<doc::UploadList>> list_unfinished_uploads(BucketsCall& request) {
+  constexpr std::size_t kUploadsPerPage = 100;
+  metadata::ListUploadsRequest query;
+  query.limit = kUploadsPerPage;
+  if (request.names.size() > 2) {
+    const std::string& position = request.names[2];
+    const std::size_t dash = position.rfind('-');
+    const auto key = hex_decode(position.substr(dash + 1));
+    if (dash == std::string::npos || !key) co_return Error(Errc::invalid, "the page must be \"next\" of the previous one");
+    query.upload_id_marker = position.substr(0, dash);
+    query.key_marker = *key;
+  }
+  const objects::Intent intent("s3:ListBucketMultipartUploads");
+  CO_CHECK(co_await open_named_bucket(request, request.names[1], intent));
+  CO_TRY(const auto page, for_admin(co_await request.needs.layer.uploads.list(request.call, std::move(query))));
+  doc::UploadList out;
+  if (page.truncated) out.next = page.next_upload_id_marker + "-" + hex_encode(as_bytes(page.next_key_marker));
+  const WallMicros now = request.needs.layer.clock().believed();
+  for (const metadata::Upload& upload : page.uploads) {
+    CO_TRY(const auto progress,
+           co_await read_upload_progress(request.needs.metadata, request.call.context, request.call.bucket.record.id(), upload));
+    if (!progress) continue;
+    const std::uint64_t idle_seconds = (now - std::min(now, progress->last_activity)) / 1'000'000;
+    out.items.push_back({upload.key(), upload.id(), progress->bytes, doc::Time{upload.initiated_us()}, idle_seconds});
+  }
+  co_return out;
+}
+
+task<Result<doc::Deleted>> abort_unfinished_upload(BucketsCall& request, doc::UploadName given) {
+  if (given.key.empty() || given.upload_id.empty()) co_return Error(Errc::invalid, R"(specify "key" and "uploadId")");
+  CO_CHECK(for_admin(objects::check_key(given.key)));
+  const objects::Intent intent("s3:AbortMultipartUpload", given.key);
+  CO_CHECK(co_await open_named_bucket(request, request.names[1], intent));
+  const objects::UploadRef upload{given.key, given.upload_id};
+  CO_CHECK(for_admin(co_await request.needs.layer.uploads.abort(request.call, upload)));
+  co_return doc::Deleted{given.key};
+}
+
 task<Result<metadata::Object>> find_named_object(BucketsCall& request, doc::ObjectName name, bool with_content) {
   objects::ObjectRef ref;
   ref.key = name.key;
@@ -211,6 +253,9 @@ constexpr std::array kBucketsRoutes = {
     BucketsRoute{route_to<BucketsCall, show_tenant_bucket>(doc::kGetBucket)},
     BucketsRoute{route_to<BucketsCall, create_tenant_bucket>(doc::kCreateBucket), true},
     BucketsRoute{route_to<BucketsCall, delete_tenant_bucket>(doc::kDeleteBucket), true},
+    BucketsRoute{route_to<BucketsCall, list_unfinished_uploads>(doc::kListUploads)},
+    BucketsRoute{route_to<BucketsCall, list_unfinished_uploads>(doc::kListMoreUploads)},
+    BucketsRoute{route_to<BucketsCall, abort_unfinished_upload>(doc::kAbortUpload), true},
     BucketsRoute{route_to<BucketsCall, stat_tenant_object>(doc::kStatObject)},
     BucketsRoute{route_to<BucketsCall, locate_tenant_object>(doc::kLocateObject)},
 };

@@ -19,8 +19,10 @@ struct BucketInfo {
   bool object_lock = false;
   std::vector<std::string> settings;            // the kinds of configuration that it has
   std::optional<std::uint64_t> objects, bytes;  // of current versions; absent until an upgrade has counted them
+  std::optional<std::uint64_t> upload_bytes;    // of unfinished uploads
 };
-BOOST_DESCRIBE_STRUCT(BucketInfo, (), (name, tenant, type, created, versioning, object_lock, settings, objects, bytes))
+BOOST_DESCRIBE_STRUCT(BucketInfo, (),
+                      (name, tenant, type, created, versioning, object_lock, settings, objects, bytes, upload_bytes))
 
 struct BucketList {
   std::vector<BucketInfo> items;
@@ -33,6 +35,25 @@ struct BucketRequest {
   std::optional<bool> versioning, object_lock;
 };
 BOOST_DESCRIBE_STRUCT(BucketRequest, (), (name, versioning, object_lock))
+
+struct UploadName {
+  std::string key, upload_id;
+};
+BOOST_DESCRIBE_STRUCT(UploadName, (), (key, upload_id))
+
+struct UnfinishedUpload {
+  std::string key, upload_id;
+  std::uint64_t bytes = 0;
+  Time started;
+  std::uint64_t idle_seconds = 0;  // since its last part arrived
+};
+BOOST_DESCRIBE_STRUCT(UnfinishedUpload, (), (key, upload_id, bytes, started, idle_seconds))
+
+struct UploadList {
+  std::vector<UnfinishedUpload> items;
+  std::optional<std::string> next;
+};
+BOOST_DESCRIBE_STRUCT(UploadList, (), (items, next))
 
 struct ObjectName {
   std::string key;
@@ -104,6 +125,12 @@ inline constexpr Operation<BucketInfo, BucketRequest> kCreateBucket{"POST", "ten
                                                                     "Create a bucket."};
 inline constexpr Operation<Deleted> kDeleteBucket{"POST", "tenants/{tenant}/buckets/{bucket}/delete", "DeleteBucket",
                                                   "Delete an empty bucket."};
+inline constexpr Operation<UploadList> kListUploads{"GET", "tenants/{tenant}/uploads/{bucket}", "ListUploads",
+                                                    "The first page of a bucket's unfinished uploads."};
+inline constexpr Operation<UploadList> kListMoreUploads{"GET", "tenants/{tenant}/uploads/{bucket}/pages/{next}",
+                                                        "ListMoreUploads", "A further page."};
+inline constexpr Operation<Deleted, UploadName> kAbortUpload{"POST", "tenants/{tenant}/uploads/{bucket}/abort", "AbortUpload",
+                                                             "Abort an unfinished upload, and delete its parts."};
 inline constexpr Operation<ObjectInfo, ObjectName> kStatObject{"POST", "tenants/{tenant}/buckets/{bucket}/stat", "StatObject",
                                                                "The attributes of an object."};
 inline constexpr Operation<ObjectLocation, LocateRequest> kLocateObject{

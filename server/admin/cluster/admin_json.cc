@@ -325,6 +325,7 @@ object capacity_json(const ClusterView& view, const std::vector<ClassView>& clas
   doc::Capacity out;
   for (const ClassView& known : classes) {
     out.stored_bytes = out.stored_bytes.value_or(0) + known.bytes;
+    out.upload_bytes = out.upload_bytes.value_or(0) + known.upload_bytes;
     if (!known.remote.empty()) out.remote_bytes = out.remote_bytes.value_or(0) + known.remote_bytes;
   }
   out.storage_class = fmt::format("{}+{}", view.data_shards, view.parity_shards);
@@ -351,6 +352,7 @@ object classes_json(const std::vector<ClassView>& classes) {
     item.code = fmt::format("{}+{}", known.data_shards, known.parity_shards);
     item.objects = known.objects;
     item.bytes = known.bytes;
+    item.upload_bytes = known.upload_bytes;
     item.available_bytes = known.available;
     item.room_limit = doc::text_if_set(known.room_limit);
     item.below_rule = doc::text_if_set(known.below_rule);

@@ -40,6 +40,7 @@ std::vector<ClassView> class_views(const metadata::ClusterState& state, const ga
       ClassView& view = known != out.end() ? *known : add(name, standard);
       view.objects += stored.objects();
       view.bytes += stored.bytes();
+      view.upload_bytes += stored.upload_bytes();
     }
   }
   std::sort(out.begin(), out.end(),

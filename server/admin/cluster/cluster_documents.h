@@ -126,7 +126,7 @@ BOOST_DEFINE_ENUM_CLASS(LifecycleState, waiting, running, done)
 struct LifecycleScan {
   std::string bucket;
   LifecycleState state{};
-  std::string node;
+  std::string node;  // empty while new rules wait for their first scan; `started` is then the beginning of 1970
   Time started;
   std::optional<Time> finished;
   std::uint64_t seen = 0, expired = 0, removed_versions = 0, aborted_uploads = 0, locked = 0, moved = 0, not_moved = 0;
@@ -325,20 +325,23 @@ struct Capacity {
   std::optional<std::uint64_t> stored_bytes;  // of all objects, with old versions, trash and unfinished uploads
   std::optional<std::uint64_t> remote_bytes;  // of those, at the remotes of storage classes
   std::optional<std::string> room_limit;      // of STANDARD
+  std::optional<std::uint64_t> upload_bytes;  // of stored_bytes, those of unfinished uploads
 };
 BOOST_DESCRIBE_STRUCT(Capacity, (),
-                      (storage_class, total, deduplicated, compressed, nodes, stored_bytes, remote_bytes, room_limit))
+                      (storage_class, total, deduplicated, compressed, nodes, stored_bytes, remote_bytes, room_limit,
+                       upload_bytes))
 
 struct StorageClass {
   std::string name, code;
   std::uint64_t objects = 0, bytes = 0, available_bytes = 0;
   std::optional<std::string> remote;  // of a class with the code "remote", as the next
   std::optional<std::uint64_t> remote_bytes;
-  std::optional<std::string> room_limit;  // what keeps free space from being used, and what would help
-  std::optional<std::string> below_rule;  // what the cluster must survive and this code cannot, such as "zone"
+  std::optional<std::string> room_limit;      // what keeps free space from being used, and what would help
+  std::optional<std::string> below_rule;      // what the cluster must survive and this code cannot, such as "zone"
+  std::optional<std::uint64_t> upload_bytes;  // of `bytes`, those of unfinished uploads
 };
 BOOST_DESCRIBE_STRUCT(StorageClass, (),
-                      (name, code, objects, bytes, available_bytes, remote, remote_bytes, room_limit, below_rule))
+                      (name, code, objects, bytes, available_bytes, remote, remote_bytes, room_limit, below_rule, upload_bytes))
 
 struct StorageClassList {
   std::vector<StorageClass> items;

@@ -17,7 +17,7 @@ doc::LifecycleScan walk_json(const gateway::upkeep::Walk& walk) {
   doc::LifecycleScan out;
   out.bucket = walk.bucket_name();
   out.state = state_of(walk);
-  out.node = to_string(NodeId{walk.node()});
+  if (walk.started_us() != 0) out.node = to_string(NodeId{walk.node()});
   out.started = doc::Time{walk.started_us()};
   if (walk.finished_us() != 0) out.finished = doc::Time{walk.finished_us()};
   out.seen = walk.tally().seen();

@@ -40,9 +40,11 @@ struct ListedDisk {
   std::optional<std::uint64_t> stored_bytes;  // with trash, history and unfinished uploads
   std::optional<std::uint64_t> min_history_days;
   std::optional<std::string> title;
+  std::optional<std::uint64_t> upload_bytes;  // of stored_bytes, those of unfinished uploads
 };
 BOOST_DESCRIBE_STRUCT(ListedDisk, (),
-                      (name, bytes, objects, home_of_id, home_of, history_days, created, stored_bytes, min_history_days, title))
+                      (name, bytes, objects, home_of_id, home_of, history_days, created, stored_bytes, min_history_days, title,
+                       upload_bytes))
 
 struct DiskList {
   std::vector<ListedDisk> items;

@@ -92,9 +92,12 @@ task<Result<doc::DiskList>> list_tenant_disks(DisksRequest& request) {
   CO_TRY(const auto disks, for_admin(co_await request.layer.disks.list(request.call)));
   // Not known while a metadata group is being split.
   const auto stock = co_await gateway::usage::take_stock(*request.parts.metadata, request.call.context, 0);
-  std::unordered_map<metadata::BucketId, std::uint64_t> stored;
+  std::unordered_map<metadata::BucketId, std::uint64_t> stored, unfinished;
   for (int i = 0; stock && i < stock->buckets_size(); ++i) {
-    for (const auto& of_class : stock->buckets(i).classes()) stored[stock->buckets(i).bucket()] += of_class.bytes();
+    for (const auto& of_class : stock->buckets(i).classes()) {
+      stored[stock->buckets(i).bucket()] += of_class.bytes();
+      unfinished[stock->buckets(i).bucket()] += of_class.upload_bytes();
+    }
   }
   doc::DiskList out;
   for (std::size_t first = 0; first < disks.size(); first += kDisksSizedAtOnce) {
@@ -111,6 +114,7 @@ task<Result<doc::DiskList>> list_tenant_disks(DisksRequest& request) {
       item.bytes = sizes[i].bytes;
       item.objects = sizes[i].objects;
       if (stock) item.stored_bytes = stored[records[i].id()];
+      if (stock) item.upload_bytes = unfinished[records[i].id()];
       if (!home_of.empty()) item.home_of_id = home_of;
       if (const iam::User* const user = request.tenant->user(home_of)) item.home_of = user->name();
       item.history_days = retention.history_days;

@@ -351,6 +351,26 @@ std::string check_upgrade(const ClusterSurvey& survey, doc::Check& check) {
   return {};
 }
 
+std::string check_uploads(const ClusterSurvey& survey, doc::Check& check) {
+  constexpr std::size_t kBucketsNamedMax = 20;
+  const SurveyedUploads& uploads = survey.uploads;
+  const std::string span = span_text(uploads.idle_seconds);
+  std::vector<IdleUploads> largest = uploads.buckets;
+  std::ranges::stable_sort(largest, std::greater<>(), &IdleUploads::bytes);
+  largest.resize(std::min(largest.size(), kBucketsNamedMax));
+  for (const IdleUploads& idle : largest) {
+    add_warning(check, "IDLE_UPLOADS",
+                fmt::format("bucket {} has {} unfinished {} of {}, idle for {} or more", idle.bucket, idle.count,
+                            idle.count == 1 ? "upload" : "uploads", format_size(idle.bytes), span),
+                fmt::format("unless a program will resume them: gabion admin bucket abort-uploads --tenant {} --idle {}",
+                            idle.tenant, span));
+  }
+  if (!uploads.is_complete && largest.empty()) {
+    add_unchecked(check, "UPLOADS_UNKNOWN", "not all unfinished uploads could be examined", "run this command again later");
+  }
+  return fmt::format("no unfinished upload that takes space has been idle for {}", span);
+}
+
 std::string check_health(const ClusterSurvey& survey, doc::Check& check) {
   std::vector<std::string> silent;
   for (const NodeView& node : survey.view.nodes) {
@@ -388,7 +408,7 @@ constexpr std::array kChecklist = {ChecklistEntry{"master-key", check_master_key
                                    ChecklistEntry{"voters", check_voter_count},    ChecklistEntry{"clocks", check_clocks},
                                    ChecklistEntry{"open-files", check_open_files}, ChecklistEntry{"memory", check_memory},
                                    ChecklistEntry{"previews", check_previews},     ChecklistEntry{"upgrade", check_upgrade},
-                                   ChecklistEntry{"health", check_health}};
+                                   ChecklistEntry{"uploads", check_uploads},       ChecklistEntry{"health", check_health}};
 
 }  // namespace
 

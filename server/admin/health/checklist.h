@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "server/admin/buckets/unfinished_uploads.h"
 #include "server/admin/cluster_view.h"
 #include "server/admin/health/health_documents.h"
 
@@ -31,6 +32,7 @@ struct ClusterSurvey {
   ClusterView view;
   std::vector<SurveyedNode> nodes;                     // all of the view
   std::optional<std::vector<SurveyedBackup>> backups;  // nullopt: they could not be read
+  SurveyedUploads uploads = {};
 };
 
 std::vector<std::string> checklist_names();

@@ -17,6 +17,8 @@ constexpr std::string_view kDoctorPath = "/admin/v1/doctor";
 constexpr std::string_view kNodeSetupPath = "/admin/v1/doctor/node";
 constexpr Duration kPlaceProbeTime = std::chrono::seconds(5);
 constexpr Duration kNodeSetupTime = std::chrono::seconds(5);
+constexpr Duration kUploadSurveyTime = std::chrono::seconds(5);
+constexpr std::uint64_t kIdleUploadDays = 7;
 
 }  // namespace
 
@@ -87,6 +89,9 @@ task<Result<boost::json::object>> DoctorApi::check_cluster(Context ctx) {
           {definition.name(), whole_cluster, each.status.protected_until_us() != 0, std::move(tier), definition.directory()});
     }
   }
+  Context brief = ctx;
+  brief.deadline = std::min(ctx.deadline, needs_.clock.now() + kUploadSurveyTime);
+  survey.uploads = co_await survey_uploads(needs_.metadata, needs_.clock, brief, kIdleUploadDays * needs_.day_seconds);
   ctx.deadline = std::min(ctx.deadline, needs_.clock.now() + kNodeSetupTime);
   std::vector<task<SurveyedNode>> asked;
   asked.reserve(survey.view.nodes.size());

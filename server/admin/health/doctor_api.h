@@ -25,6 +25,7 @@ class DoctorApi final : public AdminPart {
     std::function<doc::NodeSetup()> setup;  // of this node, without the time; thread-safe, and does not block
     metadata::Metadata& metadata;
     const gateway::iam::Directory& tenants;
+    std::uint64_t day_seconds = 86400;  // as in lifecycle rules
   };
   explicit DoctorApi(Needs needs) : needs_(std::move(needs)) {}
 

@@ -6,6 +6,7 @@
 
 #include "common/check.h"
 #include "common/encoding.h"
+#include "gateway/s3/addressing.h"
 #include "gateway/s3/conditions.h"
 #include "gateway/s3/copy_source.h"
 #include "gateway/s3/vocabulary.h"
@@ -24,6 +25,9 @@ void check_target(const std::string& text) {
   const auto line = text.find('\n');
   const std::string target = "/" + text.substr(0, line);
   const std::string host = line == std::string::npos ? "localhost" : text.substr(line + 1);
+  for (const HostBucket& each : possible_buckets(host)) {
+    GABION_CHECK(bucket_of_host(host, {each.domain}) == each.bucket, "its domain gives the same bucket");
+  }
   const auto uri = RequestTarget::parse(target);
   if (!uri) return;
   const auto found = find_target(uri->path, host, {"example.com", "s3.example.com"});

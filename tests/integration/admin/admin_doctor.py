@@ -17,7 +17,7 @@ from shifted import shifted_environment
 
 USAGE, UNCHECKED, UNAVAILABLE, WARNINGS = 2, 8, 9, 11
 CHECKS = ["master-key", "backup", "alarms", "tls", "web-url", "devices", "mounts", "redundancy", "voters", "clocks",
-          "open-files", "memory", "previews", "upgrade", "health"]
+          "open-files", "memory", "previews", "upgrade", "uploads", "health"]
 SECONDS = 90
 TEMPORARY = {"TEMPORARY_DRIVE", "TEMPORARY_BACKUP", "TEMPORARY_MASTER_KEY"} if runs_on_temporary_storage() else set()
 FAILING = "redundancy,mounts" if TEMPORARY else "redundancy"

@@ -79,6 +79,10 @@ def buckets(api, tenant):
     check_equal(api("GetBucket", "acme", "brief")["versioning"], "enabled", "the bucket's versioning")
     check("brief" in [each["name"] for each in api("ListBuckets", "acme")["items"]], "the bucket is not listed")
     check_equal(api("ListMoreBuckets", "acme", "ff")["items"], [], "the page after the last")
+    s3.request("POST", "/brief/film", [("uploads", "")])
+    (upload,) = api("ListUploads", "acme", "brief")["items"]
+    check_equal(api("ListMoreUploads", "acme", "brief", "0-ff")["items"], [], "the uploads after the last")
+    api("AbortUpload", "acme", "brief", key="film", uploadId=upload["uploadId"])
     api("CreateBucket", "acme", name="empty")
     api("DeleteBucket", "acme", "empty")
     api("DeleteKey", "acme", "given-key")

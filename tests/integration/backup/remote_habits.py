@@ -9,7 +9,7 @@ import tiers
 from backups import check_saved
 from disaster import Repository, flush
 from meddler import Exchange, Meddler
-from operator_cli import admin, wait_code, wait_code_gone
+from operator_cli import admin, admin_json, wait_code, wait_code_gone
 from outcome import check, check_equal, run_test, say, wait_until
 from providers import NOT_IMPLEMENTED, as_rule, error, key_of, rejects_parameters, sign_again
 from replication import MIB, add_remote, drain, must, put_rules, rule, versioned_bucket
@@ -40,6 +40,35 @@ def bucket_in_host(server, far, proxy):
     refused = admin(server, "backup", "add", "main", "r2/other@host", *passphrase, code=None)
     check("part of the host name" in refused.stderr, f"a bucket that would change the host: {refused}")
     check(far.s3().list("cold"), "nothing has arrived")
+
+
+def own_domain(server, far, proxy):
+    def serve(exchange):
+        if not exchange.headers["host"].startswith("backup.firm."):
+            exchange.respond(*error(400, "PublicEndpointForbidden"))
+            return
+        exchange.target = "/cold" + exchange.target
+        sign_again(exchange)
+        exchange.forward()
+
+    proxy.rule, host = serve, f"backup.firm.localhost:{proxy.server_address[1]}"
+    must(server.s3().create_bucket("docs"))
+    must(server.s3().put("docs", "a", b"text"))
+    check("domain of your own" in add_remote(server, "oss", proxy.url, code=None).stderr, "the public endpoint has no remedy")
+    check("does not stand for" in add_remote(server, "oss", f"http://warm={host}", code=None).stderr, "a wrong name is taken")
+    add_remote(server, "oss", f"http://{host}", "--bucket", "cold")
+    check_equal(admin_json(server, "remote", "ls")["items"][0]["url"], f"http://cold={host}", "the remote's URL")
+    passphrase = ("--passphrase-file", str(Repository(server.directory).passphrase))
+    refused = admin(server, "backup", "add", "main", "oss/warm/site", *passphrase, code=None)
+    check("stands for the bucket cold" in refused.stderr, f"another bucket: {refused}")
+    admin(server, "backup", "add", "main", "oss/cold/site", *passphrase)
+    flush(server)
+    check_saved(server, "docs", "behind the bucket's own domain")
+    check_equal({key.partition("/")[0] for key in far.s3().list("cold")}, {"site"}, "the folders in the bucket")
+    add_remote(server, "unchecked", f"http://{host}", "--no-check")
+    advice = admin(server, "remote", "check", "unchecked", code=None).stderr.partition("run: gabion admin ")[2]
+    admin(server, *advice.split())
+    admin(server, "remote", "check", "unchecked")
 
 
 def moved_objects(server, proxy):
@@ -116,7 +145,7 @@ def names_versions(server, far, proxy):
 
 
 def body(directory):
-    for case in (bucket_in_host, proxy_404, blocks_return, new_etags, names_versions):
+    for case in (bucket_in_host, own_domain, proxy_404, blocks_return, new_etags, names_versions):
         if case.__name__ in sys.argv or len(sys.argv) == 1:
             say(case.__name__)
             far = Server(directory / case.__name__ / "far", drives=1, arguments=["--domain", "oss.localhost"])

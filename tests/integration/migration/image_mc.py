@@ -59,6 +59,11 @@ def body(directory):
         picture = s3.get("second", keys[2])
         check_equal((picture.body, picture.headers["content-type"]), (b"picture", "image/png"), "a copied file")
         check_equal((mc("ls", ALIAS), mc("ls", f"{ALIAS}/second")[:3]), (["app/", "second/"], [".notes", "key", "renamed"]), "ls")
+        mc("mb", f"{ALIAS}/third")
+        mc("cp", "-r", f"{directory}/seed/.", f"{ALIAS}/third")
+        mc("cp", directory / "seed/.notes", f"{ALIAS}/third/seed/deep")
+        mc("cp", directory / "seed/.notes", f"{ALIAS}/third/a/../b", says="'..'")
+        check_equal(sorted(s3.list("third")), ["seed/.notes", "seed/deep/.notes", "seed/deep/é [1]+%.PNG"], "a dot and a folder")
         mc("ls", f"{ALIAS}/absent", says="NoSuchBucket")
         mc("rb", f"{ALIAS}/app", says="MinIO's client")
 

@@ -4,7 +4,8 @@ and the work goes on after a restart."""
 import json
 import subprocess
 
-from outcome import check, check_equal, run_test, say, wait_until
+from operator_cli import founder, joiner
+from outcome import at_end, check, check_equal, run_test, say, wait_until
 from server import ROOT, Server, binary, clean_environment
 
 import boto3
@@ -60,6 +61,23 @@ def body(directory):
         s3.delete_bucket_lifecycle(Bucket=BUCKET)
         wait_until(lambda: not status(server), PATIENCE, "no bucket has rules")
         say("it goes on after a restart")
+    changed_rules(directory)
+
+
+def changed_rules(directory):
+    """With the default settings, under which the nodes look at all buckets only every five minutes."""
+    first = founder(directory / "first", 1)
+    at_end.append(first.kill)
+    with joiner(first, directory / "second", 1) as second:
+        s3 = connect(second)
+        s3.create_bucket(Bucket=BUCKET)
+        for key in ("a", "b"):
+            s3.put_object(Bucket=BUCKET, Key=key, Body=b"x")
+        for prefix, left in (("a", {"b"}), ("b", set())):
+            rule = {"Filter": {"Prefix": prefix}, "Status": "Enabled", "Expiration": {"Date": "2020-01-01T00:00:00Z"}}
+            s3.put_bucket_lifecycle_configuration(Bucket=BUCKET, LifecycleConfiguration={"Rules": [rule]})
+            check_equal([walk["bucket"] for walk in status(first)], [BUCKET], "the buckets right after the change")
+            wait_until(lambda left=left: keys(s3) == left, PATIENCE, "the changed rule has run")
 
 
 run_test(body)

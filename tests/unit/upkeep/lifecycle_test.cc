@@ -389,6 +389,26 @@ TEST_CASE("each bucket is walked through by one node a day, and new rules are ca
   CHECK(world.walks().at(0).started_us() > first.at(0).started_us());
 }
 
+TEST_CASE("new and changed rules start within seconds on one of the nodes, and are listed while they wait") {
+  LifecycleWorld world;
+  const auto bucket = world.make_bucket("photos");
+  world.put(bucket, "a");
+  world.put(bucket, "b");
+  for (std::uint32_t node = 1; node <= 3; ++node) world.start(node);
+  world.pass(hours(72));
+  for (const auto& [prefix, left] : {std::pair("a", "b "), std::pair("b", "")}) {
+    world.set_rules(bucket, {expiration_after(1, prefix)});
+    world.world.run_for(std::chrono::seconds(3));
+    CHECK(world.keys(bucket) == left);
+    CHECK(world.walks().at(0).tally().expired() == 1);
+  }
+  for (std::uint32_t node = 1; node <= 3; ++node) world.stop(node);
+  world.set_rules(bucket, {expiration_after(2)});
+  const auto waiting = world.walks();
+  REQUIRE(waiting.size() == 1);
+  CHECK((waiting[0].bucket_name() == "photos" && waiting[0].left() && waiting[0].finished_us() == 0));
+}
+
 TEST_CASE("another node goes on with the walk of one that is gone, and not of one that is at it") {
   LifecycleWorld world;
   const auto bucket = world.make_bucket("photos");

@@ -35,12 +35,15 @@ export function copySource(bucket: string, key: string, versionId?: string): str
 export interface BucketUsage {
   bytes: number;
   objects: number;
+  /** Of unfinished uploads, which `bytes` does not include. */
+  uploadBytes: number;
 }
 
 /** What a bucket or disk stores. Needs s3:ListBucket. */
 export async function bucketUsage(bucket: string, signal?: AbortSignal): Promise<BucketUsage> {
   const { headers } = await s3("HEAD", bucket, { headers: { "x-gabion-usage": "true" }, signal });
-  return { bytes: Number(headers.get("x-gabion-bytes")), objects: Number(headers.get("x-gabion-objects")) };
+  const count = (name: string) => Number(headers.get(`x-gabion-${name}`));
+  return { bytes: count("bytes"), objects: count("objects"), uploadBytes: count("upload-bytes") };
 }
 
 export type Presign = {

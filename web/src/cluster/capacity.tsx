@@ -20,6 +20,7 @@ export const roomOf = ({ remote, availableBytes }: Admin.StorageClass) => bytesI
 export function CapacityCard({ space }: { space: Admin.Space }) {
   const classes = useLoad(() => get("classes"), [], 60_000);
   const fill = fillOf(space.rawBytes, space.availableBytes);
+  const unfinished = classes.data?.items.reduce((sum, { uploadBytes = 0 }) => sum + uploadBytes, 0);
   return (
     <Card title={t("capacity")}>
       {fill === undefined ? (
@@ -48,6 +49,7 @@ export function CapacityCard({ space }: { space: Admin.Space }) {
           />
         )}
       </Loaded>
+      {!!unfinished && <p class="muted small">{t("unfinishedUploads", { size: formatBytes(unfinished) })}</p>}
     </Card>
   );
 }

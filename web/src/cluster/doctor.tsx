@@ -24,6 +24,7 @@ const TITLES = {
   memory: ["Memory", "内存"],
   previews: ["Previews", "预览"],
   upgrade: ["Upgrade", "升级"],
+  uploads: ["Unfinished uploads", "未完成的上传"],
   health: ["Health", "健康状况"],
 } as const;
 

@@ -78,6 +78,7 @@ function QuotaDialog({ name, limits, onClose }: { name: string; limits?: Admin.L
       onClose={onClose}
     >
       {limits?.storedBytes !== undefined && <p>{t("storesNow", { size: formatBytes(limits.storedBytes) })}</p>}
+      {!!limits?.uploadBytes && <p>{t("unfinishedUploads", { size: formatBytes(limits.uploadBytes) })}</p>}
       <TextField label={t("quota")} hint={t("quotaHint")} placeholder="500 GiB" value={text} onChange={setText} />
       <Command
         text={commandLine(

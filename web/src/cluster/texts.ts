@@ -329,6 +329,7 @@ export const t = defineTexts({
   quota: ["Storage quota", "存储配额"],
   quotaOf: ["Storage quota of {name}", "{name} 的存储配额"],
   quotaHint: ["Leave it empty for no quota.", "留空表示不限额。"],
+  unfinishedUploads: ["Unfinished uploads take {size} of what is stored.", "已存储的数据中，未完成的上传占用 {size}。"],
   storesNow: ["The tenant stores {size}.", "该租户已存储 {size}。"],
   suspendTenant: ["Suspend", "停用"],
   suspendTenantHint: [

@@ -78,6 +78,9 @@ function Limit({ field, limits }: { field: Field; limits: Limits }) {
     <div class="stack tight">
       {t("usedOf", { used: format(used), limit: format(limit) })}
       <Meter label={t(field.key)} value={fraction} tone={fraction >= 1 ? "bad" : fraction >= 0.9 ? "warning" : undefined} />
+      {field.size && !!limits.uploadBytes && (
+        <span class="muted small">{t("ofThatUnfinished", { size: formatBytes(limits.uploadBytes) })}</span>
+      )}
     </div>
   );
 }

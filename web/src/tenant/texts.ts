@@ -33,6 +33,7 @@ export const t = defineTexts({
   bytesInPerSecond: ["Upload per second", "每秒上传量"],
   bytesOutPerSecond: ["Download per second", "每秒下载量"],
   example: ["For example, {text}", "例如 {text}"],
+  ofThatUnfinished: ["Unfinished uploads take {size} of that.", "其中未完成的上传占用 {size}。"],
   usedOf: ["{used} of {limit}", "已用 {used}，共 {limit}"],
 
   document: ["Policy document (JSON)", "策略文档（JSON）"],

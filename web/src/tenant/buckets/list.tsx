@@ -76,7 +76,13 @@ function NewBucket({ onClose }: { onClose: () => void }) {
 
 function Stored({ bucket }: { bucket: string }) {
   const { data, error } = useLoad((signal) => bucketUsage(bucket, signal), [bucket]);
-  return <>{data ? formatBytes(data.bytes) : error ? "–" : "…"}</>;
+  if (!data) return <>{error ? "–" : "…"}</>;
+  return (
+    <>
+      {formatBytes(data.bytes)}
+      {data.uploadBytes > 0 && <div class="muted small">{t("plusUnfinished", { size: formatBytes(data.uploadBytes) })}</div>}
+    </>
+  );
 }
 
 export function BucketList() {

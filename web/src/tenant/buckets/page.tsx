@@ -14,6 +14,7 @@ import { diskTitles } from "./list";
 import { Protection } from "./protection";
 import { Replication } from "./replication";
 import { t } from "./texts";
+import { UnfinishedUploads } from "./unfinished";
 
 async function deleteBucket(name: string) {
   const action = () => explained(s3("DELETE", name), { BucketNotEmpty: t("notEmpty") });
@@ -61,6 +62,9 @@ export function BucketPage({ name }: { name: string }) {
                 <div class="columns narrow">
                   <Stat label={t("stored")} value={formatBytes(stored.bytes)} />
                   <Stat label={t("objects")} value={formatNumber(stored.objects)} />
+                  {stored.uploadBytes > 0 && (
+                    <UnfinishedUploads bucket={name} bytes={stored.uploadBytes} onChange={bucket.reload} />
+                  )}
                 </div>
               )}
               <Protection bucket={name} disk={disk} />

@@ -13,6 +13,7 @@ export const t = defineTexts({
   noBucket: ["Not in a bucket", "不属于存储桶"],
   byBucket: ["By bucket", "按存储桶"],
   bytes: ["Stored", "已存储"],
+  withUnfinished: ["With old versions, and {size} of unfinished uploads", "含历史版本，以及 {size} 未完成的上传"],
   storedHint: ["With old versions", "含历史版本"],
   objects: ["Objects", "对象数"],
   requests: ["Requests", "请求"],

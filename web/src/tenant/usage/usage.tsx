@@ -14,10 +14,11 @@ const PERIODS = { hour: 24, day: 30, month: 12 };
 const UNITS = ["hour", "day", "month"] as const;
 
 function sumOf(uses: Use[] = []) {
-  const sum = { bytes: 0, objects: 0, reads: 0, writes: 0, deletes: 0, bytesIn: 0, bytesOut: 0 };
+  const sum = { bytes: 0, objects: 0, uploadBytes: 0, reads: 0, writes: 0, deletes: 0, bytesIn: 0, bytesOut: 0 };
   for (const use of uses) {
     for (const key of ["reads", "writes", "deletes", "bytesIn", "bytesOut"] as const) sum[key] += use[key];
-    for (const key of ["bytes", "objects"] as const) for (const stored of use.storage) sum[key] += stored[key];
+    for (const key of ["bytes", "objects", "uploadBytes"] as const)
+      for (const stored of use.storage) sum[key] += stored[key] ?? 0;
   }
   return sum;
 }
@@ -34,8 +35,8 @@ function grouped<Key>(uses: Use[], keyOf: (use: Use) => Key): Map<Key, Use[]> {
 /** Traffic adds up over the periods. What is stored is that of the last one. */
 function totalOf(uses: Use[], lastStart: number) {
   const sum = sumOf(uses);
-  const { bytes, objects } = sumOf(uses.filter(({ from }) => Date.parse(from) === lastStart));
-  return { ...sum, bytes, objects, requests: sum.reads + sum.writes + sum.deletes };
+  const { bytes, objects, uploadBytes } = sumOf(uses.filter(({ from }) => Date.parse(from) === lastStart));
+  return { ...sum, bytes, objects, uploadBytes, requests: sum.reads + sum.writes + sum.deletes };
 }
 
 /** `starts` are the beginnings of the periods, in milliseconds. */
@@ -45,7 +46,11 @@ function Report({ uses, starts }: { uses: Use[]; starts: number[] }) {
   const byStart = grouped(uses, ({ from }) => Date.parse(from));
   const sums = starts.map((start) => sumOf(byStart.get(start)));
   const times = starts.map((start) => start / 1000);
-  const plot = (title: string, keys: (keyof ReturnType<typeof sumOf>)[], format: (value: number) => string) => (
+  const plot = (
+    title: string,
+    keys: Exclude<keyof ReturnType<typeof sumOf>, "uploadBytes">[],
+    format: (value: number) => string,
+  ) => (
     <Card title={title}>
       <Plot
         bars
@@ -63,7 +68,7 @@ function Report({ uses, starts }: { uses: Use[]; starts: number[] }) {
     <>
       <div class="columns narrow">
         <Stat label={t("bytes")} value={formatBytes(total.bytes)}>
-          {t("storedHint")}
+          {total.uploadBytes > 0 ? t("withUnfinished", { size: formatBytes(total.uploadBytes) }) : t("storedHint")}
         </Stat>
         <Stat label={t("requests")} value={formatNumber(total.requests)} />
         <Stat label={t("bytesIn")} value={formatBytes(total.bytesIn)} />
