@@ -94,7 +94,7 @@ def follow_page(directory, is_repeated):
     for block in re.findall(r"^```sh\n(.*?)^```", page, re.MULTILINE | re.DOTALL):
         done = shell(block, directory, SECRET + "\n")
         say(f"$ {block}{done.stdout}")
-        was_done = is_repeated and re.search("move-master-key|bucket create", block)
+        was_done = is_repeated and "move-master-key" in block
         check(done.returncode in ((0, 1) if was_done else (0,)), f"this block ended with {done.returncode}: {block}")
         printed += done.stdout
     return printed

@@ -1,7 +1,6 @@
 """Certificates by ACME, from Pebble: the server starts without one, answers for its host, shows the certificate without a restart,
 keeps it over one, renews it before it ends, and keeps the old one while the authority is away."""
 
-import json
 import socket
 import ssl
 import stat
@@ -9,57 +8,12 @@ import subprocess
 
 from operator_cli import admin_json, local_admin, problems
 from outcome import check_equal, need, run_test, say, wait_until
+from pebble import Pebble
 from server import Server, free_port
 
 HOST = "s3.gabion.test"
 LIFETIME = 18  # seconds; renewed after 9
 BINDING_KEY = "c2VjcmV0LW9mLWFuLWV4dGVybmFsLWFjY291bnQt_-_-"
-
-
-def make_certificate(directory):
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
-                    "-subj", "/CN=pebble", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", directory / "pebble.key", "-out",
-                    directory / "pebble.pem"], check=True, capture_output=True)
-
-
-class Pebble:
-    """The authority, and a name server by which all hosts are on this machine."""
-
-    def __init__(self, directory, http_port):
-        make_certificate(directory)
-        self.port, self.names, self.log = free_port(), free_port(), directory / "pebble.log"
-        self.config = directory / "pebble.json"
-        self.config.write_text(json.dumps({"pebble": {
-            "listenAddress": f"127.0.0.1:{self.port}", "managementListenAddress": "", "certificate": str(directory / "pebble.pem"),
-            "privateKey": str(directory / "pebble.key"), "httpPort": http_port, "tlsPort": free_port(),
-            "certificateValidityPeriod": LIFETIME, "externalAccountBindingRequired": True,
-            "externalAccountMACKeys": {"customer-7": BINDING_KEY}}}))
-        self.processes = []
-
-    def run(self, *command):
-        with open(self.log, "ab") as log:
-            self.processes.append(subprocess.Popen(command, stdout=log, stderr=log, stdin=subprocess.DEVNULL, env={
-                "PATH": "/usr/bin", "PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "20"}))
-
-    def __enter__(self):
-        self.run("pebble-challtestsrv", "-management", f"127.0.0.1:{free_port()}", "-dns01", f"127.0.0.1:{self.names}",
-                 "-defaultIPv6", "", "-http01", "", "-https01", "", "-tlsalpn01", "")
-        self.run("pebble", "-config", str(self.config), "-dnsserver", f"127.0.0.1:{self.names}")
-        wait_until(lambda: answers(self.port), 10, "pebble listens")
-        return self
-
-    def __exit__(self, kind, value, trace):
-        for process in self.processes:
-            process.kill()
-            process.wait()
-
-
-def answers(port):
-    try:
-        socket.create_connection(("127.0.0.1", port), 1).close()
-        return True
-    except OSError:
-        return False
 
 
 def served(port):
@@ -93,11 +47,12 @@ def is_renewed(server, first):
 def body(directory):
     http_port = free_port()
     state = directory / "acme"
-    pebble = Pebble(directory, http_port)
+    pebble = Pebble(directory, http_port, certificateValidityPeriod=LIFETIME, externalAccountBindingRequired=True,
+                    externalAccountMACKeys={"customer-7": BINDING_KEY})
     (directory / "binding").write_text(BINDING_KEY + "\n")
     server = Server(directory / "server", drives=1, arguments=[
-        "--acme-directory", f"https://127.0.0.1:{pebble.port}/dir", "--acme-names", HOST, "--acme-contact", "ops@gabion.test",
-        "--acme-terms-agreed", "yes", "--acme-ca-file", str(directory / "pebble.pem"), "--acme-state", str(state),
+        "--acme-directory", pebble.url, "--acme-names", HOST, "--acme-contact", "ops@gabion.test",
+        "--acme-terms-agreed", "yes", "--acme-ca-file", str(pebble.ca), "--acme-state", str(state),
         "--acme-eab-key-id", "customer-7", "--acme-eab-key-file", str(directory / "binding"),
         "--redirect-listen", f"127.0.0.1:{http_port}"])
     with server:
